@@ -31,6 +31,9 @@ func (f *Front) clientCron(c *Client) {
 		c.Kill()
 		return
 	}
+	if c.Covered() {
+		c.Kept.Cover.Tend()
+	}
 	c.noteProgress()
 	f.CheckOutput(c)
 	f.resizeReply(c)

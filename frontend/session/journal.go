@@ -46,8 +46,8 @@ func (p *PubSub) record(kind Kind, channel, message []byte) {
 func (f *Front) Replay(c *Client) {
 	j := f.PubSub.Journal
 	if c.Subs.Patterns.Len() > 0 {
-		for i := range j.messages {
-			f.replayOne(c, &j.messages[i])
+		for _, m := range j.messages {
+			f.Redeliver(c, m.kind, m.channel, m.message)
 		}
 		return
 	}
@@ -57,22 +57,25 @@ func (f *Front) Replay(c *Client) {
 	}
 	slices.Sort(places)
 	for _, i := range slices.Compact(places) {
-		f.replayOne(c, &j.messages[i])
+		m := &j.messages[i]
+		f.Redeliver(c, m.kind, m.channel, m.message)
 	}
 }
 
-func (f *Front) replayOne(c *Client, m *journaled) {
-	send := func(kind Kind, pattern string) {
+// Redeliver sends a client an earlier message, once for each of its subscriptions that matches. The kind is Channel or
+// Shard.
+func (f *Front) Redeliver(c *Client, kind Kind, channel, message []byte) {
+	send := func(as Kind, pattern string) {
 		if !c.CloseASAP {
-			c.W.Buf = encodeMessage(c.W.Buf, c.W.Proto, kind, pattern, m.channel, m.message)
+			c.W.Buf = encodeMessage(c.W.Buf, c.W.Proto, as, pattern, channel, message)
 			f.OutputGrew(c)
 		}
 	}
-	if names(c, m.kind).Has(string(m.channel)) {
-		send(m.kind, "")
+	if names(c, kind).Has(string(channel)) {
+		send(kind, "")
 	}
 	for _, pattern := range c.Subs.Patterns.List() {
-		if t := f.PubSub.Patterns.byName[pattern]; m.kind == Channel && t != nil && t.matches(m.channel) {
+		if t := f.PubSub.Patterns.byName[pattern]; kind == Channel && t != nil && t.matches(channel) {
 			send(Pattern, pattern)
 		}
 	}

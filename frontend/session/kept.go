@@ -33,6 +33,8 @@ type Kept struct {
 	Farewell []byte // These frames hand the session over, in the phase KeptLeaving.
 
 	described settings // The front port has the state with these settings.
+
+	Coverage
 }
 
 // KeptPhase is where a kept session stands on this server.
@@ -43,6 +45,7 @@ const (
 	KeptResuming KeptPhase = iota // The commands of its state are running, and their replies are dropped.
 	KeptLive
 	KeptLeaving // It is handed over, and the front port has yet to be told.
+	KeptLosing  // It is given up behind its last anchor, and the front port has yet to be told.
 	KeptLeft
 )
 
@@ -77,6 +80,7 @@ type settings struct {
 	tracking                  *Tracking // CLIENT TRACKING always makes a new one.
 	name, libName, libVersion string
 	db, proto                 int
+	subscriptions             uint32 // This is Subscriptions.changes.
 
 	noEvict, noTouch, importSource, readOnly, redirect bool
 
@@ -87,7 +91,7 @@ func (c *Client) settings() settings {
 	k := c.Kept
 	s := settings{
 		login: k.Login, tracking: c.Tracking, name: c.Name, libName: c.LibName, libVersion: c.LibVersion,
-		db: c.DB, proto: c.W.Proto,
+		db: c.DB, proto: c.W.Proto, subscriptions: c.Subs.changes,
 		noEvict: c.NoEvict, noTouch: c.NoTouch, importSource: c.ImportSource, readOnly: c.ReadOnly, redirect: c.Redirect,
 		residue: Residue{
 			Process: k.Process, ID: c.ID, Reply: c.Reply, Watched: c.DirtyCAS || len(c.Watched) > 0,
@@ -123,32 +127,49 @@ func (c *Client) Movable() bool {
 // HasLeft reports whether the client's session has been handed over, so that none of its requests may be taken.
 func (c *Client) HasLeft() bool { return c.Kept != nil && c.Kept.Phase >= KeptLeaving }
 
+// KeptFlags are the flags of a checkpoint at which all of a session's output has been sent.
+func (f *Front) KeptFlags(c *Client) (flags keep.Flags) {
+	if !f.MustAuthenticate(c) {
+		flags |= keep.LoggedIn
+	}
+	if c.Tracking != nil {
+		flags |= keep.Caches
+	}
+	switch {
+	case c.Block != nil || c.Multi != nil:
+		return flags
+	case c.Subs.Count() > 0:
+		return flags | keep.Listens
+	}
+	return flags | keep.Idle
+}
+
 // AppendCheckpoint appends the frames that end a batch of a kept session, whose connection has taken so many bytes.
 func (f *Front) AppendCheckpoint(b []byte, c *Client, taken uint64) []byte {
 	k := c.Kept
-	point := keep.Checkpoint{Taken: taken - k.Start}
-	if !f.MustAuthenticate(c) {
-		point.Flags |= keep.LoggedIn
+	if k.Cover != nil {
+		var isDone bool
+		if b, isDone = k.Cover.AppendAnchor(b, taken-k.Start); isDone {
+			k.described.residue.ID = 0 // The front port may have another state by now.
+			return b
+		}
 	}
-	if c.Tracking != nil {
-		point.Flags |= keep.Caches
-	}
+	point := keep.Checkpoint{Taken: taken - k.Start, Flags: f.KeptFlags(c)}
+	const atRest = keep.Idle | keep.Listens
 	switch {
 	case k.Phase == KeptResuming, k.Phase == KeptLeft:
 		return b
 	case c.Withholding(), !c.Movable():
+		point.Flags &^= atRest
 	case k.Phase == KeptLeaving:
 		b = append(b, k.Farewell...)
 		k.Phase, k.Farewell = KeptLeft, nil
-		point.Flags |= keep.Moved
-	case c.Block == nil && c.Multi == nil && c.Subs.Count() == 0:
+		point.Flags = point.Flags&^atRest | keep.Moved
+	case point.Flags.Has(keep.Idle):
 		if now := c.settings(); now != k.described {
 			k.described = now
 			b = keep.AppendFrame(b, keep.KindState, f.KeptState(c, HandOver{}))
 		}
-		point.Flags |= keep.Idle
-	case c.Block == nil && c.Multi == nil:
-		point.Flags |= keep.Listens
 	}
 	return point.Append(b)
 }

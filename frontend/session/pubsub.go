@@ -12,7 +12,13 @@ type PubSub struct {
 	Channels, Patterns, Shards Topics
 	Clients                    int      // clients with any subscription
 	Journal                    *Journal // It is nil except shortly after a planned failover with kept sessions.
+	Recorder                   Recorder // It is nil unless the server keeps messages for the subscribers of a primary that crashes.
 	encoded                    [4][]byte
+}
+
+// Recorder sees each message but for events. Its kind is Channel or Shard.
+type Recorder interface {
+	Record(kind Kind, channel, message []byte)
 }
 
 // Topics maps names to their subscribers.
@@ -119,6 +125,7 @@ func (c *Call) Subscribe(k Kind, name []byte) {
 			c.Front.PubSub.Clients++
 		}
 		n.add(c.Front.topics(k).add(name, cl))
+		cl.Subs.changes++
 	}
 	c.confirm(k, words[k].subscribe, name)
 }
@@ -148,6 +155,7 @@ func (f *Front) unsubscribe(c *Client, k Kind, name string) {
 		return
 	}
 	f.topics(k).remove(name, c)
+	c.Subs.changes++
 	if c.Subs.Count() == 0 {
 		f.PubSub.Clients--
 	}
@@ -184,6 +192,14 @@ func (c *Call) confirm(k Kind, word string, name []byte) {
 // Publish sends a message to a channel's subscribers and to those of every pattern that matches; it returns how many
 // got it.
 func (f *Front) Publish(channel, message []byte) int {
+	if r := f.PubSub.Recorder; r != nil {
+		r.Record(Channel, channel, message)
+	}
+	return f.PublishEvent(channel, message)
+}
+
+// PublishEvent is Publish for a keyspace event, which each server makes by itself.
+func (f *Front) PublishEvent(channel, message []byte) int {
 	f.PubSub.record(Channel, channel, message)
 	n := f.deliver(Channel, f.PubSub.Channels.byName[string(channel)], channel, message)
 	for _, t := range f.PubSub.Patterns.list {
@@ -196,6 +212,9 @@ func (f *Front) Publish(channel, message []byte) int {
 
 // PublishShard sends a message to a shard channel's subscribers.
 func (f *Front) PublishShard(channel, message []byte) int {
+	if r := f.PubSub.Recorder; r != nil {
+		r.Record(Shard, channel, message)
+	}
 	f.PubSub.record(Shard, channel, message)
 	return f.deliver(Shard, f.PubSub.Shards.byName[string(channel)], channel, message)
 }

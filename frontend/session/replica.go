@@ -44,6 +44,8 @@ type Replica struct {
 	// TakesUsers is the capability of replicate-acl. AwaitsUsers says that the replica was told that they will come.
 	TakesUsers, AwaitsUsers bool
 	KnowsRoles              bool // it understands roles among the users
+	// TakesReceipts says that the receipts of kept sessions may come between the commands of the stream.
+	TakesReceipts bool
 	// TakesStale says that a snapshot of a replica without a link will do, if no stream is to follow it.
 	TakesStale bool
 	// ShortLeases says that it understands a beat that asks for a lease of some length.

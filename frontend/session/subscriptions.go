@@ -1,14 +1,30 @@
 package session
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Subscriptions are the channels, patterns and shard channels that a client listens to. The zero value has none.
 type Subscriptions struct {
 	Channels, Patterns, Shards Set[string]
+
+	changes uint32 // It counts the subscriptions that have begun or ended, and wraps around.
 }
 
 // Count is the number of all subscriptions of every kind.
 func (s *Subscriptions) Count() int { return s.Channels.Len() + s.Patterns.Len() + s.Shards.Len() }
+
+// MayGetEvents reports whether a keyspace event could match one of the subscriptions.
+func (s *Subscriptions) MayGetEvents() bool {
+	const prefix = "__key"
+	isEvent := func(channel string) bool { return strings.HasPrefix(channel, prefix) }
+	mayMatch := func(pattern string) bool {
+		fixed := pattern[:literal([]byte(pattern))]
+		return isEvent(fixed) || strings.HasPrefix(prefix, fixed)
+	}
+	return slices.ContainsFunc(s.Channels.List(), isEvent) || slices.ContainsFunc(s.Patterns.List(), mayMatch)
+}
 
 // Set holds values in the order in which they were added; the last one takes the place of one that is removed. Most
 // sets have a single value, and there may be a million sets, so only long ones have a map.

@@ -111,6 +111,9 @@ func (k *Conns) After(c *netloop.Conn, cl *session.Client) {
 	case cl.CloseASAP, cl.Block != nil && !cl.CloseAfter:
 	case cl.CloseAfter:
 		k.Send(c, cl)
+	case cl.Covered() && cl.W.Len() > replyChunk: // Its front port holds all output back until the next anchor.
+		k.sendKept(c, cl)
+		k.front.CheckOutput(cl)
 	case cl.W.OwnLen() > replyChunk:
 		k.Send(c, cl)
 		k.front.CheckOutput(cl)
@@ -177,13 +180,13 @@ func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 		k.sendReleased(c, cl)
 		return
 	case k.front.Stow(cl):
-		k.announce(c, cl, n)
+		k.announce(c, cl, &cl.W, n)
 		if empty := c.SendShared(nil, cl.W.Shared); empty != nil {
 			c.Recycle(empty)
 		}
 		cl.W.Shared = nil
 	case len(cl.W.Shared) > 0:
-		k.announce(c, cl, n)
+		k.announce(c, cl, &cl.W, n)
 		cl.W.Buf = c.SendShared(cl.W.Buf, cl.W.Shared)
 		if cap(cl.W.Shared) == 1 { // A client that gets one large value at a time keeps the list.
 			cl.W.Shared = slices.Delete(cl.W.Shared, 0, 1)
@@ -191,7 +194,7 @@ func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 			cl.W.Shared = nil
 		}
 	case n > 0:
-		k.announce(c, cl, n)
+		k.announce(c, cl, &cl.W, n)
 		cl.W.Buf = c.Send(cl.W.Buf)
 	default:
 		return

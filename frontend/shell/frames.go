@@ -3,11 +3,15 @@ package shell
 import (
 	"valkey/frontend/keep"
 	"valkey/frontend/netloop"
+	"valkey/frontend/resp"
 	"valkey/frontend/session"
 )
 
-// announce precedes n bytes of a client's output. A kept session gets them as a frame.
-func (k *Conns) announce(c *netloop.Conn, cl *session.Client, n int) {
+// announce precedes a client's output of n bytes. A kept session gets it as a frame.
+func (k *Conns) announce(c *netloop.Conn, cl *session.Client, w *resp.Writer, n int) {
+	if cl.Covered() {
+		cl.Kept.Cover.Send(w)
+	}
 	if cl.Kept != nil && n > 0 {
 		k.frames = c.Send(keep.AppendHeader(k.frames, keep.KindData, n))
 	}
@@ -18,15 +22,30 @@ const gatheredMax = 1 << 10
 
 // sendKept is Send at the end of a kept session's part in a round. A checkpoint follows the replies.
 func (k *Conns) sendKept(c *netloop.Conn, cl *session.Client) {
-	n := cl.W.Len()
-	if n > 0 && n <= gatheredMax && len(cl.W.Shared) == 0 && cl.Kept.Phase != session.KeptResuming && !cl.Withholding() {
+	kept := cl.Kept
+	if kept.Arrival != nil {
+		kept.Arrival.Continue()
+	}
+	k.discardSpent(c, kept)
+	switch n := cl.W.Len(); {
+	case kept.Phase == session.KeptLosing:
+		k.Discard(c, cl)
+		k.frames, kept.Phase = keep.AppendHeader(k.frames, keep.KindLost, 0), session.KeptLeft
+	case n > 0 && n <= gatheredMax && len(cl.W.Shared) == 0 && kept.Phase != session.KeptResuming && !cl.Withholding():
+		if kept.Cover != nil {
+			kept.Cover.Send(&cl.W)
+		}
 		k.frames, cl.W.Buf = keep.AppendFrame(k.frames, keep.KindData, cl.W.Buf), cl.W.Buf[:0]
 		k.front.Replied(cl, n)
-	} else {
+	default:
 		k.Send(c, cl)
 	}
 	switch taken, exact := c.Taken(); {
 	case cl.Replica != nil: // Its stream goes to the socket without passing here.
+		if kept.Cover != nil {
+			kept.Cover.End()
+			k.discardSpent(c, kept)
+		}
 		k.frames, cl.Kept = keep.AppendHeader(k.frames, keep.KindRaw, 0), nil
 	case exact:
 		k.frames = k.front.AppendCheckpoint(k.frames, cl, taken)
@@ -34,4 +53,11 @@ func (k *Conns) sendKept(c *netloop.Conn, cl *session.Client) {
 		cl.CloseAfter = true
 	}
 	k.frames = c.Send(k.frames)
+}
+
+func (k *Conns) discardSpent(c *netloop.Conn, kept *session.Kept) {
+	if kept.Spent != nil {
+		c.Discard(kept.Spent)
+		kept.Spent = nil
+	}
 }

@@ -33,7 +33,7 @@ func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 		}
 	}
 	k.front.Replied(cl, released.Len())
-	k.announce(c, cl, released.Len())
+	k.announce(c, cl, &released, released.Len())
 	if empty := c.SendShared(released.Buf, released.Shared); empty != nil {
 		c.Recycle(empty)
 	}
@@ -86,6 +86,9 @@ func dropFront(w *resp.Writer, holds []session.Hold, n int) {
 
 // Discard forgets the output that is not queued for sending yet, and ends the use of the values in it.
 func (k *Conns) Discard(c *netloop.Conn, cl *session.Client) {
+	if cl.Kept != nil {
+		k.discardSpent(c, cl.Kept)
+	}
 	c.Discard(cl.W.Shared)
 	cl.W.Buf = nil
 	cl.W.Shared = nil

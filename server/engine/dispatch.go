@@ -182,6 +182,9 @@ func (e *Engine) finish(c *Call, mark int) {
 	if cl.Replica != nil {
 		e.closeIfReplied(cl, mark)
 	}
+	if cl.Covered() && !e.suspended.finishing {
+		cl.Kept.Cover.Finished()
+	}
 }
 
 // turnAway carries out a verdict other than Proceed on a client's command.

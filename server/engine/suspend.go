@@ -20,6 +20,8 @@ type suspendedCall struct {
 	yield func(struct{}) bool
 	// running is true while the coroutine executes, and so false while its command is suspended.
 	running bool
+	// finishing is true while a command that has yielded ends, and its reply is apart from the client's earlier output.
+	finishing bool
 	// call is nil unless the coroutine is in the middle of a command.
 	call *Call
 
@@ -198,10 +200,15 @@ func (e *Engine) resume() {
 		return
 	}
 	c.replyShift = len(s.saved.reply.Buf) - c.mark
+	s.finishing = true
 	e.finish(c, c.mark)
+	s.finishing = false
 	e.pop()
 	e.swapState(cl)
 	cl.W.Join(&s.saved.reply, c.mark)
+	if cl.Covered() {
+		cl.Kept.Cover.Finished()
+	}
 	s.saved = callState{}
 	e.EndBusy()
 	cl.Wake()

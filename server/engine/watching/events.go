@@ -68,7 +68,7 @@ func (v *Events) send(message []byte) {
 	if v.observers.WantPushes() {
 		v.front.PubSub.Listeners(v.channel, v.observers.Pushing)
 	}
-	v.front.Publish(v.channel, message)
+	v.front.PublishEvent(v.channel, message)
 }
 
 func appendChannel(b []byte, prefix string, db int) []byte {
