@@ -126,6 +126,9 @@ func (b *Barrier) Enable(a Access) {
 func (b *Barrier) refuseBlocked() {
 	fenced := b.access.Fenced
 	for cl := range b.server.Front.Clients.All {
+		if cl.Covered() {
+			continue
+		}
 		waits := cl.Block != nil && (cl.Block.Kind == session.BlockKeys || cl.Block.Kind == session.BlockReplicas)
 		if fenced && cl.OnlyWaits() {
 			b.server.Waiting.Abandon(cl)
@@ -133,6 +136,16 @@ func (b *Barrier) refuseBlocked() {
 			b.server.Front.Dismiss(cl)
 		}
 	}
+}
+
+// Refuses reports whether the primary refuses commands on data. Those of a session with receipts wait instead, as long
+// as it has its cover.
+func (b *Barrier) Refuses() bool { return b.on() && b.access.Refusal != nil }
+
+// Reconsider extends the refusal to the sessions that have lost their cover.
+func (b *Barrier) Reconsider() {
+	b.server.Pauses.Recheck()
+	b.refuseBlocked()
 }
 
 func (b *Barrier) allow(a Access) {

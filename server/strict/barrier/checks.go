@@ -89,7 +89,7 @@ func (b *Barrier) misleadsNobody(c *engine.Call, _ []engine.KeyName) bool {
 // awaitLease delays or refuses commands on data while the primary does not serve.
 func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 	switch {
-	case b.hasGrace(c.Client) && (subscribes(c) || publishes(c) || b.runsOnData(c)):
+	case b.sparesRefusal(c.Client) && (subscribes(c) || publishes(c) || b.runsOnData(c)):
 		return engine.Pause() // A client that gives up may repeat the command, which must not run then.
 	case b.access.Fenced && subscribes(c):
 		c.Front.Dismiss(c.Client)
@@ -104,6 +104,11 @@ func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 		c.Front.Dismiss(c.Client)
 	}
 	return engine.Refuse(b.access.Refusal)
+}
+
+// sparesRefusal reports whether a client's commands wait although the primary refuses.
+func (b *Barrier) sparesRefusal(cl *session.Client) bool {
+	return b.access.Refusal != nil && cl.Covered() || b.hasGrace(cl)
 }
 
 // subscribes reports whether a call begins a subscription that is not a sentinel's.

@@ -29,9 +29,9 @@ func (b *Barrier) followAccess(a Access) {
 	}
 }
 
-// hasGrace reports whether a client's commands wait although the primary refuses.
+// hasGrace reports whether a client has connected during the grace.
 func (b *Barrier) hasGrace(cl *session.Client) bool {
-	return b.server.Gates.Any(b.graced) && cl.ID > b.grace.lastID
+	return b.server.Gates.Any(b.graced) && cl.ID > b.grace.lastID && cl.Kept == nil
 }
 
 // endGrace has the commands that wait refused, once the grace is over.

@@ -140,6 +140,9 @@ func (b *Barrier) Commit(offset int64) {
 	}
 }
 
+// Committed is that offset. It is 0 on a server that is no primary in strict mode.
+func (b *Barrier) Committed() int64 { return b.committed }
+
 // Release ends a batch: it releases the replies that are committed.
 func (b *Barrier) Release() {
 	if b.releaseDue {
@@ -171,18 +174,21 @@ func (b *Barrier) releaseCommitted() {
 	})
 }
 
-// GiveUp turns every uncommitted reply into an error.
+// GiveUp turns every uncommitted reply into an error, but for those of sessions with receipts.
 func (b *Barrier) GiveUp() {
 	b.releaseCommitted()
-	for _, cl := range b.holding {
+	b.holding = slices.DeleteFunc(b.holding, func(cl *session.Client) bool {
+		if cl.Covered() {
+			return false
+		}
 		for _, h := range cl.Held.Holds {
 			if h.Mark > b.committed {
 				b.fail(cl, h)
 			}
 		}
 		cl.Held.Holds = nil
-	}
-	b.holding = nil
+		return true
+	})
 }
 
 // fail turns a held reply into an error. The client is sent away, as the server may no longer be the primary.
