@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 
 	"valkey/configs"
+	"valkey/frontend/mux"
 	"valkey/frontend/netloop"
 	"valkey/frontend/netloop/flow"
 	"valkey/frontend/session"
@@ -126,8 +127,8 @@ func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepar
 	switch {
 	case cl.CloseASAP:
 	case h.s.shutdown.Done: // the data is on its disk as it is: no write may be acknowledged any more
-		cl.CloseASAP = true
-	case cmd.Err == nil && sessions.Concerns(cl) && h.s.sessions.Take(conns, cmd.Conn, cl, cmd.Args):
+		cl.CloseASAP = !sessions.GiveUp(cl)
+	case sessions.Concerns(cl) && h.s.sessions.Take(conns, cmd, cl):
 	case cmd.Err == nil:
 		conns.Lend(cmd.Conn, cl)
 		h.s.engine.Execute(p)
@@ -151,6 +152,13 @@ func (h *handler) Closed(c *netloop.Conn) {
 	h.s.engine.Disconnect(cl)
 	h.s.conns.Discard(c, cl)
 	c.State = nil
+}
+
+// Note takes a ticket that a front port has released.
+func (h *handler) Note(ticket [mux.NoteBytes]byte) {
+	h.s.engine.Lock()
+	defer h.s.engine.Unlock()
+	h.s.sessions.Coverage.Release(ticket)
 }
 
 // Tick does the timed work of the first loop and says when it wants to be called next.

@@ -17,6 +17,7 @@ import (
 // follow makes the server a replica of another primary than now. handover is that of replica.Replica.Follow.
 func (s *Server) follow(address configs.HostPort, handover func(accepted bool)) {
 	s.dropTakeover()
+	s.sessions.Coverage.Following()
 	s.strict.Following()
 	s.replica.Follow(address, handover)
 	s.replica.Begin()
@@ -173,7 +174,7 @@ func (h host) Replication() engine.Replication {
 	return engine.Replication{
 		Primary: s.replica.Link(), Failover: string(s.failover.State()), SentBytes: s.primary.Traffic(),
 		WaitingPSync: s.primary.Reservations(), Discarded: discarded, ReadBytes: input, FileOffset: s.storage.Durable(),
-		Strict: s.strict.Status(), Stopping: s.shutdown.succession.Waiting(),
+		Receipts: s.sessions.Coverage.Status(), Strict: s.strict.Status(), Stopping: s.shutdown.succession.Waiting(),
 	}
 }
 

@@ -135,14 +135,15 @@ func New(o Options) (*Server, error) {
 	s.primary.Open(primary.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, Wake: s.loops.Wake, Pause: &s.pause,
 		Awaited: func() bool { return s.awaitsReplicas() || s.uploads.HoldsWrites() }, Users: &s.users,
+		Sessions: &s.sessions.Coverage,
 	})
 	s.uploads.Open(&s.storage, s.primary.DropAll)
 	s.replica.Open(replica.Options{
 		Context: s.ctx, Config: c, Engine: s.engine, Storage: &s.storage, Log: s.log, Version: s.facts.Version,
 		Certificates: s.certificates.Client, DropReplicas: s.primary.DropAll, Pause: &s.pause, Strict: &s.strict,
-		Users: &s.users, EndBatch: s.endBatch,
+		Users: &s.users, Sessions: &s.sessions.Coverage, EndBatch: s.endBatch,
 	})
-	s.sessions.Open(s.engine)
+	s.sessions.Open(sessions.Options{Engine: s.engine, Log: s.log, SendAside: s.primary.SendAside})
 	s.users.Open(aclsync.Options{Config: c, Engine: s.engine, Log: s.log, Announce: s.primary.AnnounceUsers})
 	if err := s.strict.Open(strict.Options{
 		Config: c, Engine: s.engine, Storage: &s.storage, FS: s.fs, Log: s.log, RunID: s.facts.RunID,

@@ -27,13 +27,14 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 	if e := s.engine; e.Config.Maxmemory > 0 {
 		s.heap.follow(now, e.Front.ClientMemory()-e.Store.Leased(), int(e.Config.Maxmemory))
 	}
-	s.sessions.Step(now)
+	sessionsMs := s.sessions.Step(now)
 	s.replica.Synced(s.storage.Durable())
 	quiet := s.failover.EndMs > 0 && !s.engine.Changes.Allows(change.Heartbeat) // the target would never catch up
 	handingOver := s.failover.State() == core.WaitingForSync
 	for _, ms := range [...]clock.Instant{
 		s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now, handingOver), s.users.Step(now),
 		s.primary.Feed(now, quiet), s.storage.SaveIfDue(now), s.shutdownCron(now), s.storage.TendLog(now), busMs,
+		sessionsMs,
 	} {
 		if ms > 0 && (nextMs == 0 || ms < nextMs) {
 			nextMs = ms

@@ -6,12 +6,25 @@ import (
 	"valkey/internal/hosts"
 )
 
+// Receipts says how the receipts of kept sessions stand.
+type Receipts struct {
+	// Covered counts the live sessions that get receipts.
+	Covered int
+	// Sessions counts those that have receipts in the server's table, and Bytes is the table's size.
+	Sessions, Bytes int
+	// Recovered and Unproven count the sessions that have come from a lost server with requests, by their fate.
+	Recovered, Unproven uint64
+}
+
 // Replication is how replication stands at a moment, as far as only the shell knows.
 type Replication struct {
 	// Primary is nil on a primary.
 	Primary *PrimaryLink
 	// Strict is nil in asynchronous mode.
 	Strict *StrictStatus
+
+	// Receipts are those of kept sessions, in strict mode.
+	Receipts Receipts
 
 	// Stopping is true while the server waits for a successor before it shuts down.
 	Stopping bool

@@ -16,8 +16,9 @@ type follower struct {
 	client *session.Client
 	conn   *netloop.Conn
 	outlet *repl.Outlet
-	reader *repl.Reader // its place in the stream; nil before its snapshot begins
-	users  *usersFeed   // around reader, once that is sent to a replica that takes users
+	reader *repl.Reader  // its place in the stream; nil before its snapshot begins
+	sealed *sealedReader // This is around reader, once that is sent to a replica that takes receipts.
+	users  *usersFeed    // around reader, once that is sent to a replica that takes users
 
 	// While its copy is made and sent.
 	transfer *transfer // nil for one that goes through the data file
@@ -45,7 +46,12 @@ func (f *follower) Behind() (bytes, blocks int) {
 	if f.reader == nil {
 		return 0, 0
 	}
-	return f.reader.Behind()
+	bytes, blocks = f.reader.Behind()
+	if r := f.asideReader(); r != nil {
+		messages, _ := r.Behind()
+		bytes += messages
+	}
+	return bytes, blocks
 }
 
 // Taken is how much it was sent.

@@ -23,15 +23,16 @@ import (
 
 // Options are what a Primary needs.
 type Options struct {
-	Config  *configs.Config
-	Engine  *engine.Engine
-	Storage *persist.Storage
-	FS      vfs.FS
-	Log     *shell.Log
-	Wake    func()       // has the first loop tick soon; from any goroutine
-	Pause   *shell.Pause // where a test stops the process, when a copy has been sent
-	Awaited func() bool  // whether clients wait for a full sync, which is not delayed then
-	Users   Users
+	Config   *configs.Config
+	Engine   *engine.Engine
+	Storage  *persist.Storage
+	FS       vfs.FS
+	Log      *shell.Log
+	Wake     func()       // has the first loop tick soon; from any goroutine
+	Pause    *shell.Pause // where a test stops the process, when a copy has been sent
+	Awaited  func() bool  // whether clients wait for a full sync, which is not delayed then
+	Users    Users
+	Sessions Sessions
 }
 
 // Primary is the server as those see it who copy it. The engine lock guards it; all methods want that.
@@ -39,6 +40,7 @@ type Primary struct {
 	Options
 	core    core.Primary
 	history *repl.History
+	aside   *repl.Aside // It is nil until the server has made receipts.
 
 	copies       map[*core.Copy]*transfer // that go straight to replicas, until they are written
 	reservations map[uint64]*reservation  // by the client that gets the snapshot
@@ -49,6 +51,7 @@ type Primary struct {
 	nextSecondMs clock.Instant
 	quiet        bool  // see Feed
 	usersDue     bool  // see AnnounceUsers
+	asideDue     bool  // Messages have been sealed that the replicas were not told to pull.
 	progress     bool  // a replica, or the append-only file, has got further
 	grownTo      int64 // where the stream ended at the last look
 	inFile       int64 // where the append-only file was
@@ -72,6 +75,9 @@ func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 		p.nextSecondMs = nowMs + 1000
 		p.second()
 		h.Age()
+		if p.aside != nil {
+			p.aside.Age()
+		}
 	}
 	if n := p.Storage.Jobs.Ended(); n != p.ended {
 		p.ended = n
@@ -83,7 +89,8 @@ func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 	if p.usersDue {
 		p.sendUsers()
 	}
-	if h.TakeGrown() {
+	if hasMessages, hasGrown := p.seal(), h.TakeGrown(); hasMessages || hasGrown || p.asideDue {
+		p.asideDue = false
 		p.pull()
 	}
 	h.Trim()
@@ -254,6 +261,9 @@ func (p *Primary) Dropped(cl *session.Client) {
 	f.conn.SetSource(nil)
 	if f.reader != nil && !p.postpone(cl.ID) {
 		p.history.End(f.reader)
+	}
+	if r := f.asideReader(); r != nil {
+		p.aside.End(r)
 	}
 	f.endCopy()
 	p.step(core.Gone{F: &f.Follower})

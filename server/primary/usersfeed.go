@@ -18,7 +18,7 @@ type Users interface {
 // usersFeed is the stream for a replica that understands replicate-acl: a repl.Feed that puts the users between two of
 // its commands. At most one message waits. A later one takes its place, as users may arrive early but never late.
 type usersFeed struct {
-	reader     *repl.Reader
+	reader     streamReader
 	knowsRoles bool // the replica does
 
 	sending []byte                    // the rest of a message; of the goroutine that pulls
@@ -77,14 +77,22 @@ func (f *usersFeed) Sent(n int) {
 
 // feedStream has a replica sent the stream from its reader's place on, with the users in front if it takes them.
 func (p *Primary) feedStream(f *follower) {
-	var feed repl.Feed = f.reader
+	var reader streamReader = f.reader
+	if f.TakesReceipts {
+		f.sealed = p.sealReader(f)
+		reader = f.sealed
+	}
+	var feed repl.Feed = reader
 	if f.TakesUsers {
-		f.users = &usersFeed{reader: f.reader, knowsRoles: f.KnowsRoles}
+		f.users = &usersFeed{reader: reader, knowsRoles: f.KnowsRoles}
 		if _, shares := p.Users.Offer(); shares || f.AwaitsUsers {
 			f.users.stopAt(f.reader.Offset())
 			f.users.fill(p.Users)
 		}
 		feed = f.users
+	}
+	if f.TakesReceipts {
+		feed = &asideFeed{reader: f.sealed, stream: feed, logUntil: -1}
 	}
 	if f.Codec != envelope.None {
 		p.Log.Notef("The stream to replica %s is compressed with %s", f.Name, f.Codec)

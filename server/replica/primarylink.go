@@ -57,6 +57,7 @@ type primaryLink struct {
 
 	live        bool // all that came before the replica could take it has been executed
 	awaitsUsers bool // the primary's users have yet to come; until then the link is not up, and acknowledges for no set
+	receipts    receipting
 }
 
 // run follows the primary until there is another one.
@@ -210,7 +211,7 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		who = link.Introduction{
 			User: c.Primaryuser, Password: c.Primaryauth, Address: c.ReplicaAnnounceIp, Port: c.Port, Version: r.Version,
 			Offset: link.NoOffset, DualChannel: c.DualChannelReplicationEnabled, Failover: f.handover != nil,
-			Users: true, Codecs: f.codecs,
+			Users: true, Receipts: !c.ClusterEnabled, Codecs: f.codecs,
 		}
 		if ended := r.Strict.Ended(); !ended.IsZero() {
 			who.Ended = ended.String()

@@ -34,6 +34,7 @@ type Options struct {
 	Pause        *shell.Pause       // where a test stops the process, before a stream is asked for
 	EndBatch     func()             // It does what follows from a batch's changes, under the engine lock.
 	Strict       Strict
+	Sessions     Sessions
 	Users        Users
 }
 

@@ -23,7 +23,7 @@ func (f *primaryLink) begin(l *link.Link) error {
 		r, e := f.r, f.r.Engine
 		cl := &session.Client{Replays: true}
 		cl.Link = &primaryConn{conn: l.Conn(), client: cl, wake: f.wake, ahead: &f.ahead, killed: f.noteDown}
-		f.down = false
+		f.down, f.receipts = false, receiptsUnknown
 		e.Front.Connect(cl)
 		e.Stats.Connections--                 // nobody connected to this server
 		cl.User, cl.Authenticated = nil, true // it may do everything
@@ -101,7 +101,7 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 				return errLinkKilled
 			}
 			f.ahead = int64(len(f.held) + len(b.Raw) - done + b.Pending)
-			n, size := f.hold(b.Commands[at:], b.Raw[done:])
+			n, size := f.holdAll(b.Commands[at:], b.Raw[done:])
 			if f.client == nil { // CLUSTER SETSLOT in the stream has given the server another primary
 				return errReplaced
 			}
@@ -189,28 +189,51 @@ func (f *primaryLink) sendSyncAck(l *link.Link, v syncAck) error {
 // holdMax is how long a batch keeps others from the data.
 const holdMax = 300 * time.Microsecond
 
-// hold runs commands for a while and adds what they were to the history. It returns their number and size. One that has
-// to wait is not among them: the engine runs it when the wait is over, and it is counted then.
-func (f *primaryLink) hold(cmds []link.Command, raw []byte) (n, size int) {
-	e, cl := f.r.Engine, f.client
-	if e.StepStream() {
-		return 0, 0
-	}
+// holdAll runs commands for a while, and takes the messages about kept sessions between them. It returns the number and
+// the size of both.
+func (f *primaryLink) holdAll(cmds []link.Command, raw []byte) (n, size int) {
+	e := f.r.Engine
 	start := e.Front.Monotonic()
+	for {
+		for ; n < len(cmds) && isAside(cmds[n].Argv); n++ {
+			f.takeAside(cmds[n].Argv)
+			size += cmds[n].Size
+		}
+		if e.StepStream() {
+			return n, size
+		}
+		ran, ranSize := f.hold(cmds[n:], raw[size:], start)
+		n, size = n+ran, size+ranSize
+		if n == len(cmds) || !isAside(cmds[n].Argv) || f.client == nil || f.client.CloseASAP ||
+			e.Front.Duration(start) >= holdMax {
+			return n, size
+		}
+	}
+}
+
+// hold runs commands up to the next such message, for a while from start on, and adds what they were to the history. It
+// returns their number and size. One that has to wait is not among them: the engine runs it when the wait is over, and
+// it is counted then.
+func (f *primaryLink) hold(cmds []link.Command, raw []byte, start int64) (n, size int) {
+	e, cl := f.r.Engine, f.client
 	whole := 0 // bytes of raw up to the end of a command outside of transactions, or of a transaction
-	for n < len(cmds) && cl.Block == nil && !cl.CloseASAP && f.client != nil {
+	for n < len(cmds) && !isAside(cmds[n].Argv) && cl.Block == nil && !cl.CloseASAP && f.client != nil {
 		if n > 0 && e.Front.Duration(start) >= holdMax {
 			break
 		}
 		ahead := cmds[n:min(len(cmds), n+engine.PrepareWindow)]
 		f.window = f.window[:0]
-		for i := range ahead {
+		for i := 0; i < len(ahead) && !isAside(ahead[i].Argv); i++ {
 			f.window = append(f.window, engine.Prepared{Client: cl, Argv: ahead[i].Argv, Size: ahead[i].Size})
 		}
 		e.Prepare(f.window)
 		for i := range f.window {
 			idle := keepsAlive(f.window[i].Argv)
+			if f.receipts != receiptsCome {
+				f.noteForeign(!idle)
+			}
 			if len(f.window[i].Argv) > 0 && !f.waited {
+				f.r.history.SetAhead(len(f.held) + size)
 				e.Execute(&f.window[i])
 			}
 			cl.W.Buf = cl.W.Buf[:0] // a primary wants no replies

@@ -1,10 +1,8 @@
 package sessions
 
 import (
+	"bytes"
 	"encoding/json"
-	"fmt"
-	"math/rand/v2"
-	"strconv"
 
 	"valkey/frontend/keep"
 	"valkey/frontend/netloop"
@@ -21,28 +19,47 @@ func Concerns(cl *session.Client) bool { return cl.Kept != nil || cl.BytesIn == 
 
 // Take sees a request before the engine does, and reports whether it has dealt with it. The handshake is no command:
 // it has to work before a login, inside MULTI and under any ACL.
-func (k *Keeper) Take(conns *shell.Conns, conn *netloop.Conn, cl *session.Client, argv [][]byte) (taken bool) {
-	kept, isOurs := cl.Kept, string(argv[0]) == keep.Command
+func (k *Keeper) Take(conns *shell.Conns, cmd *netloop.Command, cl *session.Client) (taken bool) {
+	kept, conn := cl.Kept, cmd.Conn
 	switch {
+	case kept != nil && kept.Phase == session.KeptLive:
+		return k.watch(cmd, cl)
+	case cmd.Err != nil:
+		return false
 	case kept == nil:
-		return isOurs && k.greet(conn, cl, argv[1:])
-	case kept.Phase == session.KeptLive:
-		return k.watch(cl, argv)
+		return string(cmd.Args[0]) == keep.Command && k.greet(conn, cl, cmd.Args[1:])
+	}
+	a, _ := kept.Arrival.(*arrival)
+	switch {
+	case a == nil || a.isParked:
+		refuse(conn, cl, keep.ErrState)
 	case k.isReplica(), k.engine.Busy():
 		refuse(conn, cl, keep.ErrNotPrimary)
 	case kept.Failed:
 		refuse(conn, cl, keep.ErrCommand)
-	case isOurs && len(argv) == 2:
-		conns.Discard(conn, cl)
-		if err := k.resume(cl, argv[1]); err != nil {
-			refuse(conn, cl, err)
-		} else {
-			accept(conn, cl)
-		}
+	case string(cmd.Args[0]) != keep.Command:
+		return k.isNeedlessHello(cmd.Args)
 	default:
-		return k.isNeedlessHello(argv)
+		conns.Discard(conn, cl)
+		if err := k.endState(a, cmd.Args[1:]); err != nil {
+			refuse(conn, cl, err)
+		}
 	}
 	return true
+}
+
+// endState takes the residue of a state, or the request without arguments that follows it in a recovery.
+func (k *Keeper) endState(a *arrival, args [][]byte) error {
+	switch r := a.recovery; {
+	case r == nil && len(args) == 1:
+		return k.resume(a, args[0])
+	case r != nil && len(args) == 1:
+		r.residue = bytes.Clone(args[0])
+		return nil
+	case r != nil && len(args) == 0:
+		return k.resume(a, r.residue)
+	}
+	return keep.ErrState
 }
 
 // isNeedlessHello recognizes a HELLO that sets nothing, on a server that lacks the command. Release 0.5.0 puts one into
@@ -52,57 +69,19 @@ func (k *Keeper) isNeedlessHello(argv [][]byte) bool {
 		k.engine.Front.Commands.NameOf("hello") != "hello"
 }
 
-// greet answers the first request of a front port, or leaves it to be refused as an unknown command.
-func (k *Keeper) greet(conn *netloop.Conn, cl *session.Client, args [][]byte) bool {
-	if k.engine.Config.ClusterEnabled || len(args) < 2 || string(args[0]) != keep.Version {
-		return false
-	}
-	switch word := string(args[1]); {
-	case len(args) == 2 && (word == keep.New || word == keep.Resume):
-		k.begin(conn, cl, word)
-		return true
-	case len(args) == 3 && word == keep.Link:
-		return share(conn, cl, args[2])
-	}
-	return false
-}
-
-// share makes a link of a connection. A replica does so too, as it refuses each session by itself.
-func share(conn *netloop.Conn, cl *session.Client, word []byte) bool {
-	number, err := strconv.ParseUint(string(word), 10, 32)
-	if err != nil || !conn.MayShare() {
-		return false
-	}
-	conn.Send(fmt.Appendf(nil, "%s%d\r\n", keep.LinkOK, conn.Loop().ActiveLoops()))
-	conn.Share(uint32(number))
-	cl.CloseAfter = true
-	return true
-}
-
-// begin answers the greeting of a session that is new, or about to resume.
-func (k *Keeper) begin(conn *netloop.Conn, cl *session.Client, word string) {
-	front := &k.engine.Front
-	cl.Kept = &session.Kept{Process: k.process, Origin: conn.Origin()}
-	front.LogInDefault(cl) // A login by the front port's certificate is not its clients'.
-	if unannounced := k.engine.Gates.Any(k.failingOver) && !k.used; unannounced || k.isReplica() {
-		refuse(conn, cl, keep.ErrNotPrimary)
-		return
-	}
-	k.used = true
-	if word == keep.Resume {
-		conn.Send([]byte(keep.OK))
-		return
-	}
-	for !front.Clients.Renumber(cl, idMin+rand.Uint64N(idEnd-idMin)) {
-		continue
-	}
-	accept(conn, cl)
-}
-
-func accept(conn *netloop.Conn, cl *session.Client) {
+// accept makes a session live, and covers it if it takes receipts.
+func (k *Keeper) accept(conn *netloop.Conn, cl *session.Client) {
 	conn.Send([]byte(keep.OK))
-	cl.Kept.Phase = session.KeptLive
-	cl.Kept.Start, _ = conn.Taken()
+	kept, c := cl.Kept, &k.Coverage
+	kept.Phase, kept.Arrival = session.KeptLive, nil
+	kept.Start, _ = conn.Taken()
+	switch {
+	case kept.WaitMs == 0:
+	case c.canCover():
+		c.cover(cl)
+	default:
+		c.uncovered = true
+	}
 }
 
 func refuse(conn *netloop.Conn, cl *session.Client, why error) {
@@ -111,22 +90,49 @@ func refuse(conn *netloop.Conn, cl *session.Client, why error) {
 }
 
 // resume completes a session whose commands have all succeeded.
-func (k *Keeper) resume(cl *session.Client, residue []byte) error {
-	e, kept := k.engine, cl.Kept
+func (k *Keeper) resume(a *arrival, residue []byte) error {
+	e, cl := k.engine, a.client
 	var r session.Residue
 	if json.Unmarshal(residue, &r) != nil || r.ID < idMin || r.ID >= idEnd || r.Reply > session.ReplySkip {
 		return keep.ErrState
 	}
+	if err := k.admit(a, &r); err != nil {
+		return err
+	}
+	if !e.Front.Clients.Renumber(cl, r.ID) { // Its earlier connection to this server is about to end.
+		return keep.ErrNotPrimary
+	}
+	k.restore(cl, &r)
+	k.accept(a.conn, cl)
+	if a.recovery != nil {
+		k.Coverage.complete(a.recovery, cl)
+	}
+	k.invalidate(cl, r)
+	if a.recovery == nil && cl.Subs.Count() > 0 {
+		e.Front.Replay(cl)
+	}
+	return nil
+}
+
+// admit says why a session cannot continue on this server, or returns nil.
+func (k *Keeper) admit(a *arrival, r *session.Residue) error {
+	e, isProven := k.engine, a.recovery != nil && a.recovery.isProven
 	before, end := e.History.Second()
 	seamless := r.History == before && r.Offset == end-1 // This server has taken over exactly where the session left.
 	switch {
-	case r.History == "" && r.Process == k.process:
+	case !isProven && r.History == "" && r.Process == k.process:
 		return keep.ErrClosed
-	case cl.Subs.Count() > 0 && (!seamless || e.Front.PubSub.Journal == nil):
+	case a.recovery != nil:
+		return k.Coverage.check(a.recovery, a.client, r.ID)
+	case a.client.Subs.Count() > 0 && (!seamless || e.Front.PubSub.Journal == nil):
 		return keep.ErrMessages
-	case !e.Front.Clients.Renumber(cl, r.ID): // Its earlier connection to this server is about to end.
-		return keep.ErrNotPrimary
 	}
+	return nil
+}
+
+// restore sets what no command does.
+func (k *Keeper) restore(cl *session.Client, r *session.Residue) {
+	e, kept := k.engine, cl.Kept
 	cl.Reply, cl.DirtyCAS = r.Reply, r.Watched
 	if cl.Multi != nil && r.Aborted {
 		cl.Multi.Dirty = true
@@ -138,11 +144,6 @@ func (k *Keeper) resume(cl *session.Client, residue []byte) error {
 	if r.WaitMs > 0 {
 		kept.DeadlineMs = e.Now().AddMs(r.WaitMs)
 	}
-	k.invalidate(cl, r)
-	if cl.Subs.Count() > 0 {
-		e.Front.Replay(cl)
-	}
-	return nil
 }
 
 // invalidate empties the client's cache, of which this server knows nothing. With a redirection either of the two
@@ -163,9 +164,23 @@ func (k *Keeper) invalidate(cl *session.Client, r session.Residue) {
 	}
 }
 
-// watch precedes each request of a live session. It closes one that asks for a promise about writes which may be lost.
-func (k *Keeper) watch(cl *session.Client, argv [][]byte) (closed bool) {
-	kept := cl.Kept
+// watch precedes each request of a live session. It closes one that asks for a promise about writes which may be lost,
+// or that may be repeating what no receipt shows.
+func (k *Keeper) watch(request *netloop.Command, cl *session.Client) (closed bool) {
+	kept, argv := cl.Kept, request.Args
+	end, _ := request.Conn.Taken()
+	kept.RequestEnd = end - kept.Start
+	kept.RequestStart = kept.RequestEnd - uint64(request.Size)
+	if cl.Multi == nil {
+		kept.MultiStart = kept.RequestStart
+	}
+	if request.Err != nil {
+		return false
+	}
+	if kept.RequestStart < kept.Doubtful && actsOutsideStream(k.engine.Front.Commands, cl, argv) {
+		cl.CloseAfter = true
+		return true
+	}
 	if kept.DeadlineUsed {
 		kept.DeadlineMs = 0
 	}

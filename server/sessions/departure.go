@@ -81,12 +81,22 @@ func (k *Keeper) handOver(cl *session.Client) bool {
 	kept.Farewell = keep.AppendFrame(nil, keep.KindState, e.Front.KeptState(cl, at))
 	if b := cl.Block; b != nil {
 		kept.Farewell = keep.AppendFrame(kept.Farewell, keep.KindWaiting, resp.AppendCommand(nil, b.Argv...))
-		e.Waiting.Remove(cl, b)
 	}
-	kept.Phase = session.KeptLeaving
+	if v := coverOf(cl); v != nil {
+		v.drop()
+	}
+	leave(e, cl, session.KeptLeaving)
+	return true
+}
+
+// leave has a session do nothing more on this server.
+func leave(e *engine.Engine, cl *session.Client, phase session.KeptPhase) {
+	if cl.Block != nil {
+		e.Waiting.Remove(cl, cl.Block)
+	}
+	cl.Kept.Phase = phase
 	e.Front.UnsubscribeAll(cl)
 	e.Front.Untrack(cl)
-	return true
 }
 
 // repeatable reports whether a command that waits has done nothing that would matter if it ran again elsewhere.

@@ -173,6 +173,8 @@ func capability(c *engine.Call, r *session.Replica, word []byte) {
 		r.TakesStale = true
 	case "short-leases":
 		r.ShortLeases = true
+	case "receipts":
+		r.TakesReceipts = true
 	case "acl-roles":
 		r.KnowsRoles = true
 	case "skip-rdb-checksum":

@@ -1,0 +1,120 @@
+package sessions
+
+import (
+	"bytes"
+	"slices"
+
+	"valkey/frontend/command"
+	"valkey/frontend/keep"
+	"valkey/frontend/session"
+	"valkey/server/sessions/receipts"
+)
+
+// recovery is a session whose server was lost, between its greeting and the end of its state.
+type recovery struct {
+	question *keep.Recovery
+	key      receipts.Key
+	found    receipts.Finding
+	isProven bool   // Without proof, only an idle session continues.
+	user     string // This user has made the receipt, if there is one.
+	residue  []byte // It is nil until the state has brought it.
+}
+
+// mayRecover reports whether the table's answers are final: the members have all that the server has inherited, and no
+// other server can lead.
+func (c *Coverage) mayRecover() bool { return c.canCover() && c.barrier().Serves() && !c.Engine.Busy() }
+
+// find looks a session up. It reports false if the answer has to wait for a commit.
+func (c *Coverage) find(r *recovery) (isFinal bool) {
+	if v := c.covers[r.key]; v != nil { // Only the link was lost. What it still brings must not run.
+		c.Engine.Front.Kill(v.client)
+	}
+	c.Flush()
+	r.found, r.isProven = c.table.Find(r.key, r.question, c.Engine.History.Offset())
+	if !r.isProven {
+		r.found = receipts.Finding{}
+		return true
+	}
+	if !c.isCommitted(r.found.Offset) {
+		return false
+	}
+	if sealed := r.found.State; sealed != nil {
+		r.user, r.found.State, r.isProven = unseal(r.question.Ticket, sealed)
+		r.found.Replies = bytes.Clone(r.found.Replies)
+	}
+	return true
+}
+
+// outcome answers the greeting.
+func (r *recovery) outcome() []byte {
+	o := keep.Outcome{Ran: r.found.Ran, StateBytes: uint64(len(r.found.State))}
+	return append(o.Append(nil), r.found.State...)
+}
+
+// check decides whether a session whose state has run may continue.
+func (c *Coverage) check(r *recovery, cl *session.Client, id uint64) error {
+	front := &c.Engine.Front
+	switch {
+	case r.found.State != nil && (front.MustAuthenticate(cl) || cl.User.Name() != r.user):
+		return keep.ErrCommand
+	case cl.Subs.Count() > 0 && (!r.isProven || !c.backlog.has(r.found.Offset)):
+		return keep.ErrMessages
+	}
+	if earlier := front.Clients.ByID(id); earlier != nil {
+		if v := coverOf(earlier); v != nil && v.former == r.key { // The front port has given that try up.
+			front.Kill(earlier)
+		}
+	}
+	return nil
+}
+
+// complete gives a live session the output that it has missed.
+func (c *Coverage) complete(r *recovery, cl *session.Client) {
+	kept := cl.Kept
+	kept.Doubtful -= min(kept.Doubtful, r.found.Ran)
+	if r.found.State == nil && r.question.WaitMs > 0 {
+		kept.DeadlineMs = c.Engine.Now().AddMs(int64(min(r.question.WaitMs, waitMsMax)))
+	}
+	if v := coverOf(cl); v != nil {
+		v.former = r.key
+	}
+	cl.W.Raw(r.found.Replies)
+	if cl.Subs.Count() > 0 {
+		c.backlog.redeliver(cl, r.found.Offset)
+	}
+	if !r.question.Idle {
+		c.recovered++
+	}
+}
+
+// waitMsMax keeps a forged time from overflowing a deadline.
+const waitMsMax = 1 << 50
+
+// harmlessAdmin are the administrative commands that change nothing.
+var harmlessAdmin = []string{
+	"acl|getuser", "acl|list", "acl|users", "client|list", "commandlog|get", "commandlog|len", "config|get", "lastsave",
+	"latency|doctor", "latency|graph", "latency|histogram", "latency|history", "latency|latest", "module|list", "role",
+	"slowlog|get", "slowlog|len",
+}
+
+// actsOutsideStream reports whether a request may have an effect that no receipt shows. Such a request must not be run
+// again: a SHUTDOWN would stop the successor too.
+func actsOutsideStream(catalog *command.Catalog, cl *session.Client, argv [][]byte) bool {
+	cmd, known := catalog.Find(argv)
+	switch {
+	case !known:
+		return false
+	case !cmd.Is("exec") || cl.Multi == nil:
+		return cl.Multi == nil && isExternal(cmd)
+	}
+	for queued := range cl.Multi.Queue.All {
+		if cmd, known := catalog.Find(queued); known && isExternal(cmd) {
+			return true
+		}
+	}
+	return false
+}
+
+func isExternal(cmd *command.Decl) bool {
+	return cmd.Is("migrate") || cmd.Flags.Has(command.Admin) && !slices.Contains(harmlessAdmin, cmd.FullName)
+}

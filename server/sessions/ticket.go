@@ -1,0 +1,46 @@
+package sessions
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"crypto/sha256"
+
+	"valkey/frontend/keep"
+	"valkey/frontend/resp"
+	"valkey/server/sessions/receipts"
+)
+
+func newTicket() (t keep.Ticket) {
+	rand.Read(t[:]) // It never fails.
+	return t
+}
+
+func keyOf(t keep.Ticket) receipts.Key {
+	sum := sha256.Sum256(t[:])
+	return receipts.Key(sum[:len(receipts.Key{})])
+}
+
+// cipherOf cannot fail, as a ticket has the length of a key.
+func cipherOf(t keep.Ticket) cipher.AEAD {
+	block, _ := aes.NewCipher(t[:])
+	aead, _ := cipher.NewGCMWithRandomNonce(block)
+	return aead
+}
+
+// seal hides a session's state, with its passwords, from all who lack the ticket. The user is the one that it leads to.
+func seal(t keep.Ticket, user string, state []byte) []byte {
+	return cipherOf(t).Seal(nil, nil, resp.AppendCommand(nil, []byte(user), state), nil)
+}
+
+func unseal(t keep.Ticket, sealed []byte) (user string, state []byte, ok bool) {
+	plain, err := cipherOf(t).Open(nil, nil, sealed, nil)
+	if err != nil {
+		return "", nil, false
+	}
+	words, _, _ := new(resp.Parser).Next(plain, nil, &resp.Limits{BulkMax: len(plain)})
+	if len(words) != 2 {
+		return "", nil, false
+	}
+	return string(words[0]), words[1], true
+}
