@@ -25,6 +25,7 @@ var (
 	errNoLinks = errors.New("the server knows no links")
 	errRetired = errors.New("the server takes no new session on this link")
 	errSilent  = errors.New("the server does not answer")
+	errSuspect = errors.New("a request has been outstanding in two crashes, and may be their cause")
 	errStuck   = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
 )
 

@@ -36,7 +36,11 @@ func (s *session) tickFarewell() {
 	if !s.isAtRest(keep.Idle) { // An idle session has no backlog, and loses little without a hand-over.
 		quietSince = max(quietSince, s.carrier.progress())
 	}
-	if now-quietSince >= farewellMax || now-f.began >= backlogMax {
+	patience := farewellMax
+	if s.isRecoverable() {
+		patience = coveredFarewellMax
+	}
+	if now-quietSince >= patience || now-f.began >= backlogMax {
 		s.move()
 	}
 }

@@ -95,7 +95,7 @@ func (k *keeper) askForSessions(r *route, from entry, limit time.Duration) error
 	w, err := k.dialLink(r, linkKey{entry: from, config: config}, limit)
 	if errors.Is(err, errNoLinks) {
 		w, err = k.dialWire(r, from, config, limit, func(server io.ReadWriter) error {
-			answer, err := request(server, greetingFor(nil))
+			answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.New))
 			if err != nil || answer == keep.OK {
 				return err
 			}
@@ -106,14 +106,6 @@ func (k *keeper) askForSessions(r *route, from entry, limit time.Duration) error
 		w.drop()
 	}
 	return err
-}
-
-// greetingFor returns the first request of a session. The state is nil for a new one.
-func greetingFor(state []byte) []byte {
-	if state == nil {
-		return resp.AppendCommand(nil, keep.Command, keep.Version, keep.New)
-	}
-	return resp.AppendCommand(nil, keep.Command, keep.Version, keep.Resume)
 }
 
 // request sends something, and returns the line that answers it. It may read beyond that line.

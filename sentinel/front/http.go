@@ -14,7 +14,7 @@ type stats struct {
 	detached atomic.Int64 // These sessions have no server now.
 	links    atomic.Int64 // So many shared links are open.
 
-	refused, moved, closed, switches atomic.Int64
+	refused, moved, recovered, closed, switches atomic.Int64
 }
 
 // addRoutes makes a web server the front port's.
@@ -51,6 +51,8 @@ func (f *port) metrics(web.Request) web.Reply {
 	m.Counter("front_primary_changes_total", "Changes of the primary's address.", value(&s.switches))
 	m.Counter("front_refused_clients_total", "New clients that were turned away.", value(&s.refused))
 	m.Counter("front_moved_sessions_total", "Times that a session has resumed on another process.", value(&s.moved))
+	m.Counter("front_recovered_sessions_total", "Times that a busy session has outlasted a crash.",
+		value(&s.recovered))
 	m.Counter("front_closed_sessions_total", "Sessions that have ended with their server's connection.", value(&s.closed))
 	return m.Reply()
 }

@@ -50,7 +50,14 @@ func (s *session) finish() {
 		return
 	}
 	stats := s.loop.keeper.port.stats
+	if s.phase == live {
+		s.deliverHeld(s.held.Unread())
+		if point := &s.frames.Checkpoint; point.Receipts > 0 || point.Taken != s.sent || point.Flags.Has(keep.Waits) {
+			s.release(s.frames.Ticket)
+		}
+	}
 	s.endTry()
+	s.confirmAt = 0
 	if s.isCounted {
 		stats.sessions.Add(-1)
 		if s.search != nil {
@@ -89,6 +96,7 @@ func (s *session) close() {
 		s.client.endOutput()
 	}
 	s.client.drop()
+	s.account()
 	s.phase = closed
 	s.loop.keeper.port.stats.clients.Add(-1)
 }

@@ -28,6 +28,14 @@ const (
 	strangerMax     = 64 << 10  // This is readMax and keep.CarriedMax for a client that has not logged in.
 	refusalBytesMax = 2 << 10   // So much of a server's refusal is read.
 
+	// A session holds heldAnywayMax bytes of replies back for an anchor, and more only while those of its loop have no more
+	// than surplusMax beyond that.
+	heldAnywayMax = 256 << 10
+	surplusMax    = 256 << 20
+	// An anchor is confirmed after confirmAfter if the session has written, or has got more than unconfirmedMax bytes.
+	confirmAfter   = 100 * time.Millisecond
+	unconfirmedMax = 4 << 10
+
 	looksMax    = 4   // A turn asks so many more times what is ready, before it writes to the links.
 	linksMax    = 128 // Sessions are spread over so many of a server's loops at most.
 	resumingMax = 64  // A session that is not busy waits while so many of its loop resume over links.
@@ -38,6 +46,8 @@ const (
 	farewellMax   = time.Second
 	progressBytes = 16 << 10
 	backlogMax    = time.Minute
+	// This replaces farewellMax for a session that can do without a hand-over.
+	coveredFarewellMax = 10 * time.Millisecond
 
 	handshakeMax = 10 * time.Second      // A client's TLS handshake may take so long.
 	abandonAfter = time.Second / 2       // A client that has hung up after so long without a server has given up.

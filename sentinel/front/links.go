@@ -21,10 +21,10 @@ type links struct {
 }
 
 // carry returns a way to the primary for a session: a stream of a link, unless the server knows none.
-func (all *links) carry(s *session) carrier {
+func (all *links) carry(s *session, takesLinks bool) carrier {
 	l := all.loop
 	config := l.keeper.certificates.toServer(s.entry.certified)
-	if !l.route.takesLinks() {
+	if !takesLinks {
 		return newOwnLink(s, config)
 	}
 	key := linkKey{entry: s.entry, config: config, number: all.nextNumber()}

@@ -33,6 +33,7 @@ type loop struct {
 	sweepAt time.Duration
 	drain   *drainPlan // It is nil until a drain begins.
 
+	surplus  int // The sessions hold so many bytes of replies beyond heldAnywayMax each; see session.account.
 	blocks   bytequeue.Pool
 	input    []byte // Every wire reads into it.
 	outgoing []byte // A connection of a session's own collects its requests in it.

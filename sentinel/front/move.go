@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"valkey/frontend/keep"
+	"valkey/frontend/mux"
 	"valkey/internal/bytequeue"
 )
 
@@ -45,29 +46,63 @@ func (s *session) serverLost(why error) {
 func (s *session) move() {
 	point, isStale := s.frames.Checkpoint, s.farewell != nil
 	untaken, handedOver := s.sent-point.Taken, point.Flags.Has(keep.Moved)
-	isIdle := point.Flags.Has(keep.Idle) && untaken == 0
+	isIdle, isRecoverable := point.Flags.Has(keep.Idle) && untaken == 0, s.isRecoverable()
 	switch {
-	case s.endIsSent && !handedOver:
+	case s.endIsSent && !handedOver && (!isRecoverable || s.ending == mux.GivenUp):
 		s.finish()
 		return
-	case untaken > uint64(s.requests.Retained()) || !handedOver && !isIdle:
+	case untaken+point.Replay > uint64(s.requests.Retained()) || !handedOver && !isIdle && !isRecoverable:
 		s.loop.keeper.port.stats.closed.Add(1)
 		s.finish()
 		return
 	}
 	s.leaveServer()
-	s.rewind()
 	s.phase, s.search = resting, &search{pause: dialPause}
+	s.confirmAt = 0
+	s.requests.Rewind()
+	s.doubtful = s.behindCheckpoint(s.doubtful)
+	if isRecoverable {
+		s.search.recovery = s.newRecovery(isIdle)
+	}
+	s.rewind()
 	s.loop.keeper.port.stats.detached.Add(1)
-	if point.Flags.Has(keep.Moved|keep.Caches) || s.isBusy() {
+	if !isIdle || point.Flags.Has(keep.Caches) || s.isBusy() {
 		s.search.waitsSince = s.loop.now
 	}
-	if handedOver && !isStale { // The sentinels are about to name the successor.
+	if (handedOver || s.frames.Lost) && !isStale { // The sentinels are about to name the successor.
 		s.search.due = s.loop.now + askPeriod
 		s.loop.keepTime(s)
 	} else {
 		s.seek()
 	}
+}
+
+// recovery is what a session needs to continue from its anchor.
+type recovery struct {
+	question keep.Recovery
+	replay   []byte // These requests complete the state.
+	suspect  uint64 // Two lost servers have been sent so many of the first bytes of the requests.
+}
+
+// newRecovery drops all that has come behind the anchor. The requests must have been rewound.
+func (s *session) newRecovery(isIdle bool) *recovery {
+	blocks, sent := &s.loop.blocks, s.behindCheckpoint(s.sent)
+	r := &recovery{question: *keep.RecoveryOf(&s.frames), suspect: min(s.doubtful, sent)}
+	r.question.Idle = isIdle
+	r.replay = s.requests.AppendNext(nil, int(s.frames.Checkpoint.Replay))
+	s.requests.Retain(blocks, 0)
+	s.held.Clear(blocks)
+	s.doubtful = max(s.doubtful, sent)
+	return r
+}
+
+// behindCheckpoint turns a position in the input of the last server into one in that of the next. It is 0 for a position
+// that the last checkpoint has passed.
+func (s *session) behindCheckpoint(position uint64) uint64 {
+	if taken := s.frames.Checkpoint.Taken; position > taken {
+		return uint64(len(s.frames.Waiting)) + position - taken
+	}
+	return 0
 }
 
 func (s *session) leaveServer() {
@@ -77,10 +112,9 @@ func (s *session) leaveServer() {
 	s.carrier, s.farewell = nil, nil
 }
 
-// rewind makes all that the next server has to get unread: the command that was waiting, and what was not taken.
+// rewind puts the command that was waiting in front of the requests that were not taken, which are unread again.
 func (s *session) rewind() {
 	s.sent, s.endIsSent = 0, false
-	s.requests.Rewind()
 	if len(s.frames.Waiting) == 0 {
 		return
 	}

@@ -3,6 +3,8 @@ package front
 import (
 	"crypto/tls"
 	"time"
+
+	"valkey/frontend/keep"
 )
 
 // ownLink is the carrier of a session on a server that knows no links: a connection of its own.
@@ -75,6 +77,7 @@ func (o *ownLink) leave() {
 	}
 }
 
+func (o *ownLink) release(keep.Ticket)     {}
 func (o *ownLink) distrust()               {}
 func (o *ownLink) progress() time.Duration { return o.meter.at }
 func (o *ownLink) window() int             { return readMax }

@@ -1,7 +1,6 @@
 package front
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"time"
@@ -19,20 +18,9 @@ type search struct {
 	trouble    error         // The last try has failed for this reason.
 	isListed   bool          // The session is in one of the mover's queues.
 
+	recovery *recovery // It is nil unless the session has lost its server on an anchor.
+
 	handshake
-}
-
-// handshake is a session's part of the handshake in package keep.
-type handshake struct {
-	unsent []byte
-	state  []byte // It is sent only once the server has understood the greeting. Any other would run its commands.
-	answer []byte // This much of the present answer has come.
-}
-
-func (h *handshake) appendNext(b []byte, limit int) []byte {
-	n := min(limit, len(h.unsent))
-	b, h.unsent = append(b, h.unsent[:n]...), h.unsent[n:]
-	return b
 }
 
 // begin has a new session look for its first server. Its client has waited for some time already.
@@ -78,12 +66,16 @@ func (s *session) try() {
 		s.fail(errors.New(l.route.why))
 		return
 	}
+	if r := search.recovery; r != nil && !r.question.Idle && !l.route.takesLinks() {
+		s.fail(keep.ErrUnproven)
+		return
+	}
 	s.phase, search.due = greeting, l.now+l.keeper.port.options.Wait
-	search.handshake = handshake{unsent: greetingFor(s.frames.State), state: s.frames.State}
+	search.handshake = s.newHandshake(l.route.takesLinks())
 	if s.isCounted {
 		l.mover.resuming++
 	}
-	s.carrier = l.links.carry(s)
+	s.carrier = l.links.carry(s, search.hasTerms)
 }
 
 // endTry gives up the handshake that is under way, if there is one.
@@ -92,33 +84,16 @@ func (s *session) endTry() {
 		s.loop.mover.resuming--
 	}
 	s.leaveServer()
+	s.held.Clear(&s.loop.blocks)
 	s.phase = resting
 }
 
-// takeAnswer takes bytes of the handshake, and returns those that follow its end.
-func (s *session) takeAnswer(b []byte) (rest []byte) {
-	h := &s.search.handshake
-	line, rest, isWhole := bytes.Cut(b, []byte("\n"))
-	h.answer = append(h.answer, line[:min(len(line), refusalBytesMax-len(h.answer))]...)
-	if !isWhole && len(h.answer) < refusalBytesMax {
-		return nil
-	}
-	switch answer := string(h.answer) + "\n"; {
-	case answer != keep.OK:
-		s.fail(refusalOf(answer))
-	case h.state != nil:
-		*h = handshake{unsent: h.state}
-	default:
-		s.arrive()
-		return rest
-	}
-	return nil
-}
-
-// arrive makes a session live that its server has accepted.
-func (s *session) arrive() {
+// arrive makes a session live that its server has accepted, and gives the client the first replies.
+func (s *session) arrive(replies []byte) {
 	l, stats := s.loop, s.loop.keeper.port.stats
+	h, r := &s.search.handshake, s.search.recovery
 	l.mover.trouble = nil
+	s.release(s.frames.Ticket)
 	if s.hasGivenUp() {
 		s.finish()
 		return
@@ -132,6 +107,29 @@ func (s *session) arrive() {
 		stats.sessions.Add(1)
 	}
 	s.enter(live)
+	s.frames = h.frames
+	s.anchors, s.confirmed = 0, confirmation{}
+	s.skip(h.outcome.Ran)
+	s.deliver(replies)
+	if r != nil && r.suspect > h.outcome.Ran {
+		s.abandon(errSuspect)
+		return
+	}
+	if r != nil && !r.question.Idle {
+		stats.recovered.Add(1)
+	}
+	s.followCheckpoint()
+}
+
+// skip drops the first bytes of the requests, which a lost server has run.
+func (s *session) skip(bytes uint64) {
+	s.doubtful -= min(s.doubtful, bytes)
+	for left := int(bytes); left > 0; {
+		n := min(left, len(s.requests.Peek()))
+		s.requests.Advance(n)
+		left -= n
+	}
+	s.requests.Retain(&s.loop.blocks, 0)
 }
 
 // enter begins a phase in which the session needs neither a search nor the frames of its last server.

@@ -11,8 +11,9 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// session is a client whose connection outlasts its servers. This file has its traffic, farewell.go and move.go its way
-// from a server, search.go its way to the next, and leaving.go its end.
+// session is a client whose connection outlasts its servers. This file has its traffic, anchor.go the replies that
+// it holds back, farewell.go and move.go its way from a server, search.go and greeting.go its way to the next, and
+// leaving.go its end.
 //
 // Every event changes the session's state and ends in settle, which derives what it sends and waits for.
 type session struct {
@@ -26,6 +27,9 @@ type session struct {
 	// The unread requests have yet to be sent. The retained ones are the last of those that were sent and not taken.
 	requests bytequeue.Queue
 	sent     uint64 // The present server has been sent so many bytes since the handshake.
+	doubtful uint64 // A lost server has been sent so many of the first of those bytes, and may have died of them.
+
+	anchoring
 
 	phase       phase
 	search      *search // It is nil unless the session is looking for a server.
@@ -62,6 +66,8 @@ type carrier interface {
 	settle()
 	// leave ends the carrier, which reports nothing more.
 	leave()
+	// release tells the server that a ticket is of no more use.
+	release(keep.Ticket)
 	// distrust keeps further sessions from taking the same way.
 	distrust()
 	// progress is the last time at which the server was seen to work off a backlog.
@@ -189,18 +195,29 @@ func (s *session) receive(b []byte) {
 
 // forward passes the replies in a piece of the server's frames on.
 func (s *session) forward(piece []byte) {
+	ticket := s.frames.Ticket
 	replies, err := s.frames.Decode(piece)
-	point := s.frames.Checkpoint
-	if len(replies) > 0 {
-		s.client.write(replies)
+	if s.frames.Ticket != ticket {
+		s.release(ticket)
 	}
-	if err != nil || point.Taken > s.sent {
+	s.deliver(replies)
+	if err != nil {
+		s.finish()
+		return
+	}
+	s.followCheckpoint()
+}
+
+func (s *session) followCheckpoint() {
+	point := &s.frames.Checkpoint
+	if point.Taken > s.sent {
 		s.finish()
 		return
 	}
 	s.loggedIn = s.loggedIn || point.Flags.Has(keep.LoggedIn)
-	s.requests.Retain(&s.loop.blocks, int(s.sent-point.Taken))
-	if point.Flags.Has(keep.Moved) {
+	s.requests.Retain(&s.loop.blocks, int(s.sent-point.Taken+point.Replay))
+	s.followAnchor()
+	if point.Flags.Has(keep.Moved) || s.frames.Lost {
 		s.move()
 	} else {
 		s.wasIdle = point.Flags.Has(keep.Idle)
@@ -218,6 +235,7 @@ func (s *session) settle() {
 	if s.phase == closing {
 		s.linger()
 	}
+	s.account()
 	if s.phase == closed {
 		return
 	}
@@ -245,5 +263,5 @@ func (s *session) tick() bool {
 		s.tickDrain()
 	}
 	s.settle()
-	return s.search != nil || s.farewell != nil || s.closesAt != 0 || s.leavesAt != 0
+	return s.search != nil || s.farewell != nil || s.closesAt != 0 || s.leavesAt != 0 || s.confirmAt != 0
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"valkey/frontend/keep"
 	"valkey/frontend/mux"
 	"valkey/internal/sockets"
 )
@@ -80,7 +81,8 @@ func (k *sharedLink) serve(readable bool) {
 func (k *sharedLink) take(f *mux.Frame) error {
 	t := k.streams[f.Stream]
 	switch {
-	case f.Stream > k.lastID, f.Kind == mux.KindOpen, f.Kind == mux.KindEnd:
+	case f.Stream > k.lastID, f.Kind == mux.KindOpen, f.Kind == mux.KindEnd, f.Kind == mux.KindConfirm,
+		f.Kind == mux.KindNote:
 		return mux.ErrFrame
 	case t == nil:
 	case f.Kind == mux.KindData:
@@ -169,8 +171,13 @@ func (t *stream) Served() { t.session.settle() }
 func (t *stream) settle() {
 	s, k := t.session, t.link
 	hasNews := k.outbox.Replenish(&t.account, s.client.unsent.Unread(), s.window())
+	sends := s.hasUnsent() && !t.account.Stalled()
+	if anchors, isDue := s.takeConfirmation(sends || hasNews); isDue {
+		k.outbox.Confirm(&t.account, anchors)
+		hasNews = true
+	}
 	switch {
-	case s.hasUnsent() && !t.account.Stalled():
+	case sends:
 		k.outbox.Schedule(&t.account, s.requests.Unread())
 	case s.takeEnd():
 		k.outbox.End(&t.account, s.ending)
@@ -178,6 +185,11 @@ func (t *stream) settle() {
 		return
 	}
 	k.loop.links.queue(k)
+}
+
+func (t *stream) release(ticket keep.Ticket) {
+	t.link.outbox.Note(ticket)
+	t.link.loop.links.queue(t.link)
 }
 
 func (t *stream) leave() {
