@@ -18,8 +18,8 @@ type Coverage struct {
 	Spent   []resp.Shared // An earlier cover has kept these parts. The connection has to discard them.
 }
 
-// Cover makes the receipts and anchors of one session. Send and AppendAnchor run on the connection's loop, and need only
-// the shared lock for a client that is Plain.
+// Cover makes the receipts and anchors of one session. Send and AppendAnchor run on the connection's loop, and need
+// only the shared lock for a client that is Plain.
 type Cover interface {
 	// Finished follows each command that the exclusive lock runs, once its reply is in the client's writer.
 	Finished()

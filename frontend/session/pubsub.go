@@ -12,7 +12,7 @@ type PubSub struct {
 	Channels, Patterns, Shards Topics
 	Clients                    int      // clients with any subscription
 	Journal                    *Journal // It is nil except shortly after a planned failover with kept sessions.
-	Recorder                   Recorder // It is nil unless the server keeps messages for the subscribers of a primary that crashes.
+	Recorder                   Recorder // It is nil unless the server keeps recent messages for a crash.
 	encoded                    [4][]byte
 }
 

@@ -28,8 +28,8 @@ const (
 	strangerMax     = 64 << 10  // This is readMax and keep.CarriedMax for a client that has not logged in.
 	refusalBytesMax = 2 << 10   // So much of a server's refusal is read.
 
-	// A session holds heldAnywayMax bytes of replies back for an anchor, and more only while those of its loop have no more
-	// than surplusMax beyond that.
+	// A session holds heldAnywayMax bytes of replies back for an anchor, and more only while those of its loop have no
+	// more than surplusMax beyond that.
 	heldAnywayMax = 256 << 10
 	surplusMax    = 256 << 20
 	// An anchor is confirmed after confirmAfter if the session has written, or has got more than unconfirmedMax bytes.

@@ -96,8 +96,8 @@ func (s *session) newRecovery(isIdle bool) *recovery {
 	return r
 }
 
-// behindCheckpoint turns a position in the input of the last server into one in that of the next. It is 0 for a position
-// that the last checkpoint has passed.
+// behindCheckpoint turns a position in the input of the last server into one in that of the next. It is 0 for a
+// position that the last checkpoint has passed.
 func (s *session) behindCheckpoint(position uint64) uint64 {
 	if taken := s.frames.Checkpoint.Taken; position > taken {
 		return uint64(len(s.frames.Waiting)) + position - taken

@@ -57,8 +57,8 @@ func (r *sealedReader) Next(limit int) []byte {
 	return b[:min(int64(len(b)), max(r.until-r.Offset(), 0))]
 }
 
-// asideFeed is the stream for a replica that takes receipts. It sends the messages of a seal, then the stream up to that
-// seal, and so on. All fields belong to the goroutine that pulls.
+// asideFeed is the stream for a replica that takes receipts. It sends the messages of a seal, then the stream up to
+// that seal, and so on. All fields belong to the goroutine that pulls.
 type asideFeed struct {
 	reader *sealedReader
 	stream repl.Feed // This is the reader, or the users around it.
@@ -143,8 +143,8 @@ func (f *asideFeed) gather() {
 	}
 }
 
-// SendAside sends a message, which is made of parts, to the replicas that take receipts. The first one precedes all that
-// the stream gets from now on, and each later one all that it has got since the last batch.
+// SendAside sends a message, which is made of parts, to the replicas that take receipts. The first one precedes all
+// that the stream gets from now on, and each later one all that it has got since the last batch.
 func (p *Primary) SendAside(parts ...[]byte) {
 	p.openAside()
 	p.aside.Add(parts...)

@@ -27,8 +27,8 @@ type position struct {
 	state         *receipts.State
 }
 
-// anchorAgeMs is the age from which an idle session's anchor is replaced. A table cannot vouch for an anchor that is older
-// than a receipt which has expired.
+// anchorAgeMs is the age from which an idle session's anchor is replaced. A table cannot vouch for an anchor that is
+// older than a receipt which has expired.
 const anchorAgeMs = receipts.AgeMaxMs / 5
 
 // AppendAnchor implements session.Cover.

@@ -36,7 +36,7 @@ type Coverage struct {
 	expiryMs  clock.Instant
 	outage    outage
 
-	leftAt  int64    // The server was demoted at this offset, and its replicas still have active tables. It is 0 otherwise.
+	leftAt  int64    // Unless it is 0, the server was demoted at this offset and its replicas have active tables.
 	scripts [][]byte // A replica has yet to import these words.
 
 	recovered, unproven uint64 // See engine.Receipts.
@@ -210,8 +210,8 @@ func (c *Coverage) promoted() {
 	}
 }
 
-// Following precedes the end of the server's time as a primary. The successor knows the outcome of what is not committed
-// by now, so such sessions go to it at once.
+// Following precedes the end of the server's time as a primary. The successor knows the outcome of what is not
+// committed by now, so such sessions go to it at once.
 func (c *Coverage) Following() {
 	if !c.isLeading() {
 		return

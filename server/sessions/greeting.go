@@ -112,8 +112,8 @@ func (a *arrival) Continue() {
 	a.isParked = false
 }
 
-// mustWait reports whether the greeting has come before the server can give the session an anchor. Only a recovery needs
-// that. Any other session is taken after half of its time, so that a server which never serves can say why.
+// mustWait reports whether the greeting has come before the server can give the session an anchor. Only a recovery
+// needs that. Any other session is taken after half of its time, so that a server which never serves can say why.
 func (a *arrival) mustWait() bool {
 	c, waitMs := &a.keeper.Coverage, a.client.Kept.WaitMs
 	switch {
