@@ -216,10 +216,10 @@ bench: build ## Go benchmarks; the server under load, beside an empty one, VALKE
 # What a fleet runs: ours, or the programs in VALKEY=<folder>.
 FLEET := go run ./tools/fleet -bin $(if $(VALKEY),$(abspath $(VALKEY)),bin -http -shipped) $(if $(filter-out 0,$(STRICT)),-strict) $(ARGS)
 
-.PHONY: fleet-tool up down status failover-demo maintenance-demo
+.PHONY: fleet-tool up down status failover-demo maintenance-demo crash-demo
 fleet-tool:
 	@go build -v -o /dev/null ./tools/fleet $(PROGRESS)
-up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas, three sentinels and a front port here, in .fleet/ (STRICT=1: in strict mode)
+up: $(if $(VALKEY),,build) fleet-tool ## start a primary, two replicas, three sentinels and a front port here, in .fleet/ (STRICT=1: in strict mode, with quick detection)
 	@$(FLEET) up
 status: ## say who is what in the fleet
 	@$(FLEET) status
@@ -227,6 +227,8 @@ failover-demo: $(if $(VALKEY),,build) fleet-tool ## kill the fleet's primary und
 	@$(FLEET) failover-demo
 maintenance-demo: build fleet-tool ## restart each of the fleet's servers under ordinary clients, and count their errors
 	@$(FLEET) maintenance
+crash-demo: build fleet-tool ## kill the primary of a temporary strict fleet under ordinary clients, and count errors, losses and doubles
+	@go run ./tools/fleet -bin bin $(ARGS) crash-demo
 down: ## stop the fleet and the cluster; the data stays (ARGS=-clean removes it)
 	@$(FLEET) down
 	@$(if $(wildcard .cluster),go run ./tools/fleet -dir .cluster $(ARGS) down)

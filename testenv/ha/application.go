@@ -29,22 +29,22 @@ const (
 	popMax    = 5 * time.Second
 )
 
-// Application uses go-redis for a queue with a blocked worker, and for a channel with a subscriber.
+// Application uses go-redis for a queue with a blocked worker, and for a channel with a subscriber or for a counter.
 // After an error it continues with the next number.
 type Application struct {
 	Flows []*Flow
 
 	client       *redis.Client
-	subscription *redis.PubSub
+	subscription *redis.PubSub // It is nil without a channel.
+	pause        time.Duration // It lies between two requests of a producer.
 	cancel       context.CancelFunc
 	running      sync.WaitGroup
 }
 
-// client has the library's defaults, but no retries at the front port, where they would hide a closed connection.
-// Without them, a reply that a busy machine delays must not count as an error.
+// client has the library's defaults.
 func (f *Fleet) client(route Route) (*redis.Client, error) {
 	if route == ByFront {
-		return redis.NewClient(&redis.Options{Addr: f.Front.Addr, MaxRetries: -1, ReadTimeout: testenv.Patience}), nil
+		return redis.NewClient(&redis.Options{Addr: f.Front.Addr}), nil
 	}
 	addrs := f.SentinelAddrs()
 	o, err := redis.ParseFailoverURL(
@@ -55,9 +55,18 @@ func (f *Fleet) client(route Route) (*redis.Client, error) {
 	return redis.NewFailoverClient(o), nil
 }
 
-// StartApplication starts one, which runs until Stop.
+// clientWithoutRetries is client, but has no retries at the front port, where they would hide a closed connection.
+// Without them, a reply that a busy machine delays must not count as an error.
+func (f *Fleet) clientWithoutRetries(route Route) (*redis.Client, error) {
+	if route == ByFront {
+		return redis.NewClient(&redis.Options{Addr: f.Front.Addr, MaxRetries: -1, ReadTimeout: testenv.Patience}), nil
+	}
+	return f.client(route)
+}
+
+// StartApplication starts one with a queue and a channel, which runs until Stop.
 func (f *Fleet) StartApplication(ctx context.Context, route Route) (*Application, error) {
-	client, err := f.client(route)
+	client, err := f.clientWithoutRetries(route)
 	if err != nil {
 		return nil, err
 	}
@@ -66,19 +75,13 @@ func (f *Fleet) StartApplication(ctx context.Context, route Route) (*Application
 	queue, channel := NewFlow("go-redis queue"), NewFlow("go-redis channel")
 	a := &Application{
 		Flows: []*Flow{queue, channel}, client: client, subscription: client.Subscribe(ctx, key), cancel: cancel,
+		pause: sendEvery,
 	}
 	if _, err := a.subscription.ReceiveTimeout(ctx, testenv.Patience); err != nil {
 		a.Stop()
 		return nil, fmt.Errorf("ha: subscribe by the %s: %w", route, err)
 	}
-	a.produce(ctx, queue, func(n int) error { return client.RPush(ctx, key, n).Err() })
-	a.consume(ctx, queue, func() (int, error) {
-		popped, err := client.BLPop(ctx, popMax, key).Result()
-		if err != nil {
-			return 0, err
-		}
-		return strconv.Atoi(popped[1])
-	})
+	a.runQueue(ctx, queue, key)
 	a.produce(ctx, channel, func(n int) error { return client.Publish(ctx, key, n).Err() })
 	a.consume(ctx, channel, func() (int, error) {
 		message, err := a.subscription.ReceiveMessage(ctx)
@@ -90,15 +93,62 @@ func (f *Fleet) StartApplication(ctx context.Context, route Route) (*Application
 	return a, nil
 }
 
+// StartBusyApplication starts one with a queue and a counter, which has a request under way at almost any time. Every
+// option of the library has its default. It runs until Stop.
+func (f *Fleet) StartBusyApplication(ctx context.Context, route Route) (*Application, error) {
+	client, err := f.client(route)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	queue, counter := NewFlow("go-redis queue"), NewFlow("go-redis counter")
+	a := &Application{Flows: []*Flow{queue, counter}, client: client, cancel: cancel}
+	a.runQueue(ctx, queue, "ha:"+rand.Text())
+	a.runCounter(ctx, counter, "ha:"+rand.Text())
+	return a, nil
+}
+
+func (a *Application) runQueue(ctx context.Context, flow *Flow, key string) {
+	a.produce(ctx, flow, func(n int) error { return a.client.RPush(ctx, key, n).Err() })
+	a.consume(ctx, flow, func() (int, error) {
+		popped, err := a.client.BLPop(ctx, popMax, key).Result()
+		if err != nil {
+			return 0, err
+		}
+		return strconv.Atoi(popped[1])
+	})
+}
+
+// runCounter lets a number arrive as often as its increment has taken effect. Each increment that has failed since the
+// last reply explains one step more.
+func (a *Application) runCounter(ctx context.Context, flow *Flow, key string) {
+	var last, failed int64
+	a.produce(ctx, flow, func(n int) error {
+		count, err := a.client.Incr(ctx, key).Result()
+		if err != nil {
+			failed++
+			return err
+		}
+		if count > last {
+			for range max(count-last-failed, 1) {
+				flow.Received(n)
+			}
+		}
+		last, failed = count, 0
+		return nil
+	})
+}
+
 func (a *Application) produce(ctx context.Context, flow *Flow, send func(n int) error) {
 	a.running.Go(func() {
 		for n := 1; ctx.Err() == nil; n++ {
 			if err := send(n); err != nil {
 				flow.Failed(err.Error())
+				<-time.After(sendEvery)
 			} else {
 				flow.Sent(n)
+				<-time.After(a.pause)
 			}
-			<-time.After(sendEvery)
 		}
 	})
 }
@@ -120,7 +170,9 @@ func (a *Application) consume(ctx context.Context, flow *Flow, receive func() (i
 // Stop closes the connections. The flows record that as errors, so their outcomes are read first.
 func (a *Application) Stop() {
 	a.cancel()
-	_ = a.subscription.Close()
+	if a.subscription != nil {
+		_ = a.subscription.Close()
+	}
 	_ = a.client.Close()
 	a.running.Wait()
 }

@@ -36,6 +36,14 @@ type Outcome struct {
 // Flawless reports whether there was nothing to notice but a pause.
 func (o Outcome) Flawless() bool { return o.Lost == 0 && o.Doubled == 0 && len(o.Errors) == 0 }
 
+// Plus returns the outcome of two flows together.
+func (o Outcome) Plus(p Outcome) Outcome {
+	return Outcome{
+		Received: o.Received + p.Received, Lost: o.Lost + p.Lost, Doubled: o.Doubled + p.Doubled,
+		Pause: max(o.Pause, p.Pause), Errors: slices.Concat(o.Errors, p.Errors),
+	}
+}
+
 // NewFlow returns a flow in which nothing has happened.
 func NewFlow(name string) *Flow { return &Flow{Name: name, received: map[int]int{}} }
 

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+
+	"github.com/redis/go-redis/v9"
+
+	"valkey/testenv/ha"
+)
+
+const (
+	crashes = 3
+	// applicationsPerRoute is enough for each crash to meet commands that have run and are unanswered.
+	applicationsPerRoute = 8
+)
+
+// crashDemo kills the primary of a strict fleet again and again, and counts what applications notice of it. The fleet
+// is its own, because that of `make up` may not be strict. Its folder stays only after a failure.
+func crashDemo(ctx context.Context, o options) (err error) {
+	redis.SetLogger(silent{})
+	if o.dir, err = os.MkdirTemp("", "valkey-crash-demo-"); err != nil {
+		return err
+	}
+	o.port = 0
+	o.strict, o.shipped = true, true
+	f, err := ha.Create(o.dir, o.fleet())
+	if err == nil {
+		err = crashUnderClients(ctx, f)
+		err = errors.Join(err, f.Kill(syscall.SIGKILL, f.All()...))
+	}
+	if err != nil {
+		return fmt.Errorf("%w\nthe logs are in %s", err, o.dir)
+	}
+	return os.RemoveAll(o.dir)
+}
+
+func crashUnderClients(ctx context.Context, f *ha.Fleet) error {
+	fmt.Println("starting a strict fleet and a front port, as `make up STRICT=1` does ...")
+	if err := f.Start(f.All()...); err != nil {
+		return err
+	}
+	if _, err := awaitService(ctx, f, nil); err != nil {
+		return err
+	}
+	var flows []routedFlow
+	for _, route := range []ha.Route{ha.ByFront, ha.BySentinels} {
+		for range applicationsPerRoute {
+			application, err := f.StartBusyApplication(ctx, route)
+			if err != nil {
+				return err
+			}
+			defer application.Stop()
+			flows = append(flows, flowsOf(application, route)...)
+		}
+	}
+	fmt.Print("clients at their default settings use queues (RPUSH, BLPOP) and counters (INCR)\n\n")
+	primary, err := awaitService(ctx, f, flows)
+	if err != nil {
+		return err
+	}
+	for range crashes {
+		victim := primary
+		if err := f.Kill(syscall.SIGKILL, victim); err != nil {
+			return err
+		}
+		if err := errors.Join(awaitFlows(ctx, flows), f.Start(victim)); err != nil {
+			return err
+		}
+		if primary, err = awaitService(ctx, f, flows); err != nil {
+			return err
+		}
+		fmt.Printf("killed %s, the primary, with SIGKILL; %s leads\n", victim.Name, primary.Name)
+	}
+	return reportFlows(flows, "crashes")
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+// routedFlow is a flow with the route of its clients.
+type routedFlow struct {
+	*ha.Flow
+	route ha.Route
+}
+
+func flowsOf(application *ha.Application, route ha.Route) (flows []routedFlow) {
+	for _, flow := range application.Flows {
+		flows = append(flows, routedFlow{flow, route})
+	}
+	return flows
+}
+
+// awaitService waits until the fleet is whole and every flow moves.
+func awaitService(ctx context.Context, f *ha.Fleet, flows []routedFlow) (primary *ha.Node, err error) {
+	ctx, cancel := context.WithTimeout(ctx, healthyMax)
+	defer cancel()
+	if err := testenv.Pause(ctx, warmUp); err != nil {
+		return nil, err
+	}
+	if primary, err = f.AwaitHealthy(ctx); err != nil {
+		return nil, err
+	}
+	return primary, awaitFlows(ctx, flows)
+}
+
+// awaitFlows waits until every flow moves.
+func awaitFlows(ctx context.Context, flows []routedFlow) error {
+	for _, flow := range flows {
+		if err := flow.Await(ctx); err != nil {
+			return fmt.Errorf("by the %s: %w", flow.route, err)
+		}
+	}
+	return nil
+}
+
+// reportFlows prints one row for all flows of a route and a name. It fails if the front port has not hidden the events.
+func reportFlows(flows []routedFlow, events string) (err error) {
+	type group struct {
+		route ha.Route
+		name  string
+	}
+	var groups []group
+	outcomes := map[group]ha.Outcome{}
+	for _, flow := range flows {
+		g := group{flow.route, flow.Name}
+		if _, known := outcomes[g]; !known {
+			groups = append(groups, g)
+		}
+		outcomes[g] = outcomes[g].Plus(flow.Outcome())
+	}
+	const row = "%-10v  %-16v  %8v  %6v  %4v  %7v  %13v\n"
+	fmt.Printf("\n"+row, "through", "clients", "received", "errors", "lost", "doubled", "longest pause")
+	for _, g := range groups {
+		o := outcomes[g]
+		fmt.Printf(row, g.route, g.name, o.Received, len(o.Errors), o.Lost, o.Doubled,
+			fmt.Sprint(o.Pause.Milliseconds(), " ms"))
+		if g.route == ha.ByFront && !o.Flawless() {
+			err = errors.Join(err, fmt.Errorf("the front port has not hidden the %s from the %s; its first errors: %q",
+				events, g.name, o.Errors[:min(len(o.Errors), 3)]))
+		}
+	}
+	return err
+}
