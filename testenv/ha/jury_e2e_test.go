@@ -1,0 +1,268 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"valkey/testenv"
+	"valkey/testenv/ha"
+)
+
+const (
+	// pacePerConnection keeps the load of a jury the same, whatever its size.
+	pacePerConnection = 750 * time.Microsecond
+	// eagerPace is that of the first witness of each habit.
+	eagerPace = 25 * time.Millisecond
+	// dawdleTime is how long a slow reader leaves a reply unread.
+	dawdleTime = 30 * time.Millisecond
+	// findingsShown is how many findings of each habit and verdict a test prints.
+	findingsShown = 2
+)
+
+// jury is the witnesses of one fleet. It judges by their replies and by the final data alone.
+type jury struct {
+	t         *testing.T
+	ctx       context.Context
+	fleet     *ha.Fleet
+	seats     []*seat
+	running   sync.WaitGroup
+	dismissed chan struct{}
+	// While the channel in hurry is closed, no witness rests.
+	hurry atomic.Pointer[chan struct{}]
+
+	mu sync.Mutex
+	// fault names the latest fault.
+	fault string
+	// Steps that began before firstOver met the first of two faults. It is zero unless the second has struck.
+	firstOver time.Time
+	longest   time.Duration // It is the longest step of timedHabit since the fault.
+	counts    map[verdict]int
+	shown     map[string]int
+	retired   []*witness
+}
+
+// seat is a place for one witness. After a finding a new one takes it, with other keys.
+type seat struct {
+	habit *habit
+	// eager says that it is the first of its habit, and has eagerPace.
+	eager bool
+	steps atomic.Int64
+}
+
+// convene starts witnesses of all habits, with about so many connections.
+func convene(t *testing.T, f *ha.Fleet, connections int) *jury {
+	j := &jury{
+		t: t, ctx: context.WithoutCancel(t.Context()), fleet: f, dismissed: make(chan struct{}),
+		fault: "no fault", counts: map[verdict]int{}, shown: map[string]int{},
+	}
+	j.calmDown()
+	pace := eagerPace
+	for round, open := 0, 0; open < connections; round++ {
+		for _, h := range habits {
+			if h.rare && round >= 2 {
+				continue
+			}
+			s := &seat{habit: h, eager: round == 0}
+			j.seats = append(j.seats, s)
+			name, own := fmt.Sprint(h.name, "-", round), pace
+			j.running.Go(func() { j.fill(s, name, own) })
+			open++
+			if h.paired {
+				open++
+			}
+		}
+		pace = max(eagerPace, time.Duration(connections)*pacePerConnection)
+	}
+	return j
+}
+
+func (j *jury) inSession() bool {
+	select {
+	case <-j.dismissed:
+		return false
+	default:
+		return true
+	}
+}
+
+// fill keeps a seat taken until the jury is dismissed.
+func (j *jury) fill(s *seat, name string, pace time.Duration) {
+	for generation := 1; j.inSession(); generation++ {
+		w := &witness{jury: j, habit: s.habit, key: fmt.Sprint(name, ".", generation), pace: pace}
+		w.testify(s)
+		j.retire(w)
+		w.dawdle()
+	}
+}
+
+// testify takes steps until the first finding, or until the jury is dismissed.
+func (w *witness) testify(s *seat) {
+	w.stepBegan = time.Now()
+	w.first = w.connect()
+	if w.habit.paired {
+		w.second = w.connect()
+	}
+	if w.habit.begin != nil {
+		w.habit.begin(w)
+	}
+	for n := 1; w.sound() && w.inSession(); n++ {
+		w.stepBegan = time.Now()
+		w.habit.step(w, n)
+		if w.habit == timedHabit {
+			w.notePause(time.Since(w.stepBegan))
+		}
+		if !w.sound() {
+			break
+		}
+		w.answered = w.sent
+		s.steps.Add(1)
+		w.rest()
+	}
+	w.first.close()
+	w.second.close()
+}
+
+// rest pauses, unless a fault is about to strike.
+func (w *witness) rest() {
+	select {
+	case <-*w.hurry.Load():
+	case <-w.dismissed:
+	case <-time.After(w.pace/2 + rand.N(w.pace)):
+	}
+}
+
+// dawdle pauses in any case.
+func (w *witness) dawdle() { <-time.After(dawdleTime) }
+
+// hurryUp ends all rests, so that a fault meets many requests under way.
+func (j *jury) hurryUp() { close(*j.hurry.Load()) }
+
+func (j *jury) calmDown() { j.hurry.Store(new(make(chan struct{}))) }
+
+func (j *jury) notePause(took time.Duration) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.longest = max(j.longest, took)
+}
+
+// announce names the next fault, and returns the longest pause since the one before.
+func (j *jury) announce(fault string) (pause time.Duration) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	pause, j.longest = j.longest, 0
+	j.fault, j.firstOver = fault, time.Time{}
+	return pause
+}
+
+// announceSecond says that another fault follows the first, which was over at the given time.
+func (j *jury) announceSecond(firstOver time.Time) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.firstOver = firstOver
+}
+
+// retire keeps a witness for the audit, and records its finding.
+func (j *jury) retire(w *witness) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.retired = append(j.retired, w)
+	if found := w.finding.Load(); found != nil {
+		if found.verdict == closedEarly && w.stepBegan.Before(j.firstOver) {
+			found.verdict = closedAfterTwo
+		}
+		j.record(w.habit, found)
+	}
+}
+
+func (j *jury) record(h *habit, found *finding) {
+	j.counts[found.verdict]++
+	subject := h.name + string(found.verdict)
+	j.shown[subject]++
+	if j.shown[subject] > findingsShown {
+		return
+	}
+	text := fmt.Sprintf("%s, %s: %s: %s", time.Now().Format("15:04:05.000"), j.fault, found.verdict, found.text)
+	switch found.verdict {
+	case lostWrite, doubledWrite, wrongReply:
+		testenv.Lost(j.t, "%s", text)
+	case errorReply, closedEarly, unanswered:
+		j.t.Error(text)
+	case closedSubscriber, closedAfterTwo:
+		j.t.Log(text)
+	}
+}
+
+// awaitSteps waits until every eager seat has ended a step from now on. A witness that hangs in another seat
+// has a finding by the end.
+func (j *jury) awaitSteps() {
+	j.t.Helper()
+	before := map[*seat]int64{}
+	for _, s := range j.seats {
+		before[s] = s.steps.Load()
+	}
+	// A witness gives up on a reply first, so that its finding names what hangs.
+	err := testenv.Poll(j.ctx, 2*testenv.Patience, func() error {
+		for _, s := range j.seats {
+			if s.eager && !s.habit.dormant && s.steps.Load() == before[s] {
+				return fmt.Errorf("a witness of the habit %s makes no progress", s.habit.name)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		j.t.Fatal(err)
+	}
+}
+
+// dismiss lets every witness end its step.
+func (j *jury) dismiss() {
+	if j.inSession() {
+		close(j.dismissed)
+	}
+	j.running.Wait()
+}
+
+// audit compares each witness's counter on the primary with the replies that it got. The jury is dismissed.
+func (j *jury) audit(primary *ha.Node) {
+	j.t.Helper()
+	j.announce("the final data")
+	for some := range slices.Chunk(j.retired, 500) {
+		request := []any{"MGET"}
+		for _, w := range some {
+			request = append(request, w.key)
+		}
+		counts, err := ha.Ask(primary, testenv.Patience, request...)
+		if err != nil {
+			j.t.Fatal(err)
+		}
+		for i, w := range some {
+			w.finding.Store(nil)
+			w.judgeCount("the counter", part(counts, i), w.answered, w.sent)
+			if !w.sound() {
+				j.record(w.habit, w.finding.Load())
+			}
+		}
+	}
+}
+
+// summary counts the steps and every verdict.
+func (j *jury) summary() string {
+	var steps int64
+	for _, s := range j.seats {
+		steps += s.steps.Load()
+	}
+	parts := []string{fmt.Sprint("steps ", steps)}
+	for _, v := range verdicts {
+		parts = append(parts, fmt.Sprint(v, " ", j.counts[v]))
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,189 @@
+//go:build e2e
+
+package ha_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"valkey/testenv"
+)
+
+// verdict is what a witness has noticed.
+type verdict string
+
+const (
+	lostWrite    verdict = "lost"
+	doubledWrite verdict = "doubled"
+	wrongReply   verdict = "wrong replies"
+	errorReply   verdict = "errors"
+	closedEarly  verdict = "closed"
+	unanswered   verdict = "unanswered"
+	// The remaining verdicts are counted, and allowed.
+	closedSubscriber verdict = "closed subscribers"
+	closedAfterTwo   verdict = "closed with a request that met two faults"
+)
+
+var verdicts = []verdict{
+	lostWrite, doubledWrite, wrongReply, errorReply, closedEarly, unanswered, closedSubscriber, closedAfterTwo,
+}
+
+type finding struct {
+	verdict verdict
+	text    string
+}
+
+// witness is a client with keys of its own, so it knows every reply in advance. It never reconnects or repeats. Its
+// first finding ends it: from then on its requests do nothing.
+type witness struct {
+	*jury
+	habit *habit
+	key   string
+	// pace is its mean pause between two steps.
+	pace time.Duration
+	// first and second are its connections. Only some habits have a second.
+	first, second *line
+
+	// The counter under key has been sent so many increments, and so many of them were answered.
+	sent, answered int
+	// stepBegan is when the present step began.
+	stepBegan time.Time
+	// note is what the habit remembers from its beginning.
+	note    string
+	finding atomic.Pointer[finding]
+}
+
+func (w *witness) sound() bool { return w.finding.Load() == nil }
+
+func (w *witness) find(v verdict, format string, args ...any) {
+	w.finding.CompareAndSwap(nil, &finding{v, fmt.Sprintf("%s: %.300s", w.key, fmt.Sprintf(format, args...))})
+}
+
+// other returns the name of a further key.
+func (w *witness) other(name string) string { return w.key + ":" + name }
+
+// next counts an increment that is about to be sent, and returns its result.
+func (w *witness) next() int {
+	w.sent++
+	return w.sent
+}
+
+// judgeCount compares a counter with what it should be.
+func (w *witness) judgeCount(what string, reply any, least, most int) {
+	got, err := strconv.Atoi(fmt.Sprint(reply))
+	if _, absent := reply.(testenv.Null); absent {
+		got, err = 0, nil
+	}
+	switch {
+	case err != nil:
+		w.find(wrongReply, "%s is %v, not %d", what, reply, most)
+	case got < least:
+		w.find(lostWrite, "%s is %d, not %d", what, got, least)
+	case got > most:
+		w.find(doubledWrite, "%s is %d, not %d", what, got, most)
+	}
+}
+
+// judgeItem compares an item of a queue, whose items are rising numbers, with the one that is due.
+func (w *witness) judgeItem(reply any, due int) {
+	got, err := strconv.Atoi(fmt.Sprint(reply))
+	_, absent := reply.(testenv.Null)
+	switch {
+	case absent, err == nil && got > due:
+		w.find(lostWrite, "item %d is due, and %v comes", due, reply)
+	case err != nil:
+		w.find(wrongReply, "item %d is due, and %v comes", due, reply)
+	case got < due:
+		w.find(doubledWrite, "item %d is due, and %d comes again", due, got)
+	}
+}
+
+// line is a connection of a witness. One goroutine may write to it while another reads.
+type line struct {
+	w      *witness
+	client *testenv.Client // It is nil if the front port was not reached.
+	queued []byte
+	// closure is the verdict on its end.
+	closure verdict
+}
+
+func (w *witness) connect() *line {
+	client, err := w.fleet.Front.Dial(testenv.Patience)
+	if err != nil {
+		w.find(closedEarly, "connect: %v", err)
+	}
+	return &line{w: w, client: client, closure: closedEarly}
+}
+
+func (l *line) close() {
+	if l != nil && l.client != nil {
+		l.client.Close()
+	}
+}
+
+// queue adds a request to the next write.
+func (l *line) queue(words ...any) { l.queued = testenv.AppendCommand(l.queued, words...) }
+
+// send writes the queued requests and one more.
+func (l *line) send(words ...any) *line {
+	l.queue(words...)
+	if l.w.sound() {
+		l.judgeFailure(l.client.Send(l.queued))
+	}
+	l.queued = l.queued[:0]
+	return l
+}
+
+func (l *line) judgeFailure(err error) {
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		l.w.find(unanswered, "%v", err)
+	case err != nil:
+		l.w.find(l.closure, "%v", err)
+	}
+}
+
+// read returns the next reply, or nil after a finding.
+func (l *line) read() any {
+	if !l.w.sound() {
+		return nil
+	}
+	reply, err := l.client.Read()
+	l.judgeFailure(err)
+	if text, failed := reply.(testenv.Error); failed {
+		l.w.find(errorReply, "%s", text)
+	}
+	return reply
+}
+
+// expect reads replies, which must print as the wanted ones do.
+func (l *line) expect(replies ...any) {
+	for _, want := range replies {
+		if got := l.read(); fmt.Sprint(got) != fmt.Sprint(want) {
+			l.w.find(wrongReply, "got %.100s, want %.100s", fmt.Sprint(got), fmt.Sprint(want))
+		}
+	}
+}
+
+// expectCounts reads values of a counter.
+func (l *line) expectCounts(counts ...int) {
+	for _, want := range counts {
+		l.w.judgeCount("a reply's count", l.read(), want, want)
+	}
+}
+
+// part descends into nested arrays. Where that is impossible it returns what it has reached, which no check accepts.
+func part(reply any, path ...int) any {
+	for _, i := range path {
+		items, _ := reply.([]any)
+		if i >= len(items) {
+			break
+		}
+		reply = items[i]
+	}
+	return reply
+}
