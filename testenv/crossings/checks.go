@@ -23,6 +23,7 @@ const (
 	checkRefusal  check = "refusal"
 	checkTask     check = "task"
 	checkService  check = "service"
+	checkSession  check = "session"
 	checkRecovery check = "recovery"
 	checkForecast check = "forecast"
 	checkSetup    check = "setup"

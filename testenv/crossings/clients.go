@@ -37,6 +37,8 @@ type clients struct {
 	trafficServed atomic.Bool
 	// ballast goes ahead of each batch. It does not change once the clients run.
 	ballast [][]byte
+	// sessions are the clients of the front port. Each belongs to its goroutine until the clients stop.
+	sessions []*session
 
 	mu     sync.Mutex
 	writes []history.Write
@@ -56,6 +58,13 @@ func startClients(t *trial) (*clients, error) {
 	})
 	for range writerCount {
 		c.running.Go(func() { c.repeat(ctx, writePause, c.add) })
+	}
+	if t.front != nil {
+		for i := range sessionCount {
+			s := &session{key: key("session", i)}
+			c.sessions = append(c.sessions, s)
+			c.running.Go(func() { s.run(ctx, t) })
+		}
 	}
 	if t.feature.traffic != nil {
 		n := 0

@@ -42,6 +42,7 @@ type event struct {
 
 const (
 	crash          = "crash"
+	restoration    = "restore"
 	slotMove       = "slot-move"
 	damagedRestart = "damaged-restart"
 )
@@ -57,7 +58,7 @@ var events = []*event{
 		fits: func(c crossing) bool { return c.mode == strict && c.persistence == aofAlways },
 	},
 	{name: "backup", fits: hasSentinels, worksWithoutMachine: true, happen: backUp},
-	{name: "restore", fits: hasSentinels, worksWithoutMachine: true, prepare: prepareRestore, happen: restore},
+	{name: restoration, fits: hasSentinels, worksWithoutMachine: true, prepare: prepareRestore, happen: restore},
 	{name: "config-set", fits: hasSentinels, worksWithoutMachine: true, happen: changeSetting},
 	{name: "rotate-password", fits: hasSentinels, happen: rotatePassword},
 	{name: "rolling", fits: hasSentinels, happen: roll},

@@ -9,6 +9,8 @@ import (
 type feature struct {
 	name  string
 	needs need
+	// fits reports whether the feature exists in a crossing. Nil stands for all.
+	fits func(crossing) bool
 	// config is added to each server's file.
 	config string
 	tls    bool
@@ -68,6 +70,7 @@ var features = []*feature{
 		name:    "expiry",
 		traffic: func(n int) command { return command{"SET", key("brief", n), n, "PX", 1 + n*37%1000} },
 	},
+	{name: "receipts", fits: canKeepSessions, setup: startFront},
 }
 
 const (

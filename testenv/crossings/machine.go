@@ -46,13 +46,15 @@ func (m *machine) isPrimary() bool {
 	return err == nil && info["role"] == "master"
 }
 
-// process is a server or sentinel through all its restarts. Only the trial's goroutine starts and stops it.
+// process is a server, sentinel or front port through all its restarts. Only the trial's goroutine starts and stops it.
 type process struct {
 	child testenv.Process
 	node  *ha.Node
 	// stem is the path of its files, without their endings.
 	stem    string
 	program string
+	// arguments stand in for the configuration file, unless they are nil.
+	arguments []string
 	// wrapper is a command that becomes the program, and so keeps its process id.
 	wrapper []string
 	// tracing has the options of an strace that is attached at each start, and tracer is the one that runs.
@@ -93,7 +95,11 @@ func (p *process) start() error {
 		return nil
 	}
 	p.stop(syscall.SIGKILL)
-	args := append(slices.Clone(p.wrapper), p.program, p.stem+".conf")
+	arguments := p.arguments
+	if arguments == nil {
+		arguments = []string{p.stem + ".conf"}
+	}
+	args := slices.Concat(p.wrapper, []string{p.program}, arguments)
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = p.dataDir()
 	if err := p.child.Start(cmd); err != nil {

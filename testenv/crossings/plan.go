@@ -86,7 +86,11 @@ func allCrossings() (all []crossing) {
 			}
 		}
 	}
-	return inEveryManner(slices.DeleteFunc(all, func(c crossing) bool { return c.event.fits != nil && !c.event.fits(c) }))
+	return inEveryManner(slices.DeleteFunc(all, crossing.isImpossible))
+}
+
+func (c crossing) isImpossible() bool {
+	return c.event.fits != nil && !c.event.fits(c) || c.feature.fits != nil && !c.feature.fits(c)
 }
 
 func inEveryManner(crossings []crossing) (all []crossing) {

@@ -57,3 +57,13 @@ func (c crossing) mustSucceed() bool {
 	}
 	return !c.state.fault || c.state.name == machineDown && c.event.worksWithoutMachine
 }
+
+// keepsCounters reports whether every increment of a kept session must count once, if it is answered.
+func (c crossing) keepsCounters() bool { return c.keepsWrites() && c.event.name != restoration }
+
+// keepsSessions reports whether a kept session must notice nothing but a pause. That takes a successor that has
+// followed the primary without a break, and is of this release.
+func (c crossing) keepsSessions() bool {
+	followed := c.event.harm != killsAll && c.event.name != restoration
+	return followed && !c.state.fault && c.state.needs != needsRelease
+}

@@ -45,6 +45,8 @@ type trial struct {
 	// first is the first primary, which the event strikes, and victim the machine that the state afflicts.
 	first, victim *machine
 	clients       *clients
+	// front is the clients' front port, if the feature has one.
+	front *process
 
 	// replaced is the journal that a restore has saved before it replaced the data.
 	replaced []int64
@@ -77,6 +79,9 @@ func runTrial(ctx context.Context, o options, c crossing, folder string) result 
 	}
 	for _, p := range t.processes() {
 		t.dismiss(p)
+	}
+	if t.front != nil {
+		t.dismiss(t.front)
 	}
 	for _, cleanup := range slices.Backward(t.cleanups) {
 		t.check(checkSetup, cleanup())
@@ -224,6 +229,7 @@ func (t *trial) cross() (err error) {
 	t.check(checkRecovery, t.await(patience, t.clients.tryService))
 	t.check(checkRecovery, t.clients.sendBatch())
 	t.clients.stop()
+	t.judgeSessions()
 	// The replies to the audit would otherwise evict keys.
 	if err := t.setEverywhere("maxmemory", 0); err != nil {
 		return err
