@@ -106,6 +106,7 @@ func (s *server) void() {
 	s.changedAt, s.sizes = s.w.Now, [2]uint64{}
 	s.strict.rules.Rename(strict.Identity{Run: hex(s.w), Data: hex(s.w)})
 	s.check.promises.restarted(s, false)
+	s.check.f.kept.replaced(s)
 	s.sync()
 }
 

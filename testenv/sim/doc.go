@@ -100,6 +100,13 @@
 // One fleet in five is in strict mode (strictserver.go). Its servers have clients, values, clocks that are 1 % off and
 // late acknowledgements and fsyncs, and faults also hit them just after a pledge or a set.
 //
+// # Kept sessions
+//
+// With -kept, and in TestKeptSessions, strict fleets also have front ports (sessions.go). Their clients send pipelines
+// of reads, writes, writes without replies, settings and blocking pops. Beside the faults above, a front port is slow,
+// is cut off or loses its link. In some fleets a third of the processes are of a release without receipts, and in
+// some the receipts age a hundred times as fast.
+//
 // # The operator
 //
 // One strict fleet in four is operated. Most of its faults are an operator's steps (operator.go): what the manual or
@@ -180,6 +187,9 @@
 //	                sentinel is in TILT mode
 //	way-back        operated: once all is mended, the manual's steps bring every server into the set. FORCE is used
 //	                only when CKQUORUM names it
+//	runs-once       kept: each reply is that of a run of its request, with the session's settings, on data that has
+//	                each earlier write of the client once, no later one, and all that it has seen. Nothing excuses it
+//	stays-open      kept: no session is closed, and each gets replies again once writes resume
 //
 // For each, testenv/mutants has a fault in the product that this very check has to find.
 //
@@ -256,6 +266,12 @@
 //	rescued           one-answer: a lost disk or departed guests left no group that can form, until FORCE-NEW-GROUP
 //	replica-cycle     one-answer: the primary and a replica follow each other, until an operator promotes one
 //	primary-unknown   one-answer: all sentinels were given a replica, until an operator gives them its primary
+//	no-receipts       stays-open: the announced primary is of an older release, or has the mode off
+//	point-lacking     stays-open: its data lacks what was committed at the session's last checkpoint
+//	line-broken       stays-open: a restart, a full sync, a restore or a primary without receipts lies in between
+//	past-limit        stays-open: the session's trail keeps too little output, or 16 primaries have followed
+//	receipts-expired  stays-open: a receipt has expired that is not older than the session's anchor
+//	two-crashes       stays-open: a request was outstanding when two processes ended
 //
 // # Situations
 //
@@ -289,6 +305,7 @@
 //	go test ./testenv/sim -run TestSeeds -only no-stall                   up to the first seed that fails this check
 //	go test ./testenv/sim -run TestSeeds -sync-mode                       strict fleets only
 //	go test ./testenv/sim -run TestSeeds -operated                        operated fleets only
+//	go test ./testenv/sim -run TestSeeds -kept                            strict fleets with kept sessions
 //	go test ./testenv/sim -run TestSeeds -seeds 1000 -all                 all that fail, a line each
 //	go test ./testenv/sim -run TestSeeds -deny rescued                    up to the first seed that needs this exemption
 //

@@ -51,6 +51,13 @@ const (
 	regrouped      exemption = "regrouped"
 	placeLost      exemption = "place-lost"
 	falseWitness   exemption = "false-witness"
+
+	noReceipts      exemption = "no-receipts"
+	pointLacking    exemption = "point-lacking"
+	lineBroken      exemption = "line-broken"
+	pastLimit       exemption = "past-limit"
+	receiptsExpired exemption = "receipts-expired"
+	twoCrashes      exemption = "two-crashes"
 )
 
 var exemptions = []exemption{
@@ -59,7 +66,7 @@ var exemptions = []exemption{
 	outcomeLost, firstPickDown, bootedApart, guestGroup, notAdmitted, newerElsewhere, besideStock, forgotten, rescued,
 	reusedAddress, splitAtBoot, splitByStock, untrustedVotes, replicaCycle, primaryUnknown, voidedByForce, notInSync,
 	forked, historyChosen, lossUnseen, allDestroyed, damageAccepted, memberReplaced, strictOff, regrouped,
-	placeLost, falseWitness,
+	placeLost, falseWitness, noReceipts, pointLacking, lineBroken, pastLimit, receiptsExpired, twoCrashes,
 }
 
 // failUnless fails the run unless there is an exemption, whose use it notes.

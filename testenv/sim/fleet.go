@@ -49,6 +49,7 @@ type Shape struct {
 	Stock      int      // so many are stock ones in the beginning
 	MinSync    int      // min-sync-replicas of the servers; above 0 they are in strict mode
 	Operated   bool     // An operator works on this strict fleet: see operator.go.
+	Kept       bool     // This strict fleet, which has no neighbour, has kept sessions: see sessions.go.
 	Faults     []string // three of four that happen are among these; none: as they are drawn
 	Spared     []string // These happen only if Faults asks for them.
 
@@ -70,6 +71,7 @@ type Fleet struct {
 	site     int     // 0, or 1 for a neighbour: part of its addresses
 	other    *Fleet  // its neighbour, or whose neighbour it is
 	check    *checker
+	kept     *keptSessions
 	timings  monitor.Timings
 	weather  virtual.Weather
 	born     int             // sentinels that there ever were
@@ -99,6 +101,9 @@ func New(s Shape) *Fleet {
 	net := &network{w: w, places: map[string]place{}, cuts: map[[2]string]bool{}, rejects: map[[2]string]time.Duration{}}
 	f := newFleet(w, net, s, 0)
 	f.newServer("other", otherHost)
+	if s.Kept {
+		f.kept = newKeptSessions(f)
+	}
 	f.begin()
 	if s.Neighbour {
 		f.addNeighbour()
@@ -226,6 +231,7 @@ func (f *Fleet) pulse() {
 	for _, s := range f.Servers {
 		s.replicate()
 	}
+	f.kept.moment()
 	f.check.moment()
 	f.After(moment, f.pulse)
 }

@@ -263,6 +263,7 @@ func (s *server) load(p *server) {
 	former := s.data
 	s.data = s.copy.data
 	s.check.replaced(s, former)
+	s.check.f.kept.replaced(s)
 	s.reborn = false
 	s.unplaced = 0
 	if s.strict != nil {
@@ -283,6 +284,7 @@ func (s *server) stream() {
 	s.linkUp = true
 	s.linked = true
 	s.linkedAt = s.w.Now
+	s.check.f.kept.linked(s)
 	if s.strict != nil {
 		s.acknowledge(s.strict.source)
 	}
@@ -399,6 +401,7 @@ func (s *server) promote() {
 		s.strict.rules.Promote()
 	}
 	s.history.Shift()
+	s.check.f.kept.promoted(s)
 	s.dropReplicas()
 }
 
@@ -407,6 +410,7 @@ func (s *server) follow(a string) {
 		if s.primary == "" {
 			s.strict.naming.Named(s.clock())
 		}
+		s.check.f.kept.demoted(s)
 		s.strict.rules.Follow()
 		s.strict.held = nil
 	}

@@ -45,6 +45,8 @@ const (
 	bestSurvivor  rule = "best-survivor"
 	outageTold    rule = "outage-told"
 	wayBack       rule = "way-back"
+	runsOnce      rule = "runs-once"
+	staysOpen     rule = "stays-open"
 )
 
 // fail keeps the first violation of a rule.

@@ -25,11 +25,15 @@ var (
 
 	allStrict = flag.Bool("sync-mode", false, "all fleets are strict; else one in five, or none with -only or -faults")
 	operated  = flag.Bool("operated", false, "all fleets are strict and have an operator; else one strict fleet in four")
+	allKept   = flag.Bool("kept", false, "all fleets are strict and have kept sessions; else none")
 )
 
 // shapeOf makes a fleet's shape from its seed. Where the quorum is a minority, half of the operators set
 // bootstrap-expect to a majority, as the manual advises; the others leave the default.
-func shapeOf(seed uint64) Shape {
+func shapeOf(seed uint64) Shape { return shapeWith(seed, *allKept) }
+
+// shapeWith is shapeOf, with kept sessions or without.
+func shapeWith(seed uint64, kept bool) Shape {
 	w := virtual.NewWorld(seed)
 	s := Shape{
 		Seed: seed, Sentinels: 2 + w.Rand.IntN(4), Primaries: 1 + w.Rand.IntN(2), Replicas: 1 + w.Rand.IntN(3),
@@ -60,7 +64,7 @@ func shapeOf(seed uint64) Shape {
 	s.Consistent = w.Chance(4)
 	s.Neighbour = !s.Mixed && (w.Chance(8) || slices.Contains(s.Faults, "address-reused")) // stock sentinels mix fleets
 	unchosen := *only == "" && *named == ""
-	isStrict := *allStrict || seed%5 == 0 && unchosen
+	isStrict := *allStrict || kept || seed%5 == 0 && unchosen
 	s.Operated = *operated || isStrict && unchosen && virtual.NewWorld(seed<<32).Chance(4) ||
 		slices.ContainsFunc(s.Faults, isStep)
 	if s.Operated {
@@ -76,6 +80,7 @@ func shapeOf(seed uint64) Shape {
 		s.MinSync = 1 + w.Rand.IntN(s.Replicas-1)
 		s.OlderServers = w.Chance(3)
 	}
+	s.Kept, s.Neighbour = kept, s.Neighbour && !kept
 	return withControl(s)
 }
 
@@ -121,7 +126,9 @@ func (f *Fleet) live() error {
 		f.check.failUnless(oneAnswer, splitAtBoot.when(f.check.tied()), "no peace after three minutes: %s", why)
 	}
 	if settled && f.Shape.MinSync > 0 {
+		f.kept.rest()
 		f.lastFault()
+		f.kept.mustFlow()
 	}
 	if f.check.failed != "" {
 		f.logSets()
@@ -157,6 +164,7 @@ func TestSeeds(t *testing.T) {
 		for name, n := range c.faults {
 			happened[name] += n
 		}
+		f.kept.countInto(happened)
 		for e, used := range c.exempted {
 			if used {
 				exempted[e]++

@@ -25,6 +25,7 @@ type effect struct {
 	ancestry syncset.Ancestry
 	written  int64 // the end of the last write
 	values   [keys]*effect
+	run      *run // This is the last write of a kept session.
 
 	// For the checks.
 	toldAt time.Duration // A client first got the reply to this write, or its value, then; 0 if none has.
@@ -169,6 +170,7 @@ func (s *server) emit(set *syncset.Set, key int) *effect {
 	if s.last != nil {
 		e.depth, e.values = s.last.depth+1, s.last.values
 		e.ancestry, e.written = s.last.ancestry, s.last.written
+		e.run = s.last.run
 	}
 	if s.last == nil || set != s.last.set {
 		before := s.last.place()
@@ -297,6 +299,7 @@ func (s *server) readStrictly() bool {
 	if s.slow() {
 		s.arrives = s.w.Now + slowCommand
 	}
+	s.check.f.kept.reads(s, next)
 	s.take(int(next.end - s.history.Offset()))
 	s.hold(next)
 	s.acknowledge(source)

@@ -61,6 +61,7 @@ func (s *server) serveUnprotected(writable bool) {
 func (s *server) loadBackup() {
 	set := s.currentSet()
 	s.dropReplicas()
+	s.check.f.kept.replaced(s)
 	s.history.Renew()
 	s.strict.restored = s.history.ID()
 	e := s.emit(set, 0)

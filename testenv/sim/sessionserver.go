@@ -1,0 +1,355 @@
+package sim
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"strconv"
+	"strings"
+
+	"valkey/frontend/keep"
+	"valkey/frontend/resp"
+	primary "valkey/server/primary/core"
+	"valkey/server/sessions/receipts"
+)
+
+// host is the shell around one process's trails and table.
+type host struct {
+	k       *keptSessions
+	s       *server
+	process *strictProcess
+	older   bool // Its release has no receipts.
+
+	table     receipts.Table
+	line      lineage
+	message   receipts.Message
+	published int64 // The stream ended here when the message began.
+	feed      feed
+
+	arrivals []*keptConn
+	sessions []*covered
+}
+
+// covered is a session on a primary.
+type covered struct {
+	conn    *keptConn
+	ticket  keep.Ticket
+	trail   receipts.Trail
+	limit   uint64 // The trail keeps so much unconfirmed output.
+	client  int
+	setting int
+
+	state, sentState *receipts.State
+
+	input   []byte
+	taken   uint64
+	blocked []byte // This request is taken, and waits for an element.
+	moved   bool   // It has come further since its last cut.
+
+	unsent resp.Writer
+	holds  []barred
+}
+
+// barred is the barrier's note that the next bytes of output wait until an offset is committed.
+type barred struct {
+	bytes  int
+	offset int64
+}
+
+// limitedOutput is the limit of the few trails that are meant to pass theirs.
+const limitedOutput = 8
+
+func (h *host) hasEnded() bool { return !h.s.up || h.s.strict != h.process }
+
+// committed is the offset up to which replies may leave.
+func (h *host) committed() int64 {
+	if h.s.logs {
+		return min(h.process.rules.Committed(), h.process.file.at.Offset)
+	}
+	return h.process.rules.Committed()
+}
+
+func (h *host) moment() {
+	s, f := h.s, h.k.f
+	h.published = s.history.Offset()
+	switch {
+	case s.primary != "":
+		h.refuseArrivals()
+		if h.isFed() && len(h.feed.queue) > 0 && f.Net.both(s.addr(), s.primary) {
+			h.deliver(h.k.some(len(h.feed.queue)))
+		}
+	case h.older || s.minSync == 0:
+		h.leaveStrictMode()
+		h.refuseArrivals()
+	default:
+		h.batch()
+	}
+}
+
+// refuseArrivals is what a server does that covers no session. A primary then ends those that need a proof.
+func (h *host) refuseArrivals() {
+	for _, c := range h.arrivals {
+		c.refusal = keep.ErrNotPrimary
+		if h.s.primary == "" && c.greeting.recovery != nil {
+			c.refusal, c.excuse = keep.ErrUnproven, h.excuse(c.greeting.footing)
+		}
+	}
+	h.arrivals = nil
+}
+
+// leaveStrictMode ends the table. Requests that have arrived still run, without receipts, and then the links break.
+func (h *host) leaveStrictMode() {
+	if !h.table.Active() {
+		return
+	}
+	h.message.End()
+	h.reset()
+	h.publish(false)
+	for _, c := range h.sessions {
+		c.input = append(c.input, c.conn.up...)
+		h.execute(c)
+	}
+	h.endSessions()
+}
+
+func (h *host) endSessions() {
+	for _, c := range h.sessions {
+		c.conn.closed = true
+	}
+	h.sessions = nil
+}
+
+// batch is one round of a strict primary.
+func (h *host) batch() {
+	f := h.k.f
+	for _, c := range h.sessions {
+		h.receive(c)
+	}
+	h.sessions = slices.DeleteFunc(h.sessions, func(c *covered) bool { return c.conn.abandoned && f.Chance(100) })
+	if h.process.rules.LeaseLeft(h.s.clock()) > 0 {
+		for _, c := range h.sessions {
+			h.execute(c)
+		}
+		h.arrivals = slices.DeleteFunc(h.arrivals, h.admit)
+	}
+	if f.Chance(20) {
+		h.table.Expire(&h.message, h.k.nowMs(), h.keeps)
+	}
+	if len(h.message.Bytes()) > 0 {
+		h.publish(false)
+	}
+	for _, c := range h.sessions {
+		h.release(c)
+	}
+}
+
+// keeps reports whether a session is live. The table asks that only about receipts that are old enough to expire.
+func (h *host) keeps(key receipts.Key) bool {
+	isLive := slices.ContainsFunc(h.sessions, func(c *covered) bool { return receipts.Key(c.ticket) == key })
+	if !isLive {
+		h.line.expired = max(h.line.expired, h.k.written[key])
+		h.k.seen[receiptExpired]++
+	}
+	return isLive
+}
+
+// receive takes what has arrived from a front port.
+func (h *host) receive(c *covered) {
+	conn := c.conn
+	if !conn.port.reaches(h.s) || conn.abandoned && !h.k.f.Chance(10) {
+		return
+	}
+	n := h.k.some(len(conn.up))
+	c.input, conn.up = append(c.input, conn.up[:n]...), conn.up[n:]
+	if !h.k.f.Chance(3) {
+		return
+	}
+	c.trail.Confirm(conn.confirmed)
+	if c.trail.IsSettled() && h.k.f.Chance(2) {
+		c.trail.Forget(&h.message)
+	}
+	if conn.released != (keep.Ticket{}) {
+		h.message.Forget(receipts.Key(conn.released))
+		conn.released = keep.Ticket{}
+	}
+}
+
+// admit answers a greeting, and reports false if that has to wait.
+func (h *host) admit(conn *keptConn) bool {
+	if !h.table.Active() {
+		h.activate()
+	}
+	if _, ok := h.table.Point(h.committed()); !ok {
+		return false
+	}
+	g, offset := &conn.greeting, h.s.history.Offset()
+	var found receipts.Finding
+	if g.recovery != nil {
+		var proven bool
+		if found, proven = h.recover(conn); !proven {
+			conn.refusal, conn.excuse = keep.ErrUnproven, h.excuse(g.footing)
+			return true
+		}
+	} else if !h.s.last.has(g.footing.committed) { // A hand-over asks for no proof, so the client would see the loss.
+		conn.refusal, conn.excuse = keep.ErrClosed, pointLacking
+		return true
+	}
+	c := &covered{conn: conn, limit: keep.CarriedMax, moved: true}
+	if !h.k.unlimited && h.k.f.Chance(20) {
+		c.limit = limitedOutput
+	}
+	binary.BigEndian.PutUint64(c.ticket[:], h.k.f.Rand.Uint64())
+	c.trail = receipts.NewTrail(receipts.Key(c.ticket), offset)
+	state := g.state
+	if found.State != nil {
+		state = found.State
+	}
+	client, setting, _ := strings.Cut(string(state), " ")
+	c.client = atoi(client)
+	c.choose(atoi(setting))
+	c.reply(found.Replies, found.Offset)
+	conn.outcome.Ran = found.Ran
+	conn.down = keep.AppendFrame(conn.down, keep.KindTicket, c.ticket[:])
+	h.sessions = append(h.sessions, c)
+	return true
+}
+
+// recover ends a session's former life on this server, and finds what it has done. That may be in the present batch.
+func (h *host) recover(conn *keptConn) (found receipts.Finding, proven bool) {
+	q, before := conn.greeting.recovery, len(h.sessions)
+	h.sessions = slices.DeleteFunc(h.sessions, func(c *covered) bool { return c.ticket == q.Ticket })
+	h.publish(false)
+	found, proven = h.table.Find(receipts.Key(q.Ticket), q, h.s.history.Offset())
+	conn.events = h.classify(conn, found, len(h.sessions) < before)
+	return found, proven
+}
+
+// choose gives the session a setting.
+func (c *covered) choose(setting int) {
+	script := sessionState(c.client, setting)
+	c.setting, c.state = setting, &receipts.State{Script: script, Sealed: script}
+}
+
+// reply adds output that waits until an offset is committed.
+func (c *covered) reply(output []byte, offset int64) {
+	c.unsent.Raw(output)
+	c.holds = append(c.holds, barred{len(output), offset})
+}
+
+// execute runs a session's whole requests until one has to wait.
+func (h *host) execute(c *covered) {
+	s := h.s
+	writable := s.w.Now >= s.pausedUntil && s.failover.State() == primary.NoFailover
+	for {
+		line := c.blocked
+		if line == nil {
+			line = c.input[:bytes.IndexByte(c.input, '\n')+1]
+		}
+		if len(line) == 0 || verb(line[0]).writes() && !writable {
+			return
+		}
+		if c.blocked == nil {
+			c.input, c.taken = c.input[len(line):], c.taken+uint64(len(line))
+			c.moved = true
+		}
+		if last := s.last.lastRun(); verb(line[0]) == verbPop && (last == nil || last.listed == 0) {
+			c.blocked = line
+			return
+		}
+		c.blocked, c.moved = nil, true
+		h.run(c, verb(line[0]), atoi(string(line[1:len(line)-1])))
+	}
+}
+
+// run executes one command.
+func (h *host) run(c *covered, v verb, index int) {
+	k, s := h.k, h.s
+	if v == verbSelect {
+		c.choose(index)
+	}
+	r := &run{number: len(k.runs), client: c.client, index: index, setting: c.setting, before: s.last.lastRun()}
+	k.runs = append(k.runs, r)
+	var saw int64
+	if r.before != nil && v != verbSelect {
+		r.listed, saw = r.before.listed, r.before.effect.end
+	}
+	if v == verbPush {
+		r.listed++
+	} else if v == verbPop {
+		r.listed--
+	}
+	if v.writes() {
+		r.effect = s.emit(s.currentSet(), k.f.Rand.IntN(keys))
+		r.effect.run, saw = r, r.effect.end
+	}
+	if v != verbQuiet {
+		c.reply(append(strconv.AppendInt(nil, int64(r.number), 10), '\n'), saw)
+	}
+	if v.writes() && h.table.Active() {
+		c.trail.Write(&h.message, &h.table, &c.unsent, c.taken, saw, c.state)
+		k.written[receipts.Key(c.ticket)] = saw
+	}
+}
+
+// release sends the output that the barrier lets pass, and an anchor if one is due.
+func (h *host) release(c *covered) {
+	conn, committed := c.conn, h.committed()
+	if c.moved {
+		cut := receipts.Cut{Taken: c.taken, State: c.state, Waiting: c.blocked, Offset: h.s.history.Offset()}
+		if c.blocked != nil {
+			cut.Flags = keep.Waits
+		}
+		c.trail.Cut(cut, &c.unsent)
+		c.moved = false
+	}
+	n := 0
+	for len(c.holds) > 0 && committed > 0 && c.holds[0].offset <= committed {
+		n, c.holds = n+c.holds[0].bytes, c.holds[1:]
+	}
+	if n > 0 {
+		released := resp.Writer{Buf: c.unsent.Buf[:n]}
+		c.unsent.Buf = c.unsent.Buf[n:]
+		c.trail.Send(&released, c.limit)
+		conn.down = keep.AppendFrame(conn.down, keep.KindData, released.Buf)
+	}
+	if point, ok := h.table.Point(committed); ok {
+		if cut, checkpoint, due := c.trail.Anchor(point, h.k.nowMs()); due {
+			h.checkpoint(c, checkpoint, cut)
+		}
+	}
+}
+
+// checkpoint sends one, with the state and the blocked request of a cut.
+func (h *host) checkpoint(c *covered, checkpoint keep.Checkpoint, cut receipts.Cut) {
+	conn := c.conn
+	if cut.State != c.sentState {
+		c.sentState = cut.State
+		conn.down = keep.AppendFrame(conn.down, keep.KindState, cut.State.Script)
+	}
+	if cut.Waiting != nil {
+		conn.down = keep.AppendFrame(conn.down, keep.KindWaiting, cut.Waiting)
+	}
+	conn.down = checkpoint.Append(conn.down)
+	conn.footings = append(conn.footings, footing{
+		tenure: h.line.tenures[len(h.line.tenures)-1].id, committed: h.s.last.upTo(min(h.committed(), cut.Offset)),
+		limited: c.limit == limitedOutput,
+	})
+}
+
+// demoted precedes the end of a primary's set. It hands the sessions over of which all is committed.
+func (k *keptSessions) demoted(s *server) {
+	if k == nil {
+		return
+	}
+	h := k.host(s)
+	for _, c := range h.sessions {
+		if len(c.holds) > 0 || c.trail.Mark() > h.committed() {
+			c.conn.down = keep.AppendHeader(c.conn.down, keep.KindLost, 0)
+			continue
+		}
+		c.trail.DropCuts()
+		h.checkpoint(c, keep.Checkpoint{Taken: c.taken, Flags: keep.Moved},
+			receipts.Cut{State: c.state, Waiting: c.blocked, Offset: s.history.Offset()})
+	}
+	h.endSessions()
+}
