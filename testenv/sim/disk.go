@@ -15,6 +15,7 @@ type disk struct {
 	minSync int          // The configuration file has this min-sync-replicas.
 	finds   restart      // A start with all data finds this instead, since something has happened to the files.
 	cramped bool         // There is room for one copy of the data, and no more.
+	tooFull bool         // The last copy was refused, since the data could not be set aside.
 	mark    *strict.Mark // The last process has left it, as it stopped in good order.
 	aside   []asideItem  // These were set aside, the oldest first.
 }
@@ -124,6 +125,7 @@ func (s *server) setAside(next snapshot) bool {
 	own.Idle = held.Idle
 	own.Empty, own.Damaged = held.Empty, held.Damaged
 	verdict := setaside.Judge(own, next.provenance())
+	s.disk.tooFull = false
 	if !verdict.Keep() {
 		return true
 	}
@@ -132,6 +134,7 @@ func (s *server) setAside(next snapshot) bool {
 		item.tailFrom, bytes = own.Offset-verdict.TailBytes, verdict.TailBytes
 	}
 	if allowed, _ := s.disk.room().Allowance(s.logs && item.tailFrom == 0); allowed < bytes {
+		s.disk.tooFull = true
 		return false
 	}
 	s.w.Logf("%s sets its data aside, from offset %d: %s", s.addr(), item.tailFrom, verdict.Reason)

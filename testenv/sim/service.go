@@ -62,6 +62,8 @@ func (f *Fleet) ableServers(sentinels []*node) (able []*server) {
 		case !slices.ContainsFunc(sentinels, reaches):
 		case slices.ContainsFunc(sentinels, misses), foreign, s.priority == 0, f.Now < max(s.refusedTill, s.arrives):
 			return nil
+		case s.disk.cramped && s.disk.tooFull && !s.linkUp: // It waits for an operator to make room.
+			return nil
 		case s != f.check.promises.writer || slices.ContainsFunc(f.Servers, linked):
 			able = append(able, s)
 		}
