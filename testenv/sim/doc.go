@@ -98,7 +98,8 @@
 // says what holds before there is a group.
 //
 // One fleet in five is in strict mode (strictserver.go). Its servers have clients, values, clocks that are 1 % off and
-// late acknowledgements and fsyncs, and faults also hit them just after a pledge or a set.
+// late acknowledgements and fsyncs, and faults also hit them just after a pledge or a set. Leases have any length,
+// and in one such fleet in three some processes know only the full one.
 //
 // # Kept sessions
 //
