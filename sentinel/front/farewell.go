@@ -13,6 +13,18 @@ type farewell struct {
 	stuckSince time.Duration // Since then the session can take neither requests nor replies. It is 0 while it can.
 }
 
+// beginFarewell follows the end of a live session's route. A session that can do without a hand-over does not wait for
+// a server that has fallen silent, since that is most likely why the route has ended.
+func (s *session) beginFarewell() {
+	now := s.loop.now
+	s.farewell = &farewell{began: now}
+	if s.isRecoverable() && !s.isBackedUp() && now-s.carrier.progress().heardAt >= silentAfter {
+		s.move()
+		return
+	}
+	s.loop.keepTime(s)
+}
+
 // mustHoldReplies reports whether the client waits to send, while the session waits for its hand-over. A client that
 // sends everything before it reads anything would wait for ever. So the session takes replies until the hand-over is
 // among them.
@@ -34,7 +46,7 @@ func (s *session) tickFarewell() {
 	f.stuckSince = 0
 	quietSince := f.began
 	if !s.isAtRest(keep.Idle) { // An idle session has no backlog, and loses little without a hand-over.
-		quietSince = max(quietSince, s.carrier.progress())
+		quietSince = max(quietSince, s.carrier.progress().at)
 	}
 	patience := farewellMax
 	if s.isRecoverable() {
@@ -56,13 +68,17 @@ func (s *session) tickStuck() {
 	}
 }
 
-// progressMeter notes when a server has sent another progressBytes.
+// progressMeter notes what a server sends.
 type progressMeter struct {
-	bytes int
-	at    time.Duration
+	bytes   int
+	at      time.Duration // It completed another progressBytes then.
+	heardAt time.Duration // It last sent anything then.
 }
 
 func (m *progressMeter) count(n int, now time.Duration) {
+	if n > 0 {
+		m.heardAt = now
+	}
 	m.bytes += n
 	if m.bytes >= progressBytes {
 		m.bytes, m.at = 0, now

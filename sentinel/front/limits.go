@@ -48,6 +48,8 @@ const (
 	backlogMax    = time.Minute
 	// This replaces farewellMax for a session that can do without a hand-over.
 	coveredFarewellMax = 10 * time.Millisecond
+	// Such a session does not wait at all for a server that has sent nothing for so long.
+	silentAfter = 150 * time.Millisecond
 
 	handshakeMax = 10 * time.Second      // A client's TLS handshake may take so long.
 	abandonAfter = time.Second / 2       // A client that has hung up after so long without a server has given up.

@@ -16,8 +16,7 @@ func (s *session) reroute() {
 		s.search.pause, s.search.trouble = dialPause, nil
 		s.seek()
 	case s.phase == live && s.farewell == nil:
-		s.farewell = &farewell{began: s.loop.now}
-		s.loop.keepTime(s)
+		s.beginFarewell()
 	}
 	s.settle()
 }

@@ -2,7 +2,6 @@ package front
 
 import (
 	"crypto/tls"
-	"time"
 
 	"valkey/frontend/keep"
 )
@@ -79,5 +78,5 @@ func (o *ownLink) leave() {
 
 func (o *ownLink) release(keep.Ticket)     {}
 func (o *ownLink) distrust()               {}
-func (o *ownLink) progress() time.Duration { return o.meter.at }
+func (o *ownLink) progress() progressMeter { return o.meter }
 func (o *ownLink) window() int             { return readMax }

@@ -70,8 +70,8 @@ type carrier interface {
 	release(keep.Ticket)
 	// distrust keeps further sessions from taking the same way.
 	distrust()
-	// progress is the last time at which the server was seen to work off a backlog.
-	progress() time.Duration
+	// progress says when the server was last seen to send anything, and to work off a backlog.
+	progress() progressMeter
 	// window is how many bytes of replies may wait for a client that has logged in.
 	window() int
 }

@@ -2,7 +2,6 @@ package front
 
 import (
 	"math"
-	"time"
 
 	"valkey/frontend/keep"
 	"valkey/frontend/mux"
@@ -207,5 +206,5 @@ func (t *stream) forget() {
 }
 
 func (t *stream) distrust()               { t.link.retire() }
-func (t *stream) progress() time.Duration { return t.link.meter.at }
+func (t *stream) progress() progressMeter { return t.link.meter }
 func (t *stream) window() int             { return t.link.window }
