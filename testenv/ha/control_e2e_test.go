@@ -32,7 +32,7 @@ func startFront(t *testing.T, sentinelPassword string, args ...string) *ha.Node 
 			t.Errorf("the front port ends with %d", code)
 		}
 	})
-	return &ha.Node{Name: "front", Addr: "127.0.0.1:" + port}
+	return &ha.Node{Name: "front", Addr: "127.0.0.1:" + port, PID: c.Process.Pid}
 }
 
 // says waits until a node's reply or error has a text.
