@@ -101,7 +101,7 @@ func (a *arrival) Continue() {
 		k.accept(a.conn, cl)
 	case r == nil:
 		a.conn.Send([]byte(keep.OK))
-	case k.Coverage.isStrict() && !k.Coverage.find(r):
+	case k.Coverage.isStrict() && k.Coverage.canCover() && !k.Coverage.find(r):
 		return
 	case r.isProven || r.question.Idle && r.found.Ran == 0:
 		a.conn.Send(r.outcome())
@@ -112,14 +112,15 @@ func (a *arrival) Continue() {
 	a.isParked = false
 }
 
-// mustWait reports whether the greeting has come before the server can give the session an anchor. Only a recovery
-// needs that. Any other session is taken after half of its time, so that a server which never serves can say why.
+// mustWait reports whether the greeting has come before the server can give the session an anchor. Only a recovery with
+// requests needs that. Any other session is taken after half of its time, so that a server which never serves can say
+// why.
 func (a *arrival) mustWait() bool {
 	c, waitMs := &a.keeper.Coverage, a.client.Kept.WaitMs
 	switch {
 	case waitMs == 0 || !c.isStrict() || a.keeper.isReplica():
 		return false
-	case a.recovery != nil:
+	case a.recovery != nil && (c.canCover() || !a.recovery.question.Idle):
 		return !c.mayRecover()
 	}
 	return !c.canCover() && c.Engine.Now().MsSince(c.sinceMs) < waitMs/2
