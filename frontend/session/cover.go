@@ -14,6 +14,9 @@ type Coverage struct {
 	MultiStart               uint64 // The open transaction, if there is one, begins here or on an earlier server.
 	Doubtful                 uint64 // A lost server may have run the requests before this position.
 
+	// Exposed says that a command which has blocked may have effects without a receipt. The next anchor ends that.
+	Exposed bool
+
 	Anchors uint32        // Earlier covers have sent so many.
 	Spent   []resp.Shared // An earlier cover has kept these parts. The connection has to discard them.
 }

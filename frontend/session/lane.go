@@ -139,7 +139,7 @@ func move[N int | int64 | uint64](to, from *N) {
 func (c *Client) Plain() bool {
 	return c.Multi == nil && c.Block == nil && c.Tracking == nil && c.Replica == nil &&
 		c.Reply == ReplyOn && !c.Replays && !c.IsMonitor && !c.CloseASAP && !c.CloseAfter && !c.Withholding() &&
-		c.Subs.Count() == 0 && (c.Kept == nil || c.Kept.Phase == KeptLive && c.Kept.DeadlineMs == 0)
+		c.Subs.Count() == 0 && (c.Kept == nil || c.Kept.Phase == KeptLive && c.Kept.DeadlineMs == 0 && !c.Kept.Exposed)
 }
 
 // Allows is Denied for a lane: it logs nothing, and finds keys in the caller's scratch space, which it returns.

@@ -77,8 +77,8 @@ func (v *cover) cut(taken uint64) bool {
 		v.owesCut = true
 		v.await(e.History.Offset() + 1)
 		return true
-	case listens || v.isExposed:
-		v.isExposed = false
+	case listens || cl.Kept.Exposed:
+		cl.Kept.Exposed = false
 		v.await(e.History.Offset())
 	}
 	cut := receipts.Cut{

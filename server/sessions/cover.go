@@ -28,7 +28,6 @@ type cover struct {
 	stalledMs   clock.Instant // The session has been waiting since then, in the outage with the number outage.
 	outage      uint32
 	isAwaiting  bool // It is in Coverage.awaiting.
-	isExposed   bool // A command of it waits, and may have effects that get no receipt.
 	isReleased  bool // Its front port has ended the session.
 	wroteLately bool // It has had a receipt since the last Tend.
 }
@@ -68,8 +67,8 @@ func (v *cover) Finished() {
 	case repeatable(cl.Block): // What it has done so far would do no harm if it were done again.
 		v.written = cl.WriteOffset
 		v.await(max(cl.WriteOffset, cl.Block.Mark))
-	case !v.isExposed:
-		v.isExposed = true
+	case !cl.Kept.Exposed:
+		cl.Kept.Exposed = true
 		v.write(noState)
 	}
 }
@@ -151,6 +150,7 @@ func (v *cover) drop() {
 	v.trail.DropCuts()
 	kept.Spent = append(kept.Spent, v.trail.TakeSpent()...)
 	kept.Cover, kept.Anchors = nil, kept.Anchors+v.trail.Anchors()
+	kept.Exposed = false
 	delete(c.covers, v.key)
 	if !v.client.CloseASAP {
 		c.uncovered = true
@@ -162,7 +162,7 @@ func (v *cover) drop() {
 // Its output and its waiting command are dropped.
 func GiveUp(cl *session.Client) bool {
 	v := coverOf(cl)
-	if v == nil || !v.isAnchored || v.isExposed || cl.Executing {
+	if v == nil || !v.isAnchored || cl.Kept.Exposed || cl.Executing {
 		return false
 	}
 	v.drop()
