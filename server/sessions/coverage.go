@@ -207,6 +207,8 @@ func (c *Coverage) promoted() {
 	c.importScripts()
 	if c.table.Active() && c.isStrict() {
 		c.lead()
+	} else {
+		c.reset()
 	}
 }
 
