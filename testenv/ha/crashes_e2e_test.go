@@ -25,6 +25,7 @@ var (
 	crashFaults      = flag.Int("faults", 3, "faults of a strict primary under the jury")
 	crashConnections = flag.Int("connections", 50, "connections of that jury")
 	crashKinds       = flag.String("fault-kinds", "", "those faults, in turn and divided by commas; by default all")
+	crashThreads     = flag.Int("io-threads", 1, "threads of each server and of the front port under that jury")
 	crashDownAfter   = flag.Duration("down-after", 500*time.Millisecond, "down-after of the sentinels under that jury")
 )
 
@@ -63,10 +64,13 @@ func startOnMachines(t *testing.T) *machineFleet {
 	f.Fleet = ha.Start(t, ha.Options{
 		Strict: true, Shipped: true,
 		Lines: "protected-mode no\nappendonly yes\nauto-aof-rewrite-min-size 2mb\nrepl-backlog-size 64mb\n" +
-			"user app on >secret ~* &* +@all\nuser other on >secret ~* &* +@all\n",
-		FrontArguments: []string{"--wait-milliseconds", fmt.Sprint(testenv.Patience.Milliseconds())},
-		CrashAfter:     200 * time.Millisecond,
-		Place:          func(n *ha.Node) { f.place(n, onlooker) },
+			"user app on >secret ~* &* +@all\nuser other on >secret ~* &* +@all\n" +
+			fmt.Sprintln("io-threads", *crashThreads),
+		FrontArguments: []string{
+			"--wait-milliseconds", fmt.Sprint(testenv.Patience.Milliseconds()), "--io-threads", fmt.Sprint(*crashThreads),
+		},
+		CrashAfter: 200 * time.Millisecond,
+		Place:      func(n *ha.Node) { f.place(n, onlooker) },
 	})
 	testenv.Eventually(t, time.Minute, "the front port answers", func() bool {
 		_, err := ha.Ask(f.Front, testenv.Patience, "PING")
@@ -109,6 +113,8 @@ func (f *machineFleet) hostOf(n *ha.Node) *lab.Host {
 type crashKind struct {
 	name   string
 	strike func(f *machineFleet, primary *ha.Node)
+	// brief says that it ends as soon as there is a successor, so that the old primary returns among moving sessions.
+	brief bool
 	// second is optional, and strikes the successor as soon as there is one.
 	second func(f *machineFleet, primary *ha.Node)
 }
@@ -119,6 +125,9 @@ var allCrashKinds = []crashKind{
 	{name: "restart", strike: (*machineFleet).restart},
 	{name: "silence", strike: (*machineFleet).silence},
 	{name: "freeze", strike: (*machineFleet).freeze},
+	{name: "brief-cut", strike: (*machineFleet).cut, brief: true},
+	{name: "brief-freeze", strike: (*machineFleet).freeze, brief: true},
+	{name: "failover+restart", strike: (*machineFleet).handOver, second: (*machineFleet).restart},
 	{name: "restart+restart", strike: (*machineFleet).restart, second: (*machineFleet).restart},
 	{name: "restart+freeze", strike: (*machineFleet).restart, second: (*machineFleet).freeze},
 }
@@ -131,6 +140,14 @@ func (f *machineFleet) restart(primary *ha.Node) {
 }
 
 func (f *machineFleet) freeze(primary *ha.Node) { f.must(syscall.Kill(primary.PID, syscall.SIGSTOP)) }
+
+// handOver begins a planned failover. That may be refused just after another.
+func (f *machineFleet) handOver(*ha.Node) {
+	f.must(testenv.Poll(f.t.Context(), testenv.Patience, func() error {
+		_, err := ha.Ask(f.Sentinels[0], testenv.Patience, "SENTINEL", "FAILOVER", ha.Name)
+		return err
+	}))
+}
 
 // cut parts the primary's machine from the rest of the fleet. The front port still reaches it.
 func (f *machineFleet) cut(primary *ha.Node) { f.part(primary) }
@@ -169,7 +186,7 @@ func (f *machineFleet) repair() {
 	}
 }
 
-// suffer lets a fault strike a healthy fleet, and repairs it. A single fault lasts until every habit continues.
+// suffer lets a fault strike a healthy fleet, and repairs it. It lasts until every habit continues.
 func (f *machineFleet) suffer(kind crashKind) {
 	f.t.Helper()
 	primary := f.Settle(f.t)
@@ -183,6 +200,9 @@ func (f *machineFleet) suffer(kind crashKind) {
 		<-time.After(rand.N(hurryMax))
 		kind.second(f, successor)
 		f.awaitSuccessor(successor)
+	}
+	if kind.brief {
+		f.repair()
 	}
 	f.jury.awaitSteps()
 	f.repair()

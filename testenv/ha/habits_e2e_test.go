@@ -76,14 +76,18 @@ func readAroundWrites(w *witness, _ int) {
 // sendWithoutWaiting keeps sending until fifty rounds are answered, and so all through a pause.
 func sendWithoutWaiting(w *witness, _ int) {
 	const rounds, unreadMax = 50, 20_000
-	due, enough := make(chan int, unreadMax), make(chan struct{})
+	type round struct {
+		count int
+		sent  time.Time
+	}
+	due, enough := make(chan round, unreadMax), make(chan struct{})
 	// This goroutine ends once enough is closed, and the loop below waits for that.
 	go func() {
 		defer close(due)
 		for {
 			w.first.queue("GET", w.key)
 			w.first.send("INCR", w.key)
-			due <- w.next()
+			due <- round{w.next(), time.Now()}
 			select {
 			case <-enough:
 				return
@@ -92,9 +96,11 @@ func sendWithoutWaiting(w *witness, _ int) {
 		}
 	}()
 	read := 0
-	for count := range due {
-		w.stepBegan = time.Now()
-		w.first.expectCounts(count-1, count)
+	for r := range due {
+		if w.sound() {
+			w.stepBegan = r.sent
+		}
+		w.first.expectCounts(r.count-1, r.count)
 		read++
 		if read == rounds {
 			close(enough)
@@ -418,11 +424,27 @@ func idle(w *witness, n int) {
 	increment(w, n)
 }
 
+// longestRun is more than any test takes.
+const longestRun = 1000 * time.Hour
+
 // popAtTheEnd has one command that is blocked through every fault.
 func popAtTheEnd(w *witness, n int) {
 	w.first.send("BLPOP", w.other("queue"), 0)
-	<-w.dismissed
-	w.stepBegan = time.Now()
-	pushTwo(w, n)
-	w.judgeItem(part(w.first.read(), 1), 2*n-1)
+	arrived := make(chan struct{})
+	// This goroutine ends with the reply or the connection.
+	go func() {
+		defer close(arrived)
+		w.judgeItem(part(w.first.readWithin(longestRun), 1), 2*n-1)
+	}()
+	select {
+	case <-arrived:
+		w.find(wrongReply, "the command has ended before its item was pushed")
+	case <-w.dismissed:
+		pushTwo(w, n)
+	}
+	select {
+	case <-arrived:
+	case <-time.After(testenv.Patience):
+		w.find(unanswered, "the item has not arrived")
+	}
 }

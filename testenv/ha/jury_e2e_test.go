@@ -24,7 +24,8 @@ const (
 	eagerPace = 25 * time.Millisecond
 	// dawdleTime is how long a slow reader leaves a reply unread.
 	dawdleTime = 30 * time.Millisecond
-	// findingsShown is how many findings of each habit and verdict a test prints.
+	// findingsShown is how many findings of each habit and verdict a test prints. Those after two faults
+	// count by the fault.
 	findingsShown = 2
 )
 
@@ -186,6 +187,9 @@ func (j *jury) retire(w *witness) {
 func (j *jury) record(h *habit, found *finding) {
 	j.counts[found.verdict]++
 	subject := h.name + string(found.verdict)
+	if found.verdict == closedAfterTwo {
+		subject = j.fault
+	}
 	j.shown[subject]++
 	if j.shown[subject] > findingsShown {
 		return

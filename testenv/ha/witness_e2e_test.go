@@ -148,11 +148,13 @@ func (l *line) judgeFailure(err error) {
 }
 
 // read returns the next reply, or nil after a finding.
-func (l *line) read() any {
+func (l *line) read() any { return l.readWithin(testenv.Patience) }
+
+func (l *line) readWithin(limit time.Duration) any {
 	if !l.w.sound() {
 		return nil
 	}
-	reply, err := l.client.Read()
+	reply, err := l.client.ReadWithin(limit)
 	l.judgeFailure(err)
 	if text, failed := reply.(testenv.Error); failed {
 		l.w.find(errorReply, "%s", text)
