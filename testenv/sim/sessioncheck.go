@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -153,6 +154,7 @@ func (c *keptClient) judge(number int) (why string) {
 	c.wrote = last
 	if asked.verb.writes() {
 		c.wrote, c.saw = r, r
+		r.effect.toldAt = cmp.Or(r.effect.toldAt, c.k.f.Now)
 	} else if asked.verb == verbRead {
 		c.saw = r.before
 	}
