@@ -51,11 +51,17 @@ const (
 
 func (c *Coverage) open(o Options) {
 	*c = Coverage{Options: o, leading: o.Engine.Gates.New(), covers: map[receipts.Key]*cover{}}
-	o.Engine.Observers.Add(observe.Observer{When: c.leading | gate.Replica, Disconnected: func(cl *session.Client) {
-		if v := coverOf(cl); v != nil {
-			v.drop()
-		}
-	}})
+	o.Engine.Observers.Add(observe.Observer{When: c.leading | gate.Replica, Disconnected: c.disconnected})
+}
+
+func (c *Coverage) disconnected(cl *session.Client) {
+	switch v := coverOf(cl); {
+	case v == nil:
+	case cl.Executing: // Its script has yielded, and runs to its end without a reply.
+		v.End()
+	default:
+		v.drop()
+	}
 }
 
 func (c *Coverage) isLeading() bool { return c.Engine.Gates.Any(c.leading) }

@@ -63,8 +63,11 @@ func (v *cover) replay(taken uint64) uint64 {
 	return taken - max(v.takenThen, cl.Kept.MultiStart)
 }
 
-// sealedState returns the state for a receipt.
+// sealedState returns the state for a receipt. A client that is being closed may have lost its reply.
 func (v *cover) sealedState() *receipts.State {
+	if v.client.CloseASAP {
+		return noState
+	}
 	state := v.describe(v.client.Kept.RequestEnd)
 	if state == nil {
 		return noState
