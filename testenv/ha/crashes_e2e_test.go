@@ -174,22 +174,21 @@ func (f *machineFleet) awaitSuccessor(old *ha.Node) (successor *ha.Node) {
 	return successor
 }
 
-// repair undoes every fault.
-func (f *machineFleet) repair() {
+// repair undoes every fault. A dead server is told whom to follow, which saves the sentinels a second.
+func (f *machineFleet) repair(primary *ha.Node) {
 	f.must(f.bridge.Heal())
 	for _, n := range f.Servers {
 		if f.Alive(n) {
 			f.must(syscall.Kill(n.PID, syscall.SIGCONT))
 		} else {
-			f.must(f.Start(n))
+			f.must(errors.Join(f.Configure(n, "replicaof "+primary.HostAndPort()), f.Start(n)))
 		}
 	}
 }
 
 // suffer lets a fault strike a healthy fleet, and repairs it. It lasts until every habit continues.
-func (f *machineFleet) suffer(kind crashKind) {
+func (f *machineFleet) suffer(kind crashKind, primary *ha.Node) {
 	f.t.Helper()
-	primary := f.Settle(f.t)
 	f.jury.hurryUp()
 	<-time.After(rand.N(hurryMax))
 	kind.strike(f, primary)
@@ -199,13 +198,13 @@ func (f *machineFleet) suffer(kind crashKind) {
 		f.jury.announceSecond(time.Now())
 		<-time.After(rand.N(hurryMax))
 		kind.second(f, successor)
-		f.awaitSuccessor(successor)
+		successor = f.awaitSuccessor(successor)
 	}
 	if kind.brief {
-		f.repair()
+		f.repair(successor)
 	}
 	f.jury.awaitSteps()
-	f.repair()
+	f.repair(successor)
 }
 
 func chosenCrashKinds(t *testing.T) (chosen []crashKind) {
@@ -235,12 +234,13 @@ func TestCrashIsOnlyAPause(t *testing.T) {
 	pauses := map[string][]time.Duration{}
 	for i := range *crashFaults {
 		kind := kinds[i%len(kinds)]
+		primary := f.Settle(t)
 		f.jury.announce(fmt.Sprintf("fault %d (%s)", i+1, kind.name))
-		f.suffer(kind)
+		f.suffer(kind, primary)
 		pause := f.jury.announce(fmt.Sprintf("the repair of fault %d (%s)", i+1, kind.name))
 		pauses[kind.name] = append(pauses[kind.name], pause.Round(time.Millisecond))
-		f.Settle(t)
 	}
+	f.Settle(t)
 	f.must(f.SetDownAfter(t.Context(), f.Options.DownAfter))
 	primary := f.Settle(t)
 	f.jury.awaitSteps()
