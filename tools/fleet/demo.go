@@ -63,8 +63,11 @@ func demo(ctx context.Context, o options) error {
 	at := time.Now()
 	tell.from(at)
 	w.from(at)
-	fmt.Printf("\n     0 ms  SIGKILL to %s (sentinels find it down after %v of silence)\n", primary.Name,
-		f.Options.DownAfter)
+	evidence := fmt.Sprint(f.Options.DownAfter, " of silence")
+	if f.Options.CrashAfter != 0 {
+		evidence = fmt.Sprint(f.Options.CrashAfter, " of refused connections")
+	}
+	fmt.Printf("\n     0 ms  SIGKILL to %s (sentinels find it down after %s)\n", primary.Name, evidence)
 	if err := f.Kill(syscall.SIGKILL, primary); err != nil {
 		return err
 	}
