@@ -12,6 +12,7 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/observe"
 	"valkey/server/primary/core"
+	"valkey/server/strict"
 )
 
 // follow makes the server a replica of another primary than now. handover is that of replica.Replica.Follow.
@@ -45,8 +46,14 @@ func (s *Server) promote() {
 	_ = s.scoreOOM()
 	s.storage.RestartLog()
 	s.strict.Promoted()
-	s.sessions.Promoted()
+	s.sessions.Promoted(s.strict.TakeHog())
 	s.engine.Observers.Announce(observe.Announcement{Kind: observe.RoleChanged})
+}
+
+// runningSession is strict.Options.Running.
+func (s *Server) runningSession() (r strict.Running) {
+	r.Session, r.Number = s.sessions.Coverage.Running()
+	return r
 }
 
 // Replicate is REPLICAOF with an address.

@@ -24,6 +24,8 @@ type Coverage struct {
 // Cover makes the receipts and anchors of one session. Send and AppendAnchor run on the connection's loop, and need
 // only the shared lock for a client that is Plain.
 type Cover interface {
+	// Begins precedes a command that is not declared as fast.
+	Begins()
 	// Finished follows each command that the exclusive lock runs, once its reply is in the client's writer.
 	Finished()
 	// Send sees all output before the connection does.

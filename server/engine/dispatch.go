@@ -42,6 +42,9 @@ func (e *Engine) dispatch(p *Prepared) {
 	if c.known {
 		cl.LastCommand = c.Cmd.FullName
 	}
+	if cl.Covered() && !c.flags.Has(command.Fast) {
+		cl.Kept.Cover.Begins()
+	}
 	switch v := e.admit(c, originOf(cl)); {
 	case v.action != proceed:
 		e.turnAway(c, v)

@@ -33,6 +33,7 @@ const anchorAgeMs = receipts.AgeMaxMs / 5
 
 // AppendAnchor implements session.Cover.
 func (v *cover) AppendAnchor(b []byte, taken uint64) (frames []byte, isDone bool) {
+	v.all.endTurn(v)
 	v.confirm()
 	if v.trail.HasSpent() {
 		spent := v.trail.TakeSpent()

@@ -178,7 +178,7 @@ func (k *Keeper) watch(request *netloop.Command, cl *session.Client) (closed boo
 		return false
 	}
 	if kept.RequestStart < kept.Doubtful && actsOutsideStream(k.engine.Front.Commands, cl, argv) {
-		cl.CloseAfter = true
+		k.Coverage.refuseRepeat(cl)
 		return true
 	}
 	if kept.DeadlineUsed {

@@ -35,11 +35,13 @@ type Coverage struct {
 	linkedAt  int64    // The latest replica may lack the messages before this offset.
 	expiryMs  clock.Instant
 	outage    outage
+	running   running
 
 	leftAt  int64    // Unless it is 0, the server was demoted at this offset and its replicas have active tables.
 	scripts [][]byte // A replica has yet to import these words.
 
-	recovered, unproven uint64 // See engine.Receipts.
+	recovered, unproven uint64        // See engine.Receipts.
+	warningMs           clock.Instant // See warningEveryMs.
 }
 
 const (
@@ -85,6 +87,7 @@ func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if !c.isWanted && !c.table.Active() {
 		return 0
 	}
+	c.endTurn(nil)
 	c.checkHistory()
 	c.backlog.age(nowMs)
 	c.importScripts()

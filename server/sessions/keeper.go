@@ -59,13 +59,15 @@ func (k *Keeper) Expect(scripts [][]byte) {
 	k.engine.Scripts().Import(scripts)
 }
 
-// Promoted is told that the server has become a primary.
-func (k *Keeper) Promoted() {
+// Promoted is told that the server has become a primary. Unless hog is empty, it is a session of Coverage.Running that
+// has kept the former primary busy until now.
+func (k *Keeper) Promoted(hog string) {
 	if k.expected {
 		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.Now()+journalMs
 	}
 	k.expected = false
 	k.Coverage.promoted()
+	k.Coverage.condemn(hog)
 }
 
 // Step ends a batch. It returns when it has to run next, or 0.

@@ -118,3 +118,17 @@ func actsOutsideStream(catalog *command.Catalog, cl *session.Client, argv [][]by
 func isExternal(cmd *command.Decl) bool {
 	return cmd.Is("migrate") || cmd.Flags.Has(command.Admin) && !slices.Contains(harmlessAdmin, cmd.FullName)
 }
+
+// warningEveryMs is the time between two lines about such sessions. Any client can pretend to be one.
+const warningEveryMs = 10_000
+
+// refuseRepeat closes a session in place of running such a request.
+func (c *Coverage) refuseRepeat(cl *session.Client) {
+	c.unproven++
+	if now := c.Engine.Now(); now >= c.warningMs {
+		c.warningMs = now + warningEveryMs
+		c.Log.Warn().Str("client", c.Engine.Front.ClientForLog(cl)).
+			Msg("A kept session is closed, as a lost primary may have run its administrative command")
+	}
+	cl.CloseAfter = true
+}

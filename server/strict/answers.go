@@ -18,10 +18,11 @@ type answers struct {
 	run  string
 	stop context.CancelFunc
 
-	granted   atomic.Int64 // The last beat that asked for a lease came at this time of sinceBoot, or never if 0.
-	asked     atomic.Int64 // It asked for this length.
-	bound     atomic.Int64 // The last of the leases that the answers have granted ends at this time, or 0.
-	committed atomic.Int64 // Every member has the stream up to this offset. It is 0 until a beat has said so.
+	granted   atomic.Int64           // The last beat that asked for a lease came at this time of sinceBoot, or never if 0.
+	asked     atomic.Int64           // It asked for this length.
+	bound     atomic.Int64           // The last of the leases that the answers have granted ends at this time, or 0.
+	committed atomic.Int64           // Every member has the stream up to this offset. It is 0 until a beat has said so.
+	hog       atomic.Pointer[string] // This is link.Beat.Hog of the last beat that asked for a lease, or nil.
 }
 
 const (
@@ -39,7 +40,7 @@ func (m *Mode) answerBeats(l *link.Link, run string) {
 	m.Unlinked()
 	ctx, stop := context.WithCancel(context.Background())
 	a, history := &answers{run: run, stop: stop}, m.history.ID()
-	m.answers = a
+	m.answers, m.hog = a, ""
 	m.Engine.Workers.Go(func(server context.Context) {
 		defer context.AfterFunc(server, stop)()
 		for warned := false; ctx.Err() == nil; {
@@ -65,6 +66,7 @@ func (a *answers) heard(b link.Beat) {
 	}
 	now := sinceBoot()
 	a.bound.Store(max(a.bound.Load(), int64(now+b.Lease)))
+	a.hog.Store(&b.Hog)
 	a.asked.Store(int64(b.Lease))
 	a.granted.Store(int64(now))
 	a.committed.Store(max(a.committed.Load(), b.News))

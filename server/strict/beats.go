@@ -20,6 +20,7 @@ type beats struct {
 	// news is what a beat carries: the committed offset, or notLeading.
 	news    atomic.Int64
 	hint    atomic.Int64 // This is core.Server.Hint.
+	running func() Running
 	senders []*sender
 }
 
@@ -75,11 +76,13 @@ func (b *beats) add(s *sender) bool {
 func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 	defer s.ended.Store(true)
 	var pace core.Pace
+	var watch hogWatch
 	for {
 		sent := sinceBoot()
 		beat := link.Beat{News: b.news.Load(), Lease: syncset.Lease}
 		if s.takesLength {
 			beat.Lease = pace.Length(time.Duration(b.hint.Load()))
+			beat.Hog = watch.look(b.running())
 		}
 		next := time.After(core.BeatPeriod(beat.Lease))
 		if conn.Beat(beat) != nil {

@@ -33,6 +33,9 @@ type Options struct {
 	Introduce func(run string) // tells the primary, if there is one, that this replica has entered strict mode
 
 	Detach func(pause time.Duration) // closes a replica's link, and delays the next one
+
+	// Running says which kept session's command is being executed. It needs no lock.
+	Running func() Running
 }
 
 // Mode is strict mode in one server, be it on or off. The engine lock guards it; all methods want that.
@@ -52,6 +55,7 @@ type Mode struct {
 
 	beats   beats
 	answers *answers // It is nil unless the server follows a stream in strict mode.
+	hog     string   // See TakeHog.
 
 	unsynced int64 // where a record ends that is kept from the replicas until the log has it; 0 for none
 }
@@ -60,6 +64,7 @@ type Mode struct {
 func (m *Mode) Open(o Options) error {
 	m.Options = o
 	m.history = o.Engine.History
+	m.beats.running = o.Running
 	m.barrier = barrier.Attach(o.Engine)
 	m.history.SetHolder(repl.Holder{Run: o.RunID, Data: repl.NewID()})
 	m.rules = core.New(core.Identity(m.history.Holder()), 0)
@@ -305,6 +310,9 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 		m.naming.Named(sinceBoot())
 	} else if o.Verb == syncset.Ask {
 		m.naming.Unnamed()
+	}
+	if o.Verb == syncset.Lead || o.Verb == syncset.Detach {
+		m.noteHog()
 	}
 	if (mayLead || o.Verb != syncset.Lead) && m.rules.Obey(o, m.data()) {
 		m.Promote()

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 	"time"
 
 	"valkey/frontend/resp"
@@ -20,20 +21,22 @@ import (
 // No data queues before them, and neither end takes the engine lock.
 //
 // The answer grants a lease of full length. A replica that has first said REPLCONF CAPA short-leases may also get a
-// simple string of the number and a length in milliseconds, and its answer then grants that.
+// simple string of the number and a length in milliseconds, and its answer then grants that. A third word names the
+// kept session whose command has been holding the primary up.
 
 // Beat is what a primary sends.
 type Beat struct {
 	News  int64
 	Lease time.Duration // The answer grants so many whole milliseconds.
+	Hog   string        // It is empty unless the primary is stuck in a command of this session.
 }
 
 func (b Beat) wire() []byte {
 	var w resp.Writer
-	if b.Lease == syncset.Lease {
+	if b.Lease == syncset.Lease && b.Hog == "" {
 		w.Int(b.News)
 	} else {
-		w.Simple(strconv.FormatInt(b.News, 10) + " " + syncset.FormatLease(b.Lease))
+		w.Simple(strings.TrimSpace(strconv.FormatInt(b.News, 10) + " " + syncset.FormatLease(b.Lease) + " " + b.Hog))
 	}
 	return w.Buf
 }
@@ -48,6 +51,8 @@ func parseBeat(line []byte) (b Beat, ok bool) {
 		b.Lease = syncset.Lease
 		return b, line[0] == ':'
 	}
+	length, hog, _ := bytes.Cut(length, []byte(" "))
+	b.Hog = string(hog)
 	var err error
 	b.Lease, err = syncset.ParseLease(string(length))
 	return b, err == nil && line[0] == '+'

@@ -11,7 +11,8 @@ import (
 func TestGoldenGrants(t *testing.T) {
 	const short = 200 * time.Millisecond
 	for text, want := range map[string]Beat{
-		":77\r\n": {77, syncset.Lease}, ":-1\r\n": {-1, syncset.Lease}, "+77 200\r\n": {77, short},
+		":77\r\n": {77, syncset.Lease, ""}, ":-1\r\n": {-1, syncset.Lease, ""}, "+77 200\r\n": {77, short, ""},
+		"+77 1000 ab\r\n": {77, syncset.Lease, "ab"},
 	} {
 		if got, ok := parseBeat([]byte(text)); !ok || got != want || string(want.wire()) != text {
 			t.Errorf("%q is read as %v, and written as %q", text, got, want.wire())

@@ -3,6 +3,7 @@ package receipts
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 )
 
 // Key is how tables know a session. It must not reveal the session's ticket.
@@ -48,6 +49,13 @@ func (m *Message) End() { m.add(entryEnd) }
 func (m *Message) Forget(key Key) {
 	m.turnTo(key)
 	m.add(entryForget)
+}
+
+// Condemn keeps a session from continuing, whatever its anchor, in data that includes an offset.
+func (m *Message) Condemn(key Key, offset int64) {
+	m.turnTo(key)
+	m.state(nil)
+	m.receipt(receipt{number: math.MaxUint64, end: offset}, 0, 0)
 }
 
 func (m *Message) expire(key Key) {
