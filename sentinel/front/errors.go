@@ -22,11 +22,13 @@ const (
 
 // These end one try of a session, or its wait for a hand-over.
 var (
-	errNoLinks = errors.New("the server knows no links")
-	errRetired = errors.New("the server takes no new session on this link")
-	errSilent  = errors.New("the server does not answer")
-	errSuspect = errors.New("a request has been outstanding in two crashes, and may be their cause")
-	errStuck   = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
+	errNoLinks  = errors.New("the server knows no links")
+	errRetired  = errors.New("the server takes no new session on this link")
+	errSilent   = errors.New("the server does not answer")
+	errTooLarge = errors.New("its server is lost, and its requests or replies are more than it can carry")
+	errNoAnchor = errors.New("its server is lost, and it has state that cannot move, such as MONITOR or keyspace events")
+	errSuspect  = errors.New("a request has been outstanding in two crashes, and may be their cause")
+	errStuck    = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
 )
 
 // errNoPrimary has the code that clients know from a replica without its primary, and retry.

@@ -2,6 +2,7 @@ package front
 
 import (
 	"context"
+	"math"
 	"net"
 	"slices"
 	"strconv"
@@ -60,7 +61,10 @@ type follower struct {
 	views   []view   // likewise
 	route   atomic.Pointer[route]
 
-	tlsTrouble string // why the certificate files were unusable at the last dial
+	downAfter atomic.Int64 // A sentinel has last given this duration for a strict fleet, or it is 0.
+
+	tlsTrouble      string // why the certificate files were unusable at the last dial
+	hasWarnedOfWait bool
 }
 
 func newFollower(ctx context.Context, o *Options, moved func(old *route)) *follower {
@@ -216,14 +220,32 @@ func (f *follower) answered(n int, e link.Event) {
 	case askBefore:
 		s.before = address
 	case askEpoch:
-		s.epoch = 0
-		for pair := range slices.Chunk(e.Items, 2) {
-			if len(pair) == 2 && pair[0] == "config-epoch" {
-				s.epoch, _ = strconv.ParseUint(pair[1], 10, 64) // garbage ranks last
-			}
-		}
+		f.readRecord(s, e.Items)
 	case askAfter:
 		f.conclude(n, address)
+	}
+}
+
+// readRecord takes the reply to SENTINEL MASTER. Garbage counts as 0, so its epoch ranks last.
+func (f *follower) readRecord(s *source, items []string) {
+	number := func(field string) (n uint64) {
+		for pair := range slices.Chunk(items, 2) {
+			if len(pair) == 2 && pair[0] == field {
+				n, _ = strconv.ParseUint(pair[1], 10, 64)
+			}
+		}
+		return n
+	}
+	s.epoch = number("config-epoch")
+	if !f.options.KeepSessions || number("min-sync-replicas") == 0 {
+		return
+	}
+	downAfter := time.Duration(min(number("down-after-milliseconds"), math.MaxInt32)) * time.Millisecond
+	f.downAfter.Store(int64(downAfter))
+	if f.options.Wait <= downAfter && !f.hasWarnedOfWait {
+		f.hasWarnedOfWait = true
+		f.log.Warn().Stringer("wait", f.options.Wait).Stringer("down_after", downAfter).
+			Msg("A failover may outlast --wait-milliseconds, and fail clients that wait for it. Raise that option")
 	}
 }
 

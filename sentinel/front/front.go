@@ -36,6 +36,7 @@ type Options struct {
 	TLS func() (*tls.Config, error)
 
 	Wait       time.Duration // for a primary, before a new client is turned away
+	WaitIsSet  bool          // The operator has chosen Wait, so it holds for covered sessions too.
 	MaxClients int           // waiting ones included
 	Threads    int           // that copy bytes
 	Log        zerolog.Logger
@@ -63,6 +64,14 @@ type port struct {
 	refusals  zerolog.Logger
 	running   sync.WaitGroup
 	stopping  atomic.Bool // A drain has begun, and no other process has taken the listeners.
+}
+
+// coveredWait is Options.Wait for a session with receipts, which by default outlasts the detection of a crash.
+func (f *port) coveredWait() time.Duration {
+	if f.options.WaitIsSet {
+		return f.options.Wait
+	}
+	return max(f.options.Wait, time.Duration(f.follower.downAfter.Load())+failoverAllowance)
 }
 
 // Serve forwards the clients of the listeners until ctx ends, or until an Order has been carried out. It closes the

@@ -35,6 +35,8 @@ const (
 	// An anchor is confirmed after confirmAfter if the session has written, or has got more than unconfirmedMax bytes.
 	confirmAfter   = 100 * time.Millisecond
 	unconfirmedMax = 4 << 10
+	// Without --wait-milliseconds, a covered session waits so much longer than the sentinels' down-after-milliseconds.
+	failoverAllowance = 3 * time.Second
 
 	looksMax    = 4   // A turn asks so many more times what is ready, before it writes to the links.
 	linksMax    = 128 // Sessions are spread over so many of a server's loops at most.

@@ -51,8 +51,7 @@ func (s *session) move() {
 		s.finish()
 		return
 	case untaken+point.Replay > uint64(s.requests.Retained()) || !handedOver && !isIdle && !isRecoverable:
-		s.loop.keeper.port.stats.closed.Add(1)
-		s.finish()
+		s.lose()
 		return
 	}
 	s.leaveServer()
@@ -76,6 +75,19 @@ func (s *session) move() {
 	}
 }
 
+// lose ends a session that cannot follow its server's successor. Only one that has had receipts was promised more.
+func (s *session) lose() {
+	switch {
+	case s.frames.Ticket == keep.Ticket{}:
+		s.loop.keeper.port.stats.closed.Add(1)
+		s.finish()
+	case s.frames.Checkpoint.Flags.Has(keep.Covered):
+		s.abandon(errTooLarge)
+	default:
+		s.abandon(errNoAnchor)
+	}
+}
+
 // recovery is what a session needs to continue from its anchor.
 type recovery struct {
 	question keep.Recovery
@@ -93,6 +105,17 @@ func (s *session) newRecovery(isIdle bool) *recovery {
 	s.held.Clear(blocks)
 	s.doubtful = max(s.doubtful, sent)
 	return r
+}
+
+// sendable is how many bytes of the requests may be sent now. Doubtful requests stay here while the command before them
+// is blocked, or each crash in that time would count against them. They go if the client's end could not be seen behind
+// them.
+func (s *session) sendable() int {
+	unread := s.requests.Unread()
+	if s.blockedEnd == 0 || s.ended || unread >= aheadMax {
+		return unread
+	}
+	return min(unread, int(s.blockedEnd-min(s.sent, s.blockedEnd)))
 }
 
 // behindCheckpoint turns a position in the input of the last server into one in that of the next. It is 0 for a
@@ -114,6 +137,10 @@ func (s *session) leaveServer() {
 // rewind puts the command that was waiting in front of the requests that were not taken, which are unread again.
 func (s *session) rewind() {
 	s.sent, s.endIsSent = 0, false
+	s.blockedEnd = 0
+	if s.doubtful > 0 {
+		s.blockedEnd = uint64(len(s.frames.Waiting))
+	}
 	if len(s.frames.Waiting) == 0 {
 		return
 	}

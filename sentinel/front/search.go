@@ -38,6 +38,15 @@ func (s *session) begin(waited time.Duration) {
 // isBusy reports whether the client of a session without a server waits for something.
 func (s *session) isBusy() bool { return s.requests.Unread() > 0 || !s.isCounted }
 
+// wait is how long a session that is looking for a server may keep its client waiting.
+func (s *session) wait() time.Duration {
+	port := s.loop.keeper.port
+	if s.search.recovery != nil {
+		return port.coveredWait()
+	}
+	return port.options.Wait
+}
+
 // hurry follows the first request of a session that has no server.
 func (s *session) hurry() {
 	search := s.search
@@ -70,7 +79,7 @@ func (s *session) try() {
 		s.fail(keep.ErrUnproven)
 		return
 	}
-	s.phase, search.due = greeting, l.now+l.keeper.port.options.Wait
+	s.phase, search.due = greeting, l.now+s.wait()
 	search.handshake = s.newHandshake(l.route.takesLinks())
 	if s.isCounted {
 		l.mover.resuming++
@@ -124,6 +133,7 @@ func (s *session) arrive(replies []byte) {
 // skip drops the first bytes of the requests, which a lost server has run.
 func (s *session) skip(bytes uint64) {
 	s.doubtful -= min(s.doubtful, bytes)
+	s.blockedEnd -= min(s.blockedEnd, bytes)
 	for left := int(bytes); left > 0; {
 		n := min(left, len(s.requests.Peek()))
 		s.requests.Advance(n)
@@ -182,8 +192,8 @@ func (s *session) tickSearch() {
 	trouble := cmp.Or(search.trouble, l.mover.trouble) // Waiting for its turn alone ends no session.
 	switch {
 	case s.search == nil:
-	case trouble != nil && search.waitsSince != 0 && l.now-search.waitsSince >= o.Wait:
-		s.abandon(errNoPrimary(o.Name, o.Wait, trouble.Error()))
+	case trouble != nil && search.waitsSince != 0 && l.now-search.waitsSince >= s.wait():
+		s.abandon(errNoPrimary(o.Name, s.wait(), trouble.Error()))
 	case s.phase == resting && l.now >= search.due:
 		s.seek()
 	}

@@ -25,9 +25,10 @@ type session struct {
 	frames  keep.Decoder // These have come from the server on which the session was last live.
 
 	// The unread requests have yet to be sent. The retained ones are the last of those that were sent and not taken.
-	requests bytequeue.Queue
-	sent     uint64 // The present server has been sent so many bytes since the handshake.
-	doubtful uint64 // A lost server has been sent so many of the first of those bytes, and may have died of them.
+	requests   bytequeue.Queue
+	sent       uint64 // The present server has been sent so many bytes since the handshake.
+	doubtful   uint64 // A lost server has been sent so many of the first of those bytes, and may have died of them.
+	blockedEnd uint64 // Unless it is 0, a command that is blocked ends at this byte, and doubtful requests follow.
 
 	anchoring
 
@@ -131,7 +132,7 @@ func (s *session) hasUnsent() bool {
 	if s.phase == greeting {
 		return len(s.search.unsent) > 0
 	}
-	return s.requests.Unread() > 0 && s.farewell == nil
+	return s.sendable() > 0 && s.farewell == nil
 }
 
 // appendNext appends up to limit bytes for the server, and counts them as sent.
@@ -143,7 +144,7 @@ func (s *session) appendNext(b []byte, limit int) []byte {
 		return s.search.appendNext(b, limit)
 	}
 	before := len(b)
-	b = s.requests.AppendNext(b, limit)
+	b = s.requests.AppendNext(b, min(limit, s.sendable()))
 	s.sent += uint64(len(b) - before)
 	// The oldest bytes go, since they are the most likely to be taken: their checkpoint may wait behind unread replies.
 	s.requests.Retain(&s.loop.blocks, s.carriedMax())
@@ -216,6 +217,9 @@ func (s *session) followCheckpoint() {
 	}
 	s.loggedIn = s.loggedIn || point.Flags.Has(keep.LoggedIn)
 	s.requests.Retain(&s.loop.blocks, int(s.sent-point.Taken+point.Replay))
+	if point.Taken >= s.blockedEnd && !point.Flags.Has(keep.Waits) {
+		s.blockedEnd = 0
+	}
 	s.followAnchor()
 	if point.Flags.Has(keep.Moved) || s.frames.Lost {
 		s.move()

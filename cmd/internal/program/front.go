@@ -47,13 +47,13 @@ func wantsFront(args []string) bool {
 
 // frontArgs are the options of the front port, as they are written. pages.Sentinel explains them.
 type frontArgs struct {
-	sentinels, name, bind, user string
-	port, waitMs, drainMs       int
-	maxClients, threads         int
-	tls, keepSessions           bool
-	httpPort                    int
-	httpBind, reloadSocket      string
-	certs                       certs.Settings
+	sentinels, name, bind, user  string
+	port, waitMs, drainMs        int
+	maxClients, threads          int
+	tls, keepSessions, waitIsSet bool
+	httpPort                     int
+	httpBind, reloadSocket       string
+	certs                        certs.Settings
 }
 
 func (a *frontArgs) flags() []cli.Flag {
@@ -62,7 +62,10 @@ func (a *frontArgs) flags() []cli.Flag {
 		&cli.StringFlag{Name: "name", Destination: &a.name},
 		&cli.IntFlag{Name: "port", Destination: &a.port},
 		&cli.StringFlag{Name: "bind", Value: "127.0.0.1", Destination: &a.bind},
-		&cli.IntFlag{Name: "wait-milliseconds", Value: 5000, Destination: &a.waitMs},
+		&cli.IntFlag{Name: "wait-milliseconds", Value: 5000, Destination: &a.waitMs, Action: func(*cli.Context, int) error {
+			a.waitIsSet = true
+			return nil
+		}},
 		&cli.IntFlag{Name: "maxclients", Value: 10000, Destination: &a.maxClients},
 		&cli.IntFlag{Name: "io-threads", Value: 1, Destination: &a.threads},
 		&cli.StringFlag{Name: "sentinel-user", Destination: &a.user},
@@ -108,6 +111,7 @@ func (a *frontArgs) parse(args []string) (o front.Options, err error) {
 	o.Threads = a.threads
 	o.KeepSessions = a.keepSessions
 	o.Wait = time.Duration(a.waitMs) * time.Millisecond
+	o.WaitIsSet = a.waitIsSet
 	o.DrainOver = time.Duration(a.drainMs) * time.Millisecond
 	if o.Sentinels, err = parseSentinels(a.sentinels); err != nil || !a.tls {
 		return o, err
