@@ -56,6 +56,7 @@ var habits = []*habit{
 	{name: "pubsub", paired: true, begin: subscribe, step: publish},
 	{name: "idle", rare: true, dormant: true, step: idle},
 	{name: "long-blpop", paired: true, rare: true, dormant: true, step: popAtTheEnd},
+	{name: "long-pipeline", paired: true, rare: true, dormant: true, step: writeAtTheEnd},
 }
 
 func increment(w *witness, _ int) { w.first.send("INCR", w.key).expectCounts(w.next()) }
@@ -430,6 +431,20 @@ const longestRun = 1000 * time.Hour
 // popAtTheEnd has one command that is blocked through every fault.
 func popAtTheEnd(w *witness, n int) {
 	w.first.send("BLPOP", w.other("queue"), 0)
+	awaitLastItem(w, n)
+}
+
+// writeAtTheEnd has a write behind such a command.
+func writeAtTheEnd(w *witness, n int) {
+	w.first.queue("BLPOP", w.other("queue"), 0)
+	w.first.send("INCR", w.key)
+	count := w.next()
+	awaitLastItem(w, n)
+	w.first.expectCounts(count)
+}
+
+// awaitLastItem pushes an item when the jury is dismissed, and reads it. It notices a closed connection at once.
+func awaitLastItem(w *witness, n int) {
 	arrived := make(chan struct{})
 	// This goroutine ends with the reply or the connection.
 	go func() {

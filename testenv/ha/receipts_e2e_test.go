@@ -154,7 +154,7 @@ func sniffReceipts(t *testing.T, server *ha.Node) <-chan []byte {
 func TestRequestIsNotSentAgainAfterTwoCrashes(t *testing.T) {
 	t.Parallel()
 	f, primary := startCovered(t, "")
-	suspect, worker := f.connect("PING => PONG"), f.connect("BLPOP jobs 0")
+	suspect, worker := f.connect("PING => PONG"), f.connect("BLPOP jobs 0\r\nINCR behind")
 	says(t, primary, "blocked_clients:1\r", "INFO", "clients")
 	suspect.play("WAIT 9 0\r\nINCR poison")
 	for range 2 {
@@ -168,8 +168,24 @@ func TestRequestIsNotSentAgainAfterTwoCrashes(t *testing.T) {
 	}
 	suspect.play("=> CLOSED")
 	f.connect("EXISTS poison => 0", "RPUSH jobs x => 1")
-	worker.play("=> [jobs x]")
+	worker.play("=> [jobs x]", "=> 1")
 	says(t, primary, "sync_receipt_sessions:0\r", "INFO", "replication")
+}
+
+// TestScriptThatHangsAPrimaryIsNotRunAgain has a script that SCRIPT KILL cannot end. A second server with it would
+// leave too few to serve.
+func TestScriptThatHangsAPrimaryIsNotRunAgain(t *testing.T) {
+	t.Parallel()
+	f, primary := startCovered(t, "")
+	t.Cleanup(func() { _ = f.Kill(syscall.SIGKILL, primary) }) // It would not obey SIGTERM.
+	hog, bystander := f.connect("PING => PONG"), f.connect("BLPOP jobs 0")
+	says(t, primary, "blocked_clients:1\r", "INFO", "clients")
+	if err := f.SetDownAfter(t.Context(), time.Second); err != nil {
+		t.Fatal(err)
+	}
+	hog.play(`EVAL "redis.call('INCR', 'n') while true do end" 0 => CLOSED`)
+	f.connect("EXISTS n => 0", "RPUSH jobs x => 1")
+	bystander.play("=> [jobs x]")
 }
 
 func TestCoveredSessionWaitsAsLongAsItsFrontPortAllows(t *testing.T) {
