@@ -331,8 +331,7 @@ func (s *server) acknowledge(to *strictProcess) {
 	if s.strict.beat.from == to {
 		asked = s.strict.beat
 	}
-	lease := strict.AckLease(asked.length, asked.at, s.clock())
-	s.strict.rules.Grant(s.clock() + lease)
+	lease := s.strict.rules.Acknowledge(s.last.place(), strict.AckLease(asked.length, asked.at, s.clock()), s.clock())
 	if to.older {
 		lease = syncset.Lease
 	}

@@ -75,3 +75,22 @@ func AckLease(asked, askedAt, now time.Duration) time.Duration {
 	}
 	return asked
 }
+
+// ack is an acknowledgement that a replica has made.
+type ack struct {
+	set    syncset.Number
+	offset int64
+	lease  time.Duration
+}
+
+// Acknowledge grants a lease for an acknowledgement of the data, and returns the length that it has to state. One that
+// covers no new byte renews no later probe than the last did, so it repeats that one's length and binds the server no
+// further. A replica therefore owes nothing to a restarted primary, which sends nothing.
+func (s *Server) Acknowledge(d Data, lease, now time.Duration) time.Duration {
+	if last := s.acked; last.lease != 0 && last.set == d.Last.Number && last.offset == d.Offset {
+		return last.lease
+	}
+	s.acked = ack{d.Last.Number, d.Offset, lease}
+	s.Grant(now + lease)
+	return lease
+}

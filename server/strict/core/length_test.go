@@ -29,6 +29,20 @@ func TestShortGrantDoesNotEndALongerOne(t *testing.T) {
 	want(t, "the wait", wait, lease)
 }
 
+func TestRepeatedAcknowledgementGrantsNothingNew(t *testing.T) {
+	s, d := New(Identity{Run: "b"}, 1), Data{Offset: 100}
+	s.Acknowledge(d, short, t0)
+	want(t, "the length that is repeated", s.Acknowledge(d, lease, t0+short), short)
+	s.Take(set(5, 3, "b", "c"), Data{})
+	_, wait, _ := s.Due(t0 + short)
+	want(t, "the wait", wait, 0)
+
+	d.Offset++
+	want(t, "the length for a new byte", s.Acknowledge(d, lease, t0+short), lease)
+	_, wait, _ = s.Due(t0 + short)
+	want(t, "the wait then", wait, lease)
+}
+
 func TestLateRenewalOnlyDelaysCommands(t *testing.T) {
 	s, d := leader(t)
 	s.Acknowledged("b", 100, short)

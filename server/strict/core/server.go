@@ -74,6 +74,7 @@ type Server struct {
 	following bool
 	pledge    syncset.Number
 	bound     time.Duration // when the last of the leases that this server has granted ends
+	acked     ack           // The last acknowledgement that has granted a lease was this one.
 	next      *syncset.Set  // to be led from then on
 	term      *term         // nil unless it leads
 	lapsed    time.Duration // since when it is known not to serve; never if that is not known
