@@ -46,6 +46,8 @@ type Replica struct {
 	KnowsRoles              bool // it understands roles among the users
 	// TakesReceipts says that the receipts of kept sessions may come between the commands of the stream.
 	TakesReceipts bool
+	// HasReceipts says that it has a table of them, which a full sync would cost it.
+	HasReceipts bool
 	// TakesStale says that a snapshot of a replica without a link will do, if no stream is to follow it.
 	TakesStale bool
 	// ShortLeases says that it understands a beat that asks for a lease of some length.

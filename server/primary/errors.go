@@ -4,9 +4,10 @@ import "valkey/frontend/resp"
 
 // Wire errors of SYNC and PSYNC.
 const (
-	errNoPrimaryLink  = resp.Error("NOMASTERLINK Can't SYNC while not connected with my master")
-	errPendingOutput  = resp.Error("ERR SYNC and PSYNC are invalid with pending output")
-	errFilterNeedsEOF = resp.Error("ERR Filtered replica requires EOF capability")
+	errNoPrimaryLink   = resp.Error("NOMASTERLINK Can't SYNC while not connected with my master")
+	errAwaitsSuccessor = resp.Error("LOADING This server has no in-sync set yet, and spares your receipts")
+	errPendingOutput   = resp.Error("ERR SYNC and PSYNC are invalid with pending output")
+	errFilterNeedsEOF  = resp.Error("ERR Filtered replica requires EOF capability")
 )
 
 // lineSaveFailed is sent as it is to a replica whose copy could not be made.

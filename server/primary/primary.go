@@ -31,6 +31,7 @@ type Options struct {
 	Wake     func()       // has the first loop tick soon; from any goroutine
 	Pause    *shell.Pause // where a test stops the process, when a copy has been sent
 	Awaited  func() bool  // whether clients wait for a full sync, which is not delayed then
+	LacksSet func() bool  // It reports whether the server is a strict primary that has been given no set.
 	Users    Users
 	Sessions Sessions
 }
@@ -47,15 +48,16 @@ type Primary struct {
 	// reservationTime is how long the stream is kept for a replica whose snapshot has been sent, or broken off.
 	reservationTime time.Duration
 
-	sent         atomic.Uint64 // bytes, to replicas
-	nextSecondMs clock.Instant
-	quiet        bool  // see Feed
-	usersDue     bool  // see AnnounceUsers
-	asideDue     bool  // Messages have been sealed that the replicas were not told to pull.
-	progress     bool  // a replica, or the append-only file, has got further
-	grownTo      int64 // where the stream ended at the last look
-	inFile       int64 // where the append-only file was
-	ended        int64 // how many snapshots were over
+	sent          atomic.Uint64 // bytes, to replicas
+	nextSecondMs  clock.Instant
+	sparesUntilMs clock.Instant // See sparesReceipts. It is 0 until the first full sync has been put off.
+	quiet         bool          // see Feed
+	usersDue      bool          // see AnnounceUsers
+	asideDue      bool          // Messages have been sealed that the replicas were not told to pull.
+	progress      bool          // a replica, or the append-only file, has got further
+	grownTo       int64         // where the stream ended at the last look
+	inFile        int64         // where the append-only file was
+	ended         int64         // how many snapshots were over
 }
 
 // Open makes a zero Primary ready.

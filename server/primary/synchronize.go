@@ -35,6 +35,9 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 			p.resume(p.newFollower(cl, conn), y.Offset)
 			return nil
 		}
+		if p.sparesReceipts(cl.Replica) {
+			return errAwaitsSuccessor
+		}
 		if !strings.HasPrefix(y.ID, "?") {
 			p.Engine.Stats.PartialSyncsRefused++
 		}
@@ -46,6 +49,23 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	}
 	p.copyTo(p.newFollower(cl, conn))
 	return nil
+}
+
+// spareReceiptsMs is how long a primary without a set puts off the full syncs that would destroy receipts.
+const spareReceiptsMs = 10_000
+
+// sparesReceipts reports whether a replica's full sync has to wait. A strict primary that has restarted may have
+// uncommitted writes, and has no receipts for them. The sentinels are about to replace it by a replica that can answer
+// for its sessions.
+func (p *Primary) sparesReceipts(r *session.Replica) bool {
+	if !r.HasReceipts || !p.LacksSet() {
+		return false
+	}
+	now := p.Engine.Now()
+	if p.sparesUntilMs == 0 {
+		p.sparesUntilMs = now + spareReceiptsMs
+	}
+	return now < p.sparesUntilMs
 }
 
 // mayFollow says why a client cannot copy this server now.

@@ -4,6 +4,8 @@ import "valkey/server/repl"
 
 // Sessions is what a replica asks of the kept sessions.
 type Sessions interface {
+	// HasTable reports whether the server could answer for the sessions of its last primary.
+	HasTable() bool
 	// TakeAside takes a message that the primary has sent beside its stream.
 	TakeAside(message []byte)
 	// BeginForeign precedes the first command of a stream that has brought no such message, and WriteForeign each write.

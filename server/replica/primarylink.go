@@ -211,7 +211,7 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		who = link.Introduction{
 			User: c.Primaryuser, Password: c.Primaryauth, Address: c.ReplicaAnnounceIp, Port: c.Port, Version: r.Version,
 			Offset: link.NoOffset, DualChannel: c.DualChannelReplicationEnabled, Failover: f.handover != nil,
-			Users: true, Receipts: !c.ClusterEnabled, Codecs: f.codecs,
+			Users: true, Receipts: !c.ClusterEnabled, HasReceipts: r.Sessions.HasTable(), Codecs: f.codecs,
 		}
 		if ended := r.Strict.Ended(); !ended.IsZero() {
 			who.Ended = ended.String()

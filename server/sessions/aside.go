@@ -70,6 +70,9 @@ func (c *Coverage) sendScripts(words [][]byte, isLoad bool) {
 	}
 }
 
+// HasTable implements replica.Sessions.
+func (c *Coverage) HasTable() bool { return c.table.Active() }
+
 // TakeAside implements replica.Sessions.
 func (c *Coverage) TakeAside(message []byte) {
 	if len(message) == 0 {

@@ -362,6 +362,9 @@ func (m *Mode) Release(ended syncset.Number) {
 	}
 }
 
+// LacksSet reports whether the server is a primary in strict mode that has been given no set.
+func (m *Mode) LacksSet() bool { return m.on && m.rules.State() == syncset.Idle }
+
 // Awaited reports whether the server has taken a set that it does not lead yet.
 func (m *Mode) Awaited() bool { return m.rules.State() == syncset.Waiting }
 

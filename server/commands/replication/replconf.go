@@ -175,6 +175,8 @@ func capability(c *engine.Call, r *session.Replica, word []byte) {
 		r.ShortLeases = true
 	case "receipts":
 		r.TakesReceipts = true
+	case "has-receipts":
+		r.HasReceipts = true
 	case "acl-roles":
 		r.KnowsRoles = true
 	case "skip-rdb-checksum":

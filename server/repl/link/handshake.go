@@ -27,6 +27,7 @@ type Introduction struct {
 	DualChannel    bool     // a copy may come over a second connection, beside the stream
 	Users          bool     // the primary may send its users between the commands of the stream
 	Receipts       bool     // So may the receipts of kept sessions.
+	HasReceipts    bool     // The replica has a table of those.
 	Codecs         []string // in which it may send the copy and the stream
 }
 
@@ -194,6 +195,9 @@ func (h *Handshake) introduce() []byte {
 	}
 	if who.Receipts {
 		capabilities = append(capabilities, "capa", "receipts")
+	}
+	if who.HasReceipts {
+		capabilities = append(capabilities, "capa", "has-receipts")
 	}
 	b = h.ask(b, askCapabilities, append(capabilities, who.codecWords()...)...)
 	if who.NodeID != "" {
