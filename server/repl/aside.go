@@ -46,14 +46,32 @@ func appendAsideHeader(b []byte, parts [][]byte) []byte {
 	return append(strconv.AppendInt(b, int64(length), 10), "\r\n"...)
 }
 
-// Add adds a message that is made of parts.
+// asideCopiedMax is the longest part of a message that is copied.
+const asideCopiedMax = 1 << 20
+
+// Add adds a message that is made of parts. One of over a MiB is not copied, and must never change.
 func (a *Aside) Add(parts ...[]byte) {
 	a.header = appendAsideHeader(a.header[:0], parts)
 	a.log.write(a.header)
 	for _, part := range parts {
-		a.log.write(part)
+		if len(part) > asideCopiedMax {
+			a.log.link(part)
+		} else {
+			a.log.write(part)
+		}
 	}
 	a.log.write(a.header[len(a.header)-len("\r\n"):])
+}
+
+// link is write for bytes that become a block themselves.
+func (h *History) link(data []byte) {
+	b := &block{start: h.offset, data: data}
+	b.used.Store(int64(len(data)))
+	h.tail.next.Store(b)
+	h.setTail(b)
+	h.offset += int64(len(data))
+	h.bytes += int64(len(data))
+	h.memory += b.memory()
 }
 
 // Seal says that the log has all messages for the stream up to an offset, which lies between two commands. It reports

@@ -30,7 +30,7 @@ func (c *Coverage) Flush() {
 		return
 	}
 	c.message.Commit(int64(c.committed.Offset))
-	_ = c.table.Apply(c.message.Bytes(), int64(c.Engine.Now())) // The server's own message is well-formed.
+	c.table.ApplyOwn(&c.message, int64(c.Engine.Now()))
 	c.SendAside(asideReceipts, c.message.Bytes())
 	c.message.Reset()
 }

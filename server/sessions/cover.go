@@ -77,6 +77,9 @@ func (v *cover) Finished() {
 func (v *cover) write(state *receipts.State) {
 	c, end := v.all, v.all.Engine.History.Offset()
 	v.trail.Write(&c.message, &c.table, &v.client.W, v.client.Kept.RequestEnd, end, state)
+	if c.message.IsLong() { // A later receipt would have it copied.
+		c.Flush()
+	}
 	v.wroteLately = true
 	v.await(end)
 }

@@ -16,7 +16,7 @@ import (
 type Options struct {
 	Engine *engine.Engine
 	Log    *shell.Log
-	// SendAside sends a message, which is made of parts, to the replicas that take receipts.
+	// SendAside sends a message, which is made of parts, to the replicas that take receipts. See repl.Aside.Add.
 	SendAside func(parts ...[]byte)
 }
 

@@ -4,7 +4,16 @@ import "bytes"
 
 // Apply takes a primary's next message at a time of the monotonic clock. A malformed one resets the table.
 func (t *Table) Apply(message []byte, nowMs int64) error {
-	a := applier{table: t, fields: fields{rest: message}, nowMs: nowMs}
+	return t.apply(applier{fields: fields{rest: message}, nowMs: nowMs})
+}
+
+// ApplyOwn is Apply for the server's own message, whose long replies need no copy. It has to be Reset afterwards.
+func (t *Table) ApplyOwn(m *Message, nowMs int64) {
+	_ = t.apply(applier{fields: fields{rest: m.bytes}, nowMs: nowMs, isLasting: m.IsLong()}) // It is well-formed.
+}
+
+func (t *Table) apply(a applier) error {
+	a.table = t
 	for len(a.rest) > 0 {
 		a.entry()
 	}
@@ -22,6 +31,7 @@ type applier struct {
 	fields
 	table *Table
 	nowMs int64
+	isLasting bool // The message's bytes never change.
 
 	key    Key
 	record *record // It is nil while the session has no receipt.
@@ -88,6 +98,7 @@ func (a *applier) receipt() {
 		r.state, a.hasState = a.state, false
 	}
 	r.touchedMs = a.nowMs
-	r.add(next, replies, confirmed, t.committed)
+	r.addReplies(next.output, replies, confirmed, a.isLasting)
+	r.add(next, t.committed)
 	t.bytes += r.bytes()
 }

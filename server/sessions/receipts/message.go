@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"slices"
 )
 
 // Key is how tables know a session. It must not reveal the session's ticket.
@@ -21,6 +22,9 @@ const (
 	entryExpire    = 'X' // The session's receipts are dropped although the front port may need them.
 )
 
+// commitBytes is the most that an entryCommitted takes. It ends a message, and should not make a long one grow.
+const commitBytes = 1 + binary.MaxVarintLen64
+
 // Message is what one batch of a primary tells the tables. The zero value is empty.
 type Message struct {
 	bytes      []byte
@@ -30,6 +34,9 @@ type Message struct {
 
 // Bytes is the message for Table.Apply.
 func (m *Message) Bytes() []byte { return m.bytes }
+
+// IsLong reports whether Reset will leave the message's bytes to whoever still has them.
+func (m *Message) IsLong() bool { return len(m.bytes) > bufferKept }
 
 // Reset empties the message.
 func (m *Message) Reset() {
@@ -78,6 +85,7 @@ func (m *Message) state(state []byte) {
 // receipt begins a receipt. The caller appends so many bytes of replies, which end at its output.
 func (m *Message) receipt(r receipt, confirmed, replies uint64) {
 	m.add(entryReceipt, r.number, uint64(r.end), r.taken, r.output, confirmed, replies)
+	m.bytes = slices.Grow(m.bytes, int(replies)+commitBytes)
 }
 
 func (m *Message) add(entry byte, numbers ...uint64) {

@@ -22,17 +22,24 @@ type record struct {
 
 func (r *record) bytes() int { return receiptBytes + len(r.replies) + len(r.state) }
 
-// add takes the next receipt, with the replies that end at its output. The front port has the output up to confirmed.
-func (r *record) add(next receipt, replies []byte, confirmed uint64, committed int64) {
-	start := next.output - uint64(len(replies))
+// addReplies takes the replies that end at a position. The front port has the output up to confirmed.
+func (r *record) addReplies(output uint64, replies []byte, confirmed uint64, isLasting bool) {
+	start := output - uint64(len(replies))
 	switch end := r.from + uint64(len(r.replies)); {
 	case start != end || confirmed >= end:
 		r.keepReplies(start, nil)
 	case confirmed > r.from:
 		r.keepReplies(confirmed, r.replies[confirmed-r.from:])
 	}
-	r.replies = append(r.replies, replies...)
+	if isLasting && len(r.replies) == 0 && len(replies) > bufferKept {
+		r.replies = slices.Clip(replies)
+	} else {
+		r.replies = append(r.replies, replies...)
+	}
+}
 
+// add takes the next receipt.
+func (r *record) add(next receipt, committed int64) {
 	superseded := 0
 	for superseded+1 < len(r.receipts) && r.receipts[superseded+1].end <= committed {
 		superseded++
