@@ -113,7 +113,7 @@ func (v *cover) cut(taken uint64) bool {
 // needsNewAnchor reports whether a successor might soon be unable to vouch for the last anchor.
 func (v *cover) needsNewAnchor() bool {
 	c := v.all
-	if v.client.Subs.Count() > 0 && (!v.isAnchored || v.lastOffset < max(c.backlog.recent(), c.linkedAt)) {
+	if v.client.Subs.Count() > 0 && (!v.isAnchored || v.lastOffset < c.backlog.recent()) {
 		return true
 	}
 	return c.Engine.Now().MsSince(v.lastMs) >= anchorAgeMs

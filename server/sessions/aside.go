@@ -47,7 +47,12 @@ func (c *Coverage) Opening() (wire []byte) {
 	if !c.isLeading() {
 		return nil
 	}
-	c.linkedAt = c.Engine.History.Offset()
+	for _, v := range c.covers {
+		if v.client.Subs.Count() > 0 { // The replica may lack the messages since its anchor.
+			v.owesCut = true
+			v.client.Wake()
+		}
+	}
 	for _, parts := range c.opening() {
 		wire = repl.AppendAside(wire, parts...)
 	}

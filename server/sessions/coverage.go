@@ -32,7 +32,6 @@ type Coverage struct {
 	covers    map[receipts.Key]*cover
 	awaiting  []*cover // These have a mark that is not committed.
 	uncovered bool     // A live session may take receipts, and have no cover.
-	linkedAt  int64    // The latest replica may lack the messages before this offset.
 	expiryMs  clock.Instant
 	outage    outage
 	running   running

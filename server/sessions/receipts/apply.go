@@ -29,8 +29,8 @@ func (t *Table) apply(a applier) error {
 // applier reads one message into a table.
 type applier struct {
 	fields
-	table *Table
-	nowMs int64
+	table     *Table
+	nowMs     int64
 	isLasting bool // The message's bytes never change.
 
 	key    Key
