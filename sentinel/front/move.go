@@ -99,6 +99,11 @@ type recovery struct {
 func (s *session) newRecovery(isIdle bool) *recovery {
 	blocks, sent := &s.loop.blocks, s.behindCheckpoint(s.sent)
 	r := &recovery{question: *keep.RecoveryOf(&s.frames), suspect: min(s.doubtful, sent)}
+	// Requests behind a blocked command have most likely not begun. That counts once, since sendable then holds them back.
+	if r.suspect > 0 && s.frames.Checkpoint.Flags.Has(keep.Waits) && !s.wasExcused {
+		r.suspect, s.wasExcused = 0, true
+	}
+	s.wasExcused = s.wasExcused && s.doubtful > 0
 	r.question.Idle = isIdle
 	r.replay = s.requests.AppendNext(nil, int(s.frames.Checkpoint.Replay))
 	s.requests.Retain(blocks, 0)
