@@ -16,8 +16,6 @@ type anchoring struct {
 	anchors    uint32        // This is keep.Decoder.Anchors as last seen.
 	anchoredAt time.Duration // It last changed then.
 
-	wasExcused bool // A second crash has not been counted against the doubtful requests.
-
 	confirmed confirmation
 	confirmAt time.Duration // A confirmation is sent then, if no request has taken it along. It is 0 unless that matters.
 }

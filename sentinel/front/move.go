@@ -58,7 +58,7 @@ func (s *session) move() {
 	s.phase, s.search = resting, &search{pause: dialPause}
 	s.confirmAt = 0
 	s.requests.Rewind()
-	s.doubtful = s.behindCheckpoint(s.doubtful)
+	s.doubtful, s.struck = s.behindCheckpoint(s.doubtful), s.behindCheckpoint(s.struck)
 	if isRecoverable {
 		s.search.recovery = s.newRecovery(isIdle)
 	}
@@ -92,29 +92,29 @@ func (s *session) lose() {
 type recovery struct {
 	question keep.Recovery
 	replay   []byte // These requests complete the state.
-	suspect  uint64 // Two lost servers have been sent so many of the first bytes of the requests.
+	suspect  uint64 // Two crashes count against so many of the first bytes of the requests.
 }
 
 // newRecovery drops all that has come behind the anchor. The requests must have been rewound.
 func (s *session) newRecovery(isIdle bool) *recovery {
 	blocks, sent := &s.loop.blocks, s.behindCheckpoint(s.sent)
-	r := &recovery{question: *keep.RecoveryOf(&s.frames), suspect: min(s.doubtful, sent)}
-	// Requests behind a blocked command have most likely not begun. That counts once, since sendable then holds them back.
-	if r.suspect > 0 && s.frames.Checkpoint.Flags.Has(keep.Waits) && !s.wasExcused {
-		r.suspect, s.wasExcused = 0, true
+	// Requests behind a blocked command have most likely not begun, and sendable holds them back from now on.
+	struck := sent
+	if s.frames.Checkpoint.Flags.Has(keep.Waits) && s.requests.Unread() < aheadMax {
+		struck = 0
 	}
-	s.wasExcused = s.wasExcused && s.doubtful > 0
+	r := &recovery{question: *keep.RecoveryOf(&s.frames), suspect: min(s.struck, struck)}
 	r.question.Idle = isIdle
 	r.replay = s.requests.AppendNext(nil, int(s.frames.Checkpoint.Replay))
 	s.requests.Retain(blocks, 0)
 	s.held.Clear(blocks)
-	s.doubtful = max(s.doubtful, sent)
+	s.doubtful, s.struck = max(s.doubtful, sent), max(s.struck, struck)
 	return r
 }
 
 // sendable is how many bytes of the requests may be sent now. Doubtful requests stay here while the command before them
-// is blocked, or each crash in that time would count against them. They go if the client's end could not be seen behind
-// them.
+// is blocked, so that a crash which they cause is not taken for one during the wait. They go if the client's end could
+// not be seen behind them.
 func (s *session) sendable() int {
 	unread := s.requests.Unread()
 	if s.blockedEnd == 0 || s.ended || unread >= aheadMax {

@@ -133,6 +133,7 @@ func (s *session) arrive(replies []byte) {
 // skip drops the first bytes of the requests, which a lost server has run.
 func (s *session) skip(bytes uint64) {
 	s.doubtful -= min(s.doubtful, bytes)
+	s.struck -= min(s.struck, bytes)
 	s.blockedEnd -= min(s.blockedEnd, bytes)
 	for left := int(bytes); left > 0; {
 		n := min(left, len(s.requests.Peek()))

@@ -27,7 +27,8 @@ type session struct {
 	// The unread requests have yet to be sent. The retained ones are the last of those that were sent and not taken.
 	requests   bytequeue.Queue
 	sent       uint64 // The present server has been sent so many bytes since the handshake.
-	doubtful   uint64 // A lost server has been sent so many of the first of those bytes, and may have died of them.
+	doubtful   uint64 // A lost server has been sent so many of the first of those bytes.
+	struck     uint64 // It may have died of so many.
 	blockedEnd uint64 // Unless it is 0, a command that is blocked ends at this byte, and doubtful requests follow.
 
 	anchoring
