@@ -218,7 +218,9 @@ func (s *session) followCheckpoint() {
 	}
 	s.loggedIn = s.loggedIn || point.Flags.Has(keep.LoggedIn)
 	s.requests.Retain(&s.loop.blocks, int(s.sent-point.Taken+point.Replay))
-	if point.Taken >= s.blockedEnd && !point.Flags.Has(keep.Waits) {
+	if point.Flags.Has(keep.Waits) { // The command has most likely blocked on the lost server too.
+		s.struck = 0
+	} else if point.Taken >= s.blockedEnd {
 		s.blockedEnd = 0
 	}
 	s.followAnchor()
