@@ -67,8 +67,8 @@ func (s *Storage) restorePlace(r *replay) error {
 	}
 	p := r.place
 	tail := p.end - p.at
-	exact := false
-	s.Hold(func() { exact = s.strict() && p.InSet() })
+	var exact, isReplica bool
+	s.Hold(func() { exact, isReplica = s.strict() && p.InSet(), s.isReplica() })
 	switch {
 	case p.ID == "":
 		return nil
@@ -81,7 +81,7 @@ func (s *Storage) restorePlace(r *replay) error {
 		s.log.Notef("The AOF has %d bytes behind the last place of history %s that it notes: a full copy comes next", tail,
 			p.ID)
 		return nil
-	case !s.isReplica():
+	case !isReplica:
 		return s.continuePlace(p)
 	case tail > 0:
 		if err := s.dropTail(r); err != nil {

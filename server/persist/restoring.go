@@ -30,8 +30,8 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		}
 		return err
 	}
-	primary, strict := !s.isReplica(), false
-	s.Hold(func() { strict = s.strict() }) // without a set, nothing may expire
+	var primary, strict bool
+	s.Hold(func() { primary, strict = !s.isReplica(), s.strict() }) // without a set, nothing may expire
 	loaded, found, err := s.loader.loadFile(s.DataFile(), load{
 		into: s.store, locked: s.Hold, quit: ctx.Done(), keepExpired: strict,
 		record: func(db int, argv [][]byte) { s.history.Append(db, resp.AppendCommand(nil, argv...)) },
