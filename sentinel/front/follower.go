@@ -226,7 +226,7 @@ func (f *follower) answered(n int, e link.Event) {
 	}
 }
 
-// readRecord takes the reply to SENTINEL MASTER. Garbage counts as 0, so its epoch ranks last.
+// readRecord takes the reply to "SENTINEL MASTER". Garbage counts as 0, so its epoch ranks last.
 func (f *follower) readRecord(s *source, items []string) {
 	number := func(field string) (n uint64) {
 		for pair := range slices.Chunk(items, 2) {
