@@ -7,7 +7,7 @@ import (
 
 const (
 	// Lease is how long an acknowledgement binds the member that sent it, unless it states less. All servers of a fleet
-	// must agree on it. It is also the scale of every judgment that safety does not depend on, such as who is silent.
+	// must agree on it. It is also the scale of every judgment that safety does not depend on, such as a member's silence.
 	Lease = time.Second
 	// LeaseMin is the least that a primary asks for. It bounds how often beats are sent.
 	LeaseMin = Lease / 5

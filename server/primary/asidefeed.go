@@ -64,7 +64,7 @@ type asideFeed struct {
 	stream repl.Feed // This is the reader, or the users around it.
 
 	logUntil int64  // The messages up to here precede the stream up to reader.until. It is -1 at first.
-	gathered []byte // Messages and the stream behind them, which would otherwise take a write and a wake-up each.
+	gathered []byte // It joins messages and the stream behind them, to save a write and a wake-up.
 	sent     int    // So many bytes of gathered are sent.
 }
 

@@ -11,7 +11,7 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// cover is session.Cover. This file has a session's receipts and the cover's end, and anchors.go its anchors.
+// cover implements session.Cover. This file has a session's receipts and the cover's end, and anchors.go its anchors.
 type cover struct {
 	all    *Coverage
 	client *session.Client

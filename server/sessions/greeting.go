@@ -12,7 +12,7 @@ import (
 	"valkey/internal/clock"
 )
 
-// arrival is a session in its handshake. It is session.Arrival.
+// arrival is a session in its handshake. It implements session.Arrival.
 type arrival struct {
 	keeper   *Keeper
 	conn     *netloop.Conn

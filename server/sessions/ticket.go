@@ -28,7 +28,7 @@ func cipherOf(t keep.Ticket) cipher.AEAD {
 	return aead
 }
 
-// seal hides a session's state, with its passwords, from all who lack the ticket. The user is the one that it leads to.
+// seal encrypts a session's state, which has passwords, with its ticket. The state logs in as the user.
 func seal(t keep.Ticket, user string, state []byte) []byte {
 	return cipherOf(t).Seal(nil, nil, resp.AppendCommand(nil, []byte(user), state), nil)
 }
