@@ -215,6 +215,18 @@ func TestCoveredSessionWaitsAsLongAsItsFrontPortAllows(t *testing.T) {
 	})
 }
 
+func TestScriptFlushSparesTheScriptsOfAReplicasClients(t *testing.T) {
+	t.Parallel()
+	f, primary := startCovered(t, "")
+	const own, given = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db", "7f923f79fe76194c868d7e1d0820de36700eb649"
+	replica := f.Servers[slices.IndexFunc(f.Servers, func(n *ha.Node) bool { return n != primary })]
+	says(t, replica, own, "SCRIPT", "LOAD", "return 1")
+	c := f.connect("SCRIPT LOAD 'return 1' => "+own, "SCRIPT LOAD 'return 2' => "+given)
+	says(t, replica, "[1 1]", "SCRIPT", "EXISTS", own, given)
+	c.play("SCRIPT FLUSH => OK")
+	says(t, replica, "[1 0]", "SCRIPT", "EXISTS", own, given)
+}
+
 // TestSessionIsClosedWithoutProof has a successor that has left strict mode before the session arrives.
 func TestSessionIsClosedWithoutProof(t *testing.T) {
 	t.Parallel()

@@ -15,6 +15,8 @@ type script struct {
 	main  *lua.Function
 	flags flags
 	place *list.Element // among those that may be evicted; nil for one that SCRIPT LOAD has brought
+
+	isImported bool // Another server has given the script, and no client of this one has sent it.
 }
 
 // cache has the scripts by the SHA-1 of their text. Those that came with EVAL are forgotten when they are too many or

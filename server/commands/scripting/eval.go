@@ -63,6 +63,7 @@ func evalText(readOnly bool) engine.Handler {
 			}
 			s.report(wordEvaluated, c.Argv[1])
 		}
+		sc.isImported = false
 		return s.runScript(c, sc, keys, readOnly)
 	}
 }

@@ -29,17 +29,29 @@ func (s *Scripts) Export(bytesMax int) (words [][]byte) {
 func (s *Scripts) Import(words [][]byte) {
 	for pair := range slices.Chunk(words, 2) {
 		if string(pair[0]) == wordFlushed {
-			s.flushScripts()
+			s.dropImported()
 			continue
 		}
 		evictable, text := string(pair[0]) != wordLoaded, pair[len(pair)-1]
 		if sc, name := s.cache.findText(text); sc == nil {
-			_, _ = s.compile(text, name, evictable) // Its clients get NOSCRIPT, and then the error.
+			if sc, err := s.compile(text, name, evictable); err == nil { // Otherwise its clients get NOSCRIPT.
+				sc.isImported = true
+			}
 		} else if !evictable {
 			s.cache.keep(sc)
 		}
 	}
 	s.trim()
+}
+
+// dropImported follows the other server's SCRIPT FLUSH. The scripts of this server's own clients stay.
+func (s *Scripts) dropImported() {
+	for _, sc := range s.cache.bySHA {
+		if sc.isImported {
+			s.cache.remove(sc)
+		}
+	}
+	s.account()
 }
 
 // Watch implements engine.Scripts.

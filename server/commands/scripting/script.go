@@ -39,6 +39,7 @@ var scriptLoad = engine.Command{
 			}
 		}
 		s.cache.keep(sc)
+		sc.isImported = false
 		if isNews {
 			s.report(wordLoaded, c.Argv[2])
 		}
