@@ -181,6 +181,15 @@ func (s *session) window() int {
 	return s.carrier.window()
 }
 
+// backlog is how many bytes of replies count against the window. A handshake does not wait for the client to read: it
+// may bring missing replies, and the client may be waiting to send.
+func (s *session) backlog() int {
+	if s.phase == greeting {
+		return 0
+	}
+	return s.client.unsent.Unread()
+}
+
 // isBackedUp reports whether the server may have to wait, because the client does not read.
 func (s *session) isBackedUp() bool { return s.client.unsent.Unread() > s.window()/2 }
 

@@ -169,7 +169,7 @@ func (t *stream) Served() { t.session.settle() }
 
 func (t *stream) settle() {
 	s, k := t.session, t.link
-	hasNews := k.outbox.Replenish(&t.account, s.client.unsent.Unread(), s.window())
+	hasNews := k.outbox.Replenish(&t.account, s.backlog(), s.window())
 	sends := s.hasUnsent() && !t.account.Stalled()
 	if anchors, isDue := s.takeConfirmation(sends || hasNews); isDue {
 		k.outbox.Confirm(&t.account, anchors)

@@ -215,6 +215,25 @@ func TestCoveredSessionWaitsAsLongAsItsFrontPortAllows(t *testing.T) {
 	})
 }
 
+// TestClientThatSendsEverythingFirstOutlastsACrash has more replies in its receipts than the front port's window, and
+// more requests left than the sockets take.
+func TestClientThatSendsEverythingFirstOutlastsACrash(t *testing.T) {
+	t.Parallel()
+	f, primary := startCovered(t, "")
+	const half = 2000
+	value, padding := strings.Repeat("v", 8<<10), strings.Repeat("p", 8<<10)
+	c := f.connect("SET v " + value + " => OK")
+	requests := []byte(strings.Repeat("GET v\r\nINCR n\r\nEXISTS "+padding+"\r\n", half))
+	_ = c.Send(requests) // The replies show a failure.
+	says(t, primary, fmt.Sprint(half), "GET", "n")
+	f.Crash(t, primary)
+	_ = c.Send(requests)
+	for n := 1; n <= 2*half && !t.Failed(); n++ {
+		c.play("=> "+value, fmt.Sprint("=> ", n), "=> 0")
+	}
+	c.play(fmt.Sprint("GET n => ", 2*half))
+}
+
 func TestScriptFlushSparesTheScriptsOfAReplicasClients(t *testing.T) {
 	t.Parallel()
 	f, primary := startCovered(t, "")
