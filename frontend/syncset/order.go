@@ -35,7 +35,7 @@ type Order struct {
 	Stake Position // with Yield: the stake that the server has reported
 
 	// Hint may come with Ask and Named, for a server whose report has TakesHints. It is how soon the sentinel can find
-	// a primary down, and so the lease that would not delay a successor. 0 is none.
+	// a primary down, and so the lease that would not delay a successor. With 0 the order has no hint.
 	Hint time.Duration
 }
 

@@ -11,7 +11,7 @@ import (
 
 // Running is the kept session whose commands a primary is executing.
 type Running struct {
-	Session string // It is empty if there is none.
+	Session string // It is empty while no session has its turn.
 	Number  uint64 // It tells this turn from the session's others.
 }
 

@@ -68,7 +68,7 @@ type request struct {
 type keptClient struct {
 	k        *keptSessions
 	id       int
-	firstRun int // No earlier run is its own.
+	firstRun int // The client's own runs have at least this number.
 	sent     int
 	setting  int
 	pending  []request

@@ -46,7 +46,7 @@ func BeatPeriod(length time.Duration) time.Duration { return length / beatsPerLe
 
 // Pace lengthens the lease for one replica whose answers come late, because it is far away or either end is busy.
 type Pace struct {
-	lastSent time.Duration // The last beat that was answered was sent then; 0 if there is none.
+	lastSent time.Duration // The last beat that was answered was sent then. It is 0 before the first.
 	needed   time.Duration // A lease of this length would have covered the recent answers with room to spare.
 }
 
