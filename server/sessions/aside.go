@@ -13,6 +13,8 @@ import (
 var (
 	asideReceipts = []byte("R") // This is a receipts.Message.
 	asideScripts  = []byte("S") // These are words for engine.Scripts.Import, as a request.
+	asideLong     = []byte("L") // A long receipts.Message of so many bytes, in decimal, follows in pieces.
+	asidePiece    = []byte("P") // This is its next piece.
 )
 
 var wordsProbe = [][]byte{[]byte("PING")}
@@ -31,7 +33,13 @@ func (c *Coverage) Flush() {
 	}
 	c.message.Commit(int64(c.committed.Offset))
 	c.table.ApplyOwn(&c.message, int64(c.Engine.Now()))
-	c.SendAside(asideReceipts, c.message.Bytes())
+	if b := c.message.Bytes(); len(b) <= pieceBytes {
+		c.SendAside(asideReceipts, b)
+	} else {
+		for _, parts := range inPieces(b) {
+			c.SendAside(parts...)
+		}
+	}
 	c.message.Reset()
 }
 
@@ -64,7 +72,7 @@ func (c *Coverage) opening() [][][]byte {
 	var table receipts.Message
 	c.table.Copy(&table)
 	scripts := resp.AppendCommand(nil, c.Engine.Scripts().Export(scriptBytesMax)...)
-	return [][][]byte{{asideReceipts, table.Bytes()}, {asideScripts, scripts}}
+	return append(inPieces(table.Bytes()), [][]byte{asideScripts, scripts})
 }
 
 // sendScripts passes a change of the cached scripts on. The reply to a covered session's SCRIPT LOAD waits for that.
@@ -86,15 +94,23 @@ func (c *Coverage) TakeAside(message []byte) {
 	c.checkHistory()
 	switch body := message[1:]; message[0] {
 	case asideReceipts[0]:
-		if err := c.table.Apply(body, int64(c.Engine.Now())); err != nil {
-			c.Log.Warn().Err(err).Msg("If this server is promoted, kept sessions with requests are closed")
-		}
-		c.followTable()
+		c.followApply(c.table.Apply(body, int64(c.Engine.Now())))
+	case asideLong[0]:
+		c.beginLong(body)
+	case asidePiece[0]:
+		c.takePiece(body)
 	case asideScripts[0]:
 		words, _, _ := new(resp.Parser).Next(append([]byte(nil), body...), nil, &resp.Limits{BulkMax: len(body)})
 		c.scripts = append(c.scripts, words...) // A malformed message has none.
 		c.importScripts()
 	}
+}
+
+func (c *Coverage) followApply(err error) {
+	if err != nil {
+		c.Log.Warn().Err(err).Msg("If this server is promoted, kept sessions with requests are closed")
+	}
+	c.followTable()
 }
 
 // importScripts waits for a script that has yielded, as it uses the same interpreter.

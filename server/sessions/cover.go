@@ -35,6 +35,13 @@ type cover struct {
 // strangerOutputMax is how much unconfirmed output is kept for a session that has not logged in.
 const strangerOutputMax = 64 << 10
 
+// guardedBytes is the size from which a receipt is made only if the process has room for it.
+const guardedBytes = 64 << 10
+
+// roomFactor is how many times a receipt's size the process must have room for. Its replicas mostly have as much, and
+// one without room loses all receipts.
+const roomFactor = 2
+
 // noState is the state of a receipt from which the session cannot continue.
 var noState = new(receipts.State)
 
@@ -76,6 +83,9 @@ func (v *cover) Finished() {
 // write adds a receipt for the session's last request.
 func (v *cover) write(state *receipts.State) {
 	c, end := v.all, v.all.Engine.History.Offset()
+	if n := v.trail.Unlogged(&v.client.W); n >= guardedBytes && !c.Engine.Memory.CanAllocate(n*roomFactor) {
+		state = noState // The reply still reaches the client, unless the server dies first.
+	}
 	v.trail.Write(&c.message, &c.table, &v.client.W, v.client.Kept.RequestEnd, end, state)
 	if c.message.IsLong() { // A later receipt would have it copied.
 		c.Flush()

@@ -38,6 +38,7 @@ type Coverage struct {
 
 	leftAt  int64    // Unless it is 0, the server was demoted at this offset and its replicas have active tables.
 	scripts [][]byte // A replica has yet to import these words.
+	long    []byte   // A replica has got this much of a message in pieces. It is nil unless the rest is awaited.
 
 	recovered, unproven uint64        // See engine.Receipts.
 	warningMs           clock.Instant // See warningEveryMs.

@@ -57,6 +57,7 @@ var uncommittedStories = []uncommitted{
 	{"MULTI => OK; SELECT 4 => QUEUED; INCR m => QUEUED", "EXEC", "=> [OK 1]; GET m => 1"},
 	{"", "INCR open; MULTI; INCR open", "=> 1; => OK; => QUEUED; EXEC => [2]"},
 	{"", "CLIENT REPLY OFF; INCR quiet; INCR quiet", "CLIENT REPLY ON => OK; GET quiet => 2"},
+	{"SETRANGE big 5000000 end => 5000003", "GETDEL big", "=> end; EXISTS big => 0"},
 	{"", "INCR last; QUIT", "=> 1; => OK; => CLOSED"},
 	{"BLPOP jobs 0", "", "=> [jobs first]; LRANGE jobs 0 -1 => [second]"},
 	{"", "RPUSH jobs first second", "=> 2"},
@@ -113,7 +114,7 @@ func TestReceiptsAnswerForACrashedPrimary(t *testing.T) {
 
 	stream := <-sniffed
 	if !bytes.Contains(stream, []byte("$-1\r\n:1\r\n")) || bytes.Contains(stream, []byte("secret")) {
-		t.Errorf("a replica should see the replies, and no password: %q", stream)
+		t.Errorf("a replica should see the replies, and no password: %.2000q", stream)
 	}
 	logs, _ := filepath.Glob(filepath.Join(f.Dir, "*", "appendonlydir", "*.aof"))
 	hasReceipts := func(path string) bool {

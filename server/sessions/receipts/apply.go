@@ -12,6 +12,11 @@ func (t *Table) ApplyOwn(m *Message, nowMs int64) {
 	_ = t.apply(applier{fields: fields{rest: m.bytes}, nowMs: nowMs, isLasting: m.IsLong()}) // It is well-formed.
 }
 
+// Adopt is Apply for a message that never changes, whose long replies need no copy.
+func (t *Table) Adopt(message []byte, nowMs int64) error {
+	return t.apply(applier{fields: fields{rest: message}, nowMs: nowMs, isLasting: true})
+}
+
 func (t *Table) apply(a applier) error {
 	a.table = t
 	for len(a.rest) > 0 {

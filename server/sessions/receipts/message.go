@@ -35,7 +35,7 @@ type Message struct {
 // Bytes is the message for Table.Apply.
 func (m *Message) Bytes() []byte { return m.bytes }
 
-// IsLong reports whether Reset will leave the message's bytes to whoever still has them.
+// IsLong reports whether Reset gives the message's buffer up, so that its bytes stay valid.
 func (m *Message) IsLong() bool { return len(m.bytes) > bufferKept }
 
 // Reset empties the message.

@@ -57,8 +57,8 @@ func (t *Table) Lead(id uint64, offset int64) {
 	t.tenures = append(kept[max(len(kept)+1-tenuresMax, 0):], tenure{id, offset})
 }
 
-// Point returns the point for the anchors of the server's own tenure. There is none before a part of that tenure is
-// committed: until then, a member may lack the table.
+// Point returns the point for the anchors of the server's own tenure. It reports false before a part of that tenure
+// is committed: until then, a member may lack the table.
 func (t *Table) Point(committed int64) (p keep.Point, ok bool) {
 	if !t.Active() {
 		return p, false

@@ -97,6 +97,9 @@ func (t *Trail) Write(m *Message, table *Table, unsent *resp.Writer, taken uint6
 	t.skipTo(r.output)
 }
 
+// Unlogged is how many bytes of output the next receipt would include.
+func (t *Trail) Unlogged(unsent *resp.Writer) int { return int(t.Output(unsent) - t.logged) }
+
 // Output is the position at which the session's output ends.
 func (t *Trail) Output(unsent *resp.Writer) uint64 { return t.sent.to + uint64(unsent.Len()) }
 
