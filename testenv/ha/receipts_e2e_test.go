@@ -57,7 +57,6 @@ var uncommittedStories = []uncommitted{
 	{"MULTI => OK; SELECT 4 => QUEUED; INCR m => QUEUED", "EXEC", "=> [OK 1]; GET m => 1"},
 	{"", "INCR open; MULTI; INCR open", "=> 1; => OK; => QUEUED; EXEC => [2]"},
 	{"", "CLIENT REPLY OFF; INCR quiet; INCR quiet", "CLIENT REPLY ON => OK; GET quiet => 2"},
-	{"SETRANGE big 5000000 end => 5000003", "GETDEL big", "=> end; EXISTS big => 0"},
 	{"", "INCR last; QUIT", "=> 1; => OK; => CLOSED"},
 	{"BLPOP jobs 0", "", "=> [jobs first]; LRANGE jobs 0 -1 => [second]"},
 	{"", "RPUSH jobs first second", "=> 2"},
@@ -224,6 +223,7 @@ func TestClientThatSendsEverythingFirstOutlastsACrash(t *testing.T) {
 	const half = 2000
 	value, padding := strings.Repeat("v", 8<<10), strings.Repeat("p", 8<<10)
 	c := f.connect("SET v " + value + " => OK")
+	c.play("SETRANGE big 5000000 end => 5000003", "GETDEL big => end") // This receipt travels in pieces.
 	requests := []byte(strings.Repeat("GET v\r\nINCR n\r\nEXISTS "+padding+"\r\n", half))
 	_ = c.Send(requests) // The replies show a failure.
 	says(t, primary, fmt.Sprint(half), "GET", "n")
