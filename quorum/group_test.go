@@ -221,8 +221,10 @@ func (s *shell) wait(limit time.Duration, what string, cond func() bool) time.Du
 	return time.Since(began)
 }
 
-// leader gives the process that leads, if all that live agree on it.
+// leader gives the process that leads, if all that live agree on it. It first lets the processes come to rest, so the
+// answer holds until the test acts or lets time pass.
 func (s *shell) leader() *proc {
+	synctest.Wait()
 	name := ""
 	for _, p := range s.procs {
 		if p.g == nil {
@@ -237,8 +239,12 @@ func (s *shell) leader() *proc {
 	return s.procs[name]
 }
 
+// electedWithin allows for many split votes in a row. Under the test's clock all members tick at the same instants, so
+// about one election in five is a draw.
+const electedWithin = 20 * time.Second
+
 func (s *shell) formed() {
-	s.wait(20*time.Second, "a leader", func() bool { return s.leader() != nil })
+	s.wait(electedWithin, "a leader", func() bool { return s.leader() != nil })
 }
 
 // other gives a process that does not lead.
@@ -325,7 +331,7 @@ func TestGroupBehindFirewalls(t *testing.T) {
 		s.wait(core.ElectionTimeout/2, "a leader by the first election", func() bool { return s.leader() != nil })
 		s.wait(20*time.Second, "three votes", func() bool { return s.procs["c"].g.Status().Voters == 3 })
 		s.procs["a"].stop()
-		s.wait(5*time.Second, "another leader", func() bool { return s.leader() != nil && s.leader().id != "a" })
+		s.wait(electedWithin, "another leader", func() bool { return s.leader() != nil && s.leader().id != "a" })
 		if _, err := s.procs["b"].g.Propose(t.Context(), []byte("x")); err != nil {
 			t.Fatal(err)
 		}
@@ -425,7 +431,7 @@ func TestGroupWithoutAMajority(t *testing.T) {
 			t.Errorf("the answer took %v", d)
 		}
 		s.net.Heal()
-		s.wait(10*time.Second, "one group again", func() bool { return s.leader() != nil })
+		s.wait(electedWithin, "one group again", func() bool { return s.leader() != nil })
 		if _, err := l.g.Propose(t.Context(), []byte("together")); err != nil {
 			t.Fatal(err)
 		}
@@ -471,7 +477,7 @@ func TestGroupMembership(t *testing.T) {
 		}
 		s.wait(20*time.Second, "it is out", func() bool { return d.g.Status().Removed })
 		d.stop()
-		s.wait(5*time.Second, "three are left", func() bool { return s.leader() != nil && s.leader().g.Status().Voters == 3 })
+		s.wait(electedWithin, "three are left", func() bool { return s.leader() != nil && s.leader().g.Status().Voters == 3 })
 	})
 }
 

@@ -88,7 +88,7 @@ func TestSilentStreamsAreReplaced(t *testing.T) {
 						t.Errorf("a silent stream is still open (dialled: %v)", c.dialled)
 					}
 				}
-				s.wait(2*time.Second, "a leader", func() bool { return s.leader() != nil })
+				s.formed()
 				if _, err := s.other().g.Propose(t.Context(), []byte("x")); err != nil {
 					t.Error(err)
 				}
