@@ -5,7 +5,7 @@ import "valkey/frontend/resp"
 // Wire errors of SYNC and PSYNC.
 const (
 	errNoPrimaryLink   = resp.Error("NOMASTERLINK Can't SYNC while not connected with my master")
-	errAwaitsSuccessor = resp.Error("LOADING This server has no in-sync set yet, and spares your receipts")
+	errAwaitsSuccessor = resp.Error("LOADING This server has no in-sync set yet, and a full sync would discard receipts")
 	errPendingOutput   = resp.Error("ERR SYNC and PSYNC are invalid with pending output")
 	errFilterNeedsEOF  = resp.Error("ERR Filtered replica requires EOF capability")
 )

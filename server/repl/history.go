@@ -31,7 +31,7 @@ type History struct {
 	second  int64  // the wire offset up to which id2 is good, -1 for none
 	earlier []Span // see Earlier
 	offset  int64
-	db      int    // that the stream has selected; AnyDB if none
+	db      int    // The stream has selected this database, or none if it is AnyDB.
 	selects bool   // the next command that runs in a database selects it first
 	behind  bool   // see SetBehind
 	ahead   int64  // See SetAhead.

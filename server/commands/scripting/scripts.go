@@ -10,7 +10,7 @@ import (
 type Scripts struct {
 	server  *engine.Parts
 	watcher func(words [][]byte, isLoad bool) // See Watch.
-	random  lua.Random                        // of both states
+	random  lua.Random                        // Both Lua states draw from it.
 
 	eval      *lua.State
 	keys      *lua.Table // KEYS of eval, made anew for each script
