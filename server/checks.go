@@ -9,7 +9,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/web"
 	"valkey/server/cluster/routing"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // checks are the answers to load balancers. The methods without a request need the engine lock.
@@ -49,9 +49,9 @@ func (c *checks) serving() web.Verdict {
 	switch link := s.replica.Link(); {
 	case s.shutdown.UntilMs != 0 || s.shutdown.Done:
 		return web.Failed("the server is shutting down")
-	case !s.loaded || s.engine.Gates.Any(gate.Loading):
+	case !s.loaded || s.engine.States.Any(state.Loading):
 		return web.Failed("the server is loading its data")
-	case s.engine.Gates.Any(gate.Disk):
+	case s.engine.States.Any(state.Disk):
 		return web.Failed("the server cannot write to its disk, and answers MISCONF")
 	case c.clusterDown() && !s.config.ClusterAllowReadsWhenDown:
 		return web.Failed(reasonClusterDown)
@@ -85,7 +85,7 @@ func (c *checks) primary() web.Verdict {
 	switch why := c.s.strict.Unleased(); {
 	case why != nil:
 		return web.Failed(why.Error())
-	case c.s.engine.Gates.Any(gate.FewReplicas):
+	case c.s.engine.States.Any(state.FewReplicas):
 		return web.Failed("the primary has fewer replicas than min-replicas-to-write")
 	case c.clusterDown():
 		return web.Failed(reasonClusterDown)

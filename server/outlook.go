@@ -4,7 +4,7 @@ import (
 	"valkey/frontend/outlook"
 	"valkey/frontend/shell"
 	"valkey/internal/clock"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // memoryLimitMs is for how long a reading of the system's limit is used.
@@ -42,7 +42,7 @@ func (f *forecaster) Outlook() outlook.Outlook {
 // refusal is how the server would refuse a write as a primary, whatever its replicas do.
 func (f *forecaster) refusal() string {
 	switch e, limit := f.s.engine, f.s.config.Maxmemory; {
-	case e.Gates.Any(gate.Disk):
+	case e.States.Any(state.Disk):
 		return outlook.DiskError
 	case limit > 0 && e.Memory.Used() > limit && e.Evictor.Unevictable() > limit:
 		return outlook.OutOfMemory

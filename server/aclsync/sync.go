@@ -14,7 +14,7 @@ import (
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 	"valkey/server/strict/barrier"
 )
@@ -30,7 +30,7 @@ type Options struct {
 // Sync is replicate-acl in one server, be it on or off. The engine lock guards it; all methods want that.
 type Sync struct {
 	Options
-	on gate.Set
+	on state.Set
 
 	key    string // of the digest
 	digest string // empty if it is out of date
@@ -55,9 +55,9 @@ const retryPeriodMs = 1000
 func (s *Sync) Open(o Options) {
 	e := o.Engine
 	s.Options = o
-	s.on = e.Gates.New()
+	s.on = e.States.New()
 	s.key = rand.Text()
-	e.Gates.Set(s.on, o.Config.ReplicateAcl)
+	e.States.Set(s.on, o.Config.ReplicateAcl)
 	engine.Register[info.Users](e, s)
 	engine.Register[replication.Users](e, s)
 	e.AddCheck(engine.Check{
@@ -73,7 +73,7 @@ func (s *Sync) Begin() { s.Engine.Front.Users.OnChange(s.changed) }
 // configure follows the directive.
 func (s *Sync) configure() error {
 	on := s.Config.ReplicateAcl
-	s.Engine.Gates.Set(s.on, on)
+	s.Engine.States.Set(s.on, on)
 	s.sent = messages{}
 	s.unsaved = on
 	s.differs = nil
@@ -82,7 +82,7 @@ func (s *Sync) configure() error {
 	return nil
 }
 
-func (s *Sync) isReplica() bool { return s.Engine.Gates.Any(gate.Replica) }
+func (s *Sync) isReplica() bool { return s.Engine.States.Any(state.Replica) }
 
 func changesUsers(c *engine.Call) bool {
 	for cmd := range c.Commands {
@@ -111,7 +111,7 @@ func admitChange(c *engine.Call) engine.Verdict {
 
 // refuseOnReplica refuses a change that the primary's next message would undo.
 func refuseOnReplica(c *engine.Call) engine.Verdict {
-	if c.Server.Gates.Any(gate.Replica) && changesUsers(c) {
+	if c.Server.States.Any(state.Replica) && changesUsers(c) {
 		return engine.Refuse(errReplica)
 	}
 	return engine.Proceed()
@@ -145,7 +145,7 @@ func (s *Sync) changed() {
 	if call == nil || s.isReplica() {
 		return
 	}
-	if !e.Gates.Any(gate.Loading) {
+	if !e.States.Any(state.Loading) {
 		e.Effects.Record(effects.ToReplicas, effects.AnyDB, [][]byte{[]byte("PING")})
 	}
 	barrier.Of(&e.Parts).AwaitCommit(call.Client)

@@ -24,8 +24,8 @@ import (
 	"valkey/server/cluster/slotjob"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
 
@@ -131,7 +131,7 @@ func (n *Node) Open(o Options) error {
 	}
 	engine.Register[routing.Bus](o.Engine, n)
 	engine.Register[routing.ModuleBus](o.Engine, n)
-	o.Engine.Observers.Add(observe.Observer{When: gate.Always, StatsReset: n.resetStats})
+	o.Engine.Observers.Add(observe.Observer{When: state.Always, StatsReset: n.resetStats})
 	n.settings = n.readSettings()
 	n.rules = core.New(o.Engine.Now(), n.settings, stored, o.Seed)
 	n.step(core.Poll{})

@@ -7,7 +7,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
 
@@ -50,8 +50,8 @@ func originOf(cl *session.Client) Origin {
 type Check struct {
 	Name  string
 	Stage Stage
-	// When arms the row: its rules run only while one of these gates is set.
-	When gate.Set
+	// When arms the row: its rules run only while one of these states is set.
+	When state.Set
 
 	// These are the row's cells, one for each Origin. A nil rule lets the command pass. The rules for EXEC, scripts,
 	// modules and the append-only file can only proceed or refuse, since those commands cannot wait.
@@ -145,12 +145,12 @@ func WaitOwed(line *waiting.Line) Verdict { return Verdict{action: wait, owed: t
 // Drop ends the command without a reply, for a client that is being closed.
 func Drop() Verdict { return Verdict{action: drop} }
 
-// Traits are gates of a single call. Each is cheap to compute, and is set whenever a row that it arms could object.
+// Traits are states of a single call. Each is cheap to compute, and is set whenever a row that it arms could object.
 const (
-	traitUnverified gate.Set = gate.FirstTrait << iota // The request may be invalid, or names a script.
-	traitProtected                                     // The command is DEBUG or MODULE.
-	traitRestricted                                    // The calling script may not be allowed the command.
-	traitModule                                        // A module has called the command.
+	traitUnverified state.Set = state.FirstTrait << iota // The request may be invalid, or names a script.
+	traitProtected                                       // The command is DEBUG or MODULE.
+	traitRestricted                                      // The calling script may not be allowed the command.
+	traitModule                                          // A module has called the command.
 	traitInMulti
 	traitLimitedUser
 	traitClientMemory // The request is big, or maxmemory-clients is set.
@@ -160,7 +160,7 @@ const (
 	traitReplicaLink // The client is a replica or a monitor.
 )
 
-func (c *Call) traits() (t gate.Set) {
+func (c *Call) traits() (t state.Set) {
 	cl, cfg := c.Client, c.Config
 	if !c.known || !c.Cmd.Takes(c.Argv) || !cl.Authenticated || c.flags.Has(command.Yields) {
 		t |= traitUnverified
@@ -214,17 +214,17 @@ type admission struct {
 
 type column struct {
 	// armedBy is the union of When over the rows that have a rule in this column.
-	armedBy gate.Set
-	// rowsOf maps the number of a gate's bit to the rows that the gate arms and that have a rule in this column.
+	armedBy state.Set
+	// rowsOf maps the number of a state's bit to the rows that the state arms and that have a rule in this column.
 	rowsOf [64]rowSet
 	// rules is indexed by row, and is nil where the cell is empty.
 	rules [checksMax]Rule
 }
 
-// armed returns the rows with a rule that some gates arm.
-func (col *column) armed(gates gate.Set) (rows rowSet) {
-	for gates &= col.armedBy; gates != 0; gates &= gates - 1 {
-		rows |= col.rowsOf[bits.TrailingZeros64(uint64(gates))]
+// armed returns the rows with a rule that some states arm.
+func (col *column) armed(states state.Set) (rows rowSet) {
+	for states &= col.armedBy; states != 0; states &= states - 1 {
+		rows |= col.rowsOf[bits.TrailingZeros64(uint64(states))]
 	}
 	return rows
 }
@@ -247,8 +247,8 @@ func (a *admission) add(rows ...Check) {
 			col := &a.columns[from]
 			col.rules[i] = rule
 			col.armedBy |= row.When
-			for gates := row.When; gates != 0; gates &= gates - 1 {
-				col.rowsOf[bits.TrailingZeros64(uint64(gates))] |= 1 << i
+			for states := row.When; states != 0; states &= states - 1 {
+				col.rowsOf[bits.TrailingZeros64(uint64(states))] |= 1 << i
 			}
 		}
 	}
@@ -257,7 +257,7 @@ func (a *admission) add(rows ...Check) {
 // admit runs the armed rules of a column from the top, and returns the first verdict other than Proceed.
 func (e *Engine) admit(c *Call, from Origin) Verdict {
 	col := &e.admission.columns[from]
-	for row := range col.armed(e.Gates.Current() | c.traits()).all {
+	for row := range col.armed(e.States.Current() | c.traits()).all {
 		if v := col.rules[row](c); v.action != proceed {
 			return v
 		}
@@ -268,7 +268,7 @@ func (e *Engine) admit(c *Call, from Origin) Verdict {
 // admitToRun is admit for the answer to a blocked command, with only the rows of StageRun.
 func (e *Engine) admitToRun(c *Call) Verdict {
 	col := &e.admission.columns[FromRetry]
-	for row := range col.armed(e.Gates.Current() | c.traits()).all {
+	for row := range col.armed(e.States.Current() | c.traits()).all {
 		if e.admission.rows[row].Stage != StageRun {
 			continue
 		}

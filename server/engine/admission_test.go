@@ -30,7 +30,7 @@ import (
 	"valkey/server/commands/transactions"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/strict/barrier"
 	"valkey/store"
 	"valkey/store/kinds"
@@ -69,8 +69,8 @@ type trial struct {
 	ran    bool
 }
 
-func setGates(g gate.Set) func(*trial, *engine.Call) {
-	return func(x *trial, _ *engine.Call) { x.Engine.Gates.Set(g, true) }
+func setStates(g state.Set) func(*trial, *engine.Call) {
+	return func(x *trial, _ *engine.Call) { x.Engine.States.Set(g, true) }
 }
 
 func traceIf(word string, happened func(*trial) bool) func(*trial) string {
@@ -88,10 +88,10 @@ var situations = map[string]situation{
 	"not in scripts":    {flags: command.NoScript},
 	"not in modules":    {flags: command.NoScript},
 	"read-only call":    {options: engine.CallOptions{NoWrites: true}},
-	"kept session":      {prepare: func(x *trial) { x.client.Kept = new(session.Kept) }, arm: setGates(gate.Replica)},
+	"kept session":      {prepare: func(x *trial) { x.client.Kept = new(session.Kept) }, arm: setStates(state.Replica)},
 	"restore":           {},
-	"change gate":       {arm: setGates(gate.Restoring)},
-	"replicated users": {arm: setGates(gate.Replica), prepare: func(x *trial) {
+	"change gate":       {arm: setStates(state.Restoring)},
+	"replicated users": {arm: setStates(state.Replica), prepare: func(x *trial) {
 		x.Engine.Cmds.ByFullName([]byte("probe")).FullName = "acl|setuser"
 	}},
 	"not from a primary": {flags: command.Admin},
@@ -109,7 +109,7 @@ var situations = map[string]situation{
 		},
 		arm: func(x *trial, _ *engine.Call) { _ = x.Engine.Front.SetUser("u", []string{"-probe"}) },
 	},
-	"redirect to primary": {prepare: func(x *trial) { x.client.Redirect = true }, arm: setGates(gate.Replica)},
+	"redirect to primary": {prepare: func(x *trial) { x.client.Redirect = true }, arm: setStates(state.Replica)},
 	"slot owner": {
 		arm: func(x *trial, _ *engine.Call) {
 			v := &topology.View{OK: true, Myself: &topology.Node{}, Nodes: []*topology.Node{{}}}
@@ -149,21 +149,21 @@ var situations = map[string]situation{
 			c.Script().ReadOnly = true
 		}
 	}},
-	"min-replicas in scripts": {arm: setGates(gate.FewReplicas)},
+	"min-replicas in scripts": {arm: setStates(state.FewReplicas)},
 	"disk error": {arm: func(x *trial, _ *engine.Call) {
-		x.Engine.Gates.SetDiskError(engine.ErrDiskLog("full"))
+		x.Engine.States.SetDiskError(engine.ErrDiskLog("full"))
 	}},
-	"end of a failover": {prepare: func(x *trial) { x.Engine.GraceReplicas() }, arm: setGates(gate.FewReplicas)},
-	"min-replicas":      {arm: setGates(gate.FewReplicas)},
-	"read-only replica": {arm: setGates(gate.Replica)},
+	"end of a failover": {prepare: func(x *trial) { x.Engine.GraceReplicas() }, arm: setStates(state.FewReplicas)},
+	"min-replicas":      {arm: setStates(state.FewReplicas)},
+	"read-only replica": {arm: setStates(state.Replica)},
 	"subscribed": {arm: func(x *trial, _ *engine.Call) {
 		call := session.Call{Front: &x.Engine.Front, Client: x.client, Reply: &resp.Writer{}}
 		call.Subscribe(session.Pattern, []byte("p"))
 	}},
-	"start of a load": {prepare: func(x *trial) { x.Engine.GraceLoad() }, arm: setGates(gate.Loading)},
-	"stale replica":   {prepare: func(x *trial) { x.Config.ReplicaServeStaleData = false }, arm: setGates(gate.Stale)},
-	"loading":         {arm: setGates(gate.Loading)},
-	"async loading":   {flags: command.NoAsyncLoading, arm: setGates(gate.AsyncLoading)},
+	"start of a load": {prepare: func(x *trial) { x.Engine.GraceLoad() }, arm: setStates(state.Loading)},
+	"stale replica":   {prepare: func(x *trial) { x.Config.ReplicaServeStaleData = false }, arm: setStates(state.Stale)},
+	"loading":         {arm: setStates(state.Loading)},
+	"async loading":   {flags: command.NoAsyncLoading, arm: setStates(state.AsyncLoading)},
 	"busy script": {
 		prepare:    func(x *trial) { x.send(x.Client("other"), "SLOW 1 a b") },
 		impossible: []engine.Origin{engine.FromRetry, engine.FromExec, engine.FromScript, engine.FromModule},
@@ -175,10 +175,10 @@ var situations = map[string]situation{
 		prepare: func(x *trial) {
 			x.Engine.Topology = &following{Topology: x.Engine.Topology, link: engine.PrimaryLink{Came: 1}}
 		},
-		arm: setGates(gate.Replica),
+		arm: setStates(state.Replica),
 	},
 	"locked keys":   {arm: func(x *trial, _ *engine.Call) { x.Engine.LockKey("k") }},
-	"saving module": {arm: setGates(gate.ModuleSaves)},
+	"saving module": {arm: setStates(state.ModuleSaves)},
 	"index backlog": {prepare: func(x *trial) {
 		x.send(x.Client("other"), "FT.CREATE i ON HASH PREFIX 1 k SCHEMA f TAG")
 		for i := range 1<<14 + 1 {
@@ -190,7 +190,7 @@ var situations = map[string]situation{
 		slots.Add(slot.Of([]byte("k")))
 		x.Engine.Pauses.PauseSlots(slots, c.Now()+1000)
 	}},
-	"former primary": {prepare: func(x *trial) { x.barrier.Named(true) }, arm: setGates(gate.Replica)},
+	"former primary": {prepare: func(x *trial) { x.barrier.Named(true) }, arm: setStates(state.Replica)},
 	"lease":          {arm: func(x *trial, _ *engine.Call) { x.barrier.Enable(barrier.Access{HasSet: true}) }},
 	"write window": {prepare: func(x *trial) {
 		x.Engine.History.Activate()
@@ -306,7 +306,7 @@ func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string
 	if !attached { // The feature needs the server's shell, but its rules look only at the call.
 		own = row
 		if own.When != 0 {
-			own.When = gate.Always
+			own.When = state.Always
 		}
 	}
 	x.onArm = func(c *engine.Call) {

@@ -14,7 +14,7 @@ import (
 	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 	"valkey/store"
 )
@@ -186,7 +186,7 @@ func TestHeldThroughDemotion(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Do("CLIENT", "PAUSE", "1000", "WRITE")
 	s.Engine.Pauses.PauseWrites(waiting.ForFailover)
-	s.Engine.SetGate(gate.Replica, true)
+	s.Engine.SetState(state.Replica, true)
 	s.Engine.Pauses.HoldWriters()
 	s.Step("run", "a: SET n 10")
 	s.Engine.Pauses.End(waiting.ForFailover)

@@ -4,7 +4,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/server/engine/change"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // mayChange is the rule for a write that can no longer wait.
@@ -19,7 +19,7 @@ func mayChange(c *Call) Verdict {
 // for the stream: a module may keep data for itself on a replica, but cannot replicate from there.
 func (e *Engine) changeRefusal(replicated bool) error {
 	outermost := &e.calls[0]
-	if acceptedElsewhere := e.Gates.Any(gate.Loading) || e.depth > 0 && outermost.Client.Replays; acceptedElsewhere {
+	if acceptedElsewhere := e.States.Any(state.Loading) || e.depth > 0 && outermost.Client.Replays; acceptedElsewhere {
 		return nil
 	}
 	if e.depth > 0 && outermost.Cmd == &callbackDecl {
@@ -27,7 +27,7 @@ func (e *Engine) changeRefusal(replicated bool) error {
 			return err
 		}
 	}
-	if !e.Gates.Any(change.Closing) {
+	if !e.States.Any(change.Closing) {
 		return nil
 	}
 	by := e.author()

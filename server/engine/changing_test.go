@@ -9,16 +9,16 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 func TestChangeGateStopsEveryAuthor(t *testing.T) {
 	for name, closeGate := range map[string]func(e *engine.Engine){
 		"open":    nil,
-		"no set":  func(e *engine.Engine) { e.Gates.Set(gate.StreamBlocked, true) },
-		"restore": func(e *engine.Engine) { e.Gates.Set(gate.Restoring, true) },
+		"no set":  func(e *engine.Engine) { e.States.Set(state.StreamBlocked, true) },
+		"restore": func(e *engine.Engine) { e.States.Set(state.Restoring, true) },
 		"pause":   func(e *engine.Engine) { e.Pause(e.Now().Add(time.Hour), false) },
-		"replica": func(e *engine.Engine) { e.Gates.Set(gate.Replica, true) },
+		"replica": func(e *engine.Engine) { e.States.Set(state.Replica, true) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := newTrial(t, "probe", command.Write)
@@ -47,7 +47,7 @@ func TestChangeGateStopsEveryAuthor(t *testing.T) {
 
 func TestChangeGateLetsAModuleKeepLocalDataOnAReplica(t *testing.T) {
 	x := newTrial(t, "probe", command.Write)
-	x.Engine.Gates.Set(gate.Replica, true)
+	x.Engine.States.Set(state.Replica, true)
 	defer x.moduleAccess.Close(x.moduleAccess.Open(x.Client("c1")))
 	local, replicated := x.moduleAccess.ChangeRefusal(false), x.moduleAccess.ChangeRefusal(true)
 	if local != nil || !errors.Is(replicated, engine.ErrReadOnly) {
@@ -69,7 +69,7 @@ func TestChangeGatePacesEviction(t *testing.T) {
 	x.Config.MaxmemoryEvictionTenacity = 0
 	e.Evictor.MakeRoom()
 	first := e.Stats.EvictedKeys
-	e.Gates.Set(gate.Congested, true)
+	e.States.Set(state.Congested, true)
 	e.Evictor.Continue()
 	if e.Stats.EvictedKeys != first || e.Evictor.Running() {
 		t.Fatalf("%d keys are evicted while the replicas are behind", e.Stats.EvictedKeys-first)
@@ -78,7 +78,7 @@ func TestChangeGatePacesEviction(t *testing.T) {
 	if n := e.Stats.EvictedKeys - first; n < 400 || n > 600 {
 		t.Fatalf("500 new keys have displaced %d", n)
 	}
-	e.Gates.Set(gate.Congested, false)
+	e.States.Set(state.Congested, false)
 	for e.Evictor.Running() {
 		e.Evictor.Continue()
 	}

@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/server/engine/change"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
 
@@ -22,7 +22,7 @@ func builtinChecks() []Check {
 		{Name: "not in MULTI", Stage: StageRequest, When: traitInMulti, Client: notInMulti},
 		{Name: "not in scripts", Stage: StageRequest, When: traitRestricted, Script: notInScripts},
 		{Name: "not in modules", Stage: StageRequest, When: traitModule, Module: notInModules},
-		{Name: "not from a primary", Stage: StageRequest, When: gate.Always, Primary: notFromPrimary},
+		{Name: "not from a primary", Stage: StageRequest, When: state.Always, Primary: notFromPrimary},
 		{Name: "maxmemory in scripts", Stage: StageRequest, When: traitMaxmemory,
 			Script: scriptOutOfMemory, Module: moduleOutOfMemory},
 		{Name: "read-only call", Stage: StageRequest, When: traitModule, Module: readOnlyCall},
@@ -31,7 +31,7 @@ func builtinChecks() []Check {
 			Client: permitted, Retry: permitted, Exec: stillPermitted, Script: permittedInScript, Module: permittedInModule,
 			Import: permitted},
 
-		{Name: "redirect to primary", Stage: StageRouting, When: gate.Replica, Parallel: notRedirected,
+		{Name: "redirect to primary", Stage: StageRouting, When: state.Replica, Parallel: notRedirected,
 			Client: redirectToPrimary},
 
 		{Name: "maxmemory-clients", Stage: StageMemory, When: traitClientMemory, Parallel: smallRequest,
@@ -41,33 +41,33 @@ func builtinChecks() []Check {
 		{Name: "tracking table", Stage: StageMemory, When: traitTracking, Parallel: PassesReads, Client: limitTracking},
 
 		{Name: "read-only script", Stage: StageState, When: traitRestricted, Script: readOnlyScript},
-		{Name: "min-replicas in scripts", Stage: StageState, When: gate.FewReplicas,
+		{Name: "min-replicas in scripts", Stage: StageState, When: state.FewReplicas,
 			Script: firstWrite(fewReplicas), Module: writeAsScript(fewReplicas)},
-		{Name: "disk error", Stage: StageState, When: gate.Disk, Parallel: PassesReads,
+		{Name: "disk error", Stage: StageState, When: state.Disk, Parallel: PassesReads,
 			Client: diskError, Script: firstWrite(diskError), Module: writeAsScript(diskError),
 			Primary: onReplicaDiskError, Import: diskError},
-		{Name: "end of a failover", Stage: StageState, When: gate.FewReplicas, Parallel: PassesReads, Client: awaitReplicas},
-		{Name: "min-replicas", Stage: StageState, When: gate.FewReplicas, Parallel: PassesReads, Client: fewReplicas},
-		{Name: "read-only replica", Stage: StageState, When: gate.Replica, Parallel: PassesReads,
+		{Name: "end of a failover", Stage: StageState, When: state.FewReplicas, Parallel: PassesReads, Client: awaitReplicas},
+		{Name: "min-replicas", Stage: StageState, When: state.FewReplicas, Parallel: PassesReads, Client: fewReplicas},
+		{Name: "read-only replica", Stage: StageState, When: state.Replica, Parallel: PassesReads,
 			Client: readOnlyReplica, Script: firstWrite(readOnlyReplica), Module: writeAsScript(readOnlyReplica)},
 		{Name: "subscribed", Stage: StageState, When: traitSubscribed, Client: subscribed},
-		{Name: "start of a load", Stage: StageState, When: gate.Loading, Client: awaitLoad},
-		{Name: "stale replica", Stage: StageState, When: gate.Stale, Parallel: servesStaleData,
+		{Name: "start of a load", Stage: StageState, When: state.Loading, Client: awaitLoad},
+		{Name: "stale replica", Stage: StageState, When: state.Stale, Parallel: servesStaleData,
 			Client: staleReplica, Script: staleInScript, Module: staleInModule},
-		{Name: "loading", Stage: StageState, When: gate.Loading, Client: loading},
-		{Name: "async loading", Stage: StageState, When: gate.AsyncLoading, Client: asyncLoading},
-		{Name: "busy script", Stage: StageState, When: gate.Busy, Client: busy, Primary: awaitIdle, Import: awaitIdle},
+		{Name: "loading", Stage: StageState, When: state.Loading, Client: loading},
+		{Name: "async loading", Stage: StageState, When: state.AsyncLoading, Client: asyncLoading},
+		{Name: "busy script", Stage: StageState, When: state.Busy, Client: busy, Primary: awaitIdle, Import: awaitIdle},
 		{Name: "replica link", Stage: StageState, When: traitReplicaLink, Client: replicaLink},
 		{Name: "change gate", Stage: StageState, When: change.Closing | traitModule,
 			Retry: mayChange, Exec: mayChange, Script: mayChange, Module: mayChange},
 
-		{Name: "pause", Stage: StageDelay, When: gate.Paused,
+		{Name: "pause", Stage: StageDelay, When: state.Paused,
 			Client: pausedClient, Retry: pausedClient, Primary: paused, Import: paused},
-		{Name: "promotion", Stage: StageDelay, When: gate.Replica, Parallel: PassesReads, Client: awaitStream},
-		{Name: "locked keys", Stage: StageDelay, When: gate.KeysLocked, Client: lockedKeys, Retry: lockedKeys},
-		{Name: "saving module", Stage: StageDelay, When: gate.ModuleSaves, Parallel: PassesReads, Client: awaitSavedValue},
+		{Name: "promotion", Stage: StageDelay, When: state.Replica, Parallel: PassesReads, Client: awaitStream},
+		{Name: "locked keys", Stage: StageDelay, When: state.KeysLocked, Client: lockedKeys, Retry: lockedKeys},
+		{Name: "saving module", Stage: StageDelay, When: state.ModuleSaves, Parallel: PassesReads, Client: awaitSavedValue},
 
-		{Name: "system memory", Stage: StageRun, When: gate.MemoryLimited, Parallel: PassesReads,
+		{Name: "system memory", Stage: StageRun, When: state.MemoryLimited, Parallel: PassesReads,
 			Client: affordable, Retry: affordable, Exec: affordable, Script: affordable, Module: affordable,
 			Primary: affordable, AOF: affordable, Import: affordable},
 	}
@@ -272,7 +272,7 @@ func firstWrite(rule Rule) Rule {
 
 // diskError refuses PING too, so that health checks notice the failure.
 func diskError(c *Call) Verdict {
-	return refuseIf(c.Flags().Has(command.Write) || c.Cmd.Is("ping"), c.Server.Gates.DiskError())
+	return refuseIf(c.Flags().Has(command.Write) || c.Cmd.Is("ping"), c.Server.States.DiskError())
 }
 
 // awaitReplicas also delays a script that may write, as it could not wait once it runs.

@@ -4,13 +4,13 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
 
 // Role implements session.Owner.
 func (e *Engine) Role() string {
-	if e.Gates.Any(gate.Replica) {
+	if e.States.Any(state.Replica) {
 		return "replica"
 	}
 	return "master"
@@ -27,7 +27,7 @@ func (e *Engine) Unblock(cl *session.Client, with error) bool { return e.Waiting
 
 // FindsPrimaryItself implements session.Owner. Where a shard has all slots, any client may be a Sentinel client.
 func (e *Engine) FindsPrimaryItself(cl *session.Client) bool {
-	redirected := cl.KnowsCluster || !e.Gates.Any(gate.SoleShard)
+	redirected := cl.KnowsCluster || !e.States.Any(state.SoleShard)
 	return e.Config.StrictCluster() && e.Clustered() && redirected && cl.SentinelID() == ""
 }
 

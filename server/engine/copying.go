@@ -3,8 +3,8 @@ package engine
 import (
 	"bytes"
 
-	"valkey/server/engine/gate"
 	"valkey/server/engine/reclaim"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -102,7 +102,7 @@ func (t *copying) copySome(elements int) (more bool) {
 	}
 	to, k := t.hidden.DB, en.Kind()
 	demand := copyStepBytes + en.MemoryUsage()/max(en.Elements(), 1)*elements
-	if !t.server.Memory.CanStore(demand) || t.server.Gates.Any(gate.MemoryLimited) && to.Ensure(demand) != nil {
+	if !t.server.Memory.CanStore(demand) || t.server.States.Any(state.MemoryLimited) && to.Ensure(demand) != nil {
 		t.starved = true
 		t.End()
 		return false

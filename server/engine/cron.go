@@ -4,15 +4,15 @@ import (
 	"time"
 
 	"valkey/internal/clock"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/reclaim"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
 
 // Stepper is a feature's work at the end of a batch. It does not run while a command has yielded.
 type Stepper struct {
-	// When arms the stepper: it runs only while one of these gates is set.
-	When gate.Set
+	// When arms the stepper: it runs only while one of these states is set.
+	When state.Set
 	// Step does a bounded slice of work, and returns what After does. run is for the commands that the feature has kept
 	// in a waiting.Line.
 	Step func(run waiting.Run) (nextMs clock.Instant, more bool)
@@ -36,7 +36,7 @@ func (e *Engine) Cron() (nextMs clock.Instant) {
 	e.Expirer.SlowCycle(time.Duration(tick) * time.Millisecond)
 	e.Front.ClientsCron(hz)
 	e.Compactor.AgeFreed()
-	e.Gates.Set(gate.MemoryLimited, e.Store.Limited())
+	e.States.Set(state.MemoryLimited, e.Store.Limited())
 	e.Tracking.Limit()
 	e.HotKeys.Rotate()
 	e.Evictor.Continue()
@@ -71,7 +71,7 @@ func (e *Engine) After() (nextMs clock.Instant, more bool) {
 	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaim.GarbageSlice)
 	more = e.Waiting.StepTasks(e.run) || more
 	for _, s := range e.steppers { // before Resume, so that commands which a feature has postponed see its progress
-		if e.Gates.Any(s.When) {
+		if e.States.Any(s.When) {
 			ms, again := s.Step(e.run)
 			nextMs, more = waiting.Earlier(nextMs, ms), more || again
 		}

@@ -5,8 +5,8 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/invariant"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 )
 
 // Execute runs one prepared command, or refuses, queues or postpones it. The reply is in Client.W afterwards, unless
@@ -21,7 +21,7 @@ func (e *Engine) Execute(p *Prepared) {
 }
 
 func (e *Engine) dispatch(p *Prepared) {
-	if e.Gates.Any(gate.ModuleWatches) && !p.filtered {
+	if e.States.Any(state.ModuleWatches) && !p.filtered {
 		p.Argv = e.moduleAccess.hooks.Filter(p.Client, p.Argv)
 		p.refresh(e.Cmds)
 	} else if p.outdated() {
@@ -108,7 +108,7 @@ func (e *Engine) call(c *Call) {
 	if c.Size >= prefaultMin {
 		c.prefault()
 	}
-	if e.Gates.Any(gate.ModuleExpiry) {
+	if e.States.Any(state.ModuleExpiry) {
 		e.moduleAccess.expireAhead(c)
 	}
 	err := c.run(c)
@@ -124,7 +124,7 @@ func (e *Engine) call(c *Call) {
 	if invariant.Enabled {
 		c.checkContract(mark)
 	}
-	if e.Gates.Any(gate.ModuleWork) {
+	if e.States.Any(state.ModuleWork) {
 		e.moduleAccess.hooks.AfterHandler(c)
 	}
 	if e.Monitors.Any() && c.monitored() {
@@ -142,7 +142,7 @@ func (e *Engine) call(c *Call) {
 	if c.changed && !c.ownEffects && e.Effects.Wanted() {
 		c.recordItself(effects.ToAll)
 	}
-	if e.Gates.Any(gate.ModuleWatches) {
+	if e.States.Any(state.ModuleWatches) {
 		e.moduleAccess.hooks.Ran(c, e.Front.LastNs-c.StartNs, max(e.Keyspace.Dirty()-dirty, 0))
 	}
 }
@@ -157,7 +157,7 @@ func (c *Call) monitored() bool {
 // finish ends a client's command, whose reply begins at mark.
 func (e *Engine) finish(c *Call, mark int) {
 	cl, before := c.Client, e.History.Offset()
-	if e.Gates.Any(gate.ModuleWork) {
+	if e.States.Any(state.ModuleWork) {
 		e.moduleAccess.hooks.BeforePropagation()
 	}
 	// A command that meets expired keys on a walk deletes each separately, as background expiry would.
@@ -215,7 +215,7 @@ func (e *Engine) reject(c *Call, v Verdict) {
 	if c.Cmd != nil {
 		e.Metrics.CountRejected(c.Cmd)
 	}
-	if e.Gates.Any(gate.ModuleWatches) {
+	if e.States.Any(state.ModuleWatches) {
 		e.moduleAccess.hooks.Refused(c, v.err)
 	}
 	switch {

@@ -8,9 +8,9 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/reclaim"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 	"valkey/store"
 	"valkey/store/rdb"
@@ -25,7 +25,7 @@ type Engine struct {
 	// depth is the number of running calls, which are calls[:depth].
 	depth     int
 	suspended suspendedCall
-	// idle is signalled when gate.Busy is cleared.
+	// idle is signalled when state.Busy is cleared.
 	idle      *sync.Cond
 	admission admission
 	steppers  []Stepper
@@ -118,7 +118,7 @@ func New(o Options) *Engine {
 	e.run = e.rerun
 	e.prefetch.store, e.demand.store = o.Store, o.Store
 	e.admission.add(builtinChecks()...)
-	e.Gates.Set(gate.MemoryLimited, o.Store.Limited())
+	e.States.Set(state.MemoryLimited, o.Store.Limited())
 	e.Evictor.SetAging()
 	e.SetLimits()
 	for _, m := range o.Modules {
@@ -146,10 +146,10 @@ func (e *Engine) Begin(now clock.Reading) {
 	}
 }
 
-// SetGate sets or clears the gates that the shell owns: those of loading and of the role.
-func (e *Engine) SetGate(g gate.Set, on bool) {
-	e.Gates.Set(g, on)
-	if g&(gate.Loading|gate.AsyncLoading) != 0 {
+// SetState sets or clears the states that the shell owns: those of loading and of the role.
+func (e *Engine) SetState(g state.Set, on bool) {
+	e.States.Set(g, on)
+	if g&(state.Loading|state.AsyncLoading) != 0 {
 		e.Expirer.ForgetLocal()
 	}
 }
@@ -158,12 +158,12 @@ func (e *Engine) SetGate(g gate.Set, on bool) {
 // a load, so applications with little data never see that error.
 const LoadGrace = 50 * time.Millisecond
 
-// GraceLoad has the commands that gate.Loading refuses wait instead, for LoadGrace from now on.
+// GraceLoad has the commands that state.Loading refuses wait instead, for LoadGrace from now on.
 func (e *Engine) GraceLoad() { e.loadGraceNs = e.Front.Monotonic() + int64(LoadGrace) }
 
 // ReplicaGrace is how long a new primary's writers wait for its replicas before they get NOREPLICAS. It is below the
 // read timeouts that client libraries have by default.
 const ReplicaGrace = 2 * time.Second
 
-// GraceReplicas has the writes that gate.FewReplicas refuses wait instead, for ReplicaGrace from now on.
+// GraceReplicas has the writes that state.FewReplicas refuses wait instead, for ReplicaGrace from now on.
 func (e *Engine) GraceReplicas() { e.replicaGraceNs = e.Front.Monotonic() + int64(ReplicaGrace) }

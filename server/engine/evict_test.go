@@ -10,7 +10,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 const (
@@ -174,7 +174,7 @@ func TestSentMessagesEvictNothing(t *testing.T) {
 func TestNoEvictionDuringALoad(t *testing.T) {
 	s := fill(t)
 	s.Do("CONFIG", "SET", "maxmemory-policy", "allkeys-random")
-	s.Engine.SetGate(gate.Loading, true)
+	s.Engine.SetState(state.Loading, true)
 	s.Config.Maxmemory = 1
 	s.Do("SELECT", "0")
 	if n := s.Store.DB(0).Len(); n != evictKeys {

@@ -13,7 +13,7 @@ import (
 	"valkey/server/commands/families"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 const (
@@ -34,7 +34,7 @@ func TestModel(t *testing.T) {
 			primary.Engine.Expirer.SetActive(seed%2 == 0)
 			primary.Engine.Effects.SetStream(replicaSink{replica})
 			primary.Engine.History.Activate()
-			replica.Engine.SetGate(gate.Replica, true)
+			replica.Engine.SetState(state.Replica, true)
 			replica.Client("primary").Replays = true
 			m := newModel()
 			r := rand.New(rand.NewPCG(seed, 0))

@@ -6,7 +6,7 @@ import (
 	"valkey/internal/integer"
 	"valkey/internal/invariant"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -22,19 +22,19 @@ type ModuleAccess struct {
 // ModuleHooks are the moments at which a module may run its code. Unlike an observer's callbacks, none is in the middle
 // of a change, so they may write and call commands.
 type ModuleHooks struct {
-	// AfterHandler runs while gate.ModuleWork is set, when a command's handler has returned and before the command is
+	// AfterHandler runs while state.ModuleWork is set, when a command's handler has returned and before the command is
 	// recorded as an effect.
 	AfterHandler func(c *Call)
-	// BeforePropagation runs while gate.ModuleWork is set, when the outermost call has ended. What it writes joins that
+	// BeforePropagation runs while state.ModuleWork is set, when the outermost call has ended. What it writes joins that
 	// call's transaction.
 	BeforePropagation func()
 	// Outdated returns an error if code that runs between commands may be working for a blocked command whose writes this
 	// server no longer takes. It runs no code of a module.
 	Outdated func() error
-	// Delays runs while gate.ModuleSaves is set, and reports whether a command has to wait until a value is saved.
+	// Delays runs while state.ModuleSaves is set, and reports whether a command has to wait until a value is saved.
 	Delays func(c *Call) bool
 
-	// The rest run while gate.ModuleWatches is set. Filter returns the command that is to run in place of a request or of
+	// The rest run while state.ModuleWatches is set. Filter returns the command that is to run in place of a request or of
 	// a script's command. Ran follows a command that has run for ns and made so many changes, and Refused one that a check
 	// has refused.
 	Filter  func(cl *session.Client, argv [][]byte) [][]byte
@@ -56,7 +56,7 @@ func NewModuleAccess(e *Engine, hooks ModuleHooks) *ModuleAccess {
 	return e.moduleAccess
 }
 
-// CatchUp runs the work that gate.ModuleWork announces, where no command has caused it.
+// CatchUp runs the work that state.ModuleWork announces, where no command has caused it.
 func (m *ModuleAccess) CatchUp() {
 	c := m.Open(&m.idle)
 	m.hooks.AfterHandler(c)
@@ -81,7 +81,7 @@ func (m *ModuleAccess) expireAhead(c *Call) {
 		}
 		return true
 	})
-	if m.e.Gates.Any(gate.ModuleWork) {
+	if m.e.States.Any(state.ModuleWork) {
 		m.CatchUpWithin()
 	}
 }
@@ -147,7 +147,7 @@ func (m *ModuleAccess) Open(cl *session.Client) *Call {
 func (m *ModuleAccess) Close(c *Call) {
 	e := m.e
 	if e.depth == 1 {
-		if e.Gates.Any(gate.ModuleWork) {
+		if e.States.Any(state.ModuleWork) {
 			m.hooks.AfterHandler(c)
 			m.hooks.BeforePropagation()
 		}
@@ -157,16 +157,16 @@ func (m *ModuleAccess) Close(c *Call) {
 	e.pop()
 }
 
-// Freeze runs code that interrupts a change, with gate.Frozen set. The code may only read, and call the commands that
+// Freeze runs code that interrupts a change, with state.Frozen set. The code may only read, and call the commands that
 // declare command.Parallel. Every entry is in its place afterwards.
 func (m *ModuleAccess) Freeze(run func()) {
 	e, openWrites := m.e, m.e.openWrites
 	e.openWrites = 0
-	e.Gates.Set(gate.Frozen, true)
+	e.States.Set(state.Frozen, true)
 	e.Store.HoldPace(true)
 	run()
 	e.Store.HoldPace(false)
-	e.Gates.Set(gate.Frozen, false)
+	e.States.Set(state.Frozen, false)
 	e.openWrites = openWrites
 }
 

@@ -4,7 +4,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // nested runs commands inside another call, through a client without a connection. It serves either a script or a
@@ -53,7 +53,7 @@ func (n *nested) push(argv [][]byte, proto int, muted effects.Sinks) *Call {
 // run runs an admitted command, and returns its reply.
 func (n *nested) run(c *Call) ([]byte, error) {
 	e, w := c.engine, &n.client.W
-	if n.client.Replays && e.Gates.Any(gate.Loading) {
+	if n.client.Replays && e.States.Any(state.Loading) {
 		e.callReplayed(c)
 	} else {
 		e.call(c)
@@ -74,7 +74,7 @@ func (n *nested) overflows() bool {
 }
 
 // traits are those that a command with some flags gets from its caller.
-func (n *nested) traits(flags command.Flag) gate.Set {
+func (n *nested) traits(flags command.Flag) state.Set {
 	switch {
 	case n.module != nil:
 		return traitModule

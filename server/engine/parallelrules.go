@@ -2,7 +2,7 @@ package engine
 
 import (
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // ParallelRule reports whether a row lets a read with these keys pass under the shared lock. It changes nothing, and
@@ -27,7 +27,7 @@ func withinMaxmemory(c *Call, _ []KeyName) bool { return !c.reader.overMaxmemory
 
 // exceedsMaxmemory reports whether a command would have to make room first.
 func (e *Engine) exceedsMaxmemory() bool {
-	ignores := e.Gates.Any(gate.Replica) && e.Config.ReplicaIgnoreMaxmemory
+	ignores := e.States.Any(state.Replica) && e.Config.ReplicaIgnoreMaxmemory
 	return !ignores && e.Memory.Used()-e.Memory.NotEvictable() > e.Config.Maxmemory
 }
 

@@ -11,12 +11,12 @@ import (
 	"valkey/server/engine/change"
 	"valkey/server/engine/cmdstats"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/hotkeys"
 	"valkey/server/engine/keyspace"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/reclaim"
 	"valkey/server/engine/replicating"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 	"valkey/server/engine/watching"
 	"valkey/server/repl"
@@ -40,7 +40,7 @@ type Parts struct {
 	Modules []*Module
 	Rand    *rand.Rand
 
-	Gates     gate.State
+	States    state.Register
 	Observers observe.List
 	Metrics   *cmdstats.Recorder
 	Repl      *replicating.State
@@ -112,7 +112,7 @@ type Switches struct {
 func (p *Parts) open(o Options) {
 	front := &p.Front
 	st := o.Store
-	gates := &p.Gates
+	states := &p.States
 	observers := &p.Observers
 	p.Config = o.Config
 	p.Stats = &front.Stats
@@ -128,16 +128,16 @@ func (p *Parts) open(o Options) {
 	p.Workers = o.Workers
 	p.History = repl.New(repl.NewID(), o.Config.ReplBacklogSize)
 	p.Rand = rand.New(rand.NewPCG(o.Seed, o.Seed^0x9e3779b97f4a7c15))
-	gates.Open()
-	observers.Open(gates)
-	p.audit, p.locks = audit.New(st), waiting.NewKeyLocks(gates)
+	states.Open()
+	observers.Open(states)
+	p.audit, p.locks = audit.New(st), waiting.NewKeyLocks(states)
 	p.Metrics = cmdstats.New(front, o.Commands.Len())
-	p.Repl = replicating.New(front, gates)
+	p.Repl = replicating.New(front, states)
 	p.Effects = effects.New(effects.Options{
-		Commands: front.Commands, Store: st, History: p.History, Gates: gates, Observers: observers,
+		Commands: front.Commands, Store: st, History: p.History, States: states, Observers: observers,
 	})
-	p.Pauses = waiting.NewPauses(&front.Clock, gates)
-	p.Changes = change.New(gates, p.Pauses)
+	p.Pauses = waiting.NewPauses(&front.Clock, states)
+	p.Changes = change.New(states, p.Pauses)
 	headroom := cmp.Or[reclaim.Headroom](o.Headroom, reclaim.Boundless{})
 	p.Memory = reclaim.NewMemory(front, st, p.History, observers, headroom)
 	front.Budget = p.Memory
@@ -146,7 +146,7 @@ func (p *Parts) open(o Options) {
 		Take: p.Memory.TakeAnyway,
 	})
 	p.Watches = watching.NewWatches(&front.Clock, st)
-	p.Tracking = watching.NewTracking(front, st, gates, p.audit)
+	p.Tracking = watching.NewTracking(front, st, states, p.audit)
 	p.Events = watching.NewEvents(front, observers)
 	p.Monitors = watching.NewMonitors(front, observers)
 	p.HotKeys, p.sampler = hotkeys.New(&o.Config.Server, front.Monotonic), hotkeys.NewSampler(o.Seed)
@@ -157,13 +157,13 @@ func (p *Parts) open(o Options) {
 		Watches: p.Watches, Tracking: p.Tracking, Events: p.Events, HotKeys: p.HotKeys, Changes: p.Changes,
 	})
 	reclaiming := reclaim.Options{
-		Front: front, Store: st, Gates: gates, Audit: p.audit, Changes: p.Changes, Keyspace: p.Keyspace,
+		Front: front, Store: st, States: states, Audit: p.audit, Changes: p.Changes, Keyspace: p.Keyspace,
 		Effects: p.Effects, Events: p.Events, Metrics: p.Metrics,
 	}
 	p.Expirer, p.Evictor = reclaim.NewExpirer(reclaiming), reclaim.NewEvictor(reclaiming, p.Memory)
 	p.Compactor = reclaim.NewCompactor(front, st)
 	p.Vacator = reclaim.NewVacator(p.Evictor)
-	observers.Add(observe.Observer{When: gate.Always, Flushed: p.Expirer.Flushed})
+	observers.Add(observe.Observer{When: state.Always, Flushed: p.Expirer.Flushed})
 }
 
 // Now is the time of the current command or batch, for intervals and deadlines.
@@ -173,11 +173,11 @@ func (p *Parts) Now() clock.Instant { return p.Front.Now() }
 func (p *Parts) Wall() clock.Wall { return p.Front.Wall() }
 
 // Clustered reports whether clients see a node of a cluster.
-func (p *Parts) Clustered() bool { return p.Config.ClusterEnabled && !p.Gates.Any(gate.Unsharded) }
+func (p *Parts) Clustered() bool { return p.Config.ClusterEnabled && !p.States.Any(state.Unsharded) }
 
 // RoutesBySlot reports whether a client is sent to the primary by MOVED. Any other finds it as in a fleet.
 func (p *Parts) RoutesBySlot(cl *session.Client) bool {
-	return p.Clustered() && (cl.KnowsCluster || !p.Gates.Any(gate.Adopted))
+	return p.Clustered() && (cl.KnowsCluster || !p.States.Any(state.Adopted))
 }
 
 // SetLimits tells the store up to which sizes values keep their small encodings, after the configuration has changed.

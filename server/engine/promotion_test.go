@@ -6,7 +6,7 @@ import (
 	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // following is the Topology of a replica whose stream goes on as the test says.
@@ -28,7 +28,7 @@ func TestPromotionWaitsOnce(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	f := &following{Topology: s.Engine.Topology, link: engine.PrimaryLink{Executed: 1 << 20, Came: 6 << 20}}
 	s.Engine.Topology = f
-	s.Engine.SetGate(gate.Replica, true)
+	s.Engine.SetState(state.Replica, true)
 	s.Step("run", "c: REPLICAOF NO ONE")
 	for executed := int64(2); executed <= 20; executed++ {
 		f.link.Executed, f.link.Came = executed<<20, (executed+5)<<20

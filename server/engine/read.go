@@ -7,8 +7,8 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/slot"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/hotkeys"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -151,7 +151,7 @@ func (c *Call) Hidden(en store.Entry) bool { return en.ExpiredAt(c.Wall().Ms()) 
 // SeesExpired reports whether expired data still exists for this client. It does for the source of an import, and for a
 // replica's primary, which alone decides when a key is deleted, and for a module that reads in the middle of a change.
 func (c *Call) SeesExpired() bool {
-	return c.Client.Replays || c.Config.ImportMode && c.Client.ImportSource || c.Server.Gates.Any(gate.Frozen)
+	return c.Client.Replays || c.Config.ImportMode && c.Client.ImportSource || c.Server.States.Any(state.Frozen)
 }
 
 // expire deletes a hidden key. While expiry is held, reads leave the key in place, but a write must not reuse it.
@@ -166,7 +166,7 @@ func (c *Call) expire(db int, k KeyName) {
 // an import and on a replica the key gets the deadline anyway, as its source will delete it.
 func (c *Call) Past(at int64) bool {
 	imports := c.Config.ImportMode || c.Client.SlotLink == session.SlotImport
-	return at <= c.Wall().Ms() && !imports && !c.Server.Gates.Any(gate.Replica|gate.Loading)
+	return at <= c.Wall().Ms() && !imports && !c.Server.States.Any(state.Replica|state.Loading)
 }
 
 // ReplyString replies a string that exists. A large one is not copied: the connection sends it from the store, so

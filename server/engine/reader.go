@@ -7,8 +7,8 @@ import (
 	"valkey/internal/clock"
 	"valkey/internal/invariant"
 	"valkey/server/engine/cmdstats"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/hotkeys"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -89,7 +89,7 @@ func (r *Reader) Prefetch(batch []Prepared) { r.prefetch.fetch(batch) }
 // Execute runs a command if it can run in parallel. Otherwise it changes nothing and reports false.
 func (r *Reader) Execute(p *Prepared) (done bool) {
 	cl, e := p.Client, r.engine
-	if !p.Parallel() || !cl.Plain() || r.lane.Saturated(cl) || e.Monitors.Any() || e.Gates.Any(gate.ModuleWatches) {
+	if !p.Parallel() || !cl.Plain() || r.lane.Saturated(cl) || e.Monitors.Any() || e.States.Any(state.ModuleWatches) {
 		return false
 	}
 	c := &r.call
@@ -142,7 +142,7 @@ func (r *Reader) endSamples(succeeded bool) {
 // admit asks every armed row of the clients' column whether the read may pass in parallel.
 func (r *Reader) admit(c *Call) bool {
 	table := &r.engine.admission
-	rows := table.columns[FromClient].armed(r.engine.Gates.Current() | c.traits())
+	rows := table.columns[FromClient].armed(r.engine.States.Current() | c.traits())
 	if rows == 0 {
 		return true
 	}

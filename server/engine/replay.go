@@ -4,7 +4,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/internal/invariant"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/snapshot"
 	"valkey/store"
 )
@@ -93,7 +93,7 @@ func (e *Engine) callReplayed(c *Call) {
 	if err := c.run(c); err != nil {
 		e.fail(c, err)
 	}
-	if e.Gates.Any(gate.ModuleWork) {
+	if e.States.Any(state.ModuleWork) {
 		e.moduleAccess.hooks.AfterHandler(c)
 	}
 	e.Store.KeepPace()

@@ -7,7 +7,7 @@ import (
 
 	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // TestOwnKeysOfAReplicaExpire: what clients write to a replica has no primary that would delete it; what the primary
@@ -16,7 +16,7 @@ func TestOwnKeysOfAReplicaExpire(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Config.ReplicaReadOnly = false
 	s.Do("SET", "theirs", "v", "PX", "1000")
-	s.Engine.SetGate(gate.Replica, true)
+	s.Engine.SetState(state.Replica, true)
 	tracked := func(what string, want int) {
 		t.Helper()
 		if n := s.Engine.Expirer.LocalDeadlines(); n != want {
@@ -52,11 +52,11 @@ func TestOwnKeysOfAReplicaExpire(t *testing.T) {
 	s.Do("FLUSHALL")
 	tracked("flushed", 0)
 	s.Do("SET", "again", "v", "EX", "1")
-	s.Engine.SetGate(gate.Loading, true)
-	s.Engine.SetGate(gate.Loading, false)
+	s.Engine.SetState(state.Loading, true)
+	s.Engine.SetState(state.Loading, false)
 	tracked("a copy was loaded", 0)
 	s.Do("SET", "again", "v", "EX", "1")
-	s.Engine.SetGate(gate.Replica, false)
+	s.Engine.SetState(state.Replica, false)
 	tracked("promoted", 1)
 	s.Advance(time.Millisecond)
 	tracked("a tick later", 0)

@@ -4,7 +4,7 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // Scripts is the scripting engine.
@@ -96,7 +96,7 @@ func (s *Script) DB() int { return s.client.DB }
 // error.
 func (s *Script) Do(argv [][]byte, proto int) ([]byte, error) {
 	e := s.call.engine
-	if e.Gates.Any(gate.ModuleWatches) {
+	if e.States.Any(state.ModuleWatches) {
 		argv = e.moduleAccess.hooks.Filter(&s.client, argv)
 	}
 	c := s.push(argv, proto, s.Muted)

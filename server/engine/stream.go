@@ -12,7 +12,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // A replay client (session.Client.Replays) applies the primary's stream or the append-only file. Refusing one of its
@@ -67,7 +67,7 @@ func onReplicaDiskError(c *Call) Verdict {
 	if !c.Flags().Has(command.Write) || replaysAOF(c.Client) {
 		return Proceed()
 	}
-	if !c.Config.ReplicaIgnoreDiskWriteErrors && !errors.Is(c.Server.Gates.DiskError(), ErrNoBase) {
+	if !c.Config.ReplicaIgnoreDiskWriteErrors && !errors.Is(c.Server.States.DiskError(), ErrNoBase) {
 		panic("this replica cannot write its primary's stream to disk, and replica-ignore-disk-write-errors is no")
 	}
 	if e, now := c.engine, c.Now(); now >= e.diskWarningMs {
@@ -177,7 +177,7 @@ type promotion struct {
 func awaitStream(c *Call) Verdict {
 	e := c.engine
 	promotes := (c.Cmd.Is("replicaof") || c.Cmd.Is("slaveof")) && len(c.Argv) == 3 && c.Is(1, "no")
-	if !promotes || e.Gates.Any(gate.Paused) {
+	if !promotes || e.States.Any(state.Paused) {
 		return Proceed()
 	}
 	p := e.Topology.Replication().Primary

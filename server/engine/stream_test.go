@@ -15,7 +15,7 @@ import (
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // replayServer is a server with a client that replays a primary's stream or the append-only file.
@@ -32,13 +32,13 @@ func newReplayServer(t *testing.T, replay bool) *replayServer {
 	defer s.Engine.Unlock()
 	if replay {
 		o.client = s.Engine.NewReplayClient()
-		s.Engine.SetGate(gate.Loading, true)
+		s.Engine.SetState(state.Loading, true)
 		return o
 	}
 	o.client = &session.Client{Link: &fakeLink{}, Replays: true}
 	s.Engine.Front.Connect(o.client)
 	o.client.User, o.client.Authenticated = nil, true
-	s.Engine.SetGate(gate.Replica, true)
+	s.Engine.SetState(state.Replica, true)
 	return o
 }
 
@@ -79,7 +79,7 @@ func (o *replayServer) try(call []string) (string, error) {
 // digest is of all data.
 func (o *replayServer) digest() string {
 	o.Engine.Lock()
-	o.Engine.SetGate(refusingGates, false)
+	o.Engine.SetState(refusingStates, false)
 	o.Engine.Unlock()
 	for _, name := range []string{"maxmemory 0", "requirepass \"\""} {
 		o.Step("config", name)
@@ -90,7 +90,7 @@ func (o *replayServer) digest() string {
 // A refusal is something for which clients are refused, or closed.
 type refusal struct {
 	name   string
-	gate   gate.Set
+	states state.Set
 	config string // directives, one a line
 	arm    func(o *replayServer, c *session.Client)
 	calls  [][]string
@@ -104,18 +104,18 @@ var (
 		[][]string{{"EXEC"}})
 )
 
-// refusingGates are those that refusals set.
-const refusingGates = gate.Loading | gate.AsyncLoading | gate.Replica | gate.Stale | gate.FewReplicas | gate.Disk
+// refusingStates are those that refusals set.
+const refusingStates = state.Loading | state.AsyncLoading | state.Replica | state.Stale | state.FewReplicas | state.Disk
 
 // refusals are the rows of the admission table that refuse a client's write, and the limits outside that table.
 var refusals = []refusal{
-	{name: "loading", gate: gate.Loading, calls: setCall},
-	{name: "loading beside", gate: gate.AsyncLoading, calls: setCall, client: [][]string{{"SYNC"}}},
-	{name: "replica", gate: gate.Replica, calls: setCall},
-	{name: "stale", gate: gate.Stale | gate.Replica, config: "replica-serve-stale-data no", calls: setCall},
-	{name: "few replicas", gate: gate.FewReplicas, calls: setCall},
-	{name: "disk", gate: gate.Disk, config: "replica-ignore-disk-write-errors yes", calls: setCall,
-		arm: func(o *replayServer, _ *session.Client) { o.Engine.Gates.SetDiskError(engine.ErrDiskLog("full")) }},
+	{name: "loading", states: state.Loading, calls: setCall},
+	{name: "loading beside", states: state.AsyncLoading, calls: setCall, client: [][]string{{"SYNC"}}},
+	{name: "replica", states: state.Replica, calls: setCall},
+	{name: "stale", states: state.Stale | state.Replica, config: "replica-serve-stale-data no", calls: setCall},
+	{name: "few replicas", states: state.FewReplicas, calls: setCall},
+	{name: "disk", states: state.Disk, config: "replica-ignore-disk-write-errors yes", calls: setCall,
+		arm: func(o *replayServer, _ *session.Client) { o.Engine.States.SetDiskError(engine.ErrDiskLog("full")) }},
 	{name: "maxmemory", config: "maxmemory 1\nreplica-ignore-maxmemory no", calls: setCall},
 	{name: "password", config: "requirepass secret", calls: setCall,
 		arm: func(_ *replayServer, c *session.Client) { c.Authenticated = c.Replays }},
@@ -139,7 +139,7 @@ var refusals = []refusal{
 			c.User = o.Engine.Front.Users.Find([]byte("u"))
 		}
 	}},
-	{name: "redirection", gate: gate.Replica, calls: setCall,
+	{name: "redirection", states: state.Replica, calls: setCall,
 		arm: func(_ *replayServer, c *session.Client) { c.Redirect = true }},
 	{name: "unserved slot", calls: setCall,
 		arm: func(o *replayServer, _ *session.Client) {
@@ -154,7 +154,7 @@ func (r *refusal) set(o *replayServer, c *session.Client) {
 	}
 	o.Engine.Lock()
 	defer o.Engine.Unlock()
-	o.Engine.SetGate(r.gate, true)
+	o.Engine.SetState(r.states, true)
 }
 
 // TestReplayIsNeverRefused: what refuses a client, or ends it, neither refuses nor ends a replay client.
@@ -197,7 +197,7 @@ func refusedClient(t *testing.T, r *refusal) {
 	}
 }
 
-// TestReplayRunsEverything: with all gates closed and all limits small, every command that may be in a stream does what
+// TestReplayRunsEverything: with every refusing state set and all limits small, every command that may be in a stream does what
 // it does with none.
 func TestReplayRunsEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {

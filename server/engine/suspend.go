@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // suspendedCall is a command that may yield: a slow script. It runs on a coroutine, whose stack stays in place while
@@ -52,7 +52,7 @@ type callState struct {
 
 // Busy reports whether a command has yielded. Until it ends, the data is in the middle of a change: nothing may expire,
 // be evicted, be saved, or be applied from a primary.
-func (e *Engine) Busy() bool { return e.Gates.Any(gate.Busy) }
+func (e *Engine) Busy() bool { return e.States.Any(state.Busy) }
 
 // LockIdle takes the engine lock once no command has yielded. Work that is not a client's uses it.
 func (e *Engine) LockIdle() {
@@ -65,7 +65,7 @@ func (e *Engine) LockIdle() {
 // EndBusy releases all who wait for the suspended command. The server calls it at its exit, when that command will not
 // continue.
 func (e *Engine) EndBusy() {
-	e.Gates.Set(gate.Busy, false)
+	e.States.Set(state.Busy, false)
 	e.Pauses.Recheck() // the primary's commands were postponed
 	e.idle.Broadcast()
 }
@@ -156,7 +156,7 @@ func (e *Engine) callOnCoroutine(c *Call) bool {
 	s.saved = callState{
 		calls: e.newStack(), depth: 1, pending: effects.HeldOnce(), clock: e.Front.Clock, reply: cl.W.Split(c.mark),
 	}
-	e.Gates.Set(gate.Busy, true)
+	e.States.Set(state.Busy, true)
 	e.suspend(cl)
 	return false
 }

@@ -14,7 +14,7 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -355,7 +355,7 @@ func TestRoleChangesMeanwhile(t *testing.T) {
 	fillFields(s, "c1", "h", "v", copiedFields)
 	s.Step("run", "c1: COPY h copy\nr: DUMP h")
 	restore(s, "c2", "back", payloadOf(s, "h"))
-	s.Engine.SetGate(gate.Replica, true)
+	s.Engine.SetState(state.Replica, true)
 	for _, name := range []string{"c1", "c2"} {
 		if got := finish(t, s, name); !strings.HasPrefix(got, "-READONLY") {
 			t.Errorf("%s is told %.80q", name, got)

@@ -4,8 +4,8 @@ import (
 	"valkey/configs"
 	"valkey/internal/invariant"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/store"
 	"valkey/store/rdb"
 )
@@ -278,7 +278,7 @@ func (w *Write) finish(changes int64) {
 	}
 	c.changed = true
 	c.Server.Keyspace.AddDirty(changes)
-	if c.Server.Gates.Any(gate.Replica) {
+	if c.Server.States.Any(state.Replica) {
 		c.Server.Expirer.WrittenOnReplica(w.edit.DB().ID(), w.key.Name)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/change"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // changes applies the engine's change gate to modules. Code that has yet to start waits while the gate is closed. Code
@@ -41,7 +41,7 @@ const refusalWarningMs = 10_000
 
 // begin starts the task of a command that blocks. end follows when the module is done with it.
 func (ch *changes) begin(c *engine.Call) *task {
-	t := &task{flags: c.Cmd.Flags, onPrimary: !host.engine.Gates.Any(gate.Replica), route: c.Client.Route}
+	t := &task{flags: c.Cmd.Flags, onPrimary: !host.engine.States.Any(state.Replica), route: c.Client.Route}
 	t.route.Keyed = t.route.Keyed && ownsSlot(t.route.Slot)
 	ch.count(t, 1)
 	return t
@@ -109,7 +109,7 @@ func (ch *changes) outdated() error {
 	if t := host.threads.serves; t != nil {
 		return t.displaced()
 	}
-	if ch.fromPrimary > 0 && host.engine.Gates.Any(gate.Replica) {
+	if ch.fromPrimary > 0 && host.engine.States.Any(state.Replica) {
 		return engine.ErrRoleChanged
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 )
 
 // eventID is a server event, as the API numbers them.
@@ -57,8 +57,8 @@ const eventVersion = 1
 type events struct {
 	// listeners has a list for each event. A change replaces the list, since a callback may subscribe during a walk.
 	listeners [eventEnd][]*listener
-	// gates has, for each event, the gates that stay set while it has a listener.
-	gates [eventEnd]gate.Set
+	// states has, for each event, the states that stay set while it has a listener.
+	states [eventEnd]state.Set
 
 	// pending holds the callbacks that later has kept, oldest first.
 	pending      []keptCallback
@@ -84,15 +84,15 @@ type listener struct {
 
 func (v *events) open(e *engine.Engine) {
 	e.Observers.Add(observe.Observer{When: host.loaded, Announced: v.announced})
-	watched := e.Gates.New()
+	watched := e.States.New()
 	v.arm(watched, eventKey)
 	e.Observers.Add(observe.Observer{When: watched, KeyLeaving: v.keyLeaving})
 }
 
-// arm keeps a gate set while one of some events has a listener.
-func (v *events) arm(g gate.Set, ids ...eventID) {
+// arm keeps a state set while one of some events has a listener.
+func (v *events) arm(g state.Set, ids ...eventID) {
 	for _, id := range ids {
-		v.gates[id] |= g
+		v.states[id] |= g
 	}
 }
 
@@ -133,15 +133,15 @@ func (v *events) forget(m *Module) {
 	}
 }
 
-// prune removes the listeners that have no function, and updates the gates.
+// prune removes the listeners that have no function, and updates the states.
 func (v *events) prune(id eventID) {
 	v.listeners[id] = slices.DeleteFunc(slices.Clone(v.listeners[id]), func(l *listener) bool {
 		return !l.function.exists()
 	})
-	host.engine.Gates.Set(v.gates[id], false)
-	for other, g := range v.gates {
+	host.engine.States.Set(v.states[id], false)
+	for other, g := range v.states {
 		if v.wanted(eventID(other)) {
-			host.engine.Gates.Set(g, true)
+			host.engine.States.Set(g, true)
 		}
 	}
 	host.updateWatching()
@@ -206,7 +206,7 @@ func (v *events) later(bytes int, fire func()) {
 		return
 	}
 	v.pending, v.pendingBytes = append(v.pending, keptCallback{fire, bytes}), v.pendingBytes+bytes
-	host.notifications.updateGate()
+	host.notifications.updateState()
 }
 
 // deliver runs the callbacks that have been kept.
@@ -225,5 +225,5 @@ func (v *events) deliver() {
 		next.fire()
 	}
 	v.delivering, v.pending = false, nil
-	host.notifications.updateGate()
+	host.notifications.updateState()
 }

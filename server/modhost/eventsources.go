@@ -10,8 +10,8 @@ import (
 
 	"valkey/frontend/session"
 	"valkey/internal/clock"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -248,7 +248,7 @@ func (v *events) shutDown() {
 		v.forget(m)
 	}
 	host.mailbox.closed = true
-	host.engine.Gates.Set(host.loaded, false)
+	host.engine.States.Set(host.loaded, false)
 }
 
 // tellRestored reports the keys of an uploaded file, which have all become the data at once.
@@ -341,7 +341,7 @@ type cronInfo struct {
 // cron fires hz times a second. Like a timer, it waits while the data may not change.
 func (v *events) cron() (nextMs clock.Instant) {
 	e := host.engine
-	if e.Switches.CronPaused || e.Gates.Any(gate.Loading) || !host.changes.mayStart(nil) {
+	if e.Switches.CronPaused || e.States.Any(state.Loading) || !host.changes.mayStart(nil) {
 		return 0
 	}
 	nowMs, hz := e.Now(), max(e.Config.Hz, 1)

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // Filter sees every command before it is looked up, and may change its arguments.
@@ -75,7 +75,7 @@ func (fs *filters) countOf(m *Module) (n int) {
 // updateWatching has the engine show commands to the host while a module wants to see them.
 func (h *Host) updateWatching() {
 	wantsResults := slices.ContainsFunc(resultEvents, h.events.wanted)
-	h.engine.Gates.Set(gate.ModuleWatches, len(h.filters.all) > 0 || wantsResults)
+	h.engine.States.Set(state.ModuleWatches, len(h.filters.all) > 0 || wantsResults)
 }
 
 // apply returns a command as the filters leave it.

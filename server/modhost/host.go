@@ -8,8 +8,8 @@ import (
 	"valkey/server/cluster/routing"
 	"valkey/server/commands/info"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 	"valkey/server/persist"
 )
@@ -22,8 +22,8 @@ var host *Host
 type Host struct {
 	engine *engine.Engine
 	access *engine.ModuleAccess
-	// loaded is the gate that is set while a module is loaded or being loaded.
-	loaded gate.Set
+	// loaded is the state that is set while a module is loaded or being loaded.
+	loaded state.Set
 	// stopped is true once the server has begun to unload the modules for its shutdown.
 	stopped bool
 
@@ -65,7 +65,7 @@ func Attach(e *engine.Engine) engine.Libraries {
 	if host != nil {
 		panic("BUG: a second host of modules")
 	}
-	h := &Host{engine: e, loaded: e.Gates.New(), names: lastingNames{}, shared: map[string]sharedFunction{}}
+	h := &Host{engine: e, loaded: e.States.New(), names: lastingNames{}, shared: map[string]sharedFunction{}}
 	host = h
 	h.viewers = map[uint64]*Key{}
 	h.mailbox.open()
@@ -98,7 +98,7 @@ func (h *Host) step(waiting.Run) (nextMs clock.Instant, more bool) {
 	h.notifications.deliverIdle()
 	h.changes.resume()
 	h.mailbox.run()
-	h.saver.updateGate()
+	h.saver.updateState()
 	h.trimmer.step()
 	nextMs = waiting.Earlier(h.events.step(), h.timers.fire())
 	saved := saving && h.saver.running == nil // What has waited for that runs after the next batch.

@@ -4,8 +4,8 @@ package modhost
 
 import (
 	"valkey/frontend/command"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 )
 
 // The event of a key that leaves is the only one that interrupts a change, because the module has to find the value
@@ -30,7 +30,7 @@ func (v *events) keyLeaving(db int, key []byte, why observe.Departure) {
 }
 
 // frozen reports whether the running callback has interrupted a change of the data, which it may therefore only read.
-func (h *Host) frozen() bool { return h.types.frozen != nil || h.engine.Gates.Any(gate.Frozen) }
+func (h *Host) frozen() bool { return h.types.frozen != nil || h.engine.States.Any(state.Frozen) }
 
 // readsOnly reports whether a command leaves no trace in the store.
 func readsOnly(args []*String) bool {

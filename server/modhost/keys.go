@@ -7,7 +7,7 @@ import (
 
 	"valkey/configs"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -63,7 +63,7 @@ func lookUp(ctx *Context, name engine.KeyName, mode int) store.Entry {
 	}
 	e, writes := host.engine, mode&keyWrite != 0
 	en := host.access.Reach(ctx.db, name, writes, mode&keyNoExpire == 0 && ctx.purpose != forNotification)
-	if !en.Exists() && !host.frozen() && e.Gates.Any(gate.ModuleExpiry) && host.notifications.hasExpiry() {
+	if !en.Exists() && !host.frozen() && e.States.Any(state.ModuleExpiry) && host.notifications.hasExpiry() {
 		host.access.CatchUpWithin()
 		en = host.access.Reach(ctx.db, name, false, false) // A callback may have written the key.
 	}

@@ -78,7 +78,7 @@ func (h *Host) Load(l configs.Library) error {
 	if err != nil {
 		return err
 	}
-	h.engine.Gates.Set(h.loaded, true)
+	h.engine.States.Set(h.loaded, true)
 	h.joining = l.Beside
 	err = m.start()
 	h.joining = nil
@@ -175,7 +175,7 @@ func (h *Host) discard(m *Module) {
 	h.events.forget(m)
 	h.cluster.forget(m)
 	C.dlclose(m.library)
-	h.engine.Gates.Set(h.loaded, len(h.modules) > 0)
+	h.engine.States.Set(h.loaded, len(h.modules) > 0)
 }
 
 // Unload implements engine.Libraries.

@@ -8,12 +8,12 @@ import (
 
 	"valkey/configs"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // notifications passes keyspace events to modules. An event arises in the middle of a change, where no module may run,
 // so it is kept until the command's handler has returned. An expiry between commands is kept until the end of the
-// batch. But no key gets a new value before the event of its expiry: see lookUp, and gate.ModuleExpiry.
+// batch. But no key gets a new value before the event of its expiry: see lookUp, and state.ModuleExpiry.
 type notifications struct {
 	subscriptions []*subscription
 	pending       []notification
@@ -97,7 +97,7 @@ func apiSubscribeToKeyspaceEvents(ctx *Context, classes int, function callback) 
 
 func (n *notifications) setSubscriptions(list []*subscription) {
 	n.subscriptions = list
-	host.engine.Gates.Set(gate.ModuleExpiry, n.wanted().flags()&configs.NotifyExpired != 0)
+	host.engine.States.Set(state.ModuleExpiry, n.wanted().flags()&configs.NotifyExpired != 0)
 	host.engine.Events.Listen(n.wanted().flags(), func(class configs.NotifyFlags, event string, db int, key []byte) {
 		n.add(classOf(class), event, db, key)
 	})
@@ -120,7 +120,7 @@ func (n *notifications) add(class eventClass, event string, db int, key []byte) 
 		}
 	}
 	n.pending = append(n.pending, note)
-	n.updateGate()
+	n.updateState()
 }
 
 // hasExpiry reports whether the latest pending event is that of an expired key.
@@ -128,8 +128,8 @@ func (n *notifications) hasExpiry() bool {
 	return len(n.pending) > 0 && n.pending[len(n.pending)-1].class == classOf(configs.NotifyExpired)
 }
 
-func (n *notifications) updateGate() {
-	host.engine.Gates.Set(gate.ModuleWork, len(n.pending)+len(n.jobs)+len(host.events.pending) > 0)
+func (n *notifications) updateState() {
+	host.engine.States.Set(state.ModuleWork, len(n.pending)+len(n.jobs)+len(host.events.pending) > 0)
 }
 
 // deliver passes on the pending events. c is the call that has caused them.
@@ -151,7 +151,7 @@ func (n *notifications) deliver(c *engine.Call) {
 		}
 	}
 	n.delivering--
-	n.updateGate()
+	n.updateState()
 }
 
 func (n *notifications) notify(note *notification, c *engine.Call) {
@@ -175,7 +175,7 @@ func (n *notifications) notify(note *notification, c *engine.Call) {
 
 // deliverIdle passes on the events that no command has caused.
 func (n *notifications) deliverIdle() {
-	if host.engine.Gates.Any(gate.ModuleWork) {
+	if host.engine.States.Any(state.ModuleWork) {
 		host.access.CatchUp()
 	}
 }
@@ -196,12 +196,12 @@ func (n *notifications) runJobs() {
 
 func (n *notifications) addJob(m *Module, run func()) {
 	n.jobs = append(n.jobs, job{m, run})
-	n.updateGate()
+	n.updateState()
 }
 
 func apiAddPostNotificationJob(ctx *Context, function callback, data unsafe.Pointer, free callback) error {
 	e, n := host.engine, &host.notifications
-	if e.Gates.Any(gate.Loading) || e.Gates.Any(gate.Replica) && e.Config.ReplicaReadOnly {
+	if e.States.Any(state.Loading) || e.States.Any(state.Replica) && e.Config.ReplicaReadOnly {
 		return errFailed
 	}
 	m, db := ctx.module, ctx.db

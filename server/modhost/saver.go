@@ -10,7 +10,7 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -73,7 +73,7 @@ func (s *saver) StartSaves() {
 	}
 	s.running = &saveRound{needsLock: make(chan struct{}), lent: make(chan struct{}), ended: make(chan struct{})}
 	s.resting++
-	s.updateGate()
+	s.updateState()
 	go s.run(s.running, s.noted) // It ends with the last callback; AwaitSaves waits for that.
 	s.noted = nil
 }
@@ -160,9 +160,9 @@ func (r *saveRound) borrowLock() {
 // Drafted implements store.OpaqueWorker.
 func (s *saver) Drafted(bytes int64) { s.drafted.Add(bytes) }
 
-func (s *saver) updateGate() {
+func (s *saver) updateState() {
 	e := host.engine
-	e.Gates.Set(gate.ModuleSaves, s.running != nil || e.Store.HasOpaque() && e.Store.Cuts() > 0)
+	e.States.Set(state.ModuleSaves, s.running != nil || e.Store.HasOpaque() && e.Store.Cuts() > 0)
 }
 
 // delays is engine.ModuleHooks.Delays. It has the snapshots take the values that a command names, which they would

@@ -6,7 +6,7 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/server/engine/change"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // contextFlags are the result of GetContextFlags.
@@ -60,7 +60,7 @@ func apiGetContextFlags(ctx *Context) int {
 	cfg, disk := e.Config, e.Storage.Persistence()
 	flags := flagLua.when(host.access.InLua()) | flagMulti.when(host.access.InExec()) |
 		flagCluster.when(host.engine.Clustered()) | flagAOF.when(cfg.Appendonly) | flagRDB.when(len(cfg.Save) > 0) |
-		flagLoading.when(e.Gates.Any(gate.Loading)) | flagAsyncLoading.when(e.Gates.Any(gate.AsyncLoading)) |
+		flagLoading.when(e.States.Any(state.Loading)) | flagAsyncLoading.when(e.States.Any(state.AsyncLoading)) |
 		flagSaving.when(disk.SaveRunning || disk.AOF.RewriteRunning) | memoryFlags() | roleFlags()
 	if ctx != nil {
 		flags |= clientFlags(ctx.client)
@@ -77,18 +77,18 @@ func clientFlags(cl *session.Client) contextFlags {
 }
 
 // replaysAOF reports whether a client applies the append-only file, or calls commands for one that does.
-func replaysAOF(cl *session.Client) bool { return cl.Replays && host.engine.Gates.Any(gate.Loading) }
+func replaysAOF(cl *session.Client) bool { return cl.Replays && host.engine.States.Any(state.Loading) }
 
 func memoryFlags() contextFlags {
 	e, ratio := host.engine, memoryRatio()
-	limited := e.Config.Maxmemory > 0 && !(e.Gates.Any(gate.Replica) && e.Config.ReplicaIgnoreMaxmemory)
+	limited := e.Config.Maxmemory > 0 && !(e.States.Any(state.Replica) && e.Config.ReplicaIgnoreMaxmemory)
 	return flagMaxmemory.when(limited) | flagEvicts.when(limited && e.Config.MaxmemoryPolicy != configs.PolicyNoEviction) |
 		flagOutOfMemory.when(ratio > 1) | flagLowMemory.when(ratio > lowMemoryRatio)
 }
 
 func roleFlags() contextFlags {
 	e := host.engine
-	if !e.Gates.Any(gate.Replica) {
+	if !e.States.Any(state.Replica) {
 		return flagPrimary
 	}
 	flags := flagReplica | flagReadOnly.when(e.Config.ReplicaReadOnly)

@@ -7,7 +7,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // task is what the host knows of a blocked command that a module works on in the background.
@@ -27,7 +27,7 @@ func (t *task) declaresWrite() bool { return t.flags&(command.Write|command.MayR
 // mayWrite is also true for the many commands of modules that declare nothing. It is false for logins.
 func (t *task) mayWrite() bool { return t.flags&(command.Readonly|command.NoAuth) == 0 }
 
-func (t *task) demoted() bool { return t.onPrimary && host.engine.Gates.Any(gate.Replica) }
+func (t *task) demoted() bool { return t.onPrimary && host.engine.States.Any(state.Replica) }
 
 // displaced returns an error if the command's writes now belong on another server.
 func (t *task) displaced() error {

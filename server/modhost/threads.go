@@ -6,7 +6,7 @@ import (
 	"slices"
 	"syscall"
 
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // A module's threads take the engine lock as the goroutines of the shell do. What one does between locking and
@@ -85,7 +85,7 @@ func (t *threads) lock(ctx *Context, try bool) bool {
 
 // mayLock is false, as in Valkey, until the server runs, during a load, and after a shutdown.
 func mayLock(serves *task) bool {
-	running := host.mailbox.started && !host.stopped && !host.engine.Gates.Any(gate.Loading)
+	running := host.mailbox.started && !host.stopped && !host.engine.States.Any(state.Loading)
 	return running && host.changes.mayStart(serves)
 }
 

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"valkey/internal/clock"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 type timer struct {
@@ -83,7 +83,7 @@ func (all *timers) removeAll(m *Module) {
 // fire runs the timers that are due, and returns when the next one is, or 0. Timers may write, so they wait
 // during a load, and while the data may not change.
 func (all *timers) fire() (nextMs clock.Instant) {
-	if len(all.due) == 0 || host.engine.Gates.Any(gate.Loading) || !host.changes.mayStart(nil) {
+	if len(all.due) == 0 || host.engine.States.Any(state.Loading) || !host.changes.mayStart(nil) {
 		return 0
 	}
 	now := clock.Read()

@@ -6,7 +6,7 @@ import (
 	"valkey/configs"
 	"valkey/internal/clock"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/persist/core"
 )
 
@@ -27,7 +27,7 @@ func (s *Storage) stepAt(ev core.Event, now clock.Reading) (answer core.Answer) 
 		case core.AbortRewrite:
 			s.abortRewrite()
 		case core.Writes:
-			s.engine.Gates.SetDiskError(s.diskError(a))
+			s.engine.States.SetDiskError(s.diskError(a))
 		case core.Answer:
 			answer = a
 		case core.Note:
@@ -43,7 +43,7 @@ func (s *Storage) world() core.World {
 	a := &s.appending
 	return core.World{
 		Changes: e.Keyspace.Dirty(), Busy: s.Running(), Saving: s.Running(Save, Sync), Yielded: e.Busy(),
-		Held:       e.Switches.CronPaused || e.Gates.Any(gate.Loading|gate.AsyncLoading),
+		Held:       e.Switches.CronPaused || e.States.Any(state.Loading|state.AsyncLoading),
 		SavePoints: c.Save, StopWrites: c.StopWritesOnBgsaveError,
 		LogSize: a.seen.Size, BaseSize: a.seen.BaseSize, LogBroken: a.seen.Err != nil, LogDoubtful: a.seen.Doubtful,
 		Growth: c.AutoAofRewritePercentage, MinSize: c.AutoAofRewriteMinSize,

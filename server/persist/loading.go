@@ -16,9 +16,9 @@ import (
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
 	"valkey/server/engine/reclaim"
+	"valkey/server/engine/state"
 	"valkey/server/snapshot"
 	"valkey/store/rdb"
 )
@@ -60,9 +60,9 @@ func (l *loader) report(p *engine.Persistence) {
 func (l *loader) beginLoading(total int64, async bool) {
 	l.loading = loading{on: true, async: async, started: clock.Read(), total: total}
 	if async {
-		l.engine.SetGate(gate.AsyncLoading, true)
+		l.engine.SetState(state.AsyncLoading, true)
 	} else {
-		l.engine.SetGate(gate.Loading, true)
+		l.engine.SetState(state.Loading, true)
 	}
 }
 
@@ -70,7 +70,7 @@ func (l *loader) beginLoading(total int64, async bool) {
 func (l *loader) endLoading() {
 	l.on, l.async = false, false
 	l.vetting, l.fromFile = false, false
-	l.engine.SetGate(gate.Loading|gate.AsyncLoading, false)
+	l.engine.SetState(state.Loading|state.AsyncLoading, false)
 }
 
 // load is what differs from one load to another.

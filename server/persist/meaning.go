@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"valkey/configs"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/snapshot"
 	"valkey/store"
 )
@@ -35,7 +35,7 @@ func (s *server) meaningAux() []snapshot.Aux {
 		}
 	}
 	aux := own.aux()
-	if s.engine.FromRedis && s.engine.Gates.Any(gate.Replica) && s.config.AsRedis(&configs.JSONModule) {
+	if s.engine.FromRedis && s.engine.States.Any(state.Replica) && s.config.AsRedis(&configs.JSONModule) {
 		aux = append(aux, snapshot.Aux{Name: auxRedisStream, Value: "1"})
 	}
 	return aux

@@ -14,8 +14,8 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/aof"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/persist/core"
 	"valkey/server/repl"
 	"valkey/store/rdb"
@@ -167,7 +167,7 @@ func (r *replay) all() (found bool, err error) {
 	}
 	wasLoading := false
 	r.locked(func() {
-		wasLoading = s.engine.Gates.Any(gate.Loading)
+		wasLoading = s.engine.States.Any(state.Loading)
 		s.loader.beginLoading(total, false)
 		s.announce(observe.LogLoadBegins, nil)
 	})

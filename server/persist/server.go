@@ -7,8 +7,8 @@ import (
 	"valkey/internal/vfs"
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/repl"
 	"valkey/store"
 )
@@ -59,7 +59,7 @@ func (s *server) Keys() (n int) {
 func (s *server) Empty() bool { return s.Keys() == 0 && len(s.scripts.Codes()) == 0 && !s.HasSlotMap() }
 
 // isReplica reports whether the data is a primary's.
-func (s *server) isReplica() bool { return s.engine.Gates.Any(gate.Replica) }
+func (s *server) isReplica() bool { return s.engine.States.Any(state.Replica) }
 
 // known is a database of a stream, if there is one of that number.
 func (s *server) known(db int) int {

@@ -23,8 +23,8 @@ import (
 	"valkey/server/commands/scripting"
 	"valkey/server/engine"
 	"valkey/server/engine/change"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/snapshot"
 	"valkey/store"
 	"valkey/store/rdb"
@@ -55,7 +55,7 @@ var (
 type Uploads struct {
 	s            *Storage
 	dropReplicas func()
-	holding      gate.Set  // is set while writes are refused
+	holding      state.Set // is set while writes are refused
 	current      *upload   // the latest; may be nil
 	resident     []*upload // those that hold keys, which they do for a moment after their end
 	history      string    // The latest restore began the history with this id.
@@ -82,7 +82,7 @@ type upload struct {
 func (u *Uploads) Open(s *Storage, dropReplicas func()) {
 	u.s = s
 	u.dropReplicas = dropReplicas
-	u.holding = s.engine.Gates.New()
+	u.holding = s.engine.States.New()
 	engine.Register[*Uploads](s.engine, u)
 	engine.Register[persistence.Uploads](s.engine, u)
 	s.engine.AddCheck(engine.Check{
@@ -101,7 +101,7 @@ func refuseWrite(c *engine.Call) engine.Verdict {
 }
 
 // HoldsWrites reports whether clients are waiting for an upload to end.
-func (u *Uploads) HoldsWrites() bool { return u.s.engine.Gates.Any(u.holding) }
+func (u *Uploads) HoldsWrites() bool { return u.s.engine.States.Any(u.holding) }
 
 // BeganHistory reports whether the server's present history began with a restore.
 func (u *Uploads) BeganHistory() bool { return u.history == u.s.history.ID() }
@@ -307,7 +307,7 @@ func (u *Uploads) Status(cl *session.Client) (persistence.UploadStatus, error) {
 func (u *Uploads) HoldWrites(cl *session.Client) error {
 	_, err := u.of(cl)
 	if err == nil {
-		u.s.engine.Gates.Set(u.holding|gate.Restoring, true)
+		u.s.engine.States.Set(u.holding|state.Restoring, true)
 	}
 	return err
 }
@@ -341,7 +341,7 @@ func (u *Uploads) end(up *upload, why error) {
 	}
 	up.err = why
 	close(up.ended)
-	u.s.engine.Gates.Set(u.holding|gate.Restoring, false)
+	u.s.engine.States.Set(u.holding|state.Restoring, false)
 	if up.status.State == "loading" || up.status.State == "loaded" {
 		u.s.log.Notef("LOADRDB is given up, and the data stays as it is: %v", why)
 	}
@@ -434,7 +434,7 @@ func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 // exchange makes the keys of a loaded file the data.
 func (u *Uploads) exchange(consent permit, aside *store.Aside) {
 	s := u.s
-	s.engine.Gates.Set(gate.Restoring, false)
+	s.engine.States.Set(state.Restoring, false)
 	u.leaveHistory()
 	s.announce(observe.RestoreBegins, nil)
 	s.announce(observe.AsideEnded, nil)

@@ -7,8 +7,8 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/vfs"
 	"valkey/server/commands/scripting"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/engine/watching"
 	"valkey/server/snapshot"
 )
@@ -82,7 +82,7 @@ func (l *stagedLoad) run(ctx context.Context, next successor, f vfs.File, size i
 func (l *stagedLoad) begin(size int64) {
 	s := l.u.s
 	l.up.status.State = "replacing"
-	s.engine.Gates.Set(gate.Restoring, false)
+	s.engine.States.Set(state.Restoring, false)
 	l.u.leaveHistory()
 	l.consent.flushForLoad()
 	s.loader.beginLoading(size, false)

@@ -14,7 +14,7 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/change"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/persist"
 	"valkey/server/primary/core"
 	"valkey/server/repl"
@@ -152,7 +152,7 @@ func (p *Primary) world() core.World {
 	s := p.Storage
 	w := core.World{
 		Saving: s.Running(persist.Save), Copying: s.Running(persist.Sync), Busy: s.Running() || e.Busy(),
-		Replica: e.Gates.Any(gate.Replica), Loading: s.Loading(),
+		Replica: e.States.Any(state.Replica), Loading: s.Loading(),
 		Keys: s.Keys(), Bytes: int64(e.Store.Used()), SlowSave: c.RdbKeySaveDelay != 0,
 		Diskless: c.ReplDisklessSync, DelaySeconds: c.ReplDisklessSyncDelay, Enough: c.ReplDisklessSyncMaxReplicas,
 		Timeout: c.ReplTimeout, PingPeriod: c.ReplPingReplicaPeriod,

@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/primary/core"
 	"valkey/server/repl"
 )
@@ -72,7 +72,7 @@ func (p *Primary) sparesReceipts(r *session.Replica) bool {
 func (p *Primary) mayFollow(cl *session.Client, y engine.Sync) error {
 	r := cl.Replica
 	switch {
-	case p.Engine.Gates.Any(gate.Stale) && !(y.Old && r.RDBOnly && r.TakesStale):
+	case p.Engine.States.Any(state.Stale) && !(y.Old && r.RDBOnly && r.TakesStale):
 		return errNoPrimaryLink
 	case cl.OutputBytes() > 0:
 		return errPendingOutput
@@ -143,7 +143,7 @@ func (p *Primary) copyTo(f *follower) {
 	e, h := p.Engine, p.history
 	e.Stats.FullSyncs++
 	e.Repl.Add(f.client, session.ReplicaWaitStart)
-	if len(e.Repl.Replicas()) == 1 && !h.Active() && !e.Gates.Any(gate.Stale) {
+	if len(e.Repl.Replicas()) == 1 && !h.Active() && !e.States.Any(state.Stale) {
 		h.Outgrow()
 		h.Activate()
 		second, _ := h.Second()

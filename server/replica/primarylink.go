@@ -15,8 +15,8 @@ import (
 	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
 )
@@ -329,6 +329,6 @@ func (f *primaryLink) disconnect(err error) error {
 	f.copyBytes = 0
 	f.accepted = false
 	r.history.SetBehind(false)
-	r.Engine.SetGate(gate.Stale, true)
+	r.Engine.SetState(state.Stale, true)
 	return f.step(lost)
 }

@@ -13,7 +13,7 @@ import (
 	"valkey/frontend/syncset"
 	"valkey/internal/clock"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/persist"
 	"valkey/server/repl"
 	"valkey/server/repl/link"
@@ -106,7 +106,7 @@ func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool))
 		r.lastSyncMs = -1
 	}
 	r.Config.Replicaof = address
-	r.Engine.SetGate(gate.Replica|gate.Stale, true)
+	r.Engine.SetState(state.Replica|state.Stale, true)
 	r.Log.SetRole('S')
 	f := &primaryLink{r: r, address: address, handover: handover, wake: make(chan struct{}, 1)}
 	f.core, f.fingerprint = core.New(f.name(), resumes), repl.Fingerprint(f.name())
@@ -169,7 +169,7 @@ func (r *Replica) Leave() bool {
 	r.primary, r.lastCommand = nil, ""
 	r.unloadable = ""
 	r.Config.Replicaof = configs.HostPort{}
-	r.Engine.SetGate(gate.Replica|gate.Stale, false)
+	r.Engine.SetState(state.Replica|state.Stale, false)
 	r.Log.SetRole('M')
 	return true
 }

@@ -8,8 +8,8 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/repl"
 	"valkey/server/repl/link"
 	"valkey/server/replica/core"
@@ -144,7 +144,7 @@ func (f *primaryLink) caughtUp(l *link.Link) error {
 			return nil
 		}
 		f.r.downMs, v = 0, f.syncAck()
-		f.r.Engine.SetGate(gate.Stale, false)
+		f.r.Engine.SetState(state.Stale, false)
 		barrier.Of(&f.r.Engine.Parts).CaughtUp()
 		return f.step(core.CaughtUp{})
 	})

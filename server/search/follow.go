@@ -33,7 +33,7 @@ func (ix *Index) touch(key []byte, hash uint64) {
 		ix.registry.schedule(ix)
 	}
 	if ix.behind() {
-		ix.registry.server.Gates.Set(ix.registry.lagging, true) // until a step finds that no index is
+		ix.registry.server.States.Set(ix.registry.lagging, true) // until a step finds that no index is
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/search/schema"
 	"valkey/store"
 )
@@ -25,11 +25,11 @@ import (
 type Registry struct {
 	server *engine.Parts
 	// indexed is set while any index exists.
-	indexed gate.Set
+	indexed state.Set
 	// stamped is set by the first stamp, and stays set.
-	stamped gate.Set
+	stamped state.Set
 	// lagging is set while an index may be so far behind that writes to its keys have to wait.
-	lagging gate.Set
+	lagging state.Set
 	// dbs has a catalog for each database that has an index, and for no other.
 	dbs map[int]*catalog
 	all []*Index
@@ -84,7 +84,7 @@ type Counts struct {
 // Attach adds a registry without an index to an engine. The caller adds a stepper that calls Step while Indexed is set.
 func Attach(e *engine.Engine) *Registry {
 	r := &Registry{
-		server: &e.Parts, indexed: e.Gates.New(), stamped: e.Gates.New(), lagging: e.Gates.New(), dbs: map[int]*catalog{},
+		server: &e.Parts, indexed: e.States.New(), stamped: e.States.New(), lagging: e.States.New(), dbs: map[int]*catalog{},
 		stamps: map[int]map[Subject]stamp{}, digests: map[int]string{}, seed: maphash.MakeSeed(),
 		lists: map[int]map[Subject][]string{}, procs: runtime.GOMAXPROCS(0),
 	}
@@ -96,8 +96,8 @@ func Attach(e *engine.Engine) *Registry {
 	return r
 }
 
-// Indexed are the gates of which one is set while any index or tombstone exists.
-func (r *Registry) Indexed() gate.Set { return r.indexed | r.stamped }
+// Indexed are the states of which one is set while any index or tombstone exists.
+func (r *Registry) Indexed() state.Set { return r.indexed | r.stamped }
 
 // All returns the indexes of all databases. The slice is good until the next change.
 func (r *Registry) All() []*Index { return r.all }
@@ -136,7 +136,7 @@ func (r *Registry) Create(db int, s *schema.Schema, scan bool) error {
 	r.dbs[db].add(ix)
 	r.all = append(r.all, ix)
 	clear(r.digests)
-	r.server.Gates.Set(r.indexed, true)
+	r.server.States.Set(r.indexed, true)
 	if inherits {
 		ix.reread(old.backfill.slots)
 	} else if scan && ix.db.Len() > 0 {
@@ -161,7 +161,7 @@ func (r *Registry) Drop(ix *Index) {
 		delete(r.dbs, ix.DB())
 	}
 	if len(r.all) == 0 {
-		r.server.Gates.Set(r.indexed|r.lagging, false)
+		r.server.States.Set(r.indexed|r.lagging, false)
 	}
 	r.SetList(ix.DB(), SynonymsSubject(ix.Schema.Name), nil)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"valkey/internal/clock"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // schedule has an index stepped.
@@ -21,8 +21,8 @@ func (r *Registry) Step() (nextMs clock.Instant, more bool) {
 	e := r.server
 	r.recountAll()
 	r.followTopology()
-	if len(r.busy) == 0 || e.Gates.Any(gate.Loading) {
-		e.Gates.Set(r.lagging, false)
+	if len(r.busy) == 0 || e.States.Any(state.Loading) {
+		e.States.Set(r.lagging, false)
 		r.paused = false
 		return 0, false
 	}
@@ -50,8 +50,8 @@ func (r *Registry) Step() (nextMs clock.Instant, more bool) {
 		nextMs = e.Now() + 1
 		more = !crowded || slices.ContainsFunc(r.busy, func(ix *Index) bool { return !ix.onlyBackfills() })
 	}
-	if e.Gates.Any(r.lagging) {
-		e.Gates.Set(r.lagging, slices.ContainsFunc(r.busy, (*Index).behind))
+	if e.States.Any(r.lagging) {
+		e.States.Set(r.lagging, slices.ContainsFunc(r.busy, (*Index).behind))
 	}
 	return nextMs, more
 }

@@ -191,7 +191,7 @@ func (r *Registry) setStamp(db int, s Subject, st stamp) {
 		r.stamps[db] = map[Subject]stamp{}
 	}
 	r.stamps[db][s] = st
-	r.server.Gates.Set(r.stamped, true)
+	r.server.States.Set(r.stamped, true)
 	clear(r.digests)
 	if st.tombstone && len(r.stamps[db]) > tombstonesMax {
 		r.forgetTombstone(db)

@@ -3,7 +3,7 @@ package sessions
 import (
 	"valkey/frontend/resp"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/repl"
 	"valkey/server/sessions/receipts"
 )
@@ -115,7 +115,7 @@ func (c *Coverage) followApply(err error) {
 
 // importScripts waits for a script that has yielded, as it uses the same interpreter.
 func (c *Coverage) importScripts() {
-	if len(c.scripts) > 0 && !c.Engine.Gates.Any(gate.Busy) {
+	if len(c.scripts) > 0 && !c.Engine.States.Any(state.Busy) {
 		c.Engine.Scripts().Import(c.scripts)
 		c.scripts = nil
 	}

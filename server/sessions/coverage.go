@@ -8,8 +8,8 @@ import (
 	"valkey/internal/clock"
 	"valkey/server/engine"
 	"valkey/server/engine/change"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/sessions/receipts"
 	"valkey/server/strict/barrier"
 )
@@ -25,7 +25,7 @@ type Coverage struct {
 	sinceMs  clock.Instant // That first happened at this time, or the server was promoted then if that is later.
 
 	// These are a primary's.
-	leading   gate.Set // The table is in the server's own tenure, and the server is still the primary.
+	leading   state.Set // The table is in the server's own tenure, and the server is still the primary.
 	message   receipts.Message
 	committed keep.Point // Anchors lie at or before it. Its tenure is 0 until the server's own has been committed.
 	isCurrent bool       // The point is of the present tenure.
@@ -52,8 +52,8 @@ const (
 )
 
 func (c *Coverage) open(o Options) {
-	*c = Coverage{Options: o, leading: o.Engine.Gates.New(), covers: map[receipts.Key]*cover{}}
-	o.Engine.Observers.Add(observe.Observer{When: c.leading | gate.Replica, Disconnected: c.disconnected})
+	*c = Coverage{Options: o, leading: o.Engine.States.New(), covers: map[receipts.Key]*cover{}}
+	o.Engine.Observers.Add(observe.Observer{When: c.leading | state.Replica, Disconnected: c.disconnected})
 }
 
 func (c *Coverage) disconnected(cl *session.Client) {
@@ -66,7 +66,7 @@ func (c *Coverage) disconnected(cl *session.Client) {
 	}
 }
 
-func (c *Coverage) isLeading() bool { return c.Engine.Gates.Any(c.leading) }
+func (c *Coverage) isLeading() bool { return c.Engine.States.Any(c.leading) }
 
 func (c *Coverage) isStrict() bool { return c.Engine.Config.MinSyncReplicas > 0 }
 
@@ -92,7 +92,7 @@ func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	c.backlog.age(nowMs)
 	c.importScripts()
 	switch {
-	case c.Engine.Gates.Any(gate.Replica):
+	case c.Engine.States.Any(state.Replica):
 		return 0
 	case !c.isStrict():
 		c.reset()
@@ -150,7 +150,7 @@ func (c *Coverage) lead() {
 	c.followTable()
 	c.isCurrent, c.leftAt = false, 0
 	c.sinceMs = e.Now()
-	e.Gates.Set(c.leading, true)
+	e.States.Set(c.leading, true)
 	e.Scripts().Watch(c.sendScripts)
 	for _, parts := range c.opening() {
 		c.SendAside(parts...)
@@ -160,7 +160,7 @@ func (c *Coverage) lead() {
 func (c *Coverage) beginTenure() { c.table.Lead(1+rand.Uint64N(tenureIDs), c.Engine.History.Offset()) }
 
 func (c *Coverage) resign() {
-	c.Engine.Gates.Set(c.leading, false)
+	c.Engine.States.Set(c.leading, false)
 	c.Engine.Scripts().Watch(nil)
 }
 

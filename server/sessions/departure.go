@@ -9,7 +9,7 @@ import (
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 const (
@@ -22,7 +22,7 @@ const (
 // BeginFailover tells the replicas that one of them may get sessions soon, and gives them the cached scripts.
 func (k *Keeper) BeginFailover() {
 	e := k.engine
-	e.Gates.Set(k.failingOver, true)
+	e.States.Set(k.failingOver, true)
 	if k.used {
 		scripts := e.Scripts().Export(scriptBytesMax)
 		e.Effects.Record(effects.ToReplicas, effects.AnyDB, replication.AnnounceSessions(scripts))
@@ -31,17 +31,17 @@ func (k *Keeper) BeginFailover() {
 
 // EndFailover follows BeginFailover, whatever the outcome.
 func (k *Keeper) EndFailover() {
-	k.engine.Gates.Set(k.failingOver, false)
+	k.engine.States.Set(k.failingOver, false)
 	k.engine.Pauses.Recheck()
 }
 
 // awaitHandOver delays a kept session's command if that could add a script which the replicas lack, and every command
 // once the server has stepped down.
 func awaitHandOver(c *engine.Call) engine.Verdict {
-	if c.Client.Kept == nil || c.Server.Gates.Any(gate.Busy) {
+	if c.Client.Kept == nil || c.Server.States.Any(state.Busy) {
 		return engine.Proceed()
 	}
-	waits := c.Server.Gates.Any(gate.Replica) && c.Cmd.Name != "failover"
+	waits := c.Server.States.Any(state.Replica) && c.Cmd.Name != "failover"
 	for cmd := range c.Commands {
 		waits = waits || cmd.Group == command.GroupScripting
 	}

@@ -66,7 +66,7 @@ func (k *Keeper) begin(conn *netloop.Conn, cl *session.Client, word string, term
 	cl.Kept = &session.Kept{Process: k.process, Origin: conn.Origin()}
 	cl.Kept.WaitMs, cl.Kept.Doubtful = terms.WaitMs, terms.Sent
 	k.engine.Front.LogInDefault(cl) // A login by the front port's certificate is not its clients'.
-	if unannounced := k.engine.Gates.Any(k.failingOver) && !k.used; unannounced || k.isReplica() {
+	if unannounced := k.engine.States.Any(k.failingOver) && !k.used; unannounced || k.isReplica() {
 		refuse(conn, cl, keep.ErrNotPrimary)
 		return
 	}

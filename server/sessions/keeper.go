@@ -8,7 +8,7 @@ import (
 	"valkey/internal/clock"
 	"valkey/server/commands/replication"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
 
@@ -26,7 +26,7 @@ type Keeper struct {
 	process uint64 // This is session.Kept.Process.
 	used    bool   // A front port has brought a session at some time.
 
-	failingOver gate.Set      // A FAILOVER is running.
+	failingOver state.Set     // A FAILOVER is running.
 	leftMs      clock.Instant // Sessions were last handed over at this time.
 
 	expected     bool          // The primary has announced that it may hand sessions over.
@@ -45,7 +45,7 @@ const journalMs = 10_000
 // Open makes a zero Keeper ready, and attaches it to an engine.
 func (k *Keeper) Open(o Options) {
 	e := o.Engine
-	*k = Keeper{engine: e, process: rand.Uint64(), failingOver: e.Gates.New()}
+	*k = Keeper{engine: e, process: rand.Uint64(), failingOver: e.States.New()}
 	k.Coverage.open(o)
 	engine.Register[replication.Sessions](e, k)
 	e.AddCheck(engine.Check{
@@ -79,4 +79,4 @@ func (k *Keeper) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	return waiting.Earlier(nextMs, k.wakeParked(nowMs))
 }
 
-func (k *Keeper) isReplica() bool { return k.engine.Gates.Any(gate.Replica) }
+func (k *Keeper) isReplica() bool { return k.engine.States.Any(state.Replica) }

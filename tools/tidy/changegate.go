@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// closingStates are the gates that forbid changes, each with the packages that may name it beside the change gate: the
+// closingStates are the states that forbid changes, each with the packages that may name it beside the change gate: the
 // one that sets it, and for StreamBlocked the one that drops messages meanwhile.
 var closingStates = map[string][]string{
 	"StreamBlocked": {"server/strict/barrier", "server/engine/effects"},
@@ -19,9 +19,9 @@ func checkChangeGate(t *tree) (out []finding) {
 		if f.test || f.dir == "server/engine/change" {
 			continue
 		}
-		f.uses(module+"/server/engine/gate", func(sel *ast.SelectorExpr) {
+		f.uses(module+"/server/engine/state", func(sel *ast.SelectorExpr) {
 			if owners, closes := closingStates[sel.Sel.Name]; closes && !slices.Contains(owners, f.dir) {
-				out = append(out, t.at(f, sel.Pos(), "gate.%s is read past the change gate", sel.Sel.Name))
+				out = append(out, t.at(f, sel.Pos(), "state.%s is read past the change gate", sel.Sel.Name))
 			}
 		})
 	}

@@ -62,7 +62,7 @@ var searchParts = []string{
 // engineParts are what the engine is built of, each part on those before it.
 var engineParts = []string{
 	"configs", "frontend/command", "frontend/resp", "frontend/session", "store/...", "store/packed", "server/metrics",
-	"server/repl", "server/engine/gate", "server/engine/audit", "server/engine/observe", "server/engine/cmdstats",
+	"server/repl", "server/engine/state", "server/engine/audit", "server/engine/observe", "server/engine/cmdstats",
 	"server/engine/replicating", "server/engine/effects", "server/engine/waiting", "server/engine/change",
 	"server/engine/watching", "server/engine/hotkeys", "server/engine/keyspace", "server/engine/reclaim",
 }
@@ -191,7 +191,7 @@ var rooms = []room{
 
 	{path: "server/snapshot", floor: 3, may: []string{"store/...", "frontend/resp", "internal/vfs"}},
 
-	enginePart("server/engine/gate"),
+	enginePart("server/engine/state"),
 	enginePart("server/engine/audit"),
 	enginePart("server/engine/observe"),
 	enginePart("server/engine/cmdstats"),

@@ -5,12 +5,12 @@ import (
 	"valkey/internal/clock"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // BusOf returns a server's bus, or nil if it acts as a standalone server.
 func BusOf(server *engine.Parts) Bus {
-	if server.Gates.Any(gate.Unsharded) {
+	if server.States.Any(state.Unsharded) {
 		return nil
 	}
 	return engine.Feature[Bus](server)

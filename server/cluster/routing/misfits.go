@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // Misfit is something that clients of a fleet do, and that will not work once the fleet is a cluster.
@@ -73,7 +73,7 @@ func (r *Router) Misfits() (all []MisfitCount) {
 
 // Unavailable reports whether a call that no cluster allows has to be refused. A fleet that may become one counts it.
 func Unavailable(c *engine.Call) bool {
-	if c.Server.Gates.Any(gate.Unsharded) && !c.Replayed() {
+	if c.Server.States.Any(state.Unsharded) && !c.Replayed() {
 		Of(c.Server).misfits.count(misfitUnavailable, c.Cmd.FullName)
 	}
 	return c.Server.Clustered()

@@ -10,7 +10,7 @@ import (
 	"valkey/internal/slot"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -43,7 +43,7 @@ func (r *Router) servesAtOnce(c *engine.Call, keys []engine.KeyName) bool {
 			return false
 		}
 	}
-	if r.server.Gates.Any(gate.Unsharded) {
+	if r.server.States.Any(state.Unsharded) {
 		return cl.DB == 0 && !r.lacksData()
 	}
 	owner := v.Owner(n)
@@ -65,7 +65,7 @@ func (r *Router) routeNested(c *engine.Call) engine.Verdict {
 		return engine.Proceed()
 	}
 	n, err := r.SlotOf(c)
-	if r.server.Gates.Any(gate.Unsharded) {
+	if r.server.States.Any(state.Unsharded) {
 		if err != nil || leavesScriptSlot(c, n) {
 			r.misfits.count(misfitScriptSlots, c.Cmd.FullName)
 		}

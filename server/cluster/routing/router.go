@@ -14,14 +14,14 @@ import (
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 )
 
 // Router routes the commands of one node. The engine lock guards it.
 type Router struct {
 	server *engine.Parts
-	on     gate.Set       // is set from the first SetTopology on
+	on     state.Set      // is set from the first SetTopology on
 	view   *topology.View // immutable; nil until then
 	usage  []SlotUsage    // by slot; nil until cluster-slot-stats-enabled has counted something
 
@@ -33,7 +33,7 @@ type Router struct {
 
 // Attach adds a router to an engine, whose store must keep its keys by slots. Routing begins with SetTopology.
 func Attach(e *engine.Engine) *Router {
-	r := &Router{server: &e.Parts, on: e.Gates.New()}
+	r := &Router{server: &e.Parts, on: e.States.New()}
 	engine.Register[*Router](e, r)
 	e.AcceptFromPrimary("cluster|setslot", "cluster|flushslot", "cluster|failover", "cluster|syncslots")
 	e.AddCheck(engine.Check{
@@ -41,7 +41,7 @@ func Attach(e *engine.Engine) *Router {
 		Client: r.route, Retry: r.route, Script: r.routeNested, Module: r.routeNested, Primary: r.locateForStats,
 	})
 	e.AddCheck(engine.Check{
-		Name: "paused slot", Stage: engine.StageDelay, When: gate.Paused, Client: pausedSlot, Retry: pausedSlot,
+		Name: "paused slot", Stage: engine.StageDelay, When: state.Paused, Client: pausedSlot, Retry: pausedSlot,
 	})
 	e.Observers.Add(observe.Observer{
 		When: r.on, Finished: r.finished, Unblocked: r.unblocked, StatsReset: r.resetStats,
@@ -62,7 +62,7 @@ func (r *Router) View() *topology.View { return r.view }
 
 // View returns the topology that a server routes by, or nil if it acts as a standalone server.
 func View(server *engine.Parts) *topology.View {
-	if r := Of(server); r != nil && !server.Gates.Any(gate.Unsharded) {
+	if r := Of(server); r != nil && !server.States.Any(state.Unsharded) {
 		return r.view
 	}
 	return nil
@@ -73,8 +73,8 @@ func View(server *engine.Parts) *topology.View {
 func (r *Router) SetTopology(v *topology.View) {
 	old := r.view
 	r.view = v
-	r.server.Gates.Set(r.on, true)
-	if old == nil || r.server.Gates.Any(gate.Unsharded) {
+	r.server.States.Set(r.on, true)
+	if old == nil || r.server.States.Any(state.Unsharded) {
 		return
 	}
 	had, has := &old.Myself.Shard().Slots, &v.Myself.Shard().Slots

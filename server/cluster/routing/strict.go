@@ -7,7 +7,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/slot"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // Strict is what the router has to know in a strict cluster, beyond the view.
@@ -34,7 +34,7 @@ func (r *Router) SetStrict(s Strict) {
 
 // routeStrict is route for a command whose slot is n, or for which SlotOf has failed.
 func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
-	if r.server.Gates.Any(gate.Unsharded) {
+	if r.server.States.Any(state.Unsharded) {
 		if n != NoSlot && r.lacksData() {
 			return engine.Redirect(errNoData)
 		}
@@ -53,7 +53,7 @@ func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 	case r.mayWait(n, err):
 		return engine.WaitOwed(nil)
 	case errors.Is(err, errCrossSlot) || c.Client.KnowsCluster:
-	case r.server.Gates.Any(gate.Replica) && r.server.Gates.Any(gate.SoleShard):
+	case r.server.States.Any(state.Replica) && r.server.States.Any(state.SoleShard):
 		c.Front.Dismiss(c.Client) // A Sentinel client asks for the primary again only when its connection ends.
 	}
 	return engine.Redirect(err)
@@ -62,7 +62,7 @@ func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 // lacksData reports whether this replica has yet to get its first copy. It may have replaced a shard's primary at that
 // address, so a client must not take its empty databases for an answer.
 func (r *Router) lacksData() bool {
-	return r.server.Gates.Any(gate.Replica) && r.server.History.RecordText() == ""
+	return r.server.States.Any(state.Replica) && r.server.History.RecordText() == ""
 }
 
 // mayWait reports whether an error is about to pass.
@@ -105,7 +105,7 @@ func (r *Router) servesAsFleet(c *engine.Call) bool {
 	switch cl := c.Caller(); {
 	case r.server.RoutesBySlot(cl):
 		return false
-	case !r.server.Gates.Any(gate.Replica):
+	case !r.server.States.Any(state.Replica):
 		return !r.strict.Comparing
 	default:
 		return !c.Flags().Has(command.Write) || cl.Kept != nil || r.strict.Misleads(cl)
@@ -133,9 +133,9 @@ func (r *Router) routeKeyless(c *engine.Call) error {
 // another node, which may know the successor.
 func (r *Router) vouchForView() error {
 	switch {
-	case r.view.Myself.Slots.Empty() || r.server.Gates.Any(gate.Loading):
+	case r.view.Myself.Slots.Empty() || r.server.States.Any(state.Loading):
 		return nil
-	case r.server.Gates.Any(gate.Replica):
+	case r.server.States.Any(state.Replica):
 		return errUnsettled
 	case r.strict.Fenced():
 		return errMayBeReplaced

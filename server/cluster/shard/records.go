@@ -3,7 +3,7 @@ package shard
 import (
 	"valkey/internal/slot"
 	"valkey/server/cluster/slotmap"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/repl"
 )
 
@@ -30,8 +30,8 @@ func (s *Shard) mark() { s.Write(slotmap.Record{Shard: s.rules.Map().Shard}) }
 // Replay implements routing.Shard.
 func (s *Shard) Replay(record slotmap.Record) {
 	s.rules.Replay(record)
-	s.Engine.Gates.Set(gate.Unsharded, false) // The commands that follow have run in a cluster.
-	s.syncOwed = !s.Engine.Gates.Any(gate.Loading)
+	s.Engine.States.Set(state.Unsharded, false) // The commands that follow have run in a cluster.
+	s.syncOwed = !s.Engine.States.Any(state.Loading)
 	s.Follow()
 }
 
@@ -39,14 +39,14 @@ func (s *Shard) Replay(record slotmap.Record) {
 func (s *Shard) Load(m *slotmap.Map) {
 	s.rules.Load(m)
 	if m != nil {
-		s.Engine.Gates.Set(gate.Unsharded, false)
+		s.Engine.States.Set(state.Unsharded, false)
 	}
 	s.Follow()
 }
 
 // Adopt implements routing.Shard.
 func (s *Shard) Adopt() error {
-	if !s.Engine.Gates.Any(gate.Unsharded) && s.rules.Map() == nil {
+	if !s.Engine.States.Any(state.Unsharded) && s.rules.Map() == nil {
 		return errHasBeenShard
 	}
 	return s.found(slotmap.Adoption(slotmap.NewShardID("", repl.NewID())))
@@ -106,7 +106,7 @@ func (s *Shard) Claim(slots *slot.Set, version uint64) error {
 // mayOrder says why an operator cannot change the map here and now.
 func (s *Shard) mayOrder() error {
 	switch now := s.now(); {
-	case s.Engine.Gates.Any(gate.Replica):
+	case s.Engine.States.Any(state.Replica):
 		return errOnReplica
 	case !now.MayRecord || !now.Serves:
 		return errNotLeading

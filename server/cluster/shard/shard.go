@@ -20,7 +20,7 @@ import (
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
 	"valkey/server/engine/change"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/peer"
 	"valkey/server/persist"
 	strictcore "valkey/server/strict/core"
@@ -92,7 +92,7 @@ type conditions struct {
 // Open makes a zero Shard ready. The node is opened next.
 func (s *Shard) Open(o Options) {
 	s.Options = o
-	o.Engine.Gates.Set(gate.Unsharded, true)
+	o.Engine.States.Set(state.Unsharded, true)
 	engine.Register[routing.Shard](o.Engine, s)
 	engine.Register[routing.MapHolder](o.Engine, s)
 	s.route()
@@ -100,7 +100,7 @@ func (s *Shard) Open(o Options) {
 
 // BeginLoading has a server that was a shard when it stopped answer as a cluster's node until its map is loaded.
 func (s *Shard) BeginLoading() {
-	s.Engine.Gates.Set(gate.Unsharded, !slotmap.IsShardID(s.Router.View().Myself.ShardID))
+	s.Engine.States.Set(state.Unsharded, !slotmap.IsShardID(s.Router.View().Myself.ShardID))
 }
 
 // Wait waits for the open questions, once the server's context has ended. It takes no lock.
@@ -203,7 +203,7 @@ func (s *Shard) stepRules() (nextMs clock.Instant) {
 // Follow brings the bus, the mover and the router in line with the server's role and its map. It has to run before a
 // command can meet a change of either. The maps that a load passes through are not shown.
 func (s *Shard) Follow() {
-	if s.Engine.Gates.Any(gate.Loading) {
+	if s.Engine.States.Any(state.Loading) {
 		return
 	}
 	now := s.now()
@@ -229,9 +229,9 @@ func (s *Shard) Follow() {
 // present decides what clients take the server for, and hides the keys that it does not serve. A server that has lost
 // its map and knows other shards serves no slot, instead of all keys.
 func (s *Shard) present(m *slotmap.Map) {
-	s.Engine.Gates.Set(gate.Unsharded, m == nil && len(s.otherShards()) == 0)
-	s.Engine.Gates.Set(gate.SoleShard, m != nil && m.Owned.Len() == slot.Count)
-	s.Engine.Gates.Set(gate.Adopted, m != nil && m.Adopted())
+	s.Engine.States.Set(state.Unsharded, m == nil && len(s.otherShards()) == 0)
+	s.Engine.States.Set(state.SoleShard, m != nil && m.Owned.Len() == slot.Count)
+	s.Engine.States.Set(state.Adopted, m != nil && m.Adopted())
 	var hidden slot.Set
 	if m != nil {
 		hidden.Join(m.Prepared)

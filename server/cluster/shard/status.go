@@ -4,16 +4,16 @@ import (
 	"valkey/internal/slot"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/slotmap"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // Status implements routing.Shard.
 func (s *Shard) Status() routing.ShardStatus {
 	st := routing.ShardStatus{State: "shard", BusPort: s.Router.View().Myself.BusPort}
-	switch gates := &s.Engine.Gates; {
-	case gates.Any(gate.Unsharded):
+	switch states := &s.Engine.States; {
+	case states.Any(state.Unsharded):
 		st.State = "fleet"
-	case gates.Any(gate.Adopted):
+	case states.Any(state.Adopted):
 		st.State = "adopted"
 	}
 	m := s.rules.Map()

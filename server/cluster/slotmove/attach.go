@@ -8,8 +8,8 @@ import (
 	"valkey/server/engine"
 	"valkey/server/engine/change"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 )
 
 // Why an import fails. Matched by Valkey's tests: the whole texts.
@@ -28,12 +28,12 @@ const whyImportUnled = "The target has stopped taking writes"
 // A refusal fails the job.
 func (m *Mover) attach() {
 	e := m.Engine
-	m.exporting = e.Gates.New()
+	m.exporting = e.States.New()
 	engine.Register[routing.Mover](e, m)
-	e.AddCheck(engine.Check{Name: "imported slots", Stage: engine.StageRouting, When: gate.Always, Import: m.inSlots})
-	e.AddCheck(engine.Check{Name: "room for an import", Stage: engine.StageRun, When: gate.Always, Import: m.hasRoom})
+	e.AddCheck(engine.Check{Name: "imported slots", Stage: engine.StageRouting, When: state.Always, Import: m.inSlots})
+	e.AddCheck(engine.Check{Name: "room for an import", Stage: engine.StageRun, When: state.Always, Import: m.hasRoom})
 	e.Observers.Add(observe.Observer{
-		When: gate.Always, Flushing: m.flushing, Failed: m.failed, Disconnected: m.disconnected,
+		When: state.Always, Flushing: m.flushing, Failed: m.failed, Disconnected: m.disconnected,
 	})
 	e.Observers.Add(observe.Observer{When: m.exporting, Effect: m.forward, Memory: m.queued})
 }

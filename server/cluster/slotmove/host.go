@@ -6,7 +6,7 @@ import (
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/slotjob"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // Jobs are the atomic migrations, to be read.
@@ -70,7 +70,7 @@ func (m *Mover) Post(cl *session.Client, e slotjob.Event) {
 // Review ends the jobs that a new topology has completed or made impossible.
 // During a script or a load that is left to the first Step after it, since a job that fails deletes keys.
 func (m *Mover) Review() {
-	m.reviewDue = m.Engine.Busy() || m.Engine.Gates.Any(gate.Loading)
+	m.reviewDue = m.Engine.Busy() || m.Engine.States.Any(state.Loading)
 	if !m.reviewDue {
 		m.perform(m.rules.Review(m.now()))
 	}

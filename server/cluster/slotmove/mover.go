@@ -20,7 +20,7 @@ import (
 	"valkey/server/cluster/slotmap"
 	"valkey/server/cluster/topology"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 	"valkey/server/persist"
 )
@@ -58,7 +58,7 @@ type Options struct {
 // Mover moves slots between this node and others. The engine lock guards it.
 type Mover struct {
 	Options
-	exporting gate.Set // is set while exports is not empty
+	exporting state.Set // is set while exports is not empty
 	rules     *slotjob.Jobs
 	faults    slotjob.Faults
 	exports   []*export
@@ -126,7 +126,7 @@ func (m *Mover) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if len(m.orders) == 0 && m.rules.Idle(int(m.Config.ClusterSlotMigrationLogMaxLen)) {
 		return 0
 	}
-	idle := !m.Engine.Busy() && !m.Engine.Gates.Any(gate.Loading)
+	idle := !m.Engine.Busy() && !m.Engine.States.Any(state.Loading)
 	if idle && m.rules.Withholds() {
 		m.perform(m.rules.Release(m.now()))
 	}
@@ -169,7 +169,7 @@ func (m *Mover) perform(actions []slotjob.Action) {
 	}
 	m.hide()
 	m.Engine.Pauses.PauseSlots(m.rules.Held())
-	m.Engine.Gates.Set(m.exporting, len(m.exports) > 0)
+	m.Engine.States.Set(m.exporting, len(m.exports) > 0)
 }
 
 // Withhold hides the keys of some slots beside those of the imports, in place of the slots of its last call.

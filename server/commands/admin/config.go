@@ -9,8 +9,8 @@ import (
 	"valkey/frontend/resp"
 	"valkey/frontend/session"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 )
 
 // Config shows and changes the configuration; package configs does the work.
@@ -140,7 +140,7 @@ func setConfig(c *engine.Call) error {
 		}
 	}
 	allowed := engine.ProtectedAllowed(c.Config.EnableProtectedConfigs, c.Client)
-	loading := c.Server.Gates.Any(gate.Loading | gate.AsyncLoading)
+	loading := c.Server.States.Any(state.Loading | state.AsyncLoading)
 	idle := c.Config.Ineffective()
 	err := c.Config.Set(settings, configs.Situation{Protected: allowed, Loading: loading})
 	var refused *configs.SetError

@@ -9,8 +9,8 @@ import (
 	"valkey/configs"
 	"valkey/server/commands/families"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/store"
 	"valkey/store/kindtest"
 	"valkey/store/rdb"
@@ -101,7 +101,7 @@ func TestEvictionCountsWhatALibraryFrees(t *testing.T) {
 	const valueBytes, keys = 1 << 20, 50
 	s := newWithLibrary(t)
 	s.library.Effort = 0 // so that Reclaim frees the values
-	s.Engine.Observers.Add(observe.Observer{When: gate.Always, Memory: func() observe.Memory {
+	s.Engine.Observers.Add(observe.Observer{When: state.Always, Memory: func() observe.Memory {
 		return observe.Memory{Dataset: uint64(len(s.library.Texts)) * valueBytes}
 	}})
 	for i := range keys {

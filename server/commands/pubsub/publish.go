@@ -6,7 +6,7 @@ import (
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // Publish is the command PUBLISH.
@@ -25,7 +25,7 @@ func publish(c *engine.Call, shard bool) error {
 		bus.Publish(c.Argv[1], c.Argv[2], shard)
 		return nil
 	case c.Replayed(), string(c.Argv[1]) == session.HelloChannel: // Sentinels greet each other about one shard.
-	case c.Server.Gates.Any(gate.Replica):
+	case c.Server.States.Any(state.Replica):
 		bus.Publish(c.Argv[1], c.Argv[2], shard)
 	case !shard:
 		bus.PublishToOtherShards(c.Argv[1], c.Argv[2])

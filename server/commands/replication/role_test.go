@@ -9,7 +9,7 @@ import (
 	"valkey/server/commands/strings"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // TestRoleChangeEndsWaits: whoever waits for replicas of a primary is told that it is none any more, and closed.
@@ -35,7 +35,7 @@ func TestRoleChangeEndsWaits(t *testing.T) {
 func TestHelloTellsTheRole(t *testing.T) {
 	s := enginetest.New(t, connection.Commands, replication.Commands)
 	for _, replica := range []bool{true, false} {
-		s.Engine.SetGate(gate.Replica, replica)
+		s.Engine.SetState(state.Replica, replica)
 		want := "master"
 		if replica {
 			want = "replica"
@@ -50,7 +50,7 @@ func TestHelloTellsTheRole(t *testing.T) {
 // limits of clients; and a failure is counted.
 func TestReplay(t *testing.T) {
 	s := enginetest.New(t, connection.Commands, replication.Commands, strings.Commands)
-	s.Engine.SetGate(gate.Replica, true)
+	s.Engine.SetState(state.Replica, true)
 	if got := s.Do("SET", "k", "v"); got != "(error) "+string(engine.ErrReadOnly) {
 		t.Fatal(got)
 	}

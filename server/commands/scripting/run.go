@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/lua"
 )
 
@@ -97,7 +97,7 @@ func fill(state *lua.State, t *lua.Table, words [][]byte) *lua.Table {
 // admit refuses a script whose flags do not fit the state of the server, or the command. Most of it only happens inside
 // EXEC: otherwise the flags were the command's when that was admitted.
 func (s *Scripts) admit(c *engine.Call, f flags, readOnly bool) error {
-	stale := c.Server.Gates.Any(gate.Stale) && !c.Config.ReplicaServeStaleData
+	stale := c.Server.States.Any(state.Stale) && !c.Config.ReplicaServeStaleData
 	replayed := c.Client.Replays
 	switch {
 	case f.has(silent) && stale:
@@ -110,13 +110,13 @@ func (s *Scripts) admit(c *engine.Call, f flags, readOnly bool) error {
 		return errStale
 	case f.has(noWrites):
 		return nil
-	case c.Server.Gates.Any(gate.Replica) && c.Config.ReplicaReadOnly && !replayed:
+	case c.Server.States.Any(state.Replica) && c.Config.ReplicaReadOnly && !replayed:
 		return errReadOnly
-	case c.Server.Gates.Any(gate.Disk) && !replayed:
-		return errDisk(s.product(), c.Server.Gates.DiskError().Error())
+	case c.Server.States.Any(state.Disk) && !replayed:
+		return errDisk(s.product(), c.Server.States.DiskError().Error())
 	case readOnly:
 		return errWrites
-	case c.Server.Gates.Any(gate.FewReplicas) && !replayed:
+	case c.Server.States.Any(state.FewReplicas) && !replayed:
 		return engine.ErrNoReplicas
 	case c.Server.Evictor.OutOfMemory() && !f.has(allowOOM) && !replayed:
 		return errOOM

@@ -130,7 +130,7 @@ func writeSums(w *resp.Writer, s *schema.Schema, scope string, parts []search.Re
 		p.digits("backfill_in_progress", oneIf(all.Backfilling))
 		p.share("backfill_complete_percent_max", all.Done)
 		p.share("backfill_complete_percent_min", least)
-		p.word("state", state(all.Progress))
+		p.word("state", stateOf(all.Progress))
 	}
 	p.name("attributes").Array(len(s.Fields))
 	for _, f := range fieldsByAlias(s) {

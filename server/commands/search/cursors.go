@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/resp"
 	"valkey/internal/clock"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 	"valkey/server/search"
 )
@@ -78,7 +78,7 @@ type cursors struct {
 	indexes *search.Registry
 	budget  *budget
 	// open is set while any cursor is open.
-	open gate.Set
+	open state.Set
 
 	byID   map[int]*cursor
 	counts map[*search.Index]int
@@ -89,7 +89,7 @@ type cursors struct {
 
 func attachCursors(e *engine.Engine, indexes *search.Registry, b *budget) *cursors {
 	cs := &cursors{
-		server: &e.Parts, indexes: indexes, budget: b, open: e.Gates.New(),
+		server: &e.Parts, indexes: indexes, budget: b, open: e.States.New(),
 		byID: map[int]*cursor{}, counts: map[*search.Index]int{},
 	}
 	e.AddStepper(engine.Stepper{When: cs.open, Step: cs.sweep})
@@ -130,7 +130,7 @@ func (cs *cursors) add(k *cursor) {
 	cs.counts[k.ix]++
 	cs.bytes += k.bytes
 	cs.budget.used.Add(int64(k.bytes))
-	cs.server.Gates.Set(cs.open, true)
+	cs.server.States.Set(cs.open, true)
 }
 
 func (cs *cursors) remove(k *cursor) {
@@ -141,7 +141,7 @@ func (cs *cursors) remove(k *cursor) {
 	}
 	cs.bytes -= k.bytes
 	cs.budget.used.Add(-int64(k.bytes))
-	cs.server.Gates.Set(cs.open, len(cs.byID) > 0)
+	cs.server.States.Set(cs.open, len(cs.byID) > 0)
 }
 
 // find returns an open cursor that the client's user has made on an index, or nil.

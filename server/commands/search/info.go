@@ -101,7 +101,7 @@ func records(r *search.Report) (n int) {
 	return n
 }
 
-func state(p search.Progress) string {
+func stateOf(p search.Progress) string {
 	switch {
 	case p.Paused:
 		return "backfill_paused_by_oom"
@@ -140,7 +140,7 @@ func writeProgress(p *pairs, r *search.Report) {
 	p.share("backfill_complete_percent", r.Done)
 	p.digits("mutation_queue_size", r.Backlog+r.Unlinked)
 	p.name("recent_mutations_queue_delay").BulkString("0 sec") // the reply has waited for every earlier change
-	p.word("state", state(r.Progress))
+	p.word("state", stateOf(r.Progress))
 }
 
 func fieldsByAlias(s *schema.Schema) []*schema.Field {

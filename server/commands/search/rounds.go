@@ -13,7 +13,7 @@ import (
 	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/topology"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 	"valkey/server/search"
 )
@@ -60,7 +60,7 @@ func (m *module) step(waiting.Run) (nextMs clock.Instant, more bool) {
 // beginVisit chooses the node that has waited longest. So a new one comes first.
 func (m *module) beginVisit(nowMs clock.Instant) {
 	v, r := routing.View(m.server), &m.rounds
-	if v == nil || m.server.Workers == nil || v.Myself.Slots.Empty() || m.server.Gates.Any(gate.Loading|gate.Replica) {
+	if v == nil || m.server.Workers == nil || v.Myself.Slots.Empty() || m.server.States.Any(state.Loading|state.Replica) {
 		return
 	}
 	maps.DeleteFunc(r.visits, func(id string, _ visited) bool { return v.Node(id) == nil })

@@ -4,7 +4,7 @@ package change
 
 import (
 	"valkey/internal/invariant"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
 
@@ -51,45 +51,47 @@ const (
 	Heartbeat = Message | Author(Pause)
 )
 
-// Closing are the gates of which one is set whenever there is an obstacle.
-const Closing = gate.StreamBlocked | gate.Restoring | gate.Paused | gate.Congested | gate.Loading | gate.AsyncLoading |
-	gate.Replica
+// Closing are the states of which one is set whenever there is an obstacle.
+const Closing = state.StreamBlocked | state.Restoring | state.Paused | state.Congested | state.Loading | state.AsyncLoading |
+	state.Replica
 
 // Gate is the gate of one server. The engine lock guards it.
 type Gate struct {
-	gates  *gate.State
+	states *state.Register
 	pauses *waiting.Pauses
 }
 
 // New returns the gate over a server's states.
-func New(gates *gate.State, pauses *waiting.Pauses) *Gate { return &Gate{gates: gates, pauses: pauses} }
+func New(states *state.Register, pauses *waiting.Pauses) *Gate {
+	return &Gate{states: states, pauses: pauses}
+}
 
 // Allows reports whether an author may change the data now.
 func (g *Gate) Allows(by Author) bool { return g.Obstacles(by) == 0 }
 
 // Obstacles returns what stops an author now.
 func (g *Gate) Obstacles(by Author) Obstacles {
-	if !g.gates.Any(Closing) {
+	if !g.states.Any(Closing) {
 		return 0
 	}
 	return g.current() & Obstacles(by)
 }
 
 func (g *Gate) current() Obstacles {
-	return NoSet.when(g.gates.Any(gate.StreamBlocked)) |
-		Restore.when(g.gates.Any(gate.Restoring)) |
+	return NoSet.when(g.states.Any(state.StreamBlocked)) |
+		Restore.when(g.states.Any(state.Restoring)) |
 		Pause.when(g.pauses.Holds(waiting.Writes|waiting.All)) |
 		SlotPause.when(g.pauses.HoldsAnySlot()) |
-		Congestion.when(g.gates.Any(gate.Congested)) |
-		Load.when(g.gates.Any(gate.Loading)) |
-		AsyncLoad.when(g.gates.Any(gate.AsyncLoading)) |
-		Replica.when(g.gates.Any(gate.Replica))
+		Congestion.when(g.states.Any(state.Congested)) |
+		Load.when(g.states.Any(state.Loading)) |
+		AsyncLoad.when(g.states.Any(state.AsyncLoading)) |
+		Replica.when(g.states.Any(state.Replica))
 }
 
 // Passed asserts that a change which has been made could have passed the gate. A load builds the data, and needs no
 // permission.
 func (g *Gate) Passed() {
-	if invariant.Enabled && !g.gates.Any(gate.Loading) {
+	if invariant.Enabled && !g.states.Any(state.Loading) {
 		invariant.Check(g.Allows(Command), "change: the data has changed despite the obstacles %b", g.Obstacles(Command))
 	}
 }

@@ -7,8 +7,8 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/resp"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/server/repl"
 	"valkey/store"
 )
@@ -48,7 +48,7 @@ type Options struct {
 	Commands  *command.Catalog
 	Store     *store.Store
 	History   *repl.History
-	Gates     *gate.State
+	States    *state.Register
 	Observers *observe.List
 }
 
@@ -57,7 +57,7 @@ type Log struct {
 	commands  *command.Catalog
 	store     *store.Store
 	history   *repl.History
-	gates     *gate.State
+	states    *state.Register
 	observers *observe.List
 
 	// aof is nil while the append-only file is off.
@@ -111,7 +111,7 @@ var wireMulti, wireExec = []byte("*1\r\n$5\r\nMULTI\r\n"), []byte("*1\r\n$4\r\nE
 // New returns a Log whose only sink is the history.
 func New(o Options) *Log {
 	return &Log{
-		commands: o.Commands, store: o.Store, history: o.History, gates: o.Gates, observers: o.Observers, stream: o.History,
+		commands: o.Commands, store: o.Store, history: o.History, states: o.States, observers: o.Observers, stream: o.History,
 	}
 }
 
@@ -133,7 +133,7 @@ func (l *Log) Wanted() bool { return l.aof != nil || l.streams() || l.observers.
 // streams reports whether effects are added to the replication stream. A replica forwards its primary's bytes instead.
 // With an append-only file the offset must grow even without replicas, because WAITAOF compares offsets.
 func (l *Log) streams() bool {
-	return l.stream != nil && !l.gates.Any(gate.Replica) && (l.aof != nil || l.history.Active())
+	return l.stream != nil && !l.states.Any(state.Replica) && (l.aof != nil || l.history.Active())
 }
 
 // Record adds an effect.
@@ -172,7 +172,7 @@ func (l *Log) RecordCommand(to Sinks, db int, argv [][]byte, known Known) {
 	if !l.Wanted() {
 		return
 	}
-	if l.observers.WantEffects() || l.gates.Any(gate.StreamBlocked) {
+	if l.observers.WantEffects() || l.states.Any(state.StreamBlocked) {
 		to = l.report(to, db, argv, known)
 	}
 	if to == 0 {
@@ -224,7 +224,7 @@ func (l *Log) report(to Sinks, db int, argv [][]byte, known Known) Sinks {
 	e.Replicated = to&ToReplicas != 0
 	l.parse(e, known)
 	message := e.Cmd != nil && e.Cmd.Flags&(command.Write|command.Readonly) == 0 && len(e.Keys) == 0
-	if message && e.Replicated && l.gates.Any(gate.StreamBlocked) {
+	if message && e.Replicated && l.states.Any(state.StreamBlocked) {
 		to = 0
 	} else {
 		l.observers.Effect(e)

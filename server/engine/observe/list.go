@@ -3,21 +3,21 @@ package observe
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // List is the observers of one engine. Each of its reporting methods runs the callback of the same name in every armed
 // observer, in the order in which the observers were added.
 type List struct {
-	gates *gate.State
-	all   []*Observer
+	states *state.Register
+	all    []*Observer
 
-	// Each of these sets has the gates that arm at least one observer with a certain callback of the hot path.
-	keys, departures, effects, commands, pushes, memory, announcements gate.Set
+	// Each of these sets has the states that arm at least one observer with a certain callback of the hot path.
+	keys, departures, effects, commands, pushes, memory, announcements state.Set
 }
 
 // Open makes a zero List ready.
-func (l *List) Open(gates *gate.State) { l.gates = gates }
+func (l *List) Open(states *state.Register) { l.states = states }
 
 // Add attaches an observer for the life of the engine.
 func (l *List) Add(o Observer) {
@@ -46,22 +46,22 @@ func (l *List) Add(o Observer) {
 }
 
 // WantKeys reports whether KeyChanged would reach an observer.
-func (l *List) WantKeys() bool { return l.gates.Any(l.keys) }
+func (l *List) WantKeys() bool { return l.states.Any(l.keys) }
 
 // WantDepartures reports whether KeyLeaving would reach an observer.
-func (l *List) WantDepartures() bool { return l.gates.Any(l.departures) }
+func (l *List) WantDepartures() bool { return l.states.Any(l.departures) }
 
 // WantEffects reports whether Effect or Propagated would reach an observer.
-func (l *List) WantEffects() bool { return l.gates.Any(l.effects) }
+func (l *List) WantEffects() bool { return l.states.Any(l.effects) }
 
 // WantCommands reports whether Finished would reach an observer.
-func (l *List) WantCommands() bool { return l.gates.Any(l.commands) }
+func (l *List) WantCommands() bool { return l.states.Any(l.commands) }
 
 // WantPushes reports whether Pushing would reach an observer.
-func (l *List) WantPushes() bool { return l.gates.Any(l.pushes) }
+func (l *List) WantPushes() bool { return l.states.Any(l.pushes) }
 
 // WantAnnouncements reports whether Announce would reach an observer.
-func (l *List) WantAnnouncements() bool { return l.gates.Any(l.announcements) }
+func (l *List) WantAnnouncements() bool { return l.states.Any(l.announcements) }
 
 // Announce reports what happens to the server as a whole.
 func (l *List) Announce(a Announcement) {
@@ -69,7 +69,7 @@ func (l *List) Announce(a Announcement) {
 		return
 	}
 	for _, o := range l.all {
-		if o.Announced != nil && l.gates.Any(o.When) {
+		if o.Announced != nil && l.states.Any(o.When) {
 			o.Announced(a)
 		}
 	}
@@ -78,7 +78,7 @@ func (l *List) Announce(a Announcement) {
 // KeyChanged reports a written or deleted key.
 func (l *List) KeyChanged(db int, key []byte) {
 	for _, o := range l.all {
-		if o.KeyChanged != nil && l.gates.Any(o.When) {
+		if o.KeyChanged != nil && l.states.Any(o.When) {
 			o.KeyChanged(db, key)
 		}
 	}
@@ -87,7 +87,7 @@ func (l *List) KeyChanged(db int, key []byte) {
 // KeyLeaving reports a key that is about to be deleted or overwritten.
 func (l *List) KeyLeaving(db int, key []byte, why Departure) {
 	for _, o := range l.all {
-		if o.KeyLeaving != nil && l.gates.Any(o.When) {
+		if o.KeyLeaving != nil && l.states.Any(o.When) {
 			o.KeyLeaving(db, key, why)
 		}
 	}
@@ -96,7 +96,7 @@ func (l *List) KeyLeaving(db int, key []byte, why Departure) {
 // Flushing reports a flush that is about to happen.
 func (l *List) Flushing(slot int) {
 	for _, o := range l.all {
-		if o.Flushing != nil && l.gates.Any(o.When) {
+		if o.Flushing != nil && l.states.Any(o.When) {
 			o.Flushing(slot)
 		}
 	}
@@ -105,7 +105,7 @@ func (l *List) Flushing(slot int) {
 // Flushed reports an emptied database.
 func (l *List) Flushed(db int) {
 	for _, o := range l.all {
-		if o.Flushed != nil && l.gates.Any(o.When) {
+		if o.Flushed != nil && l.states.Any(o.When) {
 			o.Flushed(db)
 		}
 	}
@@ -114,7 +114,7 @@ func (l *List) Flushed(db int) {
 // SlotFlushed reports an emptied slot.
 func (l *List) SlotFlushed(slot int) {
 	for _, o := range l.all {
-		if o.SlotFlushed != nil && l.gates.Any(o.When) {
+		if o.SlotFlushed != nil && l.states.Any(o.When) {
 			o.SlotFlushed(slot)
 		}
 	}
@@ -123,7 +123,7 @@ func (l *List) SlotFlushed(slot int) {
 // Swapped reports two exchanged databases.
 func (l *List) Swapped(a, b int) {
 	for _, o := range l.all {
-		if o.Swapped != nil && l.gates.Any(o.When) {
+		if o.Swapped != nil && l.states.Any(o.When) {
 			o.Swapped(a, b)
 		}
 	}
@@ -132,7 +132,7 @@ func (l *List) Swapped(a, b int) {
 // Effect reports a recorded effect.
 func (l *List) Effect(e *Effect) {
 	for _, o := range l.all {
-		if o.Effect != nil && l.gates.Any(o.When) {
+		if o.Effect != nil && l.states.Any(o.When) {
 			o.Effect(e)
 		}
 	}
@@ -141,7 +141,7 @@ func (l *List) Effect(e *Effect) {
 // Propagated reports that the recorded effects have reached their sinks.
 func (l *List) Propagated(offset int64) {
 	for _, o := range l.all {
-		if o.Propagated != nil && l.gates.Any(o.When) {
+		if o.Propagated != nil && l.states.Any(o.When) {
 			o.Propagated(offset)
 		}
 	}
@@ -150,7 +150,7 @@ func (l *List) Propagated(offset int64) {
 // Finished reports the end of a client's command.
 func (l *List) Finished(c *Completion) {
 	for _, o := range l.all {
-		if o.Finished != nil && l.gates.Any(o.When) {
+		if o.Finished != nil && l.states.Any(o.When) {
 			o.Finished(c)
 		}
 	}
@@ -159,7 +159,7 @@ func (l *List) Finished(c *Completion) {
 // Unblocked reports the answer to a blocked command.
 func (l *List) Unblocked(c *Completion) {
 	for _, o := range l.all {
-		if o.Unblocked != nil && l.gates.Any(o.When) {
+		if o.Unblocked != nil && l.states.Any(o.When) {
 			o.Unblocked(c)
 		}
 	}
@@ -168,7 +168,7 @@ func (l *List) Unblocked(c *Completion) {
 // Failed reports an error reply.
 func (l *List) Failed(cl *session.Client, cmd *command.Decl, err error) {
 	for _, o := range l.all {
-		if o.Failed != nil && l.gates.Any(o.When) {
+		if o.Failed != nil && l.states.Any(o.When) {
 			o.Failed(cl, cmd, err)
 		}
 	}
@@ -177,7 +177,7 @@ func (l *List) Failed(cl *session.Client, cmd *command.Decl, err error) {
 // Pushing reports that a client is about to be sent news of a change.
 func (l *List) Pushing(cl *session.Client) {
 	for _, o := range l.all {
-		if o.Pushing != nil && l.gates.Any(o.When) {
+		if o.Pushing != nil && l.states.Any(o.When) {
 			o.Pushing(cl)
 		}
 	}
@@ -186,7 +186,7 @@ func (l *List) Pushing(cl *session.Client) {
 // Disconnected reports a client that has left.
 func (l *List) Disconnected(cl *session.Client) {
 	for _, o := range l.all {
-		if o.Disconnected != nil && l.gates.Any(o.When) {
+		if o.Disconnected != nil && l.states.Any(o.When) {
 			o.Disconnected(cl)
 		}
 	}
@@ -195,7 +195,7 @@ func (l *List) Disconnected(cl *session.Client) {
 // StatsReset reports CONFIG RESETSTAT.
 func (l *List) StatsReset() {
 	for _, o := range l.all {
-		if o.StatsReset != nil && l.gates.Any(o.When) {
+		if o.StatsReset != nil && l.states.Any(o.When) {
 			o.StatsReset()
 		}
 	}
@@ -203,11 +203,11 @@ func (l *List) StatsReset() {
 
 // Memory adds up what the features hold.
 func (l *List) Memory() (sum Memory) {
-	if !l.gates.Any(l.memory) {
+	if !l.states.Any(l.memory) {
 		return sum
 	}
 	for _, o := range l.all {
-		if o.Memory != nil && l.gates.Any(o.When) {
+		if o.Memory != nil && l.states.Any(o.When) {
 			m := o.Memory()
 			sum.Dataset += m.Dataset
 			sum.Streams += m.Streams

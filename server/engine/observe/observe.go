@@ -5,15 +5,15 @@ package observe
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
 // Observer is a set of callbacks, each of which may be nil. They run under the engine lock, often in the middle of a
 // command. They must not keep their arguments or run commands.
 type Observer struct {
-	// When arms the observer: the callbacks run only while one of these gates is set.
-	When gate.Set
+	// When arms the observer: the callbacks run only while one of these states is set.
+	When state.Set
 
 	// KeyChanged runs after a key has been written or deleted.
 	KeyChanged func(db int, key []byte)

@@ -6,8 +6,8 @@ import (
 	"valkey/configs"
 	"valkey/frontend/session"
 	"valkey/server/engine/change"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 	"valkey/store"
 )
 
@@ -24,7 +24,7 @@ type Evictor struct {
 	level uint64
 	// name is scratch space for the name of the key that is being evicted.
 	name []byte
-	// moduleWork runs after a key is evicted while gate.ModuleWork is set. It is nil without a module host.
+	// moduleWork runs after a key is evicted while state.ModuleWork is set. It is nil without a module host.
 	moduleWork func()
 }
 
@@ -76,7 +76,7 @@ func (v *Evictor) MakeRoom() bool {
 	if cfg.Maxmemory == 0 {
 		return true
 	}
-	if !v.with.Changes.Allows(change.Eviction) || v.with.Gates.Any(gate.Replica) && cfg.ReplicaIgnoreMaxmemory {
+	if !v.with.Changes.Allows(change.Eviction) || v.with.States.Any(state.Replica) && cfg.ReplicaIgnoreMaxmemory {
 		return true
 	}
 	ok := v.memory.limited() <= cfg.Maxmemory
@@ -157,7 +157,7 @@ func (v *Evictor) awaitsReplicas() bool {
 	return !v.with.Changes.Allows(change.Shrinking) && v.memory.limited() <= v.level
 }
 
-// SetModuleWork sets what runs after an eviction while gate.ModuleWork is set.
+// SetModuleWork sets what runs after an eviction while state.ModuleWork is set.
 func (v *Evictor) SetModuleWork(run func()) { v.moduleWork = run }
 
 // evictOne evicts a key, if the policy finds one.
@@ -177,7 +177,7 @@ func (v *Evictor) evictOne() bool {
 	log := v.with.Effects
 	log.Hold()
 	v.with.Keyspace.Deleted(db.ID(), name, configs.NotifyEvicted, "evicted", cfg.LazyfreeLazyEviction)
-	heard := v.with.Gates.Any(gate.ModuleWork)
+	heard := v.with.States.Any(state.ModuleWork)
 	if heard { // a module may free what it keeps about the key
 		v.moduleWork()
 	}

@@ -6,8 +6,8 @@ import (
 	"valkey/server/engine/change"
 	"valkey/server/engine/cmdstats"
 	"valkey/server/engine/effects"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/keyspace"
+	"valkey/server/engine/state"
 	"valkey/server/engine/watching"
 	"valkey/store"
 )
@@ -16,7 +16,7 @@ import (
 type Options struct {
 	Front    *session.Front
 	Store    *store.Store
-	Gates    *gate.State
+	States   *state.Register
 	Audit    *audit.Writes
 	Changes  *change.Gate
 	Keyspace *keyspace.Keyspace

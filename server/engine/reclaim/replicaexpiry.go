@@ -1,6 +1,6 @@
 package reclaim
 
-import "valkey/server/engine/gate"
+import "valkey/server/engine/state"
 
 // localDeadlines are the keys with a deadline that clients have written to a writable replica, each with a bit for
 // every database that has it. The primary does not know these keys, so the replica expires them itself. As in Valkey,
@@ -51,7 +51,7 @@ func (x *Expirer) Flushed(db int) {
 // expireLocal deletes expired local keys until a monotonic time, and reports whether it ran out of time. A primary
 // expires all of its keys in the same way, and needs no such list.
 func (x *Expirer) expireLocal(limitNs int64) (overtime bool) {
-	if !x.with.Gates.Any(gate.Replica) {
+	if !x.with.States.Any(state.Replica) {
 		x.local = nil
 		return false
 	}

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // State is that knowledge. The engine lock guards it.
 type State struct {
-	front *session.Front
-	gates *gate.State
+	front  *session.Front
+	states *state.Register
 
 	// replicas is in the order of arrival. Each client has Replica set.
 	replicas []*session.Client
@@ -23,7 +23,9 @@ type State struct {
 }
 
 // New returns the state of a server without replicas.
-func New(front *session.Front, gates *gate.State) *State { return &State{front: front, gates: gates} }
+func New(front *session.Front, states *state.Register) *State {
+	return &State{front: front, states: states}
+}
 
 // Replicas returns the clients that replicate this server. The slice is valid until the next Add or Remove.
 func (s *State) Replicas() []*session.Client { return s.replicas }
@@ -78,11 +80,11 @@ func (s *State) countOnline(match func(*session.Replica) bool) (n int64) {
 	return n
 }
 
-// RefreshGoodReplicas sets or clears the gate of min-replicas-to-write.
+// RefreshGoodReplicas sets or clears the state of min-replicas-to-write.
 func (s *State) RefreshGoodReplicas() {
 	c := s.front.Config
-	applies := c.MinReplicasToWrite > 0 && c.MinReplicasMaxLag > 0 && !s.gates.Any(gate.Replica)
-	s.gates.Set(gate.FewReplicas, applies && s.GoodReplicas() < c.MinReplicasToWrite)
+	applies := c.MinReplicasToWrite > 0 && c.MinReplicasMaxLag > 0 && !s.states.Any(state.Replica)
+	s.states.Set(state.FewReplicas, applies && s.GoodReplicas() < c.MinReplicasToWrite)
 }
 
 // RoleEpoch is the latest epoch that came with REPLICAOF.

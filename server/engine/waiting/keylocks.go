@@ -3,13 +3,13 @@ package waiting
 import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // KeyLocks are the keys that a MIGRATE or a COPY is reading over several batches. A lock covers the name in all
-// databases. gate.KeysLocked is set while there is a lock.
+// databases. state.KeysLocked is set while there is a lock.
 type KeyLocks struct {
-	gates *gate.State
+	states *state.Register
 	// shared has an entry for each locked key, which is true if readers may pass.
 	shared map[string]bool
 	// exclusive counts the locks that keep readers out too, because their keys are about to be deleted.
@@ -21,8 +21,8 @@ type KeyLocks struct {
 }
 
 // NewKeyLocks returns a table without locks.
-func NewKeyLocks(gates *gate.State) *KeyLocks {
-	return &KeyLocks{gates: gates, shared: map[string]bool{}}
+func NewKeyLocks(states *state.Register) *KeyLocks {
+	return &KeyLocks{states: states, shared: map[string]bool{}}
 }
 
 // Lock keeps the writers of a key out, and unless the lock is shared its readers too.
@@ -32,14 +32,14 @@ func (l *KeyLocks) Lock(key []byte, shared bool) {
 	if !shared {
 		l.exclusive++
 	}
-	l.gates.Set(gate.KeysLocked, true)
+	l.states.Set(state.KeysLocked, true)
 }
 
 // Unlock releases a key.
 func (l *KeyLocks) Unlock(key []byte) {
 	l.remove(key)
 	l.unlocked = true
-	l.gates.Set(gate.KeysLocked, len(l.shared) > 0)
+	l.states.Set(state.KeysLocked, len(l.shared) > 0)
 }
 
 func (l *KeyLocks) remove(key []byte) {

@@ -5,7 +5,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/internal/slot"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // Actions are the commands that a pause holds back. Package change holds back everything else that would change data.
@@ -37,10 +37,10 @@ var reasonNames = [reasons]string{
 	"client_pause", "shutdown_in_progress", "failover_in_progress", "slot_migration_in_progress",
 }
 
-// Pauses are the pauses in force. gate.Paused is set while actions is not empty.
+// Pauses are the pauses in force. state.Paused is set while actions is not empty.
 type Pauses struct {
-	clock *session.Clock
-	gates *gate.State
+	clock  *session.Clock
+	states *state.Register
 
 	by [reasons]pause
 	// actions is the union over all pauses, including expired ones that Holds has yet to remove.
@@ -61,8 +61,8 @@ type pause struct {
 }
 
 // NewPauses returns the state without a pause.
-func NewPauses(now *session.Clock, gates *gate.State) *Pauses {
-	return &Pauses{clock: now, gates: gates}
+func NewPauses(now *session.Clock, states *state.Register) *Pauses {
+	return &Pauses{clock: now, states: states}
 }
 
 // PauseClients is CLIENT PAUSE. It never shortens or weakens an earlier CLIENT PAUSE.
@@ -92,7 +92,7 @@ func (p *Pauses) PauseSlots(slots slot.Set, untilMs clock.Instant) {
 func (p *Pauses) start(r Reason, untilMs clock.Instant, actions Actions) {
 	p.by[r] = pause{actions, max(p.by[r].until, untilMs)}
 	p.actions |= actions
-	p.gates.Set(gate.Paused, true)
+	p.states.Set(state.Paused, true)
 }
 
 // End ends the pause for a reason.
@@ -102,7 +102,7 @@ func (p *Pauses) End(r Reason) {
 	for _, other := range p.by {
 		p.actions |= other.actions
 	}
-	p.gates.Set(gate.Paused, p.actions != 0)
+	p.states.Set(state.Paused, p.actions != 0)
 	p.demoting = p.demoting && p.actions&Writes != 0
 	// While another pause holds the same actions, a server that has become a replica must not answer READONLY yet.
 	p.recheck = p.recheck || p.actions != was

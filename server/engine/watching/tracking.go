@@ -5,7 +5,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/integer"
 	"valkey/server/engine/audit"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/store"
 	"valkey/store/packed"
 	"valkey/store/sets"
@@ -18,10 +18,10 @@ import (
 // As in Valkey, all databases share the table, and a client that leaves or switches tracking off is not searched for.
 // Its ids are removed with the keys, or when a set has to grow. The table is emptied when the last such client leaves.
 type Tracking struct {
-	front *session.Front
-	store *store.Store
-	gates *gate.State
-	audit *audit.Writes
+	front  *session.Front
+	store  *store.Store
+	states *state.Register
+	audit  *audit.Writes
 
 	// keys is the hidden database. It is nil until a tracking client has read a key.
 	keys *store.DB
@@ -46,8 +46,8 @@ const (
 )
 
 // NewTracking returns an empty table.
-func NewTracking(front *session.Front, st *store.Store, gates *gate.State, writes *audit.Writes) *Tracking {
-	return &Tracking{front: front, store: st, gates: gates, audit: writes}
+func NewTracking(front *session.Front, st *store.Store, states *state.Register, writes *audit.Writes) *Tracking {
+	return &Tracking{front: front, store: st, states: states, audit: writes}
 }
 
 func (t *Tracking) any() bool { return t.keys != nil && t.keys.Len() > 0 }
@@ -189,11 +189,11 @@ func (t *Tracking) Clear() {
 // Limit invalidates random keys while the table has more than tracking-table-max-keys, or the system has no memory for
 // more. The number of keys per call grows with the number of calls that were not enough.
 func (t *Tracking) Limit() {
-	if !t.any() || t.gates.Any(gate.Busy) {
+	if !t.any() || t.states.Any(state.Busy) {
 		return
 	}
 	limit := int(t.front.Config.TrackingTableMaxKeys)
-	if t.gates.Any(gate.MemoryLimited) && t.keys.Ensure(0) != nil {
+	if t.states.Any(state.MemoryLimited) && t.keys.Ensure(0) != nil {
 		limit = t.keys.Len() / 2
 	} else if limit == 0 {
 		return

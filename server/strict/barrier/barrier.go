@@ -13,8 +13,8 @@ import (
 	"valkey/frontend/command"
 	"valkey/frontend/session"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 )
 
 // Barrier is the barrier of one server. The engine lock guards it.
@@ -22,12 +22,12 @@ type Barrier struct {
 	server  *engine.Parts
 	reaches []reach // by Decl.ID
 
-	// The barrier's gates.
-	enabled    gate.Set // the server is a primary in strict mode
-	notServing gate.Set // it lacks a set or the lease; implies enabled
-	throttled  gate.Set // its members are behind its writers
-	marking    gate.Set // running is not empty
-	graced     gate.Set // it refuses, but new clients wait
+	// The barrier's states.
+	enabled    state.Set // the server is a primary in strict mode
+	notServing state.Set // it lacks a set or the lease; implies enabled
+	throttled  state.Set // its members are behind its writers
+	marking    state.Set // running is not empty
+	graced     state.Set // it refuses, but new clients wait
 
 	access   Access // meaningful while enabled
 	former   former
@@ -72,8 +72,8 @@ func (f *former) misleads(cl *session.Client) bool {
 func Attach(e *engine.Engine) *Barrier {
 	b := &Barrier{
 		server: &e.Parts, reaches: make([]reach, e.Cmds.Len()),
-		enabled: e.Gates.New(), notServing: e.Gates.New(), throttled: e.Gates.New(), marking: e.Gates.New(),
-		graced: e.Gates.New(),
+		enabled: e.States.New(), notServing: e.States.New(), throttled: e.States.New(), marking: e.States.New(),
+		graced: e.States.New(),
 	}
 	for id := range b.reaches {
 		b.reaches[id] = reachOf(e.Cmds.Decl(id))
@@ -81,7 +81,7 @@ func Attach(e *engine.Engine) *Barrier {
 	b.throttle.line = e.Waiting.NewLine()
 	engine.Register[*Barrier](e, b)
 	for _, check := range []engine.Check{
-		{Name: "former primary", Stage: engine.StageDelay, When: gate.Replica, Parallel: b.misleadsNobody,
+		{Name: "former primary", Stage: engine.StageDelay, When: state.Replica, Parallel: b.misleadsNobody,
 			Client: b.formerPrimary},
 		{Name: "lease", Stage: engine.StageDelay, When: b.notServing, Client: b.awaitLease},
 		{Name: "write window", Stage: engine.StageDelay, When: b.throttled, Parallel: engine.PassesReads,
@@ -103,7 +103,7 @@ func Attach(e *engine.Engine) *Barrier {
 // Of returns the barrier of a server, or nil if it has no barrier.
 func Of(server *engine.Parts) *Barrier { return engine.Feature[*Barrier](server) }
 
-func (b *Barrier) on() bool { return b.server.Gates.Any(b.enabled) }
+func (b *Barrier) on() bool { return b.server.States.Any(b.enabled) }
 
 // Enable makes the server a primary in strict mode, or changes what the primary may do.
 func (b *Barrier) Enable(a Access) {
@@ -114,7 +114,7 @@ func (b *Barrier) Enable(a Access) {
 		b.throttle.window = newWindow(b.server.History.Offset())
 	}
 	b.followAccess(a)
-	b.server.Gates.Set(b.enabled, true)
+	b.server.States.Set(b.enabled, true)
 	b.allow(a)
 	if a.Refusal != nil {
 		b.refuseBlocked()
@@ -150,8 +150,8 @@ func (b *Barrier) Reconsider() {
 
 func (b *Barrier) allow(a Access) {
 	b.access = a
-	b.server.Gates.Set(gate.StreamBlocked, !a.HasSet)
-	b.server.Gates.Set(b.notServing, !a.Serves)
+	b.server.States.Set(state.StreamBlocked, !a.HasSet)
+	b.server.States.Set(b.notServing, !a.Serves)
 	b.server.Pauses.Recheck()
 }
 
@@ -181,7 +181,7 @@ func (b *Barrier) Demote() {
 }
 
 func (b *Barrier) reset() {
-	b.server.Gates.Set(b.enabled|b.graced, false)
+	b.server.States.Set(b.enabled|b.graced, false)
 	b.dirty, b.committed = dirtyKeys{}, 0
 	b.allow(Access{HasSet: true, Serves: true})
 }
@@ -203,7 +203,7 @@ func (b *Barrier) Misleads(cl *session.Client) bool { return b.former.misleads(c
 func (b *Barrier) CaughtUp() { b.former.diverged = false }
 
 // Serves reports whether commands on data are admitted.
-func (b *Barrier) Serves() bool { return !b.server.Gates.Any(b.notServing) }
+func (b *Barrier) Serves() bool { return !b.server.States.Any(b.notServing) }
 
 // Serving is Serves for a barrier that is enabled.
 func (b *Barrier) Serving() bool { return b.on() && b.Serves() }

@@ -22,16 +22,16 @@ func (b *Barrier) followAccess(a Access) {
 	front := &b.server.Front
 	switch {
 	case !a.Fenced:
-		b.server.Gates.Set(b.graced, false)
+		b.server.States.Set(b.graced, false)
 	case b.on() && b.access.Refusal == nil:
 		b.grace = grace{lastID: front.Clients.LastID(), untilMs: front.Now() + graceMs}
-		b.server.Gates.Set(b.graced, true)
+		b.server.States.Set(b.graced, true)
 	}
 }
 
 // hasGrace reports whether a client has connected during the grace.
 func (b *Barrier) hasGrace(cl *session.Client) bool {
-	return b.server.Gates.Any(b.graced) && cl.ID > b.grace.lastID && cl.Kept == nil
+	return b.server.States.Any(b.graced) && cl.ID > b.grace.lastID && cl.Kept == nil
 }
 
 // endGrace has the commands that wait refused, once the grace is over.
@@ -39,7 +39,7 @@ func (b *Barrier) endGrace(waiting.Run) (nextMs clock.Instant, more bool) {
 	if b.server.Front.Now() < b.grace.untilMs {
 		return b.grace.untilMs, false
 	}
-	b.server.Gates.Set(b.graced, false)
+	b.server.States.Set(b.graced, false)
 	b.server.Pauses.Recheck()
 	return 0, true
 }

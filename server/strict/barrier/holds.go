@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"valkey/frontend/session"
-	"valkey/server/engine/gate"
 	"valkey/server/engine/observe"
+	"valkey/server/engine/state"
 )
 
 // Marks that are not offsets.
@@ -35,7 +35,7 @@ func (b *Barrier) commandOf(cl *session.Client) *runningCommand {
 		}
 	}
 	b.running = append(b.running, runningCommand{client: cl, mark: markClean})
-	b.server.Gates.Set(b.marking, true)
+	b.server.States.Set(b.marking, true)
 	return &b.running[len(b.running)-1]
 }
 
@@ -46,7 +46,7 @@ func (b *Barrier) takeCommand(cl *session.Client) (running runningCommand, ok bo
 		if each.client == cl {
 			b.running[i] = b.running[last]
 			b.running = b.running[:last]
-			b.server.Gates.Set(b.marking, last > 0)
+			b.server.States.Set(b.marking, last > 0)
 			return each, true
 		}
 	}
@@ -152,7 +152,7 @@ func (b *Barrier) Release() {
 }
 
 func (b *Barrier) releaseCommitted() {
-	midway := b.server.Gates.Any(gate.Busy) || b.server.Effects.Held() // a command has effects to come
+	midway := b.server.States.Any(state.Busy) || b.server.Effects.Held() // a command has effects to come
 	b.releaseDue = midway
 	b.holding = slices.DeleteFunc(b.holding, func(cl *session.Client) bool {
 		holds := cl.Held.Holds

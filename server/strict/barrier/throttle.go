@@ -5,7 +5,7 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/engine/waiting"
 )
 
@@ -39,19 +39,19 @@ func (b *Barrier) full() bool {
 // propagated runs when effects have entered the stream.
 func (b *Barrier) propagated(offset int64) {
 	b.dirty.streamed(offset)
-	if b.full() || b.server.Gates.Any(b.throttled) {
+	if b.full() || b.server.States.Any(b.throttled) {
 		b.setThrottled(true)
 	}
 }
 
-// setThrottled sets or clears the barrier's gate, and gate.Congested while even small writes have to wait.
+// setThrottled sets or clears the barrier's state, and state.Congested while even small writes have to wait.
 func (b *Barrier) setThrottled(on bool) {
-	gates := &b.server.Gates
-	if on && !gates.Any(b.throttled) {
+	states := &b.server.States
+	if on && !states.Any(b.throttled) {
 		b.renewSpare()
 	}
-	gates.Set(b.throttled, on)
-	gates.Set(gate.Congested, on && b.spareUsed())
+	states.Set(b.throttled, on)
+	states.Set(state.Congested, on && b.spareUsed())
 }
 
 func (b *Barrier) spareUsed() bool { return b.server.History.Offset() >= b.throttle.spareEnd }
@@ -86,7 +86,7 @@ func requestBytes(c *engine.Call) int {
 func (b *Barrier) pace(run waiting.Run) (nextMs clock.Instant, more bool) {
 	t := &b.throttle
 	t.window.update(b.server.Front.Monotonic(), b.dirty.end, b.committed)
-	for t.line.Len() > 0 && !b.full() && !b.server.Gates.Any(gate.Busy) {
+	for t.line.Len() > 0 && !b.full() && !b.server.States.Any(state.Busy) {
 		t.turn = t.line.First()
 		if t.line.ResumeFirst(run) {
 			b.renewSpare()

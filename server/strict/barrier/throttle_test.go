@@ -8,7 +8,7 @@ import (
 
 	"valkey/frontend/syncset"
 	"valkey/server/engine"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 	"valkey/server/strict/barrier"
 )
 
@@ -105,7 +105,7 @@ func TestThrottledWritersAreAlwaysAnswered(t *testing.T) {
 		},
 		"-" + engine.ErrReadOnly.Error(): func(s stalled) {
 			s.barrier.Demote()
-			s.Engine.SetGate(gate.Replica, true)
+			s.Engine.SetState(state.Replica, true)
 		},
 	} {
 		s := newStalled(t)

@@ -8,14 +8,14 @@ import (
 	"valkey/server/commands/families"
 	"valkey/server/engine"
 	"valkey/server/engine/enginetest"
-	"valkey/server/engine/gate"
+	"valkey/server/engine/state"
 )
 
 // TestLoadGrace: a client waits for a short load, and is told of a long one.
 func TestLoadGrace(t *testing.T) {
 	for long, want := range map[bool]string{false: ":0", true: "-LOADING"} {
 		s := enginetest.New(t, families.All()...)
-		s.Engine.SetGate(gate.Loading, true)
+		s.Engine.SetState(state.Loading, true)
 		s.Engine.GraceLoad()
 		c := s.Client("c")
 		s.Exec(c, [][]byte{[]byte("EXISTS"), []byte("k")})
@@ -23,7 +23,7 @@ func TestLoadGrace(t *testing.T) {
 		if c.Block == nil {
 			t.Fatalf("the client does not wait: %q", c.W.Buf)
 		}
-		s.Engine.SetGate(gate.Loading, long)
+		s.Engine.SetState(state.Loading, long)
 		s.Advance(engine.LoadGrace / 2)
 		if !strings.HasPrefix(string(c.W.Buf), want) {
 			t.Errorf("got %q, want %s", c.W.Buf, want)
@@ -73,7 +73,7 @@ func TestLoadingWords(t *testing.T) {
 	for compatible, name := range map[string]string{"no": "Valkey", "yes": "Redis"} {
 		s := enginetest.New(t, families.All()...)
 		s.Do("CONFIG", "SET", "extended-redis-compatibility", compatible)
-		s.Engine.SetGate(gate.Loading, true)
+		s.Engine.SetState(state.Loading, true)
 		for _, line := range []string{"GET k", "CONFIG SET appendonly yes"} {
 			if got := s.Do(strings.Fields(line)...); got != "(error) LOADING "+name+" is loading the dataset in memory" {
 				t.Errorf("%s as %s: %s", line, name, got)

@@ -1,18 +1,18 @@
-// Package gate keeps the states of a server that change how commands are treated, one bit each. Checks, observers and
-// steppers name the gates that arm them, so a feature that is off costs a command one comparison.
-package gate
+// Package state keeps the states of a server that change how commands are treated, one bit each. Checks, observers and
+// steppers name the states that arm them, so a feature that is off costs a command one comparison.
+package state
 
-// Set is a set of gates.
+// Set is a set of states.
 type Set uint64
 
-// The gates that the engine defines. A feature gets more from State.New.
+// The states that the engine defines. A feature gets more from Register.New.
 const (
-	Always        Set = 1 << iota // This gate is never cleared.
+	Always        Set = 1 << iota // This state is never cleared.
 	Loading                       // The data is being loaded.
 	AsyncLoading                  // New data is being loaded while the old data is served.
 	Replica                       // The server replicates a primary.
 	Stale                         // The link to the primary is down.
-	Disk                          // Writes cannot be made durable. See State.SetDiskError.
+	Disk                          // Writes cannot be made durable. See Register.SetDiskError.
 	FewReplicas                   // Fewer replicas are in reach than min-replicas-to-write asks for.
 	Busy                          // A command has yielded, so the data is in the middle of a change.
 	Paused                        // A pause is in force, or has expired and not been removed yet.
@@ -32,13 +32,13 @@ const (
 	firstFeature
 )
 
-// FirstTrait is the lowest bit that State.New never returns. Admission uses the bits from here on for the traits of a
-// single call.
+// FirstTrait is the lowest bit that Register.New never returns. Admission uses the bits from here on for the traits of
+// a single call.
 const FirstTrait Set = 1 << 48
 
-// State is the gates of one server. The engine lock guards it.
-type State struct {
-	// on is the set of gates that are set. After Open it always contains Always.
+// Register holds the current states of one server. The engine lock guards it.
+type Register struct {
+	// on is the set of states that are set. After Open it always contains Always.
 	on Set
 	// next is the single bit that New returns next.
 	next Set
@@ -46,39 +46,39 @@ type State struct {
 	diskError error
 }
 
-// Open makes a zero State ready, with only Always set.
-func (s *State) Open() { s.on, s.next = Always, firstFeature }
+// Open makes a zero Register ready, with only Always set.
+func (r *Register) Open() { r.on, r.next = Always, firstFeature }
 
-// New reserves a gate for a feature. The gate starts cleared.
-func (s *State) New() Set {
-	g := s.next
-	if g >= FirstTrait {
-		panic("BUG: the features need more gates than there are")
+// New reserves a state for a feature. The state starts cleared.
+func (r *Register) New() Set {
+	bit := r.next
+	if bit >= FirstTrait {
+		panic("BUG: the features need more states than there are")
 	}
-	s.next <<= 1
-	return g
+	r.next <<= 1
+	return bit
 }
 
-// Set sets or clears gates.
-func (s *State) Set(gates Set, on bool) {
+// Set sets or clears states.
+func (r *Register) Set(states Set, on bool) {
 	if on {
-		s.on |= gates
+		r.on |= states
 	} else {
-		s.on &^= gates
+		r.on &^= states
 	}
 }
 
-// Any reports whether at least one of the gates is set.
-func (s *State) Any(gates Set) bool { return s.on&gates != 0 }
+// Any reports whether at least one of the states is set.
+func (r *Register) Any(states Set) bool { return r.on&states != 0 }
 
-// Current returns the gates that are set.
-func (s *State) Current() Set { return s.on }
+// Current returns the states that are set.
+func (r *Register) Current() Set { return r.on }
 
 // SetDiskError sets Disk, and the error that writes are refused with meanwhile; nil clears both.
-func (s *State) SetDiskError(err error) {
-	s.diskError = err
-	s.Set(Disk, err != nil)
+func (r *Register) SetDiskError(err error) {
+	r.diskError = err
+	r.Set(Disk, err != nil)
 }
 
 // DiskError is why writes cannot be made durable, or nil.
-func (s *State) DiskError() error { return s.diskError }
+func (r *Register) DiskError() error { return r.diskError }
