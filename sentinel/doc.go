@@ -13,7 +13,7 @@
 //     without the other. The proposal that brought it about is answered after that.
 //   - A command that changes the configuration is answered when the file has it.
 //   - The address of a primary is answered from what has been applied, at once, also without a majority, unless
-//     `sentinel consistent-reads` wants the group asked first. sentinel/gate has the rules for commands that wait.
+//     `sentinel consistent-reads` wants the group asked first. sentinel/admission has the rules for commands that wait.
 //
 // # Where to start
 //

@@ -8,12 +8,12 @@ import (
 	"valkey/frontend/session"
 	"valkey/internal/vfs"
 	"valkey/quorum"
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 )
 
 // Exported for the tests outside of the package.
 const (
-	FormingMax       = gate.FormingMax
+	FormingMax       = admission.FormingMax
 	ErrNoQuorum      = string(errNoQuorum)
 	ErrSave          = string(errSave)
 	ErrConfigUsage   = string(errConfigUsage)
@@ -55,7 +55,7 @@ func (s *Sentinel) AskAddress(name string) (allocations float64, reply string) {
 	e, known := s.table.Lookup(cmd.Args)
 	allocations = testing.AllocsPerRun(100, func() {
 		cl.W.Buf = cl.W.Buf[:0]
-		s.execute(cl, e, known, s.gate.Admit(s.now(), cl, s.gate.kind(cl, e, cmd.Args)), cmd)
+		s.execute(cl, e, known, s.admitter.Admit(s.now(), cl, s.admitter.kind(cl, e, cmd.Args)), cmd)
 	})
 	return allocations, string(cl.W.Buf)
 }

@@ -244,7 +244,7 @@ func (s *Sentinel) stand() {
 	if st.Refounded && next.Group != s.standing.Group {
 		s.refounds = []ledger.Decision{{At: time.Now(), By: s.config.Sentinel.MyID, What: "refound", Detail: next.Group}}
 	}
-	s.gate.Stands(s.now(), next)
+	s.admitter.Stands(s.now(), next)
 	if next.InContact && !s.standing.InContact {
 		s.renewals.since = time.Now()
 	}

@@ -63,7 +63,7 @@ func (s *subject) shutDown() {
 }
 
 // TestOperatorWaitsForGroup asks a sentinel that has its quorum and lacks only its group. The commands wait while one
-// could be forming. The gate's tests bound that wait, in virtual time.
+// could be forming. The admission controller's tests bound that wait, in virtual time.
 func TestOperatorWaitsForGroup(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"CKQUORUM", "FAILOVER"} {

@@ -7,7 +7,7 @@ import (
 	"valkey/frontend/netloop"
 	"valkey/frontend/session"
 	"valkey/internal/clock"
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 )
 
 // handler runs a command: as session.Handler, with the sentinel at hand.
@@ -48,7 +48,7 @@ func (h *loopHandler) Run(r *netloop.Round) {
 	defer s.front.Unlock()
 	s.front.Begin(start)
 	now := s.now() // later than start where the lock had to be waited for
-	s.gate.Running(now)
+	s.admitter.Running(now)
 	for i := range r.Commands {
 		cmd := &r.Commands[i]
 		if r.Take(i) {
@@ -58,7 +58,7 @@ func (h *loopHandler) Run(r *netloop.Round) {
 			s.conns.Flush(cmd.Conn)
 		}
 	}
-	s.gate.step()
+	s.admitter.step()
 	s.conns.FlushAll(r.Notified, r.Grown, r.TakeNotified())
 	s.front.EndCycle(r.Loop.Index, clock.Read().Sub(start), len(r.Commands))
 }
@@ -72,9 +72,9 @@ func (h *loopHandler) run(now time.Duration, r *netloop.Round, i int, cmd *netlo
 		s.conns.ProtocolError(cmd)
 	default:
 		e, known := s.table.Lookup(cmd.Args)
-		verdict := s.gate.Admit(now, cl, s.gate.kind(cl, e, cmd.Args))
-		if verdict == gate.Hold {
-			cl.Block = &session.Block{Kind: session.BlockPostponed, Droppable: s.gate.Paused(now)}
+		verdict := s.admitter.Admit(now, cl, s.admitter.kind(cl, e, cmd.Args))
+		if verdict == admission.Hold {
+			cl.Block = &session.Block{Kind: session.BlockPostponed, Droppable: s.admitter.Paused(now)}
 			r.Postpone(i, cl.Awaits())
 			return
 		}
@@ -86,7 +86,7 @@ func (h *loopHandler) run(now time.Duration, r *netloop.Round, i int, cmd *netlo
 
 // execute runs a command, or refuses it in Valkey's order.
 func (s *Sentinel) execute(
-	cl *session.Client, e *command.Entry[handler], known bool, verdict gate.Verdict, cmd *netloop.Command,
+	cl *session.Client, e *command.Entry[handler], known bool, verdict admission.Verdict, cmd *netloop.Command,
 ) {
 	c := &s.call
 	*c = call{
@@ -103,7 +103,7 @@ func (s *Sentinel) execute(
 	case err != nil:
 	case s.turnsAway(cl, e, cmd.Args):
 		cl.CloseAfter = true
-	case verdict == gate.Refuse:
+	case verdict == admission.Refuse:
 		err = errUnconfirmed
 	default:
 		s.front.Stats.Commands++

@@ -40,7 +40,7 @@ type owner struct{ s *Sentinel }
 // Disconnect forgets a client.
 func (o owner) Disconnect(cl *session.Client) {
 	o.s.stopWaiting(cl)
-	o.s.gate.Forget(cl)
+	o.s.admitter.Forget(cl)
 	delete(o.s.logins.peers, cl)
 	o.s.front.Forget(cl)
 }
@@ -48,14 +48,14 @@ func (o owner) Disconnect(cl *session.Client) {
 // Pause holds clients' commands back until a time.
 func (o owner) Pause(untilMs clock.Instant, all bool) {
 	now, ms := o.s.now(), min(untilMs.MsSince(o.s.front.Now()), pauseMax.Milliseconds())
-	o.s.gate.Pause(now, now+time.Duration(ms)*time.Millisecond, all)
+	o.s.admitter.Pause(now, now+time.Duration(ms)*time.Millisecond, all)
 }
 
 // pauseMax keeps the end of a pause within a time.Duration.
 const pauseMax = 100 * 365 * 24 * time.Hour
 
 // Unpause ends that.
-func (o owner) Unpause() { o.s.gate.Unpause(o.s.now()) }
+func (o owner) Unpause() { o.s.admitter.Unpause(o.s.now()) }
 
 // Unblock ends no wait here: none is a client's own choice.
 func (owner) Unblock(*session.Client, error) bool { return false }

@@ -7,12 +7,12 @@ import (
 	"valkey/internal/sockets"
 	"valkey/internal/wake"
 	"valkey/quorum"
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 	"valkey/sentinel/monitor"
 )
 
-// The gate must hear of every beat.
-const _ = uint(gate.RunEvery - quorum.TickEvery)
+// The admission controller must hear of every beat.
+const _ = uint(admission.RunEvery - quorum.TickEvery)
 
 // pulse times all periodic work of the process by one beat, as wake-ups are most of what an idle sentinel costs. The
 // lock guards it, but for the channel.
@@ -54,8 +54,8 @@ func (p *pulse) beat() {
 	if s.ended {
 		return
 	}
-	s.gate.Running(s.now())
-	s.gate.step()
+	s.admitter.Running(s.now())
+	s.admitter.step()
 	s.releaseListeners()
 	p.wakeAt(p.deadline)
 	s.front.SampleRates(s.front.Now())

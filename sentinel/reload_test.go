@@ -17,7 +17,7 @@ import (
 	"valkey/frontend/shell"
 	"valkey/internal/vfs"
 	"valkey/quorum"
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
@@ -122,7 +122,7 @@ func (r *reloader) do(words ...string) {
 		cmd.Args = append(cmd.Args, []byte(w))
 	}
 	e, known := r.table.Lookup(cmd.Args)
-	r.execute(cl, e, known, gate.Pass, cmd)
+	r.execute(cl, e, known, admission.Pass, cmd)
 	r.saving.waiters = nil
 }
 

@@ -69,7 +69,7 @@ type Sentinel struct {
 	answers     map[uint64]monitor.Answer
 	wishes      map[uint64]*waiter // operators' requests that the monitor answers later
 	waiting     map[*session.Client]*waiter
-	gate        gatekeeper
+	admitter    admitter
 	isolated    []string // These are the primaries to which close-when-isolated applied at the last beat.
 
 	logins     *logins
@@ -205,9 +205,9 @@ func (s *Sentinel) begin() {
 		s.running.Go(func() { s.http.Serve(s.ctx) })
 	}
 	s.restore()
-	s.gate.s, s.gate.timer = s, time.AfterFunc(time.Hour, s.gate.wake)
-	s.gate.Started(s.now(), s.group.Status().Formed)
-	s.gate.step()
+	s.admitter.s, s.admitter.timer = s, time.AfterFunc(time.Hour, s.admitter.wake)
+	s.admitter.Started(s.now(), s.group.Status().Formed)
+	s.admitter.step()
 }
 
 // end lets go of everything. Neither the group nor anybody else is told: a sentinel that ends is one that is silent.
@@ -217,7 +217,7 @@ func (s *Sentinel) end() {
 	s.enter()
 	s.ended = true
 	s.pulse.timer.Stop()
-	s.gate.timer.Stop()
+	s.admitter.timer.Stop()
 	s.leave()
 	s.links.Close()
 	s.running.Wait()

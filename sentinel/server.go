@@ -67,7 +67,7 @@ var info = sentinelCommand{Spec: session.InfoSpec, Run: func(c *call) error {
 
 // sections are those of INFO. withRole adds sentinel_raft_role, which scripts that run `INFO | grep role` must not see.
 func (s *Sentinel) sections(r report.Reading, withRole bool) []report.Section {
-	r.Extra.Blocked = len(s.waiting) + s.gate.Held()
+	r.Extra.Blocked = len(s.waiting) + s.admitter.Held()
 	rows := func(b []byte) []byte { return s.section(b, withRole) }
 	return []report.Section{
 		r.Server(), r.Clients(), r.Statistics(), r.CPU(), {Name: "sentinel", Title: "Sentinel", Rows: rows},

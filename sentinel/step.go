@@ -70,7 +70,7 @@ func (s *Sentinel) perform(a monitor.Action) {
 		s.group.Hurry()
 	case monitor.Emit:
 		s.emit(a)
-		s.gate.Emitted(s.now(), a)
+		s.admitter.Emitted(s.now(), a)
 	case monitor.Note:
 		s.logs.Line(logLevels[a.Level], a.Text)
 	case monitor.Script:

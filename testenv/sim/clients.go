@@ -4,14 +4,14 @@ import (
 	"time"
 
 	"valkey/quorum/core"
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 )
 
-// Clients ask the sentinels for addresses, through the gate.
+// Clients ask the sentinels for addresses, through the admission controller.
 
 // query is a client with one command.
 type query struct {
-	kind func() gate.Kind
+	kind func() admission.Kind
 	run  func() // if it passes; may be nil
 
 	group   core.GroupID
@@ -20,7 +20,7 @@ type query struct {
 	stalled bool          // it was sent to a member that had been stopped for long
 }
 
-// What clients are promised. These are not the gate's constants, which they check.
+// What clients are promised. These are not the admission controller's constants, which they check.
 const (
 	noticedStall = 300 * time.Millisecond  // a stop of this length is noticed
 	catchUpMin   = 500 * time.Millisecond  // and addresses are then held back this long, unless the group confirms them
@@ -30,13 +30,13 @@ const (
 
 // query has a client ask each sentinel for an address about once a second, and more often while it is stopped.
 func (f *Fleet) query() {
-	kind := gate.Address
+	kind := admission.Address
 	if f.Shape.Consistent {
-		kind = gate.Confirmed
+		kind = admission.Confirmed
 	}
 	for _, n := range f.Nodes {
 		if n.Up && (n.Stopped && f.Chance(3) || f.Chance(10)) {
-			n.send(&query{kind: func() gate.Kind { return kind }})
+			n.send(&query{kind: func() admission.Kind { return kind }})
 		}
 	}
 }
@@ -55,59 +55,59 @@ func (n *node) send(q *query) {
 // admit is a round of the event loop with one command.
 func (n *node) admit(q *query) {
 	now, kind := n.World.Now, q.kind()
-	n.gate.Running(now)
-	verdict := n.gate.Admit(now, q, kind)
-	n.check.gated(n, q, kind, verdict)
-	if verdict == gate.Pass && q.run != nil {
+	n.admitter.Running(now)
+	verdict := n.admitter.Admit(now, q, kind)
+	n.check.admitted(n, q, kind, verdict)
+	if verdict == admission.Pass && q.run != nil {
 		q.run()
 	}
-	n.Do(n.stepGate)
+	n.Do(n.stepAdmission)
 }
 
-// openGate begins the gate of a process, and the ticks of its event loop.
-func (n *node) openGate() {
-	n.gate, n.gateAt = gate.Gate[*query]{}, 0
-	n.gate.Started(n.World.Now, n.status().Formed)
-	n.gate.Running(n.World.Now)
-	n.Every(gate.RunEvery, func() {
-		n.gate.Running(n.World.Now)
-		n.stepGate()
+// startAdmission begins the admission controller of a process, and the ticks of its event loop.
+func (n *node) startAdmission() {
+	n.admitter, n.admitterWakeAt = admission.Controller[*query]{}, 0
+	n.admitter.Started(n.World.Now, n.status().Formed)
+	n.admitter.Running(n.World.Now)
+	n.Every(admission.RunEvery, func() {
+		n.admitter.Running(n.World.Now)
+		n.stepAdmission()
 	})
-	n.stepGate()
+	n.stepAdmission()
 }
 
-// stepGate carries out what the gate wants done.
-func (n *node) stepGate() {
-	e := n.gate.Step(n.World.Now)
+// stepAdmission carries out what the admission controller wants done.
+func (n *node) stepAdmission() {
+	e := n.admitter.Step(n.World.Now)
 	for _, q := range e.Release {
 		n.After(0, func() { n.admit(q) })
 	}
 	if e.Ask != 0 {
 		n.confirm(func(err error) {
-			n.gate.Answered(n.World.Now, e.Ask, err == nil)
-			n.stepGate()
+			n.admitter.Answered(n.World.Now, e.Ask, err == nil)
+			n.stepAdmission()
 		})
 	}
-	if e.Wake != 0 && e.Wake != n.gateAt {
-		n.gateAt = e.Wake
-		n.After(e.Wake-n.World.Now, n.stepGate)
+	if e.Wake != 0 && e.Wake != n.admitterWakeAt {
+		n.admitterWakeAt = e.Wake
+		n.After(e.Wake-n.World.Now, n.stepAdmission)
 	}
 }
 
-// gated holds that the gate lets no old address through where it promises not to, and keeps no client waiting for long.
-func (c *checker) gated(n *node, q *query, kind gate.Kind, verdict gate.Verdict) {
-	if verdict == gate.Hold {
+// admitted holds that the admission controller lets no old address through where it promises not to, and keeps no client waiting for long.
+func (c *checker) admitted(n *node, q *query, kind admission.Kind, verdict admission.Verdict) {
+	if verdict == admission.Hold {
 		return
 	}
 	limit := commandMax
-	if kind == gate.Address || kind == gate.Confirmed {
+	if kind == admission.Address || kind == admission.Confirmed {
 		limit = addressMax
 	}
 	if from := max(q.taken, n.stoppedAt+lookEvery); c.f.Now-from > limit {
 		c.fail(heldAnswers, "%s has kept a client waiting since %.3f", n.addr(), from.Seconds())
 	}
-	promised := kind == gate.Confirmed || kind == gate.Address && q.stalled && c.f.Now-q.taken < catchUpMin
-	if verdict == gate.Pass && promised && n.group() == q.group && n.book.Index() < q.applied {
+	promised := kind == admission.Confirmed || kind == admission.Address && q.stalled && c.f.Now-q.taken < catchUpMin
+	if verdict == admission.Pass && promised && n.group() == q.group && n.book.Index() < q.applied {
 		c.fail(heldAnswers, "%s gives a client an address at entry %d, and another had applied %d when the client asked",
 			n.addr(), n.book.Index(), q.applied)
 	}

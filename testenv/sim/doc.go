@@ -1,6 +1,6 @@
 // Package sim runs whole fleets of sentinels and data servers in one goroutine, in virtual time, from a seed: the pure
 // parts of both as they are, on a fake network. Of the sentinels these are the log's rules, the ledger, the monitor and
-// the gate; of the servers, what decides about replication (replication.go) and saving (saving.go),
+// the admission controller; of the servers, what decides about replication (replication.go) and saving (saving.go),
 // with data that is no more than a sum. Stock sentinels are actors that follow Valkey's rules as far as others can see
 // them.
 //

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 	"valkey/sentinel/scripts"
@@ -64,8 +64,8 @@ type node struct {
 	ledAt     time.Duration // it last had a leader, or a reason to have none
 	unledAt   time.Duration // it last had no leader
 
-	gate   gate.Gate[*query]
-	gateAt time.Duration // its timer is set to
+	admitter       admission.Controller[*query]
+	admitterWakeAt time.Duration // its timer is set to
 
 	scripts   *scripts.Queue
 	pagerBack time.Duration // its notification script hangs until then
@@ -121,7 +121,7 @@ func (n *node) start() {
 		return
 	}
 	n.mon = monitor.New(c, n.World.Now)
-	n.openGate()
+	n.startAdmission()
 	n.step(monitor.SetTimings{Timings: n.fleet.timings})
 	n.restore()
 	n.Every(time.Second, func() {
@@ -302,7 +302,7 @@ func (n *node) stand() {
 	for _, m := range n.Node.Members(n.World.Now) {
 		s.Members = append(s.Members, m.ID)
 	}
-	n.gate.Stands(n.World.Now, s)
+	n.admitter.Stands(n.World.Now, s)
 	n.step(s)
 }
 
@@ -474,7 +474,7 @@ func (n *node) act(a monitor.Action) {
 		if a.Level != monitor.Debug {
 			n.World.Logf("%s %s %s", n.addr(), a.Name, a.Payload)
 		}
-		n.gate.Emitted(n.World.Now, a)
+		n.admitter.Emitted(n.World.Now, a)
 		n.check.control.foundDown(n, a)
 	case monitor.Note:
 		n.World.Logf("%s note: %s", n.addr(), a.Text)

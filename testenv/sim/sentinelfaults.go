@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"valkey/quorum/core"
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 	"valkey/sentinel/ledger"
 	"valkey/sentinel/monitor"
 )
@@ -74,11 +74,11 @@ func (f *Fleet) orderFailover(t target) {
 	f.Logf("%s is asked to fail %s over, coordinated: %t", t.n.addr(), primary, coordinated)
 	n := t.n
 	n.send(&query{
-		kind: func() gate.Kind {
-			if q, _ := n.mon.Usable(primary); gate.LacksOnlyGroup(q, n.place.Formed) {
-				return gate.Premature
+		kind: func() admission.Kind {
+			if q, _ := n.mon.Usable(primary); admission.LacksOnlyGroup(q, n.place.Formed) {
+				return admission.Premature
 			}
-			return gate.Other
+			return admission.Other
 		},
 		run: func() {
 			n.ask(func(req uint64) monitor.Event {

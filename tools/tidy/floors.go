@@ -148,7 +148,7 @@ var rooms = []room{
 		"sentinel/link", "frontend/resp", "frontend/web", "internal/sockets",
 	}},
 	{path: "sentinel/front/reload", floor: 7, may: []string{"sentinel/front"}},
-	{path: "sentinel/gate", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
+	{path: "sentinel/admission", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 	{path: "sentinel/scripts", floor: 3, may: []string{"sentinel/monitor"}, pure: true},
 
 	{path: "frontend/session", floor: 3, may: []string{"frontend/acl", "frontend/command", "frontend/resp", "configs"}},

@@ -7,43 +7,43 @@ import (
 
 	"valkey/frontend/command"
 	"valkey/frontend/session"
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 )
 
-// gatekeeper is the shell of the gate: it sorts commands into kinds, and carries out the gate's effects. The lock
+// admitter is the shell of the admission controller: it sorts commands into kinds, and carries out the admission controller's effects. The lock
 // guards it.
-type gatekeeper struct {
-	gate.Gate[*session.Client]
+type admitter struct {
+	admission.Controller[*session.Client]
 	s      *Sentinel
 	timer  *time.Timer
 	wakeAt time.Duration // the timer is set to; 0: it is not
 }
 
-// kind is what a command is to the gate.
-func (g *gatekeeper) kind(cl *session.Client, e *command.Entry[handler], args [][]byte) gate.Kind {
+// kind is what a command is to the admission controller.
+func (a *admitter) kind(cl *session.Client, e *command.Entry[handler], args [][]byte) admission.Kind {
 	switch {
 	case e == nil:
-		return gate.Other
+		return admission.Other
 	case e.Flags.Has(command.MayReplicate):
-		return gate.Write
-	case g.s.front.MustAuthenticate(cl):
-		return gate.Other
+		return admission.Write
+	case a.s.front.MustAuthenticate(cl):
+		return admission.Other
 	}
 	if asksForAddress(e) {
-		if g.s.readsConsistently(cl) && g.namesAddress(args) {
-			return gate.Confirmed
+		if a.s.readsConsistently(cl) && a.namesAddress(args) {
+			return admission.Confirmed
 		}
-		return gate.Address
+		return admission.Address
 	}
 	switch e.FullName {
 	case "info", "sentinel|local":
-		return gate.Address
+		return admission.Address
 	case "sentinel|ckquorum", "sentinel|failover", "sentinel|pause", "sentinel|resume":
-		if len(args) > 2 && g.premature(string(args[2]), e.Name != "ckquorum") {
-			return gate.Premature
+		if len(args) > 2 && a.premature(string(args[2]), e.Name != "ckquorum") {
+			return admission.Premature
 		}
 	}
-	return gate.Other
+	return admission.Other
 }
 
 // asksForAddress reports whether a command is one by which clients find their servers.
@@ -77,62 +77,62 @@ func (s *Sentinel) readsConsistently(cl *session.Client) bool {
 }
 
 // namesAddress reports whether a query is about anything that is watched.
-func (g *gatekeeper) namesAddress(args [][]byte) bool {
+func (a *admitter) namesAddress(args [][]byte) bool {
 	if len(args) < 3 {
-		return len(g.s.monitor.Names()) > 0
+		return len(a.s.monitor.Names()) > 0
 	}
-	_, watched := g.s.monitor.Address(string(args[2]))
+	_, watched := a.s.monitor.Address(string(args[2]))
 	return watched
 }
 
 // premature reports whether CKQUORUM, or a request for an entry, would be refused for want of the group alone. A
 // request needs no reports, so a leader that knows the primary is enough.
-func (g *gatekeeper) premature(name string, request bool) bool {
-	s := g.s
+func (a *admitter) premature(name string, request bool) bool {
+	s := a.s
 	if request && s.standing.InContact && s.ledger.Primary(name) != nil {
 		return false
 	}
 	q, _ := s.monitor.Usable(name)
-	return gate.LacksOnlyGroup(q, s.standing.Formed)
+	return admission.LacksOnlyGroup(q, s.standing.Formed)
 }
 
-// step carries out what the gate wants done.
-func (g *gatekeeper) step() {
-	now := g.s.now()
-	e := g.Step(now)
+// step carries out what the admission controller wants done.
+func (a *admitter) step() {
+	now := a.s.now()
+	e := a.Step(now)
 	for _, cl := range e.Release {
 		cl.Block = nil
 		cl.Link.Notify()
 	}
 	if e.Ask != 0 {
-		g.ask(e.Ask)
+		a.ask(e.Ask)
 	}
-	if e.Wake != 0 && e.Wake != g.wakeAt {
-		g.wakeAt = e.Wake
-		g.timer.Reset(e.Wake - now)
+	if e.Wake != 0 && e.Wake != a.wakeAt {
+		a.wakeAt = e.Wake
+		a.timer.Reset(e.Wake - now)
 	}
 }
 
 // wake is the timer's function.
-func (g *gatekeeper) wake() {
-	g.s.enter()
-	defer g.s.leave()
-	g.wakeAt = 0
-	if !g.s.ended {
-		g.step()
+func (a *admitter) wake() {
+	a.s.enter()
+	defer a.s.leave()
+	a.wakeAt = 0
+	if !a.s.ended {
+		a.step()
 	}
 }
 
 // ask has the group confirm that all that is agreed is applied here.
-func (g *gatekeeper) ask(question uint64) {
-	g.s.inGroup(func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, gate.ConfirmMax)
+func (a *admitter) ask(question uint64) {
+	a.s.inGroup(func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, admission.ConfirmMax)
 		defer cancel()
-		return g.s.group.Confirm(ctx)
+		return a.s.group.Confirm(ctx)
 	}, func(err error) {
-		g.Answered(g.s.now(), question, err == nil)
-		if !g.s.ended {
-			g.step()
+		a.Answered(a.s.now(), question, err == nil)
+		if !a.s.ended {
+			a.step()
 		}
 	})
 }

@@ -1,41 +1,41 @@
-package gate_test
+package admission_test
 
 import (
 	"slices"
 	"testing"
 	"time"
 
-	"valkey/sentinel/gate"
+	"valkey/sentinel/admission"
 	"valkey/sentinel/monitor"
 )
 
 const ms = time.Millisecond
 
-// bench is a shell around a gate, with a group that answers when it is told to.
+// bench is a shell around a controller, with a group that answers when it is told to.
 type bench struct {
-	gate.Gate[string]
+	admission.Controller[string]
 	now      time.Duration
 	wake     time.Duration
-	kinds    map[string]gate.Kind
+	kinds    map[string]admission.Kind
 	verdicts map[string]outcome
 	asked    []uint64
 	failing  bool // every question fails at once
 }
 
 type outcome struct {
-	verdict gate.Verdict
+	verdict admission.Verdict
 	at      time.Duration
 }
 
 // inGroup is a bench whose sentinel has been in contact with its group for long.
 func inGroup() *bench {
-	b := &bench{now: time.Minute, kinds: map[string]gate.Kind{}, verdicts: map[string]outcome{}}
+	b := &bench{now: time.Minute, kinds: map[string]admission.Kind{}, verdicts: map[string]outcome{}}
 	b.Stands(b.now, monitor.Standing{Formed: true, InContact: true})
 	b.Running(b.now)
 	return b
 }
 
-func (b *bench) send(client string, kind gate.Kind) {
+func (b *bench) send(client string, kind admission.Kind) {
 	b.kinds[client] = kind
 	b.verdicts[client] = outcome{b.Admit(b.now, client, kind), b.now}
 	b.step()
@@ -60,7 +60,7 @@ func (b *bench) answer(question uint64, confirmed bool) {
 	b.step()
 }
 
-// run lets time pass, and wakes the gate only when it has asked for that.
+// run lets time pass, and wakes the controller only when it has asked for that.
 func (b *bench) run(d time.Duration) {
 	end := b.now + d
 	for b.step(); b.wake != 0 && b.wake <= end; b.step() {
@@ -69,33 +69,33 @@ func (b *bench) run(d time.Duration) {
 	b.now = end
 }
 
-func (b *bench) want(t *testing.T, client string, v gate.Verdict, after time.Duration) {
+func (b *bench) want(t *testing.T, client string, v admission.Verdict, after time.Duration) {
 	t.Helper()
-	if got := b.verdicts[client]; got.verdict != v || v != gate.Hold && got.at != time.Minute+after {
+	if got := b.verdicts[client]; got.verdict != v || v != admission.Hold && got.at != time.Minute+after {
 		t.Fatalf("%s: verdict %d after %v, want %d after %v", client, got.verdict, got.at-time.Minute, v, after)
 	}
 }
 
 func TestReadNeedsAQuestionPutAfterIt(t *testing.T) {
 	b := inGroup()
-	b.send("first", gate.Confirmed)
-	b.send("second", gate.Confirmed)
+	b.send("first", admission.Confirmed)
+	b.send("second", admission.Confirmed)
 	b.answer(1, true)
-	b.want(t, "first", gate.Pass, 0)
-	b.want(t, "second", gate.Hold, 0)
-	b.send("first", gate.Confirmed)
+	b.want(t, "first", admission.Pass, 0)
+	b.want(t, "second", admission.Hold, 0)
+	b.send("first", admission.Confirmed)
 	b.answer(3, true)
-	b.want(t, "first", gate.Pass, 0)
-	b.want(t, "second", gate.Pass, 0)
+	b.want(t, "first", admission.Pass, 0)
+	b.want(t, "second", admission.Pass, 0)
 }
 
 func TestReadIsRefusedInTime(t *testing.T) {
 	for _, failing := range []bool{false, true} {
 		b := inGroup()
 		b.failing = failing
-		b.send("c", gate.Confirmed)
+		b.send("c", admission.Confirmed)
 		b.run(time.Hour)
-		b.want(t, "c", gate.Refuse, gate.ConfirmMax)
+		b.want(t, "c", admission.Refuse, admission.ConfirmMax)
 		if n := len(b.asked); failing != (n > 1) || n > 15 || b.wake != 0 {
 			t.Fatalf("%d questions, and a wake-up at %v", n, b.wake)
 		}
@@ -105,74 +105,74 @@ func TestReadIsRefusedInTime(t *testing.T) {
 func TestReadWaitsForAnElectionOnly(t *testing.T) {
 	b := inGroup()
 	b.Stands(b.now, monitor.Standing{Formed: true})
-	b.send("early", gate.Confirmed)
-	b.run(gate.ElectionMax)
-	b.send("late", gate.Confirmed)
+	b.send("early", admission.Confirmed)
+	b.run(admission.ElectionMax)
+	b.send("late", admission.Confirmed)
 	b.answer(1, true)
-	b.want(t, "early", gate.Pass, gate.ElectionMax)
-	b.want(t, "late", gate.Refuse, gate.ElectionMax)
+	b.want(t, "early", admission.Pass, admission.ElectionMax)
+	b.want(t, "late", admission.Refuse, admission.ElectionMax)
 }
 
 func TestAddressesWaitAfterAStall(t *testing.T) {
 	b := inGroup()
-	b.send("read", gate.Confirmed)
-	b.now += gate.StallMin + ms
+	b.send("read", admission.Confirmed)
+	b.now += admission.StallMin + ms
 	b.Running(b.now)
-	b.send("address", gate.Address)
-	b.send("ping", gate.Other)
-	b.want(t, "ping", gate.Pass, gate.StallMin+ms)
+	b.send("address", admission.Address)
+	b.send("ping", admission.Other)
+	b.want(t, "ping", admission.Pass, admission.StallMin+ms)
 	b.answer(1, true) // from before the stall
-	b.want(t, "address", gate.Hold, 0)
+	b.want(t, "address", admission.Hold, 0)
 	b.answer(2, true)
-	b.want(t, "address", gate.Pass, gate.StallMin+ms)
+	b.want(t, "address", admission.Pass, admission.StallMin+ms)
 }
 
 func TestStartHoldsAddressesOfMembersOnly(t *testing.T) {
-	for formed, after := range map[bool]time.Duration{true: gate.CatchUpMax, false: 0} {
+	for formed, after := range map[bool]time.Duration{true: admission.CatchUpMax, false: 0} {
 		b := inGroup()
 		b.Started(b.now, formed)
-		b.send("c", gate.Address)
+		b.send("c", admission.Address)
 		b.run(time.Hour)
-		b.want(t, "c", gate.Pass, after)
+		b.want(t, "c", admission.Pass, after)
 	}
 }
 
 func TestNewcomersDoNotHoldAnOperatorForEver(t *testing.T) {
 	b := inGroup()
 	b.Emitted(b.now, monitor.Emit{Name: "+sentinel"})
-	b.send("c", gate.Premature)
+	b.send("c", admission.Premature)
 	for range 10 {
 		b.run(time.Second)
 		b.Emitted(b.now, monitor.Emit{Name: "+sentinel"})
 	}
-	b.want(t, "c", gate.Pass, gate.FormingMax)
+	b.want(t, "c", admission.Pass, admission.FormingMax)
 }
 
 func TestPipelineWaitsForAGroupOnce(t *testing.T) {
 	b := inGroup()
 	b.Emitted(b.now, monitor.Emit{Name: "+sentinel"})
 	for range 100 {
-		b.send("c", gate.Premature)
-		for b.verdicts["c"].verdict == gate.Hold {
+		b.send("c", admission.Premature)
+		for b.verdicts["c"].verdict == admission.Hold {
 			b.run(b.wake - b.now)
 		}
 	}
-	b.want(t, "c", gate.Pass, gate.FormingMax)
+	b.want(t, "c", admission.Pass, admission.FormingMax)
 }
 
 func TestPause(t *testing.T) {
 	b := inGroup()
 	b.Pause(b.now, b.now+time.Second, true)
 	b.Pause(b.now, b.now+ms, false)
-	b.send("ping", gate.Other)
+	b.send("ping", admission.Other)
 	b.run(time.Second)
-	b.want(t, "ping", gate.Pass, time.Second)
+	b.want(t, "ping", admission.Pass, time.Second)
 
 	b.Pause(b.now, b.now+time.Hour, false)
-	b.send("ping", gate.Other)
-	b.want(t, "ping", gate.Pass, time.Second)
-	b.send("publish", gate.Write)
-	b.send("gone", gate.Write)
+	b.send("ping", admission.Other)
+	b.want(t, "ping", admission.Pass, time.Second)
+	b.send("publish", admission.Write)
+	b.send("gone", admission.Write)
 	b.Forget("gone")
 	b.Unpause(b.now)
 	if e := b.Step(b.now); !slices.Equal(e.Release, []string{"publish"}) {
@@ -181,12 +181,12 @@ func TestPause(t *testing.T) {
 }
 
 func TestStallHoldsAddressesAfterARemoval(t *testing.T) {
-	var g gate.Gate[int]
+	var g admission.Controller[int]
 	g.Started(ms, true)
 	g.Running(ms)
 	g.Stands(time.Minute, monitor.Standing{})
 	g.Running(time.Minute)
-	if got := g.Admit(time.Minute, 1, gate.Address); got != gate.Hold {
+	if got := g.Admit(time.Minute, 1, admission.Address); got != admission.Hold {
 		t.Errorf("the verdict is %v", got)
 	}
 }

@@ -1,4 +1,4 @@
-// Package gate decides which commands of a sentinel's clients have to wait, and for how long. It is pure: the shell
+// Package admission decides which commands of a sentinel's clients have to wait, and for how long. It is pure: the shell
 // brings the time and the group's answers, and testenv/sim runs the same rules.
 //
 // A command waits for one of four reasons, each with a limit:
@@ -14,5 +14,5 @@
 // all who come within one step share a question.
 //
 // A held command is not queued. Its client is released when something has changed, and the command goes through
-// [Gate.Admit] again.
-package gate
+// [Controller.Admit] again.
+package admission

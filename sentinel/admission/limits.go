@@ -1,9 +1,9 @@
-package gate
+package admission
 
 import "time"
 
 const (
-	// RunEvery is how often the shell must call [Gate.Running].
+	// RunEvery is how often the shell must call [Controller.Running].
 	RunEvery = 100 * time.Millisecond
 	// StallMin is the gap between two such calls from which the process has stood still, and may have missed entries.
 	StallMin = 250 * time.Millisecond
