@@ -48,15 +48,15 @@ func readHeap() heapReading {
 	return heapReading{s[0].Value.Uint64() + s[1].Value.Uint64() + s[2].Value.Uint64(), s[3].Value.Uint64()}
 }
 
-// trimmer decides when the heap is trimmed: never while it is being reused.
-type trimmer struct {
+// trimPolicy decides when the heap is trimmed: never while it is being reused.
+type trimPolicy struct {
 	trimmed   uint64 // held after the last trim, or the least since
 	allocated uint64 // at the last reading
 	quiet     int    // periods in a row
 }
 
 // due takes the reading at the end of a period.
-func (t *trimmer) due(r heapReading) bool {
+func (t *trimPolicy) due(r heapReading) bool {
 	t.quiet++
 	if r.allocated-t.allocated > r.held/quietParts {
 		t.quiet = 0
@@ -66,7 +66,7 @@ func (t *trimmer) due(r heapReading) bool {
 }
 
 // done takes the reading after a trim.
-func (t *trimmer) done(r heapReading) { *t = trimmer{trimmed: r.held, allocated: r.allocated} }
+func (t *trimPolicy) done(r heapReading) { *t = trimPolicy{trimmed: r.held, allocated: r.allocated} }
 
 // leavers decides when the heap is trimmed for what clients have let go.
 type leavers struct {
@@ -88,45 +88,45 @@ func (l *leavers) due(now clock.Instant, clients, maxmemory int) bool {
 	return true
 }
 
-// heapKeeper trims the heap when that is due. The server's tick asks it: a timer of its own would be much of an idle
+// heapTrimmer trims the heap when that is due. The server's tick asks it: a timer of its own would be much of an idle
 // server's cost.
-type heapKeeper struct {
+type heapTrimmer struct {
 	headroom shell.Headroom
 	trimming atomic.Bool // meanwhile the fields below are the trimming goroutine's
-	trimmer  trimmer
+	policy   trimPolicy
 	next     clock.Instant // of the next reading
 	leavers  leavers
 }
 
 // tend runs under the engine lock.
-func (k *heapKeeper) tend(now clock.Instant) {
-	if k.trimming.Load() || now < k.next {
+func (h *heapTrimmer) tend(now clock.Instant) {
+	if h.trimming.Load() || now < h.next {
 		return
 	}
-	k.next = now.Add(heapPeriod)
-	if !k.headroom.Age() && !k.trimmer.due(readHeap()) {
+	h.next = now.Add(heapPeriod)
+	if !h.headroom.Age() && !h.policy.due(readHeap()) {
 		return
 	}
-	k.trim()
+	h.trim()
 }
 
 // follow trims the heap once the clients' bytes outside the arena have fallen far below their peak. It runs after a
 // batch, under the engine lock.
-func (k *heapKeeper) follow(now clock.Instant, clients, maxmemory int) {
-	if !k.trimming.Load() && k.leavers.due(now, clients, maxmemory) && readHeap().held > trimLive {
-		k.trim()
+func (h *heapTrimmer) follow(now clock.Instant, clients, maxmemory int) {
+	if !h.trimming.Load() && h.leavers.due(now, clients, maxmemory) && readHeap().held > trimLive {
+		h.trim()
 	}
 }
 
-func (k *heapKeeper) trim() {
-	k.trimming.Store(true)
+func (h *heapTrimmer) trim() {
+	h.trimming.Store(true)
 	go func() { // ends by itself
-		defer k.trimming.Store(false)
+		defer h.trimming.Store(false)
 		began := time.Now()
 		debug.FreeOSMemory()
-		k.trimmer.done(readHeap())
+		h.policy.done(readHeap())
 		now, took := clock.Now(), time.Since(began)
-		k.next = now.Add(max(heapPeriod, trimRest*took))
-		k.leavers.rested = now.Add(leftRest * took)
+		h.next = now.Add(max(heapPeriod, trimRest*took))
+		h.leavers.rested = now.Add(leftRest * took)
 	}()
 }

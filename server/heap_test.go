@@ -19,7 +19,7 @@ func TestHeapIsTrimmedWhenQuiet(t *testing.T) {
 		{"a big reply is still unread", big, big, 0, []int{3, 13, 23}},
 		{"big replies go on", big, base, big / 2, nil},
 	} {
-		var trim trimmer
+		var trim trimPolicy
 		trim.done(heapReading{held: base})
 		r, got := heapReading{held: c.held}, []int(nil)
 		for period := 1; period < 30; period++ {

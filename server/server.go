@@ -94,7 +94,7 @@ type Server struct {
 	stop    context.CancelFunc
 	ready   chan struct{} // closed when the data is loaded
 	ballast []byte        // see collectorFloor
-	heap    heapKeeper
+	heap    heapTrimmer
 }
 
 // New makes a server out of a configuration: everything but listening.
@@ -338,7 +338,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	go s.onSignals(ctx, shell.CatchSignals()) // ends with ctx
 	go s.onCrashSignals(ctx)                  // likewise
 	paceCollector()
-	s.heap.trimmer.done(readHeap())
+	s.heap.policy.done(readHeap())
 	return s.run(ctx)
 }
 

@@ -40,7 +40,7 @@ func ConfigureUsers(f *session.Front) error {
 			c.Warnings = append(c.Warnings, u.Place.String()+": "+w)
 		}
 	}
-	c.UserLines = func() []string { return new(UsersKeeper).lines(f) }
+	c.UserLines = func() []string { return new(UsersSaver).lines(f) }
 	if c.Aclfile != "" {
 		warnings, err := readUsers(f)
 		if err != nil {
@@ -96,8 +96,8 @@ func overruledPassword(f *session.Front) string {
 	return ""
 }
 
-// UsersKeeper writes users where the next start reads them. The zero value is ready for use.
-type UsersKeeper struct {
+// UsersSaver writes users where the next start reads them. The zero value is ready for use.
+type UsersSaver struct {
 	// PasswordSet says that the requirepass of the configuration file may be out of date.
 	PasswordSet bool
 
@@ -106,8 +106,8 @@ type UsersKeeper struct {
 
 var errNoUsersFile = errors.New("the server has neither an aclfile nor a configuration file")
 
-// Keep writes the ACL file, or else the users of the configuration file, in which nothing else changes.
-func (k *UsersKeeper) Keep(f *session.Front) error {
+// Save writes the ACL file, or else the users of the configuration file, in which nothing else changes.
+func (u *UsersSaver) Save(f *session.Front) error {
 	c := f.Config
 	switch {
 	case c.Aclfile != "":
@@ -115,7 +115,7 @@ func (k *UsersKeeper) Keep(f *session.Front) error {
 	case c.File == "":
 		return errNoUsersFile
 	}
-	if err := configs.RewriteUsers(vfs.OS{}, c.File, k.lines(f)); err != nil {
+	if err := configs.RewriteUsers(vfs.OS{}, c.File, u.lines(f)); err != nil {
 		return fmt.Errorf("cannot write %s: %s", c.File, configs.Strerror(err))
 	}
 	return nil
@@ -123,23 +123,23 @@ func (k *UsersKeeper) Keep(f *session.Front) error {
 
 // lines are the roles and users as a configuration file has them: none if they have a separate file. A default user who
 // follows from requirepass gets no line, which would override a later edit of that directive.
-func (k *UsersKeeper) lines(f *session.Front) (lines []string) {
+func (u *UsersSaver) lines(f *session.Front) (lines []string) {
 	if f.Config.Aclfile != "" {
 		return nil
 	}
-	implied := f.Users.DefaultIsPlain(f.Config.Requirepass) && !f.Config.NeedsDefaultUser() && !k.PasswordSet
+	implied := f.Users.DefaultIsPlain(f.Config.Requirepass) && !f.Config.NeedsDefaultUser() && !u.PasswordSet
 	quoted := make(map[string]string, f.Users.Len())
 	for _, line := range f.Users.Lines() {
 		if implied && strings.HasPrefix(line, "user "+acl.DefaultUser+" ") {
 			continue
 		}
-		text, known := k.quoted[line]
+		text, known := u.quoted[line]
 		if !known {
 			text = quoteWords(line)
 		}
 		lines, quoted[line] = append(lines, text), text
 	}
-	k.quoted = quoted
+	u.quoted = quoted
 	return lines
 }
 

@@ -63,7 +63,7 @@ func (s *session) tickStuck() {
 		f.stuckSince = 0
 	case f.stuckSince == 0:
 		f.stuckSince = now
-	case now-f.stuckSince >= s.loop.keeper.port.options.Wait:
+	case now-f.stuckSince >= s.loop.dispatcher.port.options.Wait:
 		s.abandon(errStuck)
 	}
 }

@@ -22,7 +22,7 @@ type route struct {
 	ctx     context.Context // ends when another route takes its place
 	end     context.CancelFunc
 
-	support       atomic.Pointer[support]   // It is nil until a keeper has asked the primary.
+	support       atomic.Pointer[support]   // It is nil until a dispatcher has asked the primary.
 	refusedLinkAt atomic.Pointer[time.Time] // It is nil unless the primary has refused a link.
 }
 

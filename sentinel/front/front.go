@@ -54,16 +54,16 @@ type Options struct {
 
 // port is a running front port.
 type port struct {
-	options   Options
-	follower  *follower
-	relays    []*relay
-	turn      atomic.Uint64 // picks the next relay
-	keeper    *keeper       // It is nil unless sessions are kept.
-	stats     *stats
-	lingering atomic.Int64 // This many were turned away and are not closed yet.
-	refusals  zerolog.Logger
-	running   sync.WaitGroup
-	stopping  atomic.Bool // A drain has begun, and no other process has taken the listeners.
+	options    Options
+	follower   *follower
+	relays     []*relay
+	turn       atomic.Uint64 // picks the next relay
+	dispatcher *dispatcher   // It is nil unless sessions are kept.
+	stats      *stats
+	lingering  atomic.Int64 // This many were turned away and are not closed yet.
+	refusals   zerolog.Logger
+	running    sync.WaitGroup
+	stopping   atomic.Bool // A drain has begun, and no other process has taken the listeners.
 }
 
 // coveredWait is Options.Wait for a session with receipts, which by default outlasts the detection of a crash.
@@ -101,12 +101,12 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	})
 	if o.KeepSessions {
 		var err error
-		if f.keeper, err = newKeeper(ctx, f); err != nil {
+		if f.dispatcher, err = newDispatcher(ctx, f); err != nil {
 			f.follower.links.Close()
 			return err
 		}
-		defer f.keeper.close()
-		f.keeper.start()
+		defer f.dispatcher.close()
+		f.dispatcher.start()
 	}
 	// Each of these ends with ctx.
 	f.running.Go(func() { f.follower.run(ctx) })
@@ -137,8 +137,8 @@ func (f *port) wakeLoops() {
 	for _, r := range f.relays {
 		r.wake()
 	}
-	if f.keeper != nil {
-		f.keeper.wake()
+	if f.dispatcher != nil {
+		f.dispatcher.wake()
 	}
 }
 
@@ -161,9 +161,9 @@ func (f *port) accept(ctx context.Context, l net.Listener) {
 	}
 }
 
-// admit hands a client to the keeper, or with its connection to the primary to a relay, or turns it away.
+// admit hands a client to the dispatcher, or with its connection to the primary to a relay, or turns it away.
 func (f *port) admit(ctx context.Context, client net.Conn) {
-	if f.keeper != nil && f.keeper.admit(client) {
+	if f.dispatcher != nil && f.dispatcher.admit(client) {
 		return
 	}
 	var server net.Conn

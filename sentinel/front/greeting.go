@@ -40,7 +40,7 @@ func (s *session) newHandshake(hasTerms bool) handshake {
 		h.unsent = resp.AppendCommand(nil, keep.Command, keep.Version, word)
 		return h
 	}
-	terms := keep.Terms{WaitMs: s.loop.keeper.port.coveredWait().Milliseconds(), Sent: s.doubtful}
+	terms := keep.Terms{WaitMs: s.loop.dispatcher.port.coveredWait().Milliseconds(), Sent: s.doubtful}
 	if r := s.search.recovery; r != nil {
 		question := r.question
 		if question.WaitMs > 0 {

@@ -19,20 +19,20 @@ import (
 // This file has what waits for a server, and so runs beside the loops.
 
 // connect runs a dial on a goroutine, and then gives its outcome to a loop. Every dial ends with its route.
-func (k *keeper) connect(l *loop, dial func() (*wire, error), done func(*wire, error)) {
-	if k.ctx.Err() != nil { // The loop is closing its sessions.
+func (d *dispatcher) connect(l *loop, dial func() (*wire, error), done func(*wire, error)) {
+	if d.ctx.Err() != nil { // The loop is closing its sessions.
 		return
 	}
-	k.port.running.Go(func() {
+	d.port.running.Go(func() {
 		w, err := dial()
-		if !l.post(k.ctx, func() { done(w, err) }) && err == nil {
+		if !l.post(d.ctx, func() { done(w, err) }) && err == nil {
 			w.drop()
 		}
 	})
 }
 
 // dialWire connects to a route's primary, and has greet talk to it unless that is nil. limit is for the dial itself.
-func (k *keeper) dialWire(
+func (d *dispatcher) dialWire(
 	r *route, from entry, config *tls.Config, limit time.Duration, greet func(io.ReadWriter) error,
 ) (*wire, error) {
 	plain, err := dial(r, from, limit)
@@ -41,7 +41,7 @@ func (k *keeper) dialWire(
 	}
 	defer plain.Close()
 	spare := context.AfterFunc(r.ctx, func() { _ = plain.Close() }) // That ends any wait.
-	conn, err := k.introduce(plain, config, greet)
+	conn, err := d.introduce(plain, config, greet)
 	switch {
 	case !spare():
 		return nil, r.ctx.Err()
@@ -51,8 +51,8 @@ func (k *keeper) dialWire(
 	return newWire(conn)
 }
 
-func (k *keeper) introduce(conn net.Conn, config *tls.Config, greet func(io.ReadWriter) error) (net.Conn, error) {
-	err := conn.SetDeadline(time.Now().Add(k.port.options.Wait))
+func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.ReadWriter) error) (net.Conn, error) {
+	err := conn.SetDeadline(time.Now().Add(d.port.options.Wait))
 	if err == nil && config != nil {
 		t := secured(conn, tls.Client, config)
 		conn, err = t, t.Handshake()
@@ -64,15 +64,15 @@ func (k *keeper) introduce(conn net.Conn, config *tls.Config, greet func(io.Read
 }
 
 // dialLink makes a link. It returns errNoLinks for a server that knows none, and notes that in the route.
-func (k *keeper) dialLink(r *route, key linkKey, limit time.Duration) (*wire, error) {
-	return k.dialWire(r, key.entry, key.config, limit, func(server io.ReadWriter) error {
+func (d *dispatcher) dialLink(r *route, key linkKey, limit time.Duration) (*wire, error) {
+	return d.dialWire(r, key.entry, key.config, limit, func(server io.ReadWriter) error {
 		answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(key.number)))
 		if err != nil {
 			return err
 		}
 		if text, accepted := strings.CutPrefix(answer, keep.LinkOK); accepted {
 			loops, _ := strconv.Atoi(strings.TrimSpace(text)) // Garbage counts as one loop.
-			k.serverLoops.Store(int32(min(max(loops, 1), linksMax)))
+			d.serverLoops.Store(int32(min(max(loops, 1), linksMax)))
 			return nil
 		}
 		if err = refusalOf(answer); errors.Is(err, errNoSessions) {
@@ -90,11 +90,11 @@ func (r *route) takesLinks() bool {
 }
 
 // askForSessions returns nil if a route's primary keeps sessions, and errNoSessions if it keeps none.
-func (k *keeper) askForSessions(r *route, from entry, limit time.Duration) error {
-	config := k.certificates.toServer(true)
-	w, err := k.dialLink(r, linkKey{entry: from, config: config}, limit)
+func (d *dispatcher) askForSessions(r *route, from entry, limit time.Duration) error {
+	config := d.certificates.toServer(true)
+	w, err := d.dialLink(r, linkKey{entry: from, config: config}, limit)
 	if errors.Is(err, errNoLinks) {
-		w, err = k.dialWire(r, from, config, limit, func(server io.ReadWriter) error {
+		w, err = d.dialWire(r, from, config, limit, func(server io.ReadWriter) error {
 			answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.New))
 			if err != nil || answer == keep.OK {
 				return err

@@ -30,7 +30,7 @@ func (s *session) isAtRest(flags keep.Flags) bool {
 // abandon ends a session that has no way to go on. Only a new client can be told why: any other would take the error
 // for a reply.
 func (s *session) abandon(why error) {
-	port := s.loop.keeper.port
+	port := s.loop.dispatcher.port
 	if !s.isCounted {
 		s.client.write(port.refusal(s.address.String(), why))
 	} else {
@@ -49,7 +49,7 @@ func (s *session) finish() {
 	if s.phase >= closing {
 		return
 	}
-	stats := s.loop.keeper.port.stats
+	stats := s.loop.dispatcher.port.stats
 	if s.phase == live {
 		s.deliverHeld(s.held.Unread())
 		if point := &s.frames.Checkpoint; point.Receipts > 0 || point.Taken != s.sent || point.Flags.Has(keep.Waits) {
@@ -98,16 +98,16 @@ func (s *session) close() {
 	s.client.drop()
 	s.account()
 	s.phase = closed
-	s.loop.keeper.port.stats.clients.Add(-1)
+	s.loop.dispatcher.port.stats.clients.Add(-1)
 }
 
 // drainPlan is the time over which a loop ends its sessions.
 type drainPlan struct{ began, over time.Duration }
 
 // drain is called once, when a drain begins. Each session then ends between two requests, from a moment of its own on.
-func (k *keeper) drain(over time.Duration) {
-	for _, l := range k.loops {
-		l.post(k.ctx, func() {
+func (d *dispatcher) drain(over time.Duration) {
+	for _, l := range d.loops {
+		l.post(d.ctx, func() {
 			l.drain = &drainPlan{began: l.now, over: over}
 			for s := range l.sessions() {
 				l.drain.schedule(s)

@@ -102,8 +102,8 @@ func (f *port) beginDrain() {
 		r.drain.Store(d)
 		r.wake()
 	}
-	if f.keeper != nil {
-		f.keeper.drain(over)
+	if f.dispatcher != nil {
+		f.dispatcher.drain(over)
 	}
 }
 

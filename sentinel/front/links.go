@@ -23,7 +23,7 @@ type links struct {
 // carry returns a way to the primary for a session: a stream of a link, unless the server knows none.
 func (all *links) carry(s *session, takesLinks bool) carrier {
 	l := all.loop
-	config := l.keeper.certificates.toServer(s.entry.certified)
+	config := l.dispatcher.certificates.toServer(s.entry.certified)
 	if !takesLinks {
 		return newOwnLink(s, config)
 	}
@@ -42,10 +42,10 @@ func (all *links) carry(s *session, takesLinks bool) carrier {
 
 // nextNumber deals sessions out to so many links that the front port's loops together feed each of the server's.
 func (all *links) nextNumber() uint32 {
-	k := all.loop.keeper
-	each := (int(k.serverLoops.Load()) + len(k.loops) - 1) / len(k.loops)
+	d := all.loop.dispatcher
+	each := (int(d.serverLoops.Load()) + len(d.loops) - 1) / len(d.loops)
 	all.turn = (all.turn + 1) % max(each, 1)
-	return k.firstNumber + uint32(all.loop.index+all.turn*len(k.loops))
+	return d.firstNumber + uint32(all.loop.index+all.turn*len(d.loops))
 }
 
 func (all *links) retireAll() {

@@ -16,9 +16,9 @@ import (
 // once, and then writes to each link once. Only post and wake may be called by other goroutines.
 type loop struct {
 	poller
-	keeper *keeper
-	index  int
-	jobs   chan func()
+	dispatcher *dispatcher
+	index      int
+	jobs       chan func()
 
 	route   *route
 	started time.Time
@@ -40,14 +40,14 @@ type loop struct {
 	records  []byte // TLS seals into it.
 }
 
-func newLoop(k *keeper, index int) (*loop, error) {
+func newLoop(d *dispatcher, index int) (*loop, error) {
 	p, err := newPoller()
 	if err != nil {
 		return nil, err
 	}
 	l := &loop{
-		poller: p, keeper: k, index: index, jobs: make(chan func(), handedMax), input: make([]byte, readMax),
-		route: k.port.follower.route.Load(), started: time.Now(),
+		poller: p, dispatcher: d, index: index, jobs: make(chan func(), handedMax), input: make([]byte, readMax),
+		route: d.port.follower.route.Load(), started: time.Now(),
 	}
 	l.links, l.mover = links{loop: l, open: map[linkKey]*sharedLink{}}, mover{loop: l}
 	return l, nil
@@ -172,7 +172,7 @@ func (l *loop) sessions() iter.Seq[*session] {
 
 // followRoute turns to the route that has replaced the loop's, if one has.
 func (l *loop) followRoute() {
-	next := l.keeper.port.follower.route.Load()
+	next := l.dispatcher.port.follower.route.Load()
 	if next == l.route {
 		return
 	}

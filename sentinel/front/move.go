@@ -63,7 +63,7 @@ func (s *session) move() {
 		s.search.recovery = s.newRecovery(isIdle)
 	}
 	s.rewind()
-	s.loop.keeper.port.stats.detached.Add(1)
+	s.loop.dispatcher.port.stats.detached.Add(1)
 	if !isIdle || point.Flags.Has(keep.Caches) || s.isBusy() {
 		s.search.waitsSince = s.loop.now
 	}
@@ -79,7 +79,7 @@ func (s *session) move() {
 func (s *session) lose() {
 	switch {
 	case s.frames.Ticket == keep.Ticket{}:
-		s.loop.keeper.port.stats.closed.Add(1)
+		s.loop.dispatcher.port.stats.closed.Add(1)
 		s.finish()
 	case s.frames.Checkpoint.Flags.Has(keep.Covered):
 		s.abandon(errTooLarge)

@@ -15,8 +15,8 @@ type ownLink struct {
 
 func newOwnLink(s *session, config *tls.Config) *ownLink {
 	o := &ownLink{session: s}
-	k, via, from := s.loop.keeper, s.loop.route, s.entry
-	k.connect(s.loop, func() (*wire, error) { return k.dialWire(via, from, config, dialMax, nil) }, o.connected)
+	d, via, from := s.loop.dispatcher, s.loop.route, s.entry
+	d.connect(s.loop, func() (*wire, error) { return d.dialWire(via, from, config, dialMax, nil) }, o.connected)
 	return o
 }
 

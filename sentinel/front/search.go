@@ -40,7 +40,7 @@ func (s *session) isBusy() bool { return s.requests.Unread() > 0 || !s.isCounted
 
 // wait is how long a session that is looking for a server may keep its client waiting.
 func (s *session) wait() time.Duration {
-	port := s.loop.keeper.port
+	port := s.loop.dispatcher.port
 	if s.search.recovery != nil {
 		return port.coveredWait()
 	}
@@ -99,7 +99,7 @@ func (s *session) endTry() {
 
 // arrive makes a session live that its server has accepted, and gives the client the first replies.
 func (s *session) arrive(replies []byte) {
-	l, stats := s.loop, s.loop.keeper.port.stats
+	l, stats := s.loop, s.loop.dispatcher.port.stats
 	h, r := &s.search.handshake, s.search.recovery
 	l.mover.trouble = nil
 	s.release(s.frames.Ticket)
@@ -182,7 +182,7 @@ func (s *session) fail(why error) {
 
 // tickSearch ends a handshake, a rest or the whole search when its time is over.
 func (s *session) tickSearch() {
-	l, search, o := s.loop, s.search, &s.loop.keeper.port.options
+	l, search, o := s.loop, s.search, &s.loop.dispatcher.port.options
 	if s.phase == greeting {
 		if l.now < search.due {
 			return

@@ -256,7 +256,7 @@ func (s *session) settle() {
 		return
 	}
 	if s.client.failed {
-		s.closeWithin(s.loop.keeper.port.options.Wait) // Its last requests may never be taken.
+		s.closeWithin(s.loop.dispatcher.port.options.Wait) // Its last requests may never be taken.
 	}
 	s.paused = s.paused && !s.wantsInput()
 	s.client.watch(!s.ended && !s.paused)

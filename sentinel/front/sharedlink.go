@@ -29,7 +29,7 @@ type sharedLink struct {
 func newSharedLink(l *loop, key linkKey) *sharedLink {
 	k := &sharedLink{loop: l, key: key, streams: map[uint32]*stream{}, window: mux.WindowFor(0)}
 	via := l.route
-	l.keeper.connect(l, func() (*wire, error) { return l.keeper.dialLink(via, key, dialMax) }, k.connected)
+	l.dispatcher.connect(l, func() (*wire, error) { return l.dispatcher.dialLink(via, key, dialMax) }, k.connected)
 	return k
 }
 
@@ -43,7 +43,7 @@ func (k *sharedLink) connected(w *wire, err error) {
 		k.wire, k.window = w, mux.WindowFor(sockets.RoundTrip(w.fd))
 		sockets.LimitUnsent(w.fd, mux.UnsentMax)
 		k.loop.add(w, k)
-		k.loop.keeper.port.stats.links.Add(1)
+		k.loop.dispatcher.port.stats.links.Add(1)
 		k.loop.links.queue(k)
 	}
 }
@@ -149,7 +149,7 @@ func (k *sharedLink) fail(why error) {
 func (k *sharedLink) close() {
 	if !k.isClosed && k.wire != nil {
 		k.wire.drop()
-		k.loop.keeper.port.stats.links.Add(-1)
+		k.loop.dispatcher.port.stats.links.Add(-1)
 	}
 	k.isClosed = true
 }

@@ -33,7 +33,7 @@ type watch struct {
 	judge        *verdict.Judge
 	driver       *failover.Driver
 	corrector    *failover.Corrector
-	keeper       *failover.Keeper
+	setUpdater   *failover.SetUpdater
 	diagnosis    *diagnosis
 }
 
@@ -54,7 +54,7 @@ func newWatch(s Settings, r *registry, c *census, crashes *failover.Crashes, pac
 	}
 	w.driver = &failover.Driver{Judge: w.judge, Rehearsal: w.rehearsal, Crashes: crashes}
 	w.corrector = &failover.Corrector{Judge: w.judge}
-	w.keeper = &failover.Keeper{Judge: w.judge, Driver: w.driver, Corrector: w.corrector}
+	w.setUpdater = &failover.SetUpdater{Judge: w.judge, Driver: w.driver, Corrector: w.corrector}
 	w.diagnosis = &diagnosis{
 		fleet: f, owner: w.owner, rehearsal: w.rehearsal, outsiders: w.outsiders, chooser: w.chooser, pauses: w.pauses,
 		registration: w.registration, census: c,
@@ -91,7 +91,7 @@ func (w *watch) run() {
 	w.rehearsal.Answer()
 	w.judge.Propose()
 	w.driver.Run()
-	w.keeper.Run()
+	w.setUpdater.Run()
 	if f.AgreedLevel < ledger.LevelStrict && w.owner.Active {
 		w.registration.registry.upgradeTo(ledger.LevelStrict)
 	}

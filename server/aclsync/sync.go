@@ -38,7 +38,7 @@ type Sync struct {
 
 	unsaved     bool
 	saveFailure string // as last logged
-	keeper      shell.UsersKeeper
+	saver       shell.UsersSaver
 
 	wanted  string        // the users that the primary has sent last; empty for none
 	differs []string      // why this server's are not those, as last logged
@@ -121,7 +121,7 @@ func refuseOnReplica(c *engine.Call) engine.Verdict {
 // brought into line with the default user.
 func (s *Sync) SetPassword() error {
 	users, password := s.Engine.Front.Users, s.Config.Requirepass
-	s.keeper.PasswordSet = true
+	s.saver.PasswordSet = true
 	if !s.Config.ReplicateAcl || !s.isReplica() {
 		users.SetPassword(password)
 		return nil
@@ -176,7 +176,7 @@ func (s *Sync) save() {
 		return
 	}
 	failure := ""
-	if err := s.keeper.Keep(&s.Engine.Front); err != nil {
+	if err := s.saver.Save(&s.Engine.Front); err != nil {
 		failure = err.Error()
 	}
 	if failure != "" && failure != s.saveFailure {

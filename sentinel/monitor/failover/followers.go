@@ -69,7 +69,7 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 		unfinished = unfinished || d.Stage(s.Server) != Done && !s.Gone()
 		hasTurn := running < f.Config.ParallelSyncs || f.Same(s.Addr, fo.From) || timedOut
 		waiting := d.Stage(s.Server) == Untold && !s.Gone() && s.Identified()
-		gathered := d.Judge.Owner.Taken() && s.OrderedAt >= d.Judge.Owner.ChangedAt && s.OrderedAt != 0 // by the Keeper
+		gathered := d.Judge.Owner.Taken() && s.OrderedAt >= d.Judge.Owner.ChangedAt && s.OrderedAt != 0 // by the SetUpdater
 		if waiting && (gathered || hasTurn && order(s.Server, &p.Addr, fo.Epoch, nil)) {
 			d.advance(s, Sent, map[bool]string{false: "+slave-reconf-sent", true: "+slave-reconf-sent-be"}[timedOut])
 			running++

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// keeper starts the sessions of a front port with Options.KeepSessions, and deals them out to its loops.
-type keeper struct {
+// dispatcher starts the sessions of a front port with Options.KeepSessions, and deals them out to its loops.
+type dispatcher struct {
 	port         *port
 	ctx          context.Context // It ends with the front port.
 	certificates certificates
@@ -27,37 +27,37 @@ type keeper struct {
 	serverLoops atomic.Int32 // The last server that has accepted a link has so many event loops.
 }
 
-func newKeeper(ctx context.Context, f *port) (*keeper, error) {
-	k := &keeper{port: f, ctx: ctx, firstNumber: rand.Uint32N(1 << 30)}
-	k.certificates.renew(&f.options)
+func newDispatcher(ctx context.Context, f *port) (*dispatcher, error) {
+	d := &dispatcher{port: f, ctx: ctx, firstNumber: rand.Uint32N(1 << 30)}
+	d.certificates.renew(&f.options)
 	for i := range f.options.Threads {
-		l, err := newLoop(k, i)
+		l, err := newLoop(d, i)
 		if err != nil {
-			k.close()
+			d.close()
 			return nil, err
 		}
-		k.loops = append(k.loops, l)
+		d.loops = append(d.loops, l)
 	}
-	return k, nil
+	return d, nil
 }
 
-// start runs the keeper's goroutines, which end with its context and a call of wake.
-func (k *keeper) start() {
-	k.port.running.Go(func() { k.certificates.follow(k.ctx, &k.port.options) })
-	for _, l := range k.loops {
-		k.port.running.Go(func() { l.run(k.ctx) })
+// start runs the dispatcher's goroutines, which end with its context and a call of wake.
+func (d *dispatcher) start() {
+	d.port.running.Go(func() { d.certificates.follow(d.ctx, &d.port.options) })
+	for _, l := range d.loops {
+		d.port.running.Go(func() { l.run(d.ctx) })
 	}
 }
 
-func (k *keeper) wake() {
-	for _, l := range k.loops {
+func (d *dispatcher) wake() {
+	for _, l := range d.loops {
 		l.wake()
 	}
 }
 
 // close ends all sessions, once the front port's goroutines have returned.
-func (k *keeper) close() {
-	for _, l := range k.loops {
+func (d *dispatcher) close() {
+	for _, l := range d.loops {
 		l.close()
 	}
 }
@@ -70,26 +70,26 @@ type support struct {
 
 // admit starts a session for a client. It reports false, and leaves the connection untouched, if the primary keeps no
 // sessions.
-func (k *keeper) admit(client net.Conn) (taken bool) {
+func (d *dispatcher) admit(client net.Conn) (taken bool) {
 	s := &session{address: addressOf(client.RemoteAddr()), entry: entryOf(client)}
 	began := time.Now()
-	err := k.port.reach(k.ctx, func(r *route, limit time.Duration) error { return k.probe(r, s.entry, limit) })
+	err := d.port.reach(d.ctx, func(r *route, limit time.Duration) error { return d.probe(r, s.entry, limit) })
 	if errors.Is(err, errNoSessions) {
 		return false
 	}
 	waited := time.Since(began)
-	client, failure := k.secure(client, &s.entry)
+	client, failure := d.secure(client, &s.entry)
 	if err = cmp.Or(failure, err); err == nil {
 		s.client, err = newWire(client)
 	}
 	if err != nil {
-		k.port.stats.clients.Add(-1)
-		k.port.turnAway(client, err)
+		d.port.stats.clients.Add(-1)
+		d.port.turnAway(client, err)
 		return true
 	}
-	s.loop = k.loops[k.turn.Add(1)%uint64(len(k.loops))]
-	if !s.loop.post(k.ctx, func() { s.begin(waited) }) {
-		k.port.stats.clients.Add(-1)
+	s.loop = d.loops[d.turn.Add(1)%uint64(len(d.loops))]
+	if !s.loop.post(d.ctx, func() { s.begin(waited) }) {
+		d.port.stats.clients.Add(-1)
 		s.client.drop()
 	}
 	return true
@@ -97,10 +97,10 @@ func (k *keeper) admit(client net.Conn) (taken bool) {
 
 // probe returns errNoSessions for a primary that keeps none. That has to be known before the client's TLS begins, as
 // such a server gets it unopened.
-func (k *keeper) probe(r *route, from entry, limit time.Duration) error {
+func (d *dispatcher) probe(r *route, from entry, limit time.Duration) error {
 	known := r.support.Load()
 	if known == nil || !known.keeps && time.Since(known.askedAt) > probeEvery {
-		err := k.askForSessions(r, from, limit)
+		err := d.askForSessions(r, from, limit)
 		if err != nil && !errors.Is(err, errNoSessions) {
 			return err
 		}
@@ -110,8 +110,8 @@ func (k *keeper) probe(r *route, from entry, limit time.Duration) error {
 	if known.keeps {
 		return nil
 	}
-	k.warnOfOlder.Do(func() {
-		k.port.options.Log.Warn().Str("primary", r.primary).
+	d.warnOfOlder.Do(func() {
+		d.port.options.Log.Warn().Str("primary", r.primary).
 			Msg("The primary keeps no sessions, as it is Valkey or an earlier release; a failover closes its connections")
 	})
 	return errNoSessions
@@ -119,12 +119,12 @@ func (k *keeper) probe(r *route, from entry, limit time.Duration) error {
 
 // secure ends the client's TLS here, if there is any, and notes in its entry whether it has shown a valid certificate.
 // It returns the connection on which the client can be told of an error.
-func (k *keeper) secure(client net.Conn, e *entry) (net.Conn, error) {
-	config := k.certificates.toClient()
+func (d *dispatcher) secure(client net.Conn, e *entry) (net.Conn, error) {
+	config := d.certificates.toClient()
 	if config == nil {
 		return client, nil
 	}
-	ctx, stop := context.WithTimeout(k.ctx, handshakeMax)
+	ctx, stop := context.WithTimeout(d.ctx, handshakeMax)
 	defer stop()
 	conn := secured(client, tls.Server, config)
 	if err := conn.HandshakeContext(ctx); err != nil {

@@ -26,12 +26,12 @@ const (
 	answerKept      = time.Minute // for which a silent sentinel is taken to give clients the address of its last hello
 )
 
-// Keeper carries out what the owner of the in-sync set finds due: it proposes claims and sets, takes them to the
+// SetUpdater carries out what the owner of the in-sync set finds due: it proposes claims and sets, takes them to the
 // servers, and has the members follow the set's primary.
 //
 // Claims and sets are sent without the group's confirmation: a server judges them by their number, so a late one is
 // harmless.
-type Keeper struct {
+type SetUpdater struct {
 	Judge     *verdict.Judge
 	Driver    *Driver
 	Corrector *Corrector
@@ -41,34 +41,34 @@ type Keeper struct {
 }
 
 // Run does what is due. It does nothing for a fleet without strict servers.
-func (k *Keeper) Run() {
-	j, o := k.Judge, k.Judge.Owner
+func (u *SetUpdater) Run() {
+	j, o := u.Judge, u.Judge.Owner
 	f := j.Fleet
 	if !o.Active {
 		return
 	}
 	f.Timer.At(env.Beat(f.Now, reportPeriod))
-	k.hurry()
+	u.hurry()
 	acts := f.Agreed != nil && f.Standing.InContact
 	for n := range o.Servers {
 		s := &o.Servers[n]
-		order := k.question(s)
+		order := u.question(s)
 		if acts {
-			order = k.orderFor(s)
+			order = u.orderFor(s)
 		}
-		o.Observed(s).Instruct(order, k.period(s))
+		o.Observed(s).Instruct(order, u.period(s))
 	}
 	if !acts {
 		return
 	}
 	r := o.Due(j.Outsiders.Rival().Kind == warning.GroupFirst)
-	if k.turn(&k.proposing, r != nil) && j.Proposer.Ready() {
+	if u.turn(&u.proposing, r != nil) && j.Proposer.Ready() {
 		j.Proposer.Offer(r)
 	}
-	if k.turn(&k.gathering, slices.ContainsFunc(f.Replicas, k.strays) || k.strays(f.Primary)) {
+	if u.turn(&u.gathering, slices.ContainsFunc(f.Replicas, u.strays) || u.strays(f.Primary)) {
 		for s := range f.Servers {
-			if k.strays(s) {
-				k.Corrector.confirmed(s, k.gather)
+			if u.strays(s) {
+				u.Corrector.confirmed(s, u.gather)
 			}
 		}
 	}
@@ -76,28 +76,28 @@ func (k *Keeper) Run() {
 
 // hurry has the group replace a leader that has fallen silent with the primary, as on the same machine. An election
 // timeout would outlast a short down-after.
-func (k *Keeper) hurry() {
-	f, primary := k.Judge.Fleet, k.Judge.Fleet.Current()
+func (u *SetUpdater) hurry() {
+	f, primary := u.Judge.Fleet, u.Judge.Fleet.Current()
 	undecided := f.Agreed != nil && f.Agreed.Down == nil && !f.Tilted
-	if undecided && primary.Down() && f.Now < primary.DownSince+hurryFor && f.Timer.Due(k.hurriedAt+hurryPeriod) {
-		k.hurriedAt = f.Now
+	if undecided && primary.Down() && f.Now < primary.DownSince+hurryFor && f.Timer.Due(u.hurriedAt+hurryPeriod) {
+		u.hurriedAt = f.Now
 		f.Do(env.Hurry{})
 		f.Timer.At(f.Now + hurryPeriod)
 	}
 }
 
 // turn reports whether this sentinel is to act. The driver of a failover goes first.
-func (k *Keeper) turn(t *verdict.Turn, needed bool) bool {
-	f, delay := k.Judge.Fleet, time.Duration(0)
+func (u *SetUpdater) turn(t *verdict.Turn, needed bool) bool {
+	f, delay := u.Judge.Fleet, time.Duration(0)
 	if f.Failover() != nil {
 		delay = driverHeadStart
 	}
-	return t.Come(f, needed, delay) || needed && k.Driver.Driving() != nil
+	return t.Come(f, needed, delay) || needed && u.Driver.Driving() != nil
 }
 
 // orderFor is the order that a server has yet to obey, or else a mere question.
-func (k *Keeper) orderFor(s *insync.Server) syncset.Order {
-	o, x := k.Judge.Owner, k.Judge.Owner.Agreed.Set
+func (u *SetUpdater) orderFor(s *insync.Server) syncset.Order {
+	o, x := u.Judge.Owner, u.Judge.Owner.Agreed.Set
 	switch {
 	case o.Asks(s):
 		return syncset.Order{Verb: syncset.Claim, Claim: o.Agreed.Claim.Number}
@@ -105,26 +105,26 @@ func (k *Keeper) orderFor(s *insync.Server) syncset.Order {
 		return syncset.Order{Verb: syncset.Lead, Set: x}
 	case o.MustRenew(s):
 		return syncset.Order{Verb: syncset.Renew, Run: s.Report.Run}
-	case o.MustYield(s) && !k.Judge.Fleet.Primary.Down():
+	case o.MustYield(s) && !u.Judge.Fleet.Primary.Down():
 		return syncset.Order{Verb: syncset.Yield, Stake: s.Report.Stake}
 	}
-	return k.question(s)
+	return u.question(s)
 }
 
 // question asks for a report, and tells the server whether any sentinel may send it the primary's clients.
-func (k *Keeper) question(s *insync.Server) syncset.Order {
-	f := k.Judge.Fleet
+func (u *SetUpdater) question(s *insync.Server) syncset.Order {
+	f := u.Judge.Fleet
 	namesIt := func(p *observe.Peer) bool { return f.Now-p.LastHello < answerKept && f.Same(p.Hello.Primary, s.Addr) }
 	if f.Same(f.Address(), s.Addr) || slices.ContainsFunc(f.Peers, namesIt) {
-		return syncset.Order{Verb: syncset.Named, Hint: k.hint(s)}
+		return syncset.Order{Verb: syncset.Named, Hint: u.hint(s)}
 	}
-	return syncset.Order{Verb: syncset.Ask, Hint: k.hint(s)}
+	return syncset.Order{Verb: syncset.Ask, Hint: u.hint(s)}
 }
 
 // hint is the lease that would be over when this sentinel finds a dead primary down. It is 0 if a full one would be,
 // and for a process that has not said that it takes hints.
-func (k *Keeper) hint(s *insync.Server) time.Duration {
-	config, server := &k.Judge.Fleet.Config, k.Judge.Owner.Observed(s)
+func (u *SetUpdater) hint(s *insync.Server) time.Duration {
+	config, server := &u.Judge.Fleet.Config, u.Judge.Owner.Observed(s)
 	soonest := min(config.DownAfter, cmp.Or(config.CrashAfter, config.DownAfter))
 	if soonest >= syncset.Lease || !server.Reported() || !server.Report.TakesHints {
 		return 0
@@ -133,9 +133,9 @@ func (k *Keeper) hint(s *insync.Server) time.Duration {
 }
 
 // period is how often a server is asked.
-func (k *Keeper) period(s *insync.Server) time.Duration {
-	f, o := k.Judge.Fleet, k.Judge.Owner
-	fo := k.Driver.Driving()
+func (u *SetUpdater) period(s *insync.Server) time.Duration {
+	f, o := u.Judge.Fleet, u.Judge.Owner
+	fo := u.Driver.Driving()
 	newcomer := o.Agreed.Set.Index(s.Report.Run) >= 0 && !o.Electable(s)
 	switch {
 	case fo != nil && fo.State == ledger.Promoting && fo.Way == ledger.Switchover && f.Same(s.Addr, fo.Candidate):
@@ -148,8 +148,8 @@ func (k *Keeper) period(s *insync.Server) time.Duration {
 
 // strays reports whether the set needs a server that does not follow its primary: a member, one that could join, or any
 // strict server while the set does not serve. It gets no patience, as it refuses a copy that is older than its data.
-func (k *Keeper) strays(s *observe.Server) bool {
-	f, o := k.Judge.Fleet, k.Judge.Owner
+func (u *SetUpdater) strays(s *observe.Server) bool {
+	f, o := u.Judge.Fleet, u.Judge.Owner
 	if !o.Owns() || o.Outbid() || !o.Taken() || !o.Primary.Answers || !s.Reported() {
 		return false
 	}
@@ -157,20 +157,20 @@ func (k *Keeper) strays(s *observe.Server) bool {
 	follows := s.Role == observe.RoleReplica && f.Same(s.Upstream, primary.Addr)
 	handsOver := fo != nil && fo.Way == ledger.Switchover && f.Same(s.Addr, fo.From)
 	beingPromoted := fo != nil && fo.State == ledger.Promoting && f.Same(s.Addr, fo.Candidate)
-	told := k.Driver.Stage(s) == Sent
+	told := u.Driver.Stage(s) == Sent
 	if follows || told || handsOver || beingPromoted || s.Report.Run == primary.Report.Run || !s.Informed() {
 		return false
 	}
-	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !k.Judge.Survey.Of(s).Attached
+	useful := !o.Leased() && s.MinSync > 0 && !s.Hidden && !u.Judge.Survey.Of(s).Attached
 	needed := o.Agreed.Set.Index(s.Report.Run) >= 0 || useful || fo == nil && o.CouldJoin(s)
 	return needed && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
 }
 
 // gather tells a stray server to follow the set's primary. The set is the authority for that, so the order is not held
 // back by an epoch that the server has from another group.
-func (k *Keeper) gather(s *classify.Server) {
-	f := k.Judge.Fleet
-	if k.strays(s.Server) && order(s.Server, &k.Judge.Owner.Primary.Addr, max(f.AgreedEpoch, s.RoleEpoch), nil) {
+func (u *SetUpdater) gather(s *classify.Server) {
+	f := u.Judge.Fleet
+	if u.strays(s.Server) && order(s.Server, &u.Judge.Owner.Primary.Addr, max(f.AgreedEpoch, s.RoleEpoch), nil) {
 		s.OrderedAt = f.Now
 		s.Event(env.Notice, "+sync-follow", "")
 	}
