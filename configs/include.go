@@ -11,7 +11,7 @@ import (
 )
 
 // include reads a file, or all files that match a pattern.
-func (l *loader) include(place Place, name string) error {
+func (l *loader) include(place SourceLine, name string) error {
 	name = joinPath(l.server.Dir, name)
 	names := []string{name}
 	if strings.ContainsAny(name, "*?[") {
@@ -83,13 +83,13 @@ func (l *loader) readFile(name string) (string, error) {
 type definition interface {
 	// defines returns what the line defines, or "" if it may be repeated.
 	defines() string
-	where() Place
+	where() SourceLine
 }
 
 // supersede resolves the duplicates that a rewrite creates: it copies every definition into the main file, also those
 // that an included file or the command line will make again. Of such a pair, the line with the higher rank is kept.
-func supersede[D definition](l *loader, lines []D, rank func(Place) int) []D {
-	winners := map[string]Place{}
+func supersede[D definition](l *loader, lines []D, rank func(SourceLine) int) []D {
+	winners := map[string]SourceLine{}
 	for _, line := range lines {
 		if best, seen := winners[line.defines()]; !seen || rank(line.where()) > rank(best) {
 			winners[line.defines()] = line.where()
@@ -109,19 +109,19 @@ func supersede[D definition](l *loader, lines []D, rank func(Place) int) []D {
 // other directives, but not its primaries, whose addresses a failover changes.
 func (l *loader) resolveDuplicates(main string) {
 	ranks := map[string]int{"": 2, main: 1}
-	l.server.User = supersede(l, l.server.User, func(p Place) int { return ranks[p.File] })
-	l.server.Role = supersede(l, l.server.Role, func(p Place) int { return ranks[p.File] })
+	l.server.User = supersede(l, l.server.User, func(p SourceLine) int { return ranks[p.File] })
+	l.server.Role = supersede(l, l.server.Role, func(p SourceLine) int { return ranks[p.File] })
 	ranks = map[string]int{main: 1}
-	l.queued = supersede(l, l.queued, func(p Place) int { return ranks[p.File] })
+	l.queued = supersede(l, l.queued, func(p SourceLine) int { return ranks[p.File] })
 }
 
-func (u UserLine) defines() string { return "user " + u.Words[0] }
-func (u UserLine) where() Place    { return u.Place }
+func (u UserLine) defines() string   { return "user " + u.Words[0] }
+func (u UserLine) where() SourceLine { return u.Place }
 
-func (r RoleLine) defines() string { return "role " + r.Words[0] }
-func (r RoleLine) where() Place    { return r.Place }
+func (r RoleLine) defines() string   { return "role " + r.Words[0] }
+func (r RoleLine) where() SourceLine { return r.Place }
 
-func (s sentinelLine) where() Place { return s.place }
+func (s sentinelLine) where() SourceLine { return s.place }
 
 func (s sentinelLine) defines() string {
 	switch s.directive.Name {

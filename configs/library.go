@@ -14,8 +14,8 @@ const HostProgram = "valkey-server-modules"
 type Library struct {
 	Path     string
 	Args     []string
-	Settings []Setting // the CONFIG pairs of MODULE LOADEX
-	Place    Place     // of the line; zero for MODULE LOAD
+	Settings []Setting  // the CONFIG pairs of MODULE LOADEX
+	Place    SourceLine // of the line; zero for MODULE LOAD
 
 	// Without is empty if the server must not start without the library, which was chosen on purpose and may guard
 	// access. For one that a distribution loads for everybody, it says what is missing then.
@@ -89,14 +89,14 @@ func (c *Config) rewriteLibraries(r *rewriter) (missing []Library) {
 // offer is a line that sets a directive which a library may register.
 type offer struct {
 	Setting
-	place    Place
+	place    SourceLine
 	included bool
 }
 
 // refusal is the error for a line that no module takes.
 func (o offer) refusal() *LoadError {
 	if d, ok := Lookup(o.Name); ok {
-		return &LoadError{Place: o.place, Reason: "This directive belongs to a module that no loadmodule line names",
+		return &LoadError{SourceLine: o.place, Reason: "This directive belongs to a module that no loadmodule line names",
 			Hint: "Add the line: loadmodule " + d.Module.Name}
 	}
 	// Matched by Valkey's tests: the whole text.

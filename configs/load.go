@@ -167,7 +167,7 @@ func readStdin(src Source) (string, error) {
 }
 
 // warn records something about a line that the operator should know, although the server starts.
-func (l *loader) warn(place Place, format string, args ...any) {
+func (l *loader) warn(place SourceLine, format string, args ...any) {
 	if len(l.warnings) == warningsMax {
 		l.unreported++
 		return
@@ -181,7 +181,7 @@ func (l *loader) parse(file string, fileLines int, text string) {
 		if n > fileLines {
 			file = ""
 		}
-		place := Place{file, n, line}
+		place := SourceLine{file, n, line}
 		err := l.parseLine(place)
 		if err == nil || l.refused != nil {
 			continue
@@ -197,7 +197,7 @@ func (l *loader) parse(file string, fileLines int, text string) {
 var logging = []string{"dir", "include", "logfile", "log-format", "log-timestamp-format", "syslog-enabled",
 	"syslog-ident", "syslog-facility"}
 
-func (l *loader) parseLine(place Place) error {
+func (l *loader) parseLine(place SourceLine) error {
 	if place.Text == "" || place.Text[0] == '#' {
 		if place.Text == rewriteMark && l.depth == 0 {
 			l.overruling.marked = place.File
@@ -231,7 +231,7 @@ func (l *loader) parseLine(place Place) error {
 var retired = []string{"list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands",
 	"io-threads-do-reads", "dynamic-hz", "events-per-io-thread", "sanitize-dump-payload", "bgsave-default-method"}
 
-func (l *loader) directive(place Place, name string, args []string) error {
+func (l *loader) directive(place SourceLine, name string, args []string) error {
 	if d, ok := Lookup(name); ok {
 		return l.set(place, d, args)
 	}
@@ -266,7 +266,7 @@ func (l *loader) directive(place Place, name string, args []string) error {
 	return refusal("Bad directive or wrong number of arguments")
 }
 
-func (l *loader) set(place Place, d *Directive, args []string) error {
+func (l *loader) set(place SourceLine, d *Directive, args []string) error {
 	switch {
 	case !d.Has(MultiArg):
 		if len(args) != 1 {

@@ -7,15 +7,15 @@ import (
 	"syscall"
 )
 
-// Place is where a line was read.
-type Place struct {
+// SourceLine is where a line was read.
+type SourceLine struct {
 	File string // empty for the command line and standard input
 	Line int    // from 1 on; the command line follows the file, as if it stood below it
 	Text string
 }
 
 // String names the line without quoting it: it may hold a password.
-func (p Place) String() string {
+func (p SourceLine) String() string {
 	if p.File == "" {
 		return "the command line or standard input"
 	}
@@ -23,13 +23,13 @@ func (p Place) String() string {
 }
 
 // Refuse makes the error that stops the start because of this line.
-func (p Place) Refuse(reason string) *LoadError {
-	return &LoadError{Place: p, Reason: reason, Hint: hint(p.Text)}
+func (p SourceLine) Refuse(reason string) *LoadError {
+	return &LoadError{SourceLine: p, Reason: reason, Hint: hint(p.Text)}
 }
 
 // LoadError is why the server cannot start with this configuration. Line is 0 if no single line is to blame.
 type LoadError struct {
-	Place
+	SourceLine
 	Reason string // Valkey's text, where it has one
 	Hint   string // the likely cause and the remedy; may be empty
 
@@ -40,7 +40,7 @@ type LoadError struct {
 func (e *LoadError) Error() string {
 	text := e.Reason
 	if e.Line > 0 {
-		text = e.Place.String() + ": " + text
+		text = e.SourceLine.String() + ": " + text
 	}
 	if e.Hint != "" {
 		text = strings.TrimSuffix(text, ".") + ". " + e.Hint

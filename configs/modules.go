@@ -96,7 +96,7 @@ func (l LoadedModule) AsRedis() bool { return l.isRedisFile(l.Path) }
 func (s *Server) has(d *Directive) bool { return d.Module == nil || s.HasModule(d.Module) }
 
 // loadModule switches a built-in module on, or notes a library.
-func (l *loader) loadModule(place Place, file string, args []string) error {
+func (l *loader) loadModule(place SourceLine, file string, args []string) error {
 	m := ModuleAt(file)
 	switch {
 	case l.sentinel != nil:
@@ -120,7 +120,7 @@ func (l *loader) loadModule(place Place, file string, args []string) error {
 }
 
 // moduleArgs takes the arguments of a module as valkey-search does: "--name value" sets its directive of that name.
-func (l *loader) moduleArgs(place Place, m *Module, args []string) error {
+func (l *loader) moduleArgs(place SourceLine, m *Module, args []string) error {
 	var unknown []string
 	for len(args) > 0 {
 		if args[0] == "--use-coordinator" { // the only one without a value
@@ -154,7 +154,7 @@ type moduleLine struct {
 // isModuleDirective reports whether a name has the form module.directive.
 func isModuleDirective(name string) bool { return strings.Contains(name, ".") }
 
-func (l *loader) noteModuleLine(place Place, m *Module, name string, args []string) {
+func (l *loader) noteModuleLine(place SourceLine, m *Module, name string, args []string) {
 	setting := Setting{name, strings.Join(args, " ")}
 	l.moduleLines = append(l.moduleLines, moduleLine{m, offer{setting, place, l.depth > 0}})
 }

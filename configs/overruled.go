@@ -8,7 +8,7 @@ type overruling struct {
 
 // setting is the line that has set something last.
 type setting struct {
-	place Place
+	place SourceLine
 	value string
 }
 
@@ -16,7 +16,7 @@ type setting struct {
 var cumulative = []string{"save", "client-output-buffer-limit"}
 
 // noteSetting warns if a line below the rewrite mark changes what an earlier line has set.
-func (l *loader) noteSetting(place Place, name, value string) {
+func (l *loader) noteSetting(place SourceLine, name, value string) {
 	o := &l.overruling
 	generated := o.marked != "" && place.File == o.marked
 	if earlier, ok := o.last[name]; ok && generated && earlier.value != value {

@@ -62,12 +62,12 @@ func isRedisOnly(name string) bool {
 }
 
 // redisLine takes a directive that only Redis has.
-func (l *loader) redisLine(place Place, name, value string) error {
+func (l *loader) redisLine(place SourceLine, name, value string) error {
 	short, fallsShort := redisShortfalls[name]
 	switch {
 	case fallsShort && strings.EqualFold(value, short.same):
 	case fallsShort && short.refused:
-		return &LoadError{Place: place, Reason: name + " exists only in Redis, and cannot be skipped safely",
+		return &LoadError{SourceLine: place, Reason: name + " exists only in Redis, and cannot be skipped safely",
 			Hint: "Without it, " + short.instead + ", and remove the line."}
 	case fallsShort:
 		l.warn(place, "%s exists only in Redis and is skipped: %s", name, short.instead)
@@ -90,7 +90,7 @@ var redisValues = map[string]map[string]string{
 var redisEvents = strings.NewReplacer("o", "", "c", "", "a", "", "r", "", "S", "", "T", "", "I", "", "V", "")
 
 // translate replaces a value that only Redis has, and reports that.
-func (l *loader) translate(place Place, d *Directive, value string) string {
+func (l *loader) translate(place SourceLine, d *Directive, value string) string {
 	ours, found := redisValues[d.Name][strings.ToLower(value)]
 	if d.Name == "notify-keyspace-events" {
 		ours = redisEvents.Replace(value)

@@ -100,7 +100,7 @@ func (d *Directive) answersTo(name string) bool {
 }
 
 // redisArgs takes the arguments that a module of Redis has, and returns the others.
-func (l *loader) redisArgs(place Place, m *Module, args []string) (rest []string, err error) {
+func (l *loader) redisArgs(place SourceLine, m *Module, args []string) (rest []string, err error) {
 	directives := l.redisLines
 	l.redisLines = nil
 	for len(args) > 0 && err == nil {
@@ -189,7 +189,7 @@ func (c *Config) ArgumentsOf(l Library) []string {
 }
 
 // addRedisBloom has RedisBloom's library loaded beside the built-in module, if its file is there.
-func (l *loader) addRedisBloom(place Place, file string, args []string) {
+func (l *loader) addRedisBloom(place SourceLine, file string, args []string) {
 	const lacking = "these of its commands are not available: BF.SCANDUMP, BF.LOADCHUNK, CF.*, CMS.*, TDIGEST.* and TOPK.*"
 	if _, err := l.fs.Stat(joinPath(l.server.Dir, file)); err != nil {
 		l.warn(place, "%s is not there, so %s. For those, give the path of Redis's library", file, lacking)

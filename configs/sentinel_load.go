@@ -11,13 +11,13 @@ import (
 
 // sentinelLine is a line that waits until all have been read.
 type sentinelLine struct {
-	place     Place
+	place     SourceLine
 	directive *SentinelDirective
 	args      []string
 }
 
 // queueSentinel takes the words after sentinel. A line may speak of a primary that a later one declares, so it is kept.
-func (l *loader) queueSentinel(place Place, args []string) error {
+func (l *loader) queueSentinel(place SourceLine, args []string) error {
 	d := lookupSentinel(args[0])
 	if d == nil {
 		return errSentinelStatement
@@ -78,7 +78,7 @@ func (l *loader) refuseSentinel(line sentinelLine, err error) *LoadError {
 }
 
 // unless is the error that refuses a line, or nil with a warning where the line is dropped instead.
-func (l *loader) unless(drops bool, place Place, err error) error {
+func (l *loader) unless(drops bool, place SourceLine, err error) error {
 	if !drops {
 		return err
 	}

@@ -325,13 +325,13 @@ const (
 // of the commands to see; Place.Refuse makes its error.
 type Rename struct {
 	From, To string
-	Place    Place
+	Place    SourceLine
 }
 
 // UserLine is one user line: the words after `user`, for the owner of the users to read.
 type UserLine struct {
 	Words []string
-	Place Place
+	Place SourceLine
 }
 
 // RoleLine is the same for a role.

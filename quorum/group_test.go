@@ -484,7 +484,7 @@ func TestGroupMembership(t *testing.T) {
 // hung is a file system whose syncs wait while it hangs.
 type hung struct {
 	vfs.FS
-	gate atomic.Pointer[chan struct{}]
+	release atomic.Pointer[chan struct{}]
 }
 
 type hungFile struct {
@@ -498,8 +498,8 @@ func (h *hung) Create(name string, perm fs.FileMode) (vfs.File, error) {
 }
 
 func (f *hungFile) Sync() error {
-	if gate := f.fs.gate.Load(); gate != nil {
-		<-*gate
+	if release := f.fs.release.Load(); release != nil {
+		<-*release
 	}
 	return f.File.Sync()
 }
@@ -514,8 +514,8 @@ func TestLeaderWithAStalledDiskStepsDown(t *testing.T) {
 		defer s.stop()
 		s.formed()
 		l := s.leader()
-		gate := make(chan struct{})
-		l.fs.(*hung).gate.Store(&gate)
+		release := make(chan struct{})
+		l.fs.(*hung).release.Store(&release)
 		if _, err := s.other().g.Propose(t.Context(), []byte("without its disk")); err != nil {
 			t.Errorf("two disks of three are enough: %v", err)
 		}
@@ -528,8 +528,8 @@ func TestLeaderWithAStalledDiskStepsDown(t *testing.T) {
 		if _, err := s.procs[l.g.Status().Leader].g.Propose(t.Context(), []byte("still without")); err != nil {
 			t.Error(err)
 		}
-		close(gate)
-		l.fs.(*hung).gate.Store(nil)
+		close(release)
+		l.fs.(*hung).release.Store(nil)
 		s.wait(5*time.Second, "it has caught up", func() bool { return len(l.machine.all()) == 2 && s.leader() != nil })
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"valkey/sentinel/admission"
 )
 
-// admitter is the shell of the admission controller: it sorts commands into kinds, and carries out the admission controller's effects. The lock
-// guards it.
+// admitter is the shell of the admission controller: it sorts commands into kinds, and carries out its effects. The
+// lock guards it.
 type admitter struct {
 	admission.Controller[*session.Client]
 	s      *Sentinel

@@ -48,8 +48,8 @@ func (p *lagProbe) measure(r web.Request, s *Server) (int64, error) {
 	return sample.bytes, sample.err
 }
 
-// streamPlace is a place in the replication stream.
-type streamPlace struct {
+// streamPosition is a place in the replication stream.
+type streamPosition struct {
 	id     string
 	offset int64
 }
@@ -69,19 +69,19 @@ func measureLag(r web.Request, s *Server) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	theirs, err := askPlace(s.ctx, primary)
+	theirs, err := askPosition(s.ctx, primary)
 	if err != nil {
 		return 0, err
 	}
-	ours, err := web.Read(r, func() streamPlace { return streamPlace{s.history.ID(), s.history.Offset()} })
+	ours, err := web.Read(r, func() streamPosition { return streamPosition{s.history.ID(), s.history.Offset()} })
 	if err == nil && ours.id != theirs.id {
 		err = errors.New("the primary has another replication id")
 	}
 	return max(theirs.offset-ours.offset, 0), err
 }
 
-// askPlace asks the primary where its stream ends.
-func askPlace(ctx context.Context, primary peer.Access) (p streamPlace, err error) {
+// askPosition asks the primary where its stream ends.
+func askPosition(ctx context.Context, primary peer.Access) (p streamPosition, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeMax)
 	defer cancel()
 	conn, err := primary.Dial(ctx)

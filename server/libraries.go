@@ -36,7 +36,7 @@ func (s *Server) openModulesAndUsers(attach AttachLibraries) error {
 		case l.Without != "":
 			c.Warnings = append(c.Warnings, fmt.Sprintf("%s: the library is skipped; %s. %v", l.Place, l.Without, err))
 		default:
-			return &configs.LoadError{Place: l.Place, Reason: "Cannot load the module: " + err.Error(),
+			return &configs.LoadError{SourceLine: l.Place, Reason: "Cannot load the module: " + err.Error(),
 				Hint: "Remove this line if your clients and data do not need the module."}
 		}
 	}

@@ -328,7 +328,7 @@ func (e Entry) Digest(d *Digest) {
 		d.Mix(e.Bytes(&scratch))
 	case Opaque:
 		v := e.Opaque()
-		v.Type.Digest(e.Place(), v.Pointer, d)
+		v.Type.Digest(e.KeyRef(), v.Pointer, d)
 	default:
 		e.Kind().Digest(e.Value(), d)
 	}

@@ -14,27 +14,27 @@ type OpaqueType interface {
 	// ID is its name, and the encoding version that it saves.
 	ID() ModuleID
 	// Save writes the parts of a value.
-	Save(w ModuleWriter, at Place, p Pointer) error
+	Save(w ModuleWriter, at KeyRef, p Pointer) error
 	// Load makes a value of the parts that an encoding version has saved.
-	Load(r *ModuleReader, at Place, version int) (Pointer, error)
+	Load(r *ModuleReader, at KeyRef, version int) (Pointer, error)
 	// Rewrite returns commands that make the value, or none if it cannot.
-	Rewrite(at Place, p Pointer) [][][]byte
+	Rewrite(at KeyRef, p Pointer) [][][]byte
 	// Copy makes a second value.
-	Copy(from, to Place, p Pointer) (Pointer, error)
+	Copy(from, to KeyRef, p Pointer) (Pointer, error)
 	// Unlink is told that a value leaves its key, unless a whole database is flushed.
-	Unlink(at Place, p Pointer)
+	Unlink(at KeyRef, p Pointer)
 	// FreeEffort is about how many allocations Free releases; 0 is very many.
-	FreeEffort(at Place, p Pointer) uint64
+	FreeEffort(at KeyRef, p Pointer) uint64
 	Free(p Pointer)
 	// MemoryUsage estimates the bytes of a value from so many of its elements.
-	MemoryUsage(at Place, p Pointer, samples int) int
+	MemoryUsage(at KeyRef, p Pointer, samples int) int
 	// Digest mixes a value into a digest.
-	Digest(at Place, p Pointer, d *Digest)
+	Digest(at KeyRef, p Pointer, d *Digest)
 
 	// SaveAux writes the library's own data, and reports whether there is any.
-	SaveAux(w ModuleWriter, when AuxPlace) bool
+	SaveAux(w ModuleWriter, when AuxSection) bool
 	// LoadAux reads that.
-	LoadAux(r *ModuleReader, when AuxPlace, version int) error
+	LoadAux(r *ModuleReader, when AuxSection, version int) error
 	// LoadsBeside reports whether the library can load a second data set while the first one serves.
 	LoadsBeside() bool
 }
@@ -42,19 +42,19 @@ type OpaqueType interface {
 // Pointer is a value as its library knows it.
 type Pointer uintptr
 
-// Place is where a value is.
-type Place struct {
+// KeyRef is where a value is.
+type KeyRef struct {
 	DB  int
 	Key []byte
 }
 
-// AuxPlace is where a file has a library's own data. The numbers are the file's.
-type AuxPlace int
+// AuxSection is where a file has a library's own data. The numbers are the file's.
+type AuxSection int
 
 // The places.
 const (
-	BeforeKeys AuxPlace = 1
-	AfterKeys  AuxPlace = 2
+	BeforeKeys AuxSection = 1
+	AfterKeys  AuxSection = 2
 )
 
 // OpaqueValue is a value of a loaded library.
@@ -203,7 +203,7 @@ func (db *DB) unlinkOpaque(e Entry, mayPutOff bool) {
 	if db.s.dbs[db.id] != db { // no client has seen the key
 		return
 	}
-	v, at := db.OpenOpaque(e), Place{db.id, e.Key()}
+	v, at := db.OpenOpaque(e), KeyRef{db.id, e.Key()}
 	v.Type.Unlink(at, v.Pointer)
 	if !mayPutOff {
 		return
@@ -231,16 +231,16 @@ func (db *DB) unlinkOpaqueOf(slot int) {
 // Opaque returns the value of an entry of the type Opaque, to be read.
 func (e Entry) Opaque() OpaqueValue { return e.s.env.opaque.get(e.Value().Body) }
 
-// Place returns where an entry is. Its database is -1 if it is in none that clients see.
-func (e Entry) Place() Place {
+// KeyRef returns where an entry is. Its database is -1 if it is in none that clients see.
+func (e Entry) KeyRef() KeyRef {
 	key := e.Key()
 	hash := e.s.Hash(key)
 	for db := range e.s.Each {
 		if db.Find(key, hash) == e {
-			return Place{db.id, key}
+			return KeyRef{db.id, key}
 		}
 	}
-	return Place{-1, key}
+	return KeyRef{-1, key}
 }
 
 // TypeName returns the name that TYPE replies.

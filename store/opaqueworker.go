@@ -5,9 +5,9 @@ package store
 // Drafted are for the store's owner.
 type OpaqueWorker interface {
 	// SavesAside reports whether a value is worth SaveAside.
-	SavesAside(at Place, v OpaqueValue) bool
+	SavesAside(at KeyRef, v OpaqueValue) bool
 	// SaveAside notes a value for StartSaves. w and done are called on the worker's goroutine.
-	SaveAside(w ModuleWriter, at Place, v OpaqueValue, done func())
+	SaveAside(w ModuleWriter, at KeyRef, v OpaqueValue, done func())
 	StartSaves()
 	// Occupied reports whether a walk has to wait. If so, wake is called when it may continue; one for each cut is kept.
 	Occupied(c *Cut, wake func()) bool
@@ -55,7 +55,7 @@ func (s *Store) WithSavesAside(f func()) {
 // SavesAside reports whether a cut's owner should leave an entry of a database to OpaqueWorker.SaveAside.
 func (s *Store) SavesAside(db int, e Entry) bool {
 	o := &s.env.opaque
-	return o.maySaveAside && e.Type() == Opaque && o.worker.SavesAside(Place{db, e.Key()}, e.Opaque())
+	return o.maySaveAside && e.Type() == Opaque && o.worker.SavesAside(KeyRef{db, e.Key()}, e.Opaque())
 }
 
 // freeFlushed passes the value of a lazily flushed entry to the worker. The library is not asked for the effort, as it

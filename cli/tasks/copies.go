@@ -48,7 +48,7 @@ func (u *upload) checkHistory() error {
 	if err := f.checkPrimary(); err != nil {
 		return err
 	}
-	if len(f.replicas) > 0 && placeOf(f.primary).id != u.status["replid"] {
+	if len(f.replicas) > 0 && positionOf(f.primary).id != u.status["replid"] {
 		return final("%s no longer has the restored history", f.primary)
 	}
 	return nil

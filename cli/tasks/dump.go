@@ -127,18 +127,18 @@ func (r *runner) verifyFile(ctx context.Context, name string) (*dump, error) {
 
 func whole(f io.ReaderAt) io.Reader { return io.NewSectionReader(f, 0, math.MaxInt64) }
 
-// place is a point in a primary's replication history.
-type place struct {
+// streamPosition is a point in a primary's replication history.
+type streamPosition struct {
 	id     string
 	offset int64
 }
 
-func placeOf(primary *node) place {
-	return place{primary.info["master_replid"], primary.info.Int("master_repl_offset")}
+func positionOf(primary *node) streamPosition {
+	return streamPosition{primary.info["master_replid"], primary.info.Int("master_repl_offset")}
 }
 
 // reaches says why a dump may lack a write from before a place. One of a server without replicas names no place.
-func (d *dump) reaches(p place) error {
+func (d *dump) reaches(p streamPosition) error {
 	id := d.head["repl-id"]
 	offset, _ := strconv.ParseInt(d.head["repl-offset"], 10, 64) // then it reaches nothing
 	switch {

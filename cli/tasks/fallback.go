@@ -29,7 +29,7 @@ func (u *upload) couldLeadWithFormerData(l laggard) bool {
 	if !l.isFull || l.refresh() != nil || l.info["aof_enabled"] == "1" && l.free < logRoomMin {
 		return false
 	}
-	at := placeOf(l.node)
+	at := positionOf(l.node)
 	return at.id == u.heldAt.id && at.offset >= u.heldAt.offset
 }
 

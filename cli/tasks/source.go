@@ -15,7 +15,7 @@ import (
 type source struct {
 	*node
 	// since is the primary's place when the server was chosen, which the dump has to reach. It is zero without a primary.
-	since place
+	since streamPosition
 	// caveat says why the dump may lack acknowledged writes.
 	caveat string
 	// mayBeStale says that a running primary may have those writes, so the dump is not the best that there is.
@@ -62,7 +62,7 @@ func (f *fleet) currentSource(preferred *node, patient bool) (source, error) {
 	if err := f.checkPrimary(); err != nil {
 		return source{}, err
 	}
-	since := placeOf(f.primary)
+	since := positionOf(f.primary)
 	if slices.Contains(f.replicas, preferred) && f.checkReplica(preferred) == nil {
 		return source{node: preferred, since: since}, nil
 	}
@@ -112,9 +112,9 @@ func (s source) String() string {
 // vouchesFor says why a dump lacks data that the server had when it was chosen.
 func (s source) vouchesFor(d *dump) error {
 	switch {
-	case s.since == place{} && d.Keys() == 0:
+	case s.since == streamPosition{} && d.Keys() == 0:
 		return fmt.Errorf("%s has lost its data meanwhile", s.node)
-	case s.since == place{}:
+	case s.since == streamPosition{}:
 		return nil
 	case s.info["role"] == "master" && s.info["repl_backlog_active"] == "0": // The transfer has begun a history.
 		return nil

@@ -29,7 +29,7 @@ type upload struct {
 
 	owner  *node // This is the primary, over the connection that owns the upload; nil before and after it.
 	status sentinels.Row
-	heldAt place // The primary's data ends here while writes are held back.
+	heldAt streamPosition // The primary's data ends here while writes are held back.
 
 	laggards []laggard // These replicas lacked the restored data at the last look.
 }
@@ -235,7 +235,7 @@ func (u *upload) holdWrites(context.Context) error {
 		return err
 	}
 	err := u.fleet.primary.refresh()
-	u.heldAt = placeOf(u.fleet.primary)
+	u.heldAt = positionOf(u.fleet.primary)
 	return err
 }
 

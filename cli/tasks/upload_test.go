@@ -89,7 +89,7 @@ func TestRestoreFallsBackOnlyWithoutLoss(t *testing.T) {
 	} {
 		short := map[string]string{"LOADRDB": ":999"}
 		u := committedUpload(t, c.needed, fakeServer(t, former, short), fakeServer(t, c.second, short))
-		u.heldAt = place{"old", 7}
+		u.heldAt = streamPosition{"old", 7}
 		u.findLaggards()
 		if c.held {
 			u.owner = fakeServer(t, "", nil)

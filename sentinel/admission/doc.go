@@ -1,5 +1,5 @@
-// Package admission decides which commands of a sentinel's clients have to wait, and for how long. It is pure: the shell
-// brings the time and the group's answers, and testenv/sim runs the same rules.
+// Package admission decides which commands of a sentinel's clients have to wait, and for how long. It is pure: the
+// shell brings the time and the group's answers, and testenv/sim runs the same rules.
 //
 // A command waits for one of four reasons, each with a limit:
 //

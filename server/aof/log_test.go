@@ -14,28 +14,28 @@ import (
 	"valkey/testenv"
 )
 
-// gated holds every Sync of a file until it is let go.
-type gated struct {
+// slowSyncFS holds every Sync of a file until it is let go.
+type slowSyncFS struct {
 	*vfs.Mem
 	begun, end chan struct{}
 	fail       chan error // the next syncs' errors
 }
 
-func newGated() *gated {
-	return &gated{vfs.NewMem(), make(chan struct{}, 100), make(chan struct{}, 100), make(chan error, 100)}
+func newSlowSyncFS() *slowSyncFS {
+	return &slowSyncFS{vfs.NewMem(), make(chan struct{}, 100), make(chan struct{}, 100), make(chan error, 100)}
 }
 
-func (g *gated) OpenAppend(name string, perm fs.FileMode) (vfs.File, error) {
+func (g *slowSyncFS) OpenAppend(name string, perm fs.FileMode) (vfs.File, error) {
 	f, err := g.Mem.OpenAppend(name, perm)
-	return &gatedFile{f, g}, err
+	return &slowSyncFile{f, g}, err
 }
 
-type gatedFile struct {
+type slowSyncFile struct {
 	vfs.File
-	g *gated
+	g *slowSyncFS
 }
 
-func (f *gatedFile) Sync() error {
+func (f *slowSyncFile) Sync() error {
 	f.g.begun <- struct{}{}
 	<-f.g.end
 	select {
@@ -112,7 +112,7 @@ func TestAppendSelectsAndStamps(t *testing.T) {
 }
 
 func TestAlwaysSharesOneSync(t *testing.T) {
-	g := newGated()
+	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Always)
 	defer r.log.Close()
 	r.mustStart()
@@ -147,7 +147,7 @@ func TestAlwaysSharesOneSync(t *testing.T) {
 }
 
 func TestHurry(t *testing.T) {
-	g := newGated()
+	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Everysec)
 	r.mustStart()
 	for want := int64(1); want <= 3; want++ { // no time passes
@@ -169,7 +169,7 @@ func TestHurry(t *testing.T) {
 }
 
 func TestWriteTimeCountsTheSyncThatAReplyAwaits(t *testing.T) {
-	g := newGated()
+	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Always)
 	r.mustStart()
 	go func() { // It ends with the first sync.
@@ -188,7 +188,7 @@ func TestWriteTimeCountsTheSyncThatAReplyAwaits(t *testing.T) {
 }
 
 func TestEverysecSyncsInTheBackground(t *testing.T) {
-	g := newGated()
+	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Everysec)
 	r.mustStart()
 	r.add() // the first sync is due at once: there has been none
@@ -240,7 +240,7 @@ func TestEverysecSyncsInTheBackground(t *testing.T) {
 }
 
 func TestSyncErrorIsToldAndHeals(t *testing.T) {
-	g := newGated()
+	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Everysec)
 	r.mustStart()
 	g.fail <- syscall.EIO
@@ -328,7 +328,7 @@ func TestFullDisk(t *testing.T) {
 func TestRepliesWaitForTheExchange(t *testing.T) {
 	for name, policy := range map[string]aof.Policy{"everysec": aof.Everysec, "no": aof.Never} {
 		t.Run(name, func(t *testing.T) {
-			g := newGated()
+			g := newSlowSyncFS()
 			r := newRig(t, g, policy)
 			r.mustStart()
 			r.log.SetQuiet(true) // no sync but those of the rewrite
@@ -477,7 +477,7 @@ func TestTurnedOnWhileRunning(t *testing.T) {
 
 // TestSyncErrorEndsWithItsPolicy: a sync that failed refuses writes no longer than syncs are wanted.
 func TestSyncErrorEndsWithItsPolicy(t *testing.T) {
-	g := newGated()
+	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Everysec)
 	r.mustStart()
 	g.fail <- syscall.EIO

@@ -24,7 +24,7 @@ func (w *Write) ReplaceOpaque(v store.OpaqueValue) (old store.OpaqueValue) {
 func (w *Write) CopyOfOpaque(from KeyName) (err error) {
 	en := w.c.DB.Find(from.Name, from.Hash)
 	v, at := w.c.DB.OpenOpaque(en), en.ExpireAt()
-	if v.Pointer, err = v.Type.Copy(store.Place{DB: w.c.DB.ID(), Key: from.Name}, w.place(), v.Pointer); err != nil {
+	if v.Pointer, err = v.Type.Copy(store.KeyRef{DB: w.c.DB.ID(), Key: from.Name}, w.keyRef(), v.Pointer); err != nil {
 		return Errorf("%s", err.Error())
 	}
 	w.SetOpaque(v, at)
@@ -36,7 +36,7 @@ func (w *Write) putOpaque(v *rdb.Value, at int64) error {
 	if err := w.edit.DB().Ensure(len(w.key.Name)); err != nil {
 		return err
 	}
-	loaded, err := v.LoadOpaque(w.c.Store, w.place())
+	loaded, err := v.LoadOpaque(w.c.Store, w.keyRef())
 	if err == nil {
 		w.edit.Became(w.edit.DB().Find(w.key.Name, w.key.Hash)) // the module may have used the key
 		w.SetOpaque(loaded, at)
@@ -44,4 +44,4 @@ func (w *Write) putOpaque(v *rdb.Value, at int64) error {
 	return err
 }
 
-func (w *Write) place() store.Place { return store.Place{DB: w.edit.DB().ID(), Key: w.key.Name} }
+func (w *Write) keyRef() store.KeyRef { return store.KeyRef{DB: w.edit.DB().ID(), Key: w.key.Name} }

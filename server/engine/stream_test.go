@@ -197,8 +197,8 @@ func refusedClient(t *testing.T, r *refusal) {
 	}
 }
 
-// TestReplayRunsEverything: with every refusing state set and all limits small, every command that may be in a stream does what
-// it does with none.
+// TestReplayRunsEverything: with every refusing state set and all limits small, every command that may be in a stream
+// does what it does with none.
 func TestReplayRunsEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {
 		o, free := newReplayServer(t, replay), newReplayServer(t, replay)

@@ -166,7 +166,7 @@ func (h *Host) MisledByUpload() string {
 }
 
 // Save implements store.OpaqueType.
-func (t *DataType) Save(w store.ModuleWriter, at store.Place, p store.Pointer) error {
+func (t *DataType) Save(w store.ModuleWriter, at store.KeyRef, p store.Pointer) error {
 	if !t.methods.save.exists() {
 		return errNoCallback
 	}
@@ -178,7 +178,7 @@ func (t *DataType) Save(w store.ModuleWriter, at store.Place, p store.Pointer) e
 }
 
 // SaveAux implements store.OpaqueType.
-func (t *DataType) SaveAux(w store.ModuleWriter, when store.AuxPlace) bool {
+func (t *DataType) SaveAux(w store.ModuleWriter, when store.AuxSection) bool {
 	save, optional := t.methods.saveAux2, true
 	if !save.exists() {
 		save, optional = t.methods.saveAux, false
@@ -194,7 +194,7 @@ func (t *DataType) SaveAux(w store.ModuleWriter, when store.AuxPlace) bool {
 }
 
 // Load implements store.OpaqueType.
-func (t *DataType) Load(r *store.ModuleReader, at store.Place, version int) (store.Pointer, error) {
+func (t *DataType) Load(r *store.ModuleReader, at store.KeyRef, version int) (store.Pointer, error) {
 	if !t.methods.load.exists() {
 		return 0, errNoCallback
 	}
@@ -208,7 +208,7 @@ func (t *DataType) Load(r *store.ModuleReader, at store.Place, version int) (sto
 }
 
 // LoadAux implements store.OpaqueType.
-func (t *DataType) LoadAux(r *store.ModuleReader, when store.AuxPlace, version int) error {
+func (t *DataType) LoadAux(r *store.ModuleReader, when store.AuxSection, version int) error {
 	if !t.methods.loadAux.exists() {
 		return errNoCallback
 	}
@@ -221,7 +221,7 @@ func (t *DataType) LoadAux(r *store.ModuleReader, when store.AuxPlace, version i
 }
 
 // Rewrite implements store.OpaqueType.
-func (t *DataType) Rewrite(at store.Place, p store.Pointer) [][][]byte {
+func (t *DataType) Rewrite(at store.KeyRef, p store.Pointer) [][][]byte {
 	if !t.methods.rewrite.exists() || t.rewriteNeedsKeys {
 		return nil
 	}
@@ -240,7 +240,7 @@ func (t *DataType) Rewrite(at store.Place, p store.Pointer) [][][]byte {
 }
 
 // Copy implements store.OpaqueType.
-func (t *DataType) Copy(from, to store.Place, p store.Pointer) (store.Pointer, error) {
+func (t *DataType) Copy(from, to store.KeyRef, p store.Pointer) (store.Pointer, error) {
 	c := t.beginFrozen(from)
 	defer c.end()
 	target := c.target(to)
@@ -261,7 +261,7 @@ func (t *DataType) Copy(from, to store.Place, p store.Pointer) (store.Pointer, e
 
 // callWithKey calls the newer of two callbacks that differ only in how they are told the key, or else returns
 // otherwise.
-func (t *DataType) callWithKey(newer, older callback, at store.Place, p store.Pointer, otherwise uintptr) uintptr {
+func (t *DataType) callWithKey(newer, older callback, at store.KeyRef, p store.Pointer, otherwise uintptr) uintptr {
 	if !newer.exists() && !older.exists() {
 		return otherwise
 	}
@@ -274,14 +274,14 @@ func (t *DataType) callWithKey(newer, older callback, at store.Place, p store.Po
 }
 
 // Unlink implements store.OpaqueType.
-func (t *DataType) Unlink(at store.Place, p store.Pointer) {
+func (t *DataType) Unlink(at store.KeyRef, p store.Pointer) {
 	t.callWithKey(t.methods.unlink2, t.methods.unlink, at, p, 0)
 }
 
 func (t *DataType) tellsEffort() bool { return t.methods.effort.exists() || t.methods.effort2.exists() }
 
 // FreeEffort implements store.OpaqueType.
-func (t *DataType) FreeEffort(at store.Place, p store.Pointer) uint64 {
+func (t *DataType) FreeEffort(at store.KeyRef, p store.Pointer) uint64 {
 	return uint64(t.callWithKey(t.methods.effort2, t.methods.effort, at, p, 1))
 }
 
@@ -294,7 +294,7 @@ func (t *DataType) Free(p store.Pointer) {
 }
 
 // MemoryUsage implements store.OpaqueType.
-func (t *DataType) MemoryUsage(at store.Place, p store.Pointer, samples int) int {
+func (t *DataType) MemoryUsage(at store.KeyRef, p store.Pointer, samples int) int {
 	c := t.beginFrozen(at)
 	defer c.end()
 	switch m := &t.methods; {
@@ -307,7 +307,7 @@ func (t *DataType) MemoryUsage(at store.Place, p store.Pointer, samples int) int
 }
 
 // Digest implements store.OpaqueType.
-func (t *DataType) Digest(at store.Place, p store.Pointer, d *store.Digest) {
+func (t *DataType) Digest(at store.KeyRef, p store.Pointer, d *store.Digest) {
 	if !t.methods.digest.exists() {
 		return
 	}

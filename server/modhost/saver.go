@@ -39,7 +39,7 @@ type saveRound struct {
 }
 
 // SavesAside implements store.OpaqueWorker.
-func (*saver) SavesAside(at store.Place, v store.OpaqueValue) bool {
+func (*saver) SavesAside(at store.KeyRef, v store.OpaqueValue) bool {
 	t := v.Type.(*DataType)
 	if !t.methods.save.exists() || host.entered > 0 || host.engine.Busy() { // Suspended code of a module would resume.
 		return false
@@ -53,7 +53,7 @@ func (*saver) SavesAside(at store.Place, v store.OpaqueValue) bool {
 }
 
 // SaveAside implements store.OpaqueWorker.
-func (s *saver) SaveAside(w store.ModuleWriter, at store.Place, v store.OpaqueValue, done func()) {
+func (s *saver) SaveAside(w store.ModuleWriter, at store.KeyRef, v store.OpaqueValue, done func()) {
 	t, key := v.Type.(*DataType), newString(nil, at.Key)
 	s.noted = append(s.noted, func() {
 		c := t.beginDetached()

@@ -64,7 +64,7 @@ func apiGetContextFlags(ctx *Context) int {
 		flagSaving.when(disk.SaveRunning || disk.AOF.RewriteRunning) | memoryFlags() | roleFlags()
 	if ctx != nil {
 		flags |= clientFlags(ctx.client)
-		flags |= flagStarting.when(ctx.module != nil && ctx.module.loading && ctx.module.source.Place != configs.Place{})
+		flags |= flagStarting.when(ctx.module != nil && ctx.module.loading && ctx.module.source.Place != configs.SourceLine{})
 	}
 	return int(flags)
 }

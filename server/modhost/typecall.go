@@ -55,7 +55,7 @@ type typeCalls struct {
 }
 
 // nowhere is the place of what belongs to no key.
-var nowhere = store.Place{DB: -1}
+var nowhere = store.KeyRef{DB: -1}
 
 func newTypeCall() *typeCall {
 	c := &typeCall{io: cNew[IO]()}
@@ -63,7 +63,7 @@ func newTypeCall() *typeCall {
 	return c
 }
 
-func (t *DataType) begin(at store.Place) (c *typeCall) {
+func (t *DataType) begin(at store.KeyRef) (c *typeCall) {
 	host.saver.AwaitSaves()
 	calls := &host.types
 	if last := len(calls.free) - 1; last >= 0 {
@@ -80,14 +80,14 @@ func (t *DataType) begin(at store.Place) (c *typeCall) {
 }
 
 // beginFrozen begins a callback that may not change the data.
-func (t *DataType) beginFrozen(at store.Place) *typeCall {
+func (t *DataType) beginFrozen(at store.KeyRef) *typeCall {
 	c := t.begin(at)
 	host.types.frozen = c
 	return c
 }
 
 // beginLoad begins a callback that may: nothing is stored until it returns.
-func (t *DataType) beginLoad(at store.Place) *typeCall {
+func (t *DataType) beginLoad(at store.KeyRef) *typeCall {
 	c := t.begin(at)
 	c.ctx = host.enter(t.module, nil)
 	return c
@@ -143,7 +143,7 @@ func (c *typeCall) word() uintptr { return address(c.io) }
 func (c *typeCall) key() uintptr  { return address(c.io.key) }
 
 // target notes where a copy goes, and returns its key as an argument.
-func (c *typeCall) target(to store.Place) uintptr {
+func (c *typeCall) target(to store.KeyRef) uintptr {
 	c.io.to_key, c.io.to_db = (*C.vm_string)(host.strings.get(to.Key)), C.int(to.DB)
 	return address(c.io.to_key)
 }
@@ -152,7 +152,7 @@ func (io *IO) call() *typeCall { return objectAt[typeCall](uintptr(io.handle)) }
 
 // load runs a callback that reads parts. One whose module does not handle errors never returns from a failed read,
 // and ok is then false.
-func (c *typeCall) load(f callback, r *store.ModuleReader, version int, when store.AuxPlace) (_ uintptr, ok bool) {
+func (c *typeCall) load(f callback, r *store.ModuleReader, version int, when store.AuxSection) (_ uintptr, ok bool) {
 	c.r = r
 	escapes := C.int(cBool(!c.t.module.has(optionHandlesIOErrors)))
 	result := C.vm_io_load((*C.vm_io)(c.io), f.address, C.int(version), C.int(when), escapes)

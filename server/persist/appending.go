@@ -119,7 +119,7 @@ func (s *Storage) stopLog() {
 	a.endedBadly = a.seen.Err != nil
 	s.leaveFiles()
 	s.step(core.LogOff{})
-	s.wakeKeeper()
+	s.wakeKeepLog()
 }
 
 // leaveFiles has the log take no more effects. closeStopped has to follow.
@@ -157,7 +157,7 @@ func (s *Storage) RestartLog() {
 	}
 }
 
-func (s *Storage) wakeKeeper() {
+func (s *Storage) wakeKeepLog() {
 	wake.Up(s.appending.wake)
 }
 

@@ -53,19 +53,19 @@ func (s *Storage) streamDB(aux map[string]string) int {
 	return s.known(db)
 }
 
-// restorePlace takes over what the append-only file notes of the history that its data belongs to, after it has been
-// loaded. The note is as good as the bytes before it, so what stands behind it decides: a torn end of the server's own,
-// or what a Valkey appended that knows of no notes.
+// restoreCheckpoint takes over what the append-only file notes of the history that its data belongs to, after it has
+// been loaded. The note is as good as the bytes before it, so what stands behind it decides: a torn end of the server's
+// own, or what a Valkey appended that knows of no notes.
 //
 //   - A replica goes on from the note. What stands behind it is moved aside and not loaded: the primary has it, or it
 //     is not part of the history.
 //   - A primary begins a new history that continues the old one up to the note, with what stands behind it.
 //   - In strict mode both go on from the note: nothing behind it was acknowledged, and the position must be exact.
-func (s *Storage) restorePlace(r *replay) error {
-	if r.damaged && s.distrust(r.place.Position) {
+func (s *Storage) restoreCheckpoint(r *replay) error {
+	if r.damaged && s.distrust(r.checkpoint.Position) {
 		return nil
 	}
-	p := r.place
+	p := r.checkpoint
 	tail := p.end - p.at
 	var exact, isReplica bool
 	s.Hold(func() { exact, isReplica = s.strict() && p.InSet(), s.isReplica() })
@@ -76,13 +76,13 @@ func (s *Storage) restorePlace(r *replay) error {
 		if err := s.dropTail(r); err != nil {
 			return err
 		}
-		return s.restorePlace(r)
+		return s.restoreCheckpoint(r)
 	case tail > tailMax:
 		s.log.Notef("The AOF has %d bytes behind the last place of history %s that it notes: a full copy comes next", tail,
 			p.ID)
 		return nil
 	case !isReplica:
-		return s.continuePlace(p)
+		return s.continueFromCheckpoint(p)
 	case tail > 0:
 		if err := s.dropTail(r); err != nil {
 			return err
@@ -100,16 +100,16 @@ func (s *Storage) restorePlace(r *replay) error {
 // distrust keeps the data of a damaged log from taking its noted place, so that any good copy outranks and replaces
 // it. It reports false for an asynchronous primary, which serves in any case: without its place, it would overwrite its
 // replicas with the damage.
-func (s *Storage) distrust(noted aof.Position) (placeless bool) {
+func (s *Storage) distrust(noted aof.Position) (distrusted bool) {
 	s.Locked(func() {
-		placeless = s.strict() || s.isReplica()
+		distrusted = s.strict() || s.isReplica()
 		if s.strict() {
 			s.history.Renew()
 			s.history.Distrust(noted.Set, noted.Offset-noted.Source.Idle)
 			s.log.Warn().Msg("Strict mode replaces this data by another server's. Only SENTINEL FAILOVER FORCE lets it lead")
 		}
 	})
-	return placeless
+	return distrusted
 }
 
 // restoreRecord takes over what a note says for strict mode.
@@ -123,7 +123,7 @@ func (s *Storage) restoreRecord(p aof.Position) {
 
 // dropTail takes what stands behind the note out of the file and loads what is left.
 func (s *Storage) dropTail(r *replay) error {
-	p := r.place
+	p := r.checkpoint
 	if err := r.beforeCut(p.part, p.at, r.torn); err != nil {
 		return err
 	}
@@ -142,15 +142,15 @@ func (s *Storage) dropTail(r *replay) error {
 	if _, err = r.all(); err != nil {
 		return err
 	}
-	if r.place.Position != p.Position || r.place.end != r.place.at {
-		return fmt.Errorf("the AOF ends at offset %d of history %q, not at %d of %q", r.place.Offset, r.place.ID,
+	if r.checkpoint.Position != p.Position || r.checkpoint.end != r.checkpoint.at {
+		return fmt.Errorf("the AOF ends at offset %d of history %q, not at %d of %q", r.checkpoint.Offset, r.checkpoint.ID,
 			p.Offset, p.ID)
 	}
 	return nil
 }
 
-// continuePlace begins a primary's new history where the note is, and adds what stands behind it in the file.
-func (s *Storage) continuePlace(p place) error {
+// continueFromCheckpoint begins a primary's new history where the note is, and adds what stands behind it in the file.
+func (s *Storage) continueFromCheckpoint(p checkpoint) error {
 	f, err := s.fs.Open(s.appending.log.Path(p.part))
 	if err != nil {
 		return fmt.Errorf("read the end of the AOF: %w", err)

@@ -50,8 +50,8 @@ func (s *Storage) noteOrigin(r *replay) {
 	}
 }
 
-// describePlace is a position for a note. The id may come from another server.
-func describePlace(at repl.Span, set syncset.Number) string {
+// describePosition is a position for a note. The id may come from another server.
+func describePosition(at repl.Span, set syncset.Number) string {
 	text := fmt.Sprintf("offset %d of history %.40q", at.End, at.ID)
 	if !set.IsZero() {
 		text += ", in-sync set " + set.String()

@@ -15,7 +15,7 @@ func (s *Storage) keepReplaced(w *aof.Rewrite) {
 	if err := w.KeepReplaced(); err != nil {
 		s.log.Warn().Err(err).Msg("Cannot keep the replaced AOF files, so no time before this rewrite can be gone back to")
 	}
-	s.wakeKeeper()
+	s.wakeKeepLog()
 }
 
 // removeReplaced removes the kept files that are due. Its channel fires when the next ones are; it is nil for none.

@@ -32,8 +32,8 @@ type replay struct {
 	window     []engine.Prepared
 	authorship *authorship
 
-	notes []aof.Note // of the batch, those to come
-	place place      // in a history, as the last part notes it
+	notes      []aof.Note // of the batch, those to come
+	checkpoint checkpoint // in a history, as the last part notes it
 
 	damaged   bool        // A part has failed its checksums, or continues another base.
 	torn      bool        // A torn end has been cut off.
@@ -42,8 +42,8 @@ type replay struct {
 	notedBase int64       // The last part that was read continues a base of this size; 0 if it does not say.
 }
 
-// place is where the log was at a place of a history.
-type place struct {
+// checkpoint is where the log was at a place of a history.
+type checkpoint struct {
 	aof.Position // none without an id
 	part         aof.Part
 	at, end      int64 // in the part: behind the note, and behind the last command
@@ -77,7 +77,7 @@ func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	if found, err = r.all(); err != nil || ctx.Err() != nil {
 		return found, err
 	}
-	if err := s.restorePlace(r); err != nil {
+	if err := s.restoreCheckpoint(r); err != nil {
 		return found, err
 	}
 	s.Hold(func() {
@@ -212,8 +212,8 @@ func (r *replay) part(p aof.Sized, last bool) error {
 
 // content is part for a file that is open.
 func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
-	s, before := r.s, r.place
-	r.place = place{part: p.Part}
+	s, before := r.s, r.checkpoint
+	r.checkpoint = checkpoint{part: p.Part}
 	offset, err := r.preamble(f, p)
 	if err != nil {
 		return err
@@ -224,7 +224,7 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 		return err
 	}
 	valid, err := r.commands(p, in, offset)
-	r.place.end = valid
+	r.checkpoint.end = valid
 	r.notedBase = in.BaseBytes()
 	if m := in.Mismatch(); m != nil {
 		r.damaged = true
@@ -232,7 +232,7 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 			Msg("The AOF fails its checksum, so it is damaged or was edited. It is loaded as it is; BGREWRITEAOF accepts that")
 	}
 	if valid == 0 && before.Set != "" && before.at == before.end {
-		r.place = before // a rewrite had just begun this part: the note that ends the previous one still holds
+		r.checkpoint = before // a rewrite had just begun this part: the note that ends the previous one still holds
 	}
 	bad, isBad := errors.AsType[*aof.FormatError](err)
 	switch {
@@ -387,9 +387,9 @@ func (r *replay) pass(index int, valid *int64) {
 	for len(r.notes) > 0 && r.notes[0].Before <= index {
 		n := r.notes[0]
 		if r.client.Multi == nil {
-			r.place.Position = n.Position
-			r.place.at = n.At
-			r.place.db = r.client.DB
+			r.checkpoint.Position = n.Position
+			r.checkpoint.at = n.At
+			r.checkpoint.db = r.client.DB
 			*valid = n.At
 		}
 		r.notes = r.notes[1:]

@@ -27,7 +27,7 @@ func (s *Storage) startRewrite(first bool) {
 	a.request = rewriteRequest{format: s.baseFormat(), starts: first}
 	a.rewrites++
 	a.startedAt = s.engine.Now()
-	s.wakeKeeper()
+	s.wakeKeepLog()
 }
 
 func (s *Storage) baseFormat() string {

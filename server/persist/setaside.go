@@ -46,8 +46,8 @@ func (r *replacement) assess() loss {
 	}
 	if l.Keep() {
 		l.note = setaside.Note{
-			Time: time.Now(), Reason: l.Reason, Keys: int64(s.Keys()), Position: describePlace(l.at, h.Record().Number),
-			Successor: describePlace(r.Place, r.next.origin.Last.Number),
+			Time: time.Now(), Reason: l.Reason, Keys: int64(s.Keys()), Position: describePosition(l.at, h.Record().Number),
+			Successor: describePosition(r.Place, r.next.origin.Last.Number),
 		}
 	}
 	return l

@@ -63,7 +63,7 @@ func (s *Storage) watchConfig() {
 	c.OnChange(func() error { s.setAppendfsync(); return nil }, "appendfsync")
 	c.OnChange(func() error { log.SetTimestamps(c.AofTimestampEnabled); return nil }, "aof-timestamp-enabled")
 	c.OnChange(s.setAutoGC, "aof-disable-auto-gc")
-	c.OnChange(func() error { s.wakeKeeper(); return nil }, "aof-keep-replaced-seconds")
+	c.OnChange(func() error { s.wakeKeepLog(); return nil }, "aof-keep-replaced-seconds")
 }
 
 func (s *Storage) setKeyDelays() {

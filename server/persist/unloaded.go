@@ -53,7 +53,7 @@ func (r *replay) losesWrites(p aof.Part, at int64) bool {
 // cutShort marks a log as damaged after that. Its remaining notes would pass the server off as one that has forgotten
 // nothing, and they understate what it had.
 func (r *replay) cutShort(p aof.Part) error {
-	r.damaged, r.place.Position = true, aof.Position{}
+	r.damaged, r.checkpoint.Position = true, aof.Position{}
 	r.s.log.Warn().Str("file", p.Name).Msg("Whole writes followed the end that was cut off, so the AOF is damaged")
 	return r.s.appending.log.Spoil(p)
 }

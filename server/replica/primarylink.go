@@ -248,7 +248,7 @@ func (f *primaryLink) answered(a link.Answer) error {
 		}
 		f.answer, f.copyBytes = a, 0
 		f.copied.Store(0)
-		ev := core.Answered{Place: core.Place{ID: a.ID, Offset: a.Offset}}
+		ev := core.Answered{Place: core.Position{ID: a.ID, Offset: a.Offset}}
 		switch a.Verdict {
 		case link.Continue:
 			ev.Verdict = core.GoOn

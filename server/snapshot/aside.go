@@ -16,7 +16,7 @@ func (j *Job) saveAside(db int, e store.Entry) {
 		wake.Up(j.wake)
 		return j.queue.empty()
 	})
-	at := store.Place{DB: db, Key: e.Key()}
+	at := store.KeyRef{DB: db, Key: e.Key()}
 	j.o.Store.OpaqueWorker().SaveAside(store.ModuleWriter{To: parts}, at, e.Opaque(), func() {
 		j.queue.push(parts.Close(), 1, line, true)
 		wake.Up(j.wake)

@@ -120,22 +120,22 @@ type told struct {
 
 func (t *told) Finish(err error) error { t.finished = err; return err }
 
-// gate is an Out that takes nothing while it is shut.
-type gate struct {
+// valve is an Out that takes nothing while it is shut.
+type valve struct {
 	mu   sync.Mutex
 	out  bytes.Buffer
 	open chan struct{}
 }
 
-func newGate(shut bool) *gate {
-	g := &gate{open: make(chan struct{})}
+func newValve(shut bool) *valve {
+	g := &valve{open: make(chan struct{})}
 	if !shut {
 		close(g.open)
 	}
 	return g
 }
 
-func (g *gate) Write(p []byte) (int, error) {
+func (g *valve) Write(p []byte) (int, error) {
 	<-g.open
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -208,7 +208,7 @@ func TestJobIsExact(t *testing.T) {
 			w.step()
 		}
 		want := contents(s)
-		out := newGate(seed%3 == 1)
+		out := newValve(seed%3 == 1)
 		o := snapshot.Options{
 			Store: s, Version: rdb.V80, Compress: rng.IntN(2) == 0, Checksum: true, Out: out,
 			FS: vfs.NewMem(), Spill: "spill", Aux: []snapshot.Aux{{Name: "valkey-ver", Value: "x"}},
@@ -254,7 +254,7 @@ func TestWriteIntoLargeValues(t *testing.T) {
 		s := newStore(t, 1)
 		fill(s, 2, size)
 		want := contents(s)
-		out := newGate(true)
+		out := newValve(true)
 		// Larger than any buffer, so that the goroutine stands at the gate before it comes to the values.
 		first := make([]byte, 1<<20)
 		for i := range first {
@@ -297,7 +297,7 @@ func BenchmarkWriteIntoLargeValue(b *testing.B) {
 	const size = 64 << 20
 	s := newStore(b, 1)
 	fill(s, 1, size)
-	out := newGate(true)
+	out := newValve(true)
 	j, err := snapshot.Start(snapshot.Options{Store: s, Version: rdb.V80, Out: out})
 	if err != nil {
 		b.Fatal(err)
@@ -330,7 +330,7 @@ func overwrite(s *store.Store, n, size int) { fill(s, n, size) }
 func TestWalkPauses(t *testing.T) {
 	s := newStore(t, 1)
 	fill(s, 2000, 100)
-	out := newGate(true)
+	out := newValve(true)
 	o := snapshot.Options{Store: s, Version: rdb.V80, Out: out}
 	o.SetLimits(1000, 10000, 0, 0, 0)
 	woken := make(chan struct{}, 100)
@@ -357,7 +357,7 @@ func TestSpillingWakesTheWalk(t *testing.T) {
 	s := newStore(t, 1)
 	fill(s, 3000, 500)
 	begin, woken := make(chan struct{}), make(chan struct{}, 100)
-	o := snapshot.Options{Store: s, Version: rdb.V80, Out: late{snapshot.Plain{Writer: newGate(false)}, begin}}
+	o := snapshot.Options{Store: s, Version: rdb.V80, Out: late{snapshot.Plain{Writer: newValve(false)}, begin}}
 	o.FS, o.Spill = vfs.NewMem(), "spill"
 	o.SetLimits(1000, 20000, 16000, 1<<30, 0)
 	o.Wake = func() { woken <- struct{}{} }
@@ -397,7 +397,7 @@ func TestLimits(t *testing.T) {
 			s := newStore(t, 1)
 			fill(s, 3000, 500)
 			failed := make(chan struct{})
-			out := late{snapshot.Plain{Writer: newGate(false)}, failed} // nothing is taken until it is too much
+			out := late{snapshot.Plain{Writer: newValve(false)}, failed} // nothing is taken until it is too much
 			o := snapshot.Options{Store: s, Version: rdb.V80, Out: out, FS: vfs.NewMem(), Spill: "spill"}
 			tt.limit(&o)
 			j, err := snapshot.Start(o)

@@ -74,7 +74,7 @@ func TestLookAtOurs(t *testing.T) {
 	for _, n := range []int{0, 1, 1000} {
 		s := newStore(t, 3)
 		fill(s, n, 300)
-		g := newGate(false)
+		g := newValve(false)
 		j, err := snapshot.Start(snapshot.Options{
 			Store: s, Version: rdb.V80, Checksum: true, Out: g, Functions: [][]byte{[]byte("code")},
 			Aux: []snapshot.Aux{{Name: "valkey-ver", Value: "9.1.0"}},
@@ -130,7 +130,7 @@ func TestHeadPrecedesPieces(t *testing.T) {
 	for range 5000 {
 		push(s, 0, "list", []byte("element"))
 	}
-	g := newGate(false)
+	g := newValve(false)
 	o := snapshot.Options{Store: s, Version: rdb.V80, Out: g, Aux: []snapshot.Aux{{Name: snapshot.SyncSet, Value: "set"}}}
 	o.SetLimits(400, 800, 1<<30, 1<<30, 1<<30) // the walk waits until the first pieces are written
 	j, err := snapshot.Start(o)

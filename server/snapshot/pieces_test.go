@@ -127,7 +127,7 @@ func TestPiecesStandTogether(t *testing.T) {
 		}
 		want := lists(s)
 		shut := seed%3 == 1
-		out := newGate(shut)
+		out := newValve(shut)
 		o := snapshot.Options{Store: s, Version: rdb.V80, Checksum: true, Out: out, FS: vfs.NewMem(), Spill: "spill"}
 		if shut { // The encoder must not begin, as its buffer would take all that there is.
 			o.Out = late{snapshot.Plain{Writer: out}, out.open}
@@ -203,7 +203,7 @@ func TestLoadInPieces(t *testing.T) {
 	key := []byte("list")
 	from.DB(0).SetExpire(from.DB(0).Find(key, from.Hash(key)), 5000)
 	push(from, 1, "last", []byte("x"))
-	out := newGate(false)
+	out := newValve(false)
 	j, err := snapshot.Start(snapshot.Options{Store: from, Version: rdb.V80, Out: out})
 	if err != nil {
 		t.Fatal(err)

@@ -22,13 +22,13 @@ import (
 type stalled struct {
 	*snapshot.Job
 	s    *store.Store
-	out  *gate
+	out  *valve
 	peak int // bytes that were in memory only for the job
 }
 
 func stall(t *testing.T, s *store.Store, change func(*snapshot.Options)) *stalled {
 	t.Helper()
-	j := &stalled{s: s, out: newGate(true)}
+	j := &stalled{s: s, out: newValve(true)}
 	o := snapshot.Options{Store: s, Version: rdb.V80, Compress: true, Out: j.out, FS: vfs.NewMem(), Spill: "spill"}
 	if change != nil {
 		change(&o)

@@ -126,7 +126,7 @@ func (v *vetter) tryNewer(it *rdb.Item) error {
 	if t := v.o.Store.OpaqueType(id); t != nil && id.Version() <= t.ID().Version() {
 		return nil
 	}
-	value, err := it.Value.LoadOpaque(v.o.Store, store.Place{DB: it.DB, Key: it.Key})
+	value, err := it.Value.LoadOpaque(v.o.Store, store.KeyRef{DB: it.DB, Key: it.Key})
 	if err == nil {
 		value.Type.Free(value.Pointer)
 	}

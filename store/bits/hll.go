@@ -197,14 +197,14 @@ func (b HLL) Add(element []byte, sparseMax int) (grown HLL, changed, ok bool) {
 
 // AddAll is Add of each element, and returns how many have changed a register.
 func (b HLL) AddAll(elements [][]byte, sparseMax int) (grown HLL, changes int, ok bool) {
-	from := runPlace{at: hllHead}
+	from := runPosition{at: hllHead}
 	for _, element := range elements {
 		register, n := place(element)
 		if b.Dense() && denseGet(b[hllHead:], register) >= n {
 			continue
 		}
 		if register < from.first {
-			from = runPlace{at: hllHead}
+			from = runPosition{at: hllHead}
 		}
 		var changed bool
 		if b, changed, ok = b.set(&from, register, n, sparseMax); !ok {
@@ -219,12 +219,12 @@ func (b HLL) AddAll(elements [][]byte, sparseMax int) (grown HLL, changes int, o
 
 // Set is Add for a register and the run that it is to hold at least; no run is 0.
 func (b HLL) Set(register int, n byte, sparseMax int) (grown HLL, changed, ok bool) {
-	return b.set(&runPlace{at: hllHead}, register, n, sparseMax)
+	return b.set(&runPosition{at: hllHead}, register, n, sparseMax)
 }
 
 // SetAll is Set of each raw register that is not zero, for a HyperLogLog whose registers are whole.
 func (b HLL) SetAll(raw *Raw, sparseMax int) HLL {
-	from := runPlace{at: hllHead}
+	from := runPosition{at: hllHead}
 	for i := 0; i < Registers; i += registerWord {
 		for register, x := i, word(raw[i:]); x != 0; register, x = register+1, x>>8 {
 			if n := byte(x); n > 0 {
@@ -235,11 +235,11 @@ func (b HLL) SetAll(raw *Raw, sparseMax int) HLL {
 	return b
 }
 
-// runPlace is where a run is, and its first register.
-type runPlace struct{ at, first int }
+// runPosition is where a run is, and its first register.
+type runPosition struct{ at, first int }
 
 // set looks for the register from a run on, and leaves there one from which to look for a later register.
-func (b HLL) set(from *runPlace, register int, n byte, sparseMax int) (grown HLL, changed, ok bool) {
+func (b HLL) set(from *runPosition, register int, n byte, sparseMax int) (grown HLL, changed, ok bool) {
 	if b.Dense() {
 		if denseGet(b[hllHead:], register) >= n {
 			return b, false, true
@@ -256,10 +256,10 @@ func (b HLL) set(from *runPlace, register int, n byte, sparseMax int) (grown HLL
 		return b, false, false
 	}
 	if at == before && at > hllHead { // the run before it is needed too
-		at, before, first, r = b.locate(runPlace{at: hllHead}, register)
+		at, before, first, r = b.locate(runPosition{at: hllHead}, register)
 	}
 	if before < at {
-		*from = runPlace{before, first - firstRun(b[before:]).n} // no change begins earlier
+		*from = runPosition{before, first - firstRun(b[before:]).n} // no change begins earlier
 	}
 	if r.v >= n {
 		return b, false, true
@@ -283,7 +283,7 @@ func (b HLL) set(from *runPlace, register int, n byte, sparseMax int) (grown HLL
 
 // locate returns the run that has a register: where it is, where the one before it is, if there is one, and its first
 // register. A run of size 0 says that there is none.
-func (b HLL) locate(from runPlace, register int) (at, before, first int, r run) {
+func (b HLL) locate(from runPosition, register int) (at, before, first int, r run) {
 	at = from.at
 	before = from.at
 	first = from.first

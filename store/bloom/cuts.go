@@ -61,7 +61,7 @@ func (cs *cuts) setting(filter int, bit uint64) {
 	page := int(bit / 8 >> pageShift)
 	for i := range cs.each {
 		c := &cs.each[i]
-		at := placeAt(c.at)
+		at := decodeCursor(c.at)
 		passed := at.filter == filter && at.page > page
 		if !c.running || filter != c.filters-1 || passed {
 			continue
@@ -78,7 +78,7 @@ func (cs *cuts) setting(filter int, bit uint64) {
 func (cs *cuts) Walk(v store.Value, i, n int) (more bool) {
 	b, c := At(v), &cs.each[i]
 	cs.fix(b)
-	c.at = b.walk(c.at, c.filters, max(n, 1), func(f *filter, p place) {
+	c.at = b.walk(c.at, c.filters, max(n, 1), func(f *filter, p pageCursor) {
 		d, bits := description{b.Settings(), f.Shape, f.Items}, b.page(f, p.page)
 		isLast := p.filter == c.filters-1
 		if isLast {

@@ -81,7 +81,7 @@ func (b Bloom) lastFilled() int {
 func (Kind) Copy(v store.Value) {
 	le.PutUint64(v.Body, uint64(v.Arena.Copy(At(v).block, blockBytes(At(v).Filters()))))
 	b := At(v)
-	b.walk(0, b.Filters(), math.MaxInt, func(f *filter, p place) {
+	b.walk(0, b.Filters(), math.MaxInt, func(f *filter, p pageCursor) {
 		if p.page == 0 && f.hasTable() {
 			f.ref = v.Arena.Copy(f.ref, f.pages()*refBytes)
 		}
@@ -95,7 +95,7 @@ func (Kind) Copy(v store.Value) {
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) (next uint64) {
 	b := At(v)
 	key := make([]byte, 0, descriptionBytes)
-	return b.walk(at, b.Filters(), n, func(f *filter, p place) {
+	return b.walk(at, b.Filters(), n, func(f *filter, p pageCursor) {
 		d := description{b.Settings(), f.Shape, f.Items}
 		each(d.element(key, p.page, b.page(f, p.page), p.filter == b.Filters()-1))
 	})
@@ -160,7 +160,7 @@ func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 		le.PutUint64(v.Body, uint64(move(At(v).block, blockBytes(At(v).Filters()))))
 	}
 	b := At(v)
-	return b.walk(at, b.Filters(), n, func(f *filter, p place) {
+	return b.walk(at, b.Filters(), n, func(f *filter, p pageCursor) {
 		if p.page == 0 && f.hasTable() {
 			f.ref = move(f.ref, f.pages()*refBytes)
 		}

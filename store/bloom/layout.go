@@ -137,17 +137,19 @@ func (b Bloom) tally(sign int64) {
 	t.Capacity += sign * h.capacity
 }
 
-// place is a page of a filter, as a walk returns it.
-type place struct{ filter, page int }
+// pageCursor is a page of a filter, as a walk returns it.
+type pageCursor struct{ filter, page int }
 
-const placeShift = 40 // FiltersMax fits above it, and the pages of bytesMax below
+const filterShift = 40 // FiltersMax fits above it, and the pages of bytesMax below
 
-func placeAt(at uint64) place { return place{int(at >> placeShift), int(at % (1 << placeShift))} }
+func decodeCursor(at uint64) pageCursor {
+	return pageCursor{int(at >> filterShift), int(at % (1 << filterShift))}
+}
 
 // walk visits the pages of some filters from a place on, at the cost of about n small elements, and returns the place
 // that continues; 0 is the beginning and the end.
-func (b Bloom) walk(at uint64, filters, n int, visit func(f *filter, p place)) (next uint64) {
-	p := placeAt(at)
+func (b Bloom) walk(at uint64, filters, n int, visit func(f *filter, p pageCursor)) (next uint64) {
+	p := decodeCursor(at)
 	for p.filter < filters && n > 0 {
 		f := b.filter(p.filter)
 		if p.page < f.filled {
@@ -156,11 +158,11 @@ func (b Bloom) walk(at uint64, filters, n int, visit func(f *filter, p place)) (
 		}
 		p.page++
 		if p.page >= f.filled {
-			p = place{p.filter + 1, 0}
+			p = pageCursor{p.filter + 1, 0}
 		}
 	}
 	if p.filter >= filters {
 		return 0
 	}
-	return uint64(p.filter)<<placeShift | uint64(p.page)
+	return uint64(p.filter)<<filterShift | uint64(p.page)
 }

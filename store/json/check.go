@@ -95,7 +95,7 @@ func (c *checking) leaf(typ Type, items []byte) error {
 	for it := (item{}); typ != String && len(items) > 0; {
 		items = it.next(typ, items)
 		if typ == Object {
-			var p place
+			var p itemPath
 			found := c.findMember(&p, c.handle, contentOf(it.name))
 			if it.serial <= c.serial || p.serial != it.serial || !bytes.Equal(found, it.value) {
 				return fmt.Errorf("json: member %q, number %d, is out of place", contentOf(it.name), it.serial)

@@ -181,7 +181,7 @@ func (e *Editor) apply(v []byte, trail Trail, c *change) []byte {
 	case len(trail) == 0 && typ == Array:
 		return e.splice(v, c)
 	}
-	var p place
+	var p itemPath
 	if len(trail) == 0 {
 		items, _ := e.descend(&p, String, rootOf(v), end)
 		p.from, p.to = len(items), len(items)
@@ -210,7 +210,7 @@ func (e *Editor) apply(v []byte, trail Trail, c *change) []byte {
 
 // putMember sets a member of a tree, or deletes it if there is no value.
 func (e *Editor) putMember(handle, name, value []byte) []byte {
-	var p place
+	var p itemPath
 	old := e.findMember(&p, handle, name)
 	if old == nil && value == nil {
 		return nil
@@ -246,7 +246,7 @@ func (e *Editor) splice(handle []byte, c *change) []byte {
 	if c.to-c.from > 1 {
 		return e.handle(Array, e.crown(Array, height, e.removeRange(rootOf(handle), c.from, c.to)), 0)
 	}
-	var p place
+	var p itemPath
 	var gone node
 	old := e.find(&p, Array, rootOf(handle), c.from)
 	if c.to > c.from {

@@ -33,7 +33,7 @@ func (e *Editor) free(r mem.Ref) {
 }
 
 // replace puts items at a place, instead of what is there, and returns the root. gone is the sum of what was there.
-func (e *Editor) replace(p *place, typ Type, gone node, items []byte) mem.Ref {
+func (e *Editor) replace(p *itemPath, typ Type, gone node, items []byte) mem.Ref {
 	come := e.sum(typ, 0, items)
 	leaf, old := e.open(p.leaf)
 	more := come.count - gone.count
@@ -72,7 +72,7 @@ func (e *Editor) replace(p *place, typ Type, gone node, items []byte) mem.Ref {
 }
 
 // rebuild is replace for a leaf that splits or goes: each node on the way to the root is made anew.
-func (e *Editor) rebuild(p *place, typ Type, items []byte) mem.Ref {
+func (e *Editor) rebuild(p *itemPath, typ Type, items []byte) mem.Ref {
 	ref := p.leaf
 	from := p.from
 	to := p.to

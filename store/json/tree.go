@@ -120,8 +120,8 @@ func (t trees) index(handle []byte) ptable.Table {
 	return ptable.At(t.env.Arena, &t.env.Hash, indexOf(handle))
 }
 
-// place is where an item is, or would be.
-type place struct {
+// itemPath is where an item is, or would be.
+type itemPath struct {
 	above [heightMax]struct { // from the root down
 		ref  mem.Ref
 		slot int
@@ -133,7 +133,7 @@ type place struct {
 }
 
 // descend finds the leaf for a position, or for a serial number in an object, and returns the key within that leaf.
-func (t trees) descend(p *place, typ Type, r mem.Ref, key int) (items []byte, rest int) {
+func (t trees) descend(p *itemPath, typ Type, r mem.Ref, key int) (items []byte, rest int) {
 	n, items := t.read(r)
 	for p.depth = 0; n.height > 0; p.depth++ {
 		slot := 0
@@ -162,7 +162,7 @@ func (t trees) descend(p *place, typ Type, r mem.Ref, key int) (items []byte, re
 
 // find finds an element by its position or a member by its serial number, and returns its value. If there is none, the
 // place is the end of the tree.
-func (t trees) find(p *place, typ Type, root mem.Ref, key int) (value []byte) {
+func (t trees) find(p *itemPath, typ Type, root mem.Ref, key int) (value []byte) {
 	items, key := t.descend(p, typ, root, key)
 	if typ == Array && key != last {
 		p.from = len(items)
@@ -178,7 +178,7 @@ func (t trees) find(p *place, typ Type, root mem.Ref, key int) (value []byte) {
 }
 
 // findMember is find by name.
-func (t trees) findMember(p *place, handle, name []byte) (value []byte) {
+func (t trees) findMember(p *itemPath, handle, name []byte) (value []byte) {
 	if indexOf(handle) == 0 { // there is one leaf
 		items, _ := t.descend(p, Object, rootOf(handle), end)
 		return p.scan(Object, items, func(it item, _ bool) bool { return bytes.Equal(contentOf(it.name), name) })
@@ -191,7 +191,7 @@ func (t trees) findMember(p *place, handle, name []byte) (value []byte) {
 }
 
 // scan moves the place to the first item of its leaf that is wanted, or else to the end.
-func (p *place) scan(typ Type, items []byte, wanted func(it item, isLast bool) bool) (value []byte) {
+func (p *itemPath) scan(typ Type, items []byte, wanted func(it item, isLast bool) bool) (value []byte) {
 	it := item{serial: -1}
 	for rest := items; len(rest) > 0; {
 		p.from = len(items) - len(rest)

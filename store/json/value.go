@@ -133,7 +133,7 @@ func (v Value) Index(i int) (element Value, ok bool) {
 		return Value{}, false
 	}
 	if isTree(v.b) {
-		var p place
+		var p itemPath
 		element.b = v.trees().find(&p, Array, rootOf(v.b), i)
 	} else {
 		content := contentOf(v.b)
@@ -147,7 +147,7 @@ func (v Value) Index(i int) (element Value, ok bool) {
 // Member returns a member of an Object.
 func (v Value) Member(name []byte) (member Value, ok bool) {
 	if isTree(v.b) {
-		var p place
+		var p itemPath
 		member.b = v.trees().findMember(&p, v.b, name)
 	} else {
 		content := contentOf(v.b)

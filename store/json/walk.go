@@ -124,7 +124,7 @@ func (w *walker) pieces(root mem.Ref, depth int) {
 	piece, at := make([]byte, 0, pieceBytes), w.skip*pieceBytes
 	for w.skip = 0; at < n.count && w.budget > 0; {
 		for piece = piece[:0]; len(piece) < pieceBytes && at < n.count; {
-			var p place
+			var p itemPath
 			run, from := w.descend(&p, String, root, at)
 			run = run[from:min(len(run), from+pieceBytes-len(piece))]
 			piece, at = append(piece, run...), at+len(run)

@@ -11,11 +11,11 @@ import (
 type Library struct {
 	Name    string
 	Version int
-	Texts   map[store.Pointer]string  // the values that are not freed
-	Aux     map[store.AuxPlace]string // its own data
-	Effort  uint64                    // of freeing any value
-	Beside  bool                      // what LoadsBeside reports
-	Calls   []string                  // those of its methods that were told a key, such as "unlink 0 k"
+	Texts   map[store.Pointer]string    // the values that are not freed
+	Aux     map[store.AuxSection]string // its own data
+	Effort  uint64                      // of freeing any value
+	Beside  bool                        // what LoadsBeside reports
+	Calls   []string                    // those of its methods that were told a key, such as "unlink 0 k"
 
 	last store.Pointer
 }
@@ -30,7 +30,7 @@ const (
 
 // NewLibrary adds a Library to a store.
 func NewLibrary(s *store.Store, name string) (*Library, error) {
-	l := &Library{Name: name, Version: 3, Texts: map[store.Pointer]string{}, Aux: map[store.AuxPlace]string{}, Effort: 1}
+	l := &Library{Name: name, Version: 3, Texts: map[store.Pointer]string{}, Aux: map[store.AuxSection]string{}, Effort: 1}
 	return l, s.AddOpaqueType(l)
 }
 
@@ -50,7 +50,7 @@ func (l *Library) Text(p store.Pointer) string {
 	return text
 }
 
-func (l *Library) called(what string, at store.Place) {
+func (l *Library) called(what string, at store.KeyRef) {
 	l.Calls = append(l.Calls, fmt.Sprintf("%s %d %s", what, at.DB, at.Key))
 }
 
@@ -58,7 +58,7 @@ func (l *Library) called(what string, at store.Place) {
 func (l *Library) ID() store.ModuleID { return store.NewModuleID(l.Name, l.Version) }
 
 // Save implements store.OpaqueType. It writes a part of each kind.
-func (l *Library) Save(w store.ModuleWriter, at store.Place, p store.Pointer) error {
+func (l *Library) Save(w store.ModuleWriter, at store.KeyRef, p store.Pointer) error {
 	l.called("save", at)
 	if l.Text(p) == NoSave {
 		return errors.New(NoSave)
@@ -71,7 +71,7 @@ func (l *Library) Save(w store.ModuleWriter, at store.Place, p store.Pointer) er
 }
 
 // Load implements store.OpaqueType.
-func (l *Library) Load(r *store.ModuleReader, at store.Place, version int) (store.Pointer, error) {
+func (l *Library) Load(r *store.ModuleReader, at store.KeyRef, version int) (store.Pointer, error) {
 	l.called(fmt.Sprint("load", version), at)
 	sound := r.Unsigned() == 1<<63 && r.Float() == 1.5 && r.Double() == 2.5
 	text := string(r.String())
@@ -82,7 +82,7 @@ func (l *Library) Load(r *store.ModuleReader, at store.Place, version int) (stor
 }
 
 // Rewrite implements store.OpaqueType.
-func (l *Library) Rewrite(at store.Place, p store.Pointer) [][][]byte {
+func (l *Library) Rewrite(at store.KeyRef, p store.Pointer) [][][]byte {
 	if l.Text(p) == NoRewrite {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (l *Library) Rewrite(at store.Place, p store.Pointer) [][][]byte {
 }
 
 // Copy implements store.OpaqueType.
-func (l *Library) Copy(from, to store.Place, p store.Pointer) (store.Pointer, error) {
+func (l *Library) Copy(from, to store.KeyRef, p store.Pointer) (store.Pointer, error) {
 	l.called("from", from)
 	l.called("to", to)
 	if l.Text(p) == NoCopy {
@@ -100,10 +100,10 @@ func (l *Library) Copy(from, to store.Place, p store.Pointer) (store.Pointer, er
 }
 
 // Unlink implements store.OpaqueType.
-func (l *Library) Unlink(at store.Place, _ store.Pointer) { l.called("unlink", at) }
+func (l *Library) Unlink(at store.KeyRef, _ store.Pointer) { l.called("unlink", at) }
 
 // FreeEffort implements store.OpaqueType.
-func (l *Library) FreeEffort(store.Place, store.Pointer) uint64 { return l.Effort }
+func (l *Library) FreeEffort(store.KeyRef, store.Pointer) uint64 { return l.Effort }
 
 // Free implements store.OpaqueType.
 func (l *Library) Free(p store.Pointer) {
@@ -112,24 +112,24 @@ func (l *Library) Free(p store.Pointer) {
 }
 
 // MemoryUsage implements store.OpaqueType.
-func (l *Library) MemoryUsage(_ store.Place, p store.Pointer, samples int) int {
+func (l *Library) MemoryUsage(_ store.KeyRef, p store.Pointer, samples int) int {
 	return len(l.Text(p)) * samples
 }
 
 // Digest implements store.OpaqueType.
-func (l *Library) Digest(at store.Place, p store.Pointer, d *store.Digest) {
+func (l *Library) Digest(at store.KeyRef, p store.Pointer, d *store.Digest) {
 	l.called("digest", at)
 	d.Mix([]byte(l.Text(p)))
 }
 
 // SaveAux implements store.OpaqueType.
-func (l *Library) SaveAux(w store.ModuleWriter, when store.AuxPlace) bool {
+func (l *Library) SaveAux(w store.ModuleWriter, when store.AuxSection) bool {
 	w.String([]byte(l.Aux[when]))
 	return l.Aux[when] != ""
 }
 
 // LoadAux implements store.OpaqueType.
-func (l *Library) LoadAux(r *store.ModuleReader, when store.AuxPlace, _ int) error {
+func (l *Library) LoadAux(r *store.ModuleReader, when store.AuxSection, _ int) error {
 	l.Aux[when] = string(r.String())
 	l.Calls = append(l.Calls, "aux "+l.Aux[when])
 	return r.Err

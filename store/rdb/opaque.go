@@ -45,7 +45,7 @@ func (d *Draft) OpaqueTypes(s *store.Store) {
 }
 
 // OpaqueAux notes the libraries' own data for a place in the file.
-func (d *Draft) OpaqueAux(s *store.Store, when store.AuxPlace) {
+func (d *Draft) OpaqueAux(s *store.Store, when store.AuxSection) {
 	w := store.ModuleWriter{To: (*partWriter)(d)}
 	for t := range s.OpaqueTypes {
 		start := len(d.buf)
@@ -71,9 +71,9 @@ func (d *Draft) opaqueValue(e store.Entry) {
 	v := e.Opaque()
 	w := store.ModuleWriter{To: (*partWriter)(d)}
 	start := len(d.buf)
-	at := store.Place{DB: d.db, Key: e.Key()}
+	at := store.KeyRef{DB: d.db, Key: e.Key()}
 	if !d.selected {
-		at = e.Place()
+		at = e.KeyRef()
 	}
 	var commands [][][]byte
 	if d.Rewrites {
@@ -209,7 +209,7 @@ func notLoaded(what string, id store.ModuleID) *UnsupportedError {
 }
 
 // LoadOpaque has a library make its value, for a key that it is about to get. The caller stores or frees it.
-func (v *Value) LoadOpaque(s *store.Store, at store.Place) (store.OpaqueValue, error) {
+func (v *Value) LoadOpaque(s *store.Store, at store.KeyRef) (store.OpaqueValue, error) {
 	if err := v.Loadable(s); err != nil {
 		return store.OpaqueValue{}, err
 	}
@@ -237,7 +237,7 @@ func (v *Value) LoadAux(s *store.Store, beside bool) error {
 	case beside && !t.LoadsBeside():
 		return fmt.Errorf("the module of the type %q cannot load its data beside the present one", id.Name())
 	}
-	when := store.AuxPlace(r.Unsigned())
+	when := store.AuxSection(r.Unsigned())
 	err := r.Err
 	if err == nil {
 		err = t.LoadAux(r, when, id.Version())

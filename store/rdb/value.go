@@ -153,7 +153,7 @@ func (v *Value) Put(db *store.DB, key []byte, hash uint64, at int64) (store.Entr
 	case v.built != nil:
 		return db.SetExpire(v.built.Move(v.built.Find(key, hash), hash, db, key, hash), at), nil
 	case v.kind != nil && v.kind.Type() == store.Opaque:
-		loaded, err := v.LoadOpaque(db.Store(), store.Place{DB: db.ID(), Key: key})
+		loaded, err := v.LoadOpaque(db.Store(), store.KeyRef{DB: db.ID(), Key: key})
 		if err != nil {
 			return store.Entry{}, err
 		}

@@ -138,15 +138,15 @@ func (s Set) sift(n int, r *rand.Rand, yield func(packed.Element) bool) {
 
 // draw draws members of a table until it has enough. The place of a member says whether it was drawn before.
 func (s Set) draw(n int, r *rand.Rand, yield func(packed.Element) bool) {
-	type place struct {
+	type memberSlot struct {
 		bucket uint64
 		index  int
 	}
 	t := s.table()
-	drawn := make(map[place]struct{}, n)
+	drawn := make(map[memberSlot]struct{}, n)
 	for len(drawn) < n {
 		it := t.Random(r.Uint64())
-		at := place{it.Bucket, it.Index}
+		at := memberSlot{it.Bucket, it.Index}
 		if _, ok := drawn[at]; ok {
 			continue
 		}

@@ -91,41 +91,42 @@ func entryBelow(run []byte, base, id ID) bool {
 
 func lastEntry(run []byte) []byte { return run[len(run)-packed.LastSize(run):] }
 
-// place is where an entry is or would be. The bytes from at to end are the entry; there are none if it is missing.
-type place struct {
+// entryLocation is where an entry is or would be. The bytes from at to end are the entry; there are none if it is
+// missing.
+type entryLocation struct {
 	node    spine.Node
 	at, end int
 	before  bool // the ID lies before all runs
 }
 
-func (pl *place) found() bool { return pl.end > pl.at }
+func (loc *entryLocation) found() bool { return loc.end > loc.at }
 
 // seek returns the place of an ID, which may be the end of a run, and the entry if there is one.
-func (q *queue) seek(id ID) (pl place, p Pending) {
+func (q *queue) seek(id ID) (loc entryLocation, p Pending) {
 	n, ok := q.Search(id.words())
 	if !ok {
-		return place{before: true}, p
+		return entryLocation{before: true}, p
 	}
 	base := nodeID(&q.Spine, n)
 	run := q.Run(n)
 	at := 0
 	if entryBelow(lastEntry(run), base, id) { // as for each new delivery
-		return place{node: n, at: len(run), end: len(run)}, p
+		return entryLocation{node: n, at: len(run), end: len(run)}, p
 	}
 	for entryBelow(run[at:], base, id) {
 		at += packed.Size(run[at:])
 	}
 	p, rest := readEntry(run[at:], base)
 	if p.ID != id {
-		return place{node: n, at: at, end: at}, Pending{}
+		return entryLocation{node: n, at: at, end: at}, Pending{}
 	}
-	return place{node: n, at: at, end: len(run) - len(rest)}, p
+	return entryLocation{node: n, at: at, end: len(run) - len(rest)}, p
 }
 
 // get returns the entry with an ID.
 func (q *queue) get(id ID) (Pending, bool) {
-	pl, p := q.seek(id)
-	return p, pl.found()
+	loc, p := q.seek(id)
+	return p, loc.found()
 }
 
 // from returns the first entry with an ID or a higher one.
@@ -139,8 +140,8 @@ func (q *queue) from(id ID) (p Pending, ok bool) {
 
 // each visits the entries from an ID on, until emit returns false. The queue must not change meanwhile.
 func (q *queue) each(id ID, emit func(Pending) bool) {
-	pl, _ := q.seek(id)
-	q.eachAt(pl.node, pl.at, emit)
+	loc, _ := q.seek(id)
+	q.eachAt(loc.node, loc.at, emit)
 }
 
 // eachFrom is each from entry i on.
@@ -173,21 +174,21 @@ func (q *queue) last() ID {
 // put adds an entry, or replaces the one that has its ID and returns that.
 func (q *queue) put(p Pending) (old Pending, found bool) {
 	var room [entryRoom]byte
-	pl, old := q.seek(p.ID)
-	switch n := pl.node; {
-	case pl.found():
-		q.Edit(n, pl.at, pl.end, appendEntry(room[:0], nodeID(&q.Spine, n), &p), 0)
-	case !pl.before && q.Count(n) < queueRun:
-		q.Edit(n, pl.at, pl.at, appendEntry(room[:0], nodeID(&q.Spine, n), &p), 1)
+	loc, old := q.seek(p.ID)
+	switch n := loc.node; {
+	case loc.found():
+		q.Edit(n, loc.at, loc.end, appendEntry(room[:0], nodeID(&q.Spine, n), &p), 0)
+	case !loc.before && q.Count(n) < queueRun:
+		q.Edit(n, loc.at, loc.at, appendEntry(room[:0], nodeID(&q.Spine, n), &p), 1)
 	case q.Nodes() == 0:
 		q.write(q.End(), []Pending{p})
-	case n == q.Last() && pl.at == q.Size(n):
+	case n == q.Last() && loc.at == q.Size(n):
 		q.Trim(n)
 		q.write(q.End(), []Pending{p})
 	default:
 		q.spread(n, p)
 	}
-	return old, pl.found()
+	return old, loc.found()
 }
 
 // spread puts an entry into a run that is full, and becomes two, or that begins above it.
@@ -210,14 +211,14 @@ func (q *queue) spread(n spine.Node, p Pending) {
 
 // remove removes an entry and reports whether it was there.
 func (q *queue) remove(id ID) (Pending, bool) {
-	pl, p := q.seek(id)
-	switch n := pl.node; {
-	case !pl.found():
+	loc, p := q.seek(id)
+	switch n := loc.node; {
+	case !loc.found():
 		return p, false
 	case q.Count(n) == 1:
 		q.Remove(n)
 	default:
-		q.Edit(n, pl.at, pl.end, nil, -1)
+		q.Edit(n, loc.at, loc.end, nil, -1)
 		if q.Count(n) <= queueSparse {
 			q.join(n)
 		}

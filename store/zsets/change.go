@@ -28,11 +28,11 @@ func Append(ed *store.Edit, member []byte, score float64) {
 		s.append(s.Hash.Sum64(member), member, score)
 		return
 	}
-	Put(ed, &Place{}, member, score)
+	Put(ed, &Lookup{}, member, score)
 }
 
 // Put gives a member a score; Find has found its place.
-func Put(ed *store.Edit, p *Place, member []byte, score float64) {
+func Put(ed *store.Edit, p *Lookup, member []byte, score float64) {
 	s := Set{ed.Value()}
 	if !p.Found && !s.big() {
 		if s.Len() >= s.Limits.ZSet.Entries || len(member) > s.Limits.ZSet.Value ||
@@ -44,7 +44,7 @@ func Put(ed *store.Edit, p *Place, member []byte, score float64) {
 	put(ed, s, p, member, score)
 }
 
-func put(ed *store.Edit, s Set, p *Place, member []byte, score float64) {
+func put(ed *store.Edit, s Set, p *Lookup, member []byte, score float64) {
 	switch {
 	case !s.big():
 		s.write(ed, p, member, score)
@@ -56,7 +56,7 @@ func put(ed *store.Edit, s Set, p *Place, member []byte, score float64) {
 }
 
 // write puts a member into the run of a small set, in place of its old self if it is there.
-func (s Set) write(ed *store.Edit, p *Place, member []byte, score float64) {
+func (s Set) write(ed *store.Edit, p *Lookup, member []byte, score float64) {
 	var room [scoreBytesMax]byte
 	tail := appendScore(room[:0], score)
 	if p.keepSign && isNegativeZero(score) {
@@ -196,7 +196,7 @@ func (s Set) forget(hash uint64, r mem.Ref) {
 }
 
 // Remove removes the member that Find has found at a place.
-func Remove(ed *store.Edit, p *Place) {
+func Remove(ed *store.Edit, p *Lookup) {
 	s := Set{ed.Value()}
 	if s.big() {
 		s.delete(p.hash, p.ref)

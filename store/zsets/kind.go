@@ -136,7 +136,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		Append(ed, e.Key, e.Score)
 		return nil
 	}
-	var p Place
+	var p Lookup
 	if e.Tag != fromPacked || s.big() { // addPacked has looked for duplicates
 		p = s.Find(e.Key)
 	}

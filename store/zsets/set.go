@@ -77,8 +77,8 @@ func (s Set) Len() int {
 	return int(binary.LittleEndian.Uint32(s.Body))
 }
 
-// Place is where a member is, if it is there. It is good until the next change.
-type Place struct {
+// Lookup is where a member is, if it is there. It is good until the next change.
+type Lookup struct {
 	Score float64
 	Found bool
 
@@ -91,7 +91,7 @@ type Place struct {
 }
 
 // Find looks for a member.
-func (s Set) Find(member []byte) (p Place) {
+func (s Set) Find(member []byte) (p Lookup) {
 	if s.big() {
 		p.hash = s.Hash.Sum64(member)
 		if p.ref = s.lookup(p.hash, member); p.ref != 0 {

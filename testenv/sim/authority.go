@@ -65,7 +65,7 @@ const (
 func (c *checker) defers(p *ledger.Primary) {
 	f := c.f
 	driver := f.sentinel(p.Failover.Driver)
-	primary, _ := f.Net.places[p.Addr.String()].(*server)
+	primary, _ := f.Net.endpoints[p.Addr.String()].(*server)
 	if driver == nil || primary == nil || driver.unseen(primary) > f.Shape.DownAfter+rivalsFirst ||
 		driver.unseen(primary) < f.Shape.DownAfter/2 { // found down for something else, at a time that is not known here
 		return
@@ -90,9 +90,9 @@ func (c *checker) defers(p *ledger.Primary) {
 
 // mayOverrule is the exemption for a promotion that disregards an earlier one of another party.
 func (c *checker) mayOverrule(later, first act) exemption {
-	pick, _ := c.f.Net.places[first.to].(*server)
+	pick, _ := c.f.Net.endpoints[first.to].(*server)
 	lost := pick == nil || !pick.up || pick.frozen || !c.f.Net.both(later.by, first.to)
-	if replaced, _ := c.f.Net.places[later.from].(*server); replaced != nil && !lost {
+	if replaced, _ := c.f.Net.endpoints[later.from].(*server); replaced != nil && !lost {
 		lost = pick.origin != replaced.origin
 	}
 	return cmp.Or(oneRoundTrip.when((later.began-first.began).Abs() < roundTripMax), outcomeLost.when(c.stuck(first)),
@@ -109,7 +109,7 @@ func (c *checker) reinstated(name, addr string) {
 // it saved the outcome: it tells nobody of a new primary.
 func (c *checker) stuck(a act) bool {
 	if a.ours == nil {
-		k, there := c.f.Net.places[a.by].(*stock)
+		k, there := c.f.Net.endpoints[a.by].(*stock)
 		return !there || k.started > a.at && !slices.ContainsFunc(k.primaries, func(p *stockPrimary) bool {
 			return p.addr == a.to
 		})

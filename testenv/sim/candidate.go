@@ -14,7 +14,7 @@ const refusalMemory = time.Minute
 // best holds that the candidate has the primary's data, and that the driver could see no better one. It reads the
 // servers, and ignores the evidence in the entry.
 func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
-	chosen, _ := c.f.Net.places[r.Addr.String()].(*server)
+	chosen, _ := c.f.Net.endpoints[r.Addr.String()].(*server)
 	if chosen == nil {
 		c.fail(bestCandidate, "%s was chosen for %s, and is no server", r.Addr, p.Name)
 		return
@@ -35,7 +35,7 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 	if chosen.priority == 0 && chosen.primary != "" { // a primary shows none
 		c.fail(bestCandidate, "%s was chosen for %s, and has priority 0", r.Addr, p.Name)
 	}
-	if old, _ := c.f.Net.places[p.Failover.From.String()].(*server); old != nil && old.bornAt > chosen.linkedAt {
+	if old, _ := c.f.Net.endpoints[p.Failover.From.String()].(*server); old != nil && old.bornAt > chosen.linkedAt {
 		return // it may hold data that the primary has lost in a restart, which no size of the others outweighs
 	}
 	if p.Failover.Target != (ledger.Addr{}) {
@@ -69,7 +69,7 @@ func (c *checker) passedOver(p *ledger.Primary, s, chosen *server) exemption {
 // in its steady view from before the failover began.
 func (c *checker) eligible(p *ledger.Primary, began intent) (out []*server) {
 	driver := c.f.sentinel(p.Failover.Driver)
-	primary, _ := c.f.Net.places[p.Failover.From.String()].(*server)
+	primary, _ := c.f.Net.endpoints[p.Failover.From.String()].(*server)
 	if driver == nil || primary == nil || driver.tilted() { // in TILT mode a replica that was down still counts as down
 		return nil
 	}

@@ -185,7 +185,7 @@ func (c *checker) bootedApart(n *node, other core.GroupID) bool {
 // server that never was in the other's strict sets.
 func (c *checker) tied() bool {
 	inSet := func(s *server) bool { return s.strict != nil && len(s.last.place().Last.Members) > 0 }
-	primary, _ := c.f.Net.places[c.now[name(0)].String()].(*server)
+	primary, _ := c.f.Net.endpoints[c.now[name(0)].String()].(*server)
 	if primary != nil && !inSet(primary) && slices.ContainsFunc(c.f.Servers, inSet) {
 		return c.exempted[bootedApart]
 	}
@@ -336,7 +336,7 @@ func (c *checker) fenced(ch ledger.Change, fence uint64) {
 // told holds that a server which knows epochs learns of the one in which an operator's failover made it the primary,
 // unless it ends, hangs or is cut off before the order that is under way gets there.
 func (c *checker) told(of era, a ledger.Addr, e ledger.Epoch, driver *node) {
-	s, _ := c.f.Net.places[a.String()].(*server)
+	s, _ := c.f.Net.endpoints[a.String()].(*server)
 	began := c.intents[of][e].at
 	if s == nil || !s.aware || !s.up || s.bornAt > began {
 		return
@@ -365,7 +365,7 @@ func (c *checker) address(name string, a ledger.Addr, e ledger.Epoch) {
 // moment notes whose data the primaries have.
 func (c *checker) moment() {
 	for name, a := range c.now {
-		if s, _ := c.f.Net.places[a.String()].(*server); s != nil && s.up { // also where a late order had it copy another
+		if s, _ := c.f.Net.endpoints[a.String()].(*server); s != nil && s.up { // also where a late order had it copy another
 			note(c.data, name, s.origin, true)
 		}
 	}
@@ -480,7 +480,7 @@ func (c *checker) sending(n *node, s monitor.Send) {
 }
 
 // promoted notes a promotion that happened, and holds that servers which know epochs obey one order in each.
-func (c *checker) promoted(s *server, by place, e ledger.Epoch) {
+func (c *checker) promoted(s *server, by endpoint, e ledger.Epoch) {
 	c.f.Logf("%s is a primary, as %s ordered", s.addr(), by.addr())
 	if n, ok := by.(*node); ok && s.aware && e != 0 {
 		c.once(c.obeyed, era{n.group(), s.of}, e, hostPort(s.addr()))

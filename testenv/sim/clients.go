@@ -94,7 +94,8 @@ func (n *node) stepAdmission() {
 	}
 }
 
-// admitted holds that the admission controller lets no old address through where it promises not to, and keeps no client waiting for long.
+// admitted holds that the admission controller lets no old address through where it promises not to, and keeps no
+// client waiting for long.
 func (c *checker) admitted(n *node, q *query, kind admission.Kind, verdict admission.Verdict) {
 	if verdict == admission.Hold {
 		return

@@ -180,7 +180,7 @@ func (c *control) foundDown(n *node, e monitor.Emit) {
 	if !f.Shape.controlled() || f.Shape.MinSync > 0 || e.Name != "+sdown" || words[0] != "master" {
 		return
 	}
-	s, _ := f.Net.places[words[2]+":"+words[3]].(*server)
+	s, _ := f.Net.endpoints[words[2]+":"+words[3]].(*server)
 	seen := c.steady[listing{n, s}]
 	if s == nil || !s.up || s.primary != "" || f.mayLackData(s) {
 		return

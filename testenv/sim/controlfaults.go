@@ -136,7 +136,7 @@ func (f *Fleet) orderTargeted(t target) {
 	})
 	if f.Chance(3) { // the driver or the target is lost on the way
 		f.After(f.Between(0, 10*time.Millisecond), func() {
-			if s, _ := f.Net.places[to.String()].(*server); s != nil && s.up && f.Chance(2) {
+			if s, _ := f.Net.endpoints[to.String()].(*server); s != nil && s.up && f.Chance(2) {
 				f.killServer(s, t.away, withAll)
 			} else {
 				f.killSentinel(t)

@@ -166,7 +166,7 @@ func (f *Fleet) Break(early bool) {
 		p: f.Rand.IntN(f.Shape.Primaries), away: f.Between(100*time.Millisecond, 15*time.Second),
 	}
 	if f.Chance(3) { // the primary is what matters
-		if s, ok := f.Net.places[f.answer(t.n, t.p)].(*server); ok {
+		if s, ok := f.Net.endpoints[f.answer(t.n, t.p)].(*server); ok {
 			t.s = s
 		}
 	}

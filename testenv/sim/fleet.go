@@ -98,7 +98,9 @@ var names = func() (all [200]string) {
 // New builds a fleet and starts it. The servers of primary i are Servers[i*(1+Replicas)] and the ones after it.
 func New(s Shape) *Fleet {
 	w := virtual.NewWorld(s.Seed)
-	net := &network{w: w, places: map[string]place{}, cuts: map[[2]string]bool{}, rejects: map[[2]string]time.Duration{}}
+	net := &network{
+		w: w, endpoints: map[string]endpoint{}, cuts: map[[2]string]bool{}, rejects: map[[2]string]time.Duration{},
+	}
 	f := newFleet(w, net, s, 0)
 	f.newServer("other", otherHost)
 	if s.Kept {
@@ -168,7 +170,7 @@ func (f *Fleet) newServer(of, host string) *server {
 		x.aware, x.disk.minSync = true, f.Shape.MinSync
 	}
 	x.start(withNone)
-	f.Net.places[x.addr()] = x
+	f.Net.endpoints[x.addr()] = x
 	return x
 }
 
@@ -181,7 +183,7 @@ func (f *Fleet) newNode(i int) *node {
 	n.World, n.Act = f.World, n.effects
 	n.Store = func(b []wire.Batch) { n.disk.Write(b) }
 	f.install(n)
-	f.Net.places[n.addr()] = n
+	f.Net.endpoints[n.addr()] = n
 	return n
 }
 

@@ -112,7 +112,7 @@ func (p *promises) elected(x syncset.Set, by *node) {
 
 // keepsOtherHistory reports whether a replica has a write of another claim, which its primary lacks.
 func (s *server) keepsOtherHistory() bool {
-	p, _ := s.n.places[s.primary].(*server)
+	p, _ := s.n.endpoints[s.primary].(*server)
 	if s.strict == nil || !s.up || s.linkUp || s.last == nil || p == nil || !p.up || p.last == nil {
 		return false
 	}
@@ -135,7 +135,7 @@ func (f *Fleet) chooseHistory() {
 	}
 	s := f.Servers[i]
 	if u, _ := n.mon.Usable(name(0)); !strings.Contains(u.Warnings, warning.SyncDiverged.Code) {
-		if primary, _ := f.Net.places[s.primary].(*server); s.last.has(primary.last) {
+		if primary, _ := f.Net.endpoints[s.primary].(*server); s.last.has(primary.last) {
 			return // the primary is merely behind in the same history, and a failover has to replace it
 		}
 		f.check.fail(lossesTold, "%s keeps writes that its primary lacks, and CKQUORUM is silent", s.addr())

@@ -119,11 +119,11 @@ type ghost struct {
 	says string // "": it is not there
 }
 
-func (g *ghost) addr() string                  { return g.at }
-func (g *ghost) running() bool                 { return g.says != "" }
-func (g *ghost) stopped() bool                 { return false }
-func (g *ghost) serve(place, [][]string) reply { return reply{text: g.says} }
-func (g *ghost) accept(*conn)                  {}
+func (g *ghost) addr() string                     { return g.at }
+func (g *ghost) running() bool                    { return g.says != "" }
+func (g *ghost) stopped() bool                    { return false }
+func (g *ghost) serve(endpoint, [][]string) reply { return reply{text: g.says} }
+func (g *ghost) accept(*conn)                     {}
 
 // haunt has a sentinel be heard again and again that cannot be asked. As it counts among those that were seen, a group
 // forms in spite of it only while there are few of its kind.
@@ -134,7 +134,7 @@ func (f *Fleet) haunt(t target, says string) {
 	f.ghosts++
 	host := fmt.Sprintf("10.66.1.%d", f.ghosts)
 	g := &ghost{at: host + ":26379", says: says}
-	f.Net.places[g.at] = g
+	f.Net.endpoints[g.at] = g
 	id, until := hex(f.World), f.Now+5*time.Second+4*t.away
 	f.Logf("a ghost says hello from %s, and answers %q", g.at, says)
 	var again func()

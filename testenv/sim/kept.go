@@ -19,7 +19,7 @@ func (c *checker) same(r, p *server) {
 
 // complete holds that a replica is promoted only after it has read all that its primary had sent before it ended.
 func (c *checker) complete(p *ledger.Primary) {
-	if s, _ := c.f.Net.places[p.Addr.String()].(*server); s != nil && s.cut > 0 {
+	if s, _ := c.f.Net.endpoints[p.Addr.String()].(*server); s != nil && s.cut > 0 {
 		c.fail(nothingUnread,
 			"%s was promoted with %d bytes unread that its primary had sent before it ended", s.addr(), s.cut)
 	}
@@ -30,7 +30,7 @@ func (c *checker) complete(p *ledger.Primary) {
 const tellMax = 20 * time.Second
 
 // refuses notes since when a server has refused a sentinel what it asks all the time.
-func (c *checker) refuses(s *server, by place) {
+func (c *checker) refuses(s *server, by endpoint) {
 	k := [2]string{by.addr(), s.addr()}
 	if _, ok := c.refused[k]; !ok && s.refusedWord != "MULTI" {
 		c.refused[k] = c.f.Now

@@ -30,7 +30,7 @@ const promoteAgain = time.Second
 // depose notes that an entry has put another server in the place of one.
 func (c *checker) depose(of era, p *ledger.Primary) {
 	history := ""
-	if s, _ := c.f.Net.places[p.Addr.String()].(*server); s != nil {
+	if s, _ := c.f.Net.endpoints[p.Addr.String()].(*server); s != nil {
 		history, _ = s.history.Second()
 	}
 	c.deposed[p.Failover.From.String()] = &deposed{
@@ -42,7 +42,7 @@ func (c *checker) depose(of era, p *ledger.Primary) {
 // reach notes since when each deposed server has been in reach of a sentinel that may order it.
 func (c *checker) reach() {
 	for at, d := range c.deposed {
-		s, _ := c.f.Net.places[at].(*server)
+		s, _ := c.f.Net.endpoints[at].(*server)
 		if s == nil || c.now[d.name].String() == at || s.primary != "" {
 			delete(c.deposed, at) // it is the primary again, or has learned that it is not
 			continue
@@ -191,7 +191,7 @@ func (c *checker) outdated(n *node, p int) {
 	f, k := c.f, stalling{n.addr(), name(p)}
 	own, watches := n.address(p)
 	latest := c.now[k.name]
-	s, _ := f.Net.places[latest.String()].(*server)
+	s, _ := f.Net.endpoints[latest.String()].(*server)
 	newer := watches && own != latest && c.addresses[k.name][latest] > c.addresses[k.name][own]
 	informed := func(o *node) bool {
 		return f.answer(o, p) == s.addr() && f.fit(o) && f.Net.both(n.addr(), o.addr()) && n.hearsHellos(p, o)

@@ -21,7 +21,7 @@ func (f *Fleet) toStock(n *node) {
 	k := &stock{n: f.Net, fleet: f, check: f.check, at: n.at, host: n.host, port: n.port}
 	k.World = f.World
 	n.stock = k
-	f.Net.places[n.at] = k
+	f.Net.endpoints[n.at] = k
 	f.Net.stock = append(f.Net.stock, k)
 	k.start(n.id, n.saved)
 }
@@ -32,7 +32,7 @@ func (f *Fleet) toOurs(n *node) {
 	n.saved = k.state()
 	k.kill()
 	n.stock, n.packed = nil, false
-	f.Net.places[n.at] = n
+	f.Net.endpoints[n.at] = n
 	n.start()
 }
 

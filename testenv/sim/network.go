@@ -7,13 +7,13 @@ import (
 	"valkey/testenv/virtual"
 )
 
-// place is anything with an address: a server or a sentinel.
-type place interface {
+// endpoint is anything with an address: a server or a sentinel.
+type endpoint interface {
 	addr() string
 	running() bool // its process is there
 	stopped() bool // suspended, as by SIGSTOP
 	// serve executes a command, or a transaction, that comes from another place.
-	serve(by place, commands [][]string) reply
+	serve(by endpoint, commands [][]string) reply
 	// accept keeps a connection to it that is made.
 	accept(c *conn)
 }
@@ -26,11 +26,11 @@ type reply struct {
 
 // network says who reaches whom. Cuts are one-way.
 type network struct {
-	w       *virtual.World
-	places  map[string]place
-	cuts    map[[2]string]bool
-	rejects map[[2]string]time.Duration // until when a cut from a sentinel to a server refuses connections
-	stock   []*stock                    // that listen for hellos
+	w         *virtual.World
+	endpoints map[string]endpoint
+	cuts      map[[2]string]bool
+	rejects   map[[2]string]time.Duration // until when a cut from a sentinel to a server refuses connections
+	stock     []*stock                    // that listen for hellos
 }
 
 func (n *network) reaches(from, to string) bool { return !n.cuts[[2]string{from, to}] }
@@ -60,7 +60,7 @@ type conn struct {
 	from  *node
 	link  monitor.LinkID
 	kind  monitor.Conn
-	to    place
+	to    endpoint
 	open  bool
 	ended bool
 	stale bool          // the far end has closed it, unknown to the near end
@@ -76,7 +76,7 @@ const connectTimeout = time.Second
 
 // dial makes a connection.
 func (n *network) dial(from *node, link monitor.LinkID, kind monitor.Conn, addr string) *conn {
-	c := &conn{n: n, from: from, link: link, kind: kind, to: n.places[addr]}
+	c := &conn{n: n, from: from, link: link, kind: kind, to: n.endpoints[addr]}
 	asked := n.w.Now
 	var try func()
 	try = func() {
@@ -147,11 +147,11 @@ func (c *conn) deliver(f func()) {
 
 // call takes a command from a place that keeps no connections to another, and gives what comes back. Nothing does from
 // a place that is not there, or does not answer in time.
-func (n *network) call(from place, to string, then func(reply), commands ...[]string) {
+func (n *network) call(from endpoint, to string, then func(reply), commands ...[]string) {
 	asked := n.w.Now
 	var arrive func()
 	arrive = func() {
-		p := n.places[to]
+		p := n.endpoints[to]
 		switch {
 		case p == nil || !p.running() || n.w.Now-asked >= connectTimeout:
 		case !n.both(from.addr(), to) || p.stopped():

@@ -15,7 +15,7 @@ func (f *Fleet) sever(a, b string, oneWay bool, away time.Duration) {
 
 // isolate cuts a place off from all others.
 func (f *Fleet) isolate(a string, away time.Duration) {
-	for _, b := range sortedKeys(f.Net.places) {
+	for _, b := range sortedKeys(f.Net.endpoints) {
 		if a != b {
 			f.sever(a, b, false, away)
 		}

@@ -546,7 +546,7 @@ func (n *node) heard(c *conn, payload string) {
 func (n *node) accept(c *conn) { n.in = append(n.in, c) }
 
 // serve answers another sentinel.
-func (n *node) serve(_ place, commands [][]string) reply {
+func (n *node) serve(_ endpoint, commands [][]string) reply {
 	switch cmd := commands[0]; strings.Join(cmd[:min(2, len(cmd))], " ") {
 	case "PING":
 		return reply{text: "PONG"}

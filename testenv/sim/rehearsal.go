@@ -14,7 +14,7 @@ const rehearsalTakes = 2 * time.Millisecond
 // not, so only the network and the refusals of a server make it fail.
 func (n *node) rehearse(a monitor.Rehearse) {
 	outcome, takes := monitor.Rehearsed{ID: a.ID}, rehearsalTakes
-	s, isServer := n.n.places[a.Addr.String()].(*server)
+	s, isServer := n.n.endpoints[a.Addr.String()].(*server)
 	switch {
 	case !isServer || !s.running() || n.n.rejected(n.addr(), s.addr()):
 		outcome.Failure = "connection refused"

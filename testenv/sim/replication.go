@@ -35,7 +35,7 @@ func (d *data) add(b []byte) {
 // snapshot is data with its place in a history: a file, and what replicas are sent.
 type snapshot struct {
 	data
-	at     replica.Place // without an id it has none
+	at     replica.Position // without an id it has none
 	head   replica.Opened
 	source repl.Source
 	made   int64 // see server.unix
@@ -58,7 +58,7 @@ func (s *server) snapshot() snapshot {
 		c.head.Unplaced = s.unplaced
 	}
 	if h.Active() {
-		c.at = replica.Place{ID: h.ID(), Offset: h.Offset()}
+		c.at = replica.Position{ID: h.ID(), Offset: h.Offset()}
 		c.source = h.Source()
 	}
 	return c
@@ -157,7 +157,7 @@ func (s *server) synchronize(r *server) {
 	if r.replica.Resumes() && h.Can(r.history.ID(), r.history.Offset()+1) == repl.Continue {
 		r.follower.State, r.reader = session.ReplicaOnline, h.Read(r.history.Offset())
 		s.feed(primary.Resumed{F: r.follower})
-		r.step(replica.Answered{Verdict: replica.GoOn, Place: replica.Place{ID: h.ID()}})
+		r.step(replica.Answered{Verdict: replica.GoOn, Place: replica.Position{ID: h.ID()}})
 		if r.from != nil {
 			r.stream()
 		}
@@ -204,7 +204,7 @@ func (s *server) step(ev replica.Event) {
 
 // keepUp is what a replica does in a moment.
 func (s *server) keepUp() {
-	p, _ := s.n.places[s.primary].(*server)
+	p, _ := s.n.endpoints[s.primary].(*server)
 	there := p != nil && p.up && !p.frozen && s.n.both(s.addr(), p.addr())
 	if there && s.minSync > 0 && s.linkUp && !s.orphaned() {
 		s.answerBeat(p.strict, p.clock())
@@ -236,7 +236,7 @@ func (s *server) keepUp() {
 
 // orphaned tells whether the process that a replica follows has ended. What it had sent can still be read.
 func (s *server) orphaned() bool {
-	p := s.n.places[s.primary].(*server)
+	p := s.n.endpoints[s.primary].(*server)
 	return !p.up || p.history != s.from
 }
 
@@ -337,7 +337,7 @@ func (s *server) leave(lost replica.Lost) {
 	if s.reader != nil {
 		s.from.End(s.reader)
 	}
-	if p, _ := s.n.places[s.primary].(*server); s.from != nil && p.history == s.from {
+	if p, _ := s.n.endpoints[s.primary].(*server); s.from != nil && p.history == s.from {
 		p.replicas = slices.DeleteFunc(p.replicas, func(r *server) bool { return r == s })
 		p.feed(primary.Gone{F: s.follower})
 		if p.strict != nil && s.n.both(s.addr(), p.addr()) && !p.frozen {
@@ -375,7 +375,7 @@ func (s *server) handOver() {
 		*f = primary.Failover{}
 	case primary.HandOver:
 		to := f.Target()
-		next := s.n.places[to].(*server)
+		next := s.n.endpoints[to].(*server)
 		if s.strict != nil && s.strict.rules.State() == syncset.Leading {
 			next.strict.rules.Release(s.last.set.Number, next.last.place())
 		}
@@ -392,7 +392,7 @@ func (s *server) promote() {
 	}
 	// An order that comes within a millisecond of the primary's end was sent before it.
 	s.cut = 0
-	if s.linkUp && s.orphaned() && s.w.Now-s.n.places[s.primary].(*server).endedAt > time.Millisecond {
+	if s.linkUp && s.orphaned() && s.w.Now-s.n.endpoints[s.primary].(*server).endedAt > time.Millisecond {
 		s.cut, _ = s.reader.Behind()
 	}
 	s.hangUp()

@@ -46,7 +46,7 @@ func (f *Fleet) mustSettle(t *testing.T) {
 func (f *Fleet) primary() *server {
 	for _, n := range f.Nodes {
 		if n.Alive() {
-			return f.Net.places[f.answer(n, 0)].(*server)
+			return f.Net.endpoints[f.answer(n, 0)].(*server)
 		}
 	}
 	return nil
@@ -233,7 +233,7 @@ func TestTwoGroupsOneActs(t *testing.T) {
 		Expect: 1,
 	})
 	alone := f.Nodes[2]
-	for at := range f.Net.places {
+	for at := range f.Net.endpoints {
 		f.Net.cut(alone.addr(), at)
 		f.Net.cut(at, alone.addr())
 	}

@@ -222,7 +222,7 @@ func (s *server) breakConns() {
 func (s *server) accept(c *conn) { s.conns = append(s.conns, c) }
 
 // serve executes the commands of a sentinel.
-func (s *server) serve(by place, commands [][]string) (r reply) {
+func (s *server) serve(by endpoint, commands [][]string) (r reply) {
 	if slices.ContainsFunc(commands, func(c []string) bool { return s.refused(c[0]) }) {
 		s.check.refuses(s, by)
 		if len(commands) > 1 {
@@ -248,7 +248,7 @@ func (s *server) refused(command string) bool {
 	return s.w.Now < s.refusedTill && (s.refusedWord == "" || s.refusedWord == command)
 }
 
-func (s *server) execute(by place, cmd []string) string {
+func (s *server) execute(by endpoint, cmd []string) string {
 	if cmd[0] == "SLAVEOF" && cmd[1] == "SYNC" {
 		return s.obey(cmd[2])
 	}

@@ -60,7 +60,7 @@ func (f *Fleet) rebirth(t target, how restart) {
 
 // primaryOf is the server that answers for a primary, as a sentinel has it.
 func (f *Fleet) primaryOf(t target) *server {
-	s, _ := f.Net.places[f.answer(t.n, t.p)].(*server)
+	s, _ := f.Net.endpoints[f.answer(t.n, t.p)].(*server)
 	return s
 }
 

@@ -88,7 +88,7 @@ func (p *frontPort) moment() {
 		p.suffer()
 	}
 	if f.Chance(4) && p.sentinel.Alive() {
-		named, _ := f.Net.places[f.answer(p.sentinel, 0)].(*server)
+		named, _ := f.Net.endpoints[f.answer(p.sentinel, 0)].(*server)
 		if slices.Contains(f.Servers, named) {
 			p.named = named
 		}

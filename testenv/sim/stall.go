@@ -148,7 +148,7 @@ func (f *Fleet) stockCandidates(n *node, p int, primary *server) (out []*server)
 		return nil
 	}
 	for _, a := range n.filed(name(p)).Replicas {
-		if s, _ := f.Net.places[a.String()].(*server); s != nil && s != primary && f.promotable(n, s, primary) {
+		if s, _ := f.Net.endpoints[a.String()].(*server); s != nil && s != primary && f.promotable(n, s, primary) {
 			out = append(out, s)
 		}
 	}

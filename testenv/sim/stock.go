@@ -227,7 +227,7 @@ func (k *stock) watch(p *stockPrimary, v *stockServer) {
 
 // look is INFO: what a server says of itself, as it is when the question gets there.
 func (k *stock) look(p *stockPrimary, v *stockServer) {
-	s, ok := k.n.places[v.addr].(*server)
+	s, ok := k.n.endpoints[v.addr].(*server)
 	if !ok {
 		return
 	}
@@ -485,7 +485,7 @@ func (k *stock) correct(p *stockPrimary) {
 }
 
 // serve answers another sentinel.
-func (k *stock) serve(_ place, commands [][]string) reply {
+func (k *stock) serve(_ endpoint, commands [][]string) reply {
 	cmd := commands[0]
 	switch strings.Join(cmd[:min(2, len(cmd))], " ") {
 	case "PING":

@@ -335,7 +335,7 @@ func (s *server) acknowledge(to *strictProcess) {
 	if to.older {
 		lease = syncset.Lease
 	}
-	p := s.n.places[s.primary].(*server)
+	p := s.n.endpoints[s.primary].(*server)
 	run := s.run()
 	offset := s.last.place().Offset
 	delay := s.n.latency()

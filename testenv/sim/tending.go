@@ -219,11 +219,11 @@ func (f *Fleet) deserted() bool {
 // pointAtPrimary gives the sentinels the address of a primary that none of them knows, as all were given a replica.
 // Stock ones do not find it by themselves, either.
 func (f *Fleet) pointAtPrimary(p int) {
-	s, _ := f.Net.places[f.answer(f.Nodes[0], p)].(*server)
+	s, _ := f.Net.endpoints[f.answer(f.Nodes[0], p)].(*server)
 	if s == nil || s.primary == "" {
 		return
 	}
-	if next, _ := f.Net.places[s.primary].(*server); next != nil && next.primary == s.addr() {
+	if next, _ := f.Net.endpoints[s.primary].(*server); next != nil && next.primary == s.addr() {
 		f.Logf("%s and %s follow each other, and an operator ends that", s.addr(), next.addr())
 		f.check.failUnless(oneAnswer, replicaCycle, "%s and %s follow each other", s.addr(), next.addr())
 		s.promote()

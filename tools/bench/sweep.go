@@ -135,7 +135,7 @@ func (p pair) sweepCycle(o options, d *data, steps []string) (rows []sweepRow, e
 
 func (p pair) lengths(d *data) (lengths [2]string, err error) {
 	for i, m := range p {
-		if lengths[i], err = m.call(d.words(nil, d.length, place{})...); err != nil {
+		if lengths[i], err = m.call(d.words(nil, d.length, bindings{})...); err != nil {
 			break
 		}
 	}

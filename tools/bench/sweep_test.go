@@ -61,7 +61,7 @@ func TestSweepHasEveryDataCommand(t *testing.T) {
 
 func TestSweepWords(t *testing.T) {
 	d := newData(family{}, 2, forms[2])
-	got := strings.Join(d.words(nil, "-ZADD $key [$elem ... $score $elem", place{key: 3, element: 1}), " ")
+	got := strings.Join(d.words(nil, "-ZADD $key [$elem ... $score $elem", bindings{key: 3, element: 1}), " ")
 	if want := "ZADD key:3 [element:1007 1000.101 element:1000 1007.103 element:1007"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

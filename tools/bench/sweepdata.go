@@ -71,8 +71,8 @@ func (d *data) depthMax(steps []string) int {
 	return min(d.keys*d.size/10, depthMax)
 }
 
-// place says what the variables of one command stand for.
-type place struct {
+// bindings says what the variables of one command stand for.
+type bindings struct {
 	key, element int
 	dest         int // within the pipeline
 	serial       int
@@ -83,25 +83,25 @@ func keyName(i int) string { return "key:" + strconv.Itoa(i) }
 // filling returns the commands that build the data.
 func (d *data) filling() (commands []byte, n int) {
 	var words []string
-	add := func(step string, at place) {
+	add := func(step string, at bindings) {
 		words = d.words(words[:0], step, at)
 		commands, n = appendWords(commands, words), n+1
 	}
-	add("FLUSHALL SYNC", place{})
+	add("FLUSHALL SYNC", bindings{})
 	for key := range d.keys {
 		for i := range d.size {
 			if !d.ordered {
 				i = i * stride % d.size
 			}
 			if d.fill != "" {
-				add(d.fill, place{key: key, element: i})
+				add(d.fill, bindings{key: key, element: i})
 			}
 			if d.other {
-				add(strings.Replace(d.fill, "$key", "$other", 1), place{key: key, element: i + d.size/2})
+				add(strings.Replace(d.fill, "$key", "$other", 1), bindings{key: key, element: i + d.size/2})
 			}
 		}
 		for _, step := range d.then {
-			add(step, place{key: key})
+			add(step, bindings{key: key})
 		}
 	}
 	return commands, n
@@ -112,7 +112,7 @@ func (d *data) nextRound(steps []string, depth int) [][]byte {
 	pipelines := make([][]byte, len(steps))
 	var words []string
 	for i := range depth {
-		at := place{key: d.sent % d.keys, dest: i, serial: d.sent}
+		at := bindings{key: d.sent % d.keys, dest: i, serial: d.sent}
 		at.element = (d.sent/d.keys + at.key) * stride % d.size
 		for s, step := range steps {
 			words = d.words(words[:0], step, at)
@@ -124,7 +124,7 @@ func (d *data) nextRound(steps []string, depth int) [][]byte {
 }
 
 // words appends the words of a step, with values for its variables.
-func (d *data) words(words []string, step string, at place) []string {
+func (d *data) words(words []string, step string, at bindings) []string {
 	once, each, repeats := strings.Cut(strings.TrimPrefix(step, "-"), " ... ")
 	for word := range strings.SplitSeq(once, " ") {
 		if prefix, name, ok := strings.Cut(word, "$"); ok {
@@ -139,7 +139,7 @@ func (d *data) words(words []string, step string, at place) []string {
 	return words
 }
 
-func (d *data) variable(name string, at place) string {
+func (d *data) variable(name string, at bindings) string {
 	switch name {
 	case "key":
 		return keyName(at.key)

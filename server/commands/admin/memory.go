@@ -64,7 +64,7 @@ func memoryOf(c *engine.Call) error {
 	bytes := en.MemoryUsage() + store.SlotBytes
 	if en.Type() == store.Opaque {
 		v := en.Opaque()
-		bytes += v.Type.MemoryUsage(store.Place{DB: c.DB.ID(), Key: c.Argv[2]}, v.Pointer, samples)
+		bytes += v.Type.MemoryUsage(store.KeyRef{DB: c.DB.ID(), Key: c.Argv[2]}, v.Pointer, samples)
 	}
 	c.Reply.Int(int64(bytes))
 	return nil

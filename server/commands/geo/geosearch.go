@@ -66,8 +66,8 @@ var GeoSearchStore = engine.Command{
 	Run: func(c *engine.Call) error { return geoSearch(c, 2, true) },
 }
 
-// place is the words of GEOSEARCH that say where.
-type place struct{ member, position, radius, box, polygon bool }
+// areaOptions is the words of GEOSEARCH that say where.
+type areaOptions struct{ member, position, radius, box, polygon bool }
 
 func geoSearch(c *engine.Call, key int, store bool) error {
 	set, err := read(c, key)
@@ -78,7 +78,7 @@ func geoSearch(c *engine.Call, key int, store bool) error {
 	if store {
 		s.storeAt = 1
 	}
-	var where place
+	var where areaOptions
 	for i := key + 1; i < len(c.Argv); i++ {
 		last, known, err := s.parseWord(c, i)
 		switch {
@@ -89,7 +89,7 @@ func geoSearch(c *engine.Call, key int, store bool) error {
 		case store && c.Is(i, "storedist"):
 			s.storeDistance = true
 		default:
-			if i, err = s.parsePlace(c, i, set, &where); err != nil {
+			if i, err = s.parseArea(c, i, set, &where); err != nil {
 				return err
 			}
 		}
@@ -108,9 +108,9 @@ func geoSearch(c *engine.Call, key int, store bool) error {
 	return nil
 }
 
-// parsePlace reads the word at argument i that says where the search is, with what follows it, and returns the last
+// parseArea reads the word at argument i that says where the search is, with what follows it, and returns the last
 // argument that it took.
-func (s *search) parsePlace(c *engine.Call, i int, set zsets.Set, w *place) (last int, err error) {
+func (s *search) parseArea(c *engine.Call, i int, set zsets.Set, w *areaOptions) (last int, err error) {
 	more := len(c.Argv) - i - 1
 	switch {
 	case more >= 1 && !w.position && !w.polygon && c.Is(i, "frommember"):
@@ -126,7 +126,7 @@ func (s *search) parsePlace(c *engine.Call, i int, set zsets.Set, w *place) (las
 	case more >= 3 && !w.radius && !w.polygon && c.Is(i, "bybox"):
 		w.box = true
 		return i + 3, s.parseBox(c, i+1)
-	case more >= 2 && *w == place{} && c.Is(i, "bypolygon"):
+	case more >= 2 && *w == areaOptions{} && c.Is(i, "bypolygon"):
 		w.polygon = true
 		return s.parsePolygon(c, i+1)
 	}

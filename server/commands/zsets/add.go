@@ -164,7 +164,7 @@ const (
 )
 
 // decide returns the score that a member gets.
-func (o *addOptions) decide(at *zsets.Place, score float64) (float64, outcome, error) {
+func (o *addOptions) decide(at *zsets.Lookup, score float64) (float64, outcome, error) {
 	if !at.Found {
 		if o.xx {
 			return 0, refused, nil

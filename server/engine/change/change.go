@@ -52,8 +52,8 @@ const (
 )
 
 // Closing are the states of which one is set whenever there is an obstacle.
-const Closing = state.StreamBlocked | state.Restoring | state.Paused | state.Congested | state.Loading | state.AsyncLoading |
-	state.Replica
+const Closing = state.StreamBlocked | state.Restoring | state.Paused | state.Congested | state.Loading |
+	state.AsyncLoading | state.Replica
 
 // Gate is the gate of one server. The engine lock guards it.
 type Gate struct {

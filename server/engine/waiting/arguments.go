@@ -32,7 +32,7 @@ func retain(c *session.Call) (release func()) {
 
 // keepArguments gives a wait the arguments of its command, in memory that outlives the batch. places are those of
 // the wait.
-func (t *Table) keepArguments(c *session.Call, b *session.Block, places []place) {
+func (t *Table) keepArguments(c *session.Call, b *session.Block, places []queueEntry) {
 	c.Client.ArgvBytes = session.ArgvBytes(c.Argv)
 	if was := t.resumed; was != nil && was.Kind != session.BlockTask && &was.Argv[0] == &c.Argv[0] { // it waits again
 		b.Argv = c.Argv
@@ -52,7 +52,7 @@ func (t *Table) keepArguments(c *session.Call, b *session.Block, places []place)
 
 // shareNames replaces the run of arguments that name the queues of places by the queues' own copies, and returns where
 // that run is.
-func shareNames(argv [][]byte, places []place) (from, to int) {
+func shareNames(argv [][]byte, places []queueEntry) (from, to int) {
 	names := func(i int) bool { return bytes.Equal(argv[i], places[i-from].queue.name) }
 	for len(places) > 0 && from < len(argv) && !names(from) {
 		from++

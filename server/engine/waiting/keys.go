@@ -22,7 +22,7 @@ type keyQueues struct {
 	// ready lists the queues that have to be served, in the order in which they became ready.
 	ready []*waitQueue
 	// next is the place that serve visits next. It is nil outside serve.
-	next *place
+	next *queueEntry
 	// served is the key of the queue that serve is visiting, or has visited last.
 	served []byte
 	// round counts the calls of serve.
@@ -38,18 +38,18 @@ const AnyType store.Type = 255
 const alarmPauseMs = 50
 
 // join puts a client into the queue of each of its keys, and returns its places.
-func (k *keyQueues) join(client waiter, o *For) []place {
+func (k *keyQueues) join(client waiter, o *For) []queueEntry {
 	if len(o.Keys) == 0 {
 		return nil
 	}
-	w := &keyWait{waiter: client, places: make([]place, 0, len(o.Keys)), onGone: o.OnGone}
+	w := &keyWait{waiter: client, entries: make([]queueEntry, 0, len(o.Keys)), onGone: o.OnGone}
 	for _, name := range o.Keys {
 		q := k.open(w.client.DB, name, o.Type)
 		if q.last != nil && q.last.wait == w {
 			continue // the key was named twice
 		}
-		w.places = append(w.places, place{queue: q, wait: w})
-		q.append(&w.places[len(w.places)-1])
+		w.entries = append(w.entries, queueEntry{queue: q, wait: w})
+		q.append(&w.entries[len(w.entries)-1])
 		if w.onGone {
 			q.onGone++
 			if q.onGone == 1 {
@@ -61,8 +61,8 @@ func (k *keyQueues) join(client waiter, o *For) []place {
 		k.waits = make(map[*session.Block]*keyWait)
 	}
 	k.waits[w.block] = w
-	k.bytes += w.placesBytes()
-	return w.places
+	k.bytes += w.entriesBytes()
+	return w.entries
 }
 
 // leave takes a client out of its queues.
@@ -72,9 +72,9 @@ func (k *keyQueues) leave(b *session.Block) {
 		return
 	}
 	delete(k.waits, b)
-	k.bytes -= w.placesBytes()
-	for i := range w.places {
-		p, q := &w.places[i], w.places[i].queue
+	k.bytes -= w.entriesBytes()
+	for i := range w.entries {
+		p, q := &w.entries[i], w.entries[i].queue
 		if p == k.next {
 			k.next = p.next
 		}
@@ -166,8 +166,8 @@ func (t *Table) Requeue(cl *session.Client, b *session.Block) {
 		return
 	}
 	w.round = t.keys.round
-	for i := range w.places {
-		p := &w.places[i]
+	for i := range w.entries {
+		p := &w.entries[i]
 		p.queue.unlink(p)
 		p.queue.append(p)
 	}

@@ -14,7 +14,7 @@ import (
 type waitQueue struct {
 	// name never changes: the arguments of the waiting commands share it.
 	name        []byte
-	first, last *place
+	first, last *queueEntry
 	// sibling is the next queue whose name has the same hash: mostly that of another type or database.
 	sibling *waitQueue
 	// alarm is the time at which the queue is served even if its key has not changed, or 0 for never.
@@ -30,8 +30,8 @@ type waitQueue struct {
 // keyWait is a client's wait for keys.
 type keyWait struct {
 	waiter
-	// places has one for each distinct key. It never grows, as the queues point into it.
-	places []place
+	// entries has one for each distinct key. It never grows, as the queues point into it.
+	entries []queueEntry
 	// onGone is For.OnGone.
 	onGone bool
 	// round is keyQueues.round as of the client's last move to the end of its queues. It keeps serve from retrying a
@@ -39,9 +39,9 @@ type keyWait struct {
 	round uint64
 }
 
-// place is where a wait stands in one queue.
-type place struct {
-	prev, next *place
+// queueEntry is where a wait stands in one queue.
+type queueEntry struct {
+	prev, next *queueEntry
 	queue      *waitQueue
 	wait       *keyWait
 }
@@ -49,11 +49,11 @@ type place struct {
 const (
 	// queueBytes is what a queue costs with its share of the map. Its name counts as its clients' argument.
 	queueBytes = 128
-	// placeBytes is what a place costs, with the slice of that argument.
-	placeBytes = 32 + 24
+	// entryBytes is what a place costs, with the slice of that argument.
+	entryBytes = 32 + 24
 )
 
-func (q *waitQueue) append(p *place) {
+func (q *waitQueue) append(p *queueEntry) {
 	p.prev, p.next = q.last, nil
 	if q.last == nil {
 		q.first = p
@@ -63,7 +63,7 @@ func (q *waitQueue) append(p *place) {
 	q.last = p
 }
 
-func (q *waitQueue) unlink(p *place) {
+func (q *waitQueue) unlink(p *queueEntry) {
 	if p.prev == nil {
 		q.first = p.next
 	} else {
@@ -163,5 +163,5 @@ func (x *queueIndex) drop(q *waitQueue) {
 	x.bytes -= queueBytes
 }
 
-// placesBytes is the memory of a wait's places.
-func (w *keyWait) placesBytes() int { return cap(w.places) * placeBytes }
+// entriesBytes is the memory of a wait's places.
+func (w *keyWait) entriesBytes() int { return cap(w.entries) * entryBytes }

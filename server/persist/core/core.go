@@ -66,7 +66,7 @@ func (s *Schedule) Step(ev Event, w World, now clock.Reading) []Action {
 		s.File.covered = w.Changes
 		s.saveEnded(Succeeded)
 	case Changed:
-		s.gate()
+		s.updateWriteRefusal()
 	case LogFound:
 		s.Log.On = true
 	case LogOn:
@@ -78,7 +78,7 @@ func (s *Schedule) Step(ev Event, w World, now clock.Reading) []Action {
 		s.Log.begin()
 	case LogMoves:
 		s.Log.Waiting, s.Log.first = true, true
-		s.gate()
+		s.updateWriteRefusal()
 	case LogTick:
 		s.rewriteIfDue()
 	case RewriteAsked:
@@ -100,8 +100,8 @@ func (s *Schedule) warn(format string, args ...any) {
 // busy reports whether a new snapshot has to wait. A rewrite counts before its snapshot begins, and after it.
 func (s *Schedule) busy() bool { return s.w.Busy || s.Log.Rewriting }
 
-// gate refuses writes while they cannot be made durable, or takes them again.
-func (s *Schedule) gate() {
+// updateWriteRefusal refuses writes while they cannot be made durable, or takes them again.
+func (s *Schedule) updateWriteRefusal() {
 	switch {
 	case s.File.Failed && s.w.StopWrites && len(s.w.SavePoints) > 0:
 		s.do(SaveFailed)

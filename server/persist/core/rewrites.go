@@ -68,7 +68,7 @@ func (s *Schedule) logOff() {
 	l.Waiting = false
 	l.first = false
 	l.Baseless = false
-	s.gate()
+	s.updateWriteRefusal()
 	if l.Scheduled {
 		l.Scheduled = false
 		s.note("appendonly is now off: the scheduled AOF rewrite is dropped")
@@ -156,6 +156,6 @@ func (s *Schedule) rewriteEnded(o Outcome) {
 	l.Rewriting, l.Scheduled = false, l.Scheduled || l.Waiting
 	if baseless := l.Waiting && (l.Baseless || o == Failed); baseless != l.Baseless {
 		l.Baseless = baseless
-		s.gate()
+		s.updateWriteRefusal()
 	}
 }

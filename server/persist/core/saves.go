@@ -92,5 +92,5 @@ func (s *Schedule) saveEnded(o Outcome) {
 		f.Failed = true
 	case Unwanted:
 	}
-	s.gate()
+	s.updateWriteRefusal()
 }

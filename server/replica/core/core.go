@@ -17,8 +17,8 @@ const (
 	Connected  State = "connected"
 )
 
-// Place is where a copy is made in the history of its primary.
-type Place struct {
+// Position is where a copy is made in the history of its primary.
+type Position struct {
 	ID     string // empty if the primary named none
 	Offset int64  // -1 if it counts none
 }
@@ -39,9 +39,9 @@ type Own struct {
 type Replica struct {
 	primary string // its address, for texts
 	state   State
-	resumes bool  // the stream can be gone on with from where the own history ends
-	legacy  bool  // the primary counts no offsets
-	copy    Place // that is under way
+	resumes bool     // the stream can be gone on with from where the own history ends
+	legacy  bool     // the primary counts no offsets
+	copy    Position // that is under way
 	tried   time.Duration
 	copyAt  time.Duration // when the primary announced that copy
 	guard   lossGuard

@@ -127,7 +127,7 @@ func (s *script) event(verb string, w words) core.Event {
 	case "meet":
 		return core.Met{}
 	case "answer":
-		a := core.Answered{Verdict: core.FullCopy, Place: core.Place{ID: w["id"], Offset: w.number("offset")}}
+		a := core.Answered{Verdict: core.FullCopy, Place: core.Position{ID: w["id"], Offset: w.number("offset")}}
 		if w.has("go-on") {
 			a.Verdict = core.GoOn
 		} else if w.has("old") {

@@ -14,7 +14,7 @@ type (
 	// Answered is what it decided.
 	Answered struct {
 		Verdict Verdict
-		Place   Place // of the copy; with GoOn the id of the history alone
+		Place   Position // of the copy; with GoOn the id of the history alone
 	}
 	// Opened tells of the head of the copy, which has been read.
 	Opened struct {

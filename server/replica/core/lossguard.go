@@ -17,7 +17,7 @@ type lossGuard struct {
 const reborn = "the primary lost data that this replica has"
 
 // doubts says whether a copy must be looked at before it may replace the data.
-func (r *Replica) doubts(p Place) bool {
+func (r *Replica) doubts(p Position) bool {
 	own := &r.own
 	return r.guard.followed && p.Offset >= 0 && p.ID != own.ID && p.ID != own.Second && !own.Empty &&
 		r.KeepsFor(*own, r.now) > 0
@@ -39,7 +39,7 @@ func (r *Replica) Refuses() bool { return r.guard.refused }
 
 // refusedBefore refuses a copy before it comes, if it is of a history that was refused already. In strict mode
 // the primary may have got a set since, which only the copy's head tells.
-func (r *Replica) refusedBefore(p Place) bool {
+func (r *Replica) refusedBefore(p Position) bool {
 	g := &r.guard
 	if r.own.Strict {
 		return false

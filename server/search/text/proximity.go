@@ -7,14 +7,14 @@ import (
 	"sort"
 )
 
-// place is a field and a position in it.
-type place uint64
+// wordPosition is a field and a position in it.
+type wordPosition uint64
 
-const nowhere = place(math.MaxUint64)
+const nowhere = wordPosition(math.MaxUint64)
 
 // span is a match from one word to another, both included. Lists of spans are sorted, and have only the shortest span
 // of each start: a longer one can satisfy no condition that it cannot.
-type span struct{ start, end place }
+type span struct{ start, end wordPosition }
 
 // verdict is how a node matches a document.
 type verdict uint8
@@ -75,12 +75,12 @@ func (s *searcher) readSpans(n *node, doc uint32) {
 			continue
 		}
 		field := s.ix.posting(posting).field
-		start := place(field) << 32
+		start := wordPosition(field) << 32
 		if len(s.fieldStarts) > 0 {
 			start = s.fieldStarts[field]
 		}
 		for p := range positionsOf(uses, positions, i) {
-			n.spans = append(n.spans, span{start + place(p), start + place(p)})
+			n.spans = append(n.spans, span{start + wordPosition(p), start + wordPosition(p)})
 		}
 	}
 	s.stops(len(n.spans))
@@ -88,14 +88,14 @@ func (s *searcher) readSpans(n *node, doc uint32) {
 
 // joinFields makes readSpans take the fields of a document as one text, until splitFields.
 func (s *searcher) joinFields(doc uint32) {
-	s.fieldStarts = append(s.fieldStarts[:0], make([]place, 1+len(s.ix.options.Fields))...)
+	s.fieldStarts = append(s.fieldStarts[:0], make([]wordPosition, 1+len(s.ix.options.Fields))...)
 	if r := s.ix.recordOf(doc); r != 0 {
 		uses, positions := body(s.ix.arena, r)
 		s.stops(len(positions))
 		for i, u := range uses {
 			length := &s.fieldStarts[1+s.ix.posting(u.posting).field]
 			for p := range positionsOf(uses, positions, i) {
-				*length = max(*length, place(p)+1)
+				*length = max(*length, wordPosition(p)+1)
 			}
 		}
 	}
@@ -143,12 +143,12 @@ func (s *searcher) matchAnd(n *node, doc uint32, all bool) verdict {
 }
 
 // lastStart returns where the last child's span may start at the latest, given the first.
-func (n *node) lastStart(first span) place {
+func (n *node) lastStart(first span) wordPosition {
 	fieldEnd := first.start | math.MaxUint32
 	if n.Slop == AnySlop {
 		return fieldEnd
 	}
-	return min(fieldEnd, first.start+place(len(n.lists)-1)+place(min(n.Slop, math.MaxUint32)))
+	return min(fieldEnd, first.start+wordPosition(len(n.lists)-1)+wordPosition(min(n.Slop, math.MaxUint32)))
 }
 
 // chain places a span of each list behind a place, and returns where the last ends at the soonest, or nowhere.
@@ -156,7 +156,7 @@ func (n *node) lastStart(first span) place {
 // Of a list, the span that ends soonest leaves most room for the rest. Without a given order, the list with the soonest
 // of those can come next, unless that overlaps a span of another list. Then each of those lists is tried, which can
 // take exponential time; Limits.Stop bounds it.
-func (s *searcher) chain(n *node, after, lastStart place, lists [][]span) place {
+func (s *searcher) chain(n *node, after, lastStart wordPosition, lists [][]span) wordPosition {
 	if len(lists) == 0 {
 		return after
 	}
@@ -181,7 +181,7 @@ func (s *searcher) chain(n *node, after, lastStart place, lists [][]span) place 
 		lists[0], lists[i] = list, lists[0]
 		best = min(best, s.chain(n, soonestEnd(list, after, lastStart), lastStart, lists[1:]))
 		lists[0], lists[i] = lists[i], list
-		if best < soonest+place(len(lists)) { // the spans are side by side, so no order ends sooner
+		if best < soonest+wordPosition(len(lists)) { // the spans are side by side, so no order ends sooner
 			break
 		}
 	}
@@ -189,7 +189,7 @@ func (s *searcher) chain(n *node, after, lastStart place, lists [][]span) place 
 }
 
 // soonestEnd returns the least end of the spans that start after one place and not after another, or nowhere.
-func soonestEnd(spans []span, after, lastStart place) place {
+func soonestEnd(spans []span, after, lastStart wordPosition) wordPosition {
 	end := nowhere
 	for _, s := range spans[sort.Search(len(spans), func(i int) bool { return spans[i].start > after }):] {
 		if s.start > min(lastStart, end) {

@@ -16,7 +16,7 @@ type searcher struct {
 	// others is a buffer for the lists that matchAnd passes to chain, which reorders them.
 	others [][]span
 	// fieldStarts is where each field of the document begins while they are taken as one text, and else empty.
-	fieldStarts []place
+	fieldStarts []wordPosition
 }
 
 // node is a query with its words looked up.
