@@ -12,7 +12,9 @@ import (
 type host struct{ s *Sentinel }
 
 // Log writes a line.
-func (h host) Log(level int, message string) { h.s.logs.Line(level, message) }
+func (h host) Log(level int, message string, fields ...session.LogField) {
+	h.s.logs.Line(level, message, fields...)
+}
 
 // Facts gives what only the process knows.
 func (h host) Facts() session.Facts {

@@ -60,5 +60,5 @@ func (s *Server) nameHeir() {
 		return
 	}
 	s.engine.History.Append(effects.AnyDB, resp.AppendCommand(nil, "CLUSTER", "FAILOVER", "FORCE", "REPLICAID", heir))
-	s.log.Info().Msg("Handing over to replica " + heir + " before the shutdown")
+	s.log.Info().Str("replica", heir).Msg("Handing over to a replica before the shutdown")
 }

@@ -38,7 +38,8 @@ func (s *Server) reportCrash() {
 	if err, ok := v.(runtime.Error); ok && strings.Contains(err.Error(), "invalid memory address") {
 		what = fmt.Sprintf("signal: %d (%v)", syscall.SIGSEGV, v)
 	}
-	s.log.Error().Msg(fmt.Sprintf("Valkey %s crashed by %s", s.facts.Version, what))
+	// Matched by Valkey's tests: "crashed by signal".
+	s.log.Error().Msgf("Valkey %s crashed by %s", s.facts.Version, what)
 	s.stacks("crash")
 	os.Exit(crashCode) // a panic that went on would repeat all that, and run what was deferred over broken state
 }
@@ -60,7 +61,8 @@ func (s *Server) onCrashSignals(ctx context.Context) {
 				s.stacks("SIGALRM")
 				continue
 			}
-			s.log.Error().Msg(fmt.Sprintf("Valkey %s crashed by signal: %d", s.facts.Version, syscall.SIGABRT))
+			// Matched by Valkey's tests: "crashed by signal".
+			s.log.Error().Msgf("Valkey %s crashed by signal: %d", s.facts.Version, syscall.SIGABRT)
 			s.stacks("SIGABRT")
 			signal.Reset(syscall.SIGABRT)
 			_ = syscall.Kill(os.Getpid(), syscall.SIGABRT) // the process's own, which may always signal itself

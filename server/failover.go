@@ -32,7 +32,7 @@ func (h host) Failover(o engine.FailoverOptions) error {
 			return errFailoverOffline
 		}
 	}
-	s.log.Notef("FAILOVER begins; its target is %s", f.Target())
+	s.log.Info().Str("target", f.Target()).Msg("FAILOVER begins")
 	if o.TimeoutMs > 0 {
 		f.EndMs = s.engine.Now().AddMs(o.TimeoutMs)
 	}
@@ -70,7 +70,7 @@ func (h host) AbortFailover() error {
 
 // abortFailover goes on as the primary.
 func (s *Server) abortFailover(why string) {
-	s.log.Notef("FAILOVER to %s is given up: %s", s.failover.Target(), why)
+	s.log.Info().Str("target", s.failover.Target()).Str("reason", why).Msg("FAILOVER is given up")
 	if s.failover.State() == core.HandingOver {
 		s.promote()
 	}
@@ -101,11 +101,11 @@ func (s *Server) stepFailover(nowMs clock.Instant) (nextMs clock.Instant) {
 		s.primary.Ask()
 		f.Asked(at, s.history.Offset())
 	case core.HandOver:
-		s.log.Notef("FAILOVER: %s has caught up and takes over", f.Target())
+		s.log.Info().Str("target", f.Target()).Msg("FAILOVER: the target has caught up and takes over")
 		s.handOver()
 	case core.HandOverLate:
 		// Matched by Valkey's tests: "time out exceeded, failing over".
-		s.log.Notef("FAILOVER: %s has not caught up; time out exceeded, failing over.", f.Target())
+		s.log.Info().Str("target", f.Target()).Msg("FAILOVER: the target has not caught up; time out exceeded, failing over.")
 		s.handOver()
 	case core.GiveUp:
 		s.abortFailover("Replica never caught up before timeout")

@@ -121,7 +121,7 @@ func newOvertaken(t *testing.T) *overtaken {
 	}
 	testenv.Eventually(t, time.Minute, "the request is heard", func() bool {
 		all, _ := os.ReadFile(filepath.Join(filepath.Dir(o.socket), "log"))
-		return strings.Contains(string(all), copiedID+" asks this replica to take over")
+		return strings.Contains(string(all), "asks this replica to take over history="+copiedID)
 	})
 	if role := replicationField(t, o.socket, "role"); role != "slave" {
 		t.Fatalf("the replica is a %s before it has everything", role)

@@ -14,8 +14,8 @@ import (
 type host struct{ s *Server }
 
 // Log writes a line.
-func (h host) Log(level int, message string) {
-	h.s.log.Line(level, message)
+func (h host) Log(level int, message string, fields ...session.LogField) {
+	h.s.log.Line(level, message, fields...)
 }
 
 // Facts gives what only the process knows.

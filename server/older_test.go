@@ -55,7 +55,7 @@ func TestOlderPrimary(t *testing.T) {
 	if got := replicationField(t, socket, "discarded_bytes"); got != "32" { // SET last one
 		t.Errorf("discarded_bytes:%s", got)
 	}
-	if !log("from offset 1000 to 1032, are not part of the primary's")() {
+	if !log("discarded with this copy bytes=32 from=1000 history=" + copiedID + " to=1032")() {
 		t.Error("the log does not tell what was discarded")
 	}
 	kept, err := os.ReadFile(filepath.Join(dir, "discarded.aof"))

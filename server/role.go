@@ -40,8 +40,8 @@ func (s *Server) promote() {
 	invariant.Check(!s.loaded || !s.storage.Loading(), "server: a replica is promoted in the middle of a load")
 	s.history.Shift()
 	second, upTo := s.history.Second()
-	s.log.Notef("Replication history %s ends at offset %d and continues as %s", second, upTo,
-		s.history.ID())
+	s.log.Info().Str("old_id", second).Int64("offset", upTo).Str("new_id", s.history.ID()).
+		Msg("The replication history continues under a new id")
 	s.primary.DropAll() // they go on under the new id
 	s.engine.Repl.RefreshGoodReplicas()
 	_ = s.scoreOOM()
@@ -99,7 +99,7 @@ func (h host) Synchronize(cl *session.Client, y engine.Sync) error {
 // requestTakeover makes this replica the primary, as its primary asks. It reports whether that, and the answer, have to
 // wait for the stream.
 func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool, err error) {
-	s.log.Notef("The primary of history %s asks this replica to take over", y.ID)
+	s.log.Info().Str("history", y.ID).Msg("The primary asks this replica to take over")
 	switch {
 	case s.strict.Awaited(): // the sentinels' order came first
 		s.strict.Release(y.Ended)
@@ -121,7 +121,7 @@ func (s *Server) takeOver(cl *session.Client, y engine.Sync) {
 	s.promote()
 	s.engine.GraceReplicas()
 	s.strict.Release(y.Ended)
-	s.log.Notef("Now a primary (FAILOVER from '%s')", s.engine.Front.ClientForLog(cl))
+	s.log.Info().Str("client", s.engine.Front.ClientForLog(cl)).Msg("Now a primary, by FAILOVER")
 }
 
 // dropTakeover closes the connection of a takeover that waits: the server has got other orders.
@@ -151,7 +151,8 @@ func (s *Server) stepTakeover(nowMs clock.Instant) (nextMs clock.Instant) {
 		if nowMs < t.untilMs && s.replica.Lacks(t.sync.Offset) {
 			return t.untilMs
 		}
-		s.log.Warnf("Taking over without the last %d bytes of the old primary's stream, which have not come", missing)
+		s.log.Warn().Int64("missing_bytes", missing).
+			Msg("Taking over without the end of the old primary's stream, which has not come")
 	}
 	s.takeover = nil
 	s.takeOver(cl, t.sync)

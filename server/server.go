@@ -217,7 +217,8 @@ func (s *Server) run(ctx context.Context) error {
 	s.facts.FileLimit = shell.RaiseFileLimit(s.log.Logger, s.config)
 	s.loops.SetConnsMax(int(s.config.Maxclients))
 	s.loops.SetReserve(s.engine.Front.Reserve())
-	s.log.Info().Msg(fmt.Sprintf("PID: %d. Server initialized", os.Getpid()))
+	// Matched by Valkey's tests: the whole text.
+	s.log.Info().Msgf("PID: %d. Server initialized", os.Getpid())
 	if err := shell.Listen(s.log.Logger, s.config, s.loops); err != nil {
 		return err
 	}

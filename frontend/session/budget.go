@@ -128,7 +128,8 @@ func (f *Front) freedBy(c *Client) int {
 
 // CloseForMemory closes a client because the process is about to reach its limit.
 func (f *Front) CloseForMemory(c *Client) {
-	f.Host.Log(LogWarning, "Closing a client, as the system lets the process have no more memory: "+f.ClientForLog(c))
+	f.Host.Log(LogWarning, "Closing a client, as the system lets the process have no more memory",
+		LogText("client", f.ClientForLog(c)))
 	f.Stats.EvictedClients++
 	f.memory.short, f.memory.closed = true, append(f.memory.closed, c.ID)
 	f.memory.drop(c)

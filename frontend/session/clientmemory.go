@@ -235,6 +235,7 @@ func (f *Front) EvictClients() {
 		if !f.memory.mustShrink(limit) {
 			break
 		}
+		// Matched by operators' tools: "Evicting client: ", with the client's fields after it.
 		f.Host.Log(LogNotice, "Evicting client: "+f.ClientForLog(c))
 		f.Kill(c)
 		f.Stats.EvictedClients++
@@ -365,7 +366,8 @@ const outputCheckBytes = 16 << 10
 // its query buffer or in its transaction.
 func (f *Front) CloseForQuery(c *Client) {
 	f.Stats.QueryLimitClosed++
-	f.Host.Log(LogWarning, "Closing a client whose input exceeds client-query-buffer-limit: "+f.ClientForLog(c))
+	f.Host.Log(LogWarning, "Closing a client whose input exceeds client-query-buffer-limit",
+		LogText("client", f.ClientForLog(c)))
 	c.CloseASAP = true
 }
 

@@ -74,8 +74,8 @@ type Owner interface {
 
 // Host is what commands about clients ask of the process around the server: its shell implements it.
 type Host interface {
-	// Log writes a line of a level (LogDebug to LogWarning) to the server's log.
-	Log(level int, message string)
+	// Log writes a line to the server's log. level is one of LogDebug to LogWarning.
+	Log(level int, message string, fields ...LogField)
 	// Facts are what only the process knows: ports, run id, start time, loops, descriptors.
 	Facts() Facts
 	// Usage is what the process has taken of the machine until now. It asks the system: not for the hot path.
@@ -86,14 +86,6 @@ type Host interface {
 	LoadUsers() error
 	SaveUsers() error
 }
-
-// Log levels of Host.Log.
-const (
-	LogDebug = iota
-	LogVerbose
-	LogNotice
-	LogWarning
-)
 
 // Options are what Open needs.
 type Options struct {

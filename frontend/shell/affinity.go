@@ -34,7 +34,7 @@ func affinity(log zerolog.Logger, c *configs.Config) *netloop.Affinity {
 		}
 		cpus, err := parseCPUs(list, &allowed)
 		if err != nil {
-			log.Warn().Err(err).Msg(directive + " is ignored")
+			log.Warn().Err(err).Str("directive", directive).Msg("A list of CPUs is ignored")
 			return inherited
 		}
 		return cpus

@@ -35,13 +35,15 @@ func Network(log zerolog.Logger, c *configs.Config, conns *Conns) netloop.Config
 func Listen(log zerolog.Logger, c *configs.Config, loops *netloop.Server) error {
 	if c.Port != 0 {
 		if err := loops.Listen(c.Bind, int(c.Port)); err != nil {
-			log.Warn().Msg(fmt.Sprintf("Failed listening on port %d (tcp), aborting.", c.Port))
+			// Matched by Valkey's tests: "Failed listening on port".
+			log.Warn().Msgf("Failed listening on port %d (tcp), aborting.", c.Port)
 			return withRemedy(err)
 		}
 	}
 	if c.TlsPort != 0 {
 		if err := loops.ListenTLS(c.Bind, int(c.TlsPort)); err != nil {
-			log.Warn().Msg(fmt.Sprintf("Failed listening on port %d (tls), aborting.", c.TlsPort))
+			// Matched by Valkey's tests: "Failed listening on port".
+			log.Warn().Msgf("Failed listening on port %d (tls), aborting.", c.TlsPort)
 			return withRemedy(err)
 		}
 	}

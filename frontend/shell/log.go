@@ -68,25 +68,26 @@ func (l *Log) SetRole(role byte) { l.format.role.Store(int32(role)) }
 // Reopen directs the log to another file; an empty name is standard output. On an error the old one stays.
 func (l *Log) Reopen(name string) error { return l.sink.reopen(name) }
 
-// Line writes a line of one of session's levels.
-func (l *Log) Line(level int, message string) {
-	switch level {
-	case session.LogDebug:
-		l.Debug().Msg(message)
-	case session.LogVerbose:
-		l.Trace().Msg(message)
-	case session.LogNotice:
-		l.Info().Msg(message)
-	default:
-		l.Warn().Msg(message)
+// Line writes a line for code that has no logger. level is one of session.LogDebug to session.LogWarning.
+func (l *Log) Line(level int, message string, fields ...session.LogField) {
+	event := l.WithLevel(zerologLevel(level))
+	for _, f := range fields {
+		event = event.Str(f.Name, f.Value)
 	}
+	event.Msg(message)
 }
 
-// Notef writes a notice whose text is what existing tools look for.
-func (l *Log) Notef(format string, args ...any) { l.Info().Msg(fmt.Sprintf(format, args...)) }
-
-// Warnf writes a warning of that kind.
-func (l *Log) Warnf(format string, args ...any) { l.Warn().Msg(fmt.Sprintf(format, args...)) }
+func zerologLevel(level int) zerolog.Level {
+	switch level {
+	case session.LogDebug:
+		return zerolog.DebugLevel
+	case session.LogVerbose:
+		return zerolog.TraceLevel
+	case session.LogNotice:
+		return zerolog.InfoLevel
+	}
+	return zerolog.WarnLevel
+}
 
 // logFormat is how lines look; CONFIG SET changes it while lines are written.
 type logFormat struct {
@@ -141,16 +142,15 @@ func (w *logWriter) Write(event []byte) (int, error) {
 		return len(event), nil
 	}
 	message, _ := fields[zerolog.MessageFieldName].(string)
-	own := extra(fields)
-	w.out.toSystem(levels[at].system, message+own)
-	line := w.line(at, message, own)
+	w.out.toSystem(levels[at].system, message+extra(fields, asIs))
+	line := w.line(at, message, fields)
 	if _, err := io.WriteString(w.out, line); err != nil {
 		return 0, fmt.Errorf("write the log: %w", err)
 	}
 	return len(event), nil
 }
 
-func (w *logWriter) line(level int, message, fields string) string {
+func (w *logWriter) line(level int, message string, fields map[string]any) string {
 	stamp := w.timestamp(time.Now())
 	pid := strconv.Itoa(os.Getpid())
 	role := byte(w.format.role.Load())
@@ -158,13 +158,13 @@ func (w *logWriter) line(level int, message, fields string) string {
 	switch configs.LogFormat(w.format.shape.Load()) {
 	case configs.LogFormatLogfmt:
 		return fmt.Sprintf("pid=%s role=%s timestamp=%q level=%s message=%q%s\n", pid, roleName, stamp, levels[level].name,
-			message, oneLine(fields))
+			message, extra(fields, logfmtValue))
 	case configs.LogFormatJSON:
 		return fmt.Sprintf(`{"pid":%s,"role":"%s","timestamp":"%s","level":"%s","message":%s}`+"\n", pid, roleName, stamp,
-			levels[level].name, jsonText(message+fields))
+			levels[level].name, jsonText(message+extra(fields, asIs)))
 	default:
 		return pid + ":" + string(role) + " " + stamp + " " + string(levels[level].mark) + " " +
-			oneLine(message+fields) + "\n"
+			oneLine(message+extra(fields, asIs)) + "\n"
 	}
 }
 
@@ -208,16 +208,26 @@ func (w *logWriter) timestamp(now time.Time) string {
 	return now.Format("02 Jan 2006 15:04:05.000")
 }
 
-// extra prints an event's own fields behind the message, sorted.
-func extra(fields map[string]any) string {
+// extra formats the fields that the caller has added to an event, sorted by name, to follow the message.
+func extra(fields map[string]any, quote func(value string) string) string {
 	var parts []string
 	for k, v := range fields {
 		switch k {
 		case zerolog.LevelFieldName, zerolog.MessageFieldName, zerolog.TimestampFieldName, "component":
 			continue
 		}
-		parts = append(parts, fmt.Sprintf(" %s=%v", k, v))
+		parts = append(parts, " "+k+"="+quote(fmt.Sprint(v)))
 	}
 	sort.Strings(parts)
 	return strings.Join(parts, "")
+}
+
+func asIs(value string) string { return value }
+
+// logfmtValue quotes a value that a parser of logfmt would otherwise split, or take for further fields.
+func logfmtValue(value string) string {
+	if strings.ContainsAny(value, " \t=\"") || strings.ContainsFunc(value, disturbs) {
+		return strconv.Quote(value)
+	}
+	return value
 }

@@ -1,12 +1,14 @@
 package shell
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"valkey/configs"
+	"valkey/frontend/session"
 )
 
 // TestLogLinesStayWhole logs what a stranger may have chosen: in no format does it begin a line of its own.
@@ -33,5 +35,27 @@ func TestLogLinesStayWhole(t *testing.T) {
 	}
 	if !strings.Contains(string(text), `hello\r\n1:M`) || !strings.Contains(string(text), "é") {
 		t.Errorf("what was said is not to be read: %q", text)
+	}
+}
+
+func TestFieldsFollowTheMessage(t *testing.T) {
+	for format, want := range map[configs.LogFormat]string{
+		configs.LogFormatLegacy: ` # Closing bytes=7 client=id=3 level=debug error=EOF`,
+		configs.LogFormatLogfmt: ` level=warning message="Closing" bytes=7 client="id=3 level=debug" error=EOF`,
+		configs.LogFormatJSON:   `"level":"warning","message":"Closing bytes=7 client=id=3 level=debug error=EOF"}`,
+	} {
+		c := configs.Defaults()
+		c.Logfile = filepath.Join(t.TempDir(), "log")
+		c.LogFormat = format
+		l, err := OpenLog(&c, 'M')
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.Line(session.LogWarning, "Closing",
+			session.LogText("client", "id=3 level=debug"), session.LogInt("bytes", 7), session.LogErr(io.EOF))
+		text, err := os.ReadFile(c.Logfile)
+		if err != nil || !strings.HasSuffix(string(text), want+"\n") {
+			t.Errorf("got %q (%v), want the end %q", text, err, want)
+		}
 	}
 }

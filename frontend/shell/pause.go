@@ -23,11 +23,11 @@ func (p *Pause) Here() {
 	if !p.on.Load() {
 		return
 	}
-	p.Log.Notef("Suspending this process until it receives SIGCONT")
+	p.Log.Info().Msg("Suspending this process until it receives SIGCONT")
 	runtime.LockOSThread() // a signal to the own thread is there when the call returns
 	if err := unix.Tgkill(os.Getpid(), unix.Gettid(), unix.SIGSTOP); err != nil {
 		p.Log.Warn().Err(err).Msg("The process cannot stop itself")
 	}
 	runtime.UnlockOSThread()
-	p.Log.Notef("Resumed by SIGCONT")
+	p.Log.Info().Msg("Resumed by SIGCONT")
 }

@@ -48,13 +48,14 @@ func RandomID() string {
 
 // Greet writes the first lines of the log.
 func Greet(log zerolog.Logger, c *configs.Config, f session.Facts) {
-	log.Info().Msg(fmt.Sprintf("Starting Valkey %s (build %s) as process %d", f.Version, f.Build, f.PID))
+	log.Info().Str("version", f.Version).Str("build", f.Build).Msg("Starting Valkey")
 	if c.File == "" {
 		log.Warn().Msg("No configuration file: using the defaults.")
 	} else {
 		log.Info().Msg("Configuration loaded")
 	}
-	log.Info().Msg(fmt.Sprintf("Running mode=%s, port=%d. PID: %d", f.Mode, c.Port, f.PID))
+	// Matched by tools that start a server and read its log: "Running mode=" and the port.
+	log.Info().Msgf("Running mode=%s, port=%d. PID: %d", f.Mode, c.Port, f.PID)
 	for _, d := range c.Ineffective() {
 		log.Warn().Msg(d.NoEffect())
 	}
@@ -149,8 +150,10 @@ func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 	if got < want {
 		old := c.Maxclients
 		c.Maxclients = max(int64(got)-reserved, 1)
-		log.Warn().Msg(fmt.Sprintf("maxclients %d needs %d open files, but the limit is %d, so it is lowered to %d. "+
-			"To allow more clients, raise the limit (ulimit -n, LimitNOFILE).", old, want, got, c.Maxclients))
+		log.Warn().Int64("maxclients", int64(old)).Int64("files_needed", int64(want)).Int64("files_allowed", int64(got)).
+			Int64("lowered_to", c.Maxclients).
+			Msg("maxclients needs more open files than the limit allows, so it is lowered. To allow more clients, raise the " +
+				"limit (ulimit -n, LimitNOFILE)")
 	}
 	return int(got)
 }
@@ -169,7 +172,7 @@ func TellSignal(log zerolog.Logger, sig os.Signal) {
 	if sig == syscall.SIGINT {
 		name = "SIGINT"
 	}
-	log.Warn().Msg(fmt.Sprintf("Shutting down on %s", name))
+	log.Warn().Str("signal", name).Msg("Shutting down on a signal")
 }
 
 // TellReady tells systemd, or the process that started this one in the background, that the server is ready.

@@ -75,10 +75,10 @@ func TestSyslogHasLevelsAndFacilities(t *testing.T) {
 func TestSyslogFollowsItsDaemon(t *testing.T) {
 	const notice = 133
 	l, socket, _ := openSyslog(t, configs.SyslogLocal0)
-	l.Notef("lost")
+	l.Info().Msg("lost")
 	for _, text := range []string{"started late", "restarted"} {
 		daemon := listenAsDaemon(t, socket)
-		l.Notef("%s", text)
+		l.Info().Msg(text)
 		expectMessage(t, daemon, notice, text)
 		daemon.Close()
 	}
@@ -88,7 +88,7 @@ func TestSyslogFollowsItsDaemon(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer stream.Close()
-	l.Notef("a stream")
+	l.Info().Msg("a stream")
 	daemon, err := stream.Accept()
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestHungSyslogDaemonIsLeftAlone(t *testing.T) {
 	l, socket, _ := openSyslog(t, configs.SyslogLocal0)
 	listenAsDaemon(t, socket)
 	for range 10_000 {
-		l.Notef("unread")
+		l.Info().Msg("unread")
 		if !l.sink.mu.system.pausedUntil.IsZero() {
 			return
 		}

@@ -56,13 +56,13 @@ func Listen(o Options) (*Server, error) {
 	}
 	for _, l := range listeners {
 		s.access.exposed = s.access.exposed || !l.Addr().(*net.TCPAddr).IP.IsLoopback()
-		o.Log.Notef("Serving %s://%s/", scheme, l.Addr())
+		o.Log.Info().Str("url", scheme+"://"+l.Addr().String()+"/").Msg("Serving HTTP")
 	}
 	s.access.inImage = c.HasImageHttpBind()
 	s.access.setToken(c.HttpToken)
 	c.OnChange(func() error { s.access.setToken(c.HttpToken); return nil }, "http-token")
 	if s.access.exposed && c.HttpToken == "" {
-		o.Log.Notef("HTTP answers health checks only: http-bind is not loopback, and http-token is not set")
+		o.Log.Info().Msg("HTTP answers health checks only: http-bind is not loopback, and http-token is not set")
 	}
 	return s, nil
 }

@@ -35,7 +35,7 @@ func (s *Sync) Receive(text string) {
 	s.wanted = text
 	if text == "" && s.Config.ReplicateAcl {
 		s.differs = nil
-		s.Log.Warnf("This replica keeps its own users: replicate-acl is not on at its primary")
+		s.Log.Warn().Msg("This replica keeps its own users: replicate-acl is not on at its primary")
 	}
 	s.follow()
 	s.save()
@@ -53,7 +53,7 @@ func (s *Sync) follow() {
 		}
 	}
 	if len(differs) == 0 && len(s.differs) > 0 {
-		s.Log.Notef("All users are the primary's again")
+		s.Log.Info().Msg("All users are the primary's again")
 	}
 	s.differs = differs
 }

@@ -126,7 +126,7 @@ func (n *Node) Open(o Options) error {
 			return err
 		}
 		for _, warning := range stored.Warnings {
-			n.Log.Warnf("Starting from the cluster config file as it is, but check %s", warning)
+			n.Log.Warn().Str("check", warning).Msg("Starting from the cluster config file as it is, but it needs checking")
 		}
 	}
 	engine.Register[routing.Bus](o.Engine, n)
@@ -140,7 +140,7 @@ func (n *Node) Open(o Options) error {
 			n.file.close()
 			return fmt.Errorf("cannot write the cluster config file: %w", err)
 		}
-		n.Log.Warnf("Starting although the cluster config file cannot be written: %v", err)
+		n.Log.Warn().Err(err).Msg("Starting although the cluster config file cannot be written")
 	}
 	n.watchConfig()
 	return nil
@@ -213,7 +213,7 @@ func (n *Node) Close(orderly bool) {
 	last := n.rules.Snapshot()
 	n.Engine.Unlock()
 	if err := n.file.write(last); err != nil {
-		n.Log.Warnf("The cluster config file could not be written at shutdown: %v", err)
+		n.Log.Warn().Err(err).Msg("The cluster config file could not be written at shutdown")
 	} else if orderly {
 		n.sayFarewell()
 	}
@@ -363,6 +363,6 @@ func (n *Node) enact(actions []core.Action) {
 func (n *Node) dropKeys(slots *topology.Slots) {
 	if dropped := n.Router.DropSlots(slots); !dropped.Empty() {
 		// Matched by Valkey's test suite: "Deleting keys in dirty slot 0".
-		n.Log.Notef("Deleting keys in dirty slot %s, which another shard owns", slot.RangesText(dropped.Ranges()))
+		n.Log.Info().Msgf("Deleting keys in dirty slot %s, which another shard owns", slot.RangesText(dropped.Ranges()))
 	}
 }

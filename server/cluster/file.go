@@ -106,12 +106,12 @@ func (n *Node) keepFile() {
 			err := n.file.write(save)
 			if rename := new(os.LinkError); errors.As(err, &rename) {
 				// Matched by Valkey's test suite: "Could not rename tmp cluster config file".
-				n.Log.Warnf("Could not rename tmp cluster config file: %v", rename.Err)
+				n.Log.Warn().Err(rename.Err).Msg("Could not rename tmp cluster config file")
 			}
 			n.locked(func() {
 				if err != nil && n.Config.ClusterConfigSaveBehavior == configs.ClusterSaveSync {
 					// Matched by Valkey's test suite: "Fatal: can't update cluster config file".
-					n.Log.Warnf("Fatal: can't update cluster config file: %v", err)
+					n.Log.Warn().Err(err).Msg("Fatal: can't update cluster config file")
 					n.Server.Fail(fmt.Errorf("cannot write the cluster config file: %w", err))
 					return
 				}
@@ -119,7 +119,7 @@ func (n *Node) keepFile() {
 					complainedMs = now
 					// Matched by Valkey's test suite: "Cluster config updated even though writing the cluster config file to disk
 					// failed".
-					n.Log.Warnf("Cluster config updated even though writing the cluster config file to disk failed: %v", err)
+					n.Log.Warn().Err(err).Msg("Cluster config updated even though writing the cluster config file to disk failed")
 				}
 				n.step(core.Saved{Serial: save.Serial})
 				n.stirred = n.stirred || n.awaitedSave != 0

@@ -25,7 +25,7 @@ func (n *Node) PublishToOtherShards(channel, message []byte) {
 
 func (n *Node) publish(p core.Published) {
 	if size := len(p.Channel) + len(p.Payload); size > publishedBytesMax {
-		n.Log.Warnf("A published message of %d bytes is too large for the cluster bus and reaches only this node", size)
+		n.Log.Warn().Int("bytes", size).Msg("A published message is too large for the cluster bus and reaches only this node")
 		return
 	}
 	now := n.now()

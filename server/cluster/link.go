@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"slices"
@@ -128,7 +127,8 @@ func (n *Node) closeOverflowing() {
 	}
 	for id, l := range n.links {
 		if used := l.queuedBytes.Load() + emptyQueueBytes; uint64(used) > limit {
-			n.Log.Warnf("A link of the cluster bus is closed: its %d unsent bytes exceed cluster-link-sendbuf-limit", used)
+			n.Log.Warn().Int64("unsent_bytes", int64(used)).
+				Msg("A link of the cluster bus is closed: its unsent bytes exceed cluster-link-sendbuf-limit")
 			n.overflows++
 			n.step(core.Closed{Link: id})
 		}
@@ -143,7 +143,7 @@ func (n *Node) complainOf(conn net.Conn, what string, err error) {
 	if now-clock.Instant(last) > complaintMs && n.warnedMs.CompareAndSwap(last, int64(now)) {
 		level = session.LogWarning
 	}
-	n.Log.Line(level, fmt.Sprintf("%s on the cluster bus with %s: %v", what, conn.RemoteAddr(), err))
+	n.Log.Line(level, what+" on the cluster bus", session.LogText("addr", conn.RemoteAddr().String()), session.LogErr(err))
 }
 
 // secure makes the handshake of TLS, if the link has it.

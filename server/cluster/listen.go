@@ -32,7 +32,7 @@ func (n *Node) Listen() error {
 		case errors.Is(err, syscall.EAFNOSUPPORT), optional && errors.Is(err, syscall.EADDRNOTAVAIL):
 		default:
 			// Matched by Valkey's test suite: "Failed listening on port".
-			n.Log.Warnf("Failed listening on port %s for the cluster bus", port)
+			n.Log.Warn().Msgf("Failed listening on port %s for the cluster bus", port)
 			return fmt.Errorf("cannot open the cluster bus; cluster-port chooses another port: %w", err)
 		}
 	}

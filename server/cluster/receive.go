@@ -104,7 +104,7 @@ func (n *Node) receive(batch []core.Received) {
 		r.Dropped = r.Dropped || filtered
 		n.step(r)
 		if filtered && n.faults.CloseOnDrop {
-			n.Log.Warnf("DEBUG has dropped a %s packet, and closes its link", r.Message.Type)
+			n.Log.Warn().Stringer("type", r.Message.Type).Msg("DEBUG has dropped a packet, and closes its link")
 			n.step(core.Closed{Link: r.Link})
 		}
 	}

@@ -182,7 +182,7 @@ func (e *Engine) RefuseUnread(cl *session.Client) {
 func (e *Engine) warnStarved() {
 	if now := e.Now(); now >= e.starvedWarningMs {
 		e.starvedWarningMs = now + starvedWarningMs
-		e.Front.Host.Log(session.LogWarning, "Writes are refused: "+store.ErrNoMemory.Error())
+		e.Front.Host.Log(session.LogWarning, "Writes are refused", session.LogErr(store.ErrNoMemory))
 	}
 }
 

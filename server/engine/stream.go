@@ -53,8 +53,8 @@ func notFromPrimary(c *Call) Verdict {
 	case cmd.Is("replconf") && len(c.Argv) == 3 && c.Is(1, "getack"), slices.Contains(c.engine.fromPrimary, cmd.FullName):
 		return Proceed()
 	}
-	c.Front.Host.Log(session.LogWarning, fmt.Sprintf("The primary's stream contains '%s', which no primary sends: it is "+
-		"refused. Check what is at the primary's address", cmd.FullName))
+	c.Front.Host.Log(session.LogWarning, "The primary's stream contains a command that no primary sends: it is "+
+		"refused. Check what is at the primary's address", session.LogText("command", cmd.FullName))
 	return Refuse(errControl)
 }
 
@@ -145,6 +145,7 @@ func (e *Engine) closeIfReplied(cl *session.Client, mark int) {
 		return
 	}
 	cl.W.Cut(mark)
+	// Matched by Valkey's tests: the text up to the client.
 	e.Front.Host.Log(session.LogWarning, "Replica generated a reply to command '"+
 		cmp.Or(cl.LastCommand, "<unknown>")+"', disconnecting it: "+e.Front.ClientForLog(cl))
 	cl.Kill()

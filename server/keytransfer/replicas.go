@@ -80,6 +80,7 @@ func (t *attempt) takeBack(keys [][]byte) {
 func (m *Migrator) warnUnconfirmed() {
 	if !m.warned {
 		m.warned = true
-		m.Log.Warnf("A target of MIGRATE refuses WAIT, so keys are deleted here before its replicas are known to have them")
+		m.Log.Warn().
+			Msg("A target of MIGRATE refuses WAIT, so keys are deleted here before its replicas are known to have them")
 	}
 }

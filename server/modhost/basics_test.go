@@ -289,7 +289,7 @@ func TestBadLibrariesChangeNothing(t *testing.T) {
 		dir + "/text.so":    "invalid ELF header",
 		dir + "/empty.so":   "exports neither",
 		good + " fail":      "initialization failed",
-		good + " clash":     "command GET exists",
+		good + " clash":     "the command exists command=GET",
 	} {
 		converse(t, c, "module load "+load+" => ERR Error loading the extension. Please check the server logs.")
 		if after := do(c, "command count") + do(c, "module list"); after != before || !strings.Contains(s.Log(), cause) {

@@ -148,7 +148,7 @@ func (ch *changes) refused(m *Module, err error) {
 	}
 	if nowMs := host.engine.Now(); nowMs >= ch.warnMs {
 		ch.warnMs = nowMs + refusalWarningMs
-		logf(session.LogWarning, "A write of a module was refused: %v", err)
+		log(session.LogWarning, "A write of a module was refused", session.LogErr(err))
 	}
 }
 

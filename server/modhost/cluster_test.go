@@ -85,7 +85,7 @@ func TestAModuleKeepsAReplicaFromTakingOver(t *testing.T) {
 	if role := testenv.Info(t, c[2], "role"); role != "slave" {
 		t.Errorf("the replica has become a %s", role)
 	}
-	if !strings.Contains(n[2].Log(), "NO_REDIRECTION, which this server lacks") {
+	if !strings.Contains(n[2].Log(), "NO_REDIRECTION module=") {
 		t.Errorf("the log does not name the flag that has no effect:\n%s", n[2].LogTail())
 	}
 }

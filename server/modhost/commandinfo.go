@@ -99,7 +99,8 @@ func elements[T any](first *T, stride uintptr, ends func(*T) bool) iter.Seq[*T] 
 func apiSetCommandInfo(cmd *Command, info *commandInfo) error {
 	spec := cmd.spec
 	if err := info.fill(&spec); err != nil {
-		logf(session.LogWarning, "Module '%s' describes its command %s wrongly: %v", cmd.module.name, spec.Name, err)
+		cmd.module.log(session.LogWarning, "A module describes its command wrongly", session.LogText("command", spec.Name),
+			session.LogErr(err))
 		return syscall.EINVAL
 	}
 	if isDescribed(&cmd.spec) {
@@ -255,7 +256,8 @@ func apiAddACLCategory(ctx *Context, name string) error {
 	case errors.Is(err, command.ErrNameTaken):
 		return syscall.EBUSY
 	case err != nil:
-		logf(session.LogWarning, "Module '%s' cannot add the category %s: %v", m.name, name, err)
+		m.log(session.LogWarning, "A module cannot add its ACL category", session.LogText("category", name),
+			session.LogErr(err))
 		return syscall.ENOMEM
 	}
 	m.cleanups = append(m.cleanups, func() { host.engine.RemoveCommands(m.name) }) // also if OnLoad fails
@@ -270,7 +272,8 @@ func apiSetCommandACLCategories(cmd *Command, names string) error {
 	for name := range strings.FieldsSeq(names) {
 		c := host.engine.Cmds.Categories.ByName([]byte(name))
 		if c == 0 {
-			logf(session.LogWarning, "Module '%s' names the ACL category %q, which does not exist", cmd.module.name, name)
+			cmd.module.log(session.LogWarning, "A module names an ACL category that does not exist",
+				session.LogText("category", name))
 			return errFailed
 		}
 		all |= c

@@ -53,8 +53,8 @@ func newCommand(m *Module, name string, function callback, flags string, keys ke
 		Name: name, Arity: -1, Group: command.GroupModule, Module: m.name, Library: true,
 	}}
 	if !cmd.setFlags(flags) {
-		logf(session.LogWarning, "Module '%s' cannot add the command %s: one of the flags %q is unknown, or rules out "+
-			"a cluster", m.name, name, flags)
+		m.log(session.LogWarning, "A module cannot add its command: one of the flags is unknown, or rules out a cluster",
+			session.LogText("command", name), session.LogText("flags", flags))
 		return nil
 	}
 	if keys.first != 0 {
@@ -100,7 +100,7 @@ func findCommand(list []*Command, name string) *Command {
 func apiCreateCommand(ctx *Context, name string, function callback, flags string, first, last, step int) error {
 	m := ctx.module
 	if findCommand(m.commands, name) != nil || host.engine.Cmds.ByFullName([]byte(name)) != nil && !m.shares(name) {
-		logf(session.LogWarning, "Module %s cannot add its command: the command %s exists", m.name, name)
+		m.log(session.LogWarning, "A module cannot add its command: the command exists", session.LogText("command", name))
 		return errFailed
 	}
 	cmd := newCommand(m, name, function, flags, keyRange{first, last, step})

@@ -66,15 +66,15 @@ func apiCreateDataType(ctx *Context, name string, encoding int, methods *uint64)
 		return nil
 	}
 	if !valid {
-		logf(session.LogWarning, "Module '%s' cannot create the type %q in encoding %d: a name has 9 letters, digits, "+
-			"'-' or '_', and an encoding is from 0 to 1023", m.name, name, encoding)
+		m.log(session.LogWarning, "A module cannot create its type: a name has 9 letters, digits, '-' or '_', and an "+
+			"encoding is from 0 to 1023", session.LogText("type", name), session.LogInt("encoding", encoding))
 		return nil
 	}
 	t := &DataType{module: m, id: id}
 	words := methodBytes[min(*methods, uint64(len(methodBytes)-1))] / unsafe.Sizeof(*methods)
 	copy(unsafe.Slice(&t.methods.version, words), unsafe.Slice(methods, words))
 	if err := host.engine.Store.AddOpaqueType(t); err != nil {
-		logf(session.LogWarning, "Module '%s' cannot create a type: %v", m.name, err)
+		m.log(session.LogWarning, "A module cannot create its type", session.LogErr(err))
 		return nil
 	}
 	t.handle = newHandle(t)
@@ -230,8 +230,9 @@ func (t *DataType) Rewrite(at store.KeyRef, p store.Pointer) [][][]byte {
 	t.methods.rewrite.call(c.word(), c.key(), uintptr(p))
 	if c.refusedCall {
 		t.rewriteNeedsKeys = true
-		logf(session.LogNotice, "Module '%s' calls commands to rewrite its type %s, so the AOF gets RESTORE commands instead",
-			t.module.name, t.id.Name())
+		t.module.log(session.LogNotice,
+			"A module calls commands to rewrite its type, so the AOF gets RESTORE commands instead",
+			session.LogText("type", t.id.Name()))
 	}
 	if c.refusedCall || c.io.failed != 0 {
 		return nil

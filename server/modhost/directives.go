@@ -80,13 +80,13 @@ func (d *directive) register(m *Module, ownFlags uint32, v configs.Value) error 
 		}
 	}
 	if unknown != 0 || !isPlainName(d.name) {
-		logf(session.LogWarning, "Module '%s' registers the directive %q with a name or flags that are not valid", m.name,
-			d.name)
+		m.log(session.LogWarning, "A module registers a directive with a name or flags that are not valid",
+			session.LogText("directive", d.name))
 		return syscall.EINVAL
 	}
 	config := host.engine.Config
 	if err := config.AddDirective(m.name, d.name, flags, v, d.applier(m)); err != nil {
-		logf(session.LogWarning, "Module '%s' registers the directive %q twice", m.name, d.name)
+		m.log(session.LogWarning, "A module registers a directive twice", session.LogText("directive", d.name))
 		return syscall.EALREADY
 	}
 	d.cName, m.directives.registered = cString(d.name), true
@@ -215,7 +215,7 @@ func apiLoadDefaultConfigs(ctx *Context) error {
 		return errFailed
 	}
 	if err := host.engine.Config.DefaultDirectives(m.name); err != nil {
-		logf(session.LogWarning, "Module '%s' refuses %v", m.name, err)
+		m.log(session.LogWarning, "A module refuses the default of its directive", session.LogErr(err))
 		return errFailed
 	}
 	m.directives.defaulted = true
@@ -229,7 +229,7 @@ func apiLoadConfigs(ctx *Context) error {
 	m := ctx.module
 	unused, err := host.engine.Config.InitDirectives(m.name, m.source.Settings)
 	if err != nil {
-		logf(session.LogWarning, "%v", err)
+		m.log(session.LogWarning, "A module's directives cannot be set", session.LogErr(err))
 		return errFailed
 	}
 	m.directives.loaded, m.directives.unused = true, unused

@@ -215,8 +215,8 @@ func (v *events) deliver() {
 		return
 	}
 	if v.dropped > 0 {
-		logf(session.LogWarning, "Modules have missed %d events and cluster messages, which came faster than a busy "+
-			"server could pass them on", v.dropped)
+		log(session.LogWarning, "Modules have missed events and cluster messages, which came faster than a busy server "+
+			"could pass them on", session.LogInt("missed", v.dropped))
 	}
 	v.delivering, v.dropped = true, 0
 	for len(v.pending) > 0 {

@@ -31,7 +31,7 @@ func TestDefaultsComeBeforeTheModulesChangesAndSettingsAfter(t *testing.T) {
 
 func TestRefusedDeclarationsAreLogged(t *testing.T) {
 	log := start(t, "habits").Log()
-	for _, want := range []string{`the type "short"`, `habits.secret: one of the flags "write internal"`} {
+	for _, want := range []string{"type=short", "command=habits.secret flags=write internal"} {
 		if !strings.Contains(log, want) {
 			t.Errorf("%s is not in:\n%s", want, log)
 		}

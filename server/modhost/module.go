@@ -88,8 +88,9 @@ func (h *Host) Load(l configs.Library) error {
 	}
 	h.modules = append(h.modules, m)
 	// Matched by Valkey's tests: the whole text.
-	logf(session.LogNotice, "Module '%s' loaded from %s", m.name, l.Path)
-	logf(session.LogVerbose, "These functions of the module API are absent: %s", strings.Join(absent, ", "))
+	log(session.LogNotice, fmt.Sprintf("Module '%s' loaded from %s", m.name, l.Path))
+	log(session.LogVerbose, "Some functions of the module API are absent",
+		session.LogText("functions", strings.Join(absent, ", ")))
 	h.events.moduleChanged(m, subeventModuleLoaded)
 	return nil
 }
@@ -198,7 +199,7 @@ func (h *Host) Unload(name string) error {
 	h.modules = slices.DeleteFunc(h.modules, func(o *Module) bool { return o == m })
 	h.events.moduleChanged(m, subeventModuleUnloaded)
 	h.discard(m)
-	logf(session.LogNotice, "Module %s unloaded", m.name)
+	m.log(session.LogNotice, "Module unloaded")
 	return nil
 }
 
@@ -207,7 +208,7 @@ func (h *Host) unloadAll() {
 	h.stopped = true
 	for _, m := range slices.Backward(slices.Clone(h.modules)) {
 		if err := h.Unload(m.name); err != nil {
-			logf(session.LogVerbose, "Module %s stays until the exit: %v", m.name, err)
+			m.log(session.LogVerbose, "A module stays until the exit", session.LogErr(err))
 		}
 	}
 }
@@ -226,7 +227,7 @@ func (h *Host) mayUnload(m *Module) error {
 		return errUnloadRunning
 	case rule != "":
 		// Matched by Valkey's tests: the whole text.
-		logf(session.LogWarning, "Module %s unload blocked: An ACL user has reference to rule '%s'", m.name, rule)
+		log(session.LogWarning, fmt.Sprintf("Module %s unload blocked: An ACL user has reference to rule '%s'", m.name, rule))
 		return errUnloadACL
 	}
 	return nil
@@ -277,7 +278,8 @@ func (m *Module) reportShortfall(function, consequence string) {
 		m.reported = map[string]bool{}
 	}
 	m.reported[function] = true
-	logf(session.LogWarning, "Module '%s' calls %s, which this server lacks: %s", m.name, function, consequence)
+	m.log(session.LogWarning, "A module calls a function that this server lacks", session.LogText("function", function),
+		session.LogText("consequence", consequence))
 }
 
 func apiIsModuleNameBusy(name string) bool {

@@ -18,8 +18,13 @@ import (
 
 // The functions in this file need no lock, except where they read the engine's clock or statistics.
 
-func logf(level int, format string, args ...any) {
-	host.engine.Front.Host.Log(level, fmt.Sprintf(format, args...))
+func log(level int, message string, fields ...session.LogField) {
+	host.engine.Front.Host.Log(level, message, fields...)
+}
+
+// log writes a line about the module, with its name as a field.
+func (m *Module) log(level int, message string, fields ...session.LogField) {
+	log(level, message, append(fields, session.LogText("module", m.name))...)
 }
 
 var logLevels = map[string]int{
@@ -36,7 +41,8 @@ func logFor(m *Module, levelName string, text []byte) {
 	if m != nil && m.name != "" {
 		name = m.name
 	}
-	logf(level, "<%s> %s", name, text[:min(len(text), logBytesMax)])
+	// Matched by Valkey's tests and by modules' own: the module's name in angle brackets, then its text.
+	log(level, fmt.Sprintf("<%s> %s", name, text[:min(len(text), logBytesMax)]))
 }
 
 func forCLog(ctx *Context, level string, text []byte) {
@@ -51,14 +57,15 @@ func forCLog(ctx *Context, level string, text []byte) {
 const crashCode = 2
 
 func forCOutOfMemory(bytes uint64) {
-	logf(session.LogWarning, "The system has refused a module %d bytes of memory, so the server ends", bytes)
+	log(session.LogWarning, "The system has refused a module memory, so the server ends", session.LogInt("bytes", bytes))
 	os.Exit(crashCode)
 }
 
 // api_Assert is the API's _Assert.
 func api_Assert(condition, file string, line int) {
 	// Matched by Valkey's tests: "ASSERTION FAILED".
-	logf(session.LogWarning, "ASSERTION FAILED in a module, at %s:%d: %s", file, line, condition)
+	log(session.LogWarning, "ASSERTION FAILED in a module", session.LogText("file", file), session.LogInt("line", line),
+		session.LogText("condition", condition))
 	os.Exit(crashCode)
 }
 
@@ -96,7 +103,7 @@ func apiGetServerVersion() int {
 
 // apiFork fails: a child of a Go process cannot call back into it.
 func apiFork(callback, unsafe.Pointer) (int, error) {
-	logf(session.LogWarning, "A module calls Fork, which this server lacks: the call fails")
+	log(session.LogWarning, "A module calls Fork, which this server lacks: the call fails")
 	return -1, syscall.ENOSYS
 }
 

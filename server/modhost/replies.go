@@ -45,7 +45,7 @@ func (r *replies) moveTo(m *Module, c *engine.Call) {
 	defer r.discard()
 	if r.postponed.len > 0 {
 		// Matched by Valkey's tests: "API misuse detected in module".
-		logf(session.LogWarning, "API misuse detected in module %s: a postponed length was never set", m.name)
+		log(session.LogWarning, "API misuse detected in module "+m.name+": a postponed length was never set")
 		c.Front.Fail(&c.Call, errOpenReply)
 		return
 	}

@@ -253,8 +253,9 @@ func forCEmitAOF(io *IO, name string, args []*String) {
 		return
 	}
 	io.failed = 1
-	logf(session.LogWarning, "Module '%s' rewrites a value with an unknown command or a bad format (%s), so the AOF gets "+
-		"a RESTORE command instead", c.t.module.name, name)
+	c.t.module.log(session.LogWarning,
+		"A module rewrites a value with an unknown command or a bad format, so the AOF gets a RESTORE command instead",
+		session.LogText("command", name))
 }
 
 func isCommand(argv [][]byte) bool {

@@ -78,8 +78,8 @@ func (s *Storage) restoreCheckpoint(r *replay) error {
 		}
 		return s.restoreCheckpoint(r)
 	case tail > tailMax:
-		s.log.Notef("The AOF has %d bytes behind the last place of history %s that it notes: a full copy comes next", tail,
-			p.ID)
+		s.log.Info().Int64("tail_bytes", tail).Str("history", p.ID).
+			Msg("The AOF has too much data after its last noted replication offset: a full sync comes next")
 		return nil
 	case !isReplica:
 		return s.continueFromCheckpoint(p)
@@ -93,7 +93,8 @@ func (s *Storage) restoreCheckpoint(r *replay) error {
 		s.history.SetSource(repl.Source(p.Source))
 		s.restoreRecord(p.Position)
 	})
-	s.log.Notef("The AOF ends at offset %d of history %s, from which this replica can resume", p.Offset, p.ID)
+	s.log.Info().Int64("offset", p.Offset).Str("history", p.ID).
+		Msg("The AOF ends at a noted replication offset, from which this replica can resume")
 	return nil
 }
 
@@ -132,8 +133,8 @@ func (s *Storage) dropTail(r *replay) error {
 		s.log.Warn().Err(err).Msg("Cannot move the end of the AOF to another file")
 		return err
 	}
-	s.log.Warnf("The last %d bytes of the AOF belong to no place of history %s: they are moved to %s, and the stream "+
-		"resumes at offset %d", p.end-p.at, p.ID, name, p.Offset)
+	s.log.Warn().Int64("bytes", p.end-p.at).Str("history", p.ID).Str("file", name).Int64("offset", p.Offset).
+		Msg("The end of the AOF has no replication offset: it is moved to another file, and the stream resumes before it")
 	s.Locked(func() {
 		s.engine.Keyspace.FlushAll(false)
 		s.adoptSlotMap(nil)
@@ -173,7 +174,8 @@ func (s *Storage) continueFromCheckpoint(p checkpoint) error {
 	if !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read the end of the AOF: %w", err)
 	}
-	s.log.Notef("The AOF notes offset %d of history %s: replicas that have no more of it can resume", p.Offset, p.ID)
+	s.log.Info().Int64("offset", p.Offset).Str("history", p.ID).
+		Msg("The AOF notes a replication offset: replicas that are not beyond it can resume")
 	return nil
 }
 

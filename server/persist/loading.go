@@ -158,8 +158,9 @@ func (l *loader) readOptions() rdb.ReadOptions {
 		Skipped: func(what string) {
 			if !told[what] && len(told) < skippedTold {
 				told[what] = true
-				l.log.Warn().Msg("Skipping " + what + ": no module here reads it. No key is affected; what the module " +
-					"keeps beside keys, such as search indexes, is not loaded")
+				l.log.Warn().Str("data", what).
+					Msg("Skipping data that no module here reads. No key is affected; what the module keeps beside keys, such as " +
+						"search indexes, is not loaded")
 			}
 		},
 	}
@@ -175,13 +176,13 @@ func (l *loader) tellAux(name, value string) {
 		// Matched by Valkey's tests: the whole text.
 		l.log.Info().Msg("Loading RDB produced by Valkey version " + value)
 	case "redis-ver":
-		l.log.Info().Msg("Loading a snapshot of Redis " + value)
+		l.log.Info().Str("version", value).Msg("Loading a snapshot of Redis")
 	case "ctime":
 		t, _ := strconv.ParseInt(value, 10, 64)
-		l.log.Info().Msg(fmt.Sprintf("The snapshot is %d s old", max(clock.WallNow().Seconds()-t, 0)))
+		l.log.Info().Int64("age_s", max(clock.WallNow().Seconds()-t, 0)).Msg("The snapshot records when it was saved")
 	case "used-mem":
 		n, _ := strconv.ParseInt(value, 10, 64)
-		l.log.Info().Msg(fmt.Sprintf("The server that saved the snapshot used %.2f MiB", float64(n)/(1<<20)))
+		l.log.Info().Int64("used_bytes", n).Msg("The snapshot records the memory of the server that saved it")
 		l.usedMem.Store(n)
 	case "aof-base":
 		if value == "1" {
@@ -189,7 +190,7 @@ func (l *loader) tellAux(name, value string) {
 		}
 	default:
 		if len(name) > 0 && name[0] == '%' {
-			l.log.Info().Msg(fmt.Sprintf("RDB '%s': %s", name, value))
+			l.log.Info().Str("name", name).Str("value", value).Msg("The snapshot has an informational field")
 		}
 	}
 }
@@ -209,6 +210,7 @@ func (l *loader) tellEmpty() func(key []byte) {
 		if !l.config.HideUserDataFromLog {
 			name = ": " + string(key)
 		}
+		// Matched by Valkey's tests: "skipping empty key: " and the key.
 		l.log.Info().Msg("The load is skipping empty key" + name)
 	}
 }
@@ -228,8 +230,8 @@ func (l *loader) loadStream(o snapshot.LoadOptions) (snapshot.Loaded, error) {
 		empty = fmt.Sprintf("empty keys skipped: %d, ", loaded.Empty)
 	}
 	// Matched by Valkey's tests: "Done loading RDB", "empty keys skipped: N".
-	l.log.Info().Msg(fmt.Sprintf("Done loading RDB: %d keys; left out: %d expired keys, %s%d expired hashes",
-		loaded.Keys, loaded.Expired, empty, loaded.Hollow))
+	l.log.Info().Msgf("Done loading RDB: %d keys; left out: %d expired keys, %s%d expired hashes", loaded.Keys,
+		loaded.Expired, empty, loaded.Hollow)
 	return loaded, nil
 }
 

@@ -74,10 +74,10 @@ func (s *Storage) Replace(c *Copy) error {
 		size = fmt.Sprintf("%d bytes", c.Size)
 	}
 	if r.route == byFile {
-		s.log.Notef("Full sync: a snapshot of %s goes to disk", size)
+		s.log.Info().Str("size", size).Msg("Full sync: the snapshot goes to disk")
 		return r.runByFile()
 	}
-	s.log.Notef("Full sync: a snapshot of %s goes to parser", size)
+	s.log.Info().Str("size", size).Msg("Full sync: the snapshot goes to parser")
 	return r.run()
 }
 
@@ -104,19 +104,19 @@ func (r *replacement) runByFile() error {
 		f.drop()
 		if !errors.As(err, new(rule.Obstacle)) { // An obstacle has been logged already.
 			r.logFailure(err)
-			s.log.Notef(oldDataStays)
+			s.log.Info().Msg(oldDataStays)
 		}
 		return err
 	}
 	if err := r.consent.overwrite(&f); err != nil {
 		// Matched by Valkey's tests: the text up to the file's name.
-		s.log.Warnf("Failed trying to rename the temp DB into %s after a full sync: %s",
-			filepath.Base(f.name), configs.Strerror(err))
+		s.log.Warn().Msgf("Failed trying to rename the temp DB into %s after a full sync: %s", filepath.Base(f.name),
+			configs.Strerror(err))
 		return err
 	}
 	err = r.run()
 	if !persistent {
-		s.log.Notef("Deleting the snapshot received from the primary, as rdb-del-sync-files asks")
+		s.log.Info().Msg("Deleting the snapshot received from the primary, as rdb-del-sync-files asks")
 		_ = s.fs.Remove(f.name) // it is of no further use, and no harm
 	}
 	return err
@@ -207,7 +207,7 @@ func (r *replacement) run() error {
 	var o snapshot.LoadOptions
 	s.Locked(func() { o = r.prepare() })
 	// Matched by Valkey's tests: "Loading DB in memory".
-	s.log.Notef("Full sync: Loading DB in memory")
+	s.log.Info().Msg("Full sync: Loading DB in memory")
 	loaded, err := s.loader.loadStream(o)
 	if err == nil && r.file == "" {
 		err = r.Finish()
@@ -303,7 +303,7 @@ func (r *replacement) end(err error) error {
 	}
 	if r.aside != nil {
 		r.Clear()
-		s.log.Notef("Full sync: the loaded data replaces the old")
+		s.log.Info().Msg("Full sync: the loaded data replaces the old")
 		r.consent.exchange(r.aside)
 		r.aside.Drop(true)
 	}
@@ -319,7 +319,7 @@ func (r *replacement) end(err error) error {
 	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
 	s.engine.Keyspace.AddDirty(1) // a change that no save has seen
 	// Matched by Valkey's tests: "Finished with success".
-	s.log.Notef("Full sync: Finished with success")
+	s.log.Info().Msg("Full sync: Finished with success")
 	return nil
 }
 
@@ -330,11 +330,11 @@ func (r *replacement) discard(err error) {
 	case r.aside != nil:
 		s.crowded = errors.Is(err, store.ErrNoMemory)
 		r.aside.Drop(true)
-		s.log.Notef("Full sync: dropping the incomplete copy; the old data stays")
+		s.log.Info().Msg("Full sync: dropping the incomplete copy; the old data stays")
 	case !r.begun:
-		s.log.Notef(oldDataStays)
+		s.log.Info().Msg(oldDataStays)
 	default:
-		s.log.Notef("Full sync: dropping the incomplete data")
+		s.log.Info().Msg("Full sync: dropping the incomplete data")
 		r.consent.flush(s.config.ReplicaLazyFlush)
 		s.adoptSlotMap(nil)
 		s.history.Renew() // or the empty server would pass for a holder of the old history

@@ -154,7 +154,8 @@ func (r *replay) all() (found bool, err error) {
 		if e, ok := errors.AsType[*fs.PathError](err); ok {
 			name = filepath.Base(e.Path)
 		}
-		s.log.Warn().Msg(fmt.Sprintf("Cannot find the size of %s in the AOF: %s", name, configs.Strerror(err)))
+		// Matched by Valkey's tests: the file's name, then the system's error.
+		s.log.Warn().Msgf("Cannot find the size of %s in the AOF: %s", name, configs.Strerror(err))
 		return true, err
 	}
 	r.authorship = newAuthorship(s.config, func(summing bool) aof.Authors { return s.findAuthors(parts, summing) })
@@ -192,7 +193,8 @@ func (r *replay) all() (found bool, err error) {
 			s.log.Warn().Int64("bytes", baseBytes).Int64("expected_bytes", r.notedBase).Msg("The AOF's base has changed " +
 				"its size, so it is damaged or was edited. It is loaded as it is; BGREWRITEAOF accepts that")
 		}
-		s.log.Info().Msg(fmt.Sprintf("DB loaded from %s file %s: %.3f seconds", kind, p.Name, time.Since(start).Seconds()))
+		s.log.Info().Str("file", p.Name).Int64("took_ms", time.Since(start).Milliseconds()).
+			Msg("DB loaded from " + kind + " file")
 		r.before += p.Size
 	}
 	return true, r.authorship.verdict()
@@ -250,11 +252,11 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 		return r.cutShort(p.Part)
 	case isBad:
 		// Matched by Valkey's tests: "Bad file format reading the append only file".
-		s.log.Warn().Msg(fmt.Sprintf("Bad file format reading the append only file %s at offset %d (%s). Copy the folder, "+
-			"then run valkey-check-aof --fix on its manifest.", p.Name, bad.Offset, bad.Reason))
+		s.log.Warn().Str("file", p.Name).Int64("offset", bad.Offset).Str("reason", bad.Reason).
+			Msg("Bad file format reading the append only file. Copy the folder, then run valkey-check-aof --fix on its manifest")
 	case errors.Is(err, context.Canceled):
 	default:
-		s.log.Warn().Msg(fmt.Sprintf("Cannot read %s of the AOF: %v", p.Name, err))
+		s.log.Warn().Err(err).Str("file", p.Name).Msg("Cannot read a file of the AOF")
 	}
 	return err
 }
@@ -279,7 +281,7 @@ func (r *replay) preamble(f vfs.File, p aof.Sized) (offset int64, err error) {
 	how := load{into: s.store, locked: r.locked, quit: r.quit, before: r.before, keepExpired: true, runs: true}
 	loaded, err := s.loader.loadStream(s.loader.loadOptions(f, p.Size, how))
 	if err != nil {
-		s.log.Warn().Msg(fmt.Sprintf("Cannot load the AOF: its base snapshot %s is unreadable", p.Name))
+		s.log.Warn().Str("file", p.Name).Msg("Cannot load the AOF: its base snapshot is unreadable")
 		return 0, err
 	}
 	r.locked(func() { err = s.loader.replaceRest(loaded) })
@@ -350,7 +352,7 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 		}
 		ended := errors.Is(d.err, io.EOF)
 		if r.client.Multi != nil && (ended || errors.Is(d.err, aof.ErrTruncated)) {
-			r.s.log.Warn().Msg(fmt.Sprintf("%s ends inside a transaction, which is left out", p.Name))
+			r.s.log.Warn().Str("file", p.Name).Msg("The AOF ends inside a transaction, which is left out")
 			return beforeMulti, aof.ErrTruncated
 		}
 		if ended {
@@ -434,28 +436,28 @@ func (r *replay) run(cmds []aof.Command, first int, valid, beforeMulti *int64) (
 // truncated cuts a torn end off, if that is allowed and nothing follows.
 func (r *replay) truncated(p aof.Sized, valid int64, last bool) error {
 	s := r.s
-	warn := func(format string, args ...any) { s.log.Warn().Msg(fmt.Sprintf(format, args...)) }
+	log := s.log.With().Str("file", p.Name).Int64("offset", valid).Logger()
 	if !s.config.AofLoadTruncated {
 		// Matched by Valkey's tests: "Unexpected end of file reading the append only file".
-		warn("Unexpected end of file reading the append only file %s, whose last whole command ends at offset %d. To start "+
-			"without the rest, set aof-load-truncated yes, or copy the folder and run valkey-check-aof --fix on "+
-			"its manifest.", p.Name, valid)
+		log.Warn().Msg("Unexpected end of file reading the append only file, whose last whole command ends at this " +
+			"offset. To start without the rest, set aof-load-truncated yes, or copy the folder and run valkey-check-aof " +
+			"--fix on its manifest")
 		return errTruncated
 	}
 	if !last {
-		warn("Cannot load the AOF: %s breaks off at offset %d, and other files follow it", p.Name, valid)
+		log.Warn().Msg("Cannot load the AOF: a file breaks off, and other files follow it")
 		return errTruncated
 	}
-	warn("%s has a torn end, as after a crash during a write", p.Name)
+	log.Warn().Msg("The AOF has a torn end, as after a crash during a write")
 	if err := r.beforeCut(p.Part, valid, true); err != nil {
 		return err
 	}
 	r.torn = true
-	warn("Cutting %s back to offset %d", p.Name, valid)
+	log.Warn().Msg("Cutting the AOF back to its last whole command")
 	if err := s.appending.log.Truncate(p.Part, valid); err != nil {
-		warn("Cannot cut off the torn end of %s: %v", p.Name, err)
+		log.Warn().Err(err).Msg("Cannot cut off the torn end of the AOF")
 		return err
 	}
-	warn("Loaded %s without its torn end, as aof-load-truncated allows", p.Name)
+	log.Warn().Msg("Loaded the AOF without its torn end, as aof-load-truncated allows")
 	return nil
 }

@@ -3,7 +3,6 @@ package persist
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -23,7 +22,7 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 	if s.config.Appendonly {
 		found, err := s.loadLog(ctx)
 		if err == nil && found {
-			s.log.Info().Msg(fmt.Sprintf("Loaded the AOF in %.3f s", time.Since(start).Seconds()))
+			s.log.Info().Int64("took_ms", time.Since(start).Milliseconds()).Msg("Loaded the AOF")
 		}
 		if err == nil && !found {
 			s.warnOfIgnoredDump()
@@ -46,7 +45,7 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 	}
 	if found {
 		// Matched by tools/bench, which reads this line from every server that it compares.
-		s.log.Info().Msg(fmt.Sprintf("DB loaded from disk: %.3f seconds", time.Since(start).Seconds()))
+		s.log.Info().Msgf("DB loaded from disk: %.3f seconds", time.Since(start).Seconds())
 	}
 	s.Locked(func() {
 		err = s.loader.replaceRest(loaded)

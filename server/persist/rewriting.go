@@ -78,7 +78,8 @@ func (s *Storage) moveLog() (err error) {
 	}
 	s.Locked(func() {
 		if err = a.request.ended; err == nil && a.fed {
-			s.log.Notef("The AOF moves from %s to %s: it holds the data again when the rewrite is done", a.folder, folder)
+			s.log.Info().Str("from", a.folder).Str("to", folder).
+				Msg("The AOF moves to another folder: it holds the data again when the rewrite is done")
 			a.request.starts = true
 			s.leaveFiles()
 			s.step(core.LogMoves{})
@@ -197,7 +198,7 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 			w.Switch(s.position())
 			s.feedLog(true)
 			// Matched by Valkey's tests: the whole text.
-			s.log.Notef("Reused RDB file from primary sync as AOF base file: %s", w.BaseName())
+			s.log.Info().Str("file", w.BaseName()).Msg("Reused RDB file from primary sync as AOF base file")
 		}
 	})
 	if w != nil {

@@ -239,8 +239,8 @@ func (r *replacement) keepDiscarded() {
 		switch h := s.history; {
 		case n == 0 || limit == 0:
 		case n > min(limit, h.Len()):
-			s.log.Warnf("The discarded writes are not kept: replica-keep-discarded-bytes is %d, and the backlog has the "+
-				"last %d bytes", limit, h.Len())
+			s.log.Warn().Int64("limit_bytes", limit).Int64("backlog_bytes", h.Len()).
+				Msg("The discarded writes are not kept: they exceed replica-keep-discarded-bytes or the backlog")
 		default:
 			commands, _ = h.Tail(n) // An operator reviews the file, its first SELECT included.
 		}

@@ -164,7 +164,7 @@ func (u *Uploads) start(cl *session.Client, size int64, run func(ctx context.Con
 	}
 	u.current = up
 	s.engine.Memory.SetStaged(u.stagedBytes)
-	s.log.Notef("LOADRDB from '%s': receiving %d bytes", s.engine.Front.ClientForLog(cl), size)
+	s.log.Info().Str("client", s.engine.Front.ClientForLog(cl)).Int64("bytes", size).Msg("LOADRDB: receiving a file")
 	s.engine.Workers.Go(func(ctx context.Context) { u.watch(ctx, up) })
 	s.engine.Workers.Go(func(ctx context.Context) { run(ctx, up, size) })
 	return nil
@@ -343,7 +343,7 @@ func (u *Uploads) end(up *upload, why error) {
 	close(up.ended)
 	u.s.engine.States.Set(u.holding|state.Restoring, false)
 	if up.status.State == "loading" || up.status.State == "loaded" {
-		u.s.log.Notef("LOADRDB is given up, and the data stays as it is: %v", why)
+		u.s.log.Info().Err(why).Msg("LOADRDB is given up, and the data stays as it is")
 	}
 }
 
@@ -450,7 +450,8 @@ func (u *Uploads) complete(up *upload, loaded snapshot.Loaded, libraries *script
 	s.loader.restoreIndexes(loaded, false)
 	u.persistAnew()
 	up.status.State, up.status.History = "committed", s.history.ID()
-	s.log.Notef("LOADRDB: %d keys have replaced the data, which continues as history %s", loaded.Keys, s.history.ID())
+	s.log.Info().Int64("keys", int64(loaded.Keys)).Str("history", s.history.ID()).
+		Msg("LOADRDB: the file has replaced the data, which continues as a new history")
 }
 
 // LoadFile replaces the data by a file that a module has named, while everybody waits. Unlike an upload it needs no

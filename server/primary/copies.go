@@ -50,7 +50,7 @@ func (p *Primary) start(s core.Start) {
 	if s.Copy.ByFile {
 		err = p.Storage.SaveFor(s.Copy.Codec, func(err error) { p.made(s.Copy, err) })
 	} else if err = p.startTransfer(s); err != nil {
-		p.Log.Warnf("Can't save in background: %s", err)
+		p.Log.Warn().Err(err).Msg("Can't save in background")
 	}
 	if err != nil {
 		p.step(core.Refused{Start: s})
@@ -162,7 +162,7 @@ func (p *Primary) sendFile(f *follower) {
 		}
 	}
 	if err != nil {
-		p.Log.Warnf("Full sync failed: cannot open the saved snapshot: %s", err)
+		p.Log.Warn().Err(err).Msg("Full sync failed: cannot open the saved snapshot")
 		p.Engine.Front.Kill(f.client)
 		return
 	}
@@ -187,13 +187,14 @@ func (p *Primary) lookAfterCopy(f *follower) {
 		}
 		return
 	case f.file != nil && f.file.failed.Load():
-		p.Log.Warnf("Full sync of replica %s failed: cannot read the saved snapshot", f.Name)
+		p.Log.Warn().Str("replica", f.Name).Msg("Full sync failed: cannot read the saved snapshot")
 		p.Engine.Front.Kill(f.client)
 		return
 	case f.file != nil && f.file.done.Load():
 		f.endCopy()
 	case f.State == session.ReplicaWaitEnd && f.piece != nil && f.piece.Done():
-		p.Log.Notef("Replica %s has been sent the snapshot; the stream starts at its first REPLCONF ACK", f.Name)
+		p.Log.Info().Str("replica", f.Name).
+			Msg("A replica has been sent the snapshot; the stream starts at its first REPLCONF ACK")
 		f.endCopy()
 		f.outlet.Switch(nil)
 		p.Pause.Here()

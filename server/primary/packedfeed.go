@@ -27,7 +27,7 @@ func (p *Primary) renegotiate() {
 	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) { // one may be closed on the way
 		f := followerOf(cl)
 		if f.State == session.ReplicaOnline && f.AckOffset > 0 && f.Codec != p.codecFor(f.Replica) {
-			p.Log.Notef("Closing the link to replica %s, as repl-compression has changed", f.Name)
+			p.Log.Info().Str("replica", f.Name).Msg("Closing the link to a replica, as repl-compression has changed")
 			p.Engine.Front.Kill(cl)
 		}
 	}

@@ -305,11 +305,11 @@ func (p *Primary) TellLagging() {
 			seconds = nowMs.SecondsSince(r.AckMs)
 		}
 		// Matched by Valkey's tests: "Lagging replica".
-		p.Log.Notef("Lagging replica %s: %d bytes behind, last ACK %d s ago, state %s", name(cl),
-			p.history.Offset()-r.AckOffset, seconds, r.State)
+		p.Log.Info().Str("replica", name(cl)).Int64("behind_bytes", p.history.Offset()-r.AckOffset).
+			Int64("last_ack_s", int64(seconds)).Stringer("state", r.State).Msg("Lagging replica")
 	}
 	if n := len(p.Engine.Repl.Replicas()); n > 0 {
 		// Matched by Valkey's tests: "N of M replicas are in sync".
-		p.Log.Notef("%d of %d replicas are in sync at shutdown", n-lagging, n)
+		p.Log.Info().Msgf("%d of %d replicas are in sync at shutdown", n-lagging, n)
 	}
 }

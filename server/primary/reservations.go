@@ -34,7 +34,8 @@ func (p *Primary) reserve(f *follower, offset int64) {
 	h, id := p.history, f.client.ID
 	f.reader = h.Read(offset)
 	p.reservations[id] = &reservation{follower: f}
-	p.Log.Notef("Dual channel sync: reserved the stream for replica %s from offset %d (client %d)", f.Name, offset, id)
+	p.Log.Info().Str("replica", f.Name).Int64("offset", offset).Uint64("client", id).
+		Msg("Dual channel sync: reserved the stream for a replica")
 	f.outlet.Say(fmt.Sprintf("$ENDOFF:%d %s %d %d\r\n", offset, h.ID(), h.DB(), id))
 	h.ForceSelect()
 }
@@ -71,8 +72,9 @@ func (p *Primary) expireReservations() {
 	for id, r := range p.reservations {
 		if r.untilMs > 0 && p.Engine.Now() > r.untilMs {
 			// Matched by Valkey's tests: from "Replica main channel" to "grace period".
-			p.Log.Notef("Dual channel sync: Replica main channel failed to establish PSYNC within the grace period "+
-				"of %d s; releasing the stream reserved for client %d", int(p.reservationTime.Seconds()), id)
+			p.Log.Info().Int("grace_s", int(p.reservationTime.Seconds())).Uint64("client", id).
+				Msg("Dual channel sync: Replica main channel failed to establish PSYNC within the grace period; releasing the " +
+					"reserved stream")
 			p.releaseReservation(id)
 		}
 	}

@@ -20,10 +20,10 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	if err := p.mayFollow(cl, y); err != nil {
 		return err
 	}
-	p.Log.Notef("Replica %s asks to synchronize", name(cl))
+	p.Log.Info().Str("replica", name(cl)).Msg("A replica asks to synchronize")
 	if y.WrongOffset != nil {
 		// Matched by Valkey's tests: the whole text.
-		p.Log.Warnf("Replica %s asks for synchronization but with a wrong offset", name(cl))
+		p.Log.Warn().Msgf("Replica %s asks for synchronization but with a wrong offset", name(cl))
 		return y.WrongOffset
 	}
 	if p.Config.ReplDisableTcpNodelay {
@@ -42,7 +42,8 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 			p.Engine.Stats.PartialSyncsRefused++
 		}
 		if cl.Replica.DualChannel {
-			p.Log.Notef("Replica %s needs a full sync, and will get its snapshot over a second connection", name(cl))
+			p.Log.Info().Str("replica", name(cl)).
+				Msg("A replica needs a full sync, and will get its snapshot over a second connection")
 			cl.W.Simple("DUALCHANNELSYNC")
 			return nil
 		}
@@ -93,24 +94,26 @@ func (p *Primary) goesOn(cl *session.Client, y engine.Sync) bool {
 		return true
 	case repl.OtherHistory:
 		if strings.HasPrefix(y.ID, "?") {
-			log.Notef("Replica %s asks for a full sync", name(cl))
+			log.Info().Str("replica", name(cl)).Msg("A replica asks for a full sync")
 		} else {
-			log.Notef("A full sync is needed: the replica follows history '%s', and this server knows '%s' and '%s'",
-				y.ID, h.ID(), second)
+			log.Info().Str("replica_id", y.ID).Str("current_id", h.ID()).Str("previous_id", second).
+				Msg("A full sync is needed: the replica follows a history that this server does not know")
 		}
 	case repl.BeyondSecond:
-		log.Notef("A full sync is needed: the replica is at offset %d of the previous history, which this server left at %d",
-			y.Offset, upTo)
+		log.Info().Int64("replica_offset", y.Offset).Int64("left_at", upTo).
+			Msg("A full sync is needed: the replica has more of the previous history than this server")
 	case repl.NoBacklog:
 		// Matched by Valkey's tests: the text up to the colon.
-		log.Notef("Unable to partial resync with replica %s for lack of backlog: it is at %s:%d, and no backlog is kept",
-			name(cl), y.ID, y.Offset)
+		log.Info().Str("history", y.ID).Int64("offset", y.Offset).
+			Msgf("Unable to partial resync with replica %s for lack of backlog: no backlog is kept", name(cl))
 	case repl.OutsideBacklog:
 		// Matched by Valkey's tests: the text up to the colon.
-		log.Notef("Unable to partial resync with replica %s for lack of backlog: it is at %s:%d, and the backlog "+
-			"holds %d to %d", name(cl), y.ID, y.Offset, h.First(), h.First()+h.Len())
+		log.Info().Str("history", y.ID).Int64("offset", y.Offset).Int64("backlog_from", h.First()).
+			Int64("backlog_to", h.First()+h.Len()).
+			Msgf("Unable to partial resync with replica %s for lack of backlog: its offset is outside the backlog", name(cl))
 		if y.Offset > h.Offset() {
-			log.Warnf("Replica %s is at offset %d, ahead of this primary at %d", name(cl), y.Offset, h.Offset())
+			log.Warn().Str("replica", name(cl)).Int64("replica_offset", y.Offset).Int64("primary_offset", h.Offset()).
+				Msg("A replica is ahead of this primary")
 		}
 	}
 	return false
@@ -134,8 +137,8 @@ func (p *Primary) resume(f *follower, offset int64) {
 	p.Engine.Stats.PartialSyncs++
 	p.step(core.Resumed{F: &f.Follower})
 	behind, _ := f.reader.Behind()
-	p.Log.Notef("Replica %s resumes from the backlog: %d bytes from offset %d",
-		f.Name, behind, offset)
+	p.Log.Info().Str("replica", f.Name).Int("bytes", behind).Int64("offset", offset).
+		Msg("A replica resumes from the backlog")
 }
 
 // copyTo begins to copy everything to a replica.
@@ -147,7 +150,7 @@ func (p *Primary) copyTo(f *follower) {
 		h.Outgrow()
 		h.Activate()
 		second, _ := h.Second()
-		p.Log.Notef("Keeping a backlog from now on, for the histories '%s' and '%s'", h.ID(), second)
+		p.Log.Info().Str("current_id", h.ID()).Str("previous_id", second).Msg("Keeping a backlog from now on")
 	}
 	p.step(core.Asked{F: &f.Follower})
 }

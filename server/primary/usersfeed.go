@@ -95,7 +95,7 @@ func (p *Primary) feedStream(f *follower) {
 		feed = &asideFeed{reader: f.sealed, stream: feed, logUntil: -1}
 	}
 	if f.Codec != envelope.None {
-		p.Log.Notef("The stream to replica %s is compressed with %s", f.Name, f.Codec)
+		p.Log.Info().Str("replica", f.Name).Stringer("codec", f.Codec).Msg("The stream to a replica is compressed")
 		feed = newPackedFeed(feed, f.Codec, f.conn.Pull)
 	}
 	f.outlet.Switch(feed)

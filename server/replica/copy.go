@@ -102,8 +102,9 @@ func (f *primaryLink) examine(copied io.Reader) (io.Reader, snapshot.Head, error
 func (r *Replica) noteDiscarded(n int64) {
 	h := r.history
 	r.discarded += n
-	r.Log.Warnf("The last %d bytes of history %s, from offset %d to %d, are not part of the primary's: the writes in "+
-		"them are discarded with this copy", n, h.ID(), h.Offset()-n, h.Offset())
+	r.Log.Warn().Str("history", h.ID()).Int64("bytes", n).Int64("from", h.Offset()-n).Int64("to", h.Offset()).
+		Msg("The last bytes of this server's history are not part of the primary's: the writes in them are discarded with " +
+			"this copy")
 }
 
 // clear makes everybody who copies this server begin anew, as its data does.

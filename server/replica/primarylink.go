@@ -189,7 +189,7 @@ func (f *primaryLink) dial() (*link.Link, error) {
 		return nil, err
 	}
 	// Matched by Valkey's tests: the whole text.
-	r.Log.Notef("Connecting to PRIMARY %s", f.name())
+	r.Log.Info().Msg("Connecting to PRIMARY " + f.name())
 	return link.Dial(f.ctx, link.Options{
 		Dial: func(ctx context.Context) (net.Conn, error) {
 			return shell.Dial(ctx, net.JoinHostPort(f.address.Host, strconv.FormatInt(f.address.Port, 10)), source, nil)
@@ -276,7 +276,7 @@ func (f *primaryLink) resume(id string) {
 	if h.Missed().Commands == 0 {
 		f.r.unloadable = "" // no copy is needed any more
 	}
-	f.r.Log.Notef("The primary resumes the stream from its backlog")
+	f.r.Log.Info().Msg("The primary resumes the stream from its backlog")
 }
 
 // leave ends the work for good.

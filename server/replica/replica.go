@@ -123,7 +123,7 @@ func (r *Replica) Detach(pause time.Duration) {
 	if r.primary == nil || r.primary.client == nil {
 		return
 	}
-	r.Log.Notef("Leaving the primary's stream while the sentinels choose its successor")
+	r.Log.Info().Msg("Leaving the primary's stream while the sentinels choose its successor")
 	r.Follow(r.primary.address, nil)
 	f := r.primary
 	r.running.Go(func() { // the Replica's, see Wait; ends with the link's ctx

@@ -45,7 +45,7 @@ func (f *primaryLink) begin(l *link.Link) error {
 // its codec. The next link resumes. One that is in a full sync finishes that first.
 func (f *primaryLink) renegotiate() {
 	if f.client != nil && !slices.Equal(f.codecs, f.r.Config.ReplCompression.Codecs()) {
-		f.r.Log.Notef("Closing the link to the primary, as repl-compression has changed")
+		f.r.Log.Info().Msg("Closing the link to the primary, as repl-compression has changed")
 		f.r.Engine.Front.Kill(f.client)
 	}
 }

@@ -102,7 +102,7 @@ func (m *Mode) configure() error {
 		m.Unlinked()
 		m.history.Keep(repl.KeepNothing)
 		m.history.SetUnled(false)
-		m.Log.Notef("Strict mode is off: acknowledged writes may be lost in a failover")
+		m.Log.Info().Msg("Strict mode is off: acknowledged writes may be lost in a failover")
 	}
 	if !m.on && n > 0 {
 		m.Storage.NoteStrict()
@@ -179,7 +179,7 @@ func (m *Mode) tell(a barrier.Access) {
 		m.Log.Warn().Str("reason", a.Refusal.Error()).Msg("Strict mode refuses commands on data")
 	case a.Serves && m.refusal != nil:
 		m.refusal = nil
-		m.Log.Notef("Strict mode serves commands on data")
+		m.Log.Info().Msg("Strict mode serves commands on data")
 	}
 }
 

@@ -111,7 +111,7 @@ func TestCompressedLinks(t *testing.T) {
 			primary.Do("CLIENT", "KILL", "TYPE", "replica")
 			w.Write(t, primary, 50)
 			testenv.InSync(t, "after a broken link", primary, replica)
-			named := strings.Contains(p.Log(), "is compressed with "+c.want)
+			named := strings.Contains(p.Log(), "is compressed codec="+c.want)
 			if on := c.want != ""; linkIsCompressed(t, primary, replica) != on || named != on {
 				t.Errorf("want the codec %q:\n%s", c.want, p.LogTail())
 			}

@@ -112,7 +112,7 @@ var aclSave = session.Command{
 		return file(c, func() error {
 			err := c.Front.Host.SaveUsers()
 			if err != nil {
-				c.Front.Host.Log(session.LogWarning, "ACL SAVE: "+err.Error())
+				c.Front.Host.Log(session.LogWarning, "ACL SAVE has failed", session.LogErr(err))
 				err = errSave
 			}
 			return err

@@ -75,7 +75,8 @@ func (m *Mover) failed(cl *session.Client, cmd *command.Decl, err error) {
 	if cmd != nil {
 		name = cmd.FullName
 	}
-	m.Engine.Front.Host.Log(session.LogWarning, "The command '"+name+"' of a slot import has failed: "+err.Error())
+	m.Engine.Front.Host.Log(session.LogWarning, "A command of a slot import has failed", session.LogText("command", name),
+		session.LogErr(err))
 	m.Post(cl, slotjob.Broken{Why: whyImportCommand})
 }
 

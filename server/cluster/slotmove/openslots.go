@@ -33,7 +33,7 @@ func (m *Mover) applyOrders() {
 		if err := m.Node.Order(o.Order); err != nil && m.Engine.Now() < o.untilMs {
 			return
 		} else if err != nil {
-			m.Log.Warnf("The primary's CLUSTER SETSLOT for slot %d cannot be applied: %v", o.Slot, err)
+			m.Log.Warn().Err(err).Int("slot", int(o.Slot)).Msg("The primary's CLUSTER SETSLOT cannot be applied")
 		}
 		m.orders = m.orders[1:]
 	}
@@ -76,7 +76,8 @@ func (m *Mover) adoptOpenSlots(text string) {
 		}
 		n, err := strconv.Atoi(number)
 		if !found || err != nil || n < 0 || n >= slot.Count {
-			m.Log.Warnf("The primary's snapshot has a malformed open slot, which is ignored: %.64q", entry)
+			m.Log.Warn().Str("entry", fmt.Sprintf("%.64q", entry)).
+				Msg("The primary's snapshot has a malformed open slot, which is ignored")
 			continue
 		}
 		m.Follow(topology.Order{Verb: verb, Slot: n, ID: id})

@@ -156,7 +156,7 @@ func setConfig(c *engine.Call) error {
 		return nil
 	case errors.As(err, &refused):
 		if refused.Rollback != nil {
-			c.Front.Host.Log(session.LogWarning, "Restoring previous settings failed: "+refused.Rollback.Error())
+			c.Front.Host.Log(session.LogWarning, "Restoring previous settings failed", session.LogErr(refused.Rollback))
 		}
 		return engine.Errorf("%s", refused.Error())
 	default:

@@ -114,8 +114,8 @@ func loadModuleEx(c *engine.Call) error {
 	case c.Is(at, "args"):
 		l.Args = texts(c.Argv[at+1:])
 	default:
-		c.Front.Host.Log(session.LogWarning, fmt.Sprintf("MODULE LOADEX: expected CONFIG with a name and a value, or "+
-			"ARGS, at argument %d", at))
+		c.Front.Host.Log(session.LogWarning, "MODULE LOADEX: expected CONFIG with a name and a value, or ARGS",
+			session.LogInt("argument", at))
 		return errModuleFailed
 	}
 	return loadModule(c, l)
@@ -145,7 +145,7 @@ func loadModule(c *engine.Call, l configs.Library) error {
 			"name the library in a loadmodule line. The built-in modules are %[2]s", configs.HostProgram, configs.ModuleList()))
 	}
 	if err := host.Load(l); err != nil {
-		c.Front.Host.Log(session.LogWarning, fmt.Sprintf("Cannot load the module %s: %v", l.Path, err))
+		c.Front.Host.Log(session.LogWarning, "Cannot load the module", session.LogText("path", l.Path), session.LogErr(err))
 		return errModuleFailed
 	}
 	c.Reply.OK()
@@ -162,7 +162,7 @@ func unloadModule(c *engine.Call) error {
 		return errModuleStays
 	}
 	if err := engine.Feature[engine.Libraries](c.Server).Unload(name); err != nil {
-		c.Front.Host.Log(session.LogWarning, fmt.Sprintf("Cannot unload the module %s: %v", name, err))
+		c.Front.Host.Log(session.LogWarning, "Cannot unload the module", session.LogText("module", name), session.LogErr(err))
 		return errModuleUnload(err)
 	}
 	c.Config.NoteUnloaded(modules[i].Path)

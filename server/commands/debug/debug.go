@@ -183,6 +183,7 @@ func keepStreams(c *engine.Call) error {
 }
 
 func writeLog(c *engine.Call) error {
+	// Matched by Valkey's tests: the whole text.
 	c.Front.Host.Log(session.LogWarning, "DEBUG LOG: "+string(c.Argv[2]))
 	c.Reply.OK()
 	return nil

@@ -214,7 +214,7 @@ func refused(c *engine.Call, err error) error {
 	if errors.Is(err, store.ErrNoMemory) {
 		return c.Starved()
 	}
-	c.Front.Host.Log(session.LogVerbose, "RESTORE refuses a value: "+err.Error())
+	c.Front.Host.Log(session.LogVerbose, "RESTORE refuses a value", session.LogErr(err))
 	return errPayloadData
 }
 

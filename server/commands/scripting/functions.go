@@ -2,7 +2,6 @@ package scripting
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -240,9 +239,9 @@ func (s *Scripts) register(to *Libraries, lib *library, body string, quick bool)
 			text = raised.Cause.Error()
 		}
 		if !quick && errors.Is(raised.Cause, errLoadTime) {
-			s.server.Front.Host.Log(session.LogWarning, fmt.Sprintf("== CRITICAL == The library '%s', from the primary or from "+
-				"a file, has not registered its functions within %v and is NOT loaded. No server accepts such a library: "+
-				"check where it came from", lib.name, limit))
+			s.server.Front.Host.Log(session.LogWarning, "== CRITICAL == A library from the primary or from a file has not "+
+				"registered its functions in time and is NOT loaded. No server accepts such a library: check where it came from",
+				session.LogText("library", lib.name), session.LogInt("limit_ms", limit.Milliseconds()))
 		}
 		return errRegister(text)
 	}

@@ -148,8 +148,8 @@ func (r *run) tick() error {
 		}
 		r.slow = true
 		// Matched by Valkey's tests: "Slow script detected".
-		s.server.Front.Host.Log(session.LogWarning, fmt.Sprintf("Slow script detected: it has run for %d ms, and "+
-			"%s KILL may stop it. Its name is %s.", took, r.container(), r.name))
+		s.server.Front.Host.Log(session.LogWarning, "Slow script detected", session.LogText("name", r.name),
+			session.LogInt("running_ms", took), session.LogText("stop_with", r.container()+" KILL"))
 	}
 	r.call.Yield(errBusy(s.product(), r.container()))
 	switch {

@@ -113,6 +113,6 @@ func (m *module) otherPrimary(n *topology.Node) bool {
 }
 
 // warn logs from outside the engine lock.
-func (m *module) warn(text string) {
-	m.server.Workers.Hold(func() { m.server.Front.Host.Log(session.LogWarning, text) })
+func (m *module) warn(message string, fields ...session.LogField) {
+	m.server.Workers.Hold(func() { m.server.Front.Host.Log(session.LogWarning, message, fields...) })
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/frontend/session"
 	"valkey/internal/clock"
 	"valkey/server/cluster/routing"
 	"valkey/server/cluster/topology"
@@ -96,8 +97,8 @@ func (m *module) endVisit(t *target, err error, complaint string) {
 		outcome = visited{pauseMs: refusedPauseMs, complaint: err.Error()}
 	}
 	if outcome.complaint != "" && outcome.complaint != complaint {
-		m.warn("The search indexes of the node " + t.address + " cannot be kept up to date (" + outcome.complaint +
-			"). If it misses an FT.CREATE or FT.DROPINDEX, repeat that command")
+		m.warn("The search indexes of a node cannot be kept up to date. If it misses an FT.CREATE or FT.DROPINDEX, repeat "+
+			"that command", session.LogText("node", t.address), session.LogText("reason", outcome.complaint))
 	}
 	m.server.Workers.Hold(func() {
 		r := &m.rounds

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"valkey/frontend/resp"
+	"valkey/frontend/session"
 	"valkey/server/cluster/routing"
 	"valkey/server/engine"
 	"valkey/server/search"
@@ -175,7 +176,8 @@ func (m *module) spreadLater(name string, send func(context.Context) (bool, erro
 		_, err := send(ctx)
 		close(done)
 		if err != nil {
-			m.warn("A transaction or script has changed the search index " + strconv.Quote(name) + ": " + err.Error())
+			m.warn("A transaction or script has changed a search index", session.LogText("index", strconv.Quote(name)),
+				session.LogErr(err))
 		}
 	})
 }

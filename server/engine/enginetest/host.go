@@ -16,8 +16,8 @@ type host struct{}
 func (host) Shutdown(engine.ShutdownOptions, string) (bool, error) {
 	return false, engine.ErrShutdown
 }
-func (host) CancelShutdown() bool { return false }
-func (host) Log(int, string)      {}
+func (host) CancelShutdown() bool                 { return false }
+func (host) Log(int, string, ...session.LogField) {}
 func (host) Facts() session.Facts {
 	return session.Facts{Mode: "standalone", StartedMs: clock.Start}
 }
