@@ -8,30 +8,34 @@ import (
 	"valkey/store/mem"
 )
 
-// Every entry keeps 24 bits that say how lately (LRU) or how often (LFU) it was used: the seconds of its last use, or
-// its minutes (16 bits) and a counter (8 bits) that grows with the logarithm of the uses and decays with time. Both
-// wrap: an age is a difference. Which of the two they are is the policy's business; entries are not converted when it
-// changes, as in Valkey.
+// Every entry has a 24-bit age for eviction. Under LRU it is the time of the last access in seconds. Under LFU it is
+// that time in minutes (16 bits) and a counter (8 bits) that grows logarithmically with accesses and decays with time.
+// Both times wrap around, so only differences are meaningful. The eviction policy decides how the bits are read; as in
+// Valkey, entries are not converted when the policy changes.
 
 const (
-	lfuFresh     = 5 // where the counter of a new entry starts, so that it can prove itself before it is evicted
+	// lfuFresh is the LFU counter of a new entry. It is above zero so that new keys are not evicted at once.
+	lfuFresh     = 5
 	lfuMax       = 255
 	msPerSecond  = 1000
 	msPerMinute  = 60 * msPerSecond
 	unitInterval = 1.0 / (1 << 53)
 )
 
-// Aging says how entries age.
+// Aging configures how entries track their use for eviction: by recency (LRU) or by frequency (LFU).
 type Aging struct {
-	LFU          bool
-	LogFactor    int // how much harder each further step of the LFU counter is; lfu-log-factor
-	DecayMinutes int // after how many minutes the counter loses one, 0 for never; lfu-decay-time
+	LFU bool
+	// LogFactor is lfu-log-factor: the higher it is, the more accesses each increment of the LFU counter takes.
+	LogFactor int
+	// DecayMinutes is lfu-decay-time: the idle minutes after which the LFU counter drops by one; 0 means never.
+	DecayMinutes int
 }
 
 // SetAging sets how entries age from now on.
 func (s *Store) SetAging(a Aging) { s.aging = a }
 
-// SetClock tells the time, once per batch. Deadlines go by the wall clock, and ages by the monotonic one.
+// SetClock sets the store's time, once per batch of commands. Deadlines use the wall clock, and LRU/LFU ages the
+// monotonic clock.
 func (s *Store) SetClock(at clock.Reading) {
 	s.env.Now = at.Wall().Ms()
 	now := at.Instant()
@@ -46,14 +50,14 @@ func (s *Store) freshAge() uint32 {
 	return s.seconds
 }
 
-// Touch notes a use of the entry.
+// Touch records an access to the entry, for LRU or LFU.
 func (e Entry) Touch() {
 	e.setHeader(e.s.touched(e.header(), &e.s.rng))
 }
 
-// TouchShared is Touch for goroutines that read the store at the same time, each with its own random state. Those that
-// only load the header meanwhile see other bits than the age unchanged. It writes only a header that changes, so that
-// the cores share a hot key's cache line.
+// TouchShared is Touch for goroutines that read the store concurrently, each with its own rng. Only the age bits
+// change, so other readers may load the header meanwhile. An unchanged header is not written, so that the cores can
+// share a hot key's cache line.
 func (e Entry) TouchShared(rng *uint64) {
 	at := mem.At[uint64](e.s.arena, e.ref)
 	for {
@@ -65,7 +69,7 @@ func (e Entry) TouchShared(rng *uint64) {
 	}
 }
 
-// touched returns a header after one more use.
+// touched returns h with its age updated for one access.
 func (s *Store) touched(h header, rng *uint64) header {
 	if !s.aging.LFU {
 		return h.withAge(s.seconds)
@@ -76,17 +80,17 @@ func (s *Store) touched(h header, rng *uint64) header {
 // Idle returns the seconds since the last use, under LRU.
 func (e Entry) Idle() int { return int((e.s.seconds - e.header().age()) & ageMask) }
 
-// Freq returns the counter of uses, under LFU.
+// Freq returns the entry's LFU counter, after decay.
 func (e Entry) Freq() int { return int(e.s.decayed(e.header().age())) }
 
-// SetIdle sets the seconds since the last use, unless entries age by frequency.
+// SetIdle sets the seconds since the last access. It does nothing under LFU.
 func (e Entry) SetIdle(seconds uint32) {
 	if !e.s.aging.LFU {
 		e.setHeader(e.header().withAge(e.s.seconds - min(seconds, ageMask)))
 	}
 }
 
-// SetFreq sets the counter of uses, if entries age by frequency.
+// SetFreq sets the LFU counter. It does nothing under LRU.
 func (e Entry) SetFreq(counter uint8) {
 	if e.s.aging.LFU {
 		e.setHeader(e.header().withAge(uint32(e.s.minutes)<<8 | uint32(counter)))
@@ -105,7 +109,7 @@ func (s *Store) decayed(age uint32) uint8 {
 	return count - uint8(lost)
 }
 
-// bump counts a use with a probability that falls as the counter rises.
+// bump increments an LFU counter, with a probability that falls as the counter rises.
 func (s *Store) bump(count uint8, rng *uint64) uint8 {
 	if count == lfuMax {
 		return count
@@ -117,7 +121,7 @@ func (s *Store) bump(count uint8, rng *uint64) uint8 {
 	return count
 }
 
-// coldness is what eviction compares: the higher, the better the victim.
+// coldness is the entry's eviction score: entries with higher scores are evicted first.
 func (e Entry) coldness() uint64 {
 	if e.s.aging.LFU {
 		return uint64(lfuMax - e.Freq())

@@ -53,14 +53,14 @@ func TestFreq(t *testing.T) {
 	if e.Freq() != lfuFresh {
 		t.Errorf("a new key has %d", e.Freq())
 	}
-	e.Touch() // up to where new keys begin, every use counts
+	e.Touch() // Up to the counter's initial value, every access counts.
 	if e.Freq() != lfuFresh+1 {
 		t.Errorf("after one use, %d", e.Freq())
 	}
 	for range 1000 {
 		e.Touch()
 	}
-	// valkey.conf tells what to expect of factor 10: 18 after a thousand uses, 255 after a million at most.
+	// Per valkey.conf, factor 10 gives about 18 after a thousand accesses, and 255 within a million.
 	if f := e.Freq(); f < 14 || f > 22 {
 		t.Errorf("after 1000 uses, %d", f)
 	}

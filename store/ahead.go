@@ -2,28 +2,28 @@ package store
 
 import "valkey/store/index"
 
-// Lookahead collects keys that are about to be looked up, so that their memory is fetched together. The zero value is
-// ready.
+// Lookahead collects keys that are about to be looked up, so that their memory is prefetched together. The zero value
+// is ready to use.
 type Lookahead struct{ searches index.Lookahead }
 
-// Add announces a key by its hash. Nothing may be written before Fetch.
+// Add queues the key with the given hash for prefetching. The store must not be written to between Add and Fetch.
 func (l *Lookahead) Add(db *DB, hash uint64) { l.searches.Add(&db.keys, hash) }
 
-// Len is how many keys wait for Fetch.
+// Len returns how many keys are queued for Fetch.
 func (l *Lookahead) Len() int { return l.searches.Len() }
 
-// Fetch asks for the buckets and entries of those keys, and forgets them.
+// Fetch prefetches the buckets and entries of the queued keys, and empties the queue.
 func (l *Lookahead) Fetch(s *Store) { l.searches.Fetch(s.arena) }
 
-// Fetcher is a Kind whose big values can ask for the memory of an element before somebody looks for it.
+// Fetcher is a Kind that can prefetch an element of a big value ahead of its lookup.
 type Fetcher interface {
 	Kind
-	// Fetch asks for the place in the hash table that belongs to a hash of Env.Hash, and once that is at hand, in a
-	// second call with found, for the element itself. A small value does nothing.
+	// Fetch prefetches the element whose hash (by Env.Hash) is given, in two calls: the first fetches its hash table
+	// bucket, and the second, with found set, the element itself. It does nothing for a small value.
 	Fetch(v Value, hash uint64, found bool)
 }
 
-// Ahead is an element whose memory is being fetched. It is good until the next write.
+// Ahead is an element prefetch in progress; see PrefetchElement. It is valid until the next write to the store.
 type Ahead struct {
 	db   *DB
 	key  uint64 // the key's hash
@@ -32,9 +32,9 @@ type Ahead struct {
 	hash uint64
 }
 
-// PrefetchElement begins to fetch an element of the value at a key, Ahead.Fetch, some time later, ends it. before is
-// what was fetched last, if anything: in a row of commands for one key, the value is looked up once. It reports whether
-// there is such a value.
+// PrefetchElement begins to prefetch element in the value at key; Ahead.Fetch completes that some time later. before is
+// the previous prefetch or nil, and saves the key lookup when consecutive commands use the same key. ok reports whether
+// the key exists and its kind is a Fetcher.
 func (db *DB) PrefetchElement(key []byte, hash uint64, element []byte, before *Ahead) (a Ahead, ok bool) {
 	if before != nil && before.db == db && before.key == hash {
 		a = *before
@@ -60,16 +60,16 @@ func (a *Ahead) Fetch() { a.kind.Fetch(a.v, a.hash, true) }
 
 // Filler is a Kind that adds many elements to a big value faster than one by one.
 type Filler interface {
-	// Fill is Add of each element, all of which one walk or form has given. It does nothing and reports false where it
-	// would gain nothing.
+	// Fill is equivalent to Kind.Add of each element; all must come from the same Walk or Form.Read. If it would be no
+	// faster, it adds nothing and returns false.
 	Fill(ed *Edit, elements []Element) (done bool, err error)
 }
 
-// AddAll is Add of each element, up to the first that is refused.
+// AddAll adds the elements as Kind.Add does, and stops at the first error.
 func (ed *Edit) AddAll(elements []Element) error {
 	k := ed.e.Kind()
 	for i := range elements {
-		if i == 1 { // the first element has given the value its form
+		if i == 1 { // Adding the first element has set the value's encoding.
 			if f, ok := k.(Filler); ok {
 				if done, err := f.Fill(ed, elements[1:]); done {
 					return err

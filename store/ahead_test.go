@@ -8,7 +8,7 @@ import (
 	"valkey/store/kindtest"
 )
 
-// fetcher notes how many elements each value has whose memory it is asked for.
+// fetcher is a Kind that records the length of each value for which Fetch is called.
 type fetcher struct {
 	kindtest.Toy
 	asked *[]int
@@ -16,7 +16,8 @@ type fetcher struct {
 
 func (f fetcher) Fetch(v store.Value, _ uint64, _ bool) { *f.asked = append(*f.asked, f.Len(v)) }
 
-// TestPrefetchElement: a value that was looked up serves the next command for its key, and for no other.
+// TestPrefetchElement checks that a looked-up value is reused for the next command on the same key, and for no other
+// key.
 func TestPrefetchElement(t *testing.T) {
 	k := fetcher{asked: new([]int)}
 	st, err := store.New(store.Options{Databases: 2, ReserveBytes: 1 << 30, Kinds: []store.Kind{k}})

@@ -2,9 +2,9 @@ package store
 
 import "slices"
 
-// Aside is a second set of databases in the store's memory, numbered like the live ones: a data set that is being
-// received while the old one still serves, or the one that is kept in case that fails. Keys in it are not evicted, do
-// not expire by themselves, and belong to no cut.
+// Aside is a second set of databases in the store's memory, numbered like the live ones. It holds either a data set
+// that is being loaded while the old one still serves, or the old one, kept in case the load fails. Its keys are not
+// evicted or actively expired, and new cuts do not include them.
 type Aside struct {
 	s   *Store
 	dbs []*DB
@@ -25,7 +25,7 @@ func (a *Aside) DB(i int) *DB {
 	return a.dbs[i]
 }
 
-// Bytes returns what the set takes of the store's memory.
+// Bytes returns how many bytes of the store's memory the set's databases use.
 func (a *Aside) Bytes() (n int) {
 	for _, db := range a.dbs {
 		if db != nil {
@@ -35,8 +35,8 @@ func (a *Aside) Bytes() (n int) {
 	return n
 }
 
-// Swap exchanges the contents of all databases with those of the live ones. A cut that is running keeps the data set
-// that it was made of.
+// Swap exchanges the contents of the set's databases with those of the live ones. A running cut continues with the data
+// set that it began on.
 func (a *Aside) Swap() {
 	a.s.wrote()
 	for i := range a.dbs {
@@ -49,8 +49,7 @@ func (a *Aside) Swap() {
 	}
 }
 
-// Drop removes the set and what is in it; with lazy, the memory comes back through Reclaim. The set cannot be used any
-// more.
+// Drop discards the set and its data; with lazy, Reclaim frees the memory later. The set must not be used afterwards.
 func (a *Aside) Drop(lazy bool) {
 	for _, db := range a.dbs {
 		if db != nil {

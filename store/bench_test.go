@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	benchGroup = 32 // commands whose memory is asked for together, as the engine does within a batch
+	benchGroup = 32 // commands prefetched together, as in a batch of the engine
 	benchKey   = 16
 	benchText  = 64
-	walkStep   = 1000 // entries of a cut's step
+	walkStep   = 1000 // entries per Step of a cut
 )
 
-// keyOf writes the key with that number into key.
+// keyOf formats key number n into the buffer key.
 func keyOf(key []byte, n int) []byte {
 	key = append(key[:0], "key:000000000000"...)
 	for i := len(key) - 1; n > 0; i-- {
@@ -108,7 +108,7 @@ func (x *bench) setDelete(b *testing.B) {
 	}
 }
 
-// walk is one cut of everything, with a save that copies key and value into a buffer, as a draft does.
+// walk benchmarks a cut of all keys whose save callback copies key and value into a buffer, as a snapshot does.
 func (x *bench) walk(b *testing.B) {
 	buf := make([]byte, 0, 1<<20)
 	var scratch [20]byte
@@ -133,7 +133,7 @@ func (x *bench) walk(b *testing.B) {
 	b.ReportMetric(float64(worst.Microseconds()), "worst-step-µs")
 }
 
-// setCut is set while a cut is running that has walked half of the way.
+// setCut runs the set benchmark while a cut is halfway through its walk.
 func (x *bench) setCut(b *testing.B) {
 	c, err := x.s.Cut(func(int, Entry) {})
 	if err != nil {
@@ -148,7 +148,7 @@ func (x *bench) setCut(b *testing.B) {
 	}
 }
 
-// BenchmarkStore measures with everything in the caches, and with far more than they hold.
+// BenchmarkStore measures with data sets that fit in the processor's caches, and with far larger ones.
 func BenchmarkStore(b *testing.B) {
 	for _, keys := range []int{1000, 1_000_000, 5_000_000} {
 		x := newBench(b, keys)

@@ -9,7 +9,7 @@ import (
 	"valkey/store/mem"
 )
 
-// tables yields what the databases hold, the live ones and those aside.
+// tables yields the tables of all databases: the live ones, Scratch, and those of each Aside.
 func (s *Store) tables(yield func(*table) bool) {
 	for db := range s.Each {
 		if !yield(db.table) {
@@ -82,7 +82,8 @@ func (s *Store) Check() error {
 	return s.checkCuts(left)
 }
 
-// check verifies a table, returns what its entries take, and adds to left how many of them each cut has still to save.
+// check verifies t and returns the bytes that its entries use. For each cut, it adds to left how many of those entries
+// the cut has yet to save.
 func (s *Store) check(t *table, left *[CutsMax]int) (dataset int, err error) {
 	if err := t.keys.Check(); err != nil {
 		return 0, fmt.Errorf("store: keys: %w", err)
@@ -135,7 +136,7 @@ func (s *Store) check(t *table, left *[CutsMax]int) (dataset int, err error) {
 	return dataset, err
 }
 
-// contents returns what an index refers to.
+// contents returns the set of references in ix.
 func contents(ix *index.Partitioned) map[mem.Ref]bool {
 	all := make(map[mem.Ref]bool)
 	for r := range everything(ix) {
@@ -144,7 +145,7 @@ func contents(ix *index.Partitioned) map[mem.Ref]bool {
 	return all
 }
 
-// everything yields what an index refers to, hidden or not.
+// everything yields all references in ix, including those in hidden slots.
 func everything(ix *index.Partitioned) iter.Seq[mem.Ref] {
 	return func(yield func(mem.Ref) bool) {
 		var refs []mem.Ref
@@ -159,8 +160,8 @@ func everything(ix *index.Partitioned) iter.Seq[mem.Ref] {
 	}
 }
 
-// checkMarks verifies that an entry has marks only of cuts whose walk will come by. In a flushed table, marks of cuts
-// that were aborted may stay: it is in no cut that comes later.
+// checkMarks verifies that e has only marks of cuts whose walk has yet to reach it, and counts e in left for each cut
+// that has yet to save it. A flushed table may keep the marks of aborted cuts, since no later cut includes it.
 func (s *Store) checkMarks(t *table, e Entry, left *[CutsMax]int) error {
 	h := e.header()
 	if stray := uint8(h&marksMask>>markShift) &^ s.marks; stray != 0 && !t.detached {
@@ -179,7 +180,7 @@ func (s *Store) checkMarks(t *table, e Entry, left *[CutsMax]int) error {
 	return nil
 }
 
-// checkCuts compares what the cuts have saved and have left with what they were made of.
+// checkCuts verifies each cut's bookkeeping: the keys saved plus the keys left must equal the keys at its start.
 func (s *Store) checkCuts(left [CutsMax]int) error {
 	for slot, c := range s.cuts {
 		if (c != nil) != (s.marks>>slot&1 == 1) {

@@ -6,43 +6,52 @@ import (
 )
 
 const (
-	// Writes pay for compaction while slabs have more holes than one part in holeParts of the data, and than holesMin.
+	// Writes trigger compaction while the holes (free space in slabs) exceed both 1/holeParts of the used memory and
+	// holesMin bytes.
 	holeParts = 24
 	holesMin  = 2 << 20
-	// They pay one element for so many bytes of new slabs. With elements of 32 bytes, a round through all of them then
-	// ends before the data has grown by a sixteenth.
+	// bytesPerElement sets the pace: writes compact one element for every bytesPerElement bytes of new slabs. With
+	// elements of 32 bytes, a round through all of them then ends before the data has grown by a sixteenth.
 	bytesPerElement = 2
-	// A command pays for paymentMax bytes at most, which takes about 0.2 ms. Later ones pay the rest, up to debtMax.
+	// One command compacts for at most paymentMax bytes of new slabs, which takes about 0.2 ms. The remainder, up to
+	// debtMax bytes, carries over to later commands.
 	paymentMax = 8 << 10
 	debtMax    = 2 << 20
 
-	// compactBuckets is how many buckets of keys are fetched together.
+	// compactBuckets is how many index buckets one step of compaction covers; their entries are prefetched together.
 	compactBuckets = 8
 )
 
-// Moves counts what compaction has looked at.
+// Moves counts what compaction has moved and what it has left in place.
 type Moves struct {
-	Moved, Stayed         uint64 // allocations
-	KeysMoved, KeysStayed uint64 // keys of which something has moved, and nothing
+	// Moved and Stayed count allocations.
+	Moved, Stayed uint64
+	// KeysMoved counts keys of which at least one allocation moved, and KeysStayed the other keys visited.
+	KeysMoved, KeysStayed uint64
 }
 
-// compaction is how far Compact has come in a round through all keys, and what writes owe it.
+// compaction is the position of Compact in its round through all keys, and the state that paces it by writes.
 type compaction struct {
 	db     int
 	stage  stage
 	cursor uint64
 	begun  []begun
-	refs   []mem.Ref // kept for reuse
+	// refs is a scratch buffer for the entries of one step.
+	refs []mem.Ref
 
 	keysMoved, keysStayed uint64
-	atReset               Moves // the arena's counts then
+	// atReset holds the arena's counts at the last ResetMoves.
+	atReset Moves
 
-	paidFor    int    // how much of the arena's SlabBytesMade
-	holesFloor int    // holes that a whole round could not close; they are not paid for again
-	roundMoves uint64 // the arena's moves as the round began
+	// paidFor is the part of the arena's SlabBytesMade for which no more compaction is owed.
+	paidFor int
+	// holesFloor is the bytes of holes that a whole round could not close; they do not trigger compaction again.
+	holesFloor int
+	// roundMoves is the arena's count of moves at the start of the current round.
+	roundMoves uint64
 }
 
-// stage is the index of a database that a round goes through. Entries move with the first.
+// stage says which of a database's three indexes the round is compacting. Entries are moved in stageKeys.
 type stage uint8
 
 const (
@@ -52,18 +61,19 @@ const (
 	stages
 )
 
-// begun is a value of which a part was looked at. It goes by its key: meanwhile it may move, change or go.
+// begun is a partly compacted value, to be resumed at cursor at. It is identified by its key, because the entry may
+// move, change or be deleted between steps.
 type begun struct {
 	db  int
 	key []byte
 	at  uint64
 }
 
-// owesCompaction reports whether writes have made slabs that they have not paid for.
+// owesCompaction reports whether writes have created slabs that payCompaction has not accounted for yet.
 func (s *Store) owesCompaction() bool { return s.compacting.paidFor != s.arena.SlabBytesMade() }
 
-// payCompaction compacts in proportion to the slabs that writes have made, while other slabs have many holes. A pass
-// that moves every entry to another size would otherwise hold both sizes until it ends.
+// payCompaction compacts in proportion to the slabs that writes have created, provided that other slabs have many
+// holes. Without it, a workload that resizes every entry would keep the slabs of both sizes until it ends.
 func (s *Store) payCompaction() {
 	c := &s.compacting
 	made := s.arena.SlabBytesMade()
@@ -79,9 +89,10 @@ func (s *Store) payCompaction() {
 	s.Compact(payment / bytesPerElement)
 }
 
-// Compact goes on through all keys, about n elements further, and moves what lies in slabs that can be emptied, so that
-// their pages serve other sizes or go back to the system. It reports whether the round goes on; the first call begins
-// one. A pinned value never moves. A cut does not notice: it knows keys by their hashes, and its marks move along.
+// Compact advances a round through all keys by about n elements. It moves allocations out of slabs that can be emptied,
+// so that their pages can serve other sizes or return to the system. It reports whether the round has more to do; if no
+// round is under way, it starts one. Pinned values never move. Cuts are unaffected: they track keys by hash, and their
+// marks move with the entries.
 func (s *Store) Compact(n int) (more bool) {
 	c := &s.compacting
 	for ; n > 0; n-- {
@@ -111,7 +122,7 @@ func (s *Store) Compact(n int) (more bool) {
 	return true
 }
 
-// endRound notes the holes as a floor if the round has moved nothing.
+// endRound prepares the next round. If this round moved nothing, the remaining holes become holesFloor.
 func (s *Store) endRound() {
 	c := &s.compacting
 	s.arena.FreeEmpty()
@@ -122,7 +133,7 @@ func (s *Store) endRound() {
 	c.db, c.roundMoves = 0, moved
 }
 
-// compactBuckets takes the round's next step in a database, and returns about how many elements it has looked at.
+// compactBuckets compacts the next few buckets of db, and returns about how many elements it has visited.
 func (db *DB) compactBuckets(budget int) (n int) {
 	s, c := db.s, &db.s.compacting
 	if c.stage != stageKeys {
@@ -145,7 +156,8 @@ func (db *DB) compactBuckets(budget int) (n int) {
 	return n
 }
 
-// compact moves an entry, and a body that is outside it.
+// compact moves an entry, and its outer body if it has one, out of slabs that are being emptied. It returns the entry
+// at its current address.
 func (db *DB) compact(e Entry) Entry {
 	s, h := db.s, e.header()
 	if to, moved := s.arena.Move(e.ref, e.size(h)); moved {
@@ -171,7 +183,8 @@ func (db *DB) compact(e Entry) Entry {
 	return e
 }
 
-// compactValue moves about n elements of a value from a place on, and returns how many that may have been.
+// compactValue compacts about n elements of e's value, starting at cursor at, and returns an estimate of how many it
+// has visited. An unfinished value is queued in compaction.begun.
 func (s *Store) compactValue(db int, e Entry, at uint64, n int) int {
 	h := e.header()
 	if h.typ() == String {
@@ -183,7 +196,7 @@ func (s *Store) compactValue(db int, e Entry, at uint64, n int) int {
 		s.compacting.begun = append(s.compacting.begun, begun{db, append([]byte(nil), e.Key()...), next})
 		return n
 	}
-	if enc := h.encoding(); enc == Listpack || enc == Intset { // has moved with its entry
+	if enc := h.encoding(); enc == Listpack || enc == Intset { // A small value has already moved with its entry.
 		return 0
 	}
 	return min(n, k.Len(v))
@@ -196,7 +209,7 @@ func (s *Store) Moves() Moves {
 	return Moves{moved - c.atReset.Moved, stayed - c.atReset.Stayed, c.keysMoved, c.keysStayed}
 }
 
-// ResetMoves sets them to zero.
+// ResetMoves resets the counts that Moves returns.
 func (s *Store) ResetMoves() {
 	c := &s.compacting
 	c.atReset.Moved, c.atReset.Stayed = s.arena.Moves()

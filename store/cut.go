@@ -10,68 +10,77 @@ import (
 	"valkey/store/mem"
 )
 
-// A cut is the data set of one moment, emitted while writes continue. A walk emits what is as it was; a write
-// to what the walk has not reached emits the old value first and leaves a mark, so that the walk passes it by.
-// DESIGN.md says why it works this way.
+// A cut is a point-in-time snapshot of the data, emitted while writes continue. A walk through the keys emits the
+// entries that are unchanged. A write to an entry that the walk has not reached emits the old value first and marks the
+// entry, so that the walk skips it. DESIGN.md gives the reasons.
 
 // CutsMax is how many cuts can run at once: each has a bit in the header of an entry.
 const CutsMax = 5
 
-// ErrCuts means that there is no room for one more cut.
+// ErrCuts means that CutsMax cuts are already in progress.
 var ErrCuts = errors.New("too many concurrent cuts")
 
 const (
 	// walkBuckets is how many buckets a walk takes at a time: enough entries for their cache misses to overlap.
 	walkBuckets = 8
-	// bucketWork is what looking into a bucket counts against the entries that a step may walk.
+	// bucketWork is the cost of visiting a bucket, in entries of a step's budget.
 	bucketWork = 1
 )
 
-// CutDB is a database as a cut found it.
+// CutDB holds a database's number, and its counts of keys and of keys with a deadline, at the start of a cut.
 type CutDB struct{ DB, Keys, Volatile int }
 
-// Cut is a point in time of all databases, on its way out. It belongs to the goroutine that the store belongs to.
+// Cut is a point-in-time snapshot of all databases that is emitted step by step while writes continue. Only the
+// goroutine that owns the store may use it.
 type Cut struct {
 	s    *Store
 	slot int
 	mark header
 	save func(db int, e Entry)
-	// Pieces, if set before the first Step and the first write, takes large values in place of save: it is called once
-	// for each, may not abort the cut, and returns what gets the elements. Step finishes one value before it begins the
-	// next. Writes emit elements of a value before its turn, and KeepPace may finish it.
+	// Pieces, if set before the first Step and the first write, receives large values instead of save. It is called once
+	// per value, must not abort the cut, and returns the Sink for the value's elements. Step finishes one value before it
+	// begins the next, but writes may emit elements of a value out of turn, and KeepPace may finish it.
 	Pieces func(db int, e Entry) Sink
 
 	databases []CutDB
-	only      *slot.Set  // the slots that it is of; nil for all
-	tables    []cutTable // in the order of the walk; dropped when the cut is over
-	at        int        // which table the walk is in
-	group     []mem.Ref
-	values    []*opened // that go in pieces, in the order in which Step finishes them
+	// only is the set of cluster slots that the cut covers; nil means all.
+	only *slot.Set
+	// tables lists the tables to walk, in order. It is nil once the cut is over.
+	tables []cutTable
+	// at is the index in tables of the table being walked.
+	at    int
+	group []mem.Ref
+	// values are the large values being emitted in pieces, in the order in which Step finishes them.
+	values []*opened
 
 	keys, saved int
-	marks       int // at least as many as there are marks in entries
-	state       cutState
+	// marks is an upper bound on the number of entries that carry this cut's mark.
+	marks int
+	state cutState
 }
 
-// cutTable is a table on a cut's way.
+// cutTable is a table that a cut walks.
 type cutTable struct {
 	*table
-	db   int    // that had it at the cut
-	from uint64 // the cursor at which the walk stands in it, or will begin
+	// db is the number of the database that held the table when the cut began.
+	db int
+	// from is the scan cursor at which the walk of this table continues or begins.
+	from uint64
 }
 
 type cutState uint8
 
 const (
 	cutRunning cutState = iota
-	cutAborted          // no more saving, but its marks have to be cleared before its bit is good for another cut
+	// cutAborted is a cut that saves nothing more, but whose marks must be cleared before its bit can be reused.
+	cutAborted
 	cutOver
 )
 
-// Cut begins a cut: the databases as they are now. save is called once for every key that there is, with the number
-// that the database has now and the entry with its value and deadline of now: by Step, or by a write that is about to
-// change the entry. It may read the entry, which is good until it returns, pin it, and abort the cut, and must not
-// write to the store. Keys that have expired are emitted like others.
+// Cut begins a snapshot of the databases as they are now. save is called once for every current key, with the database
+// number, value and deadline as of now, either by Step or by a write that is about to change the entry. save may read
+// the entry (valid until it returns), pin it, and abort the cut, but must not write to the store. Expired keys are
+// emitted like any others.
 func (s *Store) Cut(save func(db int, e Entry)) (*Cut, error) { return s.CutSlots(nil, save) }
 
 // CutSlots is Cut for the keys of some slots; nil stands for all. The set must not change while the cut runs.
@@ -112,7 +121,8 @@ func (c *Cut) add(t cutTable) {
 	t.place[c.slot] = len(c.tables)
 }
 
-// follow takes a slot that has been detached from a table into the walk, as far as the walk had yet to pass it.
+// follow adds part, the table of a slot just detached from t, to the walk, unless the walk has already passed that
+// slot. The walk of part starts where the walk of t stood in the slot.
 func (c *Cut) follow(t *table, slot int, part *table) {
 	if !c.wants(t) || c.only != nil && !c.only.Has(slot) {
 		return
@@ -134,8 +144,8 @@ func (s *Store) Cuts() int {
 	return n
 }
 
-// Step walks about so many entries further and reports whether there is more. Databases are walked in the order of
-// their numbers at the cut, and then the slots that were flushed meanwhile.
+// Step advances the walk by about the given number of entries, and reports whether there is more. Databases are walked
+// in the order of their numbers at the start of the cut, followed by the slots that were flushed meanwhile.
 func (c *Cut) Step(entries int) (more bool) {
 	if c.state == cutRunning {
 		c.walk(entries)
@@ -143,7 +153,7 @@ func (c *Cut) Step(entries int) (more bool) {
 	return c.state == cutRunning
 }
 
-// Abort ends the cut; nothing is saved from now on. Reclaim removes what marks it leaves.
+// Abort ends the cut; nothing is saved from now on. Reclaim clears any marks that the cut leaves behind.
 func (c *Cut) Abort() {
 	if c.state != cutRunning {
 		return
@@ -151,7 +161,7 @@ func (c *Cut) Abort() {
 	c.state = cutAborted
 	c.save, c.Pieces = nil, nil
 	c.values = slices.DeleteFunc(c.values, func(o *opened) bool {
-		if o.using == 1<<c.slot && !o.wrote { // there are no marks
+		if o.using == 1<<c.slot && !o.wrote { // No write has left marks in the value, so it needs no cleanup.
 			c.s.close(o)
 			return true
 		}
@@ -164,7 +174,7 @@ func (c *Cut) Abort() {
 	}
 }
 
-// Keys returns how many keys there were at the cut.
+// Keys returns how many keys there were when the cut began.
 func (c *Cut) Keys() int { return c.keys }
 
 // Saved returns how many keys have been emitted so far.
@@ -173,10 +183,10 @@ func (c *Cut) Saved() int { return c.saved }
 // Done reports whether the cut is over: all keys were emitted, or it was aborted.
 func (c *Cut) Done() bool { return c.state != cutRunning }
 
-// Databases returns the databases that had keys at the cut, in the order of their numbers then.
+// Databases returns the databases that had keys when the cut began, ordered by their numbers at that time.
 func (c *Cut) Databases() []CutDB { return c.databases }
 
-// walk emits, or, in a cut that was aborted, only clears marks.
+// walk advances the cut by about the given number of entries. In an aborted cut it only clears marks.
 func (c *Cut) walk(entries int) {
 	for entries > 0 && (c.at < len(c.tables) || len(c.values) > 0) {
 		if len(c.values) > 0 {
@@ -184,7 +194,7 @@ func (c *Cut) walk(entries int) {
 			return
 		}
 		t := &c.tables[c.at]
-		if t.detached && c.state == cutAborted { // nobody will look at its marks, and it may be half gone
+		if t.detached && c.state == cutAborted { // Marks in a flushed table do not matter, and the table may be partly freed.
 			c.at++
 			continue
 		}
@@ -205,7 +215,7 @@ func (c *Cut) walk(entries int) {
 	}
 }
 
-// pass is the walk's step over one entry.
+// pass visits one entry for the walk: it clears the cut's mark if the entry has it, and otherwise emits the entry.
 func (c *Cut) pass(db int, e Entry) {
 	switch h := e.header(); {
 	case h.has(c.mark):
@@ -216,7 +226,7 @@ func (c *Cut) pass(db int, e Entry) {
 	}
 }
 
-// hand gives an entry to the cut's owner.
+// hand emits an entry to the cut's owner, through Pieces if the value is large and through save otherwise.
 func (c *Cut) hand(db int, e Entry) {
 	c.saved++
 	if c.open(db, e) {
@@ -227,7 +237,7 @@ func (c *Cut) hand(db int, e Entry) {
 	c.s.saving = false
 }
 
-// finish lets go of everything; no entry has the cut's mark any more.
+// finish ends the cut and frees its mark bit for reuse. No entry may carry its mark any more.
 func (c *Cut) finish() {
 	if c.state == cutOver {
 		return
@@ -245,11 +255,11 @@ func (c *Cut) finish() {
 	c.at = 0
 }
 
-// has reports whether an entry of a table still belongs to what the walk has to look at.
+// has reports whether the walk has yet to reach the key with the given hash in t.
 func (c *Cut) has(t *table, hash uint64) bool {
 	at := t.place[c.slot] - 1
 	return at >= c.at && t.keys.Selects(c.only, hash) && !t.keys.Visited(hash, c.tables[at].from)
 }
 
-// wants reports whether the walk has not been through all of a table, so that its entries have to stay.
+// wants reports whether the cut is running and has yet to finish walking t, whose entries must then stay allocated.
 func (c *Cut) wants(t *table) bool { return c.state == cutRunning && t.place[c.slot] > c.at }

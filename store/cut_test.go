@@ -13,7 +13,7 @@ import (
 	"valkey/internal/invariant"
 )
 
-// fill puts so many keys into a database of the machine and of its model.
+// fill adds the keys numbered from..to-1 to database i, in both the store and the model.
 func (m *machine) fill(i, from, to int) {
 	for n := from; n < to; n++ {
 		key, rec := []byte("key:"+strconv.Itoa(n)), record{"value " + strconv.Itoa(n), int64(n%3) - 1}
@@ -22,8 +22,8 @@ func (m *machine) fill(i, from, to int) {
 	}
 }
 
-// TestCutGrowth has the tables grow and shrink by much between the steps of the walk, so that buckets split and merge
-// on both sides of where it stands.
+// TestCutGrowth grows and shrinks the tables a lot between the steps of a cut, so that buckets split and merge on both
+// sides of its cursor.
 func TestCutGrowth(t *testing.T) {
 	for seed := range uint64(6) {
 		m := newMachine(t, 1)
@@ -81,7 +81,7 @@ func TestCutsMax(t *testing.T) {
 	if _, err := s.Cut(nil); !errors.Is(err, ErrCuts) {
 		t.Fatalf("one cut too many: %v", err)
 	}
-	cuts[3].Abort() // it has left no mark, so there is room at once
+	cuts[3].Abort() // This cut has left no marks, so its bit is free at once.
 	c, err := s.Cut(func(int, Entry) { saves++ })
 	if err != nil || s.Cuts() != CutsMax {
 		t.Fatalf("%v, %d cuts", err, s.Cuts())
@@ -174,7 +174,7 @@ func TestCutSaveMustNotWrite(t *testing.T) {
 	}
 }
 
-// TestCutFlush flushes what a cut still wants: it is gone from what is used at once, and from memory after the walk.
+// TestCutFlush flushes data that a cut still needs. It stops counting as used at once, and is freed after the walk.
 func TestCutFlush(t *testing.T) {
 	for _, lazy := range []bool{false, true} {
 		s := newStore(t, 2)
@@ -216,8 +216,8 @@ func TestCutFlush(t *testing.T) {
 	}
 }
 
-// TestCutOrder looks whether databases come in the order of their numbers, and whether a key that is untouched comes
-// from the walk and not from a write.
+// TestCutOrder checks that databases are emitted in the order of their numbers, and that an unchanged key is emitted by
+// the walk and not by a write.
 func TestCutOrder(t *testing.T) {
 	s := newStore(t, 4)
 	for i := range 4000 {
@@ -245,7 +245,7 @@ func TestCutOrder(t *testing.T) {
 	}
 }
 
-// TestPin looks whether a pinned value stays as it is under each kind of write, and is freed in the end.
+// TestPin checks that a pinned value stays intact under each kind of write, and is freed in the end.
 func TestPin(t *testing.T) {
 	long, other := strings.Repeat("x", PinMin), []byte(strings.Repeat("y", PinMin))
 	for name, write := range map[string]func(*DB, Entry){
@@ -267,7 +267,7 @@ func TestPin(t *testing.T) {
 			t.Fatalf("%s: %d bytes pinned", name, s.PinnedBytes())
 		}
 		write(s.DB(0), e)
-		put(s, 0, "other", long, NoExpire) // would take the place of what was freed
+		put(s, 0, "other", long, NoExpire) // This would reuse the pinned memory if it had been freed.
 		put(s, 0, "other", "short", NoExpire)
 		if string(p.Bytes()) != long {
 			t.Errorf("%s: the pinned value has changed", name)
@@ -293,14 +293,15 @@ func TestPin(t *testing.T) {
 	}
 }
 
-// TestPinChanging looks whether a write to a pinned value is told what it changes there, and copies nothing for it.
+// TestPinChanging checks that a write to a pinned value reports the changed range to Changing, and does not copy the
+// value.
 func TestPinChanging(t *testing.T) {
 	const size = 1 << 20
 	s := newStore(t, 1)
 	db := s.DB(0)
 	e := put(s, 0, "k", strings.Repeat("x", size), NoExpire)
 	e, _ = db.Mutable(e, size+10_000, 0, 0)
-	e, _ = db.Mutable(e, size, 0, 0) // with room behind it
+	e, _ = db.Mutable(e, size, 0, 0) // Shrinking again leaves spare capacity.
 	var told []string
 	tell := func(_ *Pinned, from, to int) { told = append(told, fmt.Sprintf("%d..%d", from, to)) }
 	first, _ := s.Pin(e, tell)
@@ -399,7 +400,7 @@ func TestReserve(t *testing.T) {
 			n > 1 && volatileBefore.Buckets != volatileAfter.Buckets {
 			t.Errorf("%d keys: %+v, then %+v; volatile %+v, then %+v", n, before, after, volatileBefore, volatileAfter)
 		}
-		db.Reserve(10*n, n) // not empty: nothing
+		db.Reserve(10*n, n) // Reserve does nothing on a database that has keys.
 		if again, _ := db.Stats(false); n > 0 && again.Buckets != after.Buckets {
 			t.Errorf("%d keys: %d buckets, then %d", n, after.Buckets, again.Buckets)
 		}
@@ -422,7 +423,7 @@ func TestReserve(t *testing.T) {
 	}
 }
 
-// TestCutAllocations looks whether writes allocate while a cut runs, and whether the walk does.
+// TestCutAllocations checks that neither writes during a cut nor its walk allocate on the Go heap.
 func TestCutAllocations(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("assertions allocate")
@@ -444,7 +445,7 @@ func TestCutAllocations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Step(1000) // the first step makes room for the group
+	c.Step(1000) // The first step allocates the buffer Cut.group.
 	next := 0
 	key := func() ([]byte, uint64) {
 		next++

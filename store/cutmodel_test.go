@@ -7,7 +7,7 @@ import (
 	"valkey/internal/slot"
 )
 
-// sighting is what the model knows of a cut: what there was when it began, less what has been emitted.
+// sighting is the model of a cut: the keys at its start that it has not emitted yet.
 type sighting struct {
 	cut  *Cut
 	left [modelDatabases]map[string]record
@@ -16,9 +16,10 @@ type sighting struct {
 
 // held is a value that a test has pinned.
 type held struct {
-	pinned  *Pinned
-	want    string
-	changed []bool // bytes that Changing has heard of; nil without one
+	pinned *Pinned
+	want   string
+	// changed flags the bytes that were reported to Changing. It is nil for a pin without that callback.
+	changed []bool
 }
 
 // same reports whether the value is what was pinned, except for what is known to have changed.
@@ -35,7 +36,7 @@ func (h *held) same() bool {
 	return true
 }
 
-// cutting is for everything that concerns cuts.
+// cutting performs a random operation on cuts or pins.
 func (m *machine) cutting() {
 	switch op := m.next(14); {
 	case op < 2:
@@ -84,7 +85,7 @@ func (m *machine) beginCut() {
 		m.compare(e, e.Key(), want, true)
 	})
 	if err != nil {
-		// A cut that was aborted may still have its bit.
+		// An aborted cut may still occupy its mark bit.
 		if !errors.Is(err, ErrCuts) || m.s.marks != 1<<CutsMax-1 {
 			m.t.Fatalf("cut: %v with %d running", err, len(m.cuts))
 		}
@@ -109,7 +110,7 @@ func (m *machine) beginCut() {
 	}
 }
 
-// closeCut looks whether a cut that is over has emitted everything, unless it was aborted.
+// closeCut removes a cut that is over from the model, and checks that it has emitted everything unless it was aborted.
 func (m *machine) closeCut(at int, aborted bool) {
 	m.t.Helper()
 	x := m.cuts[at]
@@ -124,7 +125,7 @@ func (m *machine) closeCut(at int, aborted bool) {
 	}
 }
 
-// pin pins a long value, if a few looks find one.
+// pin pins a long value, if a few random draws find one.
 func (m *machine) pin() {
 	for range 20 {
 		e := m.db(m.next(len(m.model))).Random()
@@ -166,7 +167,7 @@ func (m *machine) unpin(at int) {
 	m.pins = append(m.pins[:at], m.pins[at+1:]...)
 }
 
-// finishCuts lets all cuts and pins come to their end.
+// finishCuts runs all cuts to their end, and releases all pins.
 func (m *machine) finishCuts() {
 	for len(m.cuts) > 0 {
 		at := m.next(len(m.cuts))

@@ -10,7 +10,7 @@ import (
 const (
 	// NoExpire is the deadline of a key that has none.
 	NoExpire int64 = -1
-	// KeepTTL stands for a deadline and keeps the one there is.
+	// KeepTTL, passed as a deadline, leaves the key's current deadline unchanged.
 	KeepTTL int64 = -2
 )
 
@@ -32,13 +32,14 @@ func (db *DB) ID() int { return db.id }
 // Len returns how many keys there are, expired ones included and those of hidden slots left out.
 func (db *DB) Len() int { return db.keys.Shown() }
 
-// Volatile returns how many of them have a deadline.
+// Volatile returns how many of the keys that Len counts have a deadline.
 func (db *DB) Volatile() int { return db.volatile.Shown() }
 
-// Prefetch asks for the memory of the hash's bucket. That only makes a later Find faster.
+// Prefetch loads the bucket for hash into the processor's cache. Its only effect is to speed up a later Find.
 func (db *DB) Prefetch(hash uint64) { db.keys.PrefetchBucket(hash) }
 
-// Find returns the entry of a key as it is, expired or not, without touching its age.
+// Find returns the entry of key, expired or not, without updating its LRU/LFU age. It returns the zero Entry if the key
+// is missing.
 func (db *DB) Find(key []byte, hash uint64) Entry {
 	p := db.keys.In(hash).Probe(hash)
 	for r := p.Next(); r != 0; r = p.Next() {
@@ -73,7 +74,8 @@ func (db *DB) Overwrite(e Entry, hash uint64, text []byte, at int64) Entry {
 	return db.overwrite(e, h, hash, &v, at)
 }
 
-// SetIntAt overwrites a value with encoding Int by another number; deadline and age stay. It reports whether it could.
+// SetIntAt overwrites an Int-encoded value with n in place, keeping the deadline and age. It returns false, and changes
+// nothing, for any other encoding.
 func (db *DB) SetIntAt(e Entry, n int64) bool {
 	h := e.header()
 	if h.encoding() != Int {
@@ -84,7 +86,7 @@ func (db *DB) SetIntAt(e Entry, n int64) bool {
 	return true
 }
 
-// SetText is SetString, but stores a number as the text it is, as INCRBYFLOAT does.
+// SetText is SetString, but stores the bytes as text even if they spell an integer, as INCRBYFLOAT does.
 func (db *DB) SetText(key []byte, hash uint64, text []byte, at int64) Entry {
 	var v value
 	e := db.Find(key, hash)
@@ -131,7 +133,8 @@ func (db *DB) link(e Entry, hash uint64, at int64) {
 	}
 }
 
-// overwrite replaces the value and the deadline and keeps the age. The entry stays where it is when its memory suits.
+// overwrite replaces e's value and deadline, and keeps its age. The entry is rewritten in place if its allocation fits
+// the new contents.
 func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entry {
 	db.s.wrote()
 	if h.typ() == Opaque {
@@ -168,7 +171,8 @@ func (db *DB) overwrite(e Entry, h header, hash uint64, v *value, at int64) Entr
 	return fresh
 }
 
-// rewrite replaces the value within an entry whose memory suits, and within an outer value's when that does too.
+// rewrite replaces the value in place, in an entry whose allocation fits v. It also reuses the allocation of an outer
+// value if that fits.
 func (s *Store) rewrite(e Entry, h header, v *value) {
 	if v.outer() && h.has(flagOuter) {
 		if o := e.outer(h); mem.Cap(len(v.text)) == o.cap && !s.pinned(o) && !s.Lent(v.text) {
@@ -187,11 +191,11 @@ func (s *Store) rewrite(e Entry, h header, v *value) {
 	e.setHeader(h)
 	s.put(e.body(h), v)
 	if old.ref != 0 {
-		s.freeOuter(old) // last: the new text may lie in it
+		s.freeOuter(old) // The old value is freed last, because v.text may point into it.
 	}
 }
 
-// relink brings the indexes up to date after an entry has moved from e to fresh, or its deadline from was to at.
+// relink updates the indexes after an entry has moved from e to fresh, or its deadline has changed from was to at.
 func (db *DB) relink(e, fresh Entry, hash uint64, was, at int64) {
 	moved := e.ref != fresh.ref
 	if moved {
@@ -216,7 +220,7 @@ func (db *DB) relink(e, fresh Entry, hash uint64, was, at int64) {
 	}
 }
 
-// unlink takes an entry out of the indexes. The cuts must have had it.
+// unlink removes an entry from the indexes. The caller must have preserved it for the running cuts first.
 func (t *table) unlink(e Entry, hash uint64) {
 	ok := t.keys.Delete(hash, e.ref)
 	invariant.Check(ok, "store: an entry is not in its database")
@@ -238,8 +242,8 @@ func (db *DB) Delete(key []byte, hash uint64) bool {
 	return true
 }
 
-// Unlink is Delete: what takes long to free is left to Reclaim by either. No string does: its memory comes back in one
-// step, and goes to the system in slices anyway.
+// Unlink is the same as Delete: both leave values that are slow to free to Reclaim. A string is never slow to free: it
+// returns to the arena in one step, and its pages are released to the system incrementally.
 func (db *DB) Unlink(key []byte, hash uint64) bool { return db.Delete(key, hash) }
 
 // Remove deletes an entry.

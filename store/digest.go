@@ -6,11 +6,11 @@ import (
 	"encoding/binary"
 )
 
-// Digest is a digest of data, in the algorithm of Valkey's DEBUG DIGEST, so that the digests of both servers are equal
-// when their data is. What comes in a certain order is mixed in, what has no order is xored in.
+// Digest is a checksum of data, computed like Valkey's DEBUG DIGEST so that both servers give equal digests for equal
+// data. Ordered items are added with Mix, and unordered items with Xor.
 type Digest [sha1.Size]byte
 
-// Xor adds bytes that have no order.
+// Xor adds b to the digest, so that the order of such additions does not matter.
 func (d *Digest) Xor(b []byte) {
 	h := sha1.Sum(b)
 	for i := range d {
@@ -18,7 +18,7 @@ func (d *Digest) Xor(b []byte) {
 	}
 }
 
-// Mix adds bytes that come next.
+// Mix adds b to the digest as the next item of an ordered sequence.
 func (d *Digest) Mix(b []byte) { d.MixSum(sha1.Sum(b)) }
 
 // MixSum is Mix of the bytes whose SHA-1 is given.
@@ -27,8 +27,8 @@ func (d *Digest) MixSum(sum Digest) {
 	*d = sha1.Sum(d[:])
 }
 
-// MixNumber adds a number that comes next.
+// MixNumber is Mix of n as four big-endian bytes.
 func (d *Digest) MixNumber(n uint32) { d.Mix(binary.BigEndian.AppendUint32(nil, n)) }
 
-// XorDigest adds a digest that has no order.
+// XorDigest is Xor of the bytes of another digest.
 func (d *Digest) XorDigest(o *Digest) { d.Xor(o[:]) }

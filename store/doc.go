@@ -1,17 +1,17 @@
-// Package store is the data: databases of keys and values with expiry and eviction, in memory that the garbage
+// Package store holds the data: databases of keys and values with expiry and eviction, in an arena that the garbage
 // collector does not see.
 //
-// It is pure: no goroutine, socket, file, clock or global random number. The time of a batch is set with SetClock,
-// deadlines are compared with the `now` that a method is given, and random choices come from a seeded generator. It
-// makes no decision that the wire can see other than what its methods say: expired keys are found, not hidden (Find
-// is raw), and deleting, propagating and notifying are the engine's.
+// The package is pure: no goroutine, socket, file, clock or global random number. SetClock sets the time for a batch of
+// commands, deadlines (expiry times) are compared with the `now` that a method is given, and random choices come from a
+// seeded generator. The store has no client-visible effects beyond what its methods document: Find returns expired keys
+// too, and deleting them, propagating and notifying are left to the engine.
 //
-// The data set of one moment, while writing goes on, is a Cut (cut.go); every write to an entry first preserves the
-// old value for it (preserve.go).
+// A Cut (cut.go) is a point-in-time snapshot that is emitted while writes continue; every write to an entry first
+// preserves the old value for the running cuts (preserve.go).
 //
-// A Store, its databases and its entries belong to one goroutine at a time; only Prefault, and readers of Pinned
-// bytes, may run beside it. An Entry, and every slice taken from it, is good until the next write to the store.
+// A Store, its databases and its entries belong to one goroutine at a time; only Prefault, and readers of Pinned bytes,
+// may run concurrently with it. An Entry, and every slice taken from it, is valid until the next write to the store.
 //
-// Start with store.go (the store), db.go (a database's operations) and entry.go (how a key and its value lie in
-// memory); DESIGN.md says why.
+// Start with store.go (the store), db.go (a database's operations) and entry.go (the memory layout of a key and its
+// value); DESIGN.md gives the reasons.
 package store

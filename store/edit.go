@@ -2,34 +2,37 @@ package store
 
 import "valkey/internal/invariant"
 
-// editEmbedMax is how long a body stays within its entry while it grows: up to here moving the entry is cheaper than a
-// second allocation.
+// editEmbedMax is the longest body that stays inside its entry while it grows. Up to this size, moving the entry is
+// cheaper than a second allocation.
 const editEmbedMax = 512
 
-// batchMin is the number of changes from which it pays to take a body out of its entry for them, and to put it back.
+// batchMin is the smallest number of changes for which it pays to move a body out of its entry and back; see Batch.
 const batchMin = 5
 
-// Edit changes the value of a kind in place: it has told the cuts, and brings the accounting up to date at its End.
-// Between the two nothing else may write to the store.
+// Edit is an in-place change of a non-string value. Begin preserves the old value for the running cuts, and End updates
+// the memory accounting. Nothing else may write to the store between the two.
 type Edit struct {
-	db    *DB
-	e     Entry
-	used  int  // what was allocated at Begin
-	timed bool // elements had deadlines then
-	batch bool // see Batch
+	db *DB
+	e  Entry
+	// used is the store's allocated bytes at Begin.
+	used int
+	// timed says whether any element had a deadline at Begin.
+	timed bool
+	// batch is set while a Batch of many changes is under way.
+	batch bool
 }
 
-// Edit begins a change of a value that is no string.
+// Edit begins a change of a non-string value.
 func (db *DB) Edit(e Entry) Edit {
 	ed := db.At(e)
 	ed.Begin()
 	return ed
 }
 
-// At is Edit that has yet to begin.
+// At returns an Edit for e that has not begun; call Begin before changing the value.
 func (db *DB) At(e Entry) Edit { return Edit{db: db, e: e} }
 
-// Begin begins the change.
+// Begin starts the change, first preserving the old value for the running cuts.
 func (ed *Edit) Begin() {
 	ed.db.before(ed.e)
 	ed.used = ed.db.s.allocated()
@@ -39,10 +42,10 @@ func (ed *Edit) Begin() {
 // DB returns the database of the entry.
 func (ed *Edit) DB() *DB { return ed.db }
 
-// Became notes that the entry was replaced by another writer than the Edit; none stands for a key that is gone.
+// Became points the Edit at e after another writer has replaced its entry. The zero Entry means that the key is gone.
 func (ed *Edit) Became(e Entry) { ed.e = e }
 
-// Make creates a key, which must not exist, for a value of a kind, whose body is empty, and begins its first change. at
+// Make creates key, which must not exist, with an empty value of kind k, and returns an Edit that has already begun. at
 // is a deadline in milliseconds or NoExpire.
 func (db *DB) Make(key []byte, hash uint64, k Kind, at int64) Edit {
 	if invariant.Enabled {
@@ -55,8 +58,8 @@ func (db *DB) Make(key []byte, hash uint64, k Kind, at int64) Edit {
 	return Edit{db: db, e: e, used: used}
 }
 
-// Scratch is a database that nobody sees: what may fail while it is built is built there, and moved to its key when it
-// is whole. Its builder empties it.
+// Scratch returns a database that clients cannot see. A value whose construction may fail is built there, and moved to
+// its key once complete. The caller must leave the database empty.
 func (s *Store) Scratch() *DB {
 	if s.scratch == nil {
 		s.scratch = s.newDB(0)
@@ -70,12 +73,13 @@ func (ed *Edit) Value() Value { return ed.e.Value() }
 // Entry returns the entry as it is now.
 func (ed *Edit) Entry() Entry { return ed.e }
 
-// Batch announces so many changes. During many, the body lies outside its entry, which would otherwise move with each.
-// Its room doubles when it must grow. End then moves it once more: no slice of it outlives the edit.
+// Batch announces how many changes will follow. From batchMin on, the body is kept outside its entry, which would
+// otherwise move with each change, and its capacity doubles when it must grow. End then moves the body once more, so no
+// slice of it may outlive the edit.
 func (ed *Edit) Batch(changes int) { ed.batch = ed.batch || changes >= batchMin }
 
-// Resize gives the body a length and an encoding, and returns the value: bytes that stay are as they were, new ones are
-// zero. The body may have moved.
+// Resize sets the body's length to n and its encoding to enc, and returns the value. Retained bytes are unchanged, and
+// new ones are zero. The body may move.
 func (ed *Edit) Resize(enc Encoding, n int) Value {
 	embed := editEmbedMax
 	if ed.batch {
@@ -87,8 +91,8 @@ func (ed *Edit) Resize(enc Encoding, n int) Value {
 	return ed.e.Value()
 }
 
-// Drop frees a part that was taken out of the value, made a value of the same type: what takes long is left to Reclaim.
-// While cuts go through the value in pieces, the part stays as it is for them.
+// Drop frees a part that was split off the value; enc and body must describe the part as a value of the same type. A
+// large part is left to Reclaim. While cuts are emitting the value in pieces, the part is kept intact for them.
 func (ed *Edit) Drop(enc Encoding, body []byte) {
 	s := ed.db.s
 	h := makeHeader(ed.e.Type(), enc, 0) | header(len(body))<<valueShift

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestEncoding holds what OBJECT ENCODING replies after various ways to store a value; the lengths are the limits where
-// Valkey 9.1.2 changes its mind, looked up with the real one.
+// TestEncoding checks what OBJECT ENCODING replies after various ways of storing a value. The lengths are the
+// boundaries at which a real Valkey 9.1.2 switches encodings.
 func TestEncoding(t *testing.T) {
 	x := func(n int) string { return strings.Repeat("x", n) }
 	for _, c := range []struct {
@@ -40,7 +40,7 @@ func TestEncoding(t *testing.T) {
 		if e.Encoding() != c.want {
 			t.Errorf("key of %d, value of %d, deadline %d: %v, want %v", len(key), len(c.text), c.at, e.Encoding(), c.want)
 		}
-		if c.at == NoExpire { // the deadline that comes later decides alike
+		if c.at == NoExpire { // Adding the deadline later must give the same encoding.
 			again := db.SetExpire(e, 1)
 			want := c.want
 			if want == Embstr {

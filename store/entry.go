@@ -9,8 +9,8 @@ import (
 	"valkey/store/packed"
 )
 
-// Entry is a key with its value, in the store's memory. The zero Entry is none. It is good until the next write to
-// the store, and so is every slice taken from it.
+// Entry is a key with its value, in the store's memory. The zero Entry means no key. An Entry is valid until the
+// next write to the store, and so is every slice taken from it.
 //
 // In memory an entry is
 //
@@ -24,7 +24,8 @@ type Entry struct {
 	ref mem.Ref
 }
 
-// outer describes a value with an allocation of its own: re-keying an entry or giving it a deadline does not move it.
+// outer describes a value that lies outside its entry, in a separate allocation. Renaming the key or adding a deadline
+// does not move it.
 type outer struct {
 	ref      mem.Ref
 	len, cap int
@@ -32,7 +33,7 @@ type outer struct {
 
 const outerBytes = 24
 
-// Exists reports whether the entry is one at all.
+// Exists reports whether e refers to a key, that is, whether it is not the zero Entry.
 func (e Entry) Exists() bool { return e.ref != 0 }
 
 func (e Entry) header() header { return header(*mem.At[uint64](e.s.arena, e.ref)) }
@@ -72,7 +73,7 @@ func (e Entry) ExpireAt() int64 {
 	return int64(*mem.At[uint64](e.s.arena, e.ref+1))
 }
 
-// ExpiredAt reports whether the entry has a deadline that lies before a time in milliseconds.
+// ExpiredAt reports whether the entry has a deadline earlier than nowMs, in milliseconds.
 func (e Entry) ExpiredAt(nowMs int64) bool {
 	at := e.ExpireAt()
 	return at >= 0 && nowMs > at
@@ -80,7 +81,7 @@ func (e Entry) ExpiredAt(nowMs int64) bool {
 
 func (e Entry) setDeadline(at int64) { *mem.At[uint64](e.s.arena, e.ref+1) = uint64(at) }
 
-// body returns the bytes behind the key.
+// body returns the entry's bytes after the key.
 func (e Entry) body(h header) []byte {
 	start := int(h.keyUnits())*8 + e.keyLen(h)
 	return e.s.arena.Bytes(e.ref, start+h.bodyLen())[start:]
@@ -118,7 +119,7 @@ func (e Entry) Bytes(scratch *[20]byte) []byte {
 	}
 }
 
-// Int returns a string value as a number, and whether it is one: in the canonical form that INCR accepts.
+// Int returns a string value as an integer, and whether it is an integer in the canonical form that INCR accepts.
 func (e Entry) Int() (int64, bool) {
 	h := e.header()
 	if h.encoding() == Int {

@@ -25,19 +25,20 @@ const (
 // Volatile reports whether the policy evicts only keys with a deadline.
 func (p Policy) Volatile() bool { return p >= VolatileLRU }
 
-// LFU reports whether the policy wants entries to age by frequency.
+// LFU reports whether the policy needs entries to track access frequency instead of recency.
 func (p Policy) LFU() bool { return p == AllKeysLFU || p == VolatileLFU }
 
-// poolSize is how many candidates are kept from one eviction to the next: with few samples a time, the pool makes the
-// choice nearly as good as if all keys had been compared.
+// poolSize is how many candidates are kept from one eviction to the next. Even with few samples per eviction, the pool
+// makes the choice nearly as good as if all keys had been compared.
 const poolSize = 16
 
-// pool holds the best victims seen so far, the best last. They are names, not entries: by the time a candidate is
-// picked, it may be gone.
+// pool holds the best eviction candidates seen so far, the best last. It stores key names instead of entries, because a
+// key may be deleted before it is picked.
 type pool struct {
 	candidates [poolSize]candidate
 	count      int
-	nextDB     int // for the random policies
+	// nextDB rotates through the databases for the random policies.
+	nextDB int
 }
 
 type candidate struct {
@@ -46,8 +47,8 @@ type candidate struct {
 	key   []byte
 }
 
-// Victim returns the key that the policy would evict next, and its database. Each call samples so many keys of every
-// database. There is none when no key qualifies.
+// Victim returns the entry that policy p would evict next, and its database, or false if no key qualifies. samples is
+// how many keys each call samples from every database.
 func (s *Store) Victim(p Policy, samples int) (*DB, Entry, bool) {
 	switch p {
 	case NoEviction:
@@ -66,7 +67,7 @@ func (s *Store) Victim(p Policy, samples int) (*DB, Entry, bool) {
 		if !found {
 			return nil, Entry{}, false
 		}
-		// A round that yields ghosts only leaves the pool empty, so the next one keeps what it samples.
+		// If all candidates turn out to be stale, this loop empties the pool, so the next round's samples find space in it.
 		for s.pool.count > 0 {
 			s.pool.count--
 			c := &s.pool.candidates[s.pool.count]
@@ -109,7 +110,7 @@ func (s *Store) samplePool(db *DB, p Policy, samples int) {
 	})
 }
 
-// offer keeps a candidate if there is room or it beats the worst.
+// offer adds a candidate if the pool is not full, or if it scores higher than the worst one, which it then replaces.
 func (p *pool) offer(score uint64, db int, key []byte) {
 	at := 0
 	for at < p.count && p.candidates[at].score < score {
@@ -131,7 +132,7 @@ func (p *pool) offer(score uint64, db int, key []byte) {
 	p.candidates[at] = candidate{score: score, db: db, key: append(spare[:0], key...)}
 }
 
-// evictableSamples is from how many keys of a database EvictableBytes estimates the size of those with a deadline.
+// evictableSamples is how many keys per database EvictableBytes samples to estimate the size of keys with a deadline.
 const evictableSamples = 1024
 
 // EvictableBytes estimates the bytes that evicting under a policy can free. Where every key of a database can be

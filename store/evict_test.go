@@ -7,13 +7,14 @@ import (
 	"valkey/internal/clock"
 )
 
-// TestVictim fills a store so that the number of a key is its age and deadline, and looks which half the victims come
-// from.
+// TestVictim fills a store so that a key's number determines its age and deadline, and checks which half of the keys
+// the victims come from.
 func TestVictim(t *testing.T) {
 	const keys = 1000
 	for _, c := range []struct {
-		policy   Policy
-		low      bool // the low numbers are to go first
+		policy Policy
+		// low says that the keys with low numbers should be evicted first.
+		low      bool
 		random   bool
 		volatile bool
 	}{
@@ -34,7 +35,7 @@ func TestVictim(t *testing.T) {
 			s.SetClock(clock.At(clock.Instant(i)*msPerSecond, 0))
 			put(s, 1, "stays"+strconv.Itoa(i), "v", NoExpire)
 			e := put(s, 1+2*(i%2), strconv.Itoa(i), "v", int64(i))
-			for range i / 5 { // no use counts for LRU, whose clock stands
+			for range i / 5 { // These accesses do not affect LRU, since the clock stands still.
 				e.Touch()
 			}
 		}
@@ -73,7 +74,7 @@ func TestVictimNone(t *testing.T) {
 			t.Errorf("policy %d found a victim", p)
 		}
 	}
-	// A candidate that is gone, or has lost its deadline, does not come back.
+	// A pooled candidate that was deleted, or has lost its deadline, must not be returned.
 	put(s, 1, "a", "v", 1)
 	put(s, 1, "b", "v", 2)
 	if _, e, _ := s.Victim(VolatileTTL, 5); string(e.Key()) != "a" {

@@ -3,39 +3,50 @@ package store
 import "valkey/store/mem"
 
 const (
-	// A round of active expiry looks at so many keys of a database, and a quarter more for each step of effort above 1.
+	// expireRoundKeys is how many keys of a database one round of active expiry samples. Each step of effort above 1 adds
+	// a quarter.
 	expireRoundKeys = 20
-	// It goes on with a database while more than this share of them had expired, one percent less for each step of effort.
+	// expireStalePercent is the share of expired keys in a round above which active expiry stays with the same database.
+	// Each step of effort above 1 lowers it by one.
 	expireStalePercent = 10
 	// EffortMax is the highest value of active-expire-effort.
 	EffortMax = 10
 
-	expireDatabases     = 16 // databases visited in one call, unless the one before ran out of time
-	expireBucketsPerKey = 10 // how many buckets are searched for each key that a round wants
-	expireRoundsPerLook = 16 // rounds between two looks at the clock
+	// expireDatabases is how many databases one call visits; after a call that ran out of time, the next visits all.
+	expireDatabases = 16
+	// expireBucketsPerKey limits the buckets that a round scans, per key that it wants to sample.
+	expireBucketsPerKey = 10
+	// expireRoundsPerLook is the number of rounds between two checks of the time limit.
+	expireRoundsPerLook = 16
 	expireStaleWeight   = 0.05
 	expireTTLWeight     = 0.02
 	percent             = 100
 )
 
-// expiry is where active expiry, of keys or of elements, stands between two calls.
+// expiry is the state that active expiry, of keys or of elements, keeps between calls.
 type expiry struct {
-	next     int     // database
-	overtime bool    // the last call ran out of time
-	stale    float64 // running average of the share of sampled keys that had expired, in percent
+	// next is the database to visit next, modulo the number of databases.
+	next int
+	// overtime says that the last call ran out of time.
+	overtime bool
+	// stale is the running average of the share of sampled keys that had expired, in percent.
+	stale float64
 }
 
-// ExpireCycle says how one call of ActiveExpire goes about it.
+// ExpireCycle holds the parameters of one call of ActiveExpire.
 type ExpireCycle struct {
-	Fast   bool // a short call between two batches: only if the last one left work behind
-	Effort int  // 1 to EffortMax
+	// Fast marks a short call between two batches of commands. It does nothing unless earlier calls left work behind.
+	Fast bool
+	// Effort is active-expire-effort, from 1 to EffortMax.
+	Effort int
 
-	// Overtime is asked now and then whether the call has taken long enough.
+	// Overtime is polled periodically, and reports whether the call has used up its time.
 	Overtime func() bool
-	// Expired is given each key found expired. It deletes the entry, and may write nothing else to the store.
+	// Expired is called for each expired key found. It deletes the entry, and must not write anything else to the store.
 	Expired func(*DB, Entry)
-	// Sweep makes it a call for elements instead, and is given keys that have some with deadlines. It removes those that
-	// are due, and writes nothing else; it reports whether there were any, and whether it may have left some.
+	// Sweep, if set, makes the call expire elements (hash fields) instead of keys. It is called for keys that have
+	// elements with deadlines, removes the expired elements, and must write nothing else. It reports whether it removed
+	// some, and whether more may remain.
 	Sweep func(*DB, Entry) (some, more bool)
 }
 
@@ -49,17 +60,18 @@ const (
 // ExpireResult is what a call of ActiveExpire did.
 type ExpireResult struct {
 	Sampled, Expired int
-	Overtime         bool // it ended because time was up
+	// Overtime says that the call ended because its time was up.
+	Overtime bool
 }
 
-// ExpireRoundKeys is how many keys a round looks at.
+// ExpireRoundKeys returns how many keys a round of active expiry samples at the given effort.
 func ExpireRoundKeys(effort int) int {
 	return expireRoundKeys + expireRoundKeys/4*(min(max(effort, 1), EffortMax)-1)
 }
 
-// ActiveExpire looks for keys whose deadline is before now (milliseconds), going on where the last call ended. It
-// keeps to a database while many of the keys that it sees have expired, so that few dead keys remain, and stops when
-// Overtime says so.
+// ActiveExpire searches for keys whose deadline is before now (milliseconds), resuming where the last call ended. It
+// stays with a database while many of the sampled keys have expired, so that few expired keys remain, and stops when
+// c.Overtime reports true.
 func (s *Store) ActiveExpire(now int64, c ExpireCycle) ExpireResult {
 	x := &s.expiry[expireKeys]
 	if c.Sweep != nil {
@@ -83,7 +95,7 @@ func (s *Store) ActiveExpire(now int64, c ExpireCycle) ExpireResult {
 			break
 		}
 		db := s.dbs[x.next%len(s.dbs)]
-		x.next++ // now, so that the next call takes the next one even when this one runs out of time
+		x.next++ // Advance first, so that the next call starts with another database even if this call runs out of time.
 		if db == nil {
 			continue
 		}
@@ -109,13 +121,15 @@ func (s *Store) ActiveExpire(now int64, c ExpireCycle) ExpireResult {
 	return res
 }
 
-// expireRound is a look at some keys of one database.
+// expireRound is the result of sampling some keys of one database.
 type expireRound struct {
 	sampled, expired int
-	wrapped          bool // the end of the database was passed
+	// wrapped says that the scan reached the end of the database.
+	wrapped bool
 }
 
-// expirable returns how many keys a call is about.
+// expirable returns how many keys c could sample: those with a deadline or, with c.Sweep, those whose elements have
+// deadlines.
 func (db *DB) expirable(c *ExpireCycle) int {
 	if c.Sweep != nil {
 		return db.Timed()
@@ -171,7 +185,7 @@ func (db *DB) sweepRound(keys int, sweep func(*DB, Entry) (some, more bool)) exp
 				r.expired++
 			}
 		})
-		if !left { // else the next round comes back here
+		if !left { // While expired elements may remain, the cursor stays, so that the bucket is swept again.
 			db.swept = next
 			r.wrapped = next == 0
 		}
@@ -183,8 +197,8 @@ func (db *DB) sweepRound(keys int, sweep func(*DB, Entry) (some, more bool)) exp
 // unknown.
 func (db *DB) AverageTTL() int64 { return int64(db.ttlMs) }
 
-// StalePercent estimates how many of the keys with a deadline have expired but are still there.
+// StalePercent estimates the percentage of keys with a deadline that have expired but are not deleted yet.
 func (s *Store) StalePercent() float64 { return s.expiry[expireKeys].stale }
 
-// StaleElementsPercent does so for the keys whose elements have deadlines.
+// StaleElementsPercent is StalePercent for the keys whose elements have deadlines.
 func (s *Store) StaleElementsPercent() float64 { return s.expiry[expireElements].stale }

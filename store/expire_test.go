@@ -33,7 +33,7 @@ func TestActiveExpire(t *testing.T) {
 	for range 200 {
 		s.ActiveExpire(1001, expireAll(t, 1001, count))
 	}
-	// What is due at this very moment has not passed its deadline.
+	// A key whose deadline is exactly now has not expired yet.
 	if count[3] != 1001 || count[0] != 0 || count[19] != 0 {
 		t.Errorf("expired by database: %v", count)
 	}
@@ -83,7 +83,7 @@ func TestActiveExpireOvertime(t *testing.T) {
 	}
 }
 
-// TestActiveExpireKept has a callback that deletes nothing, as a replica's would: the call must end.
+// TestActiveExpireKept uses a callback that deletes nothing, as a replica's would; ActiveExpire must still return.
 func TestActiveExpireKept(t *testing.T) {
 	s := newStore(t, 1)
 	for i := range 1000 {

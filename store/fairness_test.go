@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Among keys that a policy cannot tell apart, the order of their arrival does not decide which are evicted. That order
-// is their place in a bucket of the index.
+// Among keys that a policy cannot tell apart, insertion order must not decide which are evicted. It could, because it
+// determines their position within an index bucket.
 func TestEvictionIsFair(t *testing.T) {
 	const groups = 4
 	r := rand.New(rand.NewPCG(1, 2))

@@ -2,21 +2,23 @@ package store
 
 import "valkey/store/mem"
 
-// flushedTable is what is left of a flushed database or slot.
+// flushedTable is the table of a flushed database or slot, waiting to be freed.
 type flushedTable struct {
 	*table
-	kept      bool   // a cut wanted it when it was flushed: its bytes do not count as used
-	evacuated uint64 // the cursor of evacuate
+	// kept says that a cut still needed the table when it was flushed, so its bytes do not count as used.
+	kept bool
+	// evacuated is the scan cursor of evacuate in this table.
+	evacuated uint64
 }
 
-// Flush empties the database and returns how many keys it had. With lazy, their memory comes back through Reclaim. So
-// it does, too, when a cut has yet to walk through the database: then it is no longer counted as used, lest keys be
-// evicted, or commands refused, for what only the cut holds.
+// Flush empties the database and returns how many keys it had. With lazy, Reclaim frees their memory later. Freeing is
+// also deferred if a cut has yet to walk the database. That memory stops counting as used at once, so that no key is
+// evicted and no command refused for memory that only a cut holds.
 func (db *DB) Flush(lazy bool) int {
 	s := db.s
 	t := db.table
 	n := db.keys.Len()
-	if t.bytes == 0 { // an empty one may have been given room
+	if t.bytes == 0 { // The key count would not do: a table without keys may still have reserved buckets.
 		return 0
 	}
 	db.table = s.newTable()
@@ -25,7 +27,8 @@ func (db *DB) Flush(lazy bool) int {
 	return n
 }
 
-// detach frees a table that no database has any more, or leaves it as garbage.
+// detach disposes of a table that no database has any more: it is kept if a cut needs it, left as garbage with lazy,
+// and otherwise freed at once.
 func (s *Store) detach(t *table, lazy bool) {
 	s.wrote()
 	t.detached, t.slots = true, slotBytes{}

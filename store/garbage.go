@@ -5,13 +5,13 @@ import "slices"
 // Garbage is what commands have deleted and the store has yet to free: the unlinked entries of big values, and
 // flushed tables. Reclaim frees it in the background, and KeepPace whenever that is not fast enough.
 
-// freeAtOnce is how many elements of a value are freed with the command that deletes it, and at a time later.
+// freeAtOnce is how many elements of a value the deleting command frees itself, and how many each later step frees.
 const freeAtOnce = 64
 
 // Garbage returns how many of the bytes in use wait to be freed.
 func (s *Store) Garbage() int { return s.garbage }
 
-// Pending returns how many flushed keys, and big values of others, are not yet freed.
+// Pending returns how many objects wait to be freed: the keys of flushed tables, plus deleted big values.
 func (s *Store) Pending() int {
 	n := len(s.unlinked)
 	for _, g := range s.flushed {
@@ -20,25 +20,27 @@ func (s *Store) Pending() int {
 	return n
 }
 
-// Reclaimed returns how many of those have been freed since the last ResetReclaimed.
+// Reclaimed returns how many of the objects that Pending counts have been freed since the last ResetReclaimed.
 func (s *Store) Reclaimed() uint64 { return s.reclaimed }
 
-// ResetReclaimed sets that count to zero.
+// ResetReclaimed resets the count that Reclaimed returns.
 func (s *Store) ResetReclaimed() { s.reclaimed = 0 }
 
-// KeepPace frees garbage until no more is allocated than when the garbage began, relieves the cuts of what they hold,
-// and compacts for the slabs that were made. Called after each write, it keeps memory from growing for any of those,
-// however fast the writes come. Like a write, it invalidates entries and may emit to cuts.
+// KeepPace does background work in proportion to the writes: it frees garbage until no more is allocated than when the
+// garbage first appeared, makes cuts emit and release the memory that they hold, and compacts for newly created slabs.
+// Called after each write, it keeps those from inflating memory, however fast writes arrive. Like a write, it
+// invalidates entries and may emit to cuts.
 func (s *Store) KeepPace() {
 	if s.garbage != 0 || s.owesCompaction() || s.holdsForCuts() {
 		s.keepPace()
 	}
 }
 
-// HoldPace keeps KeepPace from freeing or moving anything, for a command that runs while another holds entries.
+// HoldPace suspends KeepPace while held is true. It is for a nested command, whose caller still holds entries that must
+// not be freed or moved.
 func (s *Store) HoldPace(held bool) { s.paceHeld = held }
 
-// keepPace is apart so that the usual case, in which there is nothing to do, stays short.
+// keepPace is not inlined, so that the usual case of KeepPace, with nothing to do, stays short.
 //
 //go:noinline
 func (s *Store) keepPace() {
@@ -65,7 +67,7 @@ func (s *Store) Reclaimable() bool {
 // Reclaim frees about n keys or elements of garbage, or cleans up after a cut that was aborted. It reports whether
 // there may be more to do.
 func (s *Store) Reclaim(n int) (more bool) {
-	if c := s.unclean(); c != nil { // first, as there are few cuts
+	if c := s.unclean(); c != nil { // Aborted cuts come first, because each blocks one of only CutsMax mark bits.
 		c.walk(n)
 		return true
 	}
@@ -77,8 +79,8 @@ func (s *Store) Reclaim(n int) (more bool) {
 	return true
 }
 
-// freeGarbage frees about n elements of one unlinked entry or n keys of one flushed table. It reports whether there was
-// any.
+// freeGarbage frees about n elements of one unlinked entry or n keys of one flushed table. It reports whether it found
+// anything to free.
 func (s *Store) freeGarbage(n int) bool {
 	if len(s.unlinked) > 0 {
 		s.freeUnlinked(n)
@@ -91,8 +93,8 @@ func (s *Store) freeGarbage(n int) bool {
 	return i >= 0
 }
 
-// freeableFlushed returns the index of a flushed table that no cut has yet to walk through, or -1. It prefers the last,
-// which is cheapest to take out: each flushed slot is a table.
+// freeableFlushed returns the index of a flushed table that no cut still needs, or -1. It prefers the last, which is
+// cheapest to delete from the slice; the slice can be long, since each flushed slot is a table.
 func (s *Store) freeableFlushed() int {
 	i := len(s.flushed) - 1
 	for i >= 0 && s.wanted(s.flushed[i].table) {
@@ -131,8 +133,8 @@ func (s *Store) freeFlushed(i, n int) (more bool) {
 	return more
 }
 
-// drop frees an entry that is in no index any more, and its value. What takes long becomes garbage, which belongs to
-// no table.
+// drop frees an entry that has been removed from t's indexes, and its value. A value that is slow to free becomes
+// garbage instead, and stops counting towards t's bytes.
 func (s *Store) drop(t *table, e Entry, h header) {
 	if h.typ() != String {
 		if len(s.opened) != 0 && s.leave(t, e, h) {
@@ -149,7 +151,7 @@ func (s *Store) drop(t *table, e Entry, h header) {
 	s.freeEntry(e, h)
 }
 
-// freeLater makes garbage of an entry of so many bytes, which is in no table.
+// freeLater queues e, which uses n bytes and is in no table, as garbage for Reclaim.
 func (s *Store) freeLater(e Entry, n int) {
 	s.addGarbage(n)
 	s.unlinked = append(s.unlinked, e.ref)

@@ -2,7 +2,7 @@ package store
 
 import "valkey/store/mem"
 
-// Type is the type of a value. The numbers are those of the RDB format's and Valkey's own objects.
+// Type is the type of a value. The numbers match those of the RDB format and of Valkey's objects.
 type Type uint8
 
 // The types.
@@ -39,10 +39,10 @@ func Types(yield func(Type) bool) {
 	}
 }
 
-// Encoding is how OBJECT ENCODING calls the form of a value.
+// Encoding is the representation of a value, as OBJECT ENCODING names it.
 type Encoding uint8
 
-// The encodings. The first three are those of strings; the others are the business of the kinds that have them.
+// The encodings. The first three are for strings; the others are set and interpreted by the kinds that use them.
 const (
 	Raw Encoding = iota
 	Int
@@ -80,9 +80,9 @@ func (e Encoding) String() string {
 type header uint64
 
 const (
-	flagDeadline header = 1 << 8  // there is room for a deadline, which may be -1
-	flagLongKey  header = 1 << 9  // the key's length has a word of its own
-	flagOuter    header = 1 << 10 // the body refers to a value of its own
+	flagDeadline header = 1 << 8  // the entry has a deadline field, which may hold NoExpire
+	flagLongKey  header = 1 << 9  // the key's length is in a separate word
+	flagOuter    header = 1 << 10 // the value is in a separate allocation, to which the body refers
 
 	markShift = 11
 	marksMask = header(1<<CutsMax-1) << markShift
@@ -93,7 +93,7 @@ const (
 	valueShift = 48
 
 	shortKeyMax = 1<<8 - 1
-	// embedMax is the longest value within an entry: re-keying an entry copies no more than that.
+	// embedMax is the longest value stored inside an entry, and so the most that renaming a key has to copy.
 	embedMax = 4096
 )
 

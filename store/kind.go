@@ -7,48 +7,47 @@ import (
 	"valkey/store/siphash"
 )
 
-// Kind is what the keyspace has to be able to do with the values of a type. A type other than String is a Kind in a
-// package of its own, and a row in Options.Kinds: nothing else in the store, in files, in the append-only file or in
-// DEBUG knows it. Package kindtest holds a Kind to all of this.
+// Kind is the interface through which the store handles the values of one type. Every type other than String is a Kind
+// in its own package, listed in Options.Kinds; the store, RDB files, the append-only file and DEBUG know the type only
+// through this interface. Package kindtest checks a Kind against this contract.
 //
-// A value is a body, some bytes that the store keeps with the key and moves as it likes, and whatever memory of the
-// arena the bytes refer to, which is the kind's own and stays where it is. So a small value is its bytes, and the root
-// of a big one lies in the arena as well: the collector sees neither.
+// A value consists of a body and the arena memory that the body refers to. The body is a byte string that the store
+// keeps with the key and may move at any time; the other memory belongs to the kind, and the store does not move it. A
+// small value is only its body, and a big one has its root there, so the garbage collector sees neither.
 //
-// A Kind has no state. Its methods change nothing but what they say, and keep no slice.
+// A Kind has no state. Its methods change only what they document, and retain no slice.
 type Kind interface {
-	// Type is which type it is.
+	// Type returns the number that identifies this kind in entry headers.
 	Type() Type
-	// Len is how many elements there are. A value without any is deleted at the end of the command, if DropsEmpty.
+	// Len returns the number of elements. If DropsEmpty is true, an empty value is deleted at the end of the command.
 	Len(v Value) int
 	DropsEmpty() bool
-	// Outside is how many bytes the body refers to, exactly, without a walk.
+	// Outside returns exactly how many bytes of the arena the body refers to, without walking the value.
 	Outside(v Value) int
-	// Free frees some of what the body refers to, about n elements of it, and reports whether there is more. Once it has
-	// been called nothing else is.
+	// Free frees about n elements of the memory that the body refers to, and reports whether there is more. After the
+	// first call, no other method is called for the value.
 	Free(v Value, n int) (more bool)
-	// Copy makes a body that was copied byte by byte a value of its own: what it refers to is copied.
+	// Copy turns a byte-for-byte copy of a body into an independent value, by duplicating the memory that it refers to.
 	Copy(v Value)
-	// Walk emits elements from a place on, about n, and returns the place that continues; 0 is the beginning and the
-	// end. A value that is changed meanwhile may have its elements emitted twice or never, unless its kind promises
-	// more. The slices are good until each returns.
+	// Walk emits about n elements starting at cursor at, and returns the next cursor; 0 is both the start and the end. If
+	// the value changes between calls, elements may be emitted twice or never, unless the kind promises more. An element's
+	// slices are valid until the callback returns.
 	Walk(v Value, at uint64, n int, each func(Element)) (next uint64)
-	// Add adds an element that was written by Walk: to a value that is being loaded, from the first element on. It refuses
-	// one that cannot be, such as a member that is there already.
+	// Add adds an element, as emitted by Walk, to a value that is being loaded, starting from an empty one. It returns an
+	// error for an invalid element, such as a duplicate member.
 	Add(ed *Edit, e Element) error
 	// Digest mixes the value into a digest, as Valkey's DEBUG DIGEST does for the type.
 	Digest(v Value, d *Digest)
-	// Commands gives commands that add some elements to a key, in the form that the append-only file has. The kind
-	// of a module is given all elements of a value in one batch.
+	// Commands emits commands that add the elements in batch to key, for the append-only file. A module's kind is given
+	// all elements of a value in one batch.
 	Commands(key []byte, batch []Element, emit func(argv ...[]byte))
-	// Compact moves what the body refers to into fuller memory where that pays (mem.Arena.Move): from a place on, about n
-	// elements and what belongs to them. It returns the place that continues; 0 is the beginning and the end. Cuts may
-	// be going through the value: what they know by its address has to stay.
+	// Compact calls mem.Arena.Move on the allocations of about n elements, starting at cursor at, and returns the next
+	// cursor; 0 is both the start and the end. Cuts may be walking the value, so anything that they track by address must
+	// not move.
 	Compact(v Value, at uint64, n int) (next uint64)
 	// Check verifies the value.
 	Check(v Value) error
-	// Forms are the forms in which files hold the type; Form is the one that a value is written in, in a version of the
-	// format.
+	// Forms returns all RDB formats of the type. Form returns the one in which v is written in the given RDB version.
 	Forms() []Form
 	Form(v Value, version int) Form
 }
@@ -59,24 +58,26 @@ type Skeletal interface {
 	Kind
 	// InSkeleton reports whether an element belongs to the skeleton.
 	InSkeleton(e *Element) bool
-	// WriteSkeleton writes the code of a form, and in that form a value that has only those elements.
+	// WriteSkeleton serializes a value that has only the given elements: the Code of a Form, then the value in that form.
 	WriteSkeleton(w PartWriter, parts []Element)
 }
 
 // Value is a value as its kind sees it: a body, with its Env, Encoding and Cuts.
 //
-// It has four words, the most that the compiler keeps in registers. A larger struct is written in words and copied in
-// pairs of words, and each such copy waits until all earlier stores have reached the cache.
+// Value has four words, the most that the compiler keeps in registers. A larger struct is written in words and copied
+// in pairs of words, and each such copy stalls until all earlier stores have reached the cache.
 type Value struct {
 	*traits
-	Body []byte // good until the next change of the value; only an Edit changes its length
+	// Body is valid until the next change of the value. Only an Edit changes its length.
+	Body []byte
 }
 
-// traits are shared by many values, and never written to through one.
+// traits are the fields of a Value other than Body. Many values share one traits, so it must not be modified.
 type traits struct {
 	*Env
 	Encoding Encoding
-	Cuts     Cuts // that go through the value in pieces, or nil: see Piecewise
+	// Cuts tracks the cuts that are emitting the value in pieces; it is nil if there are none. See Piecewise.
+	Cuts Cuts
 }
 
 // traitsTable has the traits of each encoding.
@@ -92,44 +93,54 @@ func newTraits(env *Env, cuts Cuts) (t traitsTable) {
 // NoValue stands for the value of a missing key. It has an empty body and no Env.
 var NoValue = Value{traits: &traits{}}
 
-// Env is what the values of a store have in common.
+// Env is the context that all values of a store share: the arena, the hash key, the time and the encoding limits.
 type Env struct {
-	Arena  *mem.Arena
-	Hash   siphash.Key // of members and fields: equal ones of two values are in equal buckets
-	Now    int64       // the time of the batch in milliseconds
+	Arena *mem.Arena
+	// Hash is the hash key for members and fields. All values share it, so equal elements fall into matching buckets.
+	Hash siphash.Key
+	// Now is the time of the current batch of commands, in Unix milliseconds.
+	Now    int64
 	Limits Limits
 
-	// Scratch is room for bytes that a method makes and is done with before it returns: it takes Scratch[:0] and puts
-	// back what has become of it.
+	// Scratch is a reusable buffer for bytes that a method needs only until it returns. The method appends to Scratch[:0]
+	// and stores the grown slice back.
 	Scratch []byte
 
 	tallies [kindsMax]Tally
 	opaque  opaqueTypes
 
-	uncut traitsTable // of values that no cut goes through
+	// uncut holds the traits of values that no cut is emitting in pieces.
+	uncut traitsTable
 }
 
 // Loose returns a value that belongs to no key, such as one that is being built.
 func (env *Env) Loose(enc Encoding, body []byte) Value { return Value{&env.uncut[enc], body} }
 
-// Limits say up to where a value keeps its small encoding, as the directives of their names do.
+// Limits are the sizes up to which values keep their compact encodings, as set by the configuration.
 type Limits struct {
 	Hash, Set, ZSet PackedLimits
-	Intset          int // set-max-intset-entries
-	ListNode        int // list-max-listpack-size: elements, or -1 to -5
-	ListDepth       int // list-compress-depth
-	ListLarge       int // bytes from which an element of a list has a node of its own; 0, but in tests, is by ListNode
-	StreamBytes     int // stream-node-max-bytes
-	StreamEntries   int // stream-node-max-entries
+	// Intset is set-max-intset-entries.
+	Intset int
+	// ListNode is list-max-listpack-size: a number of elements, or -1 to -5 for a size limit.
+	ListNode int
+	// ListDepth is list-compress-depth.
+	ListDepth int
+	// ListLarge is the size in bytes from which a list element gets a node to itself. With 0, ListNode decides; only
+	// tests set another value, through DEBUG.
+	ListLarge int
+	// StreamBytes is stream-node-max-bytes.
+	StreamBytes int
+	// StreamEntries is stream-node-max-entries.
+	StreamEntries int
 }
 
-// PackedLimits are those of a listpack: *-max-listpack-entries and *-max-listpack-value.
+// PackedLimits are the limits of a listpack encoding: *-max-listpack-entries and *-max-listpack-value.
 type PackedLimits struct{ Entries, Value int }
 
-// PackedBytesMax bounds a listpack whatever those limits say, as in Valkey: files hold its size in 32 bits.
+// PackedBytesMax bounds a listpack's size whatever PackedLimits allow, as in Valkey: files hold the size in 32 bits.
 const PackedBytesMax = 1 << 30
 
-// SetLimits sets the limits of small encodings. Values that there are keep theirs until they change.
+// SetLimits sets the limits of the compact encodings. Existing values keep their encoding until they are changed.
 func (s *Store) SetLimits(l Limits) { s.env.Limits = l }
 
 // DefaultLimits are those of a server without a configuration.
@@ -138,57 +149,61 @@ var DefaultLimits = Limits{
 	ListNode: -2, StreamBytes: 4096, StreamEntries: 100,
 }
 
-// Element is a part of a value, as files hold it and walks emit it. What its fields mean is the kind's business:
-// an element, a member with its score, a field with its value and deadline, a node of a stream, a small value.
+// Element is one part of a value, as read from a file or emitted by a walk. Each kind defines what the fields mean: a
+// list element, a member with its score, a field with its value and deadline, a node of a stream, or a whole small
+// value.
 type Element struct {
-	Tag        uint8
-	Total      int32 // how many elements the value has, where a file or a walk tells; not to be trusted
+	Tag uint8
+	// Total is the value's number of elements, if the file or walk provides it. It is only a hint, and may be wrong.
+	Total      int32
 	Key, Value []byte
 	Num        int64
 	Score      float64
 }
 
-// Form is a way in which files hold the values of a type: Code is the byte that it begins with.
+// Form is one RDB serialization format of a type. Code is the type byte that introduces a value in that format.
 type Form struct {
 	Code byte
-	// Redis says that Code has this meaning in the versions that Redis alone writes, and only there.
+	// Redis says that Code denotes this form only in the RDB versions that only Redis writes.
 	Redis bool
-	// Module tells the forms apart whose Code is ModuleCode.
+	// Module distinguishes the forms whose Code is ModuleCode.
 	Module ModuleID
-	// Write writes a value; nil where the form is only read.
+	// Write serializes a value. It is nil for a form that is only read.
 	Write func(w PartWriter, v Value)
-	// Read reads a value, element by element, whose slices are good for as long as somebody holds them.
+	// Read parses a value and passes each element to add. The elements' slices stay valid as long as they are referenced.
 	Read func(r PartReader, add func(Element) error) error
-	// Flat says that each element that Read gives is made only of what it has read since the one before.
+	// Flat says that each element from Read refers only to bytes read since the previous element.
 	Flat bool
-	// Head and Part write a value that comes in pieces: what stands before the elements, and each that Cuts emit.
-	// Only a Piecewise kind has them.
+	// Head and Part serialize a value that a cut emits in pieces: Head writes what precedes the elements, and Part writes
+	// each element that Cuts emits. Only the forms of a Piecewise kind have them.
 	Head func(w PartWriter, v Value)
 	Part func(w PartWriter, e *Element)
-	// Extra returns what a value has beyond the form, or nil. A snapshot keeps that where other programs pass over it, and
-	// a payload loses it. ReadExtra makes elements of it, which follow those of Read. Only streams have the two.
+	// Extra returns the data of a value that the form cannot hold, or nil. A snapshot stores it where other programs skip
+	// it; a DUMP payload omits it. ReadExtra parses that data into elements, which follow those of Read. Only streams set
+	// the two.
 	Extra     func(v Value) []byte
 	ReadExtra func(r PartReader, extra []byte, add func(Element) error) error
 }
 
-// PartWriter takes the parts of a value.
+// PartWriter writes the RDB primitives, such as lengths and strings, of which a serialized value consists.
 type PartWriter interface {
 	Count(n int)     // a length
-	Number(n uint64) // any number, in the form of a length
-	Text(p []byte)   // a string, which becomes whatever is shortest
-	Raw(p []byte)    // bytes as they are
-	Word(n uint64)   // eight bytes, the lowest first
-	// Listpack is Text of the listpack that a run of so many elements makes.
+	Number(n uint64) // any number, encoded like a length
+	Text(p []byte)   // a string, in its shortest encoding
+	Raw(p []byte)    // bytes, unencoded
+	Word(n uint64)   // eight bytes, little-endian
+	// Listpack wraps run, which holds count packed elements, in a listpack and writes that as Text does.
 	Listpack(run []byte, count int)
 }
 
-// PartReader gives the parts of a value back.
+// PartReader reads the RDB primitives that a PartWriter writes.
 type PartReader interface {
 	Count() (int, error)
 	Number() (uint64, error)
 	Text() ([]byte, error)
 	Raw(n int) ([]byte, error)
-	Corrupt(reason string) error // is the error for what cannot be
+	// Corrupt returns the error to report for invalid data.
+	Corrupt(reason string) error
 }
 
 // kindsMax is how many types the header of an entry can tell apart.
@@ -196,21 +211,22 @@ const kindsMax = 16
 
 // Kinds is a table of kinds by type and by form.
 type Kinds struct {
-	byType    [kindsMax]Kind
-	timed     Timed // nil if there is none
+	byType [kindsMax]Kind
+	// timed is the kind whose elements can have deadlines, or nil.
+	timed     Timed
 	timedType Type
 	byForm    [1 << 8]formOf
 	byRedis   [1 << 8]formOf
 	modules   []formOf
 }
 
-// formOf is a form with its kind.
+// formOf pairs a Form with the Kind that it belongs to.
 type formOf struct {
 	kind Kind
 	form Form
 }
 
-// NewKinds makes a table.
+// NewKinds builds the table for the kinds in list. It fails if two of them share a type or a form's code.
 func NewKinds(list []Kind) (k Kinds, err error) {
 	k.byType[Opaque] = opaqueKind{}
 	for _, kind := range list {
@@ -244,7 +260,7 @@ func (k *Kinds) slot(code byte, redis bool) *formOf {
 	return &k.byForm[code]
 }
 
-// ByForm finds the kind, and its form, whose files begin a value with a byte; redis is Form.Redis.
+// ByForm returns the kind and form for the RDB type byte code; redis is matched against Form.Redis.
 func (k *Kinds) ByForm(code byte, redis bool) (Kind, Form, bool) {
 	f := k.slot(code, redis)
 	return f.kind, f.form, f.kind != nil
@@ -260,7 +276,7 @@ func (k *Kinds) ByModule(id ModuleID) (Kind, Form, bool) {
 	return nil, Form{}, false
 }
 
-// ModuleKind returns the kind that has a form with the name of an id, whatever the version, or nil.
+// ModuleKind returns the kind that has a form with the same type name as id, whatever the version, or nil.
 func (k *Kinds) ModuleKind(id ModuleID) Kind {
 	for _, f := range k.modules {
 		if f.form.Module.SameType(id) {
@@ -276,10 +292,10 @@ func (k *Kinds) Of(t Type) Kind { return k.byType[t] }
 // Kinds returns the kinds of values that the store can hold, beside strings.
 func (s *Store) Kinds() *Kinds { return &s.kinds }
 
-// Kind returns the kind of a value that is no string.
+// Kind returns the kind of a non-string value.
 func (e Entry) Kind() Kind { return e.s.kinds.byType[e.Type()] }
 
-// Value returns the value of an entry whose type has a kind.
+// Value returns the value of a non-string entry.
 func (e Entry) Value() Value {
 	h := e.header()
 	v := Value{traits: &e.s.env.uncut[h.encoding()]}
@@ -297,7 +313,8 @@ func (e Entry) Value() Value {
 	return v
 }
 
-// noded is a Kind whose Add also takes nodes of many elements, which WalkNodes emits as Walk does elements.
+// noded is a Kind that can be copied node by node: WalkNodes is like Walk, but emits whole nodes of many elements,
+// which Add accepts.
 type noded interface {
 	WalkNodes(v Value, at uint64, n int, each func(Element)) (next uint64)
 }
@@ -310,7 +327,7 @@ func (e Entry) WalkToCopy(at uint64, n int, each func(Element)) (next uint64) {
 	return e.Kind().Walk(e.Value(), at, n, each)
 }
 
-// Elements returns how many elements a value has; a string is one.
+// Elements returns how many elements the value has; a string counts as one.
 func (e Entry) Elements() int {
 	h := e.header()
 	if h.typ() == String {

@@ -7,7 +7,7 @@ import (
 	"valkey/store/kindtest"
 )
 
-// TestTwoKindsOfAType refuses what would make one kind hide another.
+// TestTwoKindsOfAType checks that NewKinds rejects kinds that conflict with each other.
 func TestTwoKindsOfAType(t *testing.T) {
 	toy := kindtest.Toy{}
 	k, err := store.NewKinds([]store.Kind{toy})

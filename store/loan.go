@@ -2,20 +2,21 @@ package store
 
 import "valkey/store/mem"
 
-// A loan is memory of the arena that a request is received into, so that its long argument can become a string without
-// being copied. It is a pinned value that no entry has: it does not count as used, and Unpin frees it. If a command
-// stores the argument, the entry takes the memory over, and the pin keeps the request intact until it has been run.
+// A loan is arena memory into which a request is received, so that its long argument can become a string value without
+// being copied. It is implemented as a pinned value that belongs to no entry: it does not count as used, and Unpin
+// frees it. If a command stores the argument, the entry takes over the memory, and the pin keeps the request intact
+// until it has run.
 
 const (
-	// LoanMin is the shortest argument that is worth a loan.
+	// LoanMin is the length in bytes of the shortest argument for which Borrow lends memory.
 	LoanMin = 512 << 10
-	// loanTail is the least room behind the argument, for the rest of the request.
+	// loanTail is the minimum space after the argument, for the rest of the request.
 	loanTail = 1 << 10
 )
 
-// Borrow lends memory for a request whose argument of n bytes begins behind head bytes. The Pinned's Bytes are the
-// borrower's to write to until the request is run; Unpin ends the loan. It returns nil if the argument is too short,
-// the head too long or memory scarce.
+// Borrow lends a buffer for a request in which an argument of n bytes follows head bytes. The caller may write to the
+// Pinned's Bytes until the request runs; Unpin ends the loan. Borrow returns nil if the argument is too short, the head
+// too long or memory scarce.
 func (s *Store) Borrow(head, n int) *Pinned {
 	if n < LoanMin || head > mem.LeadBytes || n > s.arena.Reserved()/2-s.freedPins || !s.Ensure(n, SpareForWrites) {
 		return nil
@@ -32,12 +33,12 @@ func (s *Store) Borrow(head, n int) *Pinned {
 	return loan
 }
 
-// Lent reports whether text is the argument of a loan, which no entry has taken yet.
+// Lent reports whether text is the long argument of a loan (see Borrow) that no entry has taken over yet.
 func (s *Store) Lent(text []byte) bool {
 	return len(text) >= LoanMin && s.pins[s.arena.RefOf(text)].lent
 }
 
-// adopt makes a value of such an argument.
+// adopt turns text, for which Lent is true, into an outer value without copying it.
 func (s *Store) adopt(text []byte) outer {
 	ref := s.arena.RefOf(text)
 	p := s.pins[ref]
@@ -47,15 +48,15 @@ func (s *Store) adopt(text []byte) outer {
 	return outer{ref: ref, len: len(text), cap: p.cap}
 }
 
-// Lease is memory of the arena that holds something other than data, and does not count as used.
+// Lease is arena memory that holds something other than data, such as part of a reply. It does not count as used.
 type Lease struct {
 	s     *Store
 	ref   mem.Ref
 	bytes int
 }
 
-// Lease takes n bytes, and reports false if memory is scarce. Before it takes pages that are not resident it asks
-// mayGrow. It changes no entry, so it may be called in the middle of a command.
+// Lease allocates n bytes, or returns false if memory is scarce. If it needs pages that are not resident, it first asks
+// mayGrow for permission. It changes no entry, so it may be called in the middle of a command.
 func (s *Store) Lease(n int, mayGrow func(n int) bool) (Lease, bool) {
 	if !s.arena.HasResident(n) && (!mayGrow(n) || !s.arena.Ensure(n, SpareForChanges)) {
 		return Lease{}, false
@@ -70,7 +71,7 @@ func (s *Store) Leased() int { return s.leased }
 // Bytes returns the memory, which any goroutine may use until End.
 func (l Lease) Bytes() []byte { return l.s.arena.Bytes(l.ref, l.bytes) }
 
-// End frees it.
+// End frees the leased memory.
 func (l Lease) End() {
 	l.s.leased -= mem.Cap(l.bytes)
 	l.s.arena.Free(l.ref, l.bytes)

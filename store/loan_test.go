@@ -22,7 +22,7 @@ func receive(t *testing.T, s *Store) (loan *Pinned, request, arg []byte) {
 func TestLoanBecomesAValueWithoutACopy(t *testing.T) {
 	s := newStore(t, 1)
 	db, key := s.DB(0), []byte("k")
-	for range 2 { // a new key, then one whose memory would suit
+	for range 2 { // The first pass creates the key; the second overwrites a value whose allocation would fit.
 		before := s.Used()
 		loan, _, arg := receive(t, s)
 		want := bytes.Clone(arg)

@@ -5,21 +5,28 @@ import (
 	"valkey/store/mem"
 )
 
-// Memory is where the store's memory goes, in bytes. Leases are left out: their holders count them.
+// Memory is a breakdown of the store's memory, in bytes. Leases are left out, because their holders count them.
 type Memory struct {
-	Used     int // handed out by the arena, without Kept: Index + Dataset
-	Kept     int // given up by commands, but held for a cut or a pin, or not yet reclaimed since
-	Index    int // hash tables, those of flushed databases included
-	Dataset  int // entries and values
-	Active   int // of pages that something lies in: what is unused in them is what Compact can win
-	Resident int // held from the system
-	Reserved int // address space: the most there can ever be
+	// Used is what the arena has allocated, excluding Kept. It equals Index + Dataset.
+	Used int
+	// Kept is data that commands have deleted but that a cut or a pin holds, or held and has yet to be freed.
+	Kept int
+	// Index is the size of the databases' hash tables, including flushed ones that are not freed yet.
+	Index int
+	// Dataset is the size of the entries and values.
+	Dataset int
+	// Active is the size of the pages that hold allocations. Compact can recover the unused space in them.
+	Active int
+	// Resident is the memory that the arena holds from the system.
+	Resident int
+	// Reserved is the arena's address space, the most that it can ever hold.
+	Reserved int
 }
 
-// Used returns the bytes in use, what maxmemory compares.
+// Used returns the bytes in use, the figure that is compared with maxmemory.
 func (s *Store) Used() int { return s.allocated() - s.kept }
 
-// allocated returns the bytes in use, less leases and those that wait for a pin to be freed.
+// allocated returns the arena's used bytes, less leases and values that only a pin keeps from being freed.
 func (s *Store) allocated() int { return s.arena.Used() - s.freedPins - s.leased }
 
 // Memory returns where the memory goes.
@@ -40,16 +47,16 @@ func (s *Store) Memory() Memory {
 	return m
 }
 
-// Overhead returns the bytes that the database's two indexes take.
+// Overhead returns the sizes in bytes of the database's index of all keys and its index of keys with a deadline.
 func (db *DB) Overhead() (keys, volatile int) { return db.keys.Bytes(), db.volatile.Bytes() }
 
-// Stats returns the shape of the database's two indexes, for DEBUG HTSTATS; walk asks for what needs a walk through
-// them.
+// Stats describes the keys and volatile indexes for DEBUG HTSTATS. With walk, it includes the figures that require
+// visiting every bucket.
 func (db *DB) Stats(walk bool) (keys, volatile index.Stats) {
 	return db.keys.Stats(walk), db.volatile.Stats(walk)
 }
 
-// SlotBytes is what a key takes of the index of its database, however full that is.
+// SlotBytes is the index overhead attributed to one key, regardless of how full the index is.
 const SlotBytes = index.SlotBytes
 
 // MemoryUsage returns the bytes that the entry takes, key and value.
@@ -67,20 +74,20 @@ func (e Entry) allocated(h header) int {
 	return n
 }
 
-// AgeFreed ends a period: freed memory that was not needed again during the whole of it becomes Idle.
+// AgeFreed ends an aging period: freed memory that was not reused during the whole period becomes Idle.
 func (s *Store) AgeFreed() { s.arena.Age() }
 
 // Idle returns how many bytes Release can give back to the system.
 func (s *Store) Idle() int { return s.arena.Idle() }
 
-// Release gives idle memory back to the system, about so many bytes of it.
+// Release returns about the given number of bytes of idle memory to the system.
 func (s *Store) Release(bytes int) { s.arena.Release(bytes) }
 
 // Purge gives all freed memory back to the system, however long that takes.
 func (s *Store) Purge() { s.arena.Purge() }
 
-// PrefaultForLoad calls the arena's method of that name.
+// PrefaultForLoad faults in fresh memory ahead of a running load; see mem.Arena.PrefaultForLoad.
 func (s *Store) PrefaultForLoad() { s.arena.PrefaultForLoad() }
 
-// ReleasePrefaulted calls the arena's method of that name.
+// ReleasePrefaulted returns to the system the prefaulted memory that has not been used.
 func (s *Store) ReleasePrefaulted() { s.arena.ReleasePrefaulted() }

@@ -45,17 +45,21 @@ type machine struct {
 	t     testing.TB
 	s     *Store
 	aside *Aside
-	model [2 * modelDatabases]map[string]record // of the live databases, then of those aside
+	// model holds the expected contents of the live databases, followed by those of the Aside.
+	model [2 * modelDatabases]map[string]record
 	cuts  []*sighting
 	pins  []*held
 	input []byte
-	keys  int      // how many different keys there are
-	tags  []string // hash tags, one of which each key has; none for a store without slots
+	// keys is how many distinct keys the operations use.
+	keys int
+	// tags are the hash tags that keys are given, one each. It is nil for a store without slots.
+	tags []string
 }
 
 func newMachine(t testing.TB, keys int, tags ...string) *machine {
 	t.Helper()
-	o := Options{Databases: modelDatabases, Slots: tags != nil, WholeBytes: -1} // so that cuts have no slack
+	// WholeBytes -1 leaves no slack, so relief starts at once.
+	o := Options{Databases: modelDatabases, Slots: tags != nil, WholeBytes: -1}
 	m := &machine{t: t, s: newStoreWith(t, o), keys: keys, tags: tags}
 	m.aside = m.s.Aside()
 	for i := range m.model {
@@ -64,7 +68,7 @@ func newMachine(t testing.TB, keys int, tags ...string) *machine {
 	return m
 }
 
-// db returns the database that model i is of.
+// db returns the database that corresponds to model[i].
 func (m *machine) db(i int) *DB {
 	if i < modelDatabases {
 		return m.s.DB(i)
@@ -72,7 +76,7 @@ func (m *machine) db(i int) *DB {
 	return m.aside.DB(i - modelDatabases)
 }
 
-// pick returns a database, one of the live ones mostly.
+// pick returns a random index into model, usually that of a live database.
 func (m *machine) pick() int {
 	if m.next(5) == 0 {
 		return modelDatabases + m.next(modelDatabases)
@@ -93,7 +97,7 @@ func (m *machine) next(n int) int {
 	return v % n
 }
 
-// key returns one of the keys; the last few are long, up to a size that has an allocation of its own.
+// key returns a random key. The last few keys are long, the longest enough to need a large allocation.
 func (m *machine) key() []byte {
 	n := m.next(m.keys)
 	key := []byte("key:" + strconv.Itoa(n))
@@ -248,11 +252,11 @@ func (m *machine) rekey(i int, key []byte, hash uint64, e Entry, old record) {
 	m.model[j][string(target)] = old
 }
 
-// rare is for what concerns whole databases.
+// rare occasionally runs an operation on a whole database.
 func (m *machine) rare(i int) {
 	j := m.next(modelDatabases)
 	if m.next(m.keys) > 100 {
-		return // large data sets are for growing and shrinking
+		return // Large data sets are mostly left alone, so that their tables grow and shrink.
 	}
 	switch m.next(14) {
 	case 0:
@@ -318,7 +322,7 @@ func (m *machine) compare(e Entry, key []byte, want record, had bool) {
 	}
 }
 
-// compareAll compares everything there is, and lets the store check itself.
+// compareAll compares the whole store with the model, and runs Store.Check.
 func (m *machine) compareAll() {
 	m.t.Helper()
 	if err := m.s.Check(); err != nil {
@@ -361,7 +365,7 @@ func (m *machine) compareAll() {
 	}
 }
 
-// finish empties the store and looks whether all memory has come back.
+// finish empties the store and checks that all memory has been freed.
 func (m *machine) finish() {
 	m.compareAll()
 	m.finishCuts()

@@ -12,7 +12,7 @@ const (
 	JSON  Type = 7
 	Bloom Type = 8
 
-	// ModuleType is the number that statistics and digests have for each of them.
+	// ModuleType is the type number that statistics and digests use for every module type.
 	ModuleType Type = 5
 	// Opaque is the type of all values of loaded libraries; see OpaqueType. Types does not yield it.
 	Opaque = ModuleType
@@ -38,13 +38,15 @@ func (t Type) Class() Type {
 	return t
 }
 
-// Tally is what INFO says about all values of a module's type. Their kind keeps it up to date. A deleted value counts
-// until it is freed.
+// Tally holds the totals that INFO reports for all values of a module's type. The type's kind keeps it up to date. A
+// deleted value counts until it is freed.
 type Tally struct {
-	Values, Bytes   int64
-	Parts           int64 // filters
+	Values, Bytes int64
+	// Parts counts the sub-filters of Bloom filters.
+	Parts           int64
 	Items, Capacity int64
-	Moved, Stayed   int64 // allocations that compaction has looked at
+	// Moved and Stayed count the allocations that compaction has moved and left in place.
+	Moved, Stayed int64
 }
 
 // Tally returns the tally of a type.
@@ -57,7 +59,7 @@ func (s *Store) Tally(t Type) Tally { return s.env.tallies[t] }
 // tag, then an end mark. Package rdb writes and reads the id and the end mark, and the kind's form the parts between.
 const ModuleCode = 7
 
-// ModuleID names a form of a module's type in files: nine letters of six bits each, and a version of ten.
+// ModuleID identifies a module's type and encoding version in files: nine 6-bit letters, then a 10-bit version.
 type ModuleID uint64
 
 const (
@@ -74,7 +76,7 @@ func NewModuleID(name string, version int) (id ModuleID) {
 	return id<<moduleVersionBits | ModuleID(version)
 }
 
-// ParseModuleID is NewModuleID that reports whether files can hold the name and the version.
+// ParseModuleID is NewModuleID with validation: it reports whether name and version form a valid id.
 func ParseModuleID(name string, version int) (ModuleID, bool) {
 	if len(name) != moduleNameLetters || strings.Trim(name, moduleLetters) != "" || version>>moduleVersionBits != 0 {
 		return 0, false

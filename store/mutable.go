@@ -9,18 +9,20 @@ import (
 )
 
 const (
-	// mutableEmbedMax is how long a value that is being written to piecemeal stays within its entry: up to here moving it
-	// is cheaper than a second allocation. Longer ones get one, with room to grow.
+	// mutableEmbedMax is the longest string that stays inside its entry when it is modified in place. Up to this size,
+	// moving the entry is cheaper than a second allocation. Longer strings get a separate allocation with spare capacity.
 	mutableEmbedMax = 64
 
-	// rootBytesMax is up to where a value that has shrunk returns into its entry: a reference and little more.
+	// rootBytesMax is the longest body that moves back into its entry when it shrinks. It fits the root of a big value: a
+	// reference and little more.
 	rootBytesMax = 16
 
-	doubleMax = 1 << 20 // values below double when they must grow, larger ones grow by an eighth
+	// doubleMax is the size below which a growing value doubles its capacity. Larger values grow by an eighth.
+	doubleMax = 1 << 20
 )
 
-// Mutable makes a string value n bytes long and returns bytes from..to of it, to be written: the others stay, new ones
-// are zero. Its encoding becomes Raw. Growing step by step costs, in all, time in proportion to the length.
+// Mutable resizes a string value to n bytes and returns bytes from..to of it for writing. Existing bytes are kept, and
+// new ones are zero. The encoding becomes Raw. Repeated growth takes amortized linear time.
 func (db *DB) Mutable(e Entry, n, from, to int) (Entry, []byte) {
 	invariant.Check(0 <= from && from <= to && to <= n, "store: %d..%d of %d bytes are to be written", from, to, n)
 	db.before(e)
@@ -30,8 +32,7 @@ func (db *DB) Mutable(e Entry, n, from, to int) (Entry, []byte) {
 	return e, b[from:to]
 }
 
-// Blank creates a key, which must not exist, for a string of n bytes. The caller has to write them all: what is in them
-// is whatever was there.
+// Blank creates key, which must not exist, with an uninitialized string of n bytes. The caller must write all of them.
 func (db *DB) Blank(key []byte, hash uint64, n int) (Entry, []byte) {
 	if n <= embedMax {
 		return db.Mutable(db.Insert(key, hash, nil, NoExpire), n, 0, n)
@@ -46,7 +47,8 @@ func (db *DB) Blank(key []byte, hash uint64, n int) (Entry, []byte) {
 	return e, db.s.arena.Bytes(o.ref, n)
 }
 
-// mutable gives a body a length and an encoding; embed is how long it may stay within the entry.
+// mutable resizes e's body to n bytes and sets its encoding. from..to is the range that the caller will write, and
+// embed is the longest body that stays inside the entry.
 func (db *DB) mutable(e Entry, enc Encoding, n, from, to, embed int) (Entry, []byte) {
 	h := e.header()
 	if h.encoding() == Int {
@@ -56,10 +58,10 @@ func (db *DB) mutable(e Entry, enc Encoding, n, from, to, embed int) (Entry, []b
 	}
 	if h.has(flagOuter) {
 		o := e.outer(h)
-		if n <= rootBytesMax && n < o.len { // a kind has put the value elsewhere
+		if n <= rootBytesMax && n < o.len { // The kind has moved the elements out of the body, leaving only a root.
 			return db.embed(e, h, enc, n)
 		}
-		if n > o.len { // what is behind the old end is cleared: a value that was longer may be pinned there
+		if n > o.len { // Clearing the new bytes is a write too: a pin from when the value was longer may still cover them.
 			from, to = min(from, o.len), n
 		}
 		switch {
@@ -88,7 +90,8 @@ func (db *DB) embed(e Entry, h header, enc Encoding, n int) (Entry, []byte) {
 	return e, b
 }
 
-// reshape brings an int or embedded value into the form that suits a body of n bytes.
+// reshape resizes an int or embedded value, whose bytes are old, to n bytes, reallocating the entry or moving the body
+// out of it as needed.
 func (db *DB) reshape(e Entry, h header, enc Encoding, old []byte, n, embed int) (Entry, []byte) {
 	old = old[:min(n, len(old))]
 	start := int(h.keyUnits())*8 + e.keyLen(h)
@@ -124,7 +127,7 @@ func (db *DB) reshape(e Entry, h header, enc Encoding, old []byte, n, embed int)
 	return fresh, b
 }
 
-// roomFor returns how much room a value gets that has to grow to n bytes.
+// roomFor returns the capacity to allocate for a value that has to grow to n bytes.
 func roomFor(n int) int {
 	if n < doubleMax {
 		return 2 * n
@@ -132,7 +135,7 @@ func roomFor(n int) int {
 	return n + n/8
 }
 
-// replace moves an outer value to a place of that many bytes.
+// replace moves an outer value to a new allocation with a capacity of at least room bytes.
 func (s *Store) replace(o outer, room int) outer {
 	fresh := s.newOuter(s.arena.Bytes(o.ref, o.len), room)
 	s.freeOuter(o)

@@ -8,50 +8,50 @@ import (
 	"strings"
 )
 
-// OpaqueType is a type of a loaded library. Its values lie in the library's memory, and only it can read them. The
-// store calls its methods one at a time, and none of them may write to the store.
+// OpaqueType is a data type defined by a loaded library (a C module). Its values lie in the library's memory, and only
+// the library can read them. The store calls its methods one at a time, and none of them may write to the store.
 type OpaqueType interface {
-	// ID is its name, and the encoding version that it saves.
+	// ID returns the type's name and the encoding version that it saves.
 	ID() ModuleID
 	// Save writes the parts of a value.
 	Save(w ModuleWriter, at KeyRef, p Pointer) error
-	// Load makes a value of the parts that an encoding version has saved.
+	// Load builds a value from the parts that were saved with the given encoding version.
 	Load(r *ModuleReader, at KeyRef, version int) (Pointer, error)
-	// Rewrite returns commands that make the value, or none if it cannot.
+	// Rewrite returns commands that recreate the value, for an AOF rewrite, or none if it cannot.
 	Rewrite(at KeyRef, p Pointer) [][][]byte
-	// Copy makes a second value.
+	// Copy duplicates the value of key from for key to.
 	Copy(from, to KeyRef, p Pointer) (Pointer, error)
-	// Unlink is told that a value leaves its key, unless a whole database is flushed.
+	// Unlink is called when a value is about to be removed from its key, except in a flush of a whole database.
 	Unlink(at KeyRef, p Pointer)
-	// FreeEffort is about how many allocations Free releases; 0 is very many.
+	// FreeEffort returns about how many allocations Free would release; 0 means very many.
 	FreeEffort(at KeyRef, p Pointer) uint64
 	Free(p Pointer)
-	// MemoryUsage estimates the bytes of a value from so many of its elements.
+	// MemoryUsage estimates the bytes of a value by sampling up to samples of its elements.
 	MemoryUsage(at KeyRef, p Pointer, samples int) int
 	// Digest mixes a value into a digest.
 	Digest(at KeyRef, p Pointer, d *Digest)
 
-	// SaveAux writes the library's own data, and reports whether there is any.
+	// SaveAux writes the library's auxiliary data, which belongs to no key, and reports whether there is any.
 	SaveAux(w ModuleWriter, when AuxSection) bool
-	// LoadAux reads that.
+	// LoadAux reads the data that SaveAux wrote.
 	LoadAux(r *ModuleReader, when AuxSection, version int) error
 	// LoadsBeside reports whether the library can load a second data set while the first one serves.
 	LoadsBeside() bool
 }
 
-// Pointer is a value as its library knows it.
+// Pointer is a library's handle to one of its values.
 type Pointer uintptr
 
-// KeyRef is where a value is.
+// KeyRef identifies a key by its database number and name.
 type KeyRef struct {
 	DB  int
 	Key []byte
 }
 
-// AuxSection is where a file has a library's own data. The numbers are the file's.
+// AuxSection says where in an RDB file a library's auxiliary data lies. The numbers are those of the file format.
 type AuxSection int
 
-// The places.
+// The sections for auxiliary data.
 const (
 	BeforeKeys AuxSection = 1
 	AfterKeys  AuxSection = 2
@@ -63,7 +63,7 @@ type OpaqueValue struct {
 	Pointer Pointer
 }
 
-// The body of such a value.
+// Byte offsets in the body of an Opaque value.
 const (
 	opaquePointer   = 0  // 8 bytes
 	opaqueNumber    = 8  // 2 bytes: the index of its type in opaqueTypes.all
@@ -71,12 +71,12 @@ const (
 	opaqueBodyBytes = 11
 )
 
-// The states of such a value.
+// The states of an Opaque value, stored at offset opaqueState.
 const (
 	opaqueLive    = iota
 	opaqueCostly  // deleted, and left to Reclaim
-	opaqueLarge   // deleted, and left to the worker
-	opaqueRetired // freed ahead of its entry
+	opaqueLarge   // deleted, and left to the OpaqueWorker
+	opaqueRetired // already freed or handed over, although its entry still exists
 )
 
 // OpaqueTypesMax is how many types libraries can add.
@@ -84,12 +84,16 @@ const OpaqueTypesMax = 1 << 16
 
 // opaqueTypes are the types that libraries have added.
 type opaqueTypes struct {
-	all    []OpaqueType // nil where one was removed
-	counts []int        // of the values of each that are not freed yet
-	values int          // their sum
+	// all is indexed by the type number in a value's body. A removed type leaves nil.
+	all []OpaqueType
+	// counts holds, for each type in all, the number of values not freed yet.
+	counts []int
+	// values is the sum of counts.
+	values int
 
-	worker       OpaqueWorker
-	maySaveAside bool // See WithSavesAside.
+	worker OpaqueWorker
+	// maySaveAside is set during WithSavesAside if there is a worker.
+	maySaveAside bool
 }
 
 // AddOpaqueType lets the store hold values of a type. Its name must be new.
@@ -107,7 +111,7 @@ func (s *Store) AddOpaqueType(t OpaqueType) error {
 	return nil
 }
 
-// RemoveOpaqueType takes a type back, and reports whether it could: not while it has values.
+// RemoveOpaqueType unregisters t. It returns false, and does nothing, while values of t exist.
 func (s *Store) RemoveOpaqueType(t OpaqueType) bool {
 	o := &s.env.opaque
 	n := slices.Index(o.all, t)
@@ -126,7 +130,7 @@ func (s *Store) OpaqueTypes(yield func(OpaqueType) bool) {
 	}
 }
 
-// OpaqueType returns the type that has the name of an id, whatever the version, or nil.
+// OpaqueType returns the type with the same name as id, whatever the version, or nil.
 func (s *Store) OpaqueType(id ModuleID) OpaqueType {
 	for t := range s.OpaqueTypes {
 		if t.ID().SameType(id) {
@@ -152,7 +156,7 @@ func (db *DB) InsertOpaque(key []byte, hash uint64, v OpaqueValue, at int64) Ent
 	return ed.End()
 }
 
-// ReplaceOpaque gives an entry of a library another value. The old one is the caller's from now on.
+// ReplaceOpaque replaces the value of an Opaque entry with v. The caller takes ownership of the old value.
 func (db *DB) ReplaceOpaque(e Entry, v OpaqueValue) (old OpaqueValue) {
 	db.before(e)
 	old = db.s.env.opaque.take(e.Value().Body)
@@ -160,8 +164,8 @@ func (db *DB) ReplaceOpaque(e Entry, v OpaqueValue) (old OpaqueValue) {
 	return old
 }
 
-// OpenOpaque returns an entry's value to a library that may change it, even if it has only asked to read. The running
-// cuts get the value first.
+// OpenOpaque returns an entry's value for use by its library. A library may change a value even if it has only asked to
+// read it, so the value is first preserved for the running cuts.
 func (db *DB) OpenOpaque(e Entry) OpaqueValue {
 	if db.s.marks != 0 && !db.s.saving {
 		db.s.preserve(db.table, e)
@@ -169,19 +173,19 @@ func (db *DB) OpenOpaque(e Entry) OpaqueValue {
 	return e.Opaque()
 }
 
-// Saving reports whether a cut's owner is looking at an entry, so that nothing may be written.
+// Saving reports whether a cut's save callback is running, during which the store must not be written to.
 func (s *Store) Saving() bool { return s.saving }
 
-// PreserveOpaque gives the running cuts every value of a library in the database that they lack. It comes before a
-// flush or a swap, at which a library may drop or move what its values refer to.
+// PreserveOpaque emits to the running cuts every Opaque value of the database that they have not saved yet. Call it
+// before a flush or a swap, at which a library may drop or move what its values refer to.
 func (db *DB) PreserveOpaque() {
 	if db.s.HasOpaque() && db.s.wanted(db.table) {
 		db.s.eachOpaque(db.table, func(e Entry) { db.s.preserve(db.table, e) })
 	}
 }
 
-// retireOpaque frees the values of libraries in a table that stays only for cuts, once those have them: their memory
-// could not be told from that in use, and would cost other keys.
+// retireOpaque emits and then frees the Opaque values of a flushed table that is kept only for cuts. Their memory
+// cannot be told apart from memory in use, so keeping them would cause other keys to be evicted.
 func (s *Store) retireOpaque(t *table) {
 	s.eachOpaque(t, func(e Entry) {
 		s.preserve(t, e)
@@ -197,10 +201,10 @@ func (s *Store) eachOpaque(t *table, f func(Entry)) {
 	}
 }
 
-// unlinkOpaque tells a library that an entry is about to leave its key. With mayPutOff, a costly value is
-// then left to Reclaim or to the worker.
+// unlinkOpaque tells the library that e's value is about to be removed from its key. With mayPutOff, a value that is
+// slow to free is marked to be left to Reclaim or to the worker.
 func (db *DB) unlinkOpaque(e Entry, mayPutOff bool) {
-	if db.s.dbs[db.id] != db { // no client has seen the key
+	if db.s.dbs[db.id] != db { // The database is not a live one, so no client has seen the key.
 		return
 	}
 	v, at := db.OpenOpaque(e), KeyRef{db.id, e.Key()}
@@ -217,7 +221,8 @@ func (db *DB) unlinkOpaque(e Entry, mayPutOff bool) {
 	}
 }
 
-// unlinkOpaqueOf does so for the keys of a slot that is about to be flushed: no event tells libraries of that.
+// unlinkOpaqueOf calls unlinkOpaque for the Opaque keys of a slot that is about to be flushed, because no flush event
+// tells libraries about a slot.
 func (db *DB) unlinkOpaqueOf(slot int) {
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
 		cursor = db.ScanSlot(slot, cursor, func(e Entry) {
@@ -231,7 +236,7 @@ func (db *DB) unlinkOpaqueOf(slot int) {
 // Opaque returns the value of an entry of the type Opaque, to be read.
 func (e Entry) Opaque() OpaqueValue { return e.s.env.opaque.get(e.Value().Body) }
 
-// KeyRef returns where an entry is. Its database is -1 if it is in none that clients see.
+// KeyRef returns the entry's database number and key. The number is -1 if the entry is in no live database.
 func (e Entry) KeyRef() KeyRef {
 	key := e.Key()
 	hash := e.s.Hash(key)
@@ -278,7 +283,7 @@ func (o *opaqueTypes) free(body []byte) {
 	v.Type.Free(v.Pointer)
 }
 
-// OpaqueTypeNamed returns the type of a library that has a name in upper or lower case, or nil.
+// OpaqueTypeNamed returns the library type with the given name, compared case-insensitively, or nil.
 func (s *Store) OpaqueTypeNamed(name string) OpaqueType {
 	for t := range s.OpaqueTypes {
 		if strings.EqualFold(t.ID().Name(), name) {

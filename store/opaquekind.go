@@ -5,9 +5,9 @@ import (
 	"fmt"
 )
 
-// opaqueKind is the Kind of all values of loaded libraries: one element that refers to nothing in the arena. A library
-// is told a value's key, which a Kind does not know. So whatever saves, loads, copies or digests such a value asks its
-// OpaqueType instead.
+// opaqueKind is the Kind of all values of loaded libraries. Such a value counts as one element and refers to nothing in
+// the arena. A library's callbacks need the value's key, which a Kind does not know, so code that saves, loads, copies
+// or digests such a value calls its OpaqueType instead.
 type opaqueKind struct{}
 
 const needsKey = "BUG: the value of a library is used without its key"
@@ -26,7 +26,8 @@ func (opaqueKind) DropsEmpty() bool { return false }
 // Outside implements Kind.
 func (opaqueKind) Outside(Value) int { return 0 }
 
-// Free implements Kind. A library frees a value in one step, so a costly one is put off or passed on.
+// Free implements Kind. A library frees a value in one call, so a costly value is deferred to Reclaim or handed to the
+// worker.
 func (opaqueKind) Free(v Value, _ int) (more bool) {
 	switch v.Body[opaqueState] {
 	case opaqueCostly:
@@ -34,7 +35,7 @@ func (opaqueKind) Free(v Value, _ int) (more bool) {
 		return true
 	case opaqueLarge:
 		v.opaque.worker.Free(v.opaque.take(v.Body))
-		return true // It counts as freed lazily.
+		return true // Reporting more makes the value count as lazily freed.
 	case opaqueLive:
 		v.opaque.free(v.Body)
 	}
@@ -55,7 +56,7 @@ func (opaqueKind) Check(v Value) error {
 	return nil
 }
 
-// Forms implements Kind. Those of libraries come and go.
+// Forms implements Kind. It returns none, because libraries add and remove their types at run time.
 func (opaqueKind) Forms() []Form { return nil }
 
 // Form implements Kind.

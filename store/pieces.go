@@ -8,35 +8,38 @@ import (
 	"valkey/store/mem"
 )
 
-// wholeBytes is how much memory a value refers to at most if a cut emits it whole: what is copied in some 20 µs.
+// wholeBytes is the size of the largest value that a cut emits in one step. Copying that much takes about 20 µs.
 const wholeBytes = 64 << 10
 
 // streamBytes is about how much of a value is emitted at a time, however long its elements are.
 const streamBytes = 256 << 10
 
-// Piecewise is what a Kind may be, too: a cut takes its large values element by element, beside writes to them. Without
-// it a value is emitted whole, however long that takes.
+// Piecewise is a Kind whose large values a cut can emit element by element, interleaved with writes to them. Values of
+// other kinds are emitted whole, however long that takes.
 type Piecewise interface {
 	Kind
-	// Follow returns what follows cuts through a value; from then on it is Value.Cuts, and whoever changes the value
-	// tells it first. save takes an element for a cut. Nil has the value emitted whole.
+	// Follow returns a tracker for cuts through v, or nil if v must be emitted whole. The tracker becomes Value.Cuts, and
+	// code that changes the value must notify it first. The tracker calls save to emit an element to a cut.
 	Follow(v Value, save func(cut int, e *Element)) Cuts
 }
 
-// Cuts follow the cuts that go through one value. They emit each element that there was at a cut's beginning, as
-// it was: as the walk comes to it, or before a change. The cuts of packages ptable, tree and spine need Walk alone.
+// Cuts tracks the cuts that are walking one value. For each cut it emits every element as it was when the cut began,
+// either when the walk reaches the element or just before it changes. The cut trackers of packages ptable, tree and
+// spine have all these methods but Walk.
 type Cuts interface {
-	// Begin begins a cut, one of CutsMax.
+	// Begin starts the cut with the given number, which is below CutsMax.
 	Begin(cut int)
-	// Running reports whether a cut has more to walk. A value that becomes small emits the rest and ends them all.
+	// Running reports whether the cut has more to walk. A value that converts to a small encoding emits its remaining
+	// elements and ends all its cuts.
 	Running(cut int) bool
-	// Walk takes a cut that is running about so many elements further, and reports whether there is more.
+	// Walk advances a running cut by about n elements, and reports whether there is more.
 	Walk(v Value, cut, n int) (more bool)
-	// Abort stops the output; the walk continues to clear what marks there are.
+	// Abort stops emitting for the cut; Walk must still be called to clear the cut's marks.
 	Abort(cut int)
 }
 
-// Finish emits all that cuts have yet to take of a value, however long that takes: it is about to be taken apart.
+// Finish emits all elements of v that running cuts still need, however long that takes. Call it before dismantling the
+// value's structure.
 func (v *Value) Finish() {
 	if v.Cuts == nil {
 		return
@@ -48,25 +51,34 @@ func (v *Value) Finish() {
 	}
 }
 
-// Sink takes a value in pieces. It may not write to the store.
+// Sink receives the elements of a value that a cut emits in pieces. It must not write to the store.
 type Sink interface {
-	Element(e *Element) // good until it returns
+	// e is valid only until Element returns
+	Element(e *Element)
 	End()
 }
 
-// opened is a large value on its way through cuts.
+// opened is a large value that one or more cuts are emitting in pieces.
 type opened struct {
-	s      *Store
-	ref    mem.Ref // of its entry
-	cuts   Cuts
-	traits traitsTable // with those cuts
+	s *Store
+	// ref is the address of the value's entry.
+	ref  mem.Ref
+	cuts Cuts
+	// traits are the value's traits for each encoding, with Cuts set to cuts.
+	traits traitsTable
 	sinks  [CutsMax]Sink
-	parts  []mem.Ref // entries of what Edit.Drop has taken out of the value
-	using  uint8     // a bit for each cut that is not through with it
-	wrote  bool      // to the entry or its value, since it was opened
-	gone   bool      // no table has it any more: the last cut leaves it to Reclaim
-	copied int       // see Copying
-	listed bool      // in relief.values
+	// parts are keyless entries that keep, for the cuts, the parts that Edit.Drop has removed from the value.
+	parts []mem.Ref
+	// using has a bit for each cut that has not finished the value.
+	using uint8
+	// wrote says that the entry or its value has been written to since it was opened.
+	wrote bool
+	// gone says that the entry is in no table any more. It becomes garbage when the last cut has finished it.
+	gone bool
+	// copied is the last result of Copying.Copied, as counted in relief.copied.
+	copied int
+	// listed says that the value is in relief.values.
+	listed bool
 }
 
 func (o *opened) save(cut int, e *Element) {
@@ -76,7 +88,7 @@ func (o *opened) save(cut int, e *Element) {
 	o.s.saving = false
 }
 
-// Huge reports whether a value is so large that cuts take it in pieces, and has a structure that they can follow.
+// Huge reports whether the value is large enough for cuts to emit it in pieces, and has a structure that allows it.
 func (e Entry) Huge() bool {
 	h := e.header()
 	if h.typ() == String {
@@ -86,7 +98,7 @@ func (e Entry) Huge() bool {
 	return ok && k.Outside(e.Value()) > e.s.wholeBytes && k.Follow(e.Value(), nil) != nil
 }
 
-// open begins to emit a value in pieces, if it is one that is worth it.
+// open begins to emit e's value in pieces. It returns false if the cut has no Pieces or the value is not Huge.
 func (c *Cut) open(db int, e Entry) bool {
 	if c.Pieces == nil || !e.Huge() {
 		return false
@@ -114,8 +126,8 @@ func (c *Cut) open(db int, e Entry) bool {
 // valueCutsMax is how many of CutsMax may be cuts of single values. The others are left for snapshots.
 const valueCutsMax = 2
 
-// CutValue begins a cut of a single value: sink gets its present elements, from Step and from writes that are about to
-// change them. It returns nil if the value cannot be taken in pieces, or if too many cuts are running.
+// CutValue begins a cut of a single value: sink gets its current elements, from Step and from writes that are about to
+// change them. It returns nil if the value cannot be emitted in pieces, or if too many cuts are running.
 func (s *Store) CutValue(e Entry, sink Sink) *Cut {
 	slot, single := bits.TrailingZeros8(^s.marks), 0
 	for m := s.marks; m != 0; m &= m - 1 {
@@ -141,7 +153,8 @@ func (c *Cut) Holds(e Entry) bool {
 	return len(c.values) > 0 && c.values[0].ref == e.ref && !c.values[0].wrote
 }
 
-// stream takes one of the cut's open values further.
+// stream advances the cut through the open value o by up to about the given number of elements, and releases o when it
+// is finished.
 func (c *Cut) stream(o *opened, elements int) {
 	e := Entry{c.s, o.ref}
 	elements = min(elements, 1+streamBytes*e.Elements()/e.MemoryUsage())
@@ -170,7 +183,7 @@ func (o *opened) kept() []mem.Ref {
 	return o.parts
 }
 
-// close lets go of a value that no cut needs any more.
+// close forgets an open value that no cut needs any more. Entries that were kept only for the cuts become garbage.
 func (s *Store) close(o *opened) {
 	delete(s.opened, o.ref)
 	o.using = 0
@@ -184,7 +197,8 @@ func (s *Store) close(o *opened) {
 	}
 }
 
-// leave keeps a value whose entry is in no table any more for the cuts that are not through with it, if there are any.
+// leave keeps e, which has been removed from t, allocated if cuts are still emitting its value. It reports whether it
+// did.
 func (s *Store) leave(t *table, e Entry, h header) bool {
 	o := s.opened[e.ref]
 	if o == nil {
@@ -198,13 +212,13 @@ func (s *Store) leave(t *table, e Entry, h header) bool {
 	return true
 }
 
-// moved frees an entry whose value another one has now.
+// moved frees the entry e, but not its value, which now belongs to the entry to.
 func (s *Store) moved(e Entry, h header, to Entry) {
 	s.reopen(e.ref, to.ref)
 	s.freeEntry(e, h)
 }
 
-// reopen follows a value, if it is open, to the new place of its entry.
+// reopen updates Store.opened after an entry has moved. It does nothing unless a cut is emitting the value in pieces.
 func (s *Store) reopen(from, to mem.Ref) {
 	if o := s.opened[from]; o != nil {
 		delete(s.opened, from)

@@ -7,28 +7,30 @@ import (
 	"valkey/store/mem"
 )
 
-// PinMin is the length from which on a string can be pinned; to copy a shorter one costs less than the care.
+// PinMin is the length of the shortest string that can be pinned. Copying a shorter one is cheaper than tracking a pin.
 const PinMin = 16 << 10
 
-// Pinned is a value whose bytes stay where they are until Unpin. The bytes may be read by any goroutine, everything
-// else is for the one that the store belongs to.
+// Pinned is a string value whose bytes are neither moved nor freed until Unpin. Any goroutine may read the bytes; all
+// else is restricted to the goroutine that owns the store.
 type Pinned struct {
 	ref      mem.Ref
 	text     []byte
 	changing Changing
-	orphaned func() // see WhenOrphaned
-	orphan   bool   // no entry has the value any more
+	// orphaned is the callback set by WhenOrphaned.
+	orphaned func()
+	// orphan says that no entry refers to the value any more.
+	orphan bool
 }
 
-// Changing hears that a write is about to change bytes from..to, counted from 0, of a value that was pinned with it.
-// The bytes are as they were until it returns; who reads in another goroutine has to be kept from them since.
+// Changing is a callback that announces a write to bytes from..to (zero-based) of a pinned value. The bytes keep their
+// old contents until it returns; it must ensure that other goroutines do not read them afterwards.
 type Changing func(p *Pinned, from, to int)
 
-// Bytes returns the value as it was when it was pinned, except for what Changing has heard of.
+// Bytes returns the value as it was when it was pinned, except for the ranges reported to Changing.
 func (p *Pinned) Bytes() []byte { return p.text }
 
-// WhenOrphaned has f called once no entry has the value, so that only pins keep it in memory: at once if that is so, or
-// else from within the write. f may not use the store.
+// WhenOrphaned registers f to be called once no entry refers to the value, so that only pins keep it in memory. f runs
+// at once if that is already so, and otherwise inside the write that orphans the value. f must not use the store.
 func (p *Pinned) WhenOrphaned(f func()) {
 	p.orphaned = f
 	if p.orphan {
@@ -40,15 +42,17 @@ func (p *Pinned) WhenOrphaned(f func()) {
 type pin struct {
 	cap     int
 	holders []*Pinned
-	freed   bool // no entry has it any more: the last Unpin frees it
-	lent    bool // no entry has had it yet: see Borrow
-	// abandoned says that it counts in Store.abandoned.
+	// freed says that no entry refers to the value, so the last Unpin frees it.
+	freed bool
+	// lent says that the memory is a loan that no entry has taken over yet; see Borrow.
+	lent bool
+	// abandoned says that the value is counted in Store.abandoned.
 	abandoned bool
 }
 
-// Pin keeps the bytes of a string value of PinMin or more where they are, whatever happens to the entry: the last Unpin
-// frees what no entry has any more. A write that would change some of them in place tells changing first; without one
-// it copies the whole value instead. Pin reports whether the value is one that can be pinned.
+// Pin keeps the bytes of a string of at least PinMin bytes in place, whatever happens to the entry; if the entry drops
+// the value, the last Unpin frees it. A write in place calls changing first or, if changing is nil, works on a copy of
+// the whole value. Pin returns false if the value cannot be pinned.
 func (s *Store) Pin(e Entry, changing Changing) (*Pinned, bool) {
 	if !pinnable(e) {
 		return nil, false
@@ -105,14 +109,14 @@ func (s *Store) Unpin(pinned *Pinned) {
 // PinnedBytes returns the bytes of all pinned values, each counted once.
 func (s *Store) PinnedBytes() int { return s.pinnedBytes }
 
-// Abandoned returns the bytes of the values that no entry has any more, and that were pinned without a Changing: for a
-// reply. Used leaves them out.
+// Abandoned returns the bytes of deleted or replaced values that were pinned without a Changing callback, as replies
+// pin them. Used leaves them out.
 func (s *Store) Abandoned() int { return s.abandoned }
 
 func (s *Store) pinned(o outer) bool { return len(s.pins) != 0 && len(s.pins[o.ref].holders) > 0 }
 
-// giveWay tells those who have pinned a value that bytes from..to of it change. It reports false if one of them wants
-// the value whole.
+// giveWay tells the holders of o's pins that bytes from..to are about to change. It returns false, and tells none, if
+// any holder has no Changing callback and so needs the value unchanged.
 func (s *Store) giveWay(o outer, from, to int) bool {
 	holders := s.pins[o.ref].holders
 	for _, p := range holders {
@@ -153,12 +157,13 @@ func (s *Store) freeOuter(o outer) {
 // Pin is Store.Pin.
 func (e Entry) Pin(changing Changing) (*Pinned, bool) { return e.s.Pin(e, changing) }
 
-// PinForLibrary pins a string of at least PinMin bytes for code in C, which sees later writes in place and may count
-// on a zero behind the last byte.
+// PinForLibrary pins a string of at least PinMin bytes for C code, which sees later in-place writes and may rely on a
+// zero byte after the value.
 func (db *DB) PinForLibrary(e Entry) *Pinned {
 	s, h := db.s, e.header()
 	o := e.outer(h)
-	readsBeyond := func(p *Pinned) bool { return len(p.text) > o.len } // The value has shrunk since.
+	// Such a pin predates a shrink, and covers the byte for the terminator.
+	readsBeyond := func(p *Pinned) bool { return len(p.text) > o.len }
 	if o.cap == o.len || slices.ContainsFunc(s.pins[o.ref].holders, readsBeyond) {
 		used := s.allocated()
 		o = s.replace(o, o.len+1)

@@ -6,11 +6,11 @@ import (
 	"valkey/internal/invariant"
 )
 
-// Every write to an entry passes this file while cuts are running. What changes an entry or takes it away
-// calls before; what puts one into a database calls stamp.
+// While cuts are running, every write to an entry goes through this file. Code that changes or removes an entry calls
+// DB.before; code that adds one to a database calls DB.stamp.
 //
-// An entry has a cut's mark if the cut's walk has yet to pass it and must not emit it then: it came after the
-// cut, or its old value was emitted already. Entries that the walk has passed, or will never see, have none.
+// An entry has a cut's mark if the cut's walk has yet to reach it and must skip it: either it was added after the cut
+// began, or its old value has already been emitted. Entries that the walk has passed, or will never see, have no mark.
 
 // before emits the entry's value to the cuts that need it. Headers read earlier are stale after it.
 func (db *DB) before(e Entry) {
@@ -38,7 +38,8 @@ func (s *Store) preserve(t *table, e Entry) {
 	}
 }
 
-// stamp gives an entry that is about to enter the database the marks that it needs there, and no others.
+// stamp sets the marks of an entry that is about to be added to the database, so that running cuts skip it. Any other
+// marks are cleared.
 func (db *DB) stamp(e Entry, hash uint64) {
 	db.s.wrote()
 	if db.s.marks == 0 {
@@ -63,17 +64,18 @@ func (s *Store) wrote() {
 	}
 }
 
-// Writes counts what was written to the data, in builds with invariants: whoever writes on behalf of commands can show
-// that every write has had what must follow it.
+// Writes returns the number of writes to the data; it counts only in builds with invariants. The engine uses it to
+// assert that every write has had its required follow-up.
 func (s *Store) Writes() uint64 { return s.writes }
 
-// Version differs after a write, an allocation, a pin or a lease. It counts writes only in builds with invariants.
+// Version is a fingerprint of the store that changes with a write, an allocation, a pin or a lease. It reflects writes
+// only in builds with invariants.
 type Version struct {
 	writes                 uint64
 	allocated, pins, lease int
 }
 
-// Version returns the present version.
+// Version returns the store's current Version.
 func (s *Store) Version() Version { return Version{s.writes, s.arena.Used(), len(s.pins), s.leased} }
 
 // unclean returns a cut that was aborted and has left marks, or nil.

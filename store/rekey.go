@@ -24,7 +24,7 @@ func (db *DB) setExpire(e Entry, at int64) Entry {
 		e.setDeadline(at)
 		return e
 	}
-	// The entry moves to get the room, with Valkey's own consequence for its encoding.
+	// The entry is reallocated to add a deadline field. As in Valkey, the extra bytes can turn embstr into raw.
 	key := e.Key()
 	if h.encoding() == Embstr {
 		h = h.withEncoding(textEncoding(h.shortValue(), len(key), true))
@@ -39,8 +39,8 @@ func (db *DB) setExpire(e Entry, at int64) Entry {
 // Persist takes the deadline away.
 func (db *DB) Persist(e Entry) Entry { return db.SetExpire(e, NoExpire) }
 
-// Move takes an entry of a database to another database (or the same) under a key that does not exist there, without
-// copying a big value. The deadline goes with it; its age starts anew. hash is that of the old key.
+// Move moves e to the database to, which may be db, under a key that does not exist there. A big value is not copied.
+// The deadline is kept, and the LRU/LFU age is reset. hash is the old key's hash.
 func (db *DB) Move(e Entry, hash uint64, to *DB, key []byte, newHash uint64) Entry {
 	if invariant.Enabled {
 		invariant.Check(!to.Find(key, newHash).Exists(), "store: move to %q, which exists", key)
@@ -61,7 +61,7 @@ func (db *DB) Move(e Entry, hash uint64, to *DB, key []byte, newHash uint64) Ent
 	return fresh
 }
 
-// move puts an entry that is in no database into one.
+// move links e, which is in no database, into the database to, reallocating the entry if the key differs.
 func (db *DB) move(e Entry, h header, to *DB, key []byte, newHash uint64, at int64) Entry {
 	if e.hasKey(key) {
 		e.setHeader(h.withAge(db.s.freshAge()))

@@ -7,74 +7,83 @@ import (
 	"valkey/store/mem"
 )
 
-// A cut holds what commands have given up ahead of its walk: flushed tables, large values that were deleted, and copies
-// of nodes that wait for their turn. Its owner may step it slowly or not at all. So writes that need more memory
-// meanwhile pay for relief: they have those things emitted out of turn, which frees them.
+// A cut keeps memory alive for data that commands have discarded ahead of its walk: flushed tables, deleted large
+// values, and copies of changed nodes that the walk has yet to emit. The cut's owner may step it slowly or not at all.
+// Relief bounds that memory: writes that make memory grow "pay" by emitting such data out of turn, which frees it.
 
 const (
-	// slackValues gives the slack in values of Options.WholeBytes: 1 MiB by default.
+	// slackValues is how far memory may grow before relief starts, in multiples of Options.WholeBytes: 1 MiB by default.
 	slackValues = 16
-	// reliefFactor is how many bytes are emitted for each byte of growth. A value is freed only at its end, so memory
-	// grows by one part in so many of it.
+	// reliefFactor is how many bytes are emitted for each byte of growth. A value is freed only once it is fully emitted,
+	// so memory grows by 1/reliefFactor of its size meanwhile.
 	reliefFactor = 16
-	// reliefElements is how many elements of a value are emitted between two looks at the memory.
+	// reliefElements is how many elements of a value are emitted between two checks of the memory level.
 	reliefElements = 64
-	// elementWork is what an element or an entry counts for beside its bytes.
+	// elementWork is the fixed cost, in bytes of debt, of emitting an element or entry, in addition to its size.
 	elementWork = 8
 )
 
-// relief is what cuts hold beside Store.kept, and what writes owe for both.
+// relief tracks the memory that cuts hold in addition to Store.kept, and how much writes must emit to release both.
 type relief struct {
-	values  []*opened // that hold something or did, in the order in which they began to
-	copied  int       // bytes of the heap that all open values have in copies
-	emitted int       // bytes of all elements that cuts have ever emitted
+	// values are the open values that hold memory for cuts, or did, in the order in which they began to.
+	values []*opened
+	// copied is the Go heap memory, in bytes, of the copies that all open values hold; see Copying.
+	copied int
+	// emitted is the total cost in bytes of all elements ever emitted from open values.
+	emitted int
 
-	ceiling int // while something is kept: the level above which writes pay
-	debt    int // bytes that have yet to be emitted
+	// ceiling is the Store.level above which writes pay for relief. It is valid while Store.kept is not zero.
+	ceiling int
+	// debt is how many bytes writes have yet to emit.
+	debt int
 
-	paidLevel, paidCopied int // level and copied after the last payment
+	// paidLevel and paidCopied are Store.level and copied after the last payRelief.
+	paidLevel, paidCopied int
 
 	pacers []Pacer
-	paced  int // the arena's active bytes after the pacers' last turn
+	// paced is the arena's active bytes after the pacers were last called.
+	paced int
 }
 
-// Copying is what Cuts are, too, if they keep copies of what changes until the walk comes to it.
+// Copying is implemented by Cuts that copy changed data and keep the copies until the walk reaches them.
 type Copying interface {
-	// Copied returns about how many bytes of the Go heap those take.
+	// Copied returns about how many bytes of the Go heap the copies use.
 	Copied() int
 }
 
-// Pacer is a holder of pins that has its say after each write.
+// Pacer is a holder of pins that is called after each write, so that it can limit the memory that its pins retain.
 type Pacer interface {
-	// Pace hears by how many bytes the arena has grown since the last call. It may unpin, and make the writer wait.
+	// Pace is told by how many bytes the arena has grown since the last call. It may unpin values, and may block the
+	// writer.
 	Pace(grown int)
 }
 
-// AddPacer has KeepPace call p until RemovePacer.
+// AddPacer makes KeepPace call p, until RemovePacer.
 func (s *Store) AddPacer(p Pacer) {
 	s.relief.pacers = append(s.relief.pacers, p)
 	s.relief.paced = s.arena.Active()
 }
 
-// RemovePacer ends that.
+// RemovePacer undoes AddPacer.
 func (s *Store) RemovePacer(p Pacer) {
 	s.relief.pacers = slices.DeleteFunc(s.relief.pacers, func(o Pacer) bool { return o == p })
 }
 
-// Copied returns how many bytes of the Go heap cuts hold in copies that wait for their turn.
+// Copied returns how many bytes of the Go heap cuts hold in copies of changed data that they have yet to emit.
 func (s *Store) Copied() int { return s.relief.copied }
 
 // holdsForCuts reports whether KeepPace has anything to do for cuts.
 func (s *Store) holdsForCuts() bool { return s.kept|s.relief.copied|len(s.relief.pacers) != 0 }
 
-// level counts pages rather than bytes, since what is freed in the order of hashes leaves holes that other sizes cannot
-// use. It leaves out what is freed by other means.
+// level is the memory figure whose growth triggers relief. It counts active pages instead of used bytes, because
+// freeing in hash order leaves holes that other sizes cannot use. It excludes pins, leases and garbage, which are freed
+// by other means.
 func (s *Store) level() int { return s.arena.Active() - s.freedPins - s.leased - s.garbage }
 
-// heldSlack is by how many bytes memory may grow for what cuts hold before writes pay.
+// heldSlack returns by how many bytes memory may grow, while cuts hold discarded data, before writes pay for relief.
 func (s *Store) heldSlack() int { return slackValues * s.wholeBytes }
 
-// keep notes that n bytes of the arena are from now on there only for cuts.
+// keep records that n bytes of the arena are from now on retained only for cuts.
 func (s *Store) keep(n int) {
 	if s.kept == 0 {
 		r := &s.relief
@@ -84,7 +93,7 @@ func (s *Store) keep(n int) {
 	s.kept += n
 }
 
-// recount brings the relief up to date after a value was changed, left its table, or was walked.
+// recount updates the relief accounting after the value was changed, removed from its table, or walked.
 func (o *opened) recount() {
 	r := &o.s.relief
 	if c, ok := o.cuts.(Copying); ok {
@@ -98,12 +107,12 @@ func (o *opened) recount() {
 	}
 }
 
-// holds reports whether finishing the value would free something.
+// holds reports whether emitting the rest of the value would free memory.
 func (o *opened) holds() bool {
 	return o.using != 0 && (o.gone || len(o.parts) > 0 || o.wrote && o.copied > 0)
 }
 
-// trimValues drops the first values of the list while they hold nothing.
+// trimValues removes the leading values of r.values that hold no memory.
 func (r *relief) trimValues() {
 	for len(r.values) > 0 && !r.values[0].holds() {
 		r.values[0].listed, r.values[0] = false, nil
@@ -132,7 +141,7 @@ func (s *Store) payRelief() {
 	r.paidLevel, r.paidCopied = s.level(), r.copied
 }
 
-// relieve takes one step, and returns how many bytes it counts for; 0 if none is needed.
+// relieve emits one batch of data that cuts hold, and returns its cost in bytes, or 0 if no relief is needed.
 func (s *Store) relieve() (work int) {
 	r, tooMuch := &s.relief, s.keepsTooMuch()
 	r.trimValues()
@@ -152,7 +161,8 @@ func (s *Store) relieve() (work int) {
 	return 0
 }
 
-// evacuate deletes some entries of a flushed table as a write would, so that the cuts get them now.
+// evacuate deletes some entries of s.flushed[i] as a write would, which emits them to the cuts and frees them. It
+// returns the cost in bytes.
 func (s *Store) evacuate(i int) (work int) {
 	g := &s.flushed[i]
 	if !s.wanted(g.table) {
@@ -173,7 +183,7 @@ func (s *Store) evacuate(i int) (work int) {
 	g.bytes += s.allocated() - used
 	s.kept -= bytes - g.bytes
 	s.reclaimed += uint64(len(refs))
-	if g.keys.Len() == 0 { // a walk finds nothing in it, with or without its buckets
+	if g.keys.Len() == 0 { // A cut finds nothing in an empty table, so the buckets can be freed now.
 		for s.freeFlushed(i, freeAtOnce) {
 			continue
 		}
@@ -181,7 +191,7 @@ func (s *Store) evacuate(i int) (work int) {
 	return work + elementWork
 }
 
-// pace gives the pacers their turn.
+// pace calls each Pacer with the arena's growth since the last call.
 func (s *Store) pace() {
 	r := &s.relief
 	grown := max(s.arena.Active()-r.paced, 0)

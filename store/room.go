@@ -6,31 +6,32 @@ import "errors"
 var ErrNoMemory = errors.New("out of memory: the system lets the process have no more " +
 	"(see its cgroup's limit, ulimit -d, ulimit -v and vm.overcommit_memory)")
 
-// How many bytes must remain when memory is ensured. They cover what an estimate leaves out, such as the growth of an
-// index.
+// The headroom, in bytes, that callers of Ensure ask for beyond their estimate. It covers what an estimate leaves out,
+// such as the growth of an index.
 const (
-	// SpareForWrites remains after a write that adds data.
+	// SpareForWrites is the headroom for a write that adds data.
 	SpareForWrites = 16 << 20
-	// SpareForChanges remains after any other, which may thus continue for a while when the former are refused.
+	// SpareForChanges is the headroom for other writes. It is smaller, so they still work for a while once writes that add
+	// data are refused.
 	SpareForChanges = 4 << 20
 )
 
-// Limited reports whether the system may refuse the store memory. An allocation that it refuses panics, so a write has
-// to call Ensure first then.
+// Limited reports whether the system may refuse the store memory. If so, a write must call Ensure first, because a
+// refused allocation panics.
 func (s *Store) Limited() bool { return s.arena.Limited() }
 
-// Ensure reports whether n bytes can be allocated and leave so many spare ones. It frees garbage before it says no.
+// Ensure reports whether n bytes can be allocated with spare bytes left over. It frees garbage before it gives up.
 func (s *Store) Ensure(n, spare int) bool {
 	for !s.arena.Ensure(n, spare) {
 		if !s.Reclaim(ensureSlice) {
-			s.arena.Purge() // freed pages merge with their neighbours only if those are in the same state
+			s.arena.Purge() // Purging lets free spans coalesce: dirty and clean neighbours do not merge.
 			return s.arena.Ensure(n, spare)
 		}
 	}
 	return true
 }
 
-// ensureSlice is how many keys or elements of garbage are freed between two looks at the room.
+// ensureSlice is how many keys or elements of garbage Ensure frees between two attempts.
 const ensureSlice = 4096
 
 // Ensure returns ErrNoMemory unless a write can add n bytes to the database.
@@ -41,8 +42,8 @@ func (db *DB) Ensure(n int) error {
 	return nil
 }
 
-// Growth returns how many bytes are allocated at most when a string, which may be missing, is written to in place and
-// is at least n bytes long afterwards.
+// Growth returns an upper bound on the bytes allocated by an in-place write that makes e's string at least n bytes
+// long. e may be the zero Entry.
 func (e Entry) Growth(n int) int {
 	if e.Exists() && e.Type() == String {
 		if h := e.header(); h.has(flagOuter) {

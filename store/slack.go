@@ -1,7 +1,7 @@
 package store
 
-// Slack returns the resident bytes that nothing lies in: the holes that Compact can close, and the freed pages that
-// ReleaseFreed can give back.
+// Slack returns the resident bytes that hold no data: the holes that Compact can close, and the freed pages that
+// ReleaseFreed can return to the system.
 func (s *Store) Slack() (holes, freed int) {
 	return max(s.arena.Holes()-s.compacting.holesFloor, 0), s.arena.Freed()
 }

@@ -9,7 +9,7 @@ import (
 	"valkey/internal/slot"
 )
 
-// modelTags lie in the first slot, the last, two neighbours and one between.
+// modelTags hash to the first slot, the last, two adjacent slots and one other in between.
 var modelTags = []string{"{06S}", "{6ZJ}", "{4oi}", "{Qi}", "{450}"}
 
 func (m *machine) someSlot() int { return slot.Of([]byte(m.tags[m.next(len(m.tags))])) }
@@ -31,7 +31,7 @@ func (m *machine) flushSlot() {
 	}
 }
 
-// hiding hides some slots, goes on writing and cutting, and checks that nothing but a lookup or a cut sees their keys.
+// hiding hides some slots, keeps writing and running cuts, and checks that only lookups and cuts see the hidden keys.
 func (m *machine) hiding(refill func()) {
 	hidden := m.someSlots()
 	m.s.HideSlots(*hidden)

@@ -5,7 +5,7 @@ import (
 	"valkey/store/mem"
 )
 
-// What follows needs a store that keeps keys by slots: Options.Slots.
+// The functions in this file need a store that partitions keys by cluster slot; see Options.Slots.
 
 // SlotLen returns how many keys a slot has, hidden or not, expired ones included.
 func (db *DB) SlotLen(slot int) int { return db.keys.LenOf(slot) }
@@ -23,7 +23,7 @@ func (s *Store) SlotBytes(slots *slot.Set) (bytes int) {
 	return bytes
 }
 
-// ScanSlot is Scan over the keys of one slot alone, hidden or not, with cursors of that slot.
+// ScanSlot is Scan over the keys of one slot, hidden or not. Its cursors are valid only for that slot.
 func (db *DB) ScanSlot(slot int, cursor uint64, emit func(Entry)) uint64 {
 	return db.keys.ScanOf(slot, cursor, func(r mem.Ref) { emit(Entry{db.s, r}) })
 }
@@ -31,8 +31,9 @@ func (db *DB) ScanSlot(slot int, cursor uint64, emit func(Entry)) uint64 {
 // KeepsSlots reports whether the store was made with Options.Slots.
 func (s *Store) KeepsSlots() bool { return s.inCluster }
 
-// HideSlots hides the keys of some slots in all databases, in place of those that were hidden. Counts, scans, random
-// choices, eviction and expiry pass them by. They can be found and written by name, and belong to every cut.
+// HideSlots hides the keys of the given slots in all databases, replacing the previous set of hidden slots. Counts,
+// scans, random choices, eviction and active expiry skip hidden keys. They can still be found and written by name, and
+// cuts include them.
 func (s *Store) HideSlots(slots slot.Set) {
 	if s.hidden == nil && slots.Empty() || s.hidden != nil && *s.hidden == slots {
 		return
@@ -44,7 +45,7 @@ func (s *Store) HideSlots(slots slot.Set) {
 	for db := range s.Each {
 		db.hide(s.hidden)
 	}
-	s.pool.count = 0 // a candidate for eviction may be hidden now
+	s.pool.count = 0 // The eviction pool may hold keys that are now hidden.
 }
 
 func (t *table) hide(slots *slot.Set) {
@@ -78,13 +79,14 @@ func (db *DB) FlushSlot(slot int, lazy bool) int {
 	return n
 }
 
-// slotBytes are the bytes of a table by slot, so that a flushed slot counts as garbage before anything has walked it.
+// slotBytes breaks a table's bytes down by slot, so that the size of a flushed slot is known without walking it.
 type slotBytes struct {
-	each  []int // nil until the first key
+	// each is indexed by slot. It is nil until the first key is added.
+	each  []int
 	total int
 }
 
-// charge gives a slot whatever the table's bytes have changed by since the last call.
+// charge attributes to slot n the change in the table's size since the last call; tableBytes is the new size.
 func (b *slotBytes) charge(n, tableBytes int) {
 	if b.each == nil {
 		b.each = make([]int, slot.Count)

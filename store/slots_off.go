@@ -2,5 +2,5 @@
 
 package store
 
-// slotsAlways is for tests, see slots_on.go.
+// slotsAlways is true only in test builds with the tag slots; see slots_on.go.
 const slotsAlways = false

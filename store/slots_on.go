@@ -2,5 +2,5 @@
 
 package store
 
-// slotsAlways has every store keep keys by slots: the tests pass in that form, too.
+// slotsAlways makes every store partition its keys by slot, so that the tests can be run in that mode too.
 const slotsAlways = true

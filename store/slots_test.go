@@ -20,7 +20,7 @@ func TestSlots(t *testing.T) {
 		}
 		want[of][key] = true
 	}
-	for key := range want[slot.Of([]byte("6"))] { // a slot that is empty again
+	for key := range want[slot.Of([]byte("6"))] { // Empty one slot again.
 		db.Delete([]byte(key), s.Hash([]byte(key)))
 	}
 	delete(want, slot.Of([]byte("6")))

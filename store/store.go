@@ -12,72 +12,98 @@ import (
 
 // Options says how a store is made.
 type Options struct {
-	Databases  int      // how many there are, at least 1
-	HashSeed   [16]byte // decides where keys live, and with it the order of SCAN
-	RandomSeed uint64   // of every random choice the store makes
+	// Databases is the number of databases, at least 1.
+	Databases int
+	// HashSeed keys the hash function, and so decides the order of SCAN.
+	HashSeed [16]byte
+	// RandomSeed seeds every random choice that the store makes.
+	RandomSeed uint64
 
-	Kinds []Kind // of values, beside strings
+	// Kinds are the value types that the store supports in addition to strings.
+	Kinds []Kind
 
-	// Slots has each database keep its keys by their slots in a cluster, so that those of one can be counted and walked
-	// alone.
+	// Slots makes each database partition its keys by cluster slot, so that one slot's keys can be counted and scanned
+	// separately.
 	Slots bool
 
-	// WholeBytes is how much a value may refer to and still be emitted whole by a cut: 0 is the default, tests say -1
-	// to have all values go in pieces that can.
+	// WholeBytes is the size of the largest value that a cut emits whole. 0 selects the default; tests use -1 to emit
+	// every value in pieces that supports it.
 	WholeBytes int
 
-	ReserveBytes int        // address space for the data, see mem.Options; zero is the default
-	Allowance    func() int // what the system lets the data take beyond what it has, see mem.Options
+	// ReserveBytes is the address space to reserve for the data; 0 selects the default. See mem.Options.
+	ReserveBytes int
+	// Allowance returns how many more bytes the system lets the data take. See mem.Options.
+	Allowance func() int
 }
 
 // Store holds all databases and the memory they share.
 type Store struct {
 	arena *mem.Arena
 	key   siphash.Key
-	// partitions of the indexes: one, or one for each slot.
+	// partitions is the number of partitions of each index: one, or one per cluster slot.
 	partitions int
-	inCluster  bool      // Options.Slots
-	hidden     *slot.Set // see HideSlots
+	// inCluster is Options.Slots.
+	inCluster bool
+	// hidden is the set of slots given to HideSlots, or nil if it is empty.
+	hidden *slot.Set
 
-	dbs []*DB // nil until first used
+	// dbs holds the live databases by number. Each is nil until first used.
+	dbs []*DB
 	rng uint64
 
-	aging   Aging
-	seconds uint32 // the clock as entries keep it, for LRU
-	minutes uint16 // and for LFU
+	aging Aging
+	// seconds is the current time in the form that entries store for LRU.
+	seconds uint32
+	// minutes is the current time in the form that entries store for LFU.
+	minutes uint16
 
-	cuts  [CutsMax]*Cut // running, or aborted and not yet clean
-	marks uint8         // a bit for each of them: a write pays for cuts only when it is not zero
+	// cuts holds the running cuts, and the aborted ones whose marks are not cleared yet.
+	cuts [CutsMax]*Cut
+	// marks has a bit for each non-nil element of cuts. While it is zero, writes skip all work for cuts.
+	marks uint8
 
-	writes uint64 // under invariants, see Writes
+	// writes counts writes, in builds with invariants; see Writes.
+	writes uint64
 
-	kinds   Kinds
-	env     Env // what kinds see of the store
-	scratch *DB // see Scratch
+	kinds Kinds
+	// env is the part of the store that kinds can see.
+	env Env
+	// scratch is the database that Scratch returns; nil until first used.
+	scratch *DB
 
-	unlinked []mem.Ref // entries in no table whose values are freed in slices
-	garbage  int       // bytes of unlinked entries, and of flushed tables that are not kept
+	// unlinked holds deleted entries whose values are being freed incrementally.
+	unlinked []mem.Ref
+	// garbage is the bytes of the unlinked entries, and of the flushed tables that are not kept for cuts.
+	garbage int
 
-	paceHeld bool // see HoldPace
-	ceiling  int  // while there is garbage: what was allocated when it began; see KeepPace
+	// paceHeld suspends KeepPace; see HoldPace.
+	paceHeld bool
+	// ceiling is the allocated bytes when the current garbage first appeared. KeepPace frees garbage down to it.
+	ceiling int
 
-	opened     map[mem.Ref]*opened // values that cuts take in pieces, by their entries
+	// opened holds the values that cuts are emitting in pieces, by the address of their entry.
+	opened     map[mem.Ref]*opened
 	wholeBytes int
 
-	saving bool // a cut's owner is looking at an entry, and must not write
+	// saving is set while a cut's callback runs, which must not write to the store.
+	saving bool
 
 	pins        map[mem.Ref]pin
 	pinnedBytes int
-	freedPins   int // bytes of pinned values that no entry has, loans among them
-	abandoned   int // the part of freedPins that replies hold
-	leased      int // bytes of leases
+	// freedPins is the bytes of pinned values that no entry refers to, including loans.
+	freedPins int
+	// abandoned is the part of freedPins that replies hold.
+	abandoned int
+	// leased is the total bytes of all leases.
+	leased int
 
 	compacting compaction
 	relief     relief
 
-	asides    []*Aside
-	flushed   []flushedTable
-	kept      int // bytes of flushed tables, and of values without a table, that do not count as used
+	asides  []*Aside
+	flushed []flushedTable
+	// kept is the bytes of flushed tables and deleted values that are retained for cuts. They do not count as used.
+	kept      int
 	reclaimed uint64
 	expiry    [expireJobs]expiry
 	pool      pool
@@ -120,7 +146,7 @@ func New(o Options) (*Store, error) {
 // Close gives the store's memory back to the system; nothing of the store may be used afterwards.
 func (s *Store) Close() error { return s.arena.Close() }
 
-// Hash returns the hash of a key, which most methods of DB want beside the key.
+// Hash returns the hash of a key, which most methods of DB take along with the key.
 func (s *Store) Hash(key []byte) uint64 { return s.inSlot(key, s.key.Sum64(key)) }
 
 // InCluster reports whether the store was made for a node of a cluster.
@@ -176,12 +202,12 @@ func (s *Store) Swap(i, j int) {
 	a.table, b.table = b.table, a.table
 }
 
-// Prefault readies the next n bytes of fresh memory, so that writes do not wait for the system. Unlike everything
-// else it may run in another goroutine. It returns how many bytes it had to ready.
+// Prefault faults in the next n bytes of fresh memory, so that writes do not wait for page faults. Unlike other
+// methods, it may run on another goroutine. It returns how many bytes it had to fault in.
 func (s *Store) Prefault(n int) int { return s.arena.Prefault(n) }
 
 // Prefaultable reports whether Prefault has something to do.
 func (s *Store) Prefaultable(n int) bool { return s.arena.Prefaultable(n) }
 
-// random steps the store's generator.
+// random returns the next number from the store's seeded generator.
 func (s *Store) random() uint64 { return splitmix.Next(&s.rng) }

@@ -102,7 +102,7 @@ func TestMemoryUsage(t *testing.T) {
 	}
 }
 
-// TestMoveBig looks whether renaming and expiring leave a big value where it is.
+// TestMoveBig checks that renaming a key or setting its deadline does not move a big value.
 func TestMoveBig(t *testing.T) {
 	s := newStore(t, 2)
 	var scratch [20]byte
@@ -148,7 +148,7 @@ func TestPrefetch(t *testing.T) {
 		put(s, 0, strconv.Itoa(i), "v", NoExpire)
 		db.Prefetch(hash)
 	}
-	put(s, 0, "large", string(make([]byte, 64<<20)), NoExpire) // a small arena has nothing touched ahead
+	put(s, 0, "large", string(make([]byte, 64<<20)), NoExpire) // Prefault does nothing in a small arena.
 	if !s.Prefaultable(1<<20) || s.Prefault(1<<20) == 0 || s.Prefaultable(1<<20) || s.Prefault(1<<20) != 0 {
 		t.Error("prefault did not touch, or touched twice")
 	}

@@ -6,27 +6,35 @@ import (
 	"valkey/store/mem"
 )
 
-// table is the contents of a database: what SWAPDB exchanges and a flush takes away. It keeps its identity while it
-// goes from one database to another, which is how a cut finds its own again.
+// table is the contents of a database: what SWAPDB exchanges and a flush detaches. Cuts refer to tables instead of
+// databases, so they still find their data after either.
 type table struct {
-	keys     index.Partitioned // by slot, see Options
-	volatile index.Partitioned // the same entries, those with a deadline
-	timed    index.Partitioned // and those whose elements have some, see Timed
+	// keys indexes all entries, partitioned by slot if Options.Slots is set.
+	keys index.Partitioned
+	// volatile indexes the entries that have a deadline.
+	volatile index.Partitioned
+	// timed indexes the entries whose elements have deadlines; see Timed.
+	timed index.Partitioned
 
-	ttlMs  float64 // running average of the time to live, see expire.go
-	cursor uint64  // where active expiry stands
-	swept  uint64  // and that of elements
+	// ttlMs is the running average of the TTLs that active expiry samples, in milliseconds.
+	ttlMs float64
+	// cursor is the scan cursor of active expiry in volatile.
+	cursor uint64
+	// swept is the scan cursor of active expiry in timed.
+	swept uint64
 
-	// bytes is what the table takes of the arena: its indexes, entries and values.
+	// bytes is the arena memory that the table uses for its indexes, entries and values.
 	bytes int
-	// slots divides those bytes, in a store that keeps keys by slots.
-	slots  slotBytes
-	hidden *slot.Set // see HideSlots
+	// slots breaks bytes down by slot, in a store that partitions keys by slot.
+	slots slotBytes
+	// hidden is the set of hidden slots, or nil; see HideSlots.
+	hidden *slot.Set
 
-	// place is the table's place in the order of each running cut's walk, plus one; zero where it is not in the cut.
+	// place holds, for each cut, the table's index in Cut.tables plus one, or zero if the cut does not include the table.
 	place [CutsMax]int
 
-	detached bool // it was flushed: nothing is looked up in it any more
+	// detached says that the table was flushed, so no key is looked up in it any more.
+	detached bool
 }
 
 func (s *Store) newTable() *table {
@@ -34,14 +42,14 @@ func (s *Store) newTable() *table {
 	return &table{keys: fresh(), volatile: fresh(), timed: fresh()}
 }
 
-// indexBytes returns what the indexes take.
+// indexBytes returns the total size of the table's three indexes.
 func (t *table) indexBytes() int { return t.keys.Bytes() + t.volatile.Bytes() + t.timed.Bytes() }
 
-// hashOf is what the indexes ask for the hash of an entry, whose slot they know.
+// hashOf is the indexes' callback for rehashing an entry. It leaves out the slot, which the indexes already know.
 func (s *Store) hashOf(r mem.Ref) uint64 { return s.key.Sum64(Entry{s, r}.Key()) }
 
-// account brings the table's bytes up to date after the key of a hash was changed; used is what allocated returned
-// before.
+// account updates the table's byte counts after a change to the key with the given hash. used is the result of
+// Store.allocated before the change.
 func (db *DB) account(used int, hash uint64) {
 	db.bytes += db.s.allocated() - used
 	if db.s.partitions > 1 && db.bytes != db.slots.total {
@@ -57,9 +65,9 @@ func (db *DB) accountEntry(used int, e Entry) {
 	}
 }
 
-// Reserve makes room in the indexes of an empty database for so many keys, and keys with a deadline, so that filling
-// it splits nothing. The numbers are taken as a hint: a database that is not empty, and what goes beyond a bound
-// or the memory that there is, grows step by step as always.
+// Reserve presizes the indexes of an empty database for the given numbers of keys and of keys with a deadline, so that
+// filling it splits no bucket. The numbers are a hint: if the database is not empty, or they exceed the index's limit
+// or the available memory, the indexes grow incrementally as usual.
 func (db *DB) Reserve(keys, volatile int) {
 	if db.Len() != 0 || !db.s.arena.Ensure(index.ReserveBytes(keys)+index.ReserveBytes(volatile), SpareForWrites) {
 		return
@@ -67,5 +75,5 @@ func (db *DB) Reserve(keys, volatile int) {
 	used := db.s.allocated()
 	db.keys.Reserve(keys)
 	db.volatile.Reserve(volatile)
-	db.account(used, 0) // an index by slots reserves nothing
+	db.account(used, 0) // The hash does not matter: an index partitioned by slot reserves nothing.
 }

@@ -25,8 +25,8 @@ func textEncoding(value, key int, deadline bool) Encoding {
 	return Raw
 }
 
-// keyExtra returns what an embedded key of that length takes beside its bytes: a header by length, a terminator, and
-// a byte that tells the header's size.
+// keyExtra returns Valkey's overhead for an embedded key of the given length: a header whose size depends on the
+// length, a terminator, and a byte that holds the header's size.
 func keyExtra(key int) int {
 	switch {
 	case key < 1<<5:

@@ -2,20 +2,20 @@ package store
 
 import "valkey/store/mem"
 
-// Timed is a Kind whose elements may have deadlines of their own, in values of the encoding Hashtable alone. There is
-// one at most.
+// Timed is a Kind whose elements can have individual deadlines, as hash fields do. Only values with the encoding
+// Hashtable have them. A store has at most one such kind.
 type Timed interface {
 	Kind
 	// Volatile reports whether any element has a deadline, without a walk.
 	Volatile(v Value) bool
-	// Due reports whether the deadline of some element may lie before a time in milliseconds.
+	// Due reports whether some element's deadline may be earlier than now, in milliseconds.
 	Due(v Value, now int64) bool
-	// Sweep removes up to n elements whose deadline does, emits the key of each, which is good until gone returns,
-	// and reports whether it has yet to look at a part of the value.
+	// Sweep removes up to n elements whose deadline is earlier than now, and calls gone with the key of each, which is
+	// valid only during that call. It reports whether part of the value remains to be checked.
 	Sweep(ed *Edit, now int64, n int, gone func(key []byte)) (more bool)
 }
 
-// volatileElements reports whether an entry belongs into the index of those whose elements have deadlines.
+// volatileElements reports whether any element of e has a deadline, so that e belongs in the timed index.
 func (s *Store) volatileElements(e Entry) bool {
 	k := s.kinds.timed
 	if k == nil {
@@ -28,14 +28,14 @@ func (s *Store) volatileElements(e Entry) bool {
 // Timed returns how many keys have elements with deadlines.
 func (db *DB) Timed() int { return db.timed.Shown() }
 
-// ScanTimed is Scan for those keys. emit may Sweep what it is given, and write nothing else.
+// ScanTimed is Scan over the keys whose elements have deadlines. emit may Sweep its entry, but write nothing else.
 func (db *DB) ScanTimed(cursor uint64, emit func(Entry)) (next uint64) {
 	return db.timed.Scan(cursor, func(r mem.Ref) { emit(Entry{db.s, r}) })
 }
 
-// Sweep removes up to n elements of a value whose deadline lies before a time, and the key with the last one. Before
-// the key goes gone is given the key of each element. It returns what is left of the entry, and whether a further call
-// may find more.
+// Sweep removes up to n elements of e whose deadline is earlier than now, and deletes the key if none remain. gone is
+// called with the name of each removed element, before the key is deleted. Sweep returns the entry, which is zero if
+// the key was deleted, and whether another call may find more.
 func (db *DB) Sweep(e Entry, now int64, n int, gone func(key []byte)) (left Entry, more bool) {
 	e, more = db.SweepElements(e, now, n, gone)
 	if k := db.s.kinds.timed; k != nil && e.Type() == k.Type() && k.Len(e.Value()) == 0 {
@@ -45,7 +45,7 @@ func (db *DB) Sweep(e Entry, now int64, n int, gone func(key []byte)) (left Entr
 	return e, more
 }
 
-// SweepElements is Sweep that leaves it to the caller to remove a value without elements.
+// SweepElements is like Sweep, but leaves it to the caller to delete a value that has become empty.
 func (db *DB) SweepElements(e Entry, now int64, n int, gone func(key []byte)) (left Entry, more bool) {
 	k := db.s.kinds.timed
 	if k == nil || e.Type() != k.Type() || !k.Due(e.Value(), now) {

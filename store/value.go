@@ -7,21 +7,21 @@ import (
 	"valkey/store/mem"
 )
 
-// value is a string value on its way into an entry. It goes by pointer: copied, its parts would be written one way
-// and read another, which costs more than all the rest of an overwrite.
+// value is a string value about to be stored in an entry. It is passed by pointer: a copy would load its fields in
+// other widths than they were stored in, and that stall costs more than all the rest of an overwrite.
 type value struct {
 	enc  Encoding
 	num  int64
 	text []byte
 }
 
-// setText makes v a value of bytes that are stored as they are.
+// setText sets v to text, stored as bytes. The key's length and whether it has a deadline decide the encoding.
 func (v *value) setText(text []byte, key int, deadline bool) {
 	v.enc = textEncoding(len(text), key, deadline)
 	v.text = text
 }
 
-// setString makes v a value of bytes, or the number that they spell.
+// setString is like setText, but stores text as an integer if it spells one in canonical form.
 func (v *value) setString(text []byte, key int, deadline bool) {
 	if n, ok := integer.Parse(text); ok {
 		v.enc, v.num = Int, n
@@ -44,7 +44,7 @@ func (v *value) bodyLen() int {
 	}
 }
 
-// apply returns the header with this value's form instead of its own.
+// apply returns h with its type, encoding and value length replaced by those of v.
 func (v *value) apply(h header) header {
 	h = h.withEncoding(v.enc) &^ (flagOuter | 0xffff<<valueShift | 15)
 	switch {
@@ -71,7 +71,7 @@ func (s *Store) put(body []byte, v *value) {
 	}
 }
 
-// newOuter returns a copy of text with room for n bytes.
+// newOuter copies text into a new outer value with a capacity of at least n bytes.
 func (s *Store) newOuter(text []byte, n int) outer {
 	n = mem.Cap(n)
 	r := s.arena.AllocRoom(n, len(text))
@@ -79,8 +79,8 @@ func (s *Store) newOuter(text []byte, n int) outer {
 	return outer{ref: r, len: len(text), cap: n}
 }
 
-// newEntry allocates an entry and fills in everything but the body. The header brings type, encoding, age and the
-// length of a short value; room asks for a place for the deadline.
+// newEntry allocates an entry and fills in everything but the body. h supplies the type, encoding, age and the length
+// of a short value. With room, the entry gets a deadline field even if at is NoExpire.
 func (s *Store) newEntry(h header, key []byte, at int64, room bool) Entry {
 	h &^= flagDeadline | flagLongKey | shortKeyMax<<keyShift
 	if room || at != NoExpire {
@@ -104,17 +104,17 @@ func (s *Store) newEntry(h header, key []byte, at int64, room bool) Entry {
 	return e
 }
 
-// freeBody frees the body of an entry where that lies outside it.
+// freeBody frees e's outer value, if it has one.
 func (s *Store) freeBody(e Entry, h header) {
 	if h.has(flagOuter) {
 		s.freeOuter(e.outer(h))
 	}
 }
 
-// freeEntry frees the entry alone.
+// freeEntry frees the entry itself, but not its outer value.
 func (s *Store) freeEntry(e Entry, h header) { s.arena.Free(e.ref, e.size(h)) }
 
-// copyBody fills the body of a new entry with a copy of another's value.
+// copyBody fills to, the body of a new entry, with a copy of from's body. An outer value is duplicated.
 func (s *Store) copyBody(to []byte, from Entry, h header) {
 	if h.has(flagOuter) {
 		o := from.outer(h)

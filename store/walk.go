@@ -2,16 +2,16 @@ package store
 
 import "valkey/store/mem"
 
-// Scan emits the entries of one bucket and returns the cursor that continues, zero at the end; see package index
-// for what it guarantees and for the order, that of reversed hashes. emit may delete the entry that it is given, and
+// Scan emits the entries of one bucket and returns the next cursor, or zero at the end. Entries come in the order of
+// their bit-reversed hashes; see package index for the guarantees. emit may delete the entry that it is given, but
 // write nothing else.
 func (db *DB) Scan(cursor uint64, emit func(Entry)) uint64 {
 	return db.keys.Scan(cursor, func(r mem.Ref) { emit(Entry{db.s, r}) })
 }
 
-// All yields every entry, in the order of Scan but faster: it requests memory ahead. Nothing may be written meanwhile.
+// All yields every entry, in the order of Scan but faster, because it prefetches. Nothing may be written meanwhile.
 func (db *DB) All(yield func(Entry) bool) {
-	const buckets = 16 // at a time
+	const buckets = 16 // buckets gathered per step
 	var room [buckets * 8]mem.Ref
 	refs, cursor := db.keys.Gather(0, buckets, room[:0])
 	for {
@@ -32,7 +32,7 @@ func (db *DB) ScanVolatile(cursor uint64, emit func(Entry)) uint64 {
 	return db.volatile.Scan(cursor, func(r mem.Ref) { emit(Entry{db.s, r}) })
 }
 
-// Random returns a random entry, each as likely as another; none when the database is empty.
+// Random returns a uniformly random entry, or the zero Entry if the database is empty.
 func (db *DB) Random() Entry { return Entry{db.s, db.keys.Random(db.s.random())} }
 
 // RandomVolatile is Random among the keys with a deadline.
