@@ -18,13 +18,13 @@ const (
 	// RefBits is how many bits a Ref can need.
 	RefBits = 40
 
-	// The arena's pages are 4 KiB on every system, so that sizes do not depend on the kernel. System calls take whole
-	// pages of the system: see Arena.systemPage.
+	// The arena's pages are 4 KiB on every system, so that sizes do not depend on the kernel. System calls work on the
+	// system's pages, which may be larger; see Arena.systemPage.
 	pageShift = 12
 	pageBytes = 1 << pageShift
 	pageUnits = pageBytes / 8
 
-	// ReserveMax is the most address space that an arena asks for: what RefBits can name.
+	// ReserveMax is the most address space that an arena reserves: all that a Ref of RefBits bits can address.
 	ReserveMax = 1 << (RefBits + 3)
 	reserveMin = 64 << 20
 
@@ -32,7 +32,7 @@ const (
 	populateMin = 256 << 10
 )
 
-// Options says how an arena is made; the zero value is good.
+// Options configures an arena. The zero value selects the defaults.
 type Options struct {
 	// ReserveBytes is the address space to reserve; less is taken when the system refuses it. Zero is 1 TiB. It bounds
 	// what the arena can ever hold and costs nothing until used.
@@ -46,36 +46,55 @@ type Options struct {
 type Arena struct {
 	base unsafe.Pointer
 
-	spans   []span   // records by id; id 0 is none
-	owner   []uint32 // by page: the id of the span whose first or last page it is, of the slab whose page it is
+	// spans holds the span records, indexed by id; id 0 means none.
+	spans []span
+	// owner maps a page number to the id of its span. It is valid for the first and last page of every span, and for all
+	// pages of a slab.
+	owner   []uint32
 	classes [classes]slabClass
-	free    [2]bins // by state: dirty, clean
+	// free holds the free spans, indexed by spanDirty and spanClean.
+	free [2]bins
 
-	spanNext uint32 // lowest id never used
-	spanFree uint32 // list of ids given back
+	// spanNext is the lowest span id that has never been used.
+	spanNext uint32
+	// spanFree is the head of the list of reusable span ids.
+	spanFree uint32
 
-	used       int64
-	cleanPages int64 // free pages that the system has back
-	dirtyPages int64 // free pages that it has not
-	dirtyLow   int64 // the fewest dirty pages since the last Age
-	idlePages  int64 // dirty pages that are to be given back; never more than there are
+	used int64
+	// cleanPages counts the free pages that have been returned to the system.
+	cleanPages int64
+	// dirtyPages counts the free pages that are still resident.
+	dirtyPages int64
+	// dirtyLow is the minimum of dirtyPages since the last Age.
+	dirtyLow int64
+	// idlePages is how many dirty pages are due to be returned to the system. It never exceeds dirtyPages.
+	idlePages int64
 
-	top       atomic.Uint32 // pages from here on were never used
-	populated atomic.Uint32 // pages below this were touched ahead by Prefault
-	committed atomic.Uint32 // pages below this can be accessed
-	pages     uint32        // how many the arena has
+	// top is the first page that has never been used.
+	top atomic.Uint32
+	// populated is the end of the pages that Prefault has faulted in.
+	populated atomic.Uint32
+	// committed is the end of the pages that can be accessed.
+	committed atomic.Uint32
+	// pages is the size of the reserved address space, in pages.
+	pages uint32
 
-	regions    [3]region // of the pages, spans and owner
-	allowance  func() int
-	systemPage int                              // bytes, a power of two and at least pageBytes
-	advise     func(b []byte, advice int) error // madvise; tests play kernels with other page sizes
+	// regions are the address ranges of the data pages, of spans and of owner, in that order.
+	regions   [3]region
+	allowance func() int
+	// systemPage is the system's page size in bytes: a power of two, and at least pageBytes.
+	systemPage int
+	// advise is madvise. Tests replace it to simulate kernels with other page sizes.
+	advise func(b []byte, advice int) error
 
-	moves, stays  uint64 // see Moves
+	// moves and stays are the counts that Moves returns.
+	moves, stays  uint64
 	slabBytesMade int
-	tails         int // bytes at the ends of all slabs
+	// tails is the total of the bytes at the ends of slabs that are too few for an object.
+	tails int
 }
 
-// New reserves an arena. It fails only when the system grants not even a small range of addresses.
+// New reserves an arena. It fails only if the system refuses even reserveMin bytes of address space.
 func New(o Options) (*Arena, error) {
 	want := o.ReserveBytes
 	if want <= 0 {
@@ -100,8 +119,8 @@ func New(o Options) (*Arena, error) {
 	}
 }
 
-// open finds addresses for size bytes of pages and for their tables. limit is that of the process's address space, 0
-// for none.
+// open sets up the address ranges for size bytes of pages and for their metadata. limit is the process's limit on
+// address space, or 0 if it has none.
 func (a *Arena) open(size, limit int) (err error) {
 	if limit > 0 {
 		size = min(size, limit)
@@ -129,11 +148,11 @@ func (a *Arena) open(size, limit int) (err error) {
 	a.spans = unsafe.Slice((*span)(a.regions[1].base), pages)
 	a.owner = unsafe.Slice((*uint32)(a.regions[2].base), pages)
 	a.spanNext = 1
-	a.top.Store(1) // page 0 stays unused, so that Ref 0 is nobody's
+	a.top.Store(1) // Page 0 stays unused, so that no allocation has Ref 0.
 	return nil
 }
 
-// Close gives all memory back. Every slice and pointer into the arena is dead from here on.
+// Close unmaps the arena. Every slice and pointer into it is invalid afterwards.
 func (a *Arena) Close() error {
 	var first error
 	for i := range a.regions {
@@ -158,8 +177,8 @@ func (a *Arena) Alloc(n int) Ref {
 	return a.AllocRoom(n, n)
 }
 
-// AllocRoom is Alloc of n bytes of which the caller is about to write only the first few. The rest costs no resident
-// memory until it is touched.
+// AllocRoom is Alloc for n bytes of which the caller is about to write only the first written bytes. The others cost no
+// resident memory until they are touched.
 func (a *Arena) AllocRoom(n, written int) Ref {
 	if n <= mediumMax {
 		return a.Alloc(n)
@@ -171,11 +190,11 @@ func (a *Arena) AllocRoom(n, written int) Ref {
 	return r
 }
 
-// LeadBytes is how many bytes lie in front of an allocation of AllocLed.
+// LeadBytes is the size of the extra space in front of an allocation from AllocLed.
 const LeadBytes = pageBytes
 
-// AllocLed is Alloc of n bytes (n > 32 KiB), none of them touched, with LeadBytes more in front that do not count as
-// used and are freed with it. It returns all those bytes.
+// AllocLed allocates n bytes (n > 32 KiB) without touching them, preceded by LeadBytes that do not count as used and
+// are freed with them. r refers to the n bytes; all covers the lead too.
 func (a *Arena) AllocLed(n int) (r Ref, all []byte) {
 	lead, _ := a.allocLarge(LeadBytes + n)
 	page := uint32(lead / pageUnits)
@@ -185,7 +204,7 @@ func (a *Arena) AllocLed(n int) (r Ref, all []byte) {
 	return lead + pageUnits, a.Bytes(lead, LeadBytes+n)
 }
 
-// RefOf returns the Ref at which b begins: 0 unless that is the beginning of a page of the arena.
+// RefOf returns the Ref of b's first byte if b starts on a page boundary within the arena, and 0 otherwise.
 func (a *Arena) RefOf(b []byte) Ref {
 	offset := uintptr(unsafe.Pointer(unsafe.SliceData(b))) - uintptr(a.base)
 	if offset >= uintptr(a.Reserved()) || offset%pageBytes != 0 {
@@ -194,8 +213,8 @@ func (a *Arena) RefOf(b []byte) Ref {
 	return Ref(offset >> 3)
 }
 
-// AllocZero is Alloc of memory that is zero. Whole pages (n > 32 KiB) that the system gives as zero are not touched, so
-// that even a lot of them takes no time.
+// AllocZero is Alloc of zeroed memory. For n > 32 KiB, pages that are fresh from the system are already zero and are
+// not touched, so even a huge allocation is quick.
 func (a *Arena) AllocZero(n int) Ref {
 	if n > mediumMax {
 		r, state := a.allocLarge(n)
@@ -209,7 +228,8 @@ func (a *Arena) AllocZero(n int) Ref {
 	return r
 }
 
-// allocLarge returns pages of their own and what they were before: dirty, or zero in any other state.
+// allocLarge allocates a separate span for n bytes. It also returns the pages' previous state: unless that is
+// spanDirty, they are zero.
 func (a *Arena) allocLarge(n int) (Ref, spanState) {
 	id := a.takePages(pagesOf(n))
 	sp := &a.spans[id]
@@ -219,7 +239,7 @@ func (a *Arena) allocLarge(n int) (Ref, spanState) {
 	return Ref(sp.start) * pageUnits, was
 }
 
-// Free takes back an allocation of n bytes; any n with the Cap of the one given to Alloc will do.
+// Free frees the allocation at r. n is the size given to Alloc, or any size with the same Cap.
 func (a *Arena) Free(r Ref, n int) {
 	page := uint32(r / pageUnits)
 	id := a.owner[page]
@@ -259,15 +279,15 @@ func At[T any](a *Arena, r Ref) *T {
 	return (*T)(unsafe.Add(a.base, uintptr(r)<<3))
 }
 
-// Prefetch asks the processor to have the cache line at r at hand soon.
+// Prefetch hints the processor to load the cache line at r.
 func (a *Arena) Prefetch(r Ref) {
 	prefetch(unsafe.Add(a.base, uintptr(r)<<3))
 }
 
-// PrefetchAll is Prefetch of many, with so few instructions between them that the misses overlap.
+// PrefetchAll prefetches the cache line at each of refs, in a loop so tight that the misses overlap.
 func (a *Arena) PrefetchAll(refs []Ref) { prefetchAll(a.base, refs) }
 
-// PrefetchRange is Prefetch of all lines that n bytes at r lie in.
+// PrefetchRange prefetches every cache line of the n bytes at r.
 func (a *Arena) PrefetchRange(r Ref, n int) {
 	const lineUnits = 64 / 8
 	for at, end := r&^(lineUnits-1), r+Ref(n+7)/8; at < end; at += lineUnits {
@@ -278,7 +298,7 @@ func (a *Arena) PrefetchRange(r Ref, n int) {
 // Used returns the bytes handed out, each allocation rounded up to its Cap.
 func (a *Arena) Used() int { return int(a.used) }
 
-// Active returns the bytes of pages that something lies in.
+// Active returns the bytes of the pages that are not free: those of slabs and of large allocations.
 func (a *Arena) Active() int { return int(int64(a.top.Load())-a.cleanPages-a.dirtyPages) << pageShift }
 
 // Resident returns the bytes of memory that the arena keeps from the system: all pages ever used or prefaulted, less

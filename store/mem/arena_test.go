@@ -71,7 +71,7 @@ func (b block) intact(a *Arena) bool {
 	return true
 }
 
-// pattern names some bytes of a block, its edges among them.
+// pattern returns the offsets of the bytes of b that the test writes and checks, including the first and last.
 func pattern(b block) []int { return []int{0, b.n / 3, b.n / 2, b.n - 1} }
 
 func size(r *rand.Rand) int {
@@ -85,7 +85,7 @@ func size(r *rand.Rand) int {
 	}
 }
 
-// TestModel allocates and frees at random and looks whether any allocation ever changes another's bytes.
+// TestModel allocates and frees at random, and checks that no allocation ever changes another's bytes.
 func TestModel(t *testing.T) {
 	a := newArena(t, Options{})
 	r := rand.New(rand.NewPCG(1, 1))
@@ -135,8 +135,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// TestSpansMerge frees neighbours in every order and looks whether they become one span again, and whether it is
-// reused.
+// TestSpansMerge frees neighbours in every order, and checks that they merge into one span and that it is reused.
 func TestSpansMerge(t *testing.T) {
 	const big = 10 * mediumMax
 	for _, order := range [][3]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
@@ -161,7 +160,7 @@ func TestSpansMerge(t *testing.T) {
 
 // TestOutOfMemory fills an arena to its end.
 func TestOutOfMemory(t *testing.T) {
-	a := newArena(t, Options{ReserveBytes: 1}) // the least there is
+	a := newArena(t, Options{ReserveBytes: 1}) // This is raised to reserveMin.
 	if a.Reserved() != reserveMin {
 		t.Errorf("reserved %d", a.Reserved())
 	}
@@ -176,7 +175,7 @@ func TestOutOfMemory(t *testing.T) {
 	}
 }
 
-// TestPrefault touches memory ahead while the owner allocates and writes: no byte may change under its hands.
+// TestPrefault prefaults concurrently while the owner allocates and writes. Prefaulting must not change any byte.
 func TestPrefault(t *testing.T) {
 	a := newArena(t, Options{})
 	done := make(chan struct{})
@@ -282,7 +281,7 @@ func BenchmarkAllocFree(b *testing.B) {
 	}
 }
 
-// TestAllocZero takes memory that was never used, that is dirty, and that the system had back.
+// TestAllocZero checks AllocZero on never-used, dirty and clean memory.
 func TestAllocZero(t *testing.T) {
 	a := newArena(t, Options{})
 	sizes := []int{8, 100, 4096, mediumMax, mediumMax + 1, 64 << 10, 100_001}
@@ -313,8 +312,8 @@ func TestAllocZero(t *testing.T) {
 	}
 }
 
-// TestMove: after three of four allocations were freed at random, moving the others gives most slabs back, and keeps
-// every byte.
+// TestMove frees three in four allocations at random. Moving the others must then free most slabs, and preserve every
+// byte.
 func TestMove(t *testing.T) {
 	a := newArena(t, Options{})
 	rng := rand.New(rand.NewPCG(1, 1))

@@ -82,7 +82,7 @@ func (a *Arena) checkSlab(id uint32) (int64, error) {
 	return int64(sp.used) * int64(units) * 8, nil
 }
 
-// classUnits returns the object size of a class in units, found by asking classOf.
+// classUnits returns the object size of a class in units of 8 bytes, found by searching with classOf.
 func classUnits(class int) uint32 {
 	if class <= smallClasses {
 		return uint32(class)
@@ -122,7 +122,7 @@ func (a *Arena) checkLists(dirty, clean int64) error {
 	return nil
 }
 
-// checkClass verifies the two lists of a class and its counts.
+// checkClass verifies a size class's partial and draining lists, and its counts.
 func (a *Arena) checkClass(class int) error {
 	c := &a.classes[class]
 	var holes, drained int64

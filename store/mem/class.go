@@ -7,17 +7,19 @@ const (
 	mediumMax = 32 << 10 // largest size served by slabs
 
 	smallClasses = smallMax / 8
-	stepsPerSize = 16 // geometric classes in each doubling above smallMax
+	stepsPerSize = 16 // number of size classes per doubling above smallMax
 	classes      = smallClasses + 5*stepsPerSize + 1
 
-	slabPagesMin = 2  // below this, a slab's record would cost too much for each object
-	slabWaste    = 64 // at most one part in so many of a slab is too short for an object
+	// slabPagesMin is the shortest usual slab. With fewer pages, the span record would cost too much per object.
+	slabPagesMin = 2
+	// slabWaste limits the unusable bytes at the end of a slab to 1/slabWaste of its size.
+	slabWaste = 64
 
-	// shortSlabWaste takes the place of slabWaste for a slab that is shortened to reuse dirty pages.
+	// shortSlabWaste replaces slabWaste for a slab that is shortened to reuse dirty pages.
 	shortSlabWaste = 28
 )
 
-// classOf returns the slab class for n bytes and the size that it really gives; n is 1 to mediumMax.
+// classOf returns the size class for n bytes, 1 ≤ n ≤ mediumMax, and the class's object size.
 func classOf(n int) (class, size int) {
 	if n <= smallMax {
 		class = (n + 7) >> 3
@@ -29,8 +31,8 @@ func classOf(n int) (class, size int) {
 	return smallClasses + (width-11)*stepsPerSize + step - 15, (step + 1) << shift
 }
 
-// Cap returns how many bytes an allocation of n bytes really has. Two sizes with the same Cap can take each other's
-// place.
+// Cap returns how many bytes an allocation of n bytes really has. Sizes with the same Cap are interchangeable, for
+// example in Free.
 func Cap(n int) int {
 	switch {
 	case n <= smallMax:
@@ -43,8 +45,8 @@ func Cap(n int) int {
 	}
 }
 
-// slabPages returns how many pages a slab of objects of that size has: as few as waste little. One object keeps its
-// whole slab from being used for another size, so slabs must be small.
+// slabPages returns the length in pages of a slab for objects of the given size: the shortest that wastes at most
+// 1/slabWaste. Slabs must be small, because one live object keeps its whole slab from serving another size.
 func slabPages(size int) uint32 {
 	n := slabPagesMin * pageBytes
 	for n%size > n/slabWaste {

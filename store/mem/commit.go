@@ -7,21 +7,21 @@ import (
 )
 
 const (
-	// Unlimited is the allowance of a process that the system sets no limit.
+	// Unlimited is the Options.Allowance of a process without a memory limit.
 	Unlimited = math.MaxInt
 
-	// aheadPages is how much is kept committed above the top, for Prefault, while the allowance has room for it.
-	// A small arena keeps at most aheadTimes its size: a process may have thousands.
+	// aheadPages is how many pages are kept committed above the top, for Prefault, if the allowance permits. A small arena
+	// keeps at most aheadTimes its own size, because a process may have thousands of arenas.
 	aheadPages = 16 << 20 >> pageShift
 	aheadTimes = 4
-	// stepPages is the least that is committed at a time.
+	// stepPages is the granularity, in pages, in which memory is committed.
 	stepPages = 1 << 20 >> pageShift
 
 	spanBytes  = int(unsafe.Sizeof(span{}))
 	ownerBytes = 4
 )
 
-// commit makes the pages below end accessible, with their part of the tables.
+// commit makes the pages below end accessible, along with their part of the spans and owner arrays.
 func (a *Arena) commit(end uint64) error {
 	if end > uint64(a.pages) {
 		return fmt.Errorf("all %d bytes of address space are in use", a.Reserved())
@@ -36,7 +36,7 @@ func (a *Arena) commit(end uint64) error {
 	return nil
 }
 
-// tryCommit is commit within the allowance. It reports whether the pages are accessible.
+// tryCommit calls commit if Options.Allowance permits. It reports whether the pages below end are accessible.
 func (a *Arena) tryCommit(end uint64) bool {
 	missing := int64(end) - int64(a.committed.Load())
 	if missing <= 0 {
@@ -45,8 +45,8 @@ func (a *Arena) tryCommit(end uint64) bool {
 	return missing*int64(pageBytes+spanBytes+ownerBytes) <= int64(a.allowance()) && a.commit(end) == nil
 }
 
-// extend takes pages from the top. It goes beyond the allowance if it has to, and panics if the system refuses: a
-// write cannot stop halfway. Callers avoid that with Ensure.
+// extend takes never-used pages from the top, and returns the id of their span. A write cannot stop halfway, so extend
+// exceeds the allowance if it must, and panics if the system refuses. Callers avoid that with Ensure.
 func (a *Arena) extend(pages uint64) uint32 {
 	top := a.top.Load()
 	end := uint64(top) + pages
@@ -64,8 +64,8 @@ func (a *Arena) extend(pages uint64) uint32 {
 // Limited reports whether the arena can run out of memory in the near future, so that writes should call Ensure.
 func (a *Arena) Limited() bool { return a.top.Load() > a.pages/2 || a.allowance() != Unlimited }
 
-// Ensure reports whether n bytes can be allocated, in one piece or in many, and leave about spare bytes. It commits
-// them if necessary, so that the answer stays true whatever else takes memory meanwhile.
+// Ensure reports whether n bytes can be allocated, in one piece or in many, with about spare bytes left over. It
+// commits the pages if necessary, so that the answer stays true even if something else takes system memory meanwhile.
 func (a *Arena) Ensure(n, spare int) bool {
 	if a.hasRun(n + spare) {
 		return true
@@ -78,7 +78,7 @@ func (a *Arena) Ensure(n, spare int) bool {
 	return n <= spare/4 || a.hasFree(pagesOf(n))
 }
 
-// hasRun reports whether there are n bytes in one piece.
+// hasRun reports whether n contiguous bytes are available, committing more pages if the allowance permits.
 func (a *Arena) hasRun(n int) bool {
 	pages := pagesOf(n)
 	end := uint64(a.top.Load()) + pages
@@ -92,7 +92,7 @@ func (a *Arena) hasFree(pages uint64) bool {
 
 func pagesOf(n int) uint64 { return (uint64(n) + pageBytes - 1) >> pageShift }
 
-// HasResident reports whether freed pages that the system does not have back can hold n bytes.
+// HasResident reports whether n bytes are a large allocation that fits in freed pages that are still resident.
 func (a *Arena) HasResident(n int) bool {
 	pages := pagesOf(n)
 	return n > mediumMax && pages < uint64(a.pages) && a.findFree(spanDirty, uint32(pages)) != 0

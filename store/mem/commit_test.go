@@ -50,7 +50,7 @@ func TestEnsureKnowsTheEndOfTheRange(t *testing.T) {
 
 // TestArenaWithoutReservation opens an arena as under a limit on the address space.
 func TestArenaWithoutReservation(t *testing.T) {
-	for range 2 { // the second one finds the first one's place taken
+	for range 2 { // The second arena finds the first one's address range taken.
 		a := &Arena{allowance: func() int { return Unlimited }, systemPage: unix.Getpagesize(), advise: unix.Madvise}
 		if err := a.open(reserveDefault, 1<<30); err != nil {
 			t.Fatal(err)

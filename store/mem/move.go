@@ -2,13 +2,13 @@ package mem
 
 import "unsafe"
 
-// Compaction empties slabs so that their pages can serve other sizes. Once the holes of a class add up to a slab, one
-// slab is drained: it takes no new objects, and Move carries each of its objects to a hole elsewhere. An object thus
-// moves only to free its slab, so there is at most one move for each hole.
+// Compaction empties slabs so that their pages can serve other sizes. Once the holes (free object slots) of a class add
+// up to a slab, one slab is drained: it takes no new objects, and Move relocates each of its objects to a hole in
+// another slab. An object thus moves only to free its slab, so there is at most one move for each hole.
 
-// Move moves an allocation of n bytes out of its slab if the other slabs of its class have room for all that is in it.
-// It returns where the allocation is now, and whether that is a new place. Calling it for all allocations, again while
-// any moves, leaves each class with less than a slab of holes.
+// Move relocates the allocation of n bytes at r if the other slabs of its class have space for all objects of its slab.
+// It returns the allocation's current Ref, and whether that has changed. Calling Move for all allocations, repeatedly
+// until none moves, leaves each class with less than a slab of holes.
 func (a *Arena) Move(r Ref, n int) (to Ref, moved bool) {
 	to, moved = a.move(r, n)
 	if moved {
@@ -19,17 +19,17 @@ func (a *Arena) Move(r Ref, n int) (to Ref, moved bool) {
 	return to, moved
 }
 
-// PrefetchMoves asks for the records of slabs that Move of some allocations will read.
+// PrefetchMoves prefetches the span records that Move will read for refs.
 func (a *Arena) PrefetchMoves(refs []Ref) {
 	for _, r := range refs {
 		prefetch(unsafe.Pointer(&a.spans[a.owner[uint32(r/pageUnits)]]))
 	}
 }
 
-// Moves returns how often Move has moved something, and how often not.
+// Moves returns how many calls of Move have moved their allocation, and how many have not.
 func (a *Arena) Moves() (moved, stayed uint64) { return a.moves, a.stays }
 
-// Holes returns the bytes of slabs in which objects could lie and do not.
+// Holes returns the bytes of all free object slots in slabs.
 func (a *Arena) Holes() int { return a.Active() - a.Used() - a.tails }
 
 // SlabBytesMade returns the bytes of all slabs that were ever made.
@@ -51,7 +51,7 @@ func (a *Arena) move(r Ref, n int) (to Ref, moved bool) {
 		}
 		a.setDraining(id, true)
 	}
-	if c.partial == 0 { // allocations have taken the holes
+	if c.partial == 0 { // New allocations have filled the holes in the other slabs.
 		return r, false
 	}
 	to = a.takeObject(c.partial, size)
@@ -60,7 +60,7 @@ func (a *Arena) move(r Ref, n int) (to Ref, moved bool) {
 	return to, true
 }
 
-// setDraining moves a slab with room from one list of its class to the other.
+// setDraining moves a slab that is not full between its class's partial and draining lists.
 func (a *Arena) setDraining(id uint32, on bool) {
 	a.unlinkSlab(id)
 	a.spans[id].draining = on

@@ -8,27 +8,28 @@ import (
 )
 
 const (
-	// chunkPages are touched by one system call. They are a huge page of the usual kernels.
+	// chunkPages is how many pages one system call faults in: 2 MiB, the usual size of a huge page.
 	chunkPages = 2 << 20 >> pageShift
-	// prefaultParts bounds what is touched ahead, and may never be used, to one part in so many of the arena.
+	// prefaultParts limits prefaulted memory, which may never be used, to 1/prefaultParts of the pages below the top.
 	prefaultParts = 64
-	// Below prefaultFromPages that part is used up too soon to spare commands anything.
+	// prefaultFromPages is the arena size from which Prefault works. In a smaller arena, the permitted share would be used
+	// up too soon to help.
 	prefaultFromPages = 64 << 20 >> pageShift
-	// loadAheadPagesMax is all that is usually committed above the top.
+	// loadAheadPagesMax limits how far PrefaultForLoad runs ahead, to what is usually committed above the top.
 	loadAheadPagesMax = 2 * aheadPages
 )
 
-// Prefault touches the next n never-used bytes at the arena's top, so that the goroutine that owns the arena does not
-// wait for the system to zero them. It may run in other goroutines beside all methods except Close. A small arena gets
-// less than n, or nothing. It returns the bytes newly touched: zero when there was nothing to do.
+// Prefault faults in the next n never-used bytes at the arena's top, so that the goroutine that owns the arena does not
+// wait for the system to zero them. It may run on other goroutines, concurrently with every method but Close. In a
+// small arena it does less than n, or nothing. It returns the bytes newly faulted in.
 func (a *Arena) Prefault(n int) int {
 	from, to := a.untouched(n)
 	return a.touch(from, to, false)
 }
 
-// PrefaultForLoad is Prefault for an arena that grows as fast as it can. It stays ahead of Prefault, and takes huge
-// pages, which cost a fraction of as many small ones. At other times they are not worth the risk: the kernel may have
-// to compact memory for one, and commands would wait meanwhile.
+// PrefaultForLoad is Prefault for an arena that is growing at full speed during a load. It runs further ahead than
+// Prefault, and uses huge pages, which are much cheaper to fault in than the same memory in small pages. At other times
+// huge pages are not worth the risk: the kernel may have to compact memory for one, and commands would wait meanwhile.
 func (a *Arena) PrefaultForLoad() {
 	if top := a.top.Load(); top >= chunkPages/4 {
 		ahead := min(2*chunkPages+top/prefaultParts, loadAheadPagesMax)
@@ -51,13 +52,13 @@ func (a *Arena) touch(from, to uint32, huge bool) (touched int) {
 	return touched
 }
 
-// chunkOf returns the first page of a page's chunk, which is aligned in the address space. That of the first chunk may
-// wrap around.
+// chunkOf returns the first page of the chunk that contains page. Chunks are aligned in the address space, not in the
+// arena, so for the first chunk the result may wrap around below zero.
 func (a *Arena) chunkOf(page uint32) uint32 {
 	return page - (uint32(uintptr(a.base)>>pageShift)+page)%chunkPages
 }
 
-// ReleasePrefaulted gives back what Prefault has touched and nothing has used.
+// ReleasePrefaulted returns to the system the prefaulted pages that have not been used.
 func (a *Arena) ReleasePrefaulted() {
 	from, to := roundUp(int(a.top.Load())<<pageShift, a.systemPage), int(a.populated.Load())<<pageShift
 	if from < to && a.advise(a.between(from, to), unix.MADV_DONTNEED) == nil {
@@ -81,23 +82,24 @@ func (a *Arena) untouched(n int) (from, to uint32) {
 	return max(top, a.populated.Load()), uint32(min(uint64(top)+ahead, uint64(a.committed.Load())))
 }
 
-// populate makes bytes of the arena resident, beginning at a page. It does not change them, as another goroutine may be
-// writing there.
+// populate makes b, which must start at a page of the arena, resident. It does not change the bytes, as another
+// goroutine may be writing to them.
 func (a *Arena) populate(b []byte) {
 	start := int(a.RefOf(b)) << 3
 	if a.advise(a.between(roundDown(start, a.systemPage), start+len(b)), unix.MADV_POPULATE_WRITE) == nil {
 		return
 	}
-	for at := 0; at < len(b); at += pageBytes { // Linux before 5.14
+	for at := 0; at < len(b); at += pageBytes { // Fallback for Linux before 5.14, which lacks that advice.
 		atomic.AddUint32((*uint32)(unsafe.Pointer(&b[at])), 0)
 	}
 }
 
-// populateHuge is populate of a chunk. A kernel that has no huge page for it gives small ones.
+// populateHuge is populate for one chunk, using a huge page. The advice is best effort: without a huge page, the kernel
+// uses small ones.
 func (a *Arena) populateHuge(b []byte) {
 	_ = a.advise(b, unix.MADV_HUGEPAGE)
 	a.populate(b)
-	_ = a.advise(b, unix.MADV_NOHUGEPAGE) // or the kernel would fill in pages that are given back later
+	_ = a.advise(b, unix.MADV_NOHUGEPAGE) // Otherwise the kernel would refill pages that are released later.
 }
 
 // between returns the bytes at offsets start..end.

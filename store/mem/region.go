@@ -13,10 +13,12 @@ const mapFlags = unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
 // region is a range of addresses that is committed from its beginning as it is needed. Only the committed part can be
 // accessed, and only that part counts against the system's limits.
 type region struct {
-	base      unsafe.Pointer
-	size      int
-	committed int  // bytes, a multiple of the system's page
-	reserved  bool // the rest is mapped without access, so that nothing else is placed there
+	base unsafe.Pointer
+	size int
+	// committed is the length of the accessible part in bytes, a multiple of the system's page size.
+	committed int
+	// reserved says that the uncommitted part is mapped without access, so that no other mapping is placed there.
+	reserved bool
 }
 
 // reserve maps size bytes that cannot be accessed.
@@ -28,9 +30,9 @@ func reserve(size int) (region, error) {
 	return region{base: base, size: size, reserved: true}, nil
 }
 
-// locate chooses size bytes of addresses without mapping them, for a process whose address space is limited to
-// limit bytes: a reservation would use up the limit. The system places mappings next to each other, so they do not
-// reach a range that lies several times the limit away.
+// locate picks an address range of size bytes without reserving it, for a process whose address space is limited to
+// limit bytes, which a reservation would use up. The system places mappings next to each other, so they never reach a
+// range that lies several times the limit away.
 func locate(size, limit, page int) (region, error) {
 	probe, err := reserve(page)
 	if err != nil {
@@ -48,7 +50,7 @@ func locate(size, limit, page int) (region, error) {
 	return region{}, fmt.Errorf("no free range of %d bytes", size)
 }
 
-// cut takes the last size bytes off a region, as a region of their own.
+// cut splits off the last size bytes of r as a separate region.
 func (r *region) cut(size int) region {
 	r.size -= size
 	return region{base: unsafe.Add(r.base, r.size), size: size, reserved: r.reserved}
@@ -95,6 +97,6 @@ func (r *region) unmap() error {
 	return unix.MunmapPtr(base, uintptr(n))
 }
 
-// roundUp and roundDown round to a power of two.
+// roundUp and roundDown round n to a multiple of unit, which must be a power of two.
 func roundUp(n, unit int) int   { return (n + unit - 1) &^ (unit - 1) }
 func roundDown(n, unit int) int { return n &^ (unit - 1) }

@@ -8,17 +8,17 @@ import (
 )
 
 const (
-	// retainPages is how much freed memory an arena keeps for reuse however long it is not needed.
+	// retainPages is how many freed pages Release keeps for reuse, however long they stay idle.
 	retainPages = 1 << 20 >> pageShift
 
 	// releaseChunkPages bounds one system call, and with it the time it takes: about 0.1 ms.
 	releaseChunkPages = 1 << 20 >> pageShift
-	// releaseCallBytes is the least that a system call is charged to the budget of Release.
+	// releaseCallBytes is the minimum that each system call counts against the budget of Release.
 	releaseCallBytes = 64 << 10
 )
 
-// Age ends a period of the caller's choice. Freed pages that no allocation has needed during the whole of it become
-// idle, so that Release gives them back.
+// Age ends an aging period, whose length the caller chooses. Freed pages that no allocation has needed during the whole
+// period become idle, so that Release returns them to the system.
 func (a *Arena) Age() { a.idlePages, a.dirtyLow = a.dirtyLow, a.dirtyPages }
 
 // Idle returns how many bytes Release can give back.
@@ -27,7 +27,7 @@ func (a *Arena) Idle() int { return int(max(a.idlePages-retainPages, 0)) << page
 // Release gives idle pages back to the system, about budget bytes at most.
 func (a *Arena) Release(budget int) { a.release(budget, retainPages) }
 
-// Freed returns the bytes of the freed pages that the system does not have back.
+// Freed returns the bytes of the free pages that are still resident.
 func (a *Arena) Freed() int { return int(a.dirtyPages) << pageShift }
 
 // ReleaseFreed is Release of freed pages whether they are idle or not. It returns the bytes that it has given back.
@@ -58,10 +58,11 @@ func (a *Arena) release(budget int, retain int64) {
 	}
 }
 
-// clean makes a span in no list a clean one.
+// clean returns the memory of a span, which must be in no list, to the system, and files the span as clean.
 //
-// The system's pages may be larger than the arena's, and it takes back whole ones only. So the bytes of the span that
-// share a system page with something else are zeroed by hand. That page goes back when its last part becomes clean.
+// The system's pages may be larger than the arena's, and only whole ones can be returned. So bytes of the span that
+// share a system page with something else are zeroed explicitly. That page is returned when its last part becomes
+// clean.
 func (a *Arena) clean(id uint32) {
 	sp := &a.spans[id]
 	start, end := sp.offsets()
@@ -76,8 +77,8 @@ func (a *Arena) clean(id uint32) {
 	clear(a.between(min(to, end), end))
 }
 
-// longestDirty returns a free span of the fullest length: long runs are the cheapest to give back and the last to be
-// reused.
+// longestDirty returns a dirty span from the highest non-empty bin. Long runs are the cheapest to release and the last
+// to be reused.
 func (a *Arena) longestDirty() uint32 {
 	b := &a.free[spanDirty]
 	for word := len(b.filled) - 1; ; word-- {

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// playKernel gives an arena the madvise of a kernel with pages of that size: it refuses an address that is not aligned
-// and rounds a length up. It returns the set of pages that the kernel has taken back.
+// playKernel replaces the arena's madvise with a simulation of a kernel with the given page size, which refuses an
+// unaligned address and rounds lengths up. It returns the set of pages that this kernel has taken back.
 func playKernel(t *testing.T, a *Arena, page int) (released map[int]bool) {
 	t.Helper()
 	if page < a.systemPage {
@@ -119,7 +119,8 @@ func TestPagesThatDoNotFitAreIdleAtOnce(t *testing.T) {
 	}
 }
 
-// TestDriftingSizesReuseDirtyPages frees every other slab of two pages, and asks for a size whose slabs have five.
+// TestDriftingSizesReuseDirtyPages frees every other two-page slab, then allocates a size whose slabs usually have five
+// pages.
 func TestDriftingSizesReuseDirtyPages(t *testing.T) {
 	const was, is, slabs = 512, 424, 2000
 	const perSlab = slabPagesMin * pageBytes / was
@@ -157,7 +158,8 @@ func TestDriftingSizesReuseDirtyPages(t *testing.T) {
 	}
 }
 
-// TestSurvivorsPinLittle keeps one in 200 objects of each size.
+// TestSurvivorsPinLittle frees all but one in 200 objects of each size, and checks that the survivors keep few pages in
+// use.
 func TestSurvivorsPinLittle(t *testing.T) {
 	for _, n := range []int{232, 328, 520, 1100, 5000} {
 		a := newArena(t, Options{})

@@ -2,5 +2,5 @@
 
 package mem
 
-// reserveDefault is an eighth of what RefBits can name.
+// reserveDefault is 1 TiB, an eighth of ReserveMax.
 const reserveDefault = 1 << 40

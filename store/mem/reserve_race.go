@@ -2,6 +2,6 @@
 
 package mem
 
-// reserveDefault is little enough for hundreds of arenas in one process. The race detector maps its own memory at
-// addresses from 32 TiB on whenever it needs more, over whatever is there.
+// reserveDefault is small enough under the race detector for hundreds of arenas in one process. Whenever the detector
+// needs more memory, it maps addresses from 32 TiB on, overwriting whatever is there.
 const reserveDefault = 1 << 36

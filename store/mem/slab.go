@@ -2,18 +2,25 @@ package mem
 
 import "valkey/internal/invariant"
 
-// A slab is a span cut into objects of one class. Objects that were used before and freed are chained through their
-// first four bytes (the offset in units of the next one, plus one); those never used are above span.fresh, so that a
-// new slab's pages are touched one by one. Slabs with room are in a list of their class; full ones are in none.
+// A slab is a span divided into objects of one size class. Freed objects form a list that starts at span.free and is
+// linked through their first four bytes; a link is the offset in units of 8 bytes plus one, so that 0 ends the list.
+// Never-used objects start at span.fresh, so that a new slab's pages are touched one by one. Slabs with free objects
+// are in one of their class's lists; full slabs are in none.
 
-// slabClass is the slabs of one size.
+// slabClass tracks the slabs of one size class.
 type slabClass struct {
-	partial  uint32 // list of slabs that take new objects
-	draining uint32 // list of slabs that Move is emptying
-	holes    int64  // objects that its slabs have room for
-	drained  int64  // objects that the slabs in draining can hold
-	perSlab  int64  // objects that a slab of the usual length can hold
-	size     int    // bytes of an object
+	// partial is the head of the list of slabs that take new objects.
+	partial uint32
+	// draining is the head of the list of slabs that Move is emptying.
+	draining uint32
+	// holes counts the free object slots in all slabs of the class.
+	holes int64
+	// drained is the total capacity, in objects, of the slabs in draining.
+	drained int64
+	// perSlab is the capacity, in objects, of a slab of the usual length.
+	perSlab int64
+	// size is the object size in bytes.
+	size int
 }
 
 func (a *Arena) allocSlab(class, size int) Ref {
@@ -24,7 +31,7 @@ func (a *Arena) allocSlab(class, size int) Ref {
 	return a.takeObject(c.partial, size)
 }
 
-// takeObject returns an object of a slab with room.
+// takeObject allocates an object from slab id, which must not be full.
 func (a *Arena) takeObject(id uint32, size int) Ref {
 	sp := &a.spans[id]
 	var at uint32
@@ -32,7 +39,7 @@ func (a *Arena) takeObject(id uint32, size int) Ref {
 		at = sp.free - 1
 		sp.free = *At[uint32](a, sp.ref(at))
 		if sp.free != 0 {
-			a.Prefetch(sp.ref(sp.free - 1)) // the next allocation reads it
+			a.Prefetch(sp.ref(sp.free - 1)) // The next allocation will read that object's link.
 		}
 	} else {
 		at = sp.fresh
@@ -60,7 +67,8 @@ func (a *Arena) freeSlab(id uint32, r Ref, size int) {
 	if wasFull {
 		a.linkSlab(id)
 	}
-	// The last slab with room stays, lest a class around the edge takes and gives pages with every call.
+	// An empty slab is kept if it is the only one with free objects. Otherwise alternating Alloc and Free calls could take
+	// and release pages every time.
 	if sp.used == 0 && (sp.next != 0 || sp.prev != 0 || sp.draining) {
 		a.dropSlab(id)
 	}
@@ -103,9 +111,9 @@ func (a *Arena) addSlab(class, size int) {
 	a.slabBytesMade += int(sp.pages) << pageShift
 }
 
-// reusablePages returns the length of a new slab: the usual one, or a shorter one if only that fits into dirty pages.
-// When the sizes of values drift, slabs of the old size are freed one by one. Giving those back and taking fresh pages
-// would cost a system call for each, and a fault for each page.
+// reusablePages returns the length of a new slab in pages: the usual length, or a shorter one if only that fits into a
+// dirty span. When value sizes drift, slabs of the old size are freed one by one. Releasing those and taking fresh
+// pages would cost a system call per slab, and a fault per page.
 func (a *Arena) reusablePages(size int, usual uint32) uint32 {
 	for pages := usual; pages > 0 && a.dirtyPages > retainPages; pages-- {
 		n := int(pages) << pageShift
@@ -129,7 +137,8 @@ func (sp *span) full(size int) bool {
 
 func (sp *span) ref(at uint32) Ref { return Ref(sp.start)*pageUnits + Ref(at) }
 
-// listOf returns the head of the list that a slab with room belongs in, and counts the slab in or out of it.
+// listOf returns the head of the list in which sp, a slab that is not full, belongs. change is 1 when linking and -1
+// when unlinking, and updates slabClass.drained.
 func (a *Arena) listOf(sp *span, change int64) *uint32 {
 	c := &a.classes[sp.class]
 	if sp.draining {
@@ -164,7 +173,7 @@ func (a *Arena) unlinkSlab(id uint32) {
 	sp.prev, sp.next = 0, 0
 }
 
-// FreeEmpty gives up the one slab that each class may keep though it is empty.
+// FreeEmpty frees the empty slab that each size class may have kept.
 func (a *Arena) FreeEmpty() {
 	for class := range a.classes {
 		if id := a.classes[class].partial; id != 0 && a.spans[id].used == 0 {

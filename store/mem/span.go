@@ -6,8 +6,8 @@ import "math/bits"
 type spanState uint8
 
 const (
-	spanDirty spanState = iota // free, its memory still ours
-	spanClean                  // free, its memory given back to the system: reads as zero, costs a fault
+	spanDirty spanState = iota // free, and still resident
+	spanClean                  // free, and returned to the system: reads as zero, and reuse costs a page fault
 	spanSlab
 	spanLarge
 	spanNone // a record without pages
@@ -16,13 +16,18 @@ const (
 // span is the record of a run of pages. Free neighbours of the same state are always merged.
 type span struct {
 	start, pages uint32
-	prev, next   uint32 // in a list of its class, or in a bin of free spans
-	free, fresh  uint32 // slab only: see slab.go
-	used         uint32 // slab only: objects in use
-	class        uint8
-	draining     bool // slab only: see move.go
-	state        spanState
-	lead         uint8 // large only: pages in front of the allocation, see AllocLed
+	// prev and next link the span into a list of its size class, or into a bin of free spans.
+	prev, next uint32
+	// free is the head of a slab's free list, and fresh the offset of its first never-used object; see slab.go.
+	free, fresh uint32
+	// used counts a slab's allocated objects.
+	used  uint32
+	class uint8
+	// draining says that Move is emptying the slab; see move.go.
+	draining bool
+	state    spanState
+	// lead is the number of pages in front of a large span's allocation; see AllocLed.
+	lead uint8
 }
 
 // usable returns the bytes of a large span's allocation.
@@ -36,10 +41,11 @@ func (sp *span) offsets() (start, end int) {
 const (
 	exactBins = 64 // spans of fewer pages than this have a bin for each length
 	binCount  = 256
-	binTries  = 8 // how many spans of the own, inexact bin are tried before a larger bin is taken
+	// binTries is how many spans findFree tries in a bin of mixed lengths before it moves on to a larger bin.
+	binTries = 8
 )
 
-// bins holds free spans by length: exact ones for short spans, then eight for each doubling.
+// bins holds lists of free spans by length: one bin per length below exactBins, then eight bins per doubling.
 type bins struct {
 	heads  [binCount]uint32
 	filled [binCount / 64]uint64
@@ -73,8 +79,8 @@ func (b *bins) firstFrom(bin int) (int, bool) {
 	return word*64 + bits.TrailingZeros64(m), true
 }
 
-// takePages returns the id of a span of that many pages, state and content unspecified: used memory first, then
-// memory given back earlier, then never used.
+// takePages returns the id of a span of n pages, with unspecified state and content. It prefers dirty pages, then clean
+// ones, then never-used ones.
 func (a *Arena) takePages(n uint64) uint32 {
 	pages := uint32(min(n, uint64(a.pages)))
 	id := a.findFree(spanDirty, pages)
@@ -84,7 +90,8 @@ func (a *Arena) takePages(n uint64) uint32 {
 		a.dirtyLow, a.idlePages = min(a.dirtyLow, a.dirtyPages), min(a.idlePages, a.dirtyPages)
 		return id
 	}
-	// The dirty pages are of no use here. As many as are taken become idle, so that resident memory does not grow.
+	// No dirty span is long enough. Mark as many dirty pages idle as are taken elsewhere, so that resident memory does not
+	// grow.
 	a.idlePages = min(a.idlePages+int64(pages), a.dirtyPages)
 	if id = a.findFree(spanClean, pages); id == 0 {
 		return a.extend(n)
@@ -116,7 +123,8 @@ func (a *Arena) findFree(state spanState, pages uint32) uint32 {
 	return 0
 }
 
-// split cuts a span in no list to its first pages; the rest becomes a free span of that state.
+// split shortens a span, which must be in no list, to the given number of pages. The remainder becomes a free span in
+// the given state.
 func (a *Arena) split(id, pages uint32, state spanState) {
 	sp := &a.spans[id]
 	if rest := sp.pages - pages; rest > 0 {
@@ -126,7 +134,7 @@ func (a *Arena) split(id, pages uint32, state spanState) {
 	}
 }
 
-// givePages makes a span in no list free, merged with its free neighbours of the same state.
+// givePages frees a span, which must be in no list, and merges it with free neighbours in the same state.
 func (a *Arena) givePages(id uint32, state spanState) {
 	sp := &a.spans[id]
 	if left := a.owner[sp.start-1]; left != 0 && a.spans[left].state == state {
