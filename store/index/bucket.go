@@ -15,7 +15,7 @@ const (
 
 	refMask = 1<<mem.RefBits - 1
 
-	// lastLink in a bucket's meta byte says that the last slot refers to a further bucket; the low bits are the count of
+	// lastLink, in a bucket's meta byte, says that the last slot links to an overflow bucket. The low bits count the
 	// entries in this bucket alone.
 	lastLink  = 0x80
 	countMask = 0x0f
@@ -61,7 +61,8 @@ func (b *bucket) set(slot int, r mem.Ref, tag byte) {
 func (b *bucket) match(tag byte) uint32 {
 	const low, high = 0x0101010101010101, 0x8080808080808080
 	pattern := uint64(tag) * low
-	// A zero byte of x is a match. Unlike the shorter form of this test, it never marks a byte because of its neighbour.
+	// A zero byte of x is a match. Unlike the usual, shorter zero-byte trick, this one has no false positives from a
+	// neighbouring byte.
 	x := binary.LittleEndian.Uint64(b[tagsAt:tagsAt+8]) ^ pattern
 	x = ^(x&^high + ^uint64(high) | x) & high
 	y := uint32(binary.LittleEndian.Uint16(b[tagsAt+8:tagsAt+10]) ^ uint16(pattern))

@@ -1,9 +1,10 @@
 package index
 
-// SlotBytes is what an entry takes of its bucket: a reference and a tag.
+// SlotBytes is the size of one slot of a bucket: a reference and a tag.
 const SlotBytes = 6
 
-// Compact offers the overflow buckets of the next n buckets to mem.Arena.Move, and returns the cursor behind them.
+// Compact calls mem.Arena.Move on the overflow buckets of the n buckets from cursor on. It returns the next cursor, or
+// zero at the end.
 func (ix Index) Compact(cursor uint64, n int) (next uint64) {
 	if ix.count == 0 {
 		return 0

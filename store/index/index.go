@@ -8,19 +8,22 @@ import (
 )
 
 const (
-	// fillMax and fillMin are the average entries per bucket above which one bucket is split, and below which one is
-	// merged. Seven of ten slots is where memory and the number of overflowing buckets balance; the gap keeps a table
-	// whose size swings from working in circles.
+	// fillMax is the average number of entries per bucket above which a bucket is split, and fillMin the average below
+	// which one is merged. Seven of ten slots balances memory against the number of overflow buckets. The gap between the
+	// two keeps a table of fluctuating size from splitting and merging over and over.
 	fillMax = 7
 	fillMin = 4
 
-	segmentBits    = 10
-	segmentBuckets = 1 << segmentBits // 64 KiB: the most that growing within the first segment ever copies
+	segmentBits = 10
+	// segmentBuckets is the number of buckets in a segment, the unit in which they are allocated. That is 64 KiB, and so
+	// the most that growing the first segment ever copies.
+	segmentBuckets = 1 << segmentBits
 	bucketUnits    = bucketBytes / 8
 
 	tagShift = 56 // the top bits of a hash are the tag
 
-	prefetchEntries = 14_000 // and some 128 KiB of buckets
+	// prefetchEntries is the table size, about 128 KiB of buckets, below which lookups are not prefetched.
+	prefetchEntries = 14_000
 )
 
 // Index is a set of references, found by hash. The zero value is not usable; make one with New or At.
@@ -30,23 +33,28 @@ type Index struct {
 	*State
 }
 
-// State is what an index is beside its arena and its hash: no pointer, so that it may lie in the arena itself. The zero
-// State is an empty index.
+// State is all of an Index but its arena and hash function. It has no pointers, so it may be stored in the arena. The
+// zero State is an empty index.
 type State struct {
-	directory mem.Ref // of the segments: all of segmentBuckets, but the first has room for firstCap only
-	room      int     // segments that the directory has room for
-	firstCap  int
-	buckets   uint64
-	mask      uint64 // the largest power of two ≤ buckets, less one
-	count     int
-	overflow  int // buckets outside the segments
+	// directory is an array of references to the segments. Each segment holds segmentBuckets buckets, except that the
+	// first holds firstCap.
+	directory mem.Ref
+	// room is the capacity of directory, in segments.
+	room     int
+	firstCap int
+	buckets  uint64
+	// mask is the largest power of two ≤ buckets, minus one.
+	mask  uint64
+	count int
+	// overflow counts the overflow buckets, which lie outside the segments.
+	overflow int
 }
 
 // New returns an empty index. It takes no memory before the first Insert. The function returns the hash of an entry,
 // which must never change while the entry is in the index.
 func New(a *mem.Arena, hash func(mem.Ref) uint64) Index { return At(a, hash, new(State)) }
 
-// At returns the index that has a state, which changes with it.
+// At returns an Index that uses s as its state, and updates s in place.
 func At(a *mem.Arena, hash func(mem.Ref) uint64, s *State) Index {
 	return Index{arena: a, hash: hash, State: s}
 }
@@ -66,7 +74,7 @@ func (ix Index) Bytes() int {
 // segments returns how many segments there are.
 func (s *State) segments() int { return int((s.buckets + segmentBuckets - 1) / segmentBuckets) }
 
-// segment returns the place that refers to a segment.
+// segment returns a pointer to the directory's reference to segment n.
 func (ix Index) segment(n uint64) *mem.Ref {
 	return mem.At[mem.Ref](ix.arena, ix.directory+mem.Ref(n))
 }
@@ -75,20 +83,21 @@ func tagOf(hash uint64) byte { return byte(hash >> tagShift) }
 
 func (ix Index) at(r mem.Ref) *bucket { return mem.At[bucket](ix.arena, r) }
 
-// refOf returns where bucket n is.
+// refOf returns the address of bucket n.
 func (ix Index) refOf(n uint64) mem.Ref {
 	return *ix.segment(n >> segmentBits) + mem.Ref(n&(segmentBuckets-1)*bucketUnits)
 }
 
-// home returns the number of the bucket that the hash belongs to; the table must have one.
+// home returns the number of the bucket for hash. The table must have at least one bucket.
 func (ix Index) home(hash uint64) uint64 {
 	n := hash & (ix.mask<<1 | 1)
-	unsplit := uint64(int64(ix.buckets-1-n) >> 63) // all ones if n is no bucket yet; a branch would be a coin toss
+	// unsplit is all ones if bucket n does not exist yet. A branch would be unpredictable here.
+	unsplit := uint64(int64(ix.buckets-1-n) >> 63)
 	return n &^ (unsplit &^ ix.mask)
 }
 
-// Probe walks through the references whose tag agrees with a hash: the wanted one if it is there, and one in about 36
-// times a stranger.
+// Probe iterates over the references whose tag matches a hash. They include the wanted entry if it exists; about one
+// probe in 36 also yields an unrelated one.
 type Probe struct {
 	arena *mem.Arena
 	b     *bucket
@@ -124,8 +133,8 @@ func (p *Probe) Next() mem.Ref {
 	return p.b.ref(slot)
 }
 
-// Insert adds a reference, which must not be in the index already. Its entry must be in place: a split may ask for
-// its hash.
+// Insert adds a reference, which must not be in the index already. Its entry must be initialized, because a split may
+// call the hash function on it.
 func (ix Index) Insert(hash uint64, r mem.Ref) {
 	invariant.Check(r != 0 && r <= refMask, "index: insert of reference %d", r)
 	if uint64(ix.count) >= ix.buckets*fillMax {
@@ -174,7 +183,7 @@ func (ix Index) find(hash uint64, r mem.Ref) (b *bucket, slot int) {
 	}
 }
 
-// Replace puts another reference with the same hash into the place of old. It reports whether old was there.
+// Replace substitutes r for old; both must have the given hash. It reports whether old was there.
 func (ix Index) Replace(hash uint64, old, r mem.Ref) bool {
 	b, slot := ix.find(hash, old)
 	if b == nil {
@@ -184,8 +193,8 @@ func (ix Index) Replace(hash uint64, old, r mem.Ref) bool {
 	return true
 }
 
-// Delete removes a reference and reports whether it was there. The entry is asked for its hash only by later merges,
-// so it may be freed before the call.
+// Delete removes a reference and reports whether it was there. It does not read the entry, which may therefore be freed
+// before the call.
 func (ix Index) Delete(hash uint64, r mem.Ref) bool {
 	b, slot := ix.find(hash, r)
 	if b == nil {
@@ -199,8 +208,8 @@ func (ix Index) Delete(hash uint64, r mem.Ref) bool {
 	return true
 }
 
-// fill closes the hole at a slot with the last entry of the chain that begins with last, and frees the chain's last
-// bucket when that empties it.
+// fill closes the hole at the given slot with the final entry of the chain whose head is passed as last. It frees the
+// chain's final bucket if that becomes empty.
 func (ix Index) fill(last, hole *bucket, slot int) {
 	var parent *bucket
 	for last.linked() {
@@ -216,16 +225,16 @@ func (ix Index) fill(last, hole *bucket, slot int) {
 	}
 }
 
-// PrefetchBucket asks for the cache line of the bucket that the hash belongs to. It and PrefetchEntry do nothing
-// while the table is so small that its entries are likely in a cache anyway.
+// PrefetchBucket prefetches the bucket for hash. Like PrefetchEntry, it does nothing while the table is so small that
+// it is likely cached anyway.
 func (ix Index) PrefetchBucket(hash uint64) {
 	if ix.count >= prefetchEntries {
 		ix.arena.Prefetch(ix.refOf(ix.home(hash)))
 	}
 }
 
-// PrefetchEntry asks for the first two cache lines of the entries that the hash may mean. The bucket should be at
-// hand by now.
+// PrefetchEntry prefetches the first two cache lines of each entry whose tag matches hash. It reads the bucket, which
+// should have been prefetched earlier.
 func (ix Index) PrefetchEntry(hash uint64) {
 	if ix.count >= prefetchEntries {
 		ix.prefetchEntry(hash)

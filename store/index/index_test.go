@@ -9,7 +9,7 @@ import (
 	"valkey/store/mem"
 )
 
-// table is an index over entries of 8 bytes: each is its own hash.
+// table is an index over 8-byte entries, whose content is their hash.
 type table struct {
 	Partitioned
 	arena *mem.Arena
@@ -61,7 +61,7 @@ func TestMatch(t *testing.T) {
 	for range 20_000 {
 		var b bucket
 		for i := range b {
-			b[i] = byte(r.IntN(4)) // few values, so that neighbours often match too
+			b[i] = byte(r.IntN(4)) // Few distinct values, so that neighbouring tags often match too.
 		}
 		b[metaAt] = byte(r.IntN(slots + 1))
 		tag := byte(r.IntN(4))
@@ -93,7 +93,8 @@ func TestBucketRefs(t *testing.T) {
 	}
 }
 
-// TestModel inserts and deletes at random against a map, in long swings, with hashes that share tags and buckets.
+// TestModel compares random inserts and deletes with a map, through long phases of growth and shrinking, with hashes
+// that share tags and buckets.
 func TestModel(t *testing.T) {
 	for _, hashes := range []struct {
 		name       string
@@ -110,7 +111,7 @@ func TestModel(t *testing.T) {
 			r := rand.New(rand.NewPCG(2, 2))
 			steps := 60_000
 			if hashes.mask != ^uint64(0) {
-				steps = 3000 // chains are long: that they work at all is the point
+				steps = 3000 // Long chains are slow, and only need to be shown to work.
 			}
 			model := make(map[mem.Ref]uint64)
 			var refs []mem.Ref
@@ -157,7 +158,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// TestShrink looks whether a table that has been emptied gives its memory back.
+// TestShrink checks that an emptied table frees its memory.
 func TestShrink(t *testing.T) {
 	x := newTable(t, 1)
 	var refs []mem.Ref
@@ -190,8 +191,8 @@ func TestReplace(t *testing.T) {
 	x.check(t)
 }
 
-// TestScanGuarantee grows and shrinks a table while it is being scanned: what is there the whole time is seen at
-// least once, and Visited knows what has been seen.
+// TestScanGuarantee grows and shrinks a table during a scan. Entries that exist throughout must be seen at least once,
+// and Visited must agree with what has been seen.
 func TestScanGuarantee(t *testing.T) {
 	for seed := range uint64(60) {
 		x := newTable(t, 1<<(seed%3*2))
@@ -238,8 +239,8 @@ func TestScanGuarantee(t *testing.T) {
 	}
 }
 
-// TestGatherGuarantee walks while the table grows and shrinks by much: what stays is gathered exactly once, what
-// passes at most once unless it comes anew, and nothing from behind the cursor.
+// TestGatherGuarantee walks while the table grows and shrinks a lot. Entries that stay must be gathered exactly once,
+// transient ones at most once per insertion, and none that the cursor has already passed.
 func TestGatherGuarantee(t *testing.T) {
 	for seed := range uint64(30) {
 		x := newTable(t, 1<<(seed%3*2))
@@ -352,9 +353,9 @@ func TestScanAnyCursor(t *testing.T) {
 	}
 }
 
-// TestRandomFair draws often and compares how often each entry came with what chance allows.
+// TestRandomFair draws many times, and applies a chi-square test to how often each entry was drawn.
 func TestRandomFair(t *testing.T) {
-	for _, partitions := range []int{1, 64} { // of 64 some are empty, and some have several entries
+	for _, partitions := range []int{1, 64} { // With 64 partitions, some are empty and some have several entries.
 		x := newTable(t, partitions)
 		r := rand.New(rand.NewPCG(7, 7))
 		const entries, draws = 100, 200_000
@@ -370,7 +371,7 @@ func TestRandomFair(t *testing.T) {
 		for _, n := range drawn {
 			chi += (float64(n) - want) * (float64(n) - want) / want
 		}
-		if len(drawn) != entries || chi > 160 { // 99 degrees of freedom: beyond 160 one time in ten thousand
+		if len(drawn) != entries || chi > 160 { // With 99 degrees of freedom, chance exceeds 160 once in 10,000 runs.
 			t.Errorf("%d partitions: %d of %d drawn, chi square %.0f", partitions, len(drawn), entries, chi)
 		}
 	}

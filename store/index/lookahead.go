@@ -10,19 +10,20 @@ import (
 // most.
 const entryUnits = 96 / 8
 
-// Lookahead fetches the memory of many searches at once: their buckets, then their entries.
+// Lookahead prefetches the memory of many lookups at once: first their buckets, then their entries.
 //
-// A prefetch stays in the processor's window until its address is translated, which takes as long as a cache miss. So
-// misses overlap only if few instructions lie between them, and each level's addresses are collected before any is
-// asked for. The zero value is ready.
+// A prefetch stays in the processor's instruction window until its address is translated, which takes as long as a
+// cache miss. Misses therefore overlap only if few instructions lie between them, so all addresses of one level are
+// collected before any is prefetched. The zero value is ready to use.
 type Lookahead struct {
 	buckets []mem.Ref
-	tags    []byte // of the searches in those buckets
-	lines   []mem.Ref
+	// tags[i] is the tag to search for in buckets[i].
+	tags  []byte
+	lines []mem.Ref
 }
 
-// Add announces a search. It does nothing while the index is so small that its entries are likely in a cache anyway.
-// The index must not change before Fetch.
+// Add queues a lookup of hash in x. It does nothing while the index is so small that its entries are likely cached
+// anyway. The index must not change before Fetch.
 func (l *Lookahead) Add(x *Partitioned, hash uint64) {
 	if x.Len() < prefetchEntries {
 		return
@@ -32,12 +33,12 @@ func (l *Lookahead) Add(x *Partitioned, hash uint64) {
 	}
 }
 
-// Len is how many searches wait for Fetch.
+// Len returns how many lookups are queued for Fetch.
 func (l *Lookahead) Len() int { return len(l.buckets) }
 
-// Fetch asks for the beginning of each entry that the searches may mean, and forgets them.
+// Fetch prefetches the start of each entry whose tag matches a queued lookup, and empties the queue.
 func (l *Lookahead) Fetch(a *mem.Arena) {
-	if len(l.buckets) == 1 { // it has nothing to overlap with
+	if len(l.buckets) == 1 { // A single lookup has no other misses to overlap with.
 		l.buckets, l.tags = l.buckets[:0], l.tags[:0]
 	}
 	for len(l.buckets) > 0 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestLookaheadReachesEntries follows each search to the level at which it ends, also behind a full bucket.
+// TestLookaheadReachesEntries checks that Fetch reaches the entry of each lookup, even in an overflow bucket.
 func TestLookaheadReachesEntries(t *testing.T) {
 	x, rng := newTable(t, 1), rand.New(rand.NewPCG(9, 9))
 	var l Lookahead
@@ -17,11 +17,11 @@ func TestLookaheadReachesEntries(t *testing.T) {
 	for range prefetchEntries {
 		x.add(rng.Uint64())
 	}
-	for tag := range uint64(3 * slots) { // all in one bucket and those linked to it
+	for tag := range uint64(3 * slots) { // All of these fall into one bucket's chain.
 		hash := tag << tagShift
 		r := x.add(hash)
 		home := x.In(hash).at(x.In(hash).refOf(0))
-		hidden := home.match(tagOf(hash)) != 0 && home.linked() // a stranger's tag may end the search early
+		hidden := home.match(tagOf(hash)) != 0 && home.linked() // Another entry's tag may end the search early.
 		l.Add(&x.Partitioned, hash)
 		l.Add(&x.Partitioned, hash)
 		l.Fetch(x.arena)

@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// partitionShift is where in a hash the number of its partition begins. Below are the bits that choose a bucket, above
-	// the tag.
+	// partitionShift is the bit position of the partition number in a hash. The bits below it choose the bucket, and those
+	// above the partition number are the tag.
 	partitionShift = 42
 	// PartitionsMax is how many partitions there can be.
 	PartitionsMax = 1 << (tagShift - partitionShift)
 )
 
-// InPartition returns a hash that lies in a partition, and is otherwise the given one.
+// InPartition returns hash with its partition bits set to partition.
 func InPartition(hash uint64, partition int) uint64 {
 	const mask = (PartitionsMax - 1) << partitionShift
 	return hash&^mask | uint64(partition)<<partitionShift
@@ -25,25 +25,30 @@ func InPartition(hash uint64, partition int) uint64 {
 // PartitionOf returns the partition that InPartition has put a hash in.
 func PartitionOf(hash uint64) int { return int(hash>>partitionShift) & (PartitionsMax - 1) }
 
-// Partitioned is an index in partitions, a power of two of them. Each is a hash table, so that it can be counted
-// and walked alone. One partition is an Index and costs what an Index costs.
+// Partitioned is an index divided into a power-of-two number of partitions. Each is a separate hash table, so that it
+// can be counted and scanned alone. With a single partition it costs no more than an Index.
 //
-// The order of a scan is that of partitions, and within one that of reversed hashes. The low bits of a cursor are the
-// partition, the others the cursor in it. With Visited as below, all that package index says of a scan holds.
+// A scan goes partition by partition, and within each in the order of reversed hashes. The low bits of a cursor are the
+// partition, and the others are the cursor within it. The package's scan guarantees hold, with Partitioned.Visited in
+// place of Visited.
 type Partitioned struct {
 	arena      *mem.Arena
 	hash       func(mem.Ref) uint64
 	partitions int
-	states     []State // only one, an empty one, until the first Insert
-	sizes      sizes
-	drained    int // partitions that Drain is through with
+	// states has one State per partition, but only a single empty one until the first Insert.
+	states []State
+	sizes  sizes
+	// drained is how many partitions Drain has emptied so far.
+	drained int
 
-	hidden *slot.Set // see Hide; nil for none
-	shown  sizes     // those of sizes without the hidden partitions; nil if there are none
+	// hidden is the set of partitions given to Hide, or nil.
+	hidden *slot.Set
+	// shown is like sizes, but counts hidden partitions as empty. It is nil if none are hidden.
+	shown sizes
 }
 
-// NewPartitioned returns an empty index of so many partitions, with PartitionsMax at most. It takes next to no memory
-// before the first Insert. The function returns the hash of an entry; which partition that is in does not matter.
+// NewPartitioned returns an empty index with the given number of partitions, at most PartitionsMax. It takes next to no
+// memory before the first Insert. hash returns the hash of an entry; its partition bits need not be set.
 func NewPartitioned(a *mem.Arena, hash func(mem.Ref) uint64, partitions int) Partitioned {
 	return Partitioned{arena: a, hash: hash, partitions: partitions, states: make([]State, 1), sizes: make(sizes, 2)}
 }
@@ -51,8 +56,8 @@ func NewPartitioned(a *mem.Arena, hash func(mem.Ref) uint64, partitions int) Par
 // of returns the number of the partition that a hash lies in.
 func (x *Partitioned) of(hash uint64) int { return int(hash>>partitionShift) & (len(x.states) - 1) }
 
-// In returns the partition that a hash lies in, to search it or replace a reference. What inserts or deletes goes
-// through x.
+// In returns the partition for hash, for Probe or Replace. Inserts and deletes must go through x, which keeps the
+// counts.
 func (x *Partitioned) In(hash uint64) Index { return x.partition(x.of(hash)) }
 
 func (x *Partitioned) partition(n int) Index { return Index{x.arena, x.hash, &x.states[n]} }
@@ -60,7 +65,7 @@ func (x *Partitioned) partition(n int) Index { return Index{x.arena, x.hash, &x.
 // Len returns how many references the index holds.
 func (x *Partitioned) Len() int { return x.sizes.total() }
 
-// LenOf returns how many of them are in a partition.
+// LenOf returns how many references one partition holds.
 func (x *Partitioned) LenOf(partition int) int {
 	if x.Len() == 0 {
 		return 0
@@ -77,7 +82,7 @@ func (x *Partitioned) Bytes() int {
 	return n
 }
 
-// BytesOf returns what one partition takes of that.
+// BytesOf returns the arena memory that one partition takes.
 func (x *Partitioned) BytesOf(partition int) int {
 	if partition >= len(x.states) {
 		return 0
@@ -106,14 +111,14 @@ func (x *Partitioned) Delete(hash uint64, r mem.Ref) bool {
 	return true
 }
 
-// Reserve makes room in an empty index of one partition; see Index. More than one grow step by step.
+// Reserve presizes an empty index; see Index.Reserve. It does nothing if there is more than one partition.
 func (x *Partitioned) Reserve(entries int) {
 	if x.partitions == 1 {
 		x.partition(0).Reserve(entries)
 	}
 }
 
-// PrefetchBucket is that of Index, for an index that is large as a whole.
+// PrefetchBucket is like Index.PrefetchBucket, but applies the size threshold to all partitions together.
 func (x *Partitioned) PrefetchBucket(hash uint64) {
 	if x.Len() >= prefetchEntries {
 		if ix := x.In(hash); ix.count > 0 {
@@ -122,13 +127,13 @@ func (x *Partitioned) PrefetchBucket(hash uint64) {
 	}
 }
 
-// cut takes a cursor apart.
+// cut splits a cursor into its partition and the cursor within that partition.
 func (x *Partitioned) cut(cursor uint64) (partition int, within uint64) {
 	return int(cursor) & (len(x.states) - 1), cursor >> bits.Len(uint(len(x.states)-1))
 }
 
-// join returns the cursor for a place in a partition or, where within is zero, for the beginning of the next one that
-// is neither empty nor hidden; zero after the last.
+// join combines a partition and a cursor within it. If within is zero, it returns the start of the next partition that
+// is neither empty nor hidden, or zero if there is none.
 func (x *Partitioned) join(partition int, within uint64) uint64 {
 	if within != 0 {
 		return within<<bits.Len(uint(len(x.states)-1)) | uint64(partition)
@@ -152,7 +157,7 @@ func (x *Partitioned) Scan(cursor uint64, emit func(mem.Ref)) (next uint64) {
 	return x.join(n, x.partition(n).Scan(within, emit))
 }
 
-// ScanOf is Scan in one partition alone. Its cursors are of that partition.
+// ScanOf is Scan in a single partition. Its cursors are those of that partition's Index.
 func (x *Partitioned) ScanOf(partition int, cursor uint64, emit func(mem.Ref)) (next uint64) {
 	if x.Len() == 0 {
 		return 0
@@ -173,7 +178,7 @@ func (x *Partitioned) Gather(cursor uint64, n int, refs []mem.Ref) (gathered []m
 	return refs, x.join(p, next)
 }
 
-// Visited reports whether a scan that stands at cursor has been where the hash belongs.
+// Visited reports whether a scan that has reached cursor has passed the position of hash.
 func (x *Partitioned) Visited(hash, cursor uint64) bool {
 	n, within := x.cut(cursor)
 	if of := x.of(hash); of != n {
@@ -190,8 +195,8 @@ func (x *Partitioned) Random(rng uint64) mem.Ref {
 	return x.partition(x.draw(&rng)).Random(rng)
 }
 
-// Sample emits up to n references: a random one and those that follow it, in a circle through all partitions. Every
-// reference is therefore as likely as any other, wherever it stands in its bucket.
+// Sample emits up to n references: a random one and those that follow it, wrapping around through all partitions. Every
+// reference is therefore equally likely, whatever its position in its bucket.
 func (x *Partitioned) Sample(rng uint64, n int, emit func(mem.Ref)) {
 	if x.Shown() == 0 {
 		return
@@ -206,7 +211,7 @@ func (x *Partitioned) Sample(rng uint64, n int, emit func(mem.Ref)) {
 	}
 }
 
-// draw returns a partition, each as likely as it is large.
+// draw returns a random visible partition, weighted by its number of entries.
 func (x *Partitioned) draw(rng *uint64) int {
 	if len(x.states) == 1 {
 		return 0
@@ -242,7 +247,7 @@ func (s sizes) add(partition, n int) {
 	}
 }
 
-// before returns how many entries there are in the partitions before one.
+// before returns the total number of entries in the partitions below the given one.
 func (s sizes) before(partition int) int {
 	n := 0
 	for i := partition; i > 0; i &= i - 1 {
@@ -251,7 +256,7 @@ func (s sizes) before(partition int) int {
 	return n
 }
 
-// find returns the partition that has entry n, counted from 0 through all partitions; there must be one.
+// find returns the partition that holds entry n, counting from 0 across all partitions. n must be below the total.
 func (s sizes) find(n int) int {
 	at := 0
 	for step := len(s) / 2; step > 0; step /= 2 {

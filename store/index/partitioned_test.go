@@ -7,7 +7,7 @@ import (
 	"valkey/store/mem"
 )
 
-// TestPartitions compares what each partition says of itself with where its entries were put.
+// TestPartitions checks each partition's count and contents against the entries that were inserted into it.
 func TestPartitions(t *testing.T) {
 	x := newTable(t, PartitionsMax)
 	if x.LenOf(5) != 0 || x.ScanOf(5, 0, nil) != 0 || x.Random(1) != 0 {
@@ -40,7 +40,7 @@ func TestPartitions(t *testing.T) {
 	}
 }
 
-// TestSampleInPartitions wants a sample to continue in the next partition where one has too few.
+// TestSampleInPartitions checks that a sample continues in the next partition when one has too few entries.
 func TestSampleInPartitions(t *testing.T) {
 	x := newTable(t, 64)
 	for i := range uint64(100) {

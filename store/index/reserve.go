@@ -7,8 +7,8 @@ const reserveMax = 1 << 24
 // ReserveBytes returns about how many bytes Reserve allocates.
 func ReserveBytes(entries int) int { return min(max(entries, 0), reserveMax) / fillMax * bucketBytes }
 
-// Reserve gives an empty index the buckets for so many entries, so that inserting them splits none. What is beyond a
-// bound grows as always. Fresh memory is not touched, so that making room for millions takes a millisecond or so.
+// Reserve presizes an empty index for the given number of entries, up to reserveMax, so that inserting them splits no
+// bucket. Fresh memory is not touched, so reserving for millions takes about a millisecond.
 func (ix Index) Reserve(entries int) {
 	if ix.count != 0 || entries <= 0 {
 		return

@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// randomSpan is the chain length up to which Random is exactly fair; randomTries bounds how long it looks.
+	// randomSpan is the chain length up to which Random is exactly fair; randomTries limits its attempts.
 	randomSpan  = 32
 	randomTries = 1000
-	// randomAhead is for how many tries the buckets are fetched together. A draw takes about five. Up to cachedBuckets
-	// are in the processor's cache anyway.
+	// randomAhead is the number of attempts whose buckets are prefetched together; a draw takes about five. Tables of up
+	// to cachedBuckets buckets are likely cached, and are not prefetched.
 	randomAhead   = 6
 	cachedBuckets = 4096
 
@@ -20,14 +20,14 @@ const (
 	sampleBucketsPerEntry = 10
 )
 
-// Scan emits the references of one bucket and returns the cursor of the next, zero after the last; a scan begins
-// with zero. Any number is a good cursor. emit may delete what it is given from this index, and nothing else.
+// Scan emits the references of one bucket and returns the cursor of the next, or zero after the last. A scan begins
+// with zero, and any number is a valid cursor. emit may delete the reference that it is given, but no other.
 func (ix Index) Scan(cursor uint64, emit func(mem.Ref)) (next uint64) {
 	if ix.count == 0 {
 		return 0
 	}
 	n, depth := ix.place(cursor)
-	// emit may delete, deletions move entries: take the references first.
+	// Copy the references first, because emit may delete, and deletions move entries.
 	var room [chainUsual]mem.Ref
 	for _, r := range ix.chain(ix.at(ix.refOf(n)), room[:0]) {
 		emit(r)
@@ -35,7 +35,7 @@ func (ix Index) Scan(cursor uint64, emit func(mem.Ref)) (next uint64) {
 	return after(cursor, depth)
 }
 
-// place returns the bucket where a cursor stands, and of how many bits of a hash the bucket is made.
+// place returns the bucket that cursor points into, and the number of hash bits that select that bucket.
 func (ix Index) place(cursor uint64) (n uint64, depth int) {
 	n, depth = cursor&ix.mask, bits.Len64(ix.mask)
 	if n+ix.mask+1 < ix.buckets { // this bucket is split already
@@ -44,14 +44,14 @@ func (ix Index) place(cursor uint64) (n uint64, depth int) {
 	return n, depth
 }
 
-// after returns the cursor behind a bucket.
+// after returns the cursor that follows the bucket of cursor; depth is the number of hash bits that select that bucket.
 func after(cursor uint64, depth int) uint64 {
 	return bits.Reverse64(bits.Reverse64(cursor|^uint64(0)<<depth) + 1)
 }
 
-// Gather is Scan for a walk that must see everything exactly once: it appends the references of the next buckets, up
-// to n of them, without those that the walk has visited already (a merge can have brought them to where the cursor
-// stands). It asks for the memory of what it returns, and of the buckets of the next call, so that the misses overlap.
+// Gather is Scan for a walk that must see every entry exactly once. It appends the references of up to n buckets,
+// leaving out those already visited, which a merge can have moved into the cursor's bucket. It prefetches the entries
+// that it returns and the buckets of the next call, so that the cache misses overlap.
 func (ix Index) Gather(cursor uint64, n int, refs []mem.Ref) (gathered []mem.Ref, next uint64) {
 	if ix.count == 0 {
 		return refs, 0
@@ -60,7 +60,7 @@ func (ix Index) Gather(cursor uint64, n int, refs []mem.Ref) (gathered []mem.Ref
 		b, depth := ix.place(cursor)
 		begin := len(refs)
 		refs = ix.chain(ix.at(ix.refOf(b)), refs)
-		if cursor>>depth != 0 { // it stands within the bucket, not where the bucket begins
+		if cursor>>depth != 0 { // After a merge, the cursor can point into the middle of the bucket.
 			refs = ix.unvisited(refs, begin, cursor)
 		}
 		for _, r := range refs[begin:] {
@@ -79,7 +79,7 @@ func (ix Index) Gather(cursor uint64, n int, refs []mem.Ref) (gathered []mem.Ref
 	return refs, cursor
 }
 
-// unvisited drops those of refs[begin:] that a walk has visited.
+// unvisited removes from refs[begin:] the references that a walk at cursor has already visited.
 func (ix Index) unvisited(refs []mem.Ref, begin int, cursor uint64) []mem.Ref {
 	keep := refs[:begin]
 	for _, r := range refs[begin:] {
@@ -90,7 +90,7 @@ func (ix Index) unvisited(refs []mem.Ref, begin int, cursor uint64) []mem.Ref {
 	return keep
 }
 
-// Visited reports whether a scan that stands at cursor has been where the hash belongs. Cursor zero is the start of a
+// Visited reports whether a scan that has reached cursor has passed the position of hash. Cursor zero is the start of a
 // scan.
 func Visited(hash, cursor uint64) bool {
 	return bits.Reverse64(hash) < bits.Reverse64(cursor)
@@ -108,8 +108,7 @@ func (ix Index) chain(b *bucket, refs []mem.Ref) []mem.Ref {
 	}
 }
 
-// Random returns a reference, each with the same probability, or zero when the index is empty. rng is the source of its
-// choice: a random number.
+// Random returns a uniformly random reference, or zero if the index is empty. rng seeds the choice.
 func (ix Index) Random(rng uint64) mem.Ref {
 	if ix.count == 0 {
 		return 0
@@ -118,10 +117,11 @@ func (ix Index) Random(rng uint64) mem.Ref {
 	return ix.nth(ix.at(ix.refOf(at)), place)
 }
 
-// randomPlace draws an entry of an index that has some, and returns its bucket and its place in that bucket's chain.
+// randomPlace picks a random entry of a non-empty index, and returns its bucket and its position in that bucket's
+// chain.
 func (ix Index) randomPlace(rng uint64) (at uint64, place int) {
-	// A random bucket's random entry would favour those in short chains. Instead a place within the longest usual chain is
-	// drawn, and drawn again when this bucket's chain does not reach that far.
+	// Picking a random bucket and then one of its entries would favour short chains. Instead, draw a bucket and a position
+	// below randomSpan, and retry if the bucket's chain is too short for it.
 	if ix.buckets > cachedBuckets {
 		ix.prefetchTries(rng)
 	}
@@ -139,16 +139,16 @@ func (ix Index) randomPlace(rng uint64) (at uint64, place int) {
 	return at, 0
 }
 
-// prefetchTries asks for the buckets that randomPlace will try first.
+// prefetchTries prefetches the buckets that randomPlace will try first.
 func (ix Index) prefetchTries(rng uint64) {
 	for range randomAhead {
 		ix.arena.Prefetch(ix.refOf(splitmix.Below(&rng, ix.buckets)))
-		splitmix.Next(&rng) // This is the draw of the place.
+		splitmix.Next(&rng) // Skip the number with which randomPlace draws the position.
 	}
 }
 
-// emitFrom emits up to n references in the order of the buckets, from a place on. It returns how many were still wanted
-// at the end of the table, and zero if it gave up in a sparse one.
+// emitFrom emits up to n references in bucket order, starting at position place in the chain of bucket at. It returns
+// how many are still wanted at the end of the table, or zero if it gave up because the table is too sparse.
 func (ix Index) emitFrom(at uint64, place, n int, emit func(mem.Ref)) (left int) {
 	var room [chainUsual]mem.Ref
 	for limit := at + uint64(n*sampleBucketsPerEntry); n > 0 && at < ix.buckets; at++ {

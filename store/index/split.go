@@ -6,11 +6,11 @@ import (
 	"valkey/store/mem"
 )
 
-// chainUsual is the longest chain that a split or scan handles without asking the Go heap for memory. At a fill of
-// seven of ten, a chain that long is a matter of a bad hash, not of chance.
+// chainUsual is the longest chain that a split or scan handles without allocating on the Go heap. At seven entries per
+// bucket on average, only a bad hash function produces a longer one.
 const chainUsual = 48
 
-// item is an entry of a chain taken apart.
+// item is a reference and its tag, taken out of a chain.
 type item struct {
 	ref mem.Ref
 	tag byte
@@ -23,14 +23,14 @@ func (ix Index) grow() {
 		ix.addBucket()
 		return
 	}
-	old := fresh & ix.mask // the top bit is clear: the bucket whose hashes the new one shares
-	bit := (ix.mask + 1)   // tells the two apart
+	old := fresh & ix.mask // fresh without its top bit: the bucket to split
+	bit := (ix.mask + 1)   // the hash bit that selects between old and fresh
 	ix.addBucket()
 	var room [chainUsual]item
 	from, to := ix.at(ix.refOf(old)), ix.at(ix.refOf(fresh))
 	items := ix.takeAll(from, room[:0])
 	for _, it := range items {
-		ix.arena.Prefetch(it.ref) // all misses at once instead of one after the other
+		ix.arena.Prefetch(it.ref) // Overlap the cache misses of all entries.
 	}
 	for _, it := range items {
 		if ix.hash(it.ref)&bit != 0 {
@@ -56,7 +56,7 @@ func (ix Index) shrink() {
 		ix.push(into, it.ref, it.tag)
 	}
 	ix.dropBucket()
-	if n := int(ix.buckets); n < ix.firstCap*2/3 { // the first segment keeps room for one step of growth
+	if n := int(ix.buckets); n < ix.firstCap*2/3 { // The first segment keeps capacity for one step of growth.
 		ix.resizeFirst(n + max(1, n/4))
 	}
 }
@@ -64,7 +64,7 @@ func (ix Index) shrink() {
 // takeAll empties a chain, appends what was in it and frees its overflow buckets.
 func (ix Index) takeAll(b *bucket, items []item) []item {
 	head := b
-	var self mem.Ref // of b, unless it is the head
+	var self mem.Ref // the address of b; zero while b is the head
 	for {
 		for slot := range b.count() {
 			items = append(items, item{b.ref(slot), b[tagsAt+slot]})
@@ -83,8 +83,8 @@ func (ix Index) takeAll(b *bucket, items []item) []item {
 	return items
 }
 
-// addBucket makes room for one more, empty bucket. The first segment grows by quarters, so that little of thousands of
-// small tables is unused; later ones come whole.
+// addBucket appends an empty bucket. The first segment grows by a quarter at a time, so that thousands of small tables
+// waste little; later segments are allocated whole.
 func (ix Index) addBucket() {
 	n := int(ix.buckets)
 	switch {
@@ -100,7 +100,7 @@ func (ix Index) addBucket() {
 	ix.at(ix.refOf(ix.buckets - 1))[metaAt] = 0
 }
 
-// addSegment makes a segment the one of a number, behind those that there are.
+// addSegment appends r to the directory as segment n, growing the directory if necessary.
 func (ix Index) addSegment(n int, r mem.Ref) {
 	if n == ix.room {
 		ix.resizeDirectory(max(1, 2*n))
@@ -123,7 +123,7 @@ func (ix Index) resizeDirectory(room int) {
 	ix.room = room
 }
 
-// dropBucket gives up the last bucket, which must be empty.
+// dropBucket removes the last bucket, which must be empty.
 func (ix Index) dropBucket() {
 	ix.setBuckets(ix.buckets - 1)
 	n := int(ix.buckets)
@@ -158,9 +158,8 @@ func (ix Index) setBuckets(n uint64) {
 	}
 }
 
-// Drain empties the index from its end and emits at least n references, unless fewer are left, and all of a
-// chain at once. It reports whether there is more. Between the first and the last call nothing else may be done with
-// the index. emit may be nil.
+// Drain removes and emits about n references, whole chains at a time, from the end of the index. It reports whether
+// there is more. The index must not be used otherwise between the first and the last call. emit may be nil.
 func (ix Index) Drain(n int, emit func(mem.Ref)) (more bool) {
 	var room [chainUsual]item
 	for ix.buckets > 0 {
@@ -170,7 +169,7 @@ func (ix Index) Drain(n int, emit func(mem.Ref)) (more bool) {
 		items := ix.takeAll(ix.at(ix.refOf(ix.buckets-1)), room[:0])
 		ix.dropBucket()
 		ix.count -= len(items)
-		n -= len(items) + 1 // an empty bucket is work too
+		n -= len(items) + 1 // Each bucket counts as work, even an empty one.
 		if emit == nil {
 			continue
 		}
@@ -184,7 +183,7 @@ func (ix Index) Drain(n int, emit func(mem.Ref)) (more bool) {
 	return false
 }
 
-// Clear empties the index; it does not look at the entries.
+// Clear empties the index without reading the entries.
 func (ix Index) Clear() {
 	for ix.Drain(segmentBuckets, nil) {
 		continue

@@ -7,15 +7,19 @@ const histogramMax = 50
 
 // Stats describes the shape of an index.
 type Stats struct {
-	Entries  int
-	Buckets  int // those in segments
-	Overflow int // those linked to others
+	Entries int
+	// Buckets counts the main buckets, without overflow buckets.
+	Buckets int
+	// Overflow counts the overflow buckets.
+	Overflow int
 	Bytes    int
-	Capacity int // entries that fit before it grows
+	// Capacity is how many entries fit before the table grows.
+	Capacity int
 
-	// The rest is filled by a walk through the whole table.
-	Longest   int
-	Histogram [histogramMax + 1]int // chains by how many entries they have; the last counts all longer ones
+	// Longest is the length of the longest chain. It and Histogram are set only if Stats is asked to walk the table.
+	Longest int
+	// Histogram counts the chains of each length. The last element includes all longer chains.
+	Histogram [histogramMax + 1]int
 }
 
 // Stats returns the shape of the index; walk asks for the fields that need a walk through it.

@@ -5,8 +5,8 @@ import (
 	"valkey/store/mem"
 )
 
-// Hide leaves some partitions out of Shown, Scan, Gather, Random and Sample, in place of those that were; nil hides
-// none. All other methods see them as before. The index keeps the set, which must not change.
+// Hide excludes the given partitions from Shown, Scan, Gather, Random and Sample, replacing any earlier set; nil hides
+// none. All other methods still see them. The index retains the set, which must not change.
 func (x *Partitioned) Hide(partitions *slot.Set) {
 	x.hidden, x.shown = partitions, nil
 	if partitions == nil || len(x.states) == 1 {
@@ -40,15 +40,15 @@ func (x *Partitioned) count(partition, n int) {
 	}
 }
 
-// Selects reports whether a hash lies in one of some partitions. Nil stands for all, and an index of a single partition
-// is selected whole.
+// Selects reports whether hash belongs to one of the partitions in only. It is always true if only is nil or the index
+// has a single partition.
 func (x *Partitioned) Selects(only *slot.Set, hash uint64) bool { return x.selects(only, x.of(hash)) }
 
 func (x *Partitioned) selects(only *slot.Set, partition int) bool {
 	return only == nil || len(x.states) == 1 || only.Has(partition)
 }
 
-// GatherOf is Gather over the selected partitions, hidden or not.
+// GatherOf is Gather over the partitions in only (nil means all), hidden or not.
 func (x *Partitioned) GatherOf(only *slot.Set, cursor uint64, n int, refs []mem.Ref) (gathered []mem.Ref, next uint64) {
 	p, within := x.cut(cursor)
 	if x.selects(only, p) {
@@ -81,8 +81,8 @@ func (x *Partitioned) Detach(partition int) Partitioned {
 	return part
 }
 
-// Ahead reports whether a scan that stands at cursor has yet to finish a partition, and the cursor at which it goes on
-// in that partition once it is detached.
+// Ahead reports whether a scan at cursor has yet to finish the given partition. within is the cursor at which to
+// continue in that partition once it is detached.
 func (x *Partitioned) Ahead(partition int, cursor uint64) (within uint64, ahead bool) {
 	n, within := x.cut(cursor)
 	if n == partition {
