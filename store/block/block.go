@@ -1,20 +1,20 @@
-// Package block is the tagged block: the elements of a small set or hash, and of one bucket of a big one, together in
-// one piece of memory.
+// Package block implements the tagged block, which stores the elements of a small set or hash, or of one bucket of a
+// big one, in one contiguous piece of memory.
 //
-//	head │ tag of each │ key length of each │ value length of each │ key, value, deadline of one, of the next, …
+//	head │ all tags │ all key lengths │ all value lengths │ key, value, deadline of element 0, of element 1, …
 //
-// The tags are bytes of the keys' hashes, compared eight at a time, so that looking for a key touches the lines of the
-// tags and lengths and then the key itself. An element costs two bytes beside its own in a set, three in a hash.
-// Elements stay in the order in which they came.
+// A tag is one byte of a key's hash. Tags are compared eight at a time, so a lookup touches the cache lines of the tags
+// and lengths, and then only the key itself. The overhead per element is two bytes in a set and three in a hash.
+// Elements stay in insertion order.
 //
-// What is long lies in an allocation of its own, and a deadline takes six bytes of the elements that have one. Both are
-// told by the key's and value's length. There is no limit to how many elements a block takes, nor to their bytes: its
-// head has a short form and a wide one. The block of a small hash or set may also be dense, and store integers in
-// binary: see dense.go.
+// A long key or value is "outer": it lies in a separate allocation. A deadline (expiry time) takes six bytes, only in
+// the elements that have one. The length bytes flag both. There is no limit to a block's elements or bytes: its head
+// has a short form and a wide one. The block of a small hash or set may also be dense, which means that it stores
+// integers in binary; see dense.go.
 //
-// A block is bytes of the arena that its holder has: an entry or a slot of a table. A change is therefore made in two
-// steps: an Edit says how much room the changed block needs, and Apply writes it, into the same memory or another.
-// A reader starts with block.go, then edit.go.
+// A block does not own its memory; its holder does, which is an entry or a slot of a table. A change therefore takes
+// two steps: an Edit says how many bytes the changed block needs, and Apply writes it, in place or to other memory.
+// Start with block.go, then edit.go.
 package block
 
 import (
@@ -26,7 +26,7 @@ import (
 	"valkey/store/mem"
 )
 
-// Shape says what an element is.
+// Shape says whether a block's elements are bare keys or key-value pairs.
 type Shape uint8
 
 // The shapes of elements.
@@ -42,12 +42,12 @@ const (
 	DeadlineMax = 1<<48 - 1
 )
 
-// The head is 4 bytes, or 12 when the count or the bytes are beyond that.
+// The head is 4 bytes, or 12 (a wide head) if the count or the byte size does not fit its field.
 //
-//	bits 0–11   count; all set: a wide head, whose count and bytes follow in 32 bits each
-//	bit  12     special: some element may have a deadline, or lie elsewhere in part
+//	bits 0–11   element count; all ones: a wide head, in which count and size follow in 32 bits each
+//	bit  12     special: some element may have a deadline, or an outer key or value
 //	bit  13     dense
-//	bits 14–31  bytes of the elements
+//	bits 14–31  size of the elements in bytes
 const (
 	headBytes = 4
 	wideBytes = 12
@@ -60,29 +60,31 @@ const (
 	usedMax    = 1<<(32-usedShift) - 1
 )
 
-// A key's length byte has deadlineBit when a deadline follows the element. A length of outerKey or outerValue stands
-// for a reference of outerBytes.
+// A key's length byte has deadlineBit set if a deadline follows the element. A length of outerKey or outerValue means
+// that the key or value lies in a separate allocation, and that the block holds a reference of outerBytes instead.
 const (
 	deadlineBit   = 0x80
 	outerKey      = 0x7f
 	outerValue    = 0xff
-	outerBytes    = 9 // reference 5, length 4
+	outerBytes    = 9 // a 5-byte mem.Ref and a 4-byte length
 	deadlineBytes = 6
 
-	// KeyInlineMax and ValueInlineMax are how long a key and a value are at most that lie in the block itself.
+	// KeyInlineMax and ValueInlineMax are the longest key and value that are stored in the block itself.
 	KeyInlineMax   = outerKey - 1
 	ValueInlineMax = outerValue - 1
 )
 
-// Block is a view of a block: good until the next change of it, and so is every slice taken from it.
+// Block is a view of a block. It, and every slice taken from it, is valid until the block next changes.
 type Block struct {
 	a     *mem.Arena
 	b     []byte
 	shape Shape
 
-	count   int
-	used    int // bytes of all elements
-	head    int // bytes of the head
+	count int
+	// used is the total bytes of the keys, values and deadlines.
+	used int
+	// head is the size of the head in bytes.
+	head    int
 	special bool
 	dense   bool
 }
@@ -93,7 +95,8 @@ func At(a *mem.Arena, b []byte, shape Shape) (k Block) {
 	return k
 }
 
-// Open is At in place, for hot paths: the copy of a Block that was just written stalls (see store.Value).
+// Open is like At, but initializes k in place. It is for hot paths, because copying a Block that was just written
+// stalls the processor (see store.Value).
 func (k *Block) Open(a *mem.Arena, b []byte, shape Shape) {
 	k.a = a
 	k.b = b
@@ -129,10 +132,11 @@ func (k *Block) Size() int { return k.head + k.count*k.places() + k.used }
 // Bytes returns the block.
 func (k *Block) Bytes() []byte { return k.b[:k.Size()] }
 
-// Special reports whether an element may have a deadline, or a part elsewhere. If not, none does.
+// Special reports whether some element may have a deadline or an outer key or value. False means that none does.
 func (k *Block) Special() bool { return k.special }
 
-// places is how many bytes each element has in front.
+// places returns the number of per-element arrays after the head: tags, key lengths and, for Pairs, value lengths. Each
+// takes one byte per element.
 func (s Shape) places() int {
 	if s == Pairs {
 		return 3
@@ -148,7 +152,7 @@ func (k *Block) keyLens() []byte { return k.b[k.head+k.count : k.head+2*k.count]
 
 func (k *Block) valueLens() []byte { return k.b[k.head+2*k.count : k.head+3*k.count] }
 
-// body is where the elements begin.
+// body returns the offset at which the first element's bytes begin.
 func (k *Block) body() int { return k.head + k.count*k.places() }
 
 const (
@@ -162,13 +166,14 @@ func sum8(x uint64) int {
 	return int(x * 0x0001000100010001 >> 48)
 }
 
-// equal8 returns the top bit of each byte of x that is c.
+// equal8 returns a word in which the top bit of each byte is set if that byte of x equals c.
 func equal8(x uint64, c byte) uint64 {
 	x ^= uint64(c) * lows
 	return ^(x&^highs + ^uint64(highs) | x) & highs
 }
 
-// load8 returns up to eight of p's bytes. It reads beyond them where there is memory of the block.
+// load8 returns the first eight bytes of p as a little-endian word, padded with zeros. It reads beyond len(p) if the
+// capacity allows.
 func load8(p []byte) uint64 {
 	if cap(p) >= 8 {
 		return binary.LittleEndian.Uint64(p[:8]) & (^uint64(0) >> (64 - 8*min(len(p), 8)))
@@ -180,7 +185,7 @@ func load8(p []byte) uint64 {
 	return x
 }
 
-// keyBytes returns how many bytes keys of these lengths take, with their deadlines.
+// keyBytes returns how many bytes of the block the keys with the length bytes lens take, including their deadlines.
 func keyBytes(lens []byte, special bool) (n int) {
 	for ; len(lens) > 0; lens = lens[min(8, len(lens)):] {
 		x := load8(lens)
@@ -194,7 +199,7 @@ func keyBytes(lens []byte, special bool) (n int) {
 	return n
 }
 
-// valueBytes returns how many bytes values of these lengths take.
+// valueBytes returns how many bytes of the block the values with the length bytes lens take.
 func valueBytes(lens []byte, special bool) (n int) {
 	for ; len(lens) > 0; lens = lens[min(8, len(lens)):] {
 		x := load8(lens)
@@ -206,10 +211,10 @@ func valueBytes(lens []byte, special bool) (n int) {
 	return n
 }
 
-// offset returns where element i begins; that of Len is where the elements end.
+// offset returns where element i begins. offset(Len()) is the end of the last element.
 func (k *Block) offset(i int) int { return k.body() + k.span(0, i) }
 
-// span returns how many bytes the elements take from one on and before another.
+// span returns the total bytes of the elements from..to-1.
 func (k *Block) span(from, to int) int {
 	if k.dense && k.shape == Keys {
 		return denseBytes(k.keyLens()[from:to])
@@ -224,14 +229,15 @@ func (k *Block) span(from, to int) int {
 	return n
 }
 
-// Find returns which element has a key, or -1.
+// Find returns the index of the element with the given key, or -1. tag is TagOf the key's hash.
 func (k *Block) Find(tag byte, key []byte) int {
 	if k.dense {
 		return k.findDense(tag, key)
 	}
 	tags, lens := k.tags(), k.keyLens()
 	want := byte(min(len(key), outerKey))
-	at, last := 0, 0 // the previous candidate: a long block has many
+	// at and last are the offset and index of the previous candidate, so that a long block sums its lengths only once.
+	at, last := 0, 0
 	for from := 0; from < len(tags); from += 8 {
 		for m := equal8(load8(tags[from:]), tag); m != 0; m &= m - 1 {
 			i := from + bits.TrailingZeros64(m)/8
@@ -246,7 +252,8 @@ func (k *Block) Find(tag byte, key []byte) int {
 	return -1
 }
 
-// part returns a key or value whose length byte is code: what lies at an offset, or what is referred to there.
+// part returns the key or value at offset at whose length byte is code. If code equals outer, it follows the reference
+// stored there.
 func (k *Block) part(at, code, outer int) []byte {
 	if code != outer {
 		return k.b[at : at+code : at+code]
@@ -351,7 +358,7 @@ func (k *Block) Element(i int) (key, value []byte, deadline int64) {
 	return key, value, deadlineAt(k.b[at+k.elementBytes(i)-deadlineBytes:])
 }
 
-// Keys yields the keys in their order. It is quicker than Each, whose Element is too large for registers.
+// Keys yields the keys in order. It is faster than Each, whose Element is too large for registers.
 func (k *Block) Keys(yield func(key []byte) bool) {
 	at := k.body()
 	for i := range k.count {
@@ -374,10 +381,10 @@ func (k *Block) Pairs(yield func(key, value []byte) bool) {
 	}
 }
 
-// Each yields all elements in their order. Those of a dense block are good only until yield returns.
+// Each yields all elements in order. The slices from a dense block are valid only until yield returns.
 func (k *Block) Each(yield func(Element) bool) { k.Range(0, k.count, yield) }
 
-// Range yields the elements from one on and before another.
+// Range yields the elements from..to-1.
 func (k *Block) Range(from, to int, yield func(Element) bool) {
 	if k.dense {
 		k.rangeDense(from, to, yield)
@@ -404,10 +411,10 @@ func (k *Block) Range(from, to int, yield func(Element) bool) {
 	}
 }
 
-// FreeOuter frees what the elements have elsewhere; the block is dead from here on. It returns the bytes freed.
+// FreeOuter frees the outer keys and values, and returns the bytes freed. The block must not be used afterwards.
 func (k *Block) FreeOuter() int { return k.eachOuter(k.freeAt) }
 
-// OuterBytes returns the memory that the elements take elsewhere.
+// OuterBytes returns the memory that the outer keys and values take.
 func (k *Block) OuterBytes() int {
 	return k.eachOuter(func(at int) int {
 		_, n := outerRef(k.b[at:])
@@ -415,7 +422,7 @@ func (k *Block) OuterBytes() int {
 	})
 }
 
-// eachOuter adds up what f returns for the place of each reference.
+// eachOuter calls f with the offset of each reference to an outer key or value, and returns the sum of the results.
 func (k *Block) eachOuter(f func(at int) int) (n int) {
 	if !k.special {
 		return 0
@@ -446,7 +453,7 @@ func (k *Block) freeAt(at int) int {
 	return mem.Cap(n)
 }
 
-// MoveOuter moves what the elements have elsewhere to fuller memory where that pays.
+// MoveOuter compacts the outer keys and values with mem.Arena.Move.
 func (k *Block) MoveOuter() {
 	k.eachOuter(func(at int) int {
 		if to, moved := k.a.Move(outerRef(k.b[at:])); moved {
@@ -456,7 +463,7 @@ func (k *Block) MoveOuter() {
 	})
 }
 
-// Clone makes a block that was copied byte by byte independent of the other.
+// Clone makes a byte-for-byte copy of a block independent of the original, by duplicating its outer keys and values.
 func (k *Block) Clone() {
 	k.eachOuter(func(at int) int {
 		putRef(k.b[at:], k.a.Copy(outerRef(k.b[at:])))
@@ -469,8 +476,8 @@ func putRef(p []byte, r mem.Ref) {
 	p[4] = byte(r >> 32)
 }
 
-// Sift clears keep for those keys of b that the block does not have, or with in false for those that it has. Both are
-// blocks of Keys, and b is not dense.
+// Sift filters the keys of b by membership in k: it clears keep[i] if key i is not in k or, when in is false, if it is.
+// Both blocks have the shape Keys, and b is not dense.
 func (k *Block) Sift(b Block, keep []bool, in bool) {
 	at := b.body()
 	for i, tag := range b.tags() {

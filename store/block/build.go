@@ -6,8 +6,8 @@ import (
 	"valkey/store/siphash"
 )
 
-// pairsFromRun returns a block of count Pairs, written to room, from a run in which each key is followed by its value.
-// The run is that of a plain listpack (packed.Plain) within KeyInlineMax and ValueInlineMax.
+// pairsFromRun builds a block of count Pairs in the buffer room, from listpack elements that alternate keys and values.
+// run must come from a plain listpack (packed.Plain) within KeyInlineMax and ValueInlineMax.
 func pairsFromRun(room []byte, hash *siphash.Key, run []byte, count int) []byte {
 	k := Block{shape: Pairs, count: count, head: headBytes}
 	b := append(room[:0], make([]byte, k.body())...)
@@ -28,7 +28,7 @@ func pairsFromRun(room []byte, hash *siphash.Key, run []byte, count int) []byte 
 	return b
 }
 
-// Bytes returns what an element adds to a block.
+// Bytes returns how many bytes the given element adds to a block of shape s.
 func (s Shape) Bytes(key, value []byte, deadline int64) int {
 	n := s.places() + partLen(min(len(key), outerKey), outerKey) + partLen(min(len(value), outerValue), outerValue)
 	if deadline != NoDeadline {
@@ -46,7 +46,7 @@ type Draft struct {
 	elements [draftMax]Element
 }
 
-// draftMax is how many elements a Draft takes: more than a bucket usually has.
+// draftMax is the capacity of a Draft, in elements: more than a bucket usually has.
 const draftMax = 32
 
 // Reset empties the draft.
@@ -59,7 +59,8 @@ func (d *Draft) Reset() {
 // Len returns how many elements there are.
 func (d *Draft) Len() int { return d.count }
 
-// Add adds an element. It does nothing and reports false if the draft is full, or has the key, or the element is long.
+// Add adds an element. It returns false, and adds nothing, if the draft is full or already has the key, or if the key
+// or value is too long to be stored inline.
 func (d *Draft) Add(tag byte, key, value []byte, deadline int64) bool {
 	if d.count == draftMax || len(key) > KeyInlineMax || len(value) > ValueInlineMax {
 		return false
@@ -81,7 +82,7 @@ func (d *Draft) Add(tag byte, key, value []byte, deadline int64) bool {
 	return true
 }
 
-// Size returns the bytes of the block.
+// Size returns the size in bytes of the block that Write produces.
 func (d *Draft) Size() int { return headBytes + d.count*d.Shape.places() + d.used }
 
 // Write writes the block to dst, which has room for its Size.

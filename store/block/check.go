@@ -2,7 +2,7 @@ package block
 
 import "fmt"
 
-// Check verifies a block and returns the first thing found wrong; hash tells the hash of a key.
+// Check verifies a block and returns the first thing found wrong. hash is the function from which its tags derive.
 func (k *Block) Check(hash func(key []byte) uint64) error {
 	if k.Size() > len(k.b) {
 		return fmt.Errorf("block: %d bytes in %d", k.Size(), len(k.b))

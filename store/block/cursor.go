@@ -2,10 +2,11 @@ package block
 
 import "math/bits"
 
-// Cursor is a place between two elements of a block, dense or not. The zero value is before the first element.
+// Cursor is a position between two elements of a block, dense or not. The zero value is before the first element.
 type Cursor struct {
-	index  int
-	passed int // This counts the bytes of the elements before it.
+	index int
+	// passed is the total bytes of the elements before the cursor.
+	passed int
 }
 
 // Seek moves a cursor forward, to before element i.
@@ -16,8 +17,7 @@ func (k *Block) Seek(c *Cursor, i int) {
 	}
 }
 
-// NextKey returns the key after a cursor, and moves the cursor behind that element. The text of a number is written to
-// room.
+// NextKey returns the key of the element after c, and advances c past that element. A number is formatted into room.
 func (k *Block) NextKey(c *Cursor, room *Digits) []byte {
 	i, at := c.index, k.body()+c.passed
 	c.index++
@@ -52,20 +52,21 @@ func (k *Block) DeadlineBefore(c Cursor) int64 {
 }
 
 const (
-	// marksMax is how many marks an Index has.
+	// marksMax is how many element offsets an Index records.
 	marksMax = 128
 	// seeksPerIndex is how many seeks from the first element cost as much as building an Index.
 	seeksPerIndex = 8
 )
 
-// Index serves many seeks in no order, each of which would otherwise add up the lengths from the first element on. It
-// marks evenly spaced elements.
+// Index speeds up many random seeks, each of which would otherwise sum the lengths from the first element on. It
+// records the offsets of evenly spaced elements, called marks.
 type Index struct {
-	shift  int // The marks are 1<<shift elements apart.
+	// shift sets the spacing: marks are 1<<shift elements apart.
+	shift  int
 	passed [marksMax]uint32
 }
 
-// Index prepares x for so many seeks in the block.
+// Index prepares x for the given number of seeks in the block. For fewer than seeksPerIndex, it records no marks.
 func (k *Block) Index(x *Index, seeks int64) {
 	x.shift = bits.Len(uint(k.count))
 	if seeks < seeksPerIndex {
@@ -77,7 +78,7 @@ func (k *Block) Index(x *Index, seeks int64) {
 	}
 }
 
-// CursorAt returns the place before element i.
+// CursorAt returns the cursor before element i, seeking from the nearest earlier mark of x.
 func (k *Block) CursorAt(x *Index, i int) Cursor {
 	mark := i >> x.shift
 	c := Cursor{mark << x.shift, int(x.passed[mark])}

@@ -10,12 +10,12 @@ import (
 	"valkey/store/siphash"
 )
 
-// A dense block is a block that stores integers in binary. The bits that tell them are those that otherwise
-// tell deadlines and long parts, so it has neither, and is never special. A key that spells an integer is always stored
-// as one, and has the tag of splitKey whatever tag the caller gives.
+// A dense block stores integers in binary. It flags them with the bits that otherwise flag deadlines and outer keys and
+// values, so it can have neither, and is never Special. A key that spells an integer is always stored as one, with the
+// tag from splitKey instead of the caller's.
 //
-// Only small hashes and sets are dense. Key, Value, Element, Keys, Pairs, changes of deadlines, splits and joins
-// do not take a dense block.
+// Only small hashes and sets are dense. Key, Value, Element, Keys, Pairs, changes of deadlines, splits and joins do not
+// support dense blocks.
 
 // FitsDense reports whether a dense block can hold an element.
 func FitsDense(key, value []byte, deadline int64) bool {
@@ -25,14 +25,14 @@ func FitsDense(key, value []byte, deadline int64) bool {
 // Dense reports whether the block stores integers in binary.
 func (k *Block) Dense() bool { return k.dense }
 
-// BeginDense makes a block dense with its next Append. The block is empty, or is one of Keys that spell no integer,
-// which lie the same way in both forms.
+// BeginDense makes the block dense as of its next Append. The block must be empty, or hold only Keys that are not
+// integers, which have the same layout in both forms.
 func (k *Block) BeginDense() {
 	invariant.Check(k.count == 0 || k.shape == Keys && !k.special, "block: this block cannot become dense")
 	k.dense = true
 }
 
-// densePair returns the stored bytes of element i, which begins at an offset.
+// densePair returns the stored bytes of element i, which begins at offset at.
 func (k *Block) densePair(i, at int) (key, value []byte) {
 	middle := at + denseLen(k.b[k.head+k.count+i])
 	return k.b[at:middle], k.b[middle : middle+denseLen(byte(k.valueCode(i)))]
@@ -103,7 +103,8 @@ func (k *Block) Next(c *Cursor, room *[2]Digits) (key, value []byte) {
 	return slices.Clip(key), slices.Clip(value)
 }
 
-// rangeDense allocates once if it meets a number, because what is yielded cannot lie on the stack.
+// rangeDense is Range for a dense block. It allocates one buffer if it meets a number, because yielded slices escape to
+// the heap.
 func (k *Block) rangeDense(from, to int, yield func(Element) bool) {
 	if k.shape == Keys {
 		k.rangeMembers(from, to, yield)
@@ -122,13 +123,13 @@ func (k *Block) rangeDense(from, to int, yield func(Element) bool) {
 	}
 }
 
-// setText makes p a short text and returns its length byte.
+// setText sets p to text, stored inline, and returns its length byte.
 func (p *part) setText(text []byte) byte {
 	p.text, p.n = text, len(text)
 	return byte(len(text))
 }
 
-// setValue makes p a value of a dense block and returns its length byte.
+// setValue sets p to value in its dense encoding, and returns its length byte.
 func (p *part) setValue(value []byte) byte {
 	if n, ok := integer.Parse(value); ok {
 		return p.setNumber(zigzag(n))
@@ -136,7 +137,7 @@ func (p *part) setValue(value []byte) byte {
 	return p.setText(value)
 }
 
-// putDense gives an edit that appends its element.
+// putDense sets the key and value that e appends to a dense block.
 func (e *Edit) putDense(key, value []byte) {
 	if n, ok := integer.Parse(key); ok {
 		tag, rest := splitKey(n)
@@ -164,9 +165,9 @@ func (k *Block) overwriteDense(i int, value []byte) bool {
 	return true
 }
 
-// Spelled returns the elements of a dense block as a block that is not dense, written to room.
+// Spelled converts a dense block to a non-dense one, with its numbers as text. The result is built in room.
 func (k *Block) Spelled(room []byte, hash *siphash.Key) []byte {
-	front := wideBytes + k.count*k.places() // the size of the head is known only at the end
+	front := wideBytes + k.count*k.places() // Assume a wide head; its real size is known only at the end.
 	b := append(room[:0], make([]byte, front)...)
 	var digits Digits
 	at := k.body()
@@ -192,7 +193,7 @@ func (k *Block) Spelled(room []byte, hash *siphash.Key) []byte {
 	return b
 }
 
-// AppendRun appends the keys and values of a block of Pairs to a run.
+// AppendRun appends the keys and values of a block of Pairs to run, as listpack elements.
 func (k *Block) AppendRun(run []byte) []byte {
 	if !k.dense {
 		for key, value := range k.Pairs {
@@ -218,7 +219,8 @@ func (k *Block) AppendRun(run []byte) []byte {
 	return run
 }
 
-// DenseFromRun is pairsFromRun, but the block is dense unless a value is too long for that.
+// DenseFromRun builds a block of count Pairs in the buffer room, from the elements of a plain listpack (packed.Plain).
+// The block is dense, unless a value is too long for that; see pairsFromRun.
 func DenseFromRun(room []byte, hash *siphash.Key, run []byte, count int) []byte {
 	front := headBytes + count*Pairs.places()
 	b := append(room[:0], make([]byte, front)...)

@@ -7,26 +7,32 @@ import (
 	"valkey/store/mem"
 )
 
-// Edit is a change of one element, not yet made: of the places in front, one is dropped or added, and of the elements'
-// bytes some are replaced. Nothing that it was given may lie in the block that it is applied to.
+// Edit is a pending change of one element. It may add or drop the element's tag and length bytes, and replaces one
+// range of the elements' bytes. The slices given to it must not point into the block to which it is applied.
 type Edit struct {
-	k         Block
-	at        int // the element
-	drop, add int // places: 1 for a delete, 1 for an insert
+	k Block
+	// at is the index of the element.
+	at int
+	// drop is 1 for a deletion and add is 1 for an insertion; otherwise they are 0.
+	drop, add int
 	tag       byte
-	key       byte // length bytes, which a change of a value writes too
-	value     byte
-	from, to  int // the bytes that are replaced, as offsets into the block
-	parts     [3]part
-	special   bool
-	outer     int // bytes of memory elsewhere, more or less
+	// key and value are the element's new length bytes. Every edit but a deletion writes both.
+	key   byte
+	value byte
+	// from and to delimit the bytes that are replaced, as offsets into the block.
+	from, to int
+	parts    [3]part
+	special  bool
+	// outer is the change in the memory of outer keys and values, in bytes; it may be negative.
+	outer int
 }
 
-// part is what is written for a key, a value or a deadline.
+// part holds the bytes that an Edit writes for a key, a value or a deadline.
 type part struct {
 	n    int
 	text []byte
-	room [outerBytes]byte // in place of text, when that is nil
+	// room holds the bytes if text is nil.
+	room [outerBytes]byte
 }
 
 func (p *part) bytes() []byte {
@@ -36,7 +42,8 @@ func (p *part) bytes() []byte {
 	return p.room[:p.n]
 }
 
-// put makes p a key or value and returns its length byte. What is long is copied to memory of its own.
+// put sets p to the key or value text, and returns its length byte. A text of outer bytes or more is copied to a
+// separate allocation.
 func (e *Edit) put(p *part, text []byte, outer int) byte {
 	if len(text) < outer {
 		p.text, p.n = text, len(text)
@@ -53,7 +60,7 @@ func (e *Edit) put(p *part, text []byte, outer int) byte {
 	return byte(outer)
 }
 
-// expire makes p a deadline, if there is one, and returns the bit that tells it.
+// expire sets p to the deadline, if there is one, and returns the flag for the key's length byte: deadlineBit or 0.
 func (e *Edit) expire(p *part, deadline int64) byte {
 	if deadline == NoDeadline {
 		return 0
@@ -70,7 +77,7 @@ func putDeadline(p []byte, deadline int64) {
 	binary.LittleEndian.PutUint16(p[4:], uint16(deadline>>32))
 }
 
-// Append prepares e to add an element, whose key must not be there, behind all others.
+// Append prepares e to add an element after all others. The key must not be in the block yet.
 func (k *Block) Append(e *Edit, tag byte, key, value []byte, deadline int64) {
 	end := k.Size()
 	e.reset(k, k.count, end, end)
@@ -86,7 +93,7 @@ func (k *Block) Append(e *Edit, tag byte, key, value []byte, deadline int64) {
 	e.key |= e.expire(&e.parts[2], deadline)
 }
 
-// Delete prepares e to remove element i. What the element has elsewhere is freed at once.
+// Delete prepares e to remove element i. An outer key or value is freed at once, before Apply.
 func (k *Block) Delete(e *Edit, i int) {
 	at := k.offset(i)
 	if k.dense {
@@ -104,7 +111,7 @@ func (k *Block) Delete(e *Edit, i int) {
 	}
 }
 
-// Set prepares e to give element i another value and deadline. A value elsewhere that is replaced is freed at once.
+// Set prepares e to give element i a new value and deadline. An old outer value is freed at once, before Apply.
 func (k *Block) Set(e *Edit, i int, value []byte, deadline int64) {
 	if k.dense {
 		k.setDense(e, i, value)
@@ -119,8 +126,8 @@ func (k *Block) Set(e *Edit, i int, value []byte, deadline int64) {
 	e.key = byte(code) | e.expire(&e.parts[2], deadline)
 }
 
-// Overwrite is Set where value and deadline take the room of those that are there: it writes at once, or reports false
-// and has done nothing.
+// Overwrite replaces element i's value and deadline in place, without an Edit, if the new ones have the same size as
+// the old. Otherwise it returns false and changes nothing.
 func (k *Block) Overwrite(i int, value []byte, deadline int64) bool {
 	if k.dense {
 		return k.overwriteDense(i, value)
@@ -136,8 +143,8 @@ func (k *Block) Overwrite(i int, value []byte, deadline int64) bool {
 	return true
 }
 
-// Reschedule is Expire for an element that has a deadline and gets another: it writes at once, or reports false and has
-// done nothing.
+// Reschedule replaces element i's deadline in place, without an Edit. If the old or the new deadline is NoDeadline, it
+// returns false and changes nothing.
 func (k *Block) Reschedule(i int, deadline int64) bool {
 	if deadline == NoDeadline || !k.hasDeadline(i) {
 		return false
@@ -160,7 +167,7 @@ func (k *Block) Expire(e *Edit, i int, deadline int64) {
 
 func (e *Edit) reset(k *Block, at, from, to int) {
 	e.k.Open(k.a, k.b, k.shape)
-	e.k.dense = k.dense // an empty block has no head that would tell it
+	e.k.dense = k.dense // An empty block has no head from which Open could read this.
 	e.at = at
 	e.from = from
 	e.to = to
@@ -176,17 +183,17 @@ func (e *Edit) reset(k *Block, at, from, to int) {
 	e.parts[2].n = 0
 }
 
-// Rebase tells that the block's bytes, unchanged, are now at b.
+// Rebase tells e that the block has been moved, unchanged, to b.
 func (e *Edit) Rebase(b []byte) { e.k.b = b }
 
-// Len returns how many elements the block has with the change made.
+// Len returns how many elements the block will have after Apply.
 func (e *Edit) Len() int { return e.k.count - e.drop + e.add }
 
 func (e *Edit) written() int { return e.parts[0].n + e.parts[1].n + e.parts[2].n }
 
 func (e *Edit) used() int { return e.k.used - (e.to - e.from) + e.written() }
 
-// headOf returns the bytes of a head.
+// headOf returns the size of the head of a block with count elements of used bytes in total.
 func headOf(count, used int) int {
 	if count >= wideCount || used > usedMax {
 		return wideBytes
@@ -194,7 +201,7 @@ func headOf(count, used int) int {
 	return headBytes
 }
 
-// Need returns the bytes of the block with the change made; of one that is left without elements, 0.
+// Need returns the block's size in bytes after Apply, or 0 if no element will remain.
 func (e *Edit) Need() int {
 	if e.Len() == 0 {
 		return 0
@@ -202,22 +209,23 @@ func (e *Edit) Need() int {
 	return headOf(e.Len(), e.used()) + e.Len()*e.k.places() + e.used()
 }
 
-// Special is Block.Special with the change made.
+// Special returns what Block.Special will report after Apply.
 func (e *Edit) Special() bool { return e.special }
 
-// OuterChange returns by how many bytes the memory changes that the block's elements take elsewhere.
+// OuterChange returns by how many bytes the edit changes the memory of outer keys and values.
 func (e *Edit) OuterChange() int { return e.outer }
 
-// piece is a piece of a block on its way.
+// piece is a range of n bytes that moves from offset from to offset to.
 type piece struct{ to, from, n int }
 
-// Apply writes the changed block to dst, which has room for Need bytes: the memory that it lies in, or other.
+// Apply writes the changed block to dst, which must hold Need bytes. dst is either the block's current memory or
+// separate from it.
 func (e *Edit) Apply(dst []byte) {
 	k := &e.k
 	count, used := e.Len(), e.used()
 	head := headOf(count, used)
 	same := len(dst) > 0 && len(k.b) > 0 && &dst[0] == &k.b[0]
-	to := head + count*k.places() // of the elements' bytes, as from
+	to := head + count*k.places() // to and from are the new and old offsets of the first element.
 	from := k.body()
 	switch {
 	case e.add == 1 && e.at == k.count && head == k.head:
@@ -248,8 +256,8 @@ func (e *Edit) Apply(dst []byte) {
 	}
 }
 
-// open moves what there is to make place for an element behind all others, the change that tables see most. It begins
-// at the end, as move does then.
+// open moves the block's contents to make space for an appended element, the most common change in tables. It copies
+// from the end backwards, as move does for a growing block.
 func (e *Edit) open(dst []byte, same bool, to, from int) {
 	k, n := &e.k, e.k.count
 	copy(dst[to:to+k.used], k.b[from:])
@@ -261,7 +269,7 @@ func (e *Edit) open(dst []byte, same bool, to, from int) {
 	}
 }
 
-// close moves what lies between the places and the bytes of an element that is dropped.
+// close copies the block to dst without the dropped element's tag, length bytes and contents.
 func (e *Edit) close(dst []byte, head int) {
 	k := &e.k
 	to := head
@@ -275,11 +283,11 @@ func (e *Edit) close(dst []byte, head int) {
 	copy(dst[to:], k.b[e.to:k.Size()])
 }
 
-// move moves the pieces of the block that stay, to where the changed one has them.
+// move copies the unchanged ranges of the block to their new offsets in dst.
 func (e *Edit) move(dst []byte, same bool, head, count int) {
 	k := &e.k
-	// Every piece moves by less than the ones behind it, or all the other way: so they can be copied within the same
-	// memory from the end, or from the beginning.
+	// The ranges all shift in one direction, later ones at least as far as earlier ones. So they can be copied in place:
+	// from the end if the block grows, and from the start otherwise.
 	var moves [8]piece
 	n := 0
 	to, from := head, k.head

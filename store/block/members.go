@@ -16,7 +16,7 @@ func (k *Block) Member(i int) packed.Element {
 	return k.denseMember(i, k.offset(i))
 }
 
-// denseMember returns key i, which begins at an offset.
+// denseMember returns key i of a dense block; at is its offset.
 func (k *Block) denseMember(i, at int) packed.Element {
 	code := k.keyLens()[i]
 	end := at + denseLen(code)
@@ -26,7 +26,7 @@ func (k *Block) denseMember(i, at int) packed.Element {
 	return packed.Element{Num: joinKey(k.Tag(i), numberOf(code, k.b[at:end])), IsNum: true}
 }
 
-// NextMember is NextKey that returns a number as one.
+// NextMember is like NextKey, but returns a stored number as a number instead of text.
 func (k *Block) NextMember(c *Cursor) packed.Element {
 	if !k.dense {
 		return packed.Element{Text: k.NextKey(c, nil)}
@@ -37,8 +37,8 @@ func (k *Block) NextMember(c *Cursor) packed.Element {
 	return k.denseMember(i, at)
 }
 
-// DeleteMembers removes the keys at some rising places in one pass, and returns the new size of the block. At least one
-// key must stay. The view is dead afterwards.
+// DeleteMembers removes the keys at the ascending indexes in places, in one pass, and returns the block's new size. At
+// least one key must remain. k is invalid afterwards.
 func (k *Block) DeleteMembers(places []int) (size int) {
 	body := k.b[k.body():k.Size()]
 	used, from := 0, 0
@@ -91,8 +91,8 @@ func (k *Block) rangeMembers(from, to int, yield func(Element) bool) {
 	}
 }
 
-// MembersFromRun returns a block of count Keys, written to room, which is dense if one of them is an integer. The run
-// is that of a plain listpack (packed.Plain) within KeyInlineMax.
+// MembersFromRun builds a block of count Keys in the buffer room; it is dense if any key is an integer. run must come
+// from a plain listpack (packed.Plain) within KeyInlineMax.
 func MembersFromRun(room []byte, hash *siphash.Key, run []byte, count int) []byte {
 	front := headBytes + count*Keys.places()
 	b := append(room[:0], make([]byte, front)...)

@@ -41,7 +41,8 @@ type machine struct {
 	t     testing.TB
 	a     *mem.Arena
 	shape Shape
-	b     []byte // of the Go heap; the arena has what is long
+	// b is the block, on the Go heap. Only outer keys and values are in the arena.
+	b     []byte
 	outer int
 	model []element
 	edit  Edit
@@ -49,7 +50,7 @@ type machine struct {
 
 func (m *machine) block() Block { return At(m.a, m.b, m.shape) }
 
-// apply makes the edit in the same memory if there is room for it, and now and then elsewhere.
+// apply applies the pending edit: in place if it fits and elsewhere is false, and otherwise to new memory.
 func (m *machine) apply(elsewhere bool) {
 	need := m.edit.Need()
 	m.outer += m.edit.OuterChange()
@@ -73,10 +74,10 @@ func (m *machine) find(key string) int {
 	return slices.IndexFunc(m.model, func(e element) bool { return e.key == key })
 }
 
-// step runs one operation; the numbers choose it.
+// step runs one operation, selected by op, which and size.
 func (m *machine) step(op, which, size byte, elsewhere bool) {
 	name := fmt.Sprintf("k%d", which%24)
-	if which%24 > 20 { // as long as a key in the block can be, and longer
+	if which%24 > 20 { // Use keys around the length limit for inline keys.
 		name = string(bytes.Repeat([]byte{which%24 + 'a'}, KeyInlineMax-22+int(which%24)))
 	}
 	value := ""
@@ -139,7 +140,7 @@ func (m *machine) check(k Block, want []element) {
 	}
 }
 
-// checkAll also takes the block apart and joins it again.
+// checkAll compares the block with the model, and also splits it and joins the halves again.
 func (m *machine) checkAll(split byte) {
 	m.t.Helper()
 	k := m.block()
@@ -208,7 +209,7 @@ func FuzzModel(f *testing.F) {
 	})
 }
 
-// TestWide: a block goes over the limits of its short head, by count and by bytes, and comes back.
+// TestWide grows a block beyond the limits of the short head, by count and by bytes, and shrinks it back.
 func TestWide(t *testing.T) {
 	for name, size := range map[string]int{"count": 0, "bytes": ValueInlineMax} {
 		t.Run(name, func(t *testing.T) {

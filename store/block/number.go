@@ -19,7 +19,7 @@ const (
 	widthMask  = 7
 )
 
-// Digits is room for the text of a number.
+// Digits is a buffer for the decimal text of a number.
 type Digits = [packed.IntTextMax]byte
 
 // zigzag moves the sign to the lowest bit, so that small negative numbers are short too.
@@ -57,7 +57,7 @@ func denseBytes(codes []byte) (n int) {
 	return n
 }
 
-// setNumber makes p a number and returns its length byte.
+// setNumber sets p to the dense encoding of u, and returns its length byte.
 func (p *part) setNumber(u uint64) byte {
 	code := numberCode(u)
 	binary.LittleEndian.PutUint64(p.room[:], u>>nibbleBits)
@@ -65,13 +65,13 @@ func (p *part) setNumber(u uint64) byte {
 	return code
 }
 
-// numberOf returns the number that a length byte and the bytes of an element hold together.
+// numberOf decodes a number from its length byte and its stored bytes.
 func numberOf(code byte, stored []byte) uint64 {
 	return load8(stored)<<nibbleBits | uint64(code&(1<<nibbleBits-1))
 }
 
-// splitKey divides a key that is a number into its tag and the rest, which alone is stored as a number. The tag is the
-// lowest byte mixed with the rest, so that round numbers have different tags.
+// splitKey divides an integer key into a tag and a rest, of which only the rest is stored as a number. The tag is the
+// lowest byte mixed with the rest, so that round numbers get different tags.
 func splitKey(n int64) (tag byte, rest uint64) {
 	u := zigzag(n)
 	return byte(u) ^ mixOf(u>>8), u >> 8

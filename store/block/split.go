@@ -1,14 +1,16 @@
 package block
 
-// Half is one of two blocks that a block is split into.
+// Half describes one of the two blocks into which a block is split.
 type Half struct {
-	Count int // elements
-	Size  int // bytes of the block; 0 without elements
+	// Count is the number of elements.
+	Count int
+	// Size is the block's size in bytes, or 0 if it has no elements.
+	Size  int
 	right bool
 	used  int
 }
 
-// Halves returns what each of two blocks has when the elements are split: right tells of each where it goes.
+// Halves measures the two blocks that a split would produce. Element i goes to the second one if right[i] is true.
 func (k *Block) Halves(right []bool) (halves [2]Half) {
 	halves[1].right = true
 	for i := range k.count {
@@ -50,7 +52,7 @@ func (k *Block) WriteHalf(dst []byte, h Half, right []bool) {
 	}
 }
 
-// elementBytes returns what element i takes behind the places in front.
+// elementBytes returns the bytes of element i's key, value and deadline, without its tag and length bytes.
 func (k *Block) elementBytes(i int) int {
 	n := partLen(k.keyCode(i), outerKey) + partLen(k.valueCode(i), outerValue)
 	if k.hasDeadline(i) {
@@ -59,13 +61,13 @@ func (k *Block) elementBytes(i int) int {
 	return n
 }
 
-// JoinSize returns the bytes of a block of the elements of two.
+// JoinSize returns the size of the block that Join makes of k and l.
 func JoinSize(k, l Block) int {
 	count, used := k.count+l.count, k.used+l.used
 	return headOf(count, used) + count*k.places() + used
 }
 
-// Join writes a block of the elements of two, none of which is empty, to dst, which has room for JoinSize.
+// Join writes a block with the elements of k and l to dst, which must hold JoinSize bytes. Neither may be empty.
 func Join(dst []byte, k, l Block) {
 	count := k.count + l.count
 	used := k.used + l.used
