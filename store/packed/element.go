@@ -1,11 +1,12 @@
-// Package packed reads, checks and writes the forms in which small aggregates are one string of bytes: listpacks and
-// intsets, which the structures above keep and RDB files carry, and ziplists and zipmaps, which only old files have.
+// Package packed reads, validates and writes the formats that hold a small aggregate in one byte string: listpacks and
+// intsets, which the data structures keep in memory and RDB files contain, and ziplists and zipmaps, which only old
+// files have.
 //
-// A run is the elements of a listpack without its head and its end: what a list's node holds, which can grow at both
-// sides. Everything here is a function of bytes: nothing is kept, nothing is allocated but by append.
+// A run is the elements of a listpack without its header and terminator. A list's node holds a run, because a run can
+// grow at both ends. All functions here work on byte slices: they retain nothing, and allocate only through append.
 //
-// Walk functions take bytes that nobody vouches for and say what is wrong with them. All others trust what they are
-// given: a run that a walk has accepted, or that was written here. A reader starts with this file, then listpack.go.
+// The Walk functions take untrusted bytes and report what is wrong with them. All others trust their input, which must
+// have been accepted by a walk or written by this package. Start with this file, then listpack.go.
 package packed
 
 import (
@@ -17,7 +18,8 @@ import (
 
 // Element is one element of a packed form: bytes, or a number.
 type Element struct {
-	Text  []byte // part of what was read
+	// Text points into the bytes that were read.
+	Text  []byte
 	Num   int64
 	IsNum bool
 }
@@ -38,7 +40,7 @@ func (e Element) Append(dst []byte) []byte {
 	return append(dst, e.Text...)
 }
 
-// Bytes returns the element as text; that of a number is written to room.
+// Bytes returns the element as text. A number is formatted into room.
 func (e Element) Bytes(room *[IntTextMax]byte) []byte {
 	if e.IsNum {
 		return integer.Format(e.Num, room)
@@ -46,7 +48,7 @@ func (e Element) Bytes(room *[IntTextMax]byte) []byte {
 	return e.Text
 }
 
-// Equal reports whether the element has that text. A number equals its canonical form alone.
+// Equal reports whether the element equals text. A number equals only its canonical decimal form.
 func (e Element) Equal(text []byte) bool {
 	if !e.IsNum {
 		return bytes.Equal(e.Text, text)
@@ -70,7 +72,7 @@ func Digits(n int64) int {
 	return length
 }
 
-// littleEndian returns a signed number of up to 8 bytes.
+// littleEndian decodes a signed little-endian integer of up to 8 bytes.
 func littleEndian(p []byte) int64 {
 	var u uint64
 	for i, c := range p {

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// An intset is a set of numbers: their width, their count, and the numbers in rising order. In a file the width is 2, 4
-// or 8 bytes. In memory it is any from 2 to 8, and the file has the next of its three.
+// An intset is a sorted set of integers: a head with their width and count, then the numbers in ascending order. In a
+// file the width is 2, 4 or 8 bytes. In memory it is any from 2 to 8, and is rounded up for a file.
 const intsetHead = 8
 
-// Intset is the bytes of one that a walk has accepted or that was made here. An empty slice is an empty set.
+// Intset is an intset that has been validated, or was built by this package. An empty slice is an empty set.
 type Intset []byte
 
-// WalkIntset follows an intset of a file and emits its numbers. It returns what is wrong, or "".
+// WalkIntset validates an intset from a file and emits its numbers. It returns what is wrong, or "".
 func WalkIntset(b []byte, each func(Element)) (why string) {
 	if why := CheckIntset(b); why != "" {
 		return why
@@ -61,7 +61,7 @@ func (s Intset) width() int { return int(s[0]) }
 // widthOf returns the bytes that a number needs, with its sign.
 func widthOf(n int64) int { return max(bits.Len64(uint64(n^n>>63))/8+1, 2) }
 
-// fileWidth returns the width that a file has for numbers of a width.
+// fileWidth rounds a width up to one that files allow: 2, 4 or 8.
 func fileWidth(width int) int { return 1 << bits.Len(uint(width-1)) }
 
 // At returns number i.
@@ -70,7 +70,7 @@ func (s Intset) At(i int) int64 { return s.at(s.width(), i) }
 // word returns the eight bytes that end with number i. The head precedes the first number, so they always exist.
 func (s Intset) word(width, i int) []byte { return s[(i+1)*width:][:8] }
 
-// spareBits returns how many bits of a word lie before its number.
+// spareBits returns how many low bits of the result of word belong to the preceding bytes, not to the number.
 func spareBits(width int) int { return (64 - 8*width) & 63 }
 
 func (s Intset) at(width, i int) int64 {
@@ -82,7 +82,7 @@ func (s Intset) put(width, i int, n int64) {
 	binary.LittleEndian.PutUint64(word, binary.LittleEndian.Uint64(word)&(1<<spare-1)|uint64(n)<<spare)
 }
 
-// putLast is put that may overwrite all that precedes the number. A set that is written from its end needs no more.
+// putLast is a faster put that clobbers the bytes before number i. That is safe when a set is written back to front.
 func (s Intset) putLast(width, i int, n int64) {
 	binary.LittleEndian.PutUint64(s.word(width, i), uint64(n)<<spareBits(width))
 }
@@ -92,7 +92,8 @@ func (s Intset) putHead(width, count int) {
 	binary.LittleEndian.PutUint32(s[4:], uint32(count))
 }
 
-// ForFile returns the set as a file has it. If that differs, it is written to room, which grows as needed.
+// ForFile returns the set in a width that files allow. If that needs a conversion, the result is written to *room,
+// which grows as needed.
 func (s Intset) ForFile(room *[]byte) Intset {
 	if len(s) == 0 || s.width() == fileWidth(s.width()) {
 		return s
@@ -103,14 +104,14 @@ func (s Intset) ForFile(room *[]byte) Intset {
 	return *room
 }
 
-// NarrowSize returns the least bytes that a file's set, which has numbers, needs in memory. The width stays above the
-// next smaller one of files, so that the set is saved as it was loaded.
+// NarrowSize returns the fewest bytes in which a non-empty set from a file can be held in memory. The width stays above
+// the next smaller file width, so that the set is saved in the width in which it was loaded.
 func (s Intset) NarrowSize() int {
 	count := s.Len()
 	return intsetHead + count*max(widthOf(s.At(0)), widthOf(s.At(count-1)), s.width()/2+1)
 }
 
-// CopyTo writes a set that has numbers to other memory, in the width that fills it.
+// CopyTo copies a non-empty set into to, converting it to the width that fills to exactly.
 func (s Intset) CopyTo(to Intset) {
 	if len(to) == len(s) {
 		copy(to, s)
@@ -119,24 +120,24 @@ func (s Intset) CopyTo(to Intset) {
 	count, was := s.Len(), s.width()
 	width := (len(to) - intsetHead) / count
 	down, up := spareBits(was), spareBits(width)
-	for from, at := count*was, count*width; from > 0; from, at = from-was, at-width { // This is putLast of each.
+	for from, at := count*was, count*width; from > 0; from, at = from-was, at-width { // The loop body is putLast, inlined.
 		n := int64(binary.LittleEndian.Uint64(s[from:from+8:from+8])) >> down
 		binary.LittleEndian.PutUint64(to[at:at+8:at+8], uint64(n)<<up)
 	}
 	to.putHead(width, count)
 }
 
-// Find returns where a number is, or where it would have to be.
+// Find returns the index of n and true, or the index at which to insert n and false.
 func (s Intset) Find(n int64) (at int, ok bool) {
 	count := s.Len()
 	if count == 0 {
 		return 0, false
 	}
-	if last := s.At(count - 1); n > last { // the usual place of a new one
+	if last := s.At(count - 1); n > last { // New numbers are usually the largest.
 		return count, false
 	}
 	width := s.width()
-	for ; count > 1; count -= count / 2 { // the place is among count numbers from at on
+	for ; count > 1; count -= count / 2 { // The result is among the count indexes from at on.
 		if half := count / 2; s.at(width, at+half-1) < n {
 			at += half
 		}
@@ -144,9 +145,9 @@ func (s Intset) Find(n int64) (at int, ok bool) {
 	return at, s.at(width, at) == n
 }
 
-// Sift keeps those of some rising numbers that the set has, or with in false those that it lacks.
+// Sift filters the ascending numbers in place. It keeps those that are in s or, when in is false, those that are not.
 func (s Intset) Sift(numbers []int64, in bool) []int64 {
-	const stepsMax = 4 // beyond which a search costs less
+	const stepsMax = 4 // linear steps after which a binary search is cheaper
 	count := s.Len()
 	at := 0
 	kept := numbers[:0]
@@ -164,7 +165,7 @@ func (s Intset) Sift(numbers []int64, in bool) []int64 {
 	return kept
 }
 
-// IntsetSize returns the bytes of a set of rising numbers.
+// IntsetSize returns the size in bytes of an intset of the given numbers, which must be ascending.
 func IntsetSize(numbers []int64) int {
 	if len(numbers) == 0 {
 		return 0
@@ -172,7 +173,7 @@ func IntsetSize(numbers []int64) int {
 	return intsetHead + len(numbers)*max(widthOf(numbers[0]), widthOf(numbers[len(numbers)-1]))
 }
 
-// WriteIntset writes that set to s, which has its size.
+// WriteIntset writes an intset of the ascending numbers to s, whose length must be IntsetSize(numbers).
 func WriteIntset(s Intset, numbers []int64) {
 	if len(numbers) == 0 {
 		return
@@ -184,7 +185,7 @@ func WriteIntset(s Intset, numbers []int64) {
 	s.putHead(width, len(numbers))
 }
 
-// SizeWith returns the bytes of the set with one more number, which is n.
+// SizeWith returns the size in bytes that the set will have once n is added.
 func (s Intset) SizeWith(n int64) int {
 	width := widthOf(n)
 	if len(s) > 0 {
@@ -193,8 +194,8 @@ func (s Intset) SizeWith(n int64) int {
 	return intsetHead + (s.Len()+1)*width
 }
 
-// Insert adds a number that is not there, at the place that Find has told, and returns the set, as append does: in
-// the same memory when its capacity is SizeWith.
+// Insert adds n, which must be missing, at the index that Find returned. Like append, it returns the grown set, which
+// uses the same memory if cap(s) is at least SizeWith(n).
 func (s Intset) Insert(at int, n int64) Intset {
 	count := s.Len()
 	width := widthOf(n)
@@ -209,7 +210,7 @@ func (s Intset) Insert(at int, n int64) Intset {
 		grown = append(make(Intset, 0, size), s...)
 	}
 	grown = grown[:size]
-	for i := count; width != was && i > 0; i-- { // from the end, so that no number is overwritten before it is read
+	for i := count; width != was && i > 0; i-- { // Widen from the end, so that no number is overwritten before it is read.
 		grown.put(width, i-1, grown.at(was, i-1))
 	}
 	from := intsetHead + at*width

@@ -7,10 +7,11 @@ import (
 	"valkey/internal/integer"
 )
 
-// A listpack is a head (its bytes and its count), a run of elements and an end. An element is a head, which is a
-// number itself or tells what follows, and the length of all that once more, to be read from behind.
+// A listpack is a header (its size and count), a run of elements, and a terminator. An element is a head, which holds a
+// small number or describes the data that follows, then that data, then a back length: the size of head and data again,
+// for reading backwards.
 const (
-	// ListpackHead and ListpackExtra are the bytes of a listpack before its run, and before and after it.
+	// ListpackHead is the size of a listpack's header, and ListpackExtra that of its header and terminator together.
 	ListpackHead  = 6
 	ListpackExtra = ListpackHead + 1
 
@@ -27,7 +28,7 @@ const (
 	int64At = 0xf4
 )
 
-// WalkListpack follows a listpack and emits its elements. It returns what is wrong, or "".
+// WalkListpack validates a listpack and emits its elements. It returns what is wrong, or "".
 func WalkListpack(b []byte, each func(Element)) (why string) {
 	_, why = walkListpack(b, each)
 	return why
@@ -46,7 +47,8 @@ func walkListpack(b []byte, each func(Element)) (n int, why string) {
 	}
 	for ; b[at] != end; n++ {
 		size := int(sizes[b[at]])
-		if size == 0 || at+size >= len(b) || int(b[at+size-1]) != size-1 { // not short and sound
+		// Only a valid short element can skip the full check.
+		if size == 0 || at+size >= len(b) || int(b[at+size-1]) != size-1 {
 			if size, why = checkElement(b[at:]); why != "" {
 				return n, why
 			}
@@ -66,8 +68,8 @@ func walkListpack(b []byte, each func(Element)) (n int, why string) {
 	return n, ""
 }
 
-// skipShort passes the short and sound elements from b[at] on, and counts them. While they begin alike, it need not
-// wait for the load that tells where the next one is.
+// skipShort skips and counts the valid short elements from b[at] on. While consecutive elements have the same first
+// byte, the processor can find the next one without waiting for a table lookup.
 func skipShort(b []byte, at int) (next, n int) {
 	for {
 		first, from := b[at], at
@@ -81,7 +83,8 @@ func skipShort(b []byte, at int) (next, n int) {
 	}
 }
 
-// checkElement returns the bytes of the element that the rest of a listpack begins with, or what is wrong with it.
+// checkElement validates the element at the start of p, the remainder of a listpack. It returns the element's size, or
+// what is wrong with it.
 func checkElement(p []byte) (size int, why string) {
 	head, rest := measure(p)
 	whole := uint64(head) + rest
@@ -95,8 +98,8 @@ func checkElement(p []byte) (size int, why string) {
 	return int(whole) + back, ""
 }
 
-// Run returns the elements of a listpack that a walk has accepted. It is a part of the listpack, unless that has a
-// trailing length in the short form (see backLen): all other functions rely on the long one.
+// Run returns the elements of a validated listpack, normally as a subslice of it. If a back length is in the unpadded
+// form (see backLen), it returns a corrected copy, because all other functions rely on the padded form.
 func Run(listpack []byte) []byte {
 	run := listpack[ListpackHead : len(listpack)-1]
 	if len(run) < firstPadded {
@@ -121,7 +124,7 @@ func Run(listpack []byte) []byte {
 	return append(fixed, run[copied:]...)
 }
 
-// AppendListpack appends a run of so many elements as a listpack.
+// AppendListpack wraps run, which has count elements, in a header and a terminator, and appends that listpack to dst.
 func AppendListpack(dst, run []byte, count int) []byte {
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(run)+ListpackExtra))
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(min(count, countUnknown)))
@@ -131,7 +134,7 @@ func AppendListpack(dst, run []byte, count int) []byte {
 
 // First returns the first element of a run that is not empty, and the bytes that it takes.
 func First(run []byte) (e Element, size int) {
-	switch c := run[0]; { // the usual ones first
+	switch c := run[0]; { // The most common encodings come first.
 	case c < text6:
 		return Element{Num: int64(c), IsNum: true}, 2
 	case c < int13:
@@ -157,7 +160,8 @@ func Size(run []byte) int {
 	return longSize(run)
 }
 
-// sizes are the bytes of the elements whose first byte tells them: numbers and short texts. The others have 0.
+// sizes maps an element's first byte to its total size, for numbers and short texts. It is 0 if the first byte does not
+// determine the size.
 var sizes = func() (table [1 << 8]uint8) {
 	for c := range table {
 		if head, rest := measure([]byte{byte(c)}); head == 1 {
@@ -213,7 +217,7 @@ func Last(run []byte) (e Element, size int) {
 	return e, size
 }
 
-// End returns the last element of a run that is not empty, or the first, and the bytes that it takes.
+// End returns the last element of a non-empty run if last is true, and otherwise the first, along with its size.
 func End(run []byte, last bool) (e Element, size int) {
 	if last {
 		return Last(run)
@@ -307,7 +311,7 @@ func AppendInt(run []byte, n int64) []byte {
 	return append(run, byte(size-1))
 }
 
-// measure returns the bytes of an element's head and of what follows; a head of 0 is none.
+// measure returns the sizes of the head and the data of the element at p. head is 0 if p has no valid head.
 func measure(p []byte) (head int, size uint64) {
 	c := p[0]
 	switch {
@@ -335,7 +339,7 @@ func measure(p []byte) (head int, size uint64) {
 	return 0, 0
 }
 
-// element returns what an element is, given all of it but the length behind, and the length of its head.
+// element decodes p, which is one element without its back length. head is the size of its head.
 func element(p []byte, head int) Element {
 	c := p[0]
 	switch {
@@ -350,14 +354,15 @@ func element(p []byte, head int) Element {
 }
 
 const (
-	// backMax is the most bytes that tell an element's length from behind.
+	// backMax is the maximum size of a back length, the trailer that allows reading an element backwards.
 	backMax = 5
-	// firstPadded is the least length that has two forms.
+	// firstPadded is the smallest length whose back length has both a padded and an unpadded form; see backLen.
 	firstPadded = 1<<14 - 1
 )
 
-// backLen returns the bytes that tell a length from behind. Redis pads 2^14-1, 2^21-1 and 2^28-1 with a zero byte and
-// reads them only so. Valkey 9.1.2 leaves the padding out; that short form is read, and never written.
+// backLen returns the size of the back length for an element of n bytes. Redis pads 2^14-1, 2^21-1 and 2^28-1 with a
+// zero byte, and reads them only in that form. Valkey 9.1.2 omits the padding; this package reads that form, but never
+// writes it.
 func backLen(n uint64) int {
 	switch {
 	case n < 1<<7:
@@ -372,7 +377,7 @@ func backLen(n uint64) int {
 	return backMax
 }
 
-// toldBack returns in how many bytes p begins with a length, in either form; 0 if it begins with something else.
+// toldBack returns the size of the back length at the start of p if it encodes n, padded or not, and 0 otherwise.
 func toldBack(p []byte, n uint64) int {
 	if n < 1<<7 && len(p) > 0 && p[0] == byte(n) {
 		return 1
@@ -388,7 +393,7 @@ func toldBack(p []byte, n uint64) int {
 	return len(told)
 }
 
-// appendBack writes an element's length behind it in so many bytes: seven bits in each, all but the first marked.
+// appendBack appends the back length n in size bytes: seven bits in each, with the top bit set in all but the first.
 func appendBack(dst []byte, n uint64, size int) []byte {
 	dst = append(dst, byte(n>>(7*(size-1))))
 	for shift := 7 * (size - 2); shift >= 0; shift -= 7 {

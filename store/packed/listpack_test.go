@@ -9,8 +9,9 @@ import (
 
 func TestBothFormsOfTrailingLengths(t *testing.T) {
 	for _, tt := range []struct {
-		text          int
-		redis, valkey string // what follows the text
+		text int
+		// the back length that each server writes after the text
+		redis, valkey string
 	}{
 		{16377, "\x7f\xfe", "\x7f\xfe"},
 		{16378, "\x00\xff\xff", "\x7f\xff"},

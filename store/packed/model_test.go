@@ -10,18 +10,18 @@ import (
 	"testing"
 )
 
-// sampleText returns texts of all encodings and their edges.
+// sampleText returns a random text, covering all encodings and their boundaries.
 func sampleText(rng *rand.Rand) []byte {
 	switch rng.IntN(6) {
 	case 0:
 		return strconv.AppendInt(nil, rng.Int64N(300)-150, 10)
-	case 1: // near a limit of some width
+	case 1: // a number near a power of two, where widths change
 		edge := int64(1)<<rng.IntN(63) + rng.Int64N(3) - 1
 		return strconv.AppendInt(nil, edge*(rng.Int64N(2)*2-1), 10)
 	case 2:
 		return strconv.AppendInt(nil, []int64{math.MaxInt64, math.MinInt64}[rng.IntN(2)], 10)
 	case 3:
-		return fmt.Appendf(nil, "0%d", rng.IntN(10)) // no number
+		return fmt.Appendf(nil, "0%d", rng.IntN(10)) // The leading zero keeps this from being encoded as a number.
 	case 4:
 		n := []int{0, 62, 63, 64, 65, 121, 125, 126, 127, 128}[rng.IntN(10)]
 		return bytes.Repeat([]byte{byte(rng.IntN(256))}, n)
@@ -34,7 +34,7 @@ func sampleText(rng *rand.Rand) []byte {
 	}
 }
 
-// checkRun compares a run with what it must hold, from both ends and through the listpack.
+// checkRun compares a run with want, reading it from both ends and as a listpack.
 func checkRun(t *testing.T, run []byte, want [][]byte) {
 	t.Helper()
 	lp := AppendListpack(nil, run, len(want))
@@ -113,7 +113,7 @@ func TestIntsetModel(t *testing.T) {
 			switch {
 			case !found:
 				size := s.SizeWith(n)
-				if rng.IntN(2) == 0 { // in place
+				if rng.IntN(2) == 0 { // Give s enough capacity for an insert in place.
 					s = append(make(Intset, 0, size), s...)
 				}
 				was := s
@@ -147,7 +147,7 @@ func TestIntsetModel(t *testing.T) {
 	}
 }
 
-// TestIntsetSift compares with a search for each number, in sets that are sparser and denser than the numbers.
+// TestIntsetSift compares Sift with a Find of each number, in sets that are sparser and denser than the numbers.
 func TestIntsetSift(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	rising := func(n int) (numbers []int64) {
@@ -170,7 +170,7 @@ func TestIntsetSift(t *testing.T) {
 	}
 }
 
-// TestIntsetWidths: the width follows the widest number that was ever there.
+// TestIntsetWidths checks that the width is that of the widest number ever added.
 func TestIntsetWidths(t *testing.T) {
 	var s Intset
 	for _, c := range []struct {
@@ -192,12 +192,12 @@ func TestIntsetWidths(t *testing.T) {
 	}
 }
 
-// walks are the forms that come from files.
+// walks maps each format that files can contain to its Walk function.
 var walks = map[string]func([]byte, func(Element)) string{
 	"listpack": WalkListpack, "intset": WalkIntset, "ziplist": WalkZiplist, "zipmap": WalkZipmap,
 }
 
-// wholeForms returns a sound example of each form.
+// wholeForms returns a valid example of each format.
 func wholeForms() map[string][]byte {
 	var run []byte
 	texts := []string{"1", "-5", "4000", "30000", "8000000", "2000000000", "90000000000", "text", "", "01"}
@@ -217,7 +217,7 @@ func wholeForms() map[string][]byte {
 	}
 }
 
-// TestTruncated: no form is accepted when any of its last bytes are missing, or with one more.
+// TestTruncated checks that every format is rejected when it is truncated, or has an extra byte at its end.
 func TestTruncated(t *testing.T) {
 	for name, whole := range wholeForms() {
 		walk := walks[name]
@@ -235,7 +235,8 @@ func TestTruncated(t *testing.T) {
 	}
 }
 
-// TestDamaged: a wrong byte is found or harmless: what a walk accepts can be read to its end.
+// TestDamaged flips each bit. The damage must be detected or harmless: whatever a walk accepts must be readable to its
+// end.
 func TestDamaged(t *testing.T) {
 	for name, whole := range wholeForms() {
 		for at := range whole {
@@ -248,7 +249,7 @@ func TestDamaged(t *testing.T) {
 	}
 }
 
-// readAccepted reads what a walk accepts by the functions that trust it.
+// readAccepted reads b with the functions that trust their input, provided that its Walk function accepts it.
 func readAccepted(t *testing.T, name string, b []byte) {
 	t.Helper()
 	var walked []Element
@@ -327,7 +328,7 @@ func BenchmarkRun(b *testing.B) {
 	})
 }
 
-// TestNoAllocation: reading and writing a run asks the heap for nothing.
+// TestNoAllocation checks that reading and writing a run does not allocate.
 func TestNoAllocation(t *testing.T) {
 	room, text := make([]byte, 0, 256), []byte("some text")
 	if n := testing.AllocsPerRun(100, func() {

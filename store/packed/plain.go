@@ -6,15 +6,15 @@ import (
 	"valkey/internal/integer"
 )
 
-// PlainKeysMax is how many keys a plain listpack has at most: the most that a small value has by default.
+// PlainKeysMax is the most keys that Plain accepts, which is the largest default limit of a small encoding.
 const PlainKeysMax = 512
 
-// Plain reports whether a listpack is sound and ordinary, so that a value can be made of it in one step, and returns
-// the number of its keys. Each key is the first of stride elements.
+// Plain reports whether a listpack is valid and ordinary enough to become a value in one step, and returns its number
+// of keys. Each key is the first of a group of stride elements.
 //
-// A plain listpack has 1 to PlainKeysMax keys, all different, and numbers among them are encoded as numbers. No key is
-// longer than keyMax bytes, no other element than valueMax. Keys are compared by their hashes, so one ordinary listpack
-// in some thousands is taken for odd: the caller needs a way for those, too.
+// A plain listpack has 1 to PlainKeysMax keys, all distinct, and keys that spell numbers are encoded as numbers. No key
+// is longer than keyMax bytes, and no other element longer than valueMax. Keys are compared by hash, so about one plain
+// listpack in several thousand is wrongly rejected; the caller needs a slow path for those too.
 func Plain(listpack []byte, stride, keyMax, valueMax int) (keys int, ok bool) {
 	count, why := CheckListpack(listpack)
 	keys = count / stride
@@ -47,10 +47,10 @@ func Plain(listpack []byte, stride, keyMax, valueMax int) (keys int, ok bool) {
 	return keys, true
 }
 
-// fingerprints is a set of up to PlainKeysMax hashes, by 26 bits of each.
+// fingerprints is a set of up to PlainKeysMax hashes, which it distinguishes by 26 bits of each.
 type fingerprints [2 * PlainKeysMax]uint16
 
-// add reports whether a hash is new.
+// add inserts a hash and reports whether it was new.
 func (f *fingerprints) add(hash uint64) bool {
 	mark := uint16(hash>>32) | 1
 	for i := hash >> 54; ; i++ {

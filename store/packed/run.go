@@ -15,7 +15,7 @@ func Each(run []byte, n int, emit func(Element) bool) (left int, more bool) {
 	return n, true
 }
 
-// EachBack is Each from the last element on.
+// EachBack is like Each, but goes backwards from the last element.
 func EachBack(run []byte, n int, emit func(Element) bool) (left int, more bool) {
 	for ; len(run) > 0 && n > 0; n-- {
 		e, size := Last(run)
@@ -27,7 +27,7 @@ func EachBack(run []byte, n int, emit func(Element) bool) (left int, more bool) 
 	return n, true
 }
 
-// Fill writes texts to a run that has just their size, in their order or the last one first.
+// Fill encodes texts into run, which must have exactly their encoded size. With backward, it reverses their order.
 func Fill(run []byte, texts [][]byte, backward bool) {
 	run = run[:0]
 	for i, text := range texts {
@@ -38,8 +38,8 @@ func Fill(run []byte, texts [][]byte, backward bool) {
 	}
 }
 
-// FirstText is First for an element that may be a text. With FirstInt it is quicker than an Element, which is too
-// large for registers.
+// FirstText returns the text of a run's first element, or false if that is a number. Together with FirstInt it is
+// faster than First, whose Element is too large for registers.
 func FirstText(run []byte) (text []byte, ok bool) {
 	switch c := run[0]; {
 	case c&int13 == text6:
@@ -51,7 +51,7 @@ func FirstText(run []byte) (text []byte, ok bool) {
 	return run[head:][:size], true
 }
 
-// Advance returns where the element begins that lies n elements after the one at an offset.
+// Advance skips n elements from offset at, and returns the offset reached.
 func Advance(run []byte, at, n int) int {
 	for ; n > 0; n-- {
 		if size := shortSize(run[at]); size > 0 {
@@ -63,7 +63,7 @@ func Advance(run []byte, at, n int) int {
 	return at
 }
 
-// Retreat returns where the element begins that is the nth from the end of a run.
+// Retreat returns the offset of the nth element from the end of run; n = 1 is the last.
 func Retreat(run []byte, n int) int {
 	at := len(run)
 	for ; n > 0; n-- {
@@ -76,8 +76,8 @@ func Retreat(run []byte, n int) int {
 	return at
 }
 
-// shortSize is Size for the elements whose first byte tells it, and 0 for the others. A walk over texts is
-// quicker by this subtraction than by a second load.
+// shortSize returns the size of an element whose first byte is c, or 0 if c does not determine it. For short texts it
+// uses a subtraction, which is faster than a second load, from the table.
 func shortSize(c byte) int {
 	if c&int13 == text6 {
 		return int(c) - text6 + 2
@@ -85,7 +85,7 @@ func shortSize(c byte) int {
 	return int(sizes[c])
 }
 
-// CheckRun reports what is wrong with a run of so many elements.
+// CheckRun verifies that run is valid and has count elements.
 func CheckRun(run []byte, count int) error {
 	n, why := CheckListpack(AppendListpack(nil, run, count))
 	if why != "" || n != count {

@@ -6,20 +6,20 @@ import (
 	"valkey/internal/integer"
 )
 
-// Want is a text that many elements are compared with.
+// Want is a search value, parsed once so that it can be compared with many elements.
 type Want struct {
 	text  []byte
 	num   int64
 	isNum bool
 }
 
-// Wanted makes one.
+// Wanted returns the Want that searches for text.
 func Wanted(text []byte) Want {
 	n, ok := integer.Parse(text)
 	return Want{text, n, ok}
 }
 
-// Is is Element.Equal.
+// Is reports whether e equals the wanted value, as Element.Equal does.
 func (w *Want) Is(e Element) bool {
 	if e.IsNum {
 		return w.isNum && w.num == e.Num
@@ -27,8 +27,8 @@ func (w *Want) Is(e Element) bool {
 	return bytes.Equal(e.Text, w.text)
 }
 
-// rulesOut tells from a byte or two that the short element run[from:to] is not the wanted one. Texts mostly differ at
-// their end, and numbers in their lowest byte.
+// rulesOut is a quick test of a byte or two, and reports true if the short element run[from:to] cannot be the wanted
+// one. Texts mostly differ in their last byte, and numbers in their lowest.
 func (w *Want) rulesOut(run []byte, from, to int) bool {
 	c := run[from]
 	if c&int13 == text6 {
@@ -60,11 +60,13 @@ func (w *Want) compare(run []byte) (is bool, size int) {
 
 // Match is an element that a search has found.
 type Match struct {
-	From, To int // its offsets in the run
-	Passed   int // elements that the search looked at before it
+	// From and To delimit the element's bytes in the run.
+	From, To int
+	// Passed is how many elements the search skipped before this one.
+	Passed int
 }
 
-// Nearest finds the first wanted element of a run, or the last.
+// Nearest finds the first matching element of a run or, with back, the last.
 func (w *Want) Nearest(run []byte, back bool) (m Match, ok bool) {
 	if back {
 		return w.findBack(run, len(run), len(run))
@@ -72,7 +74,7 @@ func (w *Want) Nearest(run []byte, back bool) (m Match, ok bool) {
 	return w.Find(run, 0, len(run), false)
 }
 
-// Find looks at up to limit elements for the wanted one: after an offset, or before it.
+// Find searches up to limit elements for a match, forwards from offset at or, with back, backwards from it.
 func (w *Want) Find(run []byte, at, limit int, back bool) (m Match, ok bool) {
 	if back {
 		return w.findBack(run, at, limit)
@@ -92,7 +94,7 @@ func (w *Want) Find(run []byte, at, limit int, back bool) (m Match, ok bool) {
 func (w *Want) findBack(run []byte, at, limit int) (m Match, ok bool) {
 	for n := 0; n < limit && at > 0; n++ {
 		size := int(run[at-1]) + 1
-		if size > 1<<7 { // the length takes more than that byte
+		if size > 1<<7 { // The back length has more than one byte.
 			size = LastSize(run[:at])
 		}
 		if sizes[run[at-size]] == 0 || !w.rulesOut(run, at-size, at) {
@@ -105,8 +107,9 @@ func (w *Want) findBack(run []byte, at, limit int) (m Match, ok bool) {
 	return Match{}, false
 }
 
-// Squeeze prepares the removal of up to n wanted elements, from the Nearest on. It moves the elements
-// between them together, and returns the bytes that are left over, so that the rest of the run is moved only once.
+// Squeeze prepares the removal of up to n matching elements, starting with first, the result of Nearest. It moves the
+// elements between the matches together, and returns the single gap from..to that results and the number of matches.
+// The caller then has to move the rest of the run only once.
 func (w *Want) Squeeze(run []byte, first Match, n int, back bool) (from, to, count int) {
 	from, to = first.From, first.To
 	for count = 1; count < n; count++ {
@@ -129,7 +132,7 @@ func (w *Want) Squeeze(run []byte, first Match, n int, back bool) (from, to, cou
 	return from, to, count
 }
 
-// FindKey looks among the first elements of a run of pairs. It returns the offset and the number of the pair.
+// FindKey searches the keys of a run of key-value pairs. It returns the offset and the index of the matching pair.
 func (w *Want) FindKey(run []byte) (at, pair int, ok bool) {
 	for ; at < len(run); pair++ {
 		size := shortSize(run[at])
@@ -147,8 +150,8 @@ func (w *Want) FindKey(run []byte) (at, pair int, ok bool) {
 	return at, pair, false
 }
 
-// Search hands the index of each wanted element to found, until that returns false. It looks at up to limit elements
-// of a run from its head, or from its tail, and counts them from there.
+// Search calls found with the index of each matching element, and returns false as soon as found does. It examines up
+// to limit elements from the head of run or, with back, from its tail; indexes count from that end.
 func (w *Want) Search(run []byte, limit int, back bool, found func(i int) bool) (more bool) {
 	at := 0
 	if back {

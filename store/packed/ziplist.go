@@ -7,8 +7,8 @@ const (
 	ziplistBigLen = 254
 )
 
-// WalkZiplist follows a ziplist and emits its elements. It returns what is wrong, or "". Total bytes, the place of
-// the last element and the count are in front; an element begins with the length of the one before.
+// WalkZiplist validates a ziplist and emits its elements. It returns what is wrong, or "". A ziplist's header has its
+// total size, the offset of its last element and its count; each element begins with the previous element's length.
 func WalkZiplist(b []byte, each func(Element)) (why string) {
 	if len(b) < ziplistHead+1 || uint64(binary.LittleEndian.Uint32(b)) != uint64(len(b)) {
 		return "a ziplist that tells another length"
@@ -50,7 +50,7 @@ func WalkZiplist(b []byte, each func(Element)) (why string) {
 	return ""
 }
 
-// ziplistElement returns the bytes of an element's head and of what follows; a head of 0 is none.
+// ziplistElement returns the sizes of the head and the data of the element at p. head is 0 if p has no valid head.
 func ziplistElement(p []byte) (head int, size uint64) {
 	if len(p) == 0 {
 		return 0, 0
@@ -85,7 +85,8 @@ func ziplistElement(p []byte) (head int, size uint64) {
 	return 0, 0
 }
 
-// ziplistValue returns what an element is, given all of it but its first length, and the length of its head.
+// ziplistValue decodes p, which is one element without the leading length of the previous one. head is the size of its
+// head.
 func ziplistValue(p []byte, head int) Element {
 	switch c := p[0]; {
 	case c <= 0x80:

@@ -4,8 +4,8 @@ import "encoding/binary"
 
 const zipmapBigLen = 254
 
-// WalkZipmap follows a zipmap and emits fields and values in turn; a value may have free bytes behind it. It
-// returns what is wrong, or "".
+// WalkZipmap validates a zipmap and emits its fields and values alternately, skipping the unused bytes that may follow
+// a value. It returns what is wrong, or "".
 func WalkZipmap(b []byte, each func(Element)) (why string) {
 	if len(b) < 2 {
 		return "a zipmap without an end"
@@ -41,7 +41,7 @@ func WalkZipmap(b []byte, each func(Element)) (why string) {
 	return ""
 }
 
-// zipmapLen reads a length and how many bytes tell it; 0 is none.
+// zipmapLen decodes the length at the start of p. head is the size of its encoding, or 0 if that is invalid.
 func zipmapLen(p []byte) (n uint64, head int) {
 	switch {
 	case p[0] < zipmapBigLen:
