@@ -11,7 +11,7 @@ import (
 
 const benchElements = 1_000_000
 
-// benchName writes the name of an element: as long as it is asked for.
+// benchName formats the name of element i into room, with a length of n bytes.
 func benchName(room []byte, i, n int) []byte {
 	room = append(room[:0], "member:0000000000000000000000"[:n]...)
 	for at := n - 1; i > 0; i /= 10 {

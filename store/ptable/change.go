@@ -5,14 +5,14 @@ import (
 	"valkey/store/mem"
 )
 
-// shrinkSlack is how many bytes of a block may be unused before it moves to a smaller one. A short block moves
-// earlier, when about half is unused.
+// shrinkSlack is how many bytes of a block's allocation may be unused before the block moves to a smaller one. A short
+// block moves earlier, when about half is unused.
 const shrinkSlack = 80
 
 // Missing is what Replace returns for an element that was not there.
 const Missing = -2
 
-// Put adds an element or gives the one that is there another value and deadline. It reports whether it is new.
+// Put adds an element, or replaces the value and deadline of an existing one. It reports whether the element is new.
 func (t *Table) Put(hash uint64, key, value []byte, deadline int64) (added bool) {
 	return t.Replace(hash, key, value, deadline) == Missing
 }
@@ -61,7 +61,7 @@ func (t *Table) Expire(it *Item, deadline int64) {
 	t.apply(rt, it.Bucket, &e)
 }
 
-// Delete removes the element with a key and its hash, and reports whether there was one.
+// Delete removes the element with the given key and hash, and reports whether it existed.
 func (t *Table) Delete(hash uint64, key []byte) bool {
 	rt := t.root()
 	found := t.delete(rt, hash, key)
@@ -87,7 +87,7 @@ func (t *Table) remove(rt *root, n uint64, k *block.Block, i int) {
 	rt.count--
 }
 
-// apply makes a change in the block of a bucket, in its place if there is room.
+// apply applies e to the block of bucket n: in place if its allocation fits, and otherwise in a new one.
 func (t *Table) apply(rt *root, n uint64, e *block.Edit) {
 	s := t.slot(rt, n)
 	old := *s
@@ -108,7 +108,8 @@ func (t *Table) apply(rt *root, n uint64, e *block.Edit) {
 	}
 }
 
-// alloc makes a slot refer to fresh memory for a block, or to none; marks stay.
+// alloc points s at a new allocation for a block of need bytes, or at none if need is 0. It keeps the cut marks, and
+// does not free the old allocation.
 func (t *Table) alloc(rt *root, s *slot, need int) []byte {
 	*s &= slot(CutsMask) << markShift
 	if need == 0 {
@@ -151,6 +152,6 @@ func (t *Table) empty(rt *root) {
 
 func (rt *root) sparse() bool {
 	small := rt.count < rt.buckets*fillMin && rt.blocks < rt.buckets*bytesMin
-	few := rt.count < rt.buckets // they are large ones
+	few := rt.count < rt.buckets // fewer elements than buckets, as large elements can cause
 	return (small || few) && rt.buckets > 1
 }

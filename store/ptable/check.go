@@ -59,7 +59,7 @@ func (t *Table) Check() error {
 	return nil
 }
 
-// checkMarks verifies that there are marks of running cuts only, and only ahead of them.
+// checkMarks verifies that slot s has only marks of running cuts that have yet to reach bucket n.
 func (t *Table) checkMarks(rt *root, n uint64, s slot) error {
 	for cut := range CutsMax {
 		if s.marks()>>cut&1 == 0 {
@@ -72,7 +72,7 @@ func (t *Table) checkMarks(rt *root, n uint64, s slot) error {
 	return nil
 }
 
-// checkSegment verifies what a segment tells of its deadlines, and returns its bytes.
+// checkSegment verifies the earliest deadlines that segment n records, and returns the segment's size in bytes.
 func (t *Table) checkSegment(rt *root, n uint64) (bytes int, err error) {
 	sg, slots := t.segment(rt, n), rt.slotsOf(n)
 	bytes = mem.Cap(int(slots) * slotBytes)

@@ -2,8 +2,8 @@ package ptable
 
 import "valkey/store/mem"
 
-// Compact looks at about n elements from a bucket on, and moves blocks and what their elements have elsewhere to fuller
-// memory where that pays (mem.Arena.Move). It returns the bucket to go on with, 0 after the last.
+// Compact calls mem.Arena.Move on the blocks, and the outer keys and values, of about n elements, starting at bucket
+// from. It returns the bucket at which to resume, or 0 after the last.
 func (t *Table) Compact(from uint64, n int) (next uint64) {
 	rt := t.root()
 	for ; from < rt.buckets; from++ {
@@ -24,7 +24,7 @@ func (t *Table) Compact(from uint64, n int) (next uint64) {
 	return 0
 }
 
-// Clone makes a copy of the table and returns where it is.
+// Clone makes a deep copy of the table and returns its address.
 func (t *Table) Clone() mem.Ref {
 	c := Table{a: t.a, key: t.key, ref: t.a.Copy(t.ref, rootBytes)}
 	rt := c.root()
@@ -42,7 +42,7 @@ func (t *Table) Clone() mem.Ref {
 	}
 	for n := range rt.buckets {
 		s := c.slot(rt, n)
-		*s &^= slot(CutsMask) << markShift // cuts walk over the original alone
+		*s &^= slot(CutsMask) << markShift // Running cuts apply only to the original.
 		if s.ref() != 0 {
 			*s = *s&^refMask | slot(t.a.Copy(s.ref(), s.size()))
 			k := c.block(rt, *s)
@@ -52,8 +52,8 @@ func (t *Table) Clone() mem.Ref {
 	return c.ref
 }
 
-// Buckets emits the memory of buckets from number at on, until about n elements are done, and returns the next
-// number; 0 at the end. Adopt makes a copy of them.
+// Buckets emits the raw memory of each bucket, starting at bucket at, until it has covered about n elements. It returns
+// the bucket at which to resume, or 0 at the end. Adopt builds a copy of the table from that memory.
 func (t *Table) Buckets(at uint64, n int, each func(memory []byte)) (next uint64) {
 	rt := t.root()
 	for ; at < rt.buckets; at++ {
@@ -67,8 +67,8 @@ func (t *Table) Buckets(at uint64, n int, each func(memory []byte)) (next uint64
 	return 0
 }
 
-// Adopt appends a copy of a bucket that another table, without deadlines, has emitted. The table must have been
-// empty before the first, and can only be drained until it has them all.
+// Adopt appends a copy of a bucket that Buckets has emitted from a table without deadlines. t must be empty before the
+// first call. Until it has all the buckets, the only other permitted operation is Drain.
 func (t *Table) Adopt(memory []byte) {
 	rt := t.root()
 	t.addBucket(rt)

@@ -7,42 +7,43 @@ import (
 	"valkey/store/block"
 )
 
-// A cut of a table is its elements at one moment, emitted while writes continue, as store.Cut is of a database. The
-// unit is the block: the walk emits blocks in the order of a scan, and a change to a block that the walk has not
-// reached emits the block as it was, and marks its slot so that the walk passes it by. There are marks only ahead
-// of a walk.
+// A cut of a table is a snapshot of its elements, emitted while writes continue, as a store.Cut is of the databases.
+// The unit is the block: the walk emits blocks in scan order. A change to a block that the walk has not reached first
+// emits the block as it was, and marks its slot so that the walk skips it. Marks exist only ahead of a walk.
 
 const (
 	// CutsMax is how many cuts can walk over a table at once.
 	CutsMax = 5
-	// CutsMask has a bit for each.
+	// CutsMask has one bit for each possible cut.
 	CutsMask = 1<<CutsMax - 1
 )
 
-// Cuts are the walks over one table. The zero value with a Save is ready.
+// Cuts tracks the cuts (snapshots in progress) of one table. The zero value is ready to use once Save is set.
 type Cuts struct {
-	// Save is given each block of elements for a cut. It must not change the table; the block is good until it returns.
+	// Save receives each block that a cut emits. It must not change the table, and the block is valid only during the
+	// call.
 	Save func(cut int, b block.Block)
 
 	running uint8
-	aborted uint8 // of running: only clears marks
+	// aborted has a bit for each running cut that emits nothing more and only clears its marks.
+	aborted uint8
 	cursors [CutsMax]uint64
 }
 
-// Begin starts a cut: the elements as they are now.
+// Begin starts the cut with the given number, as a snapshot of the current elements.
 func (c *Cuts) Begin(cut int) {
 	invariant.Check(c.running>>cut&1 == 0, "ptable: cut %d runs already", cut)
 	c.running |= 1 << cut
 	c.cursors[cut] = 0
 }
 
-// Abort stops the output; the walk continues until it has cleared its marks.
+// Abort stops emitting for the cut; Walk must still be called to clear its marks.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
 // Running reports whether a cut has more to walk.
 func (c *Cuts) Running(cut int) bool { return c.running>>cut&1 != 0 }
 
-// Walk takes a cut about so many elements further, and reports whether there is more.
+// Walk advances a cut by about the given number of elements, and reports whether there is more.
 func (t *Table) Walk(cut, elements int) (more bool) {
 	c, rt := t.Cuts, t.root()
 	mark := slot(1) << (markShift + cut)
@@ -80,7 +81,7 @@ func (t *Table) save(rt *root, cut int, s slot) {
 	}
 }
 
-// before lets the cuts have a bucket's block before it changes.
+// before must precede a change to bucket n. It emits the bucket's block to the cuts that still need it.
 func (t *Table) before(rt *root, n uint64) {
 	if t.Cuts == nil || t.Cuts.running == 0 {
 		return
@@ -95,8 +96,8 @@ func (t *Table) before(rt *root, n uint64) {
 	}
 }
 
-// level makes two buckets that are about to be one agree about each cut: what only one of them still has to emit
-// is emitted now.
+// level prepares buckets n and last for a merge. If a cut still needs only one of the two, that one is emitted now, so
+// that the merged bucket is either wholly emitted or wholly pending.
 func (t *Table) level(rt *root, n, last uint64) {
 	if t.Cuts == nil || t.Cuts.running == 0 {
 		return
@@ -123,7 +124,8 @@ func (t *Table) level(rt *root, n, last uint64) {
 	}
 }
 
-// ahead returns the marks of a slot that still mean something when it becomes that of a bucket.
+// ahead returns the marks of s that a split must give to bucket n, of the given depth: those of the running cuts that
+// have yet to pass that bucket.
 func (t *Table) ahead(s slot, n uint64, depth int) slot {
 	if t.Cuts == nil {
 		return 0

@@ -7,8 +7,8 @@ import (
 	"valkey/store/mem"
 )
 
-// A segment with deadlines knows the earliest of each of its buckets, in seconds, and the earliest of each group of
-// them: half a byte an element, and what is due is found without looking into blocks that have nothing due.
+// A segment with deadlines records the earliest deadline, in seconds, of each of its buckets and of each group of
+// groupSlots buckets. That costs about half a byte per element, and lets Due skip blocks in which nothing has expired.
 const (
 	groupBits  = 5
 	groupSlots = 1 << groupBits
@@ -19,7 +19,7 @@ const (
 
 func dueBytes(slots uint64) int { return int(slots+(slots+groupSlots-1)/groupSlots) * 4 }
 
-// secondOf returns the second of a deadline; what is later than can be told is due too early, and looked at in vain.
+// secondOf converts a deadline to seconds. One beyond secondsMax is clamped, which only causes needless checks.
 func secondOf(deadline int64) uint32 {
 	if deadline == block.NoDeadline {
 		return never
@@ -32,7 +32,7 @@ func (t *Table) dueAt(sg *segment, i uint64) *uint32 {
 	return &p[i&1]
 }
 
-// setDue notes the earliest deadline of a bucket's block.
+// setDue records the earliest deadline of k, the block of bucket n, and updates those of its group and segment.
 func (t *Table) setDue(rt *root, n uint64, k block.Block) {
 	number := n >> segmentBits
 	sg := t.segment(rt, number)
@@ -63,7 +63,7 @@ func (t *Table) setDue(rt *root, n uint64, k block.Block) {
 		sg.earliest = min(sg.earliest, at)
 		return
 	}
-	if was == *group { // it may have been the only one as early as that
+	if was == *group { // This bucket may have been the only one with the group's minimum.
 		first := i &^ (groupSlots - 1)
 		*group = t.earliest(sg, first, min(first+groupSlots, slots))
 	}
@@ -94,7 +94,7 @@ func (t *Table) dropDue(rt *root, n uint64) {
 func (t *Table) Volatile() bool { return t.root().timed > 0 }
 
 // Earliest returns the earliest deadline of all elements, rounded down to a second, in milliseconds, or
-// block.NoDeadline. It looks at each segment, some 8,000 elements.
+// block.NoDeadline. It reads one record per segment, that is, per 8,000 elements or so.
 func (t *Table) Earliest() int64 {
 	rt := t.root()
 	at := uint32(never)
@@ -107,13 +107,13 @@ func (t *Table) Earliest() int64 {
 	return int64(at) * 1000
 }
 
-// dueBlocksPerElement is how many blocks Due looks into for each element that it is asked for: those of the current
-// second may have nothing due yet.
+// dueBlocksPerElement limits the blocks that Due examines, per element requested. A limit is needed because blocks with
+// a deadline in the current second may have nothing expired yet.
 const dueBlocksPerElement = 4
 
-// Due emits up to limit elements whose deadline is not after now, in milliseconds. It continues where the last
-// call stopped, and reports whether it has stopped before the end of the table again. After the end it emits
-// nothing more until the time changes. emit must not change the table.
+// Due emits up to limit elements whose deadline is at or before now, in milliseconds. It resumes where the last call
+// stopped, and reports whether it has stopped before the end of the table. Once it has reached the end, it emits
+// nothing more until now changes. emit must not change the table.
 func (t *Table) Due(now int64, limit int, emit func(block.Element)) (more bool) {
 	rt := t.root()
 	if rt.dueNext == 0 && rt.dueDoneMs == uint32(now) {
@@ -143,8 +143,8 @@ func (t *Table) Due(now int64, limit int, emit func(block.Element)) (more bool) 
 	return false
 }
 
-// nextDue returns the first bucket from n on that has a deadline in that second or before; without one, a number that
-// is no bucket's.
+// nextDue returns the first bucket from n on that has a deadline in or before the given second. If there is none, the
+// result is at least rt.buckets.
 func (t *Table) nextDue(rt *root, n uint64, second uint32) uint64 {
 	for n < rt.buckets {
 		number, i := n>>segmentBits, n&(segmentSlots-1)

@@ -2,13 +2,13 @@ package ptable
 
 import "valkey/store/block"
 
-// A nearly empty table takes fillFrom to fillUpTo elements bucket by bucket. The upper bound sizes arrays on the stack.
+// PutAll uses fill for fillFrom to fillUpTo elements if the table is nearly empty. fillUpTo sizes fill's stack arrays.
 const (
 	fillFrom = 32
 	fillUpTo = 4096
 )
 
-// Elements returns one of some elements by its number.
+// Elements is a callback that returns element i of a batch.
 type Elements func(i int) (key, value []byte, deadline int64)
 
 // PutAll is Put of n elements in turn, and returns how many are new.
@@ -31,10 +31,10 @@ func (t *Table) PutAll(n int, element Elements) (added int) {
 	return int(rt.count - before)
 }
 
-// fill writes the block of each empty bucket once, where Put would move it with every other element.
+// fill adds n elements by writing each empty bucket's block once. Put would reallocate it about every second element.
 func (t *Table) fill(rt *root, n int, element Elements) {
 	t.makeRoom(rt, n, element)
-	// The elements of a bucket are a list in their order. Links are numbers of elements plus one.
+	// Link the elements of each bucket into a list, in input order. A link is an element's index plus one; 0 ends a list.
 	var first, next [fillUpTo]uint16
 	var tags [fillUpTo]byte
 	for i := n - 1; i >= 0; i-- {
@@ -57,7 +57,7 @@ func (t *Table) fill(rt *root, n int, element Elements) {
 		}
 		t.write(rt, b, &d)
 	}
-	for _, link := range first[:buckets] { // what is left, now that buckets may split
+	for _, link := range first[:buckets] { // Put the remaining elements last, because Put may split buckets.
 		for ; link != 0; link = next[link-1] {
 			key, value, deadline := element(int(link - 1))
 			t.Put(t.Hash(key), key, value, deadline)
@@ -65,7 +65,7 @@ func (t *Table) fill(rt *root, n int, element Elements) {
 	}
 }
 
-// makeRoom splits buckets while they are still empty, and that costs little.
+// makeRoom grows the table for n more elements in advance, while its buckets are still empty and cheap to split.
 func (t *Table) makeRoom(rt *root, n int, element Elements) {
 	bytes := rt.blocks
 	for i := range n {
@@ -80,7 +80,7 @@ func (t *Table) makeRoom(rt *root, n int, element Elements) {
 	}
 }
 
-// write gives an empty bucket the elements of a draft.
+// write stores the elements of d in bucket n, which must be empty.
 func (t *Table) write(rt *root, n uint64, d *block.Draft) {
 	if d.Len() == 0 {
 		return

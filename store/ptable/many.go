@@ -6,14 +6,14 @@ import (
 )
 
 const (
-	// groupMax is how many keys have their memory fetched together.
+	// groupMax is how many keys have their buckets prefetched together.
 	groupMax = 32
-	// cachedBytes is up to where a table is soon in the cache as a whole.
+	// cachedBytes is the table size up to which prefetching is skipped, as the whole table is soon cached anyway.
 	cachedBytes = 64 << 10
 )
 
-// eachHashed calls f with the number and the hash of each of n keys in turn, until it returns false. The buckets are
-// fetched in groups, so that their cache misses overlap. f may change the table.
+// eachHashed calls f with the index and hash of each of n keys in turn, until f returns false. The buckets are
+// prefetched in groups, so that their cache misses overlap. f may change the table.
 func (t *Table) eachHashed(n int, key func(i int) []byte, f func(i int, hash uint64) bool) {
 	var room [groupMax]uint64
 	for from := 0; from < n; from += groupMax {
@@ -41,7 +41,7 @@ func (t *Table) prefetchAll(hashes []uint64) {
 		slots[i] = t.slotRef(rt, rt.home(hash))
 	}
 	t.a.PrefetchAll(slots[:len(hashes)])
-	for i := range hashes { // the first, second and last line, with no branch on the block's size
+	for i := range hashes { // Fetch the first, second and last cache line, without branching on the block's size.
 		s := *mem.At[slot](t.a, slots[i])
 		lines[3*i] = s.ref()
 		lines[3*i+1] = s.ref() + lineUnits
@@ -50,8 +50,8 @@ func (t *Table) prefetchAll(hashes []uint64) {
 	t.a.PrefetchAll(lines[:3*len(hashes)])
 }
 
-// DeleteAll is Delete of many keys, and returns how many there were. Buckets are merged at the end, and not at all if
-// nothing is left: the table is about to be freed then.
+// DeleteAll deletes many keys, and returns how many of them existed. Buckets are merged only at the end, and not at all
+// if the table has become empty, since it is then about to be freed.
 func (t *Table) DeleteAll(keys [][]byte) (deleted int) {
 	rt := t.root()
 	t.eachHashed(len(keys), func(i int) []byte { return keys[i] }, func(i int, hash uint64) bool {
@@ -66,7 +66,7 @@ func (t *Table) DeleteAll(keys [][]byte) (deleted int) {
 	return deleted
 }
 
-// delete is Delete that merges no bucket.
+// delete is Delete without the merging of buckets.
 func (t *Table) delete(rt *root, hash uint64, key []byte) bool {
 	if rt.count == 0 {
 		return false

@@ -36,7 +36,7 @@ type record struct {
 	deadline int64
 }
 
-// machine runs operations on a table and on a map, with cuts and a scan beside.
+// machine runs operations on a table and on a map, while cuts and a scan are in progress.
 type machine struct {
 	t     testing.TB
 	a     *mem.Arena
@@ -44,11 +44,13 @@ type machine struct {
 	model map[string]record
 	now   int64
 
-	cut   [CutsMax]map[string]record // what there was at the beginning
+	// cut holds, for each cut, the model as it was when the cut began.
+	cut   [CutsMax]map[string]record
 	saved [CutsMax]map[string]record
 
 	cursor uint64
-	stayed map[string]bool // elements that were there during the whole scan: seen or not
+	// stayed maps each element that has existed throughout the scan to whether the scan has seen it.
+	stayed map[string]bool
 }
 
 func newMachine(t testing.TB, shape block.Shape) *machine {
@@ -81,7 +83,7 @@ func (m *machine) gone(key string) {
 	delete(m.stayed, key)
 }
 
-// step runs one operation. n chooses keys, what the operation.
+// step runs one operation: what selects it, and n selects the key.
 func (m *machine) step(what, n, size byte, keys int) {
 	key := fmt.Sprintf("k%d", int(n)*7%keys)
 	if n > 250 {
@@ -139,7 +141,7 @@ func (m *machine) deleteAll(first, count, keys int) {
 	}
 }
 
-// random looks at a random element and now and then pops it.
+// random checks a random element against the model and, with pop, removes it.
 func (m *machine) random(rng uint64, pop bool) {
 	if len(m.model) == 0 {
 		return
@@ -170,7 +172,7 @@ func (m *machine) cuts(cut, size int) {
 	}
 }
 
-// other scans, sweeps and compacts.
+// other takes a step of a scan, of expiry or of compaction.
 func (m *machine) other(n, size byte) {
 	switch n % 3 {
 	case 0:
@@ -202,11 +204,11 @@ func (m *machine) other(n, size byte) {
 	}
 }
 
-// sweep deletes what is due.
+// sweep deletes up to limit expired elements.
 func (m *machine) sweep(limit int) {
 	var due [][]byte
 	rt := m.tab.root()
-	whole := rt.dueNext == 0 && rt.dueDoneMs != uint32(m.now) // it begins at the first bucket
+	whole := rt.dueNext == 0 && rt.dueDoneMs != uint32(m.now) // Due will start at the first bucket.
 	more := m.tab.Due(m.now, limit, func(e block.Element) { due = append(due, bytes.Clone(e.Key)) })
 	if len(due) > limit {
 		m.t.Fatalf("%d are due, at most %d were asked for", len(due), limit)
@@ -276,7 +278,8 @@ func TestModel(t *testing.T) {
 			m := newMachine(t, shape)
 			for i := range 3000 {
 				what := byte(rng.Uint32())
-				if wave := i / 500 % 3; what%8 == 2 && wave == 0 || what%8 == 0 && wave == 2 { // grow, stay, shrink
+				// Cycle through phases of growth, steady size and shrinking.
+				if wave := i / 500 % 3; what%8 == 2 && wave == 0 || what%8 == 0 && wave == 2 {
 					what ^= 2
 				}
 				m.step(what, byte(rng.Uint32()), byte(rng.Uint32()), 400)
@@ -290,7 +293,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// TestPutAll fills nearly empty tables, beside a cut, with keys that come twice and with long keys and values.
+// TestPutAll fills nearly empty tables during a cut, with duplicate keys and with long keys and values.
 func TestPutAll(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for _, shape := range []block.Shape{block.Keys, block.Pairs} {
@@ -356,7 +359,7 @@ func FuzzModel(f *testing.F) {
 	})
 }
 
-// TestSegments: over many segments and back, with a cut beside, and deadlines.
+// TestSegments grows a table with deadlines to many segments and shrinks it again, during a cut.
 func TestSegments(t *testing.T) {
 	const elements = 60_000
 	m := newMachine(t, block.Pairs)
@@ -389,14 +392,14 @@ func TestSegments(t *testing.T) {
 }
 
 func TestFull(t *testing.T) {
-	// Elements of all sizes of blocks: the slot tells each size as it is.
+	// For every block size, the slot must encode the allocation size exactly.
 	for need := 1; need < 3<<20; need += 1 + need/50 {
 		size, code := sizeOf(need)
 		if size < need || size > need+max(16, need/8) || code.size() != size || code.marks() != 0 || code.few() != 0 {
 			t.Fatalf("%d bytes get %d, told as %d", need, size, code.size())
 		}
 	}
-	// A bucket beyond what its slot can count, as only hashes that are all alike make one.
+	// Build a bucket with more elements than its slot can count, which only colliding hashes could cause.
 	a := newArena(t)
 	tab := At(a, &testKey, New(a, block.Keys))
 	for i := range 700 {
@@ -430,7 +433,7 @@ func TestFull(t *testing.T) {
 	}
 }
 
-// TestRandom: every element has the same chance, in a table that was filled and half emptied.
+// TestRandom checks that every element is equally likely, in a table that was filled and half emptied.
 func TestRandom(t *testing.T) {
 	a := newArena(t)
 	tab := At(a, &testKey, New(a, block.Keys))
@@ -454,12 +457,12 @@ func TestRandom(t *testing.T) {
 		d := float64(seen[fmt.Sprintf("k%d", i)]) - draws/1000
 		chi += d * d / (draws / 1000)
 	}
-	if chi < 800 || chi > 1200 { // 999 degrees: 999 ± 45
+	if chi < 800 || chi > 1200 { // With 999 degrees of freedom, expect 999 ± 45.
 		t.Errorf("chi square %.0f", chi)
 	}
 }
 
-// TestReserve: a table that was sized ahead splits nothing, and keeps its buckets while it fills.
+// TestReserve checks that a presized table neither splits nor merges buckets while it fills.
 func TestReserve(t *testing.T) {
 	a := newArena(t)
 	tab := At(a, &testKey, New(a, block.Keys))
@@ -501,12 +504,13 @@ func TestNoAllocation(t *testing.T) {
 			it = tab.Random(uint64(i))
 			tab.Remove(&it)
 		}
-	}); n > 1 { // Appendf's own
+	}); n > 1 { // Appendf itself allocates once.
 		t.Errorf("%v allocations", n)
 	}
 }
 
-// TestCutBetweenHalves: a cut stands between two buckets which are merged and split again, at each place of a walk.
+// TestCutBetweenHalves stops a cut at each position of its walk, then merges and splits the buckets on either side of
+// its cursor.
 func TestCutBetweenHalves(t *testing.T) {
 	for stop := range 20 {
 		m := newMachine(t, block.Keys)
@@ -540,14 +544,14 @@ func TestCutBetweenHalves(t *testing.T) {
 	}
 }
 
-// TestCompact: after most elements are gone at random, compaction leaves little more resident than is used.
+// TestCompact deletes most elements at random. After compaction, resident memory must be little more than used memory.
 func TestCompact(t *testing.T) {
 	m := newMachine(t, block.Pairs)
 	rng := rand.New(rand.NewPCG(6, 6))
 	value := bytes.Repeat([]byte("v"), 300)
 	for i := range 200_000 {
 		key := fmt.Appendf(nil, "member:%d", i)
-		if i%20 == 0 { // some lie elsewhere
+		if i%20 == 0 { // Some values are long enough to be outer.
 			m.tab.Put(m.tab.Hash(key), key, value, block.NoDeadline)
 		} else {
 			m.tab.Put(m.tab.Hash(key), key, value[:20], block.NoDeadline)
@@ -571,7 +575,7 @@ func TestCompact(t *testing.T) {
 	}
 	m.a.Purge()
 	after := float64(m.a.Resident()) / float64(m.a.Used())
-	// Each size of blocks keeps a slab that is not full, which counts for less the more there is.
+	// Allow for one partly filled slab per block size; that matters less the more data there is.
 	sizes := map[int]bool{}
 	for rt, n := m.tab.root(), uint64(0); n < rt.buckets; n++ {
 		sizes[m.tab.slot(rt, n).size()] = true

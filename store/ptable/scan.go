@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// randomSpanMin is up to how many elements in a bucket Random is exactly fair at least; for fuller tables it is
-	// randomSpread times the mean. randomTries bounds how long it looks.
+	// Random is exactly fair for buckets of up to randomSpanMin elements, or randomSpread times the mean if that is more.
+	// randomTries limits its attempts.
 	randomSpanMin = 24
 	randomSpread  = 8
 	randomTries   = 1000
 )
 
-// Scan emits the block of one bucket, if it has elements, and returns the cursor of the next, zero after the last;
-// a scan begins with zero. Any number is a good cursor. emit must not change the table.
+// Scan emits the block of one bucket, if it has elements, and returns the next cursor, or zero after the last. A scan
+// begins with zero, and any number is a valid cursor. emit must not change the table.
 func (t *Table) Scan(cursor uint64, emit func(block.Block)) (next uint64) {
 	rt := t.root()
 	if rt.count == 0 {
@@ -48,7 +48,7 @@ func (t *Table) Each(yield func(Bucket, block.Block) bool) {
 	}
 }
 
-// place returns the bucket where a cursor stands, and of how many bits of a hash the bucket is made.
+// place returns the bucket that cursor points into, and the number of hash bits that select that bucket.
 func (rt *root) place(cursor uint64) (n uint64, depth int) {
 	mask := rt.mask()
 	n, depth = cursor&mask, bits.Len64(mask)
@@ -58,28 +58,28 @@ func (rt *root) place(cursor uint64) (n uint64, depth int) {
 	return n, depth
 }
 
-// depth returns of how many bits of a hash a bucket is made.
+// depth returns the number of hash bits that select bucket n.
 func (rt *root) depth(n uint64) int {
 	_, depth := rt.place(n)
 	return depth
 }
 
-// after returns the cursor behind a bucket.
+// after returns the cursor that follows the bucket of cursor; depth is the number of hash bits that select that bucket.
 func after(cursor uint64, depth int) uint64 {
 	return bits.Reverse64(bits.Reverse64(cursor|^uint64(0)<<depth) + 1)
 }
 
-// visited reports whether a scan that stands at cursor has been through all of bucket n.
+// visited reports whether a scan that has reached cursor has passed all of bucket n.
 func visited(n uint64, depth int, cursor uint64) bool {
 	return index.Visited(n|^uint64(0)<<depth, cursor)
 }
 
-// Random returns an element, each with the same probability; the table must not be empty. rng is the source of its
-// choice: a random number.
+// Random returns a uniformly random element; the table must not be empty. rng seeds the choice.
 func (t *Table) Random(rng uint64) Item {
 	rt := t.root()
 	span := max(randomSpanMin, randomSpread*int(rt.count/rt.buckets))
-	// A place within the fullest usual bucket is drawn, and drawn again when this bucket has fewer: the slot tells.
+	// Draw a bucket and an index below span, and retry if the bucket has too few elements. The slot holds the count, so a
+	// retry need not read the block.
 	for range randomTries {
 		n := splitmix.Below(&rng, rt.buckets)
 		s := *t.slot(rt, n)

@@ -5,24 +5,24 @@ import (
 	"valkey/store/mem"
 )
 
-// Tables with the same key of their hash have equal elements in corresponding buckets. So what two of them have in
-// common is found bucket by bucket, in the order in which both lie in memory, and without a hash of each element.
+// Tables that share a hash key have equal elements in corresponding buckets. So two of them can be intersected bucket
+// by bucket, in memory order, without hashing each element.
 
-// Bucket says where elements are in all tables with the same key: their hashes end in the depth lowest bits of n. The
-// zero Bucket says nothing.
+// Bucket identifies a range of hashes, and so a position in every table with the same hash key: the hashes whose lowest
+// depth bits equal those of n. The zero Bucket covers all hashes.
 type Bucket struct {
 	n     uint64
 	depth int
 }
 
-// ahead is for how many buckets memory is asked before they are looked at.
+// ahead is the prefetch distance, in buckets.
 const ahead = 4
 
-// siftUsual is how many elements Sift looks for at once without asking the Go heap for memory.
+// siftUsual is how many elements Sift handles at once without allocating on the Go heap.
 const siftUsual = 32
 
-// Sift clears keep for elements that are not in the table, or with in false for those that are. The elements are of a
-// bucket of another table with the same key.
+// Sift filters the elements of b by membership in t: it clears keep[i] if element i is not in t or, when in is false,
+// if it is. b is the block of the bucket at, in another table with the same hash key.
 func (t *Table) Sift(at Bucket, b block.Block, keep []bool, in bool) {
 	rt := t.root()
 	if rt.buckets == 0 {
@@ -55,7 +55,8 @@ func (t *Table) Sift(at Bucket, b block.Block, keep []bool, in bool) {
 	}
 }
 
-// Pick makes a table of some of the elements, and returns where it is: choose tells of each block which.
+// Pick builds a new table from a subset of the elements, and returns its address. choose is called for each block, and
+// returns which of its elements to keep.
 func (t *Table) Pick(choose func(Bucket, block.Block) []bool) mem.Ref {
 	c := At(t.a, t.key, New(t.a, t.root().shape))
 	rt := c.root()
@@ -84,7 +85,7 @@ func (t *Table) Pick(choose func(Bucket, block.Block) []bool) mem.Ref {
 	return c.ref
 }
 
-// Merge adds the elements of a bucket of another table with the same key, as far as they are not there.
+// Merge adds the elements of b that t lacks. b is the block of the bucket at, in another table with the same hash key.
 func (t *Table) Merge(at Bucket, b block.Block) {
 	var room [siftUsual]bool
 	keep := room[:0]

@@ -7,21 +7,21 @@ import (
 	"valkey/store/mem"
 )
 
-// splitUsual is how many elements a split handles without asking the Go heap for memory.
+// splitUsual is how many elements a split handles without allocating on the Go heap.
 const splitUsual = 256
 
 // grow splits one bucket into two.
 func (t *Table) grow(rt *root) {
 	fresh := rt.buckets
 	old := fresh & rt.mask()
-	bit := rt.mask() + 1 // tells the two apart
+	bit := rt.mask() + 1 // the hash bit that selects between old and fresh
 	t.addBucket(rt)
 	from, to := t.slot(rt, old), t.slot(rt, fresh)
 	was := *from
 	depth := bits.Len64(bit)
 	*to = t.ahead(was, fresh, depth)
 	*from = t.ahead(was, old, depth) | was&^(slot(CutsMask)<<markShift)
-	t.prefetch(*t.slot(rt, rt.buckets&rt.mask())) // the next one to be split
+	t.prefetch(*t.slot(rt, rt.buckets&rt.mask())) // This bucket will be split next.
 	var k block.Block
 	k.Open(t.a, t.memory(was), rt.shape)
 	if k.Len() == 0 {
@@ -72,7 +72,7 @@ func (t *Table) shrink(rt *root) {
 	t.dropBucket(rt)
 }
 
-// addBucket makes room for one more, empty bucket. The first segment grows by doubling, later ones come whole.
+// addBucket appends an empty bucket. The first segment grows by doubling; later ones are allocated whole.
 func (t *Table) addBucket(rt *root) {
 	n := rt.buckets
 	switch {
@@ -88,7 +88,7 @@ func (t *Table) addBucket(rt *root) {
 	*t.slot(rt, n) = 0
 }
 
-// dropBucket gives up the last bucket, which must be empty.
+// dropBucket removes the last bucket, which must be empty.
 func (t *Table) dropBucket(rt *root) {
 	rt.buckets--
 	switch n := rt.buckets; {
@@ -148,7 +148,7 @@ func (t *Table) resizeFirst(rt *root, to uint16) {
 	}
 }
 
-// carry copies what two allocations have in common, and frees the old one.
+// carry finishes a reallocation: it copies as much of from (was bytes) as fits into to (size bytes), and frees from.
 func (t *Table) carry(rt *root, to mem.Ref, size int, from mem.Ref, was int) {
 	if from == 0 {
 		return
@@ -172,8 +172,8 @@ func (t *Table) give(rt *root, r mem.Ref, n int) {
 // all memory, and making room must not take a millisecond.
 const reserveMax = 1 << 18
 
-// Reserve gives an empty table the buckets for so many elements, so that adding them splits none. What is beyond a
-// bound grows as always.
+// Reserve presizes an empty table for the given number of elements, up to reserveMax, so that adding them splits no
+// bucket.
 func (t *Table) Reserve(elements int) {
 	rt := t.root()
 	if rt.count > 0 {
@@ -182,14 +182,14 @@ func (t *Table) Reserve(elements int) {
 	for want := uint64(min(elements, reserveMax)+fillMax-1) / fillMax; rt.buckets < want; {
 		t.addBucket(rt)
 		segment, at := (rt.buckets-1)>>segmentBits, (rt.buckets-1)&(segmentSlots-1)+1
-		more := min(want-rt.buckets, rt.slotsOf(segment)-at) // that the segment has room for, all at once
+		more := min(want-rt.buckets, rt.slotsOf(segment)-at) // Add in one step as many more as fit in this segment.
 		clear(t.a.Bytes(t.segment(rt, segment).slots+mem.Ref(at), int(more)*slotBytes))
 		rt.buckets += more
 	}
 }
 
-// Drain frees the table from its end: at least n elements and what they have, unless fewer are left, and at last the
-// root. It reports whether there is more. Nothing else may be done with the table after the first call.
+// Drain frees about n elements, whole buckets at a time, from the end of the table; the last call frees the root too.
+// It reports whether there is more. After the first call, the table must not be used otherwise.
 func (t *Table) Drain(n int) (more bool) {
 	rt := t.root()
 	for rt.buckets > 0 {
@@ -201,7 +201,7 @@ func (t *Table) Drain(n int) (more bool) {
 			t.a.Prefetch((*t.slot(rt, rt.buckets-4)).ref())
 		}
 		k := t.block(rt, *s)
-		n -= k.Len() + 1 // an empty bucket is work too
+		n -= k.Len() + 1 // Each bucket counts as work, even an empty one.
 		rt.count -= uint64(k.Len())
 		rt.bytes -= uint64(k.FreeOuter())
 		t.free(rt, *s)
@@ -212,7 +212,7 @@ func (t *Table) Drain(n int) (more bool) {
 	return false
 }
 
-// dropBucketOnly is dropBucket for a table that is on its way out: the first segment is not made smaller.
+// dropBucketOnly is dropBucket for a table that is being freed: it does not shrink the first segment.
 func (t *Table) dropBucketOnly(rt *root) {
 	rt.buckets--
 	if rt.buckets%segmentSlots == 0 {

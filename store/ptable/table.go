@@ -1,14 +1,14 @@
-// Package ptable is the packed table: a big set or hash. It is a linear hash table whose buckets are tagged blocks, so
-// that an element costs no header, no reference and no allocation of its own.
+// Package ptable implements the packed table, which holds a big set or hash. It uses linear hashing, and each bucket is
+// a tagged block (package block), so that an element needs no header, reference or allocation of its own.
 //
 //	root ──► directory ──► segment of 1,024 slots ──► block of the elements of one bucket
 //	                   └─► deadlines of the segment
 //
-// All of it lies in a mem.Arena, the root too: a million tables are no object of the Go heap. A table grows and shrinks
-// by one bucket at a time, as store/index does, and has its order of a scan: see there why a cursor outlives growth and
-// shrinking. Freeing, sweeping and compaction go in slices with a budget.
+// All of it lies in a mem.Arena, the root too, so that tables create no objects on the Go heap. Like store/index, a
+// table grows and shrinks by one bucket at a time, and has the same scan order; that package explains why a cursor
+// survives resizing. Freeing, expiry and compaction work incrementally, within a budget.
 //
-// A Table belongs to one goroutine at a time. A reader starts with table.go, then change.go and split.go.
+// A Table belongs to one goroutine at a time. Start with table.go, then change.go and split.go.
 package ptable
 
 import (
@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// fillMax is the average elements of a bucket, and bytesMax the average bytes, above which one bucket is split. By
-	// bytes it is split only while buckets have fillFloor elements, lest most are empty. Below fillMin and bytesMin one
-	// is merged. The gap keeps a table whose size swings from working in circles.
+	// A bucket is split when the buckets average more than fillMax elements or bytesMax bytes. The byte limit applies only
+	// while they average more than fillFloor elements, or most would be empty. A bucket is merged below both fillMin and
+	// bytesMin. The gap keeps a table of fluctuating size from splitting and merging over and over.
 	fillMax   = 8
 	fillFloor = 2
 	fillMin   = 4
@@ -37,26 +37,35 @@ const (
 	directoryFirst = 1
 )
 
-// root is what a table is, in the arena.
+// root is the header of a table, stored in the arena.
 type root struct {
-	directory mem.Ref // of segment records
+	// directory is the address of the array of segment records.
+	directory mem.Ref
 	buckets   uint64
 	count     uint64
-	blocks    uint64 // bytes of blocks
-	bytes     uint64 // of everything, the root too
-	room      uint32 // segment records that the directory has room for
-	segments  uint32
-	timed     uint32 // segments with deadlines
-	dueNext   uint32 // the bucket at which Due continues
-	dueDoneMs uint32 // the low bits of the time at which Due last came to the end
-	firstCap  uint16 // slots of the first segment, which grows by doubling
-	shape     block.Shape
+	// blocks is the total bytes allocated for blocks.
+	blocks uint64
+	// bytes is the table's total memory, including the root.
+	bytes uint64
+	// room is the capacity of directory, in segments.
+	room     uint32
+	segments uint32
+	// timed counts the segments that have deadlines.
+	timed uint32
+	// dueNext is the bucket at which Due resumes.
+	dueNext uint32
+	// dueDoneMs is the low 32 bits of the time at which Due last reached the end of the table.
+	dueDoneMs uint32
+	// firstCap is the number of slots in the first segment, which grows by doubling.
+	firstCap uint16
+	shape    block.Shape
 }
 
-// segment is the record of one.
+// segment is the directory's record of an array of up to segmentSlots slots.
 type segment struct {
-	slots    mem.Ref
-	due      mem.Ref // see due.go; 0 while no element has a deadline
+	slots mem.Ref
+	// due is the address of the array of earliest deadlines (see due.go), or 0 while no element has a deadline.
+	due      mem.Ref
 	earliest uint32
 	_        uint32
 }
@@ -66,12 +75,12 @@ const (
 	segmentBytes = int(unsafe.Sizeof(segment{}))
 )
 
-// slot is where a block is.
+// slot describes the block of one bucket.
 //
 //	bits 0–39   reference, 0 for none
-//	bits 40–47  elements; 255 stands for that many or more
+//	bits 40–47  number of elements; 255 means 255 or more
 //	bits 48–52  marks of cuts, see cut.go
-//	bits 53–63  size of the allocation
+//	bits 53–63  size of the allocation, encoded by sizeOf
 type slot uint64
 
 const (
@@ -81,10 +90,11 @@ const (
 	markShift  = 48
 	sizeShift  = 53
 
-	// Sizes below exactSizes units of 8 bytes are told exactly, larger ones in steps of a 32nd to a 64th.
+	// A slot encodes sizes below exactSizes units of 8 bytes exactly, and larger ones in steps of 1/32 to 1/64 of the
+	// size.
 	exactSizes = 1 << 10
 	stepsShift = 5
-	stepUnit   = 8 // log2 of the first step
+	stepUnit   = 8 // log2 of the smallest such step, in bytes
 )
 
 func (s slot) ref() mem.Ref { return mem.Ref(s & refMask) }
@@ -102,10 +112,10 @@ func (s slot) size() int {
 	return (1<<stepsShift + c&(1<<stepsShift-1)) << (stepUnit + c>>stepsShift)
 }
 
-// sizeStep is the number of bytes by which a short block grows, so that not every growth is a move.
+// sizeStep is the granularity in bytes of a short block's allocation, so that it need not move whenever it grows.
 const sizeStep = 16
 
-// sizeOf returns the size of the allocation for a block, and how a slot tells it.
+// sizeOf returns the allocation size for a block of need bytes, and that size encoded for a slot.
 func sizeOf(need int) (size int, code slot) {
 	switch {
 	case need <= 1<<10:
@@ -127,27 +137,29 @@ func sizeOf(need int) (size int, code slot) {
 	return steps << (stepUnit + e), slot(c) << sizeShift
 }
 
-// Table is a view of a table, for as long as nothing else changes it. It has four words: see store.Value.
+// Table is a view of a table, valid as long as nothing else changes the table. It has only four words, so that it stays
+// in registers; see store.Value.
 type Table struct {
 	a   *mem.Arena
 	key *siphash.Key
 	ref mem.Ref
 
-	// Cuts are the cuts that are walking over this very table, or nil.
+	// Cuts tracks the cuts that are walking this table, or is nil.
 	Cuts *Cuts
 }
 
-// New makes an empty table and returns where it is.
+// New allocates an empty table and returns its address.
 func New(a *mem.Arena, shape block.Shape) mem.Ref {
 	r := a.Alloc(rootBytes)
 	*mem.At[root](a, r) = root{shape: shape, bytes: uint64(mem.Cap(rootBytes))}
 	return r
 }
 
-// At returns the table that New has made at r. The key hashes elements, the same for the table's whole life.
+// At returns a view of the table that New has allocated at r. key is the hash key for its elements, and must be the
+// same for the table's whole life.
 func At(a *mem.Arena, key *siphash.Key, r mem.Ref) Table { return Table{a: a, key: key, ref: r} }
 
-// Ref returns where the table is.
+// Ref returns the table's address.
 func (t *Table) Ref() mem.Ref { return t.ref }
 
 func (t *Table) root() *root { return mem.At[root](t.a, t.ref) }
@@ -155,7 +167,7 @@ func (t *Table) root() *root { return mem.At[root](t.a, t.ref) }
 // Len returns how many elements there are.
 func (t *Table) Len() int { return int(t.root().count) }
 
-// Bytes returns the memory that the table takes, each allocation with its Cap.
+// Bytes returns the memory that the table takes, with each allocation rounded up to its mem.Cap.
 func (t *Table) Bytes() int { return int(t.root().bytes) }
 
 // Hash returns the hash of a key in this table.
@@ -172,7 +184,8 @@ func (rt *root) mask() uint64 {
 func (rt *root) home(hash uint64) uint64 {
 	mask := rt.mask()
 	n := hash & (mask<<1 | 1)
-	exists := uint64(int64(n-rt.buckets) >> 63) // All bits or none: a branch here would be a toss of a coin.
+	// exists is all ones if bucket n exists, and otherwise zero. A branch would be unpredictable here.
+	exists := uint64(int64(n-rt.buckets) >> 63)
 	return n & (mask | exists)
 }
 
@@ -186,7 +199,7 @@ func (t *Table) slotRef(rt *root, n uint64) mem.Ref {
 
 func (t *Table) slot(rt *root, n uint64) *slot { return mem.At[slot](t.a, t.slotRef(rt, n)) }
 
-// block returns the block of a slot, with all of its memory.
+// block returns the block of slot s, as a view of its whole allocation.
 func (t *Table) block(rt *root, s slot) block.Block { return block.At(t.a, t.memory(s), rt.shape) }
 
 // memory returns the allocation of a slot; nil without one.
@@ -197,7 +210,7 @@ func (t *Table) memory(s slot) []byte {
 	return t.a.Bytes(s.ref(), s.size())
 }
 
-// Item is an element of a table, good until the next change of it.
+// Item is an element of a table. It is valid until the table next changes.
 type Item struct {
 	block.Block
 	Bucket uint64
@@ -213,7 +226,7 @@ func (it *Item) Value() []byte { return it.Block.Value(it.Index) }
 // Deadline returns the element's deadline, or block.NoDeadline.
 func (it *Item) Deadline() int64 { return it.Block.Deadline(it.Index) }
 
-// Find returns the element with a key and its hash, if there is one.
+// Find returns the element with the given key and hash, if it exists.
 func (t *Table) Find(hash uint64, key []byte) (it Item, ok bool) {
 	rt := t.root()
 	if rt.count == 0 {
@@ -229,7 +242,7 @@ func (t *Table) Find(hash uint64, key []byte) (it Item, ok bool) {
 	return it, it.Index >= 0
 }
 
-// Has reports whether there is an element with a key and its hash.
+// Has reports whether the element with the given key and hash exists.
 func (t *Table) Has(hash uint64, key []byte) bool {
 	rt := t.root()
 	if rt.count == 0 {
@@ -240,8 +253,8 @@ func (t *Table) Has(hash uint64, key []byte) bool {
 	return k.Find(block.TagOf(hash), key) >= 0
 }
 
-// Prefetch asks for the slot that a hash belongs to, and once that is at hand, in a second call with found, for the
-// first lines of the block.
+// Prefetch prefetches the bucket for hash in two calls: the first fetches its slot, and the second, with found set, the
+// start of its block.
 func (t *Table) Prefetch(hash uint64, found bool) {
 	rt := t.root()
 	if rt.buckets == 0 {
@@ -255,7 +268,7 @@ func (t *Table) Prefetch(hash uint64, found bool) {
 	}
 }
 
-// prefetchBytes is how much of a block is requested ahead: all of a usual one.
+// prefetchBytes is how much of a block is prefetched: enough for a typical block.
 const prefetchBytes = 2 * bytesMax
 
 func (t *Table) prefetch(s slot) { t.a.PrefetchRange(s.ref(), min(s.size(), prefetchBytes)) }
