@@ -8,13 +8,13 @@ import (
 	"valkey/store/rdb"
 )
 
-// A node that is far from both ends of a list can be compressed: its memory is then a head, whose start says how many
-// bytes of LZF follow. Run gives its bytes as those of any other, in memory of the Spine's own. A write expands it, and
-// the list compresses it again.
+// A node that is far from both ends of a list can be compressed. Its memory is then a nodeHead, whose start field holds
+// the length of the LZF data that follows. Run decompresses such a node into a buffer of the Spine. A write expands the
+// node, and the List compresses it again afterwards.
 
 const (
-	compressMin  = 48 // bytes of a listpack for which it is tried
-	compressGain = 8  // bytes that it must save
+	compressMin  = 48 // smallest node, in bytes as a listpack, for which compression is tried
+	compressGain = 8  // fewest bytes that compression must save
 )
 
 func (s *Spine) compressed(n Node) bool { return s.descriptor(n).place&compressedBit != 0 }
@@ -38,7 +38,7 @@ func (s *Spine) compress(n Node) {
 	s.a.Free(room, size)
 }
 
-// expand makes a node one that can be written to.
+// expand decompresses a node, if it is compressed, so that it can be written to.
 func (s *Spine) expand(n Node) {
 	if !s.compressed(n) {
 		return
@@ -60,7 +60,7 @@ func (s *Spine) compressedBytes(n Node) []byte {
 	return s.a.Bytes(s.nodeRef(n)+1, int(s.nodeHead(n).start))
 }
 
-// expanded returns the bytes of a compressed node, good until the next call.
+// expanded decompresses a node into s.room. The result is valid until the next call.
 func (s *Spine) expanded(n Node) []byte {
 	size := s.Size(n)
 	s.room = slices.Grow(s.room[:0], size)[:size]
@@ -73,10 +73,11 @@ func decompress(to, from []byte) {
 	invariant.Check(ok, "spine: a compressed node is not what it was")
 }
 
-// recompressRadius is how far from the place of a change nodes may have been written to.
+// recompressRadius is how many nodes on either side of a change may have been expanded by it.
 const recompressRadius = 3
 
-// changing returns the number of a node that is about to change, for recompress.
+// changing returns the index of n, which is about to change, for a later recompress. Without compression it skips the
+// counting and returns 0.
 func (l *List) changing(n Node) int {
 	if l.Depth == 0 {
 		return 0
@@ -84,8 +85,8 @@ func (l *List) changing(n Node) int {
 	return l.number(n)
 }
 
-// recompress gives nodes the form that Depth asks for, after a change round node i: so many at either end are as they
-// are, the others are compressed.
+// recompress restores the rule of Depth after a change at node i: the first and last Depth nodes are uncompressed, and
+// the others compressed.
 func (l *List) recompress(i int) {
 	if l.Depth == 0 || l.Nodes() == 0 {
 		return
@@ -102,7 +103,7 @@ func (l *List) recompress(i int) {
 	}
 }
 
-// form gives a node the form that is due to node number i.
+// form expands or compresses n, the node at index i, as Depth requires.
 func (l *List) form(n Node, i int) {
 	if i < l.Depth || i >= l.Nodes()-l.Depth {
 		l.expand(n)

@@ -7,60 +7,67 @@ import (
 	"valkey/internal/invariant"
 )
 
-// A cut of a spine is its nodes at one moment, emitted while writes continue, each with its number at that moment:
-// a write to a node ahead of the walk emits it out of turn, and the owner of the cut puts it where it belongs. A
-// mark says that a node ahead of the walk is not to be emitted: it has been, or it is new.
+// A cut of a spine is a snapshot of its nodes, emitted while writes continue. Each node is emitted with its number,
+// which is its index when the cut began. A write to a node ahead of the walk emits it out of turn, and the cut's owner
+// restores the order by the numbers. A mark on a node ahead of the walk says to skip it: it has been emitted already,
+// or it is new.
 //
-// A number is found by counting: the nodes without a mark keep their order, so the one that has j of them between the
-// walk and itself has the j-th of the numbers that were not yet emitted.
+// Numbers are found by counting. Unmarked nodes keep their order, so a node with j unmarked nodes between the walk and
+// itself has the j-th (from 0) of the numbers not yet emitted.
 
 // CutsMax is how many cuts can walk over a spine at once.
 const CutsMax = 5
 
-// Piece is a node as a cut found it.
+// Piece is a node as it was when a cut began.
 type Piece struct {
-	Number int // of the node, at the beginning of the cut
+	// Number is the node's index when the cut began.
+	Number int
 	Run    []byte
 	Count  int
 	Plain  bool
-	Next   bool // the walk has passed all nodes before it
-	ID     [2]uint64
+	// Next says that the walk has passed all earlier nodes, so the piece arrives in order.
+	Next bool
+	ID   [2]uint64
 }
 
-// Cuts are the walks over one spine. The zero value with a Save is ready.
+// Cuts tracks the cuts (snapshots in progress) of one spine. The zero value is ready to use once Save is set.
 type Cuts struct {
-	// Save is given each node for a cut. It must not change the spine; the run is good until it returns.
+	// Save receives each node that a cut emits. It must not change the spine, and p.Run is valid only during the call.
 	Save func(cut int, p Piece)
-	// Unnumbered spares the counting where the order of pieces does not matter. Their Number is 0.
+	// Unnumbered skips computing Piece.Number, which is then 0. It is for owners that do not need the pieces' order.
 	Unnumbered bool
-	// Between, if set, is called between the nodes of a change that takes many. It may walk.
+	// Between, if set, is called between the nodes of a change that affects many nodes. It may call Walk.
 	Between func(s Spine)
 
 	running uint8
-	aborted uint8 // of running: only clears marks
+	// aborted has a bit for each running cut that emits nothing more and only clears its marks.
+	aborted uint8
 	walks   [CutsMax]walk
 }
 
 type walk struct {
-	at    int   // the node to look at next, as it is counted now
-	next  int   // the first number that may not have been emitted
-	early []int // numbers beyond that were, in order
+	// at is the current index of the node that the walk visits next.
+	at int
+	// next is the lowest Piece.Number that has not been emitted.
+	next int
+	// early holds the numbers above next that were emitted out of turn, in ascending order.
+	early []int
 }
 
-// Begin starts a cut: the nodes as they are now.
+// Begin starts the cut with the given number, as a snapshot of the current nodes.
 func (c *Cuts) Begin(cut int) {
 	invariant.Check(c.running>>cut&1 == 0, "spine: cut %d runs already", cut)
 	c.running |= 1 << cut
 	c.walks[cut] = walk{early: c.walks[cut].early[:0]}
 }
 
-// Abort stops the output; the walk continues until it has cleared its marks.
+// Abort stops emitting for the cut; Walk must still be called to clear its marks.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
 // Running reports whether a cut has more to walk.
 func (c *Cuts) Running(cut int) bool { return c.running>>cut&1 != 0 }
 
-// Walk takes a cut up to so many nodes further, and reports whether there is more.
+// Walk advances a cut by up to the given number of nodes, and reports whether there is more.
 func (s *Spine) Walk(cut, nodes int) (more bool) {
 	c := s.Cuts
 	w := &c.walks[cut]
@@ -81,7 +88,7 @@ func (s *Spine) Walk(cut, nodes int) (more bool) {
 	return c.Running(cut)
 }
 
-// take returns the j-th number that was not emitted, and counts it as such.
+// take returns the j-th (from 0) of the numbers not yet emitted, and records it as emitted.
 func (w *walk) take(j int) int {
 	number, i := w.next+j, 0
 	for ; i < len(w.early) && w.early[i] <= number; i++ {
@@ -111,7 +118,7 @@ func (s *Spine) save(cut int, n Node, next bool) {
 	s.Cuts.Save(cut, p)
 }
 
-// before lets the cuts have a node before it changes or goes.
+// before must precede a change or removal of n. It emits the node to the cuts that still need it.
 func (s *Spine) before(n Node) {
 	if s.Cuts == nil || s.Cuts.running == 0 {
 		return
@@ -127,14 +134,14 @@ func (s *Spine) before(n Node) {
 	}
 }
 
-// between lets the cuts catch up in the middle of a long change.
+// between calls Cuts.Between, so that cuts can advance in the middle of a long change.
 func (s *Spine) between() {
 	if s.Cuts != nil && s.Cuts.Between != nil {
 		s.Cuts.Between(*s)
 	}
 }
 
-// unmarked counts the nodes without a cut's mark from a number on up to a node.
+// unmarked counts the nodes without the cut's mark, from index from up to but excluding the node to.
 func (s *Spine) unmarked(cut, from int, to Node) (sum int) {
 	for n := s.Nth(from); n != to; n, _ = s.Next(n) {
 		if s.descriptor(n).place>>(markShift+cut)&1 == 0 {
@@ -151,7 +158,7 @@ func (s *Spine) numberForCuts(n Node) int {
 	return s.number(n)
 }
 
-// inserted tells the cuts of a new node, which none of them has to emit.
+// inserted updates the cuts for the new node n at index number, which none of them may emit.
 func (s *Spine) inserted(n Node, number int) {
 	if s.Cuts == nil {
 		return
@@ -166,7 +173,7 @@ func (s *Spine) inserted(n Node, number int) {
 	}
 }
 
-// removed tells the cuts that a node goes.
+// removed adjusts the cuts' positions for the removal of the node at index number.
 func (s *Spine) removed(number int) {
 	if s.Cuts == nil {
 		return

@@ -6,23 +6,24 @@ import (
 	"valkey/store/packed"
 )
 
-// Limits of Valkey's nodes.
+// The constants of Valkey's rule for when a node is full.
 const (
-	sizeSafety = 8192 // bytes of a node whose limit is a count
-	overhead   = 8    // what it allows for an element's own bytes
+	sizeSafety = 8192 // size limit in bytes of a node when Fill is an element count
+	overhead   = 8    // bytes that the rule assumes for a new element's encoding overhead
 )
 
 // fillSizes are the limits in bytes that a negative Fill stands for.
 var fillSizes = [...]int{4096, 8192, 16384, 32768, 65536}
 
-// List is a spine with the rules of a list: when a node is full, where it is split, which nodes are joined. They are
-// Valkey's, step by step, so that lists have the same nodes after the same commands.
+// List is a Spine with the rules of a list: when a node is full, where it is split, and which nodes are merged. The
+// rules match Valkey's exactly, so that lists have the same nodes after the same commands.
 type List struct {
 	Spine
-	// Fill is list-max-listpack-size: elements of a node, or, negative, its bytes: −1 for 4 KiB to −5 for 64 KiB.
+	// Fill is list-max-listpack-size: the maximum elements per node or, if negative, its maximum size, from −1 for 4 KiB
+	// to −5 for 64 KiB.
 	Fill int
-	// Large, if not zero, is how long an element is that has a node of its own; DEBUG sets it. Usually what exceeds a
-	// node's limit is large.
+	// Large, if not zero, is the size in bytes from which an element gets a node to itself; DEBUG sets it. With zero, that
+	// happens to elements that exceed a node's size limit.
 	Large int
 	// Depth is list-compress-depth: how many nodes at either end are not compressed; 0 compresses none.
 	Depth int
@@ -30,7 +31,7 @@ type List struct {
 
 func (l *List) sizeMax() int { return fillSizes[min(-l.Fill, len(fillSizes))-1] }
 
-// large reports whether an element gets a node of its own.
+// large reports whether an element of n bytes gets a node to itself.
 func (l *List) large(n int) bool {
 	switch {
 	case l.Large != 0:
@@ -41,7 +42,7 @@ func (l *List) large(n int) bool {
 	return n > l.sizeMax()
 }
 
-// Exceeds reports whether a packed node of so many bytes, as a listpack, and elements is beyond the limit.
+// Exceeds reports whether a packed node of size bytes, as a listpack, and count elements is over the limit.
 func (l *List) Exceeds(size, count int) bool {
 	if l.Fill < 0 {
 		return size > l.sizeMax()
@@ -49,7 +50,7 @@ func (l *List) Exceeds(size, count int) bool {
 	return size > sizeSafety || count > max(l.Fill, 1)
 }
 
-// Limits returns the most bytes and elements of a packed node by Fill alone.
+// Limits returns the maximum bytes and elements of a packed node according to Fill alone, ignoring sizeSafety.
 func (l *List) Limits() (bytes, count int) {
 	if l.Fill < 0 {
 		return l.sizeMax(), math.MaxInt
@@ -57,17 +58,17 @@ func (l *List) Limits() (bytes, count int) {
 	return math.MaxInt, max(l.Fill, 1)
 }
 
-// takes reports whether a node takes one more element of so many bytes.
+// takes reports whether node n can accept another element of size bytes.
 func (l *List) takes(n Node, size int) bool {
 	return !l.Plain(n) && l.Takes(l.Size(n), l.Count(n), size)
 }
 
-// Takes reports whether a packed node takes an element of so many bytes beside a run and its elements.
+// Takes reports whether a packed node with count elements in run bytes can accept another element of size bytes.
 func (l *List) Takes(run, count, size int) bool {
 	return !l.large(size) && !l.Exceeds(run+packed.ListpackExtra+size+overhead, count+1)
 }
 
-// add puts an element into a new node before a place.
+// add inserts a new node that holds only text, before position n.
 func (l *List) add(n Node, text []byte) {
 	if l.large(len(text)) {
 		l.Insert(n, text, 1, true, [2]uint64{})
@@ -77,7 +78,7 @@ func (l *List) add(n Node, text []byte) {
 	packed.Append(l.Run(n)[:0], text)
 }
 
-// into puts an element at a place of a node's run, where it replaces those up to another.
+// into replaces the bytes from..to of n's run with the element text, and adds count to the node's element count.
 func (l *List) into(n Node, from, to int, text []byte, count int) {
 	packed.Append(l.Open(n, from, to, packed.SizeOf(text), count)[:0], text)
 }
@@ -95,7 +96,7 @@ func (l *List) PushHead(text []byte) {
 	l.recompress(0)
 }
 
-// PushTail adds an element behind all others.
+// PushTail adds an element after all others.
 func (l *List) PushTail(text []byte) {
 	if l.Nodes() == 0 {
 		l.add(l.First(), text)
@@ -111,7 +112,8 @@ func (l *List) PushTail(text []byte) {
 	l.recompress(l.Nodes() - 1)
 }
 
-// PushAll pushes elements one after the other, at the tail or the head. Those that share a node go there in one step.
+// PushAll pushes the elements in order, at the tail or else the head. Elements that share a node are written in one
+// step.
 func (l *List) PushAll(texts [][]byte, tail bool) {
 	for len(texts) > 0 {
 		var n Node
@@ -141,13 +143,13 @@ func (l *List) PushAll(texts [][]byte, tail bool) {
 	}
 }
 
-// Append puts a node behind all others: see Insert.
+// Append adds a node after all others; the arguments are those of Insert.
 func (l *List) Append(run []byte, count int, plain bool) {
 	l.Insert(l.End(), run, count, plain, [2]uint64{})
 	l.recompress(l.Nodes() - 1)
 }
 
-// Get returns element i, good until the list changes.
+// Get returns element i. It is valid until the list changes.
 func (l *List) Get(i int) packed.Element {
 	n, within := l.Locate(i)
 	if l.Plain(n) {
@@ -158,7 +160,7 @@ func (l *List) Get(i int) packed.Element {
 	return e
 }
 
-// Pop removes the last element, or the first, after emit has had it. There must be one.
+// Pop passes the last element, or else the first, to emit and then removes it. The list must not be empty.
 func (l *List) Pop(last bool, emit func(packed.Element)) {
 	n := l.First()
 	if last {
@@ -279,8 +281,8 @@ func (l *List) Delete(i, n int) {
 	}
 }
 
-// DeleteEqual removes up to n elements that are wanted, of which i is the first, on from there or back towards the
-// head. It returns how many it removed.
+// DeleteEqual removes up to n elements that match want, searching towards the tail or, with back, towards the head. i
+// is the index of the first match. It returns how many it removed.
 func (l *List) DeleteEqual(i int, want *packed.Want, n int, back bool) (removed int) {
 	first, _ := l.Locate(i)
 	for number := l.number(first); removed < n && number >= 0 && number < l.Nodes(); {
@@ -313,23 +315,25 @@ func (l *List) deleteIn(node Node, want *packed.Want, n int, back bool) (removed
 	if !ok {
 		return 0
 	}
-	l.Edit(node, 0, 0, nil, 0) // the run may be written to from here on
+	// This empty edit preserves the node for cuts and expands it, so that its run may be written to.
+	l.Edit(node, 0, 0, nil, 0)
 	from, to, removed := want.Squeeze(l.Run(node), first, n, back)
 	l.Edit(node, from, to, nil, -removed)
 	return removed
 }
 
-// InsertBefore adds an element before element i, InsertAfter behind it.
+// InsertBefore adds an element before element i.
 func (l *List) InsertBefore(i int, text []byte) { l.insertAt(i, text, false) }
 
-// InsertAfter adds an element behind element i.
+// InsertAfter adds an element after element i.
 func (l *List) InsertAfter(i int, text []byte) { l.insertAt(i, text, true) }
 
 func (l *List) insertAt(i int, text []byte, after bool) {
 	n, within := l.Locate(i)
 	defer l.recompress(l.changing(n))
 	count := l.Count(n)
-	k, place := within, n // of the new element within the node, and of a new node beside
+	// k is the new element's index within n, and place is where a new neighbouring node would go.
+	k, place := within, n
 	if after {
 		k, place = within+1, After(n)
 	}
@@ -342,7 +346,8 @@ func (l *List) insertAt(i int, text []byte, after bool) {
 	l.into(n, at, at, text, 1)
 }
 
-// insertBeside adds an element at place k of a node that does not take it.
+// insertBeside inserts text at index k of node n, which cannot accept it: into a neighbour, into a new node at place,
+// or after splitting n.
 func (l *List) insertBeside(n, place Node, k int, edge, after bool, text []byte) {
 	large := l.large(len(text))
 	switch {
@@ -370,7 +375,7 @@ func (l *List) insertBeside(n, place Node, k int, edge, after bool, text []byte)
 			l.into(l.Nth(number+1), 0, 0, text, 1)
 			l.joinRound(number)
 		} else {
-			// The part before the place is the new node, and what is joined is round the other.
+			// The part before the insertion point counts as the new node, so merging is centred on the other part.
 			n = l.Nth(number)
 			l.into(n, l.Size(n), l.Size(n), text, 1)
 			l.joinRound(number + 1)
@@ -378,7 +383,7 @@ func (l *List) insertBeside(n, place Node, k int, edge, after bool, text []byte)
 	}
 }
 
-// splitNode makes two nodes of one: its first k elements and the others.
+// splitNode splits n in two, after its first k elements.
 func (l *List) splitNode(n Node, k int) {
 	count := l.Count(n)
 	run := l.Run(n)
@@ -389,8 +394,8 @@ func (l *List) splitNode(n Node, k int) {
 	l.Edit(n, at, l.Size(n), nil, k-count)
 }
 
-// joinRound joins nodes round one where both together are within the limit: the two before it, the two behind it, it
-// with the one before, and with the one behind.
+// joinRound merges the nodes around node i where the result is within the limit. It tries, in order: the two before i,
+// the two after i, i with its predecessor, and i with its successor.
 func (l *List) joinRound(i int) {
 	if l.join(i - 2) {
 		i--
@@ -412,13 +417,13 @@ func (l *List) join(i int) bool {
 	if l.Plain(n) || l.Plain(m) || l.Exceeds(size, l.Count(n)+l.Count(m)) {
 		return false
 	}
-	l.expand(m) // or, if the cuts were given n, Run would be that of n by then
+	l.expand(m) // Otherwise Run(m) would use the shared buffer, which emitting n to a cut could overwrite.
 	l.Edit(n, l.Size(n), l.Size(n), l.Run(m), l.Count(m))
 	l.Remove(m)
 	return true
 }
 
-// Set gives element i another text.
+// Set replaces element i with text.
 func (l *List) Set(i int, text []byte) {
 	n, within := l.Locate(i)
 	defer l.recompress(l.changing(n))
@@ -438,7 +443,7 @@ func (l *List) Set(i int, text []byte) {
 		l.InsertAfter(i, text)
 		n, _ = l.Locate(i)
 		l.Remove(n)
-	default: // a large element within a packed node
+	default: // A large element replaces one inside a packed node.
 		number := l.number(n)
 		if within != count-1 {
 			l.splitNode(n, within+1)
@@ -456,7 +461,7 @@ func (l *List) Set(i int, text []byte) {
 	}
 }
 
-// placeOf returns the place before node i, or behind the last.
+// placeOf returns the position before node i, or after the last node if there is no node i.
 func (l *List) placeOf(i int) Node {
 	if i < l.Nodes() {
 		return l.Nth(i)

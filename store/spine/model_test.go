@@ -27,27 +27,30 @@ func newArena(t testing.TB) *mem.Arena {
 	return a
 }
 
-// piece is what a cut has of a node.
+// piece is a node as a cut has emitted it.
 type piece struct {
 	run   string
 	count int
 	plain bool
 }
 
-// machine runs operations on a list and on a slice, with cuts beside.
+// machine runs operations on a list and on a slice, while cuts are in progress.
 type machine struct {
 	t     testing.TB
 	a     *mem.Arena
 	list  List
 	model []string
 	name  int
-	sizes []int // of elements
+	// sizes are the element sizes to choose from, in bytes; 0 stands for a number.
+	sizes []int
 
 	cut, saved [CutsMax][]piece
 	ended      int
-	compressed int                  // nodes, at all checks
-	send       func(args ...string) // for a comparison beside a real server
-	look       func() []piece
+	// compressed counts the compressed nodes seen, summed over all checks.
+	compressed int
+	// send receives the command for each operation, for comparing with a real server.
+	send func(args ...string)
+	look func() []piece
 }
 
 func newMachine(t testing.TB, fill int, sizes []int) *machine {
@@ -77,7 +80,7 @@ func (m *machine) nodes() (all []piece) {
 	return all
 }
 
-// text returns an element that there was not before.
+// text returns a new, unique element.
 func (m *machine) text(size byte) string {
 	m.name++
 	n := m.sizes[int(size)%len(m.sizes)]
@@ -88,7 +91,7 @@ func (m *machine) text(size byte) string {
 	return text + string(bytes.Repeat([]byte("x"), max(n-len(text), 0)))
 }
 
-// step runs one operation; the numbers choose it. It leaves at least keep elements.
+// step runs one operation, selected by what, at and size. It leaves at least keep elements.
 func (m *machine) step(what byte, at int, size byte, keep int) {
 	m.t.Helper()
 	count := len(m.model)
@@ -136,7 +139,7 @@ func (m *machine) step(what byte, at int, size byte, keep int) {
 	}
 }
 
-// popMax is up to how many elements trim removes one by one.
+// popMax is the most elements that trim removes one by one.
 const popMax = 10
 
 // trim removes some elements from an end.
@@ -249,7 +252,7 @@ func (m *machine) drain() {
 	}
 }
 
-// listsOf are limits and sizes of elements; 0 is a number.
+// listsOf are the test cases: a Fill, and the element sizes to use, where 0 stands for a number.
 var listsOf = []struct {
 	fill  int
 	sizes []int
@@ -307,11 +310,11 @@ func FuzzModel(f *testing.F) {
 	})
 }
 
-// script runs operations that keep the list long, and returns a digest of its nodes after each hundred of them.
+// script runs operations that keep the list long, and returns a digest of its nodes, sampled every hundred operations.
 func (m *machine) script(seed uint64) uint32 {
 	h := fnv.New32a()
 	rng := rand.New(rand.NewPCG(seed, 99))
-	for range 400 { // long enough that it is a quicklist, and stays one
+	for range 400 { // Make the list long enough to become a quicklist and stay one.
 		m.step(0, 0, byte(rng.Uint32()), 0)
 	}
 	for i := range 2000 {
@@ -329,8 +332,8 @@ func (m *machine) script(seed uint64) uint32 {
 	return h.Sum32()
 }
 
-// TestNodes: lists have the nodes that Valkey 9.1.2 has after the same commands. The digests are of the nodes in its
-// DUMPs, with which ours were compared one by one.
+// TestNodes checks that lists have the nodes that Valkey 9.1.2 has after the same commands. The expected digests come
+// from the nodes in Valkey's DUMP payloads, with which ours were compared one by one.
 func TestNodes(t *testing.T) {
 	want := []uint32{0x171bd509, 0xc4fbd308, 0x18f81210, 0x2afc4d08, 0x8b41cd57, 0xa4ed7d45}
 	for i, c := range listsOf {
@@ -341,7 +344,7 @@ func TestNodes(t *testing.T) {
 	}
 }
 
-// TestCopy: a copy has the same nodes and memory of its own.
+// TestCopy checks that a copy has the same nodes, in separate memory.
 func TestCopy(t *testing.T) {
 	m := newMachine(t, 3, []int{0, 10, 9000})
 	for i := range 5000 {
@@ -388,7 +391,7 @@ func TestNoAllocation(t *testing.T) {
 	}
 }
 
-// TestSearch: nodes with IDs, found by them; over several segments.
+// TestSearch finds nodes by their IDs, across several segments.
 func TestSearch(t *testing.T) {
 	a := newArena(t)
 	s := At(a, New(a, true))

@@ -5,17 +5,19 @@ import (
 	"valkey/store/mem"
 )
 
-// A node's memory is its head and what the head says: free bytes, the run, free bytes. A large element has no head and
-// no free bytes.
+// nodeHead begins a node's memory. Free bytes, the run and more free bytes follow it. A plain node (one large element)
+// has no head and no free bytes.
 type nodeHead struct {
-	start uint32 // of the run, behind the head
-	room  uint32 // bytes behind the head
+	// start is the offset of the run, counted from the end of the head.
+	start uint32
+	// room is the node's capacity: all bytes after the head.
+	room uint32
 }
 
 const (
 	nodeHeadBytes = 8
 
-	// A node that grows gets a quarter more than it needs, at most growthMax: on the side where it grew.
+	// A node that grows gets a quarter more than it needs, but at most growthMax bytes, on the side where it grew.
 	growthShift = 2
 	growthMax   = 1 << 10
 	// shrinkSlack is how many bytes of a node may be free before it moves to smaller memory.
@@ -35,7 +37,7 @@ func (s *Spine) nodeRef(n Node) mem.Ref { return s.descriptor(n).ref() }
 
 func (s *Spine) nodeHead(n Node) *nodeHead { return mem.At[nodeHead](s.a, s.nodeRef(n)) }
 
-// memory returns the bytes that a node has.
+// memory returns the size of a node's allocation.
 func (s *Spine) memory(n Node) int {
 	if s.descriptor(n).form() == plainBit {
 		return s.Size(n)
@@ -43,8 +45,8 @@ func (s *Spine) memory(n Node) int {
 	return nodeHeadBytes + int(s.nodeHead(n).room)
 }
 
-// Run returns a node's elements: a run, or the bytes of one large element. It is good until the node changes, or Run
-// returns those of another.
+// Run returns a node's bytes: a run of packed elements, or one large element. They are valid until the node changes or
+// Run is called for another node.
 func (s *Spine) Run(n Node) []byte {
 	switch d := s.descriptor(n); d.form() {
 	case 0:
@@ -56,22 +58,23 @@ func (s *Spine) Run(n Node) []byte {
 	return s.expanded(n)
 }
 
-// counted changes the sums of a node.
+// counted adds bytes and count to n's size and element count, and count to the totals of its segment and the spine.
 func (s *Spine) counted(n Node, bytes, count int) {
 	s.descriptor(n).sums += uint64(bytes) + uint64(count)<<countShift
 	s.segment(n.segment).elements += uint64(count)
 	s.root().elements += uint64(count)
 }
 
-// Insert puts a new node before a place: a run of so many elements, which is copied, or one large element. It returns
-// where the node is.
+// Insert adds a node before position n, and returns the node's position. The node gets a copy of run, which is count
+// packed elements or, with plain, one large element.
 func (s *Spine) Insert(n Node, run []byte, count int, plain bool, id [2]uint64) Node {
 	n = s.Make(n, len(run), count, plain, id)
 	copy(s.Run(n), run)
 	return n
 }
 
-// Make is Insert of a node whose bytes the caller writes, all of them, before anything else is done.
+// Make is like Insert, but leaves the node's size bytes uninitialized. The caller must write all of them before any
+// other operation.
 func (s *Spine) Make(n Node, size, count int, plain bool, id [2]uint64) Node {
 	invariant.Check(!plain || size > 0 && count == 1, "spine: a plain node of %d elements", count)
 	number := 0
@@ -94,7 +97,8 @@ func (s *Spine) Make(n Node, size, count int, plain bool, id [2]uint64) Node {
 	return n
 }
 
-// place gives a node fresh memory for so many bytes, the run to begin at start.
+// place points n at a new allocation with a capacity of at least room bytes, in which the run begins at offset start.
+// The caller frees the old allocation.
 func (s *Spine) place(n Node, room, start int) {
 	room = mem.Cap(nodeHeadBytes+room) - nodeHeadBytes
 	r := s.take(nodeHeadBytes + room)
@@ -112,13 +116,14 @@ func (s *Spine) Remove(n Node) {
 	s.remove(n)
 }
 
-// Edit replaces the bytes from one place of a node's run to another, and adds to its count. What replaces them must not
-// lie in the node.
+// Edit replaces the bytes from..to of n's run by with, and adds count to the node's element count. with must not point
+// into the node.
 func (s *Spine) Edit(n Node, from, to int, with []byte, count int) {
 	copy(s.Open(n, from, to, len(with), count), with)
 }
 
-// Open is Edit whose caller writes what replaces the bytes: all of the size that it gets, before anything else is done.
+// Open is like Edit, but replaces the range with by uninitialized bytes and returns them. The caller must write all of
+// them before any other operation.
 func (s *Spine) Open(n Node, from, to, by, count int) []byte {
 	s.before(n)
 	s.expand(n)
@@ -127,8 +132,8 @@ func (s *Spine) Open(n Node, from, to, by, count int) []byte {
 	size, grows := d.size(), by-(to-from)
 	h := mem.At[nodeHead](s.a, d.ref())
 	start := int(h.start)
-	free := int(h.room) - size // on both sides together
-	front := from < size-to    // the front part is the shorter one
+	free := int(h.room) - size // unused bytes at both ends together
+	front := from < size-to    // fewer bytes lie before the edit than after it
 	switch {
 	case grows > free || free-grows >= shrinkSlack && grows < 0:
 		s.rebuild(n, from, to, by)
@@ -139,14 +144,15 @@ func (s *Spine) Open(n Node, from, to, by, count int) []byte {
 	case start+size+grows <= int(h.room):
 		b := s.a.Bytes(d.ref()+1, int(h.room))
 		copy(b[start+to+grows:start+size+grows], b[start+to:start+size])
-	default: // each side has a part of the room
+	default: // There is enough space in total, but not on either side alone.
 		s.rebuild(n, from, to, by)
 	}
 	s.counted(n, grows, count)
 	return s.Run(n)[from : from+by]
 }
 
-// rebuild makes room for an edit in other memory, with some more on the side where the node grows.
+// rebuild reallocates n for an edit that replaces from..to with by bytes. A growing node gets spare capacity on the
+// side of the edit.
 func (s *Spine) rebuild(n Node, from, to, by int) {
 	run := s.Run(n)
 	old, bytes := s.nodeRef(n), s.memory(n)
@@ -166,7 +172,7 @@ func (s *Spine) rebuild(n Node, from, to, by int) {
 	s.give(old, bytes)
 }
 
-// Trim gives up a node's free bytes: it is not expected to grow.
+// Trim releases the spare capacity of a node that is not expected to grow.
 func (s *Spine) Trim(n Node) {
 	if s.Plain(n) || s.compressed(n) || mem.Cap(nodeHeadBytes+s.Size(n)) == s.memory(n) {
 		return
@@ -178,8 +184,8 @@ func (s *Spine) Trim(n Node) {
 	s.give(old, bytes)
 }
 
-// Drain frees nodes from the end, at least n of them unless fewer are left, and at last the root. It reports whether
-// there is more. Nothing else may be done with the spine after the first call.
+// Drain frees up to n nodes from the end; the last call frees the root too. It reports whether there is more. After the
+// first call, the spine must not be used otherwise.
 func (s *Spine) Drain(n int) (more bool) {
 	s.Cuts = nil
 	for s.root().nodes > 0 {
@@ -193,7 +199,7 @@ func (s *Spine) Drain(n int) (more bool) {
 	return false
 }
 
-// Copy makes a spine of its own with the same nodes, and returns where it is.
+// Copy makes a deep copy of the spine and returns its address.
 func (s *Spine) Copy() mem.Ref {
 	to := At(s.a, New(s.a, s.root().words == wideWords))
 	if s.Nodes() == 0 {
@@ -213,8 +219,8 @@ func (s *Spine) Copy() mem.Ref {
 	return to.ref
 }
 
-// Compact looks at about n elements, from the node of a number on, and moves nodes to fuller memory where that pays
-// (mem.Arena.Move). It returns the number of the node to go on with, 0 after the last.
+// Compact calls mem.Arena.Move on the nodes of about n elements, starting at node index from. It returns the index at
+// which to resume, or 0 after the last node.
 func (s *Spine) Compact(from uint64, n int) (next uint64) {
 	if from >= uint64(s.Nodes()) {
 		return 0

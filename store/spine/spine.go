@@ -1,15 +1,16 @@
-// Package spine is the two-level list of nodes of lists and streams. A node is a run of packed elements (see package
-// packed) or one large element; a descriptor of 16 bytes tells where it is, its bytes and its count, and, in the wide
-// form of 32, its first ID. Descriptors lie in segments of up to 512, and a directory counts each segment's elements,
-// so that the element of an index is found by some additions, and the node of an ID by two binary searches.
+// Package spine implements the two-level sequence of nodes that holds a big list or a stream. A node is a run of packed
+// elements (see package packed) or one large element. Its descriptor of 16 bytes holds its address, size and element
+// count; the wide form of 32 bytes adds its first stream ID. Descriptors lie in segments of up to 512, and a directory
+// counts each segment's elements, so that an element is found by index with a few additions, and a node by ID with two
+// binary searches.
 //
 //	root ──► directory: nodes, elements of each segment ──► segment: descriptors ──► node: free │ run │ free
 //
-// A node has room at both ends: an element is pushed at either without moving the others. List cuts nodes exactly where
-// Valkey does, as OBJECT ENCODING, RDB files and digests of them show; see list.go.
+// A node has spare space at both ends, so pushing at either end moves no other element. List ends its nodes exactly
+// where Valkey does, because OBJECT ENCODING, RDB files and their digests reveal that; see list.go.
 //
-// All of it lies in a mem.Arena, the root too. A Spine belongs to one goroutine at a time. A reader starts with
-// spine.go, then node.go and list.go.
+// All of it lies in a mem.Arena, the root too. A Spine belongs to one goroutine at a time. Start with spine.go, then
+// node.go and list.go.
 package spine
 
 import (
@@ -20,7 +21,8 @@ import (
 )
 
 const (
-	// segmentMax is how many descriptors a segment has at most; two neighbours with half of that are joined.
+	// segmentMax is the most descriptors in a segment. Two adjacent segments can be merged if they have at most
+	// segmentJoined together.
 	segmentMax    = 512
 	segmentJoined = segmentMax / 2
 
@@ -28,23 +30,27 @@ const (
 	wideWords   = 4
 )
 
-// root is what a spine is, in the arena.
+// root is the header of a spine, stored in the arena.
 type root struct {
 	directory mem.Ref
 	nodes     uint64
 	elements  uint64
-	bytes     uint64 // of everything, the root too
-	segments  uint32
-	room      uint32 // segment records that the directory has room for
-	words     uint64 // of a descriptor
+	// bytes is the spine's total memory, including the root.
+	bytes    uint64
+	segments uint32
+	// room is the capacity of directory, in segments.
+	room uint32
+	// words is the size of a descriptor in 8-byte words: narrowWords or wideWords.
+	words uint64
 }
 
-// segment is the record of one.
+// segment is the directory's record of one array of descriptors.
 type segment struct {
 	ref      mem.Ref
 	elements uint64
 	nodes    uint32
-	room     uint32 // descriptors
+	// room is the capacity of the array at ref, in descriptors.
+	room uint32
 }
 
 const (
@@ -54,9 +60,11 @@ const (
 
 // descriptor locates a node and has its size. The narrow form has no ID.
 type descriptor struct {
-	place uint64 // reference 40 bits, marks of cuts 5, whether it is one large element, whether it is compressed
-	sums  uint64 // bytes 32, elements 32
-	id    [2]uint64
+	// place holds the node's 40-bit reference, five cut marks, plainBit, compressedBit and denseBit.
+	place uint64
+	// sums holds the node's size in bytes in its low 32 bits, and its element count in the high 32.
+	sums uint64
+	id   [2]uint64
 }
 
 const (
@@ -70,18 +78,19 @@ const (
 	bytesMask  = 1<<countShift - 1
 )
 
-// Spine is a view of a spine, for as long as nothing else changes it.
+// Spine is a view of a spine, valid as long as nothing else changes the spine.
 type Spine struct {
 	a   *mem.Arena
 	ref mem.Ref
 
-	// Cuts are the cuts that are walking over this very spine, or nil.
+	// Cuts tracks the cuts that are walking this spine, or is nil.
 	Cuts *Cuts
 
-	room []byte // for the bytes of a compressed node
+	// room is the buffer into which Run decompresses a node.
+	room []byte
 }
 
-// New makes an empty spine, with IDs or without, and returns where it is.
+// New allocates an empty spine and returns its address. With ids, each node records its first stream ID.
 func New(a *mem.Arena, ids bool) mem.Ref {
 	r := a.Alloc(rootBytes)
 	rt := mem.At[root](a, r)
@@ -95,10 +104,10 @@ func New(a *mem.Arena, ids bool) mem.Ref {
 // At returns the spine that New has made at r.
 func At(a *mem.Arena, r mem.Ref) Spine { return Spine{a: a, ref: r} }
 
-// Bind is At in place, for a zero Spine.
+// Bind is like At, but initializes a zero Spine in place.
 func (s *Spine) Bind(a *mem.Arena, r mem.Ref) { s.a, s.ref = a, r }
 
-// Ref returns where the spine is.
+// Ref returns the spine's address.
 func (s *Spine) Ref() mem.Ref { return s.ref }
 
 func (s *Spine) root() *root { return mem.At[root](s.a, s.ref) }
@@ -109,10 +118,10 @@ func (s *Spine) Len() int { return int(s.root().elements) }
 // Nodes returns how many nodes there are.
 func (s *Spine) Nodes() int { return int(s.root().nodes) }
 
-// Bytes returns the memory that the spine takes, each allocation with its Cap.
+// Bytes returns the memory that the spine takes, with each allocation rounded up to its mem.Cap.
 func (s *Spine) Bytes() int { return int(s.root().bytes) }
 
-// Node is the place of a node, good until nodes are inserted or removed.
+// Node is the position of a node. It is valid until a node is inserted or removed.
 type Node struct{ segment, at int }
 
 func (s *Spine) segment(i int) *segment {
@@ -125,10 +134,10 @@ func (d *descriptor) size() int { return int(d.sums & bytesMask) }
 
 func (d *descriptor) count() int { return int(d.sums >> countShift) }
 
-// form returns whether the node is one large element, and whether it is compressed.
+// form returns the node's plainBit and compressedBit.
 func (d *descriptor) form() uint64 { return d.place & (plainBit | compressedBit) }
 
-// descriptor returns the descriptor of a node, good until nodes are inserted or removed.
+// descriptor returns a pointer to n's descriptor, valid until a node is inserted or removed.
 func (s *Spine) descriptor(n Node) *descriptor {
 	return mem.At[descriptor](s.a, s.segment(n.segment).ref+mem.Ref(n.at*int(s.root().words)))
 }
@@ -142,7 +151,7 @@ func (s *Spine) Last() Node {
 	return Node{i, int(s.segment(i).nodes) - 1}
 }
 
-// End returns the place behind the last node.
+// End returns the position after the last node, for inserting there.
 func (s *Spine) End() Node {
 	if s.Nodes() == 0 {
 		return Node{}
@@ -150,10 +159,10 @@ func (s *Spine) End() Node {
 	return After(s.Last())
 }
 
-// After returns the place behind a node.
+// After returns the position after n, for inserting there.
 func After(n Node) Node { return Node{n.segment, n.at + 1} }
 
-// Next returns the node behind one, and whether there is one.
+// Next returns the node after n, and whether there is one.
 func (s *Spine) Next(n Node) (Node, bool) {
 	n.at++
 	if n.at < int(s.segment(n.segment).nodes) {
@@ -163,7 +172,7 @@ func (s *Spine) Next(n Node) (Node, bool) {
 	return n, n.segment < int(s.root().segments)
 }
 
-// Prev returns the node before one, and whether there is one.
+// Prev returns the node before n, and whether there is one.
 func (s *Spine) Prev(n Node) (Node, bool) {
 	if n.at > 0 {
 		return Node{n.segment, n.at - 1}, true
@@ -174,7 +183,7 @@ func (s *Spine) Prev(n Node) (Node, bool) {
 	return Node{n.segment - 1, int(s.segment(n.segment-1).nodes) - 1}, true
 }
 
-// number returns how many nodes are before one.
+// number returns the index of n among all nodes.
 func (s *Spine) number(n Node) int {
 	sum := n.at
 	for i := range n.segment {
@@ -194,7 +203,7 @@ func (s *Spine) Nth(i int) Node {
 	}
 }
 
-// Locate returns the node that has element i, and which of its elements that is. There must be one.
+// Locate returns the node that holds element i, and the element's index within it. i must be in range.
 func (s *Spine) Locate(i int) (n Node, within int) {
 	invariant.Check(i >= 0 && i < s.Len(), "spine: element %d of %d", i, s.Len())
 	for ; i >= int(s.segment(n.segment).elements); n.segment++ {
@@ -219,7 +228,7 @@ func (s *Spine) Locate(i int) (n Node, within int) {
 	}
 }
 
-// Search returns the last node whose first ID is not above an ID; false if there is none.
+// Search returns the last node whose first ID is at most id, or false if there is none.
 func (s *Spine) Search(id [2]uint64) (Node, bool) {
 	above := func(descriptors mem.Ref, at int) bool {
 		a := &mem.At[descriptor](s.a, descriptors+mem.Ref(at*wideWords)).id
@@ -252,10 +261,11 @@ func (s *Spine) Search(id [2]uint64) (Node, bool) {
 // ID returns a node's first ID.
 func (s *Spine) ID(n Node) [2]uint64 { return s.descriptor(n).id }
 
-// SetID gives a node another first ID, between those of its neighbours.
+// SetID changes a node's first ID. It must stay between those of the node's neighbours.
 func (s *Spine) SetID(n Node, id [2]uint64) { s.descriptor(n).id = id }
 
-// insert makes a place for a descriptor before place n, which may be behind the last of its segment.
+// insert opens a gap for a descriptor before position n, which may be one past the end of its segment. It returns the
+// gap's position.
 func (s *Spine) insert(n Node) Node {
 	rt := s.root()
 	if rt.segments == 0 {
@@ -280,7 +290,8 @@ func (s *Spine) insert(n Node) Node {
 	return n
 }
 
-// split makes room in the segment of a place: half of it goes to a new one, at an end of the spine nothing.
+// split makes space in n's full segment, and returns n's new position. Half of the descriptors move to a new segment;
+// at either end of the spine, an empty segment is added instead.
 func (s *Spine) split(n Node) Node {
 	switch {
 	case n.at == segmentMax && n.segment == int(s.root().segments)-1:
@@ -306,7 +317,7 @@ func (s *Spine) split(n Node) Node {
 	return n
 }
 
-// remove takes the descriptor at a place out.
+// remove deletes the descriptor at n.
 func (s *Spine) remove(n Node) {
 	rt, g := s.root(), s.segment(n.segment)
 	words := int(rt.words)
