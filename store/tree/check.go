@@ -30,7 +30,7 @@ func (t *Tree) Check() error {
 	return nil
 }
 
-// node verifies a node with so many levels below and returns its first entry and how many it has.
+// node verifies the subtree at r, which has depth levels below it, and returns its first entry and its entry count.
 func (c *checker) node(r mem.Ref, depth int) (first mem.Ref, count int, err error) {
 	if depth == 0 {
 		return c.leaf(r)

@@ -8,51 +8,53 @@ import (
 	"valkey/store/mem"
 )
 
-// A cut of a tree is its entries at one moment, emitted while writes continue. The unit is the leaf: the walk goes
-// from leaf to leaf, and a change to a leaf with entries ahead of it emits those first, and marks the leaf. A mark
-// says that nothing of this leaf is to be emitted; there are marks only on leaves with an entry ahead of the walk.
+// A cut of a tree is a snapshot of its entries, emitted while writes continue. The unit is the leaf: the walk goes from
+// leaf to leaf. A change to a leaf first emits its entries that the walk has not reached, and marks the leaf. A mark
+// says that nothing more of the leaf is to be emitted; only leaves with an entry ahead of the walk have one.
 
 // CutsMax is how many cuts can walk over a tree at once.
 const CutsMax = 5
 
-// Cuts are the walks over one tree. The zero value with a Save is ready.
+// Cuts tracks the cuts (snapshots in progress) of one tree. The zero value is ready to use once Save is set.
 type Cuts struct {
-	// Save is given each entry for a cut. It must not change the tree; the entry is good until it returns.
+	// Save receives each entry that a cut emits. It must not change the tree, and the entry is valid only during the call.
 	Save func(cut int, r mem.Ref)
 
 	running uint8
-	aborted uint8 // of running: only clears marks
+	// aborted has a bit for each running cut that emits nothing more and only clears its marks.
+	aborted uint8
 	passed  [CutsMax]cursor
 }
 
-// cursor is the last entry that a walk has passed, by its value: the entry may be gone.
+// cursor is a copy of the score and member of the last entry that a walk has passed. A reference would not do, because
+// the entry may be deleted.
 type cursor struct {
 	any    bool
 	key    uint64
 	member []byte
 }
 
-// Begin starts a cut: the entries as they are now.
+// Begin starts the cut with the given number, as a snapshot of the current entries.
 func (c *Cuts) Begin(cut int) {
 	invariant.Check(c.running>>cut&1 == 0, "tree: cut %d runs already", cut)
 	c.running |= 1 << cut
 	c.passed[cut].any = false
 }
 
-// Abort stops the output; the walk continues until it has cleared its marks.
+// Abort stops emitting for the cut; Walk must still be called to clear its marks.
 func (c *Cuts) Abort(cut int) { c.aborted |= 1 << cut & c.running }
 
 // Running reports whether a cut has more to walk.
 func (c *Cuts) Running(cut int) bool { return c.running>>cut&1 != 0 }
 
-// ahead reports whether a walk has yet to come to an entry.
+// ahead reports whether the cut's walk has yet to reach entry r.
 func (t *Tree) ahead(cut int, r mem.Ref) bool {
 	p := &t.Cuts.passed[cut]
 	key := t.key(r)
 	return !p.any || key > p.key || key == p.key && bytes.Compare(Member(t.a, r), p.member) > 0
 }
 
-// Walk takes a cut about so many entries further, and reports whether there is more.
+// Walk advances a cut by about the given number of entries, and reports whether there is more.
 func (t *Tree) Walk(cut, entries int) (more bool) {
 	c := t.Cuts
 	for entries > 0 && c.Running(cut) {
@@ -85,7 +87,7 @@ func (t *Tree) Walk(cut, entries int) (more bool) {
 	return c.Running(cut)
 }
 
-// save emits the entries of a leaf that are ahead of a walk.
+// save emits the entries of leaf r that the cut's walk has not passed yet.
 func (t *Tree) save(cut int, r mem.Ref) {
 	if t.Cuts.aborted>>cut&1 != 0 {
 		return
@@ -97,13 +99,14 @@ func (t *Tree) save(cut int, r mem.Ref) {
 	}
 }
 
-// done reports whether a walk has nothing to look for in a leaf: all of it is behind.
+// done reports whether the cut's walk has passed every entry of leaf r.
 func (t *Tree) done(cut int, r mem.Ref) bool {
 	n := int(t.leaf(r).count)
 	return n == 0 || !t.ahead(cut, t.at(r, n-1))
 }
 
-// beforeChange lets the cuts have a leaf before it changes: by an entry that comes, or one that goes (zero).
+// beforeChange must precede a change to leaf r, and emits the leaf to the cuts that still need it. comes is the entry
+// being inserted, or zero for a removal.
 func (t *Tree) beforeChange(r, comes mem.Ref) {
 	if t.Cuts == nil {
 		return
@@ -118,7 +121,8 @@ func (t *Tree) beforeChange(r, comes mem.Ref) {
 	}
 }
 
-// clearPassedMarks clears the marks of a leaf that is behind their walks now.
+// clearPassedMarks clears leaf r's marks of the cuts that have passed all of its entries, as can happen after a split,
+// merge or removal.
 func (t *Tree) clearPassedMarks(r mem.Ref) {
 	h := t.leaf(r)
 	if h.marks == 0 {
@@ -131,7 +135,8 @@ func (t *Tree) clearPassedMarks(r mem.Ref) {
 	}
 }
 
-// level makes two leaves that are about to be one agree about each cut, and returns the marks of both.
+// level prepares leaves l and r for a merge: if only one has a cut's mark, the other is emitted now. It returns the
+// marks for the merged leaf.
 func (t *Tree) level(l, r mem.Ref) (marks uint8) {
 	if t.Cuts == nil {
 		return 0

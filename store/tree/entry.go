@@ -7,7 +7,7 @@ import (
 	"valkey/store/mem"
 )
 
-// An entry is a score (8 bytes), the member's length (2, and 4 more if it is long) and the member.
+// An entry is a score (8 bytes), the member's length (2 bytes, and 4 more if it is long) and the member.
 const (
 	scoreBytes  = 8
 	lengthBytes = 2
@@ -15,7 +15,7 @@ const (
 	longLength  = 1<<16 - 1
 )
 
-// EntrySize returns the bytes of an entry whose member has n.
+// EntrySize returns the size of an entry with a member of n bytes.
 func EntrySize(n int) int {
 	if n >= longLength {
 		return scoreBytes + longBytes + n
@@ -23,14 +23,14 @@ func EntrySize(n int) int {
 	return scoreBytes + lengthBytes + n
 }
 
-// NewEntry makes an entry and returns where it is. The score is a number.
+// NewEntry allocates an entry and returns its address. The score must not be NaN.
 func NewEntry(a *mem.Arena, score float64, member []byte) mem.Ref {
 	r := a.Alloc(EntrySize(len(member)))
 	PutEntry(a, r, score, member)
 	return r
 }
 
-// PutEntry writes an entry into memory of the caller's, which may be the end of a larger record.
+// PutEntry writes an entry at r, in memory that the caller has allocated. That may be the end of a larger record.
 func PutEntry(a *mem.Arena, r mem.Ref, score float64, member []byte) {
 	n := EntrySize(len(member))
 	b := a.Bytes(r, n)
@@ -55,7 +55,7 @@ func EntryBytes(a *mem.Arena, r mem.Ref) int { return EntrySize(len(Member(a, r)
 // Score returns an entry's score as it was given.
 func Score(a *mem.Arena, r mem.Ref) float64 { return *mem.At[float64](a, r) }
 
-// SetScore gives an entry another score. It must not be in a tree.
+// SetScore changes an entry's score. The entry must not be in a tree.
 func SetScore(a *mem.Arena, r mem.Ref, score float64) { *mem.At[float64](a, r) = score }
 
 // Member returns an entry's member.
@@ -70,7 +70,7 @@ func Member(a *mem.Arena, r mem.Ref) []byte {
 	return a.Bytes(r, head+n)[head:]
 }
 
-// Order turns a score into a number with the same order; both zeroes are the same.
+// Order maps a score to an unsigned integer that sorts the same way. −0 and 0 map to the same integer.
 func Order(score float64) uint64 {
 	b := math.Float64bits(score + 0) // −0 + 0 = 0
 	if b>>63 == 1 {

@@ -17,7 +17,7 @@ func (t *Tree) Insert(r mem.Ref) {
 	t.insert(&p, r, b.key)
 }
 
-// Append is Insert of an entry that comes behind all others: to build a tree of sorted entries.
+// Append is Insert for an entry that sorts after all others. It is for building a tree from sorted entries.
 func (t *Tree) Append(r mem.Ref) {
 	var p path
 	if t.root().top == 0 {
@@ -27,7 +27,7 @@ func (t *Tree) Append(r mem.Ref) {
 	t.insert(&p, r, t.key(r))
 }
 
-// insert puts an entry where a path has led.
+// insert adds entry e, whose ordered score is key, at the position that p leads to.
 func (t *Tree) insert(p *path, e mem.Ref, key uint64) {
 	t.beforeChange(p.leaf, e)
 	rt := t.root()
@@ -50,7 +50,7 @@ func (t *Tree) insert(p *path, e mem.Ref, key uint64) {
 	}
 }
 
-// moved tells the path's last node that the leaf is elsewhere.
+// moved updates p, and the reference in the leaf's parent, after p's leaf has moved to a new address.
 func (t *Tree) moved(p *path, to mem.Ref) {
 	p.leaf = to
 	if p.depth == 0 {
@@ -61,7 +61,7 @@ func (t *Tree) moved(p *path, to mem.Ref) {
 	t.inner(s.node).kids[s.at] = pack(to)
 }
 
-// newFirst tells the node that separates the path's leaf that the leaf begins with another entry.
+// newFirst updates the separator in the inner nodes after e has become the first entry of p's leaf.
 func (t *Tree) newFirst(p *path, e mem.Ref, key uint64) { t.newFirstAbove(p, p.depth, e, key) }
 
 func (t *Tree) newFirstAbove(p *path, depth int, e mem.Ref, key uint64) {
@@ -74,7 +74,7 @@ func (t *Tree) newFirstAbove(p *path, depth int, e mem.Ref, key uint64) {
 	}
 }
 
-// put writes an entry into a leaf with room.
+// put inserts e at index at of leaf r, which must have free capacity.
 func (t *Tree) put(r mem.Ref, at int, e mem.Ref, key uint64) {
 	t.widen(r, key)
 	h := t.leaf(r)
@@ -88,7 +88,7 @@ func (t *Tree) put(r mem.Ref, at int, e mem.Ref, key uint64) {
 	h.count++
 }
 
-// widen makes the features of a leaf fit a score that does not share their prefix.
+// widen shortens the shared prefix of leaf r, if necessary, so that key has it too.
 func (t *Tree) widen(r mem.Ref, key uint64) {
 	h := t.leaf(r)
 	if h.count == 0 {
@@ -102,7 +102,7 @@ func (t *Tree) widen(r mem.Ref, key uint64) {
 	t.shift(r, uint8(width-32))
 }
 
-// shift gives features fewer of the low bits; the bits that come in above are the prefix's.
+// shift raises leaf r's shift to the value to. Each feature loses low bits, and gains high bits from the prefix.
 func (t *Tree) shift(r mem.Ref, to uint8) {
 	h := t.leaf(r)
 	high := h.prefix >> h.shift >> 32 << 32
@@ -113,7 +113,8 @@ func (t *Tree) shift(r mem.Ref, to uint8) {
 	h.shift = to
 }
 
-// refine computes features from the entries: the leaf's range has become smaller.
+// refine recomputes leaf r's prefix and features from its entries, to regain precision after its score range has
+// narrowed.
 func (t *Tree) refine(r mem.Ref) {
 	h := t.leaf(r)
 	n := int(h.count)
@@ -133,8 +134,8 @@ func (t *Tree) refine(r mem.Ref) {
 	}
 }
 
-// splitLeaf splits the path's leaf, which is full, for one more entry. At the end of the tree, or its beginning, the
-// old one stays full.
+// splitLeaf splits p's full leaf and inserts e. For an insert at either end of the tree, the old entries stay together
+// in a full leaf.
 func (t *Tree) splitLeaf(p *path, e mem.Ref, key uint64) {
 	mid := leafMax / 2
 	switch {
@@ -172,7 +173,7 @@ func (t *Tree) splitLeaf(p *path, e mem.Ref, key uint64) {
 	t.insertChild(p, p.depth-1, right, int(t.leaf(right).count), first, t.key(first))
 }
 
-// atEnd reports whether a path leads to the last leaf, or, by −1, to the first.
+// atEnd reports whether p leads to the last leaf (by is 1) or to the first (by is −1).
 func (p *path) atEnd(t *Tree, by int) bool {
 	for d := range p.depth {
 		s := p.steps[d]
@@ -183,8 +184,8 @@ func (p *path) atEnd(t *Tree, by int) bool {
 	return true
 }
 
-// insertChild gives the path's node at depth d one more child, behind the one that the path takes and whose entries it
-// was given, and splits it if it is full.
+// insertChild adds kid to p's node at depth d, splitting the node if it is full. kid goes after the child that p takes,
+// from which its count entries were split off.
 func (t *Tree) insertChild(p *path, d int, kid mem.Ref, count int, first mem.Ref, key uint64) {
 	if d < 0 {
 		t.raise(kid, count, first, key)
@@ -213,7 +214,7 @@ func (t *Tree) insertChild(p *path, d int, kid mem.Ref, count int, first mem.Ref
 	t.insertChild(p, d-1, rr, x.total(), x.firsts[0].ref(), x.keys[0])
 }
 
-// raise puts a new node above the top and its new neighbour.
+// raise adds a level to the tree: a new top node, whose children are the old top and kid.
 func (t *Tree) raise(kid mem.Ref, count int, first mem.Ref, key uint64) {
 	r := t.newInner()
 	rt, n := t.root(), t.inner(r)
@@ -237,7 +238,7 @@ func (n *inner) insert(at int, kid mem.Ref, count int, first mem.Ref, key uint64
 	n.count++
 }
 
-// take moves the children from mid on to n, behind those that it has.
+// take moves the children of from, starting at index mid, to the end of n.
 func (n *inner) take(from *inner, mid int) {
 	c := int(n.count)
 	copy(n.keys[c:], from.keys[mid:from.count])

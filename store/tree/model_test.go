@@ -39,13 +39,14 @@ func compare(a, b entry) int {
 	return cmp.Or(cmp.Compare(a.score+0, b.score+0), cmp.Compare(a.member, b.member))
 }
 
-// machine runs operations on a tree and on a sorted slice, with cuts beside.
+// machine runs operations on a tree and on a sorted slice, while cuts are in progress.
 type machine struct {
-	t       testing.TB
-	a       *mem.Arena
-	tree    Tree
-	model   []entry
-	entries int // bytes of entries
+	t     testing.TB
+	a     *mem.Arena
+	tree  Tree
+	model []entry
+	// entries is the memory of all entries, in bytes.
+	entries int
 	scores  []float64
 
 	cut, saved [CutsMax][]entry
@@ -86,7 +87,7 @@ func (m *machine) remove(i int) {
 	m.model = slices.Delete(m.model, i, i+1)
 }
 
-// step runs one operation; the numbers choose it.
+// step runs one operation, selected by what, n and size.
 func (m *machine) step(what, n, size byte) {
 	score := m.scores[int(size)%len(m.scores)]
 	member := fmt.Sprintf("m%d", n)
@@ -101,7 +102,7 @@ func (m *machine) step(what, n, size byte) {
 		if len(m.model) > 0 {
 			m.remove(at)
 		}
-	case 4: // another score, and another place in memory
+	case 4: // Change an entry's score. The next case moves an entry to another address.
 		if len(m.model) == 0 {
 			return
 		}
@@ -132,7 +133,7 @@ func (m *machine) step(what, n, size byte) {
 	}
 }
 
-// bounds compares ranks of all kinds of bounds, and the entries round one.
+// bounds compares the ranks of all kinds of bounds with the model, and the entries around one bound.
 func (m *machine) bounds(score float64, member string, after bool) {
 	m.t.Helper()
 	is := func(c int) bool { return c < 0 || c == 0 && after }
@@ -227,7 +228,7 @@ func (m *machine) drain() {
 	}
 }
 
-// scoresOf are sets of scores: far apart and near each other, few and all alike.
+// scoresOf are sets of scores to test with: widely spread, close together, few, and all equal.
 var scoresOf = map[string][]float64{
 	"one": {7},
 	"few": {0, math.Copysign(0, -1), 1, -1, math.Inf(1), math.Inf(-1)},
@@ -253,7 +254,8 @@ func TestModel(t *testing.T) {
 				m := newMachine(t, scores)
 				for i := range 4000 {
 					what := byte(rng.Uint32())
-					if wave := i / 800 % 3; what%8 == 2 && wave == 0 || what%8 == 0 && wave == 2 { // grow, stay, shrink
+					// Cycle through phases of growth, steady size and shrinking.
+					if wave := i / 800 % 3; what%8 == 2 && wave == 0 || what%8 == 0 && wave == 2 {
 						what ^= 2
 					}
 					m.step(what, byte(rng.Uint32()), byte(rng.Uint32()))
@@ -270,7 +272,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// TestDeep: three levels, grown and shrunk at random places, at the front and at the end, with a cut beside.
+// TestDeep grows a tree to three levels and shrinks it during a cut: at random positions, at the front and at the end.
 func TestDeep(t *testing.T) {
 	for name, place := range map[string]func(i int) float64{
 		"random":     func(i int) float64 { return float64(i * 7919 % 30_011) },
@@ -313,7 +315,7 @@ func TestDeep(t *testing.T) {
 	}
 }
 
-// TestAppend: sorted entries build a tree of full leaves.
+// TestAppend checks that appending sorted entries builds a tree of full leaves.
 func TestAppend(t *testing.T) {
 	m := newMachine(t, []float64{1})
 	const entries = 50_000
@@ -340,7 +342,7 @@ func FuzzModel(f *testing.F) {
 			scores = "wide"
 		}
 		m := newMachine(t, scoresOf[scores])
-		for i := range 150 { // some leaves to begin with
+		for i := range 150 { // Start with several leaves.
 			m.add(m.scores[i*7%len(m.scores)], fmt.Sprintf("m%d", i))
 		}
 		for ; len(ops) >= 3; ops = ops[3:] {

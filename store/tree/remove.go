@@ -5,19 +5,19 @@ import (
 	"valkey/store/mem"
 )
 
-// Remove takes an entry out, which must be there and stays the caller's.
+// Remove unlinks entry r, which must be in the tree. It does not free the entry.
 func (t *Tree) Remove(r mem.Ref) {
 	var p path
 	t.locate(&p, r)
 	t.removeAt(&p, 1)
 }
 
-// Pops come in rows. Pop requests the entry that is popFar places ahead, and names the one popNear places ahead, which
-// an earlier call has requested.
+// Pops tend to come in series. Pop prefetches the entry popFar positions ahead, and returns as soon the one popNear
+// positions ahead, which an earlier call has prefetched.
 const popFar, popNear = 6, 3
 
-// Pop takes out the last entry, or the first, and returns it, which is the caller's now. There must be one. soon is an
-// entry that a row of pops is about to reach, or 0.
+// Pop unlinks the last entry, or else the first, and returns it for the caller to free. The tree must not be empty.
+// soon is an entry that further pops will reach shortly, for prefetching, or 0.
 func (t *Tree) Pop(last bool) (r, soon mem.Ref) {
 	var p path
 	rank, way := 0, 1
@@ -34,7 +34,8 @@ func (t *Tree) Pop(last bool) (r, soon mem.Ref) {
 	return r, soon
 }
 
-// RemoveRun takes out entries from a rank on: as many as room takes, or as that leaf has. It returns them in room.
+// RemoveRun unlinks consecutive entries starting at rank: len(room) of them, or fewer if the leaf ends first. It
+// returns them in room.
 func (t *Tree) RemoveRun(rank int, room []mem.Ref) []mem.Ref {
 	var p path
 	t.descend(&p, rank)
@@ -47,7 +48,7 @@ func (t *Tree) RemoveRun(rank int, room []mem.Ref) []mem.Ref {
 	return room
 }
 
-// removeAt takes out so many entries of a leaf, from where a path leads.
+// removeAt unlinks the given number of entries from p's leaf, starting at p's position.
 func (t *Tree) removeAt(p *path, entries int) {
 	t.beforeChange(p.leaf, 0)
 	rt := t.root()
@@ -81,7 +82,7 @@ func (t *Tree) removeAt(p *path, entries int) {
 	}
 }
 
-// Replace puts another entry with the same score and member into the place of one; the old one is the caller's.
+// Replace substitutes r for old, which must have the same score and member. It does not free old.
 func (t *Tree) Replace(old, r mem.Ref) {
 	var p path
 	t.locate(&p, old)
@@ -92,9 +93,10 @@ func (t *Tree) Replace(old, r mem.Ref) {
 	}
 }
 
-// locate goes to an entry.
+// locate sets p to the position of entry r, which must be in the tree.
 func (t *Tree) locate(p *path, r mem.Ref) {
-	// Behind the entry is always in its own leaf; before it may be at the end of another.
+	// Search for the position after the entry, which is always in the entry's leaf. The position before it may be at the
+	// end of the previous leaf.
 	b := Bound{key: t.key(r), member: Member(t.a, r), score: true, text: true, after: true}
 	t.find(p, &b)
 	p.at--
@@ -102,14 +104,15 @@ func (t *Tree) locate(p *path, r mem.Ref) {
 		"tree: entry %d is not there", r)
 }
 
-// dropChild removes the child that a path takes at depth d, which is freed already; nodes that are left empty go too.
+// dropChild removes the reference to the already freed child that p takes at depth d. Nodes that become empty are
+// removed too.
 func (t *Tree) dropChild(p *path, d int) {
 	for ; d >= 0; d-- {
 		s := p.steps[d]
 		n := t.inner(s.node)
 		if n.count > 1 {
 			n.remove(s.at)
-			if s.at == 0 { // all below begins with another entry now
+			if s.at == 0 { // The subtree now begins with a different entry.
 				t.newFirstAbove(p, d, n.firsts[0].ref(), n.keys[0])
 			}
 			t.joinAt(p, d)
@@ -121,7 +124,7 @@ func (t *Tree) dropChild(p *path, d int) {
 	rt.top, rt.depth = 0, 0
 }
 
-// lower takes away what is above a single child.
+// lower removes top nodes that have only one child, which reduces the tree's depth.
 func (t *Tree) lower() {
 	rt := t.root()
 	for rt.depth > 0 && t.inner(rt.top).count == 1 {
@@ -132,7 +135,8 @@ func (t *Tree) lower() {
 	}
 }
 
-// neighbours returns the places of the path's child at depth d and of one beside it, in order; none if it is alone.
+// neighbours returns p's node at depth d and two adjacent child indexes i < j, one of which p takes. ok is false if
+// that child has no sibling.
 func (t *Tree) neighbours(p *path, d int) (n *inner, i, j int, ok bool) {
 	if d < 0 {
 		return nil, 0, 0, false
@@ -165,7 +169,7 @@ func (t *Tree) joinLeaf(p *path) bool {
 	t.copyEntries(to, lc, r, 0, rc)
 	h := t.leaf(to)
 	h.count, h.marks = uint8(lc+rc), marks
-	h.shift = 255 // no features yet
+	h.shift = 255 // This impossible shift makes refine compute all features.
 	t.refine(to)
 	n.kids[i] = pack(to)
 	n.counts[i] += n.counts[j]
@@ -179,7 +183,7 @@ func (t *Tree) joinLeaf(p *path) bool {
 // joinInner joins the nodes above the path's leaf with neighbours where they are small.
 func (t *Tree) joinInner(p *path) { t.joinAt(p, p.depth-1) }
 
-// joinAt joins the path's node at depth d with a neighbour if both are small, and goes on above.
+// joinAt merges p's node at depth d with a neighbour if both are small, and repeats that on the levels above.
 func (t *Tree) joinAt(p *path, d int) {
 	for ; d > 0 && t.inner(p.steps[d].node).count < nodeMin; d-- {
 		n, i, j, ok := t.neighbours(p, d-1)
@@ -191,7 +195,7 @@ func (t *Tree) joinAt(p *path, d int) {
 		if x.count+y.count > nodeJoined {
 			return
 		}
-		y.keys[0], y.firsts[0] = n.keys[j], n.firsts[j] // what separated it has been here
+		y.keys[0], y.firsts[0] = n.keys[j], n.firsts[j] // The separator of y's first child was kept in the parent.
 		x.take(y, 0)
 		n.counts[i] += n.counts[j]
 		n.remove(j)
@@ -199,9 +203,8 @@ func (t *Tree) joinAt(p *path, d int) {
 	}
 }
 
-// Drain frees the tree from its end and emits its entries, at least n of them unless fewer are left, for the
-// caller to free. It reports whether there is more; at last the root is freed. Nothing else may be done with the tree
-// after the first call.
+// Drain frees the tree from its end, leaf by leaf, and emits about n entries for the caller to free. It reports whether
+// there is more; the last call frees the root too. After the first call, the tree must not be used otherwise.
 func (t *Tree) Drain(n int, emit func(mem.Ref)) (more bool) {
 	rt := t.root()
 	for rt.top != 0 {
@@ -226,7 +229,8 @@ func (t *Tree) Drain(n int, emit func(mem.Ref)) (more bool) {
 	return false
 }
 
-// dropLast removes the last child on the way to the end, which is freed already.
+// dropLast removes the reference to the tree's last leaf, which p leads to and which is already freed. It frees the
+// inner nodes that become empty.
 func (t *Tree) dropLast(p *path) {
 	for d := p.depth - 1; d >= 0; d-- {
 		n := t.inner(p.steps[d].node)

@@ -7,33 +7,35 @@ import (
 	"valkey/store/mem"
 )
 
-// Bound is a place between entries.
+// Bound is a position between entries, in the order of score and then member.
 type Bound struct {
-	key         uint64
-	member      []byte
-	score, text bool // which of them count
-	after       bool // behind what is equal, not before
+	key    uint64
+	member []byte
+	// score says that key is compared, and text that member is.
+	score, text bool
+	// after puts the bound after the entries that compare equal, instead of before them.
+	after bool
 }
 
-// ScoreBound is the place before, or after, all entries of a score.
+// ScoreBound returns the position before, or after, all entries with the given score.
 func ScoreBound(score float64, after bool) Bound {
 	return Bound{key: Order(score), score: true, after: after}
 }
 
-// MemberBound is the place before, or after, a member in a tree whose scores are all the same.
+// MemberBound returns the position before, or after, member in a tree whose scores are all the same.
 func MemberBound(member []byte, after bool) Bound {
 	return Bound{member: member, text: true, after: after}
 }
 
-// End is the place after all entries.
+// End returns the position after all entries.
 func End() Bound { return Bound{key: math.MaxUint64, score: true, after: true} }
 
-// EntryBound is the place before, or after, the entry with a score and member.
+// EntryBound returns the position before, or after, the entry with the given score and member.
 func EntryBound(score float64, member []byte, after bool) Bound {
 	return Bound{key: Order(score), member: member, score: true, text: true, after: after}
 }
 
-// Behind reports whether the bound is behind an entry with a score and member.
+// Behind reports whether the bound lies after an entry with the given score and member.
 func (b *Bound) Behind(score float64, member []byte) bool {
 	if before, clear := b.BehindScore(score); clear {
 		return before
@@ -41,10 +43,10 @@ func (b *Bound) Behind(score float64, member []byte) bool {
 	return b.BehindMember(member)
 }
 
-// BehindScore is Behind by the score alone, if that is enough. Otherwise BehindMember decides.
+// BehindScore is Behind by the score alone. If clear is false, the score does not decide, and BehindMember must.
 func (b *Bound) BehindScore(score float64) (before, clear bool) { return b.behindKey(Order(score)) }
 
-// Precedes reports whether a member's bound, or End, lies before another.
+// Precedes reports whether b lies before o. Each must be a MemberBound or End.
 func (b *Bound) Precedes(o *Bound) bool {
 	if !b.text || !o.text {
 		return b.text
@@ -53,7 +55,7 @@ func (b *Bound) Precedes(o *Bound) bool {
 	return c < 0 || c == 0 && !b.after && o.after
 }
 
-// behindKey answers by the score alone, if that is enough.
+// behindKey is BehindScore for a score that Order has already converted.
 func (b *Bound) behindKey(key uint64) (before, clear bool) {
 	switch {
 	case !b.score:
@@ -64,13 +66,13 @@ func (b *Bound) behindKey(key uint64) (before, clear bool) {
 	return b.after, !b.text
 }
 
-// BehindMember is Behind for an entry whose score does not decide.
+// BehindMember is Behind by the member alone, for an entry whose score does not decide.
 func (b *Bound) BehindMember(member []byte) bool {
 	c := bytes.Compare(member, b.member)
 	return c < 0 || c == 0 && b.after
 }
 
-// before reports whether an entry lies before a bound.
+// before reports whether entry r, whose ordered score is key, lies before b.
 func (t *Tree) before(r mem.Ref, key uint64, b *Bound) bool {
 	if before, clear := b.behindKey(key); clear {
 		return before
@@ -78,18 +80,19 @@ func (t *Tree) before(r mem.Ref, key uint64, b *Bound) bool {
 	return b.BehindMember(Member(t.a, r))
 }
 
-// step is a node on the way down, and the child that was taken.
+// step is one level of a path: an inner node, and the index of the child taken.
 type step struct {
 	node mem.Ref
 	at   int
 }
 
-// path is the way to a leaf.
+// path is the route from the top node to a position in a leaf.
 type path struct {
 	steps [depthMax]step
 	depth int
 	leaf  mem.Ref
-	at    int // place in the leaf
+	// at is the index within leaf.
+	at int
 }
 
 // child returns the child of a node that a bound points into.
@@ -106,7 +109,7 @@ func (t *Tree) child(n *inner, b *Bound) int {
 	return lo - 1
 }
 
-// find goes to where a bound points, and returns how many entries are before it.
+// find sets p to the position of b, and returns how many entries are before it.
 func (t *Tree) find(p *path, b *Bound) (rank int) {
 	rt := t.root()
 	r := rt.top
@@ -129,7 +132,7 @@ func (t *Tree) find(p *path, b *Bound) (rank int) {
 }
 
 func (t *Tree) prefetch(r mem.Ref) {
-	const line = 8 // units
+	const line = 8 // a cache line, in the 8-byte units of a mem.Ref
 	for at := range mem.Ref(4) {
 		t.a.Prefetch(r + at*line)
 	}
@@ -161,7 +164,7 @@ func (t *Tree) place(r mem.Ref, b *Bound) int {
 	return lo
 }
 
-// equal returns from where to where features are the wanted one.
+// equal returns the range of the sorted features f that equal want.
 func equal(f []uint32, want uint32) (lo, hi int) {
 	lo, hi = 0, len(f)
 	for lo < hi {
@@ -183,23 +186,23 @@ func (t *Tree) Rank(b Bound) int {
 	return t.find(&p, &b)
 }
 
-// Cursor goes from entry to entry. It is good until the next change of the tree.
+// Cursor iterates over the entries in either direction. It is valid until the tree next changes.
 type Cursor struct {
 	t Tree
 	p path
 }
 
-// ahead is for how many entries a cursor has asked before it comes to them.
+// ahead is the prefetch distance of a Cursor, in entries.
 const ahead = 8
 
-// Seek returns a cursor that stands at the entry of a rank, or behind the last.
+// Seek returns a cursor at the entry with the given rank, or after the last entry if rank is too large.
 func (t *Tree) Seek(rank int) Cursor {
 	c := Cursor{t: *t}
 	t.descend(&c.p, rank)
 	return c
 }
 
-// SeekBound returns a cursor that stands at the first entry behind a bound.
+// SeekBound returns a cursor at the first entry after b.
 func (t *Tree) SeekBound(b *Bound) Cursor {
 	c := Cursor{t: *t}
 	t.find(&c.p, b)
@@ -216,7 +219,7 @@ func (t *Tree) Ends() (first, last mem.Ref) {
 	return t.at(first, 0), t.at(last, int(t.leaf(last).count)-1)
 }
 
-// descend goes to the entry of a rank, or behind the last.
+// descend sets p to the entry with the given rank, or to after the last entry if rank is too large.
 func (t *Tree) descend(p *path, rank int) {
 	rt := t.root()
 	r, atEnd := rt.top, rank >= int(rt.count)
@@ -225,7 +228,7 @@ func (t *Tree) descend(p *path, rank int) {
 		n := t.inner(r)
 		i := 0
 		if atEnd {
-			i = int(n.count) - 1 // and the rank stays beyond every count
+			i = int(n.count) - 1 // rank is not reduced, so it stays at or beyond the leaf's count.
 		}
 		for ; i+1 < int(n.count) && rank >= int(n.counts[i]); i++ {
 			rank -= int(n.counts[i])
@@ -239,7 +242,7 @@ func (t *Tree) descend(p *path, rank int) {
 	}
 }
 
-// Next returns the entry where the cursor stands and goes to the one behind it; zero when there is none.
+// Next returns the entry at the cursor and advances past it. It returns zero at the end.
 func (c *Cursor) Next() mem.Ref {
 	if c.p.leaf == 0 {
 		return 0
@@ -257,7 +260,7 @@ func (c *Cursor) Next() mem.Ref {
 	return c.t.at(c.p.leaf, c.p.at-1)
 }
 
-// Prev goes to the entry before the one where the cursor stands and returns it; zero when there is none.
+// Prev moves the cursor back by one entry and returns that entry. It returns zero at the beginning.
 func (c *Cursor) Prev() mem.Ref {
 	if c.p.leaf == 0 {
 		return 0
@@ -275,14 +278,14 @@ func (c *Cursor) Prev() mem.Ref {
 	return c.t.at(c.p.leaf, c.p.at)
 }
 
-// prefetch asks for some entries of the leaf, so that the misses overlap.
+// prefetch prefetches the entries from..to-1 of the current leaf, so that their cache misses overlap.
 func (c *Cursor) prefetch(from, to int) {
 	for i := max(from, 0); i < min(to, int(c.t.leaf(c.p.leaf).count)); i++ {
 		c.t.a.Prefetch(c.t.at(c.p.leaf, i))
 	}
 }
 
-// sideways takes a path to the next leaf, or, by −1, to the one before, and reports whether there is one.
+// sideways moves p to the next leaf (by is 1) or the previous one (by is −1), and reports whether there is one.
 func (p *path) sideways(t *Tree, by int) bool {
 	for d := p.depth - 1; d >= 0; d-- {
 		s := &p.steps[d]

@@ -1,15 +1,16 @@
-// Package tree is the counted B+ tree of a sorted set: references to entries in the order of scores and then members,
-// with ranks.
+// Package tree implements the counted B+ tree of a sorted set: references to entries, ordered by score and then by
+// member, with ranks.
 //
 //	root ──► inner: separators, counts, children ──► leaf: 4 bytes of each score, 5 of each reference ──► entry
 //
-// A leaf has, beside each reference, a feature: 32 bits of the entry's score behind the prefix that all scores of the
-// leaf share. A search looks into entries only where features are equal. Inner nodes know how many entries are below
-// each child, so that a rank is a sum and an entry of a rank is a descent; every range is two ranks.
+// With each reference, a leaf stores a feature: the 32 bits of the entry's ordered score (see Order) that follow the
+// prefix shared by all scores in the leaf. A search reads entries only where features are equal. Inner nodes count the
+// entries below each child, so that one descent finds an entry's rank, or the entry at a rank. Every range is expressed
+// as two ranks.
 //
-// All of it lies in a mem.Arena, the root too. The entries belong to the caller, who has them in an index by member as
-// well; see entry.go for their form. A Tree belongs to one goroutine at a time. A reader starts with tree.go, then
-// search.go and insert.go.
+// All of it lies in a mem.Arena, the root too. The entries belong to the caller, which also indexes them by member; see
+// entry.go for their layout. A Tree belongs to one goroutine at a time. Start with tree.go, then search.go and
+// insert.go.
 package tree
 
 import (
@@ -23,7 +24,8 @@ const (
 	innerMax = 64
 	depthMax = 16
 
-	// A node below nodeMin is joined with a neighbour when both together have at most nodeJoined.
+	// A node with fewer than nodeMin entries or children is merged with a neighbour if the two have at most nodeJoined
+	// together.
 	nodeMin    = 16
 	nodeJoined = 48
 
@@ -34,28 +36,35 @@ const (
 	featureBytes = 4
 )
 
-// root is what a tree is, in the arena.
+// root is the header of a tree, stored in the arena.
 type root struct {
-	top   mem.Ref // a leaf if depth is 0
+	// top is the topmost node, or 0 in an empty tree. It is a leaf if depth is 0.
+	top   mem.Ref
 	count uint64
-	bytes uint64 // of nodes and the root
-	depth uint64 // levels of inner nodes
+	// bytes is the memory of the nodes and the root, without the entries.
+	bytes uint64
+	// depth is the number of levels of inner nodes.
+	depth uint64
 }
 
-// leaf is the head of a leaf; cap features and cap references follow.
+// leaf is the header of a leaf. It is followed by cap features (32-bit excerpts of scores) and cap references.
 type leaf struct {
 	count, cap uint8
-	shift      uint8 // bits of scores below features
-	marks      uint8 // of cuts, see cut.go
-	_          uint32
-	prefix     uint64 // the ordered score of some entry: the bits above features are all entries'
+	// shift is the number of low bits of each ordered score that its feature leaves out.
+	shift uint8
+	// marks has a bit for each cut that must skip the leaf; see cut.go.
+	marks uint8
+	_     uint32
+	// prefix is the ordered score of some entry. Its bits above the features are shared by all entries of the leaf.
+	prefix uint64
 }
 
-// inner is a node of children. What separates child i from the one before, the first entry below it, is there for
-// i > 0; what separates child 0 is higher up.
+// inner is an inner node. For i > 0, firsts[i] is the first entry under child i, and separates that child from the
+// previous one. The separator of child 0 is kept in an ancestor.
 type inner struct {
-	count  uint64
-	keys   [innerMax]uint64 // ordered scores of the first entries
+	count uint64
+	// keys[i] is the ordered score of firsts[i].
+	keys   [innerMax]uint64
 	counts [innerMax]uint32
 	kids   [innerMax]ref40
 	firsts [innerMax]ref40
@@ -78,16 +87,16 @@ const (
 	innerBytes = int(unsafe.Sizeof(inner{}))
 )
 
-// Tree is a view of a tree, for as long as nothing else changes it.
+// Tree is a view of a tree, valid as long as nothing else changes the tree.
 type Tree struct {
 	a   *mem.Arena
 	ref mem.Ref
 
-	// Cuts are the cuts that are walking over this very tree, or nil.
+	// Cuts tracks the cuts that are walking this tree, or is nil.
 	Cuts *Cuts
 }
 
-// New makes an empty tree and returns where it is.
+// New allocates an empty tree and returns its address.
 func New(a *mem.Arena) mem.Ref {
 	r := a.Alloc(rootBytes)
 	*mem.At[root](a, r) = root{bytes: uint64(mem.Cap(rootBytes))}
@@ -111,7 +120,8 @@ func (t *Tree) inner(r mem.Ref) *inner { return mem.At[inner](t.a, r) }
 
 func leafSize(room int) int { return leafBytes + room*(featureBytes+refBytes) }
 
-// features returns the place for a leaf's features, refs the place for its references.
+// features returns the array of leaf r's features, of which only the first cap exist. refs returns the bytes of its
+// references.
 func (t *Tree) features(r mem.Ref) *[leafMax]uint32 {
 	return mem.At[[leafMax]uint32](t.a, r+mem.Ref(leafBytes/8))
 }
@@ -123,10 +133,11 @@ func (t *Tree) refs(r mem.Ref) []byte {
 
 func (t *Tree) at(r mem.Ref, i int) mem.Ref { return ref40(t.refs(r)[i*refBytes:]).ref() }
 
-// newLeaf returns an empty leaf with room for at least n entries, or leafMax.
+// newLeaf returns an empty leaf with capacity for at least n entries, but at most leafMax.
 func (t *Tree) newLeaf(n int) mem.Ref {
 	n = min((n+leafStep-1)/leafStep*leafStep, leafMax)
-	n = min((mem.Cap(leafSize(n))-leafBytes)/(featureBytes+refBytes), leafMax) // what there is anyway
+	// Use all the capacity that the size class provides.
+	n = min((mem.Cap(leafSize(n))-leafBytes)/(featureBytes+refBytes), leafMax)
 	r := t.a.Alloc(leafSize(n))
 	*t.leaf(r) = leaf{cap: uint8(n)}
 	t.root().bytes += uint64(mem.Cap(leafSize(n)))
@@ -151,7 +162,7 @@ func (t *Tree) freeInner(r mem.Ref) {
 	t.root().bytes -= uint64(mem.Cap(innerBytes))
 }
 
-// resize moves a leaf to memory for n entries and returns where it is now.
+// resize reallocates leaf r with capacity for n entries, and returns its new address.
 func (t *Tree) resize(r mem.Ref, n int) mem.Ref {
 	to := t.newLeaf(n)
 	t.copyEntries(to, 0, r, 0, int(t.leaf(r).count))
@@ -169,8 +180,8 @@ func (t *Tree) copyEntries(to mem.Ref, at int, from mem.Ref, i, n int) {
 	copy(t.features(to)[at:at+n], t.features(from)[i:i+n])
 }
 
-// Compact moves the leaf that the entry of a rank is in to fuller memory, where that pays, and has move called with
-// each entry there, whose score and member stay. It returns the rank behind the leaf.
+// Compact calls mem.Arena.Move on the leaf that holds the given rank, and calls move for each of its entries. move
+// returns the entry's new address, and must keep its score and member. Compact returns the first rank after the leaf.
 func (t *Tree) Compact(rank int, move func(mem.Ref) mem.Ref) (next int) {
 	var p path
 	t.descend(&p, rank)
