@@ -1,7 +1,8 @@
-// Package envelope compresses a whole snapshot or replication stream as Valkey 9.2 does: seven bytes that name the
-// codec and the content, then the frames of that codec, as the programs lz4 and zstd read and write them.
+// Package envelope compresses a whole snapshot or replication stream as Valkey 9.2 does. An envelope is a seven-byte
+// header that names the codec and the content, followed by that codec's standard frames, which the programs lz4 and
+// zstd can read and write.
 //
-// A Writer makes one. A Reader takes a snapshot out of one, and a StreamReader a live stream.
+// A Writer produces an envelope. A Reader unpacks a snapshot, and a StreamReader a live stream.
 package envelope
 
 import (
@@ -14,7 +15,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Codec is a way to compress. The numbers are those in the header; a higher one compresses better.
+// Codec is a compression algorithm. The numbers are those in the header; a higher one compresses better.
 type Codec uint8
 
 // The codecs.
@@ -24,7 +25,7 @@ const (
 	Zstd
 )
 
-// String is the word for the codec in the configuration and in REPLCONF capa.
+// String returns the codec's name in the configuration and in REPLCONF capa.
 func (c Codec) String() string { return [...]string{None: "no", LZ4: "lz4", Zstd: "zstd"}[c] }
 
 // Content is what an envelope holds, by its number in the header.
@@ -43,12 +44,12 @@ const (
 	headerBytes = len(Magic) + 4
 )
 
-// Begins reports whether an envelope begins with these bytes.
+// Begins reports whether head starts with the magic bytes of an envelope.
 func Begins(head []byte) bool { return bytes.HasPrefix(head, []byte(Magic)) }
 
 func header(c Codec, of Content) []byte { return append([]byte(Magic), version, byte(c), 0, byte(of)) }
 
-// The errors of the readers, beside those of their source and io.ErrUnexpectedEOF.
+// Errors that the readers return, in addition to those of their source and io.ErrUnexpectedEOF.
 var (
 	ErrUnknown   = errors.New("the header of the compressed data is not one of Valkey 9.2")
 	ErrDamaged   = errors.New("the compressed data is damaged")
@@ -62,7 +63,8 @@ type decoder interface {
 	io.WriterTo
 }
 
-// open reads a header, and returns the decoder of what follows. That starts no goroutine, and needs no closing.
+// open reads an envelope's header, and returns a decoder for the data that follows. The decoder starts no goroutine,
+// and needs no closing.
 func open(from io.Reader, of Content) (decoder, Codec, error) {
 	var h [headerBytes]byte
 	if _, err := io.ReadFull(from, h[:]); err != nil {
@@ -78,7 +80,7 @@ func open(from io.Reader, of Content) (decoder, Codec, error) {
 	return nil, None, fmt.Errorf("%w: % x", ErrUnknown, h)
 }
 
-// damaged names the error of a decoder whose source has not failed.
+// damaged wraps a decoder's error as ErrDamaged, unless it is ErrUnknown. The error must not come from the source.
 func damaged(err error) error {
 	if errors.Is(err, ErrUnknown) {
 		return err

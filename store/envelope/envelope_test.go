@@ -102,7 +102,8 @@ func TestTheErrorOfTheSourceIsKept(t *testing.T) {
 	}
 }
 
-// runs is a Zstandard frame with a window of 2^log bytes, and blocks that each stand for 128 KiB of zeros.
+// runs returns an envelope with a Zstandard frame that has a window of 2^log bytes, and blocks that each expand to 128
+// KiB of zeros.
 func runs(log byte, blocks int) []byte {
 	frame := append([]byte("VCS\x01\x02\x00\x01\x28\xb5\x2f\xfd\x00"), (log-10)<<3)
 	return append(append(frame, bytes.Repeat([]byte{0x02, 0x00, 0x10, 0}, blocks)...), 1, 0, 0)
@@ -147,7 +148,7 @@ func TestExpansionIsLimited(t *testing.T) {
 
 var errWouldWait = errors.New("nothing has arrived")
 
-// arrived is a connection whose reader is told when it would wait.
+// arrived is a fake connection whose Read returns errWouldWait instead of blocking.
 type arrived struct{ bytes.Buffer }
 
 func (a *arrived) Read(p []byte) (int, error) {
@@ -204,7 +205,7 @@ func TestSingleCommandsOfAStreamShrink(t *testing.T) {
 			}
 		}
 		sent, r := link.Len(), envelope.NewStreamReader(nil, &link)
-		got, _ := io.ReadAll(r) // until it would wait
+		got, _ := io.ReadAll(r) // ReadAll always ends with errWouldWait.
 		r.Close()
 		if !bytes.Equal(got, want) || sent > len(want)*6/10 {
 			t.Errorf("%s: %d of %d bytes come back from %d", c, len(got), len(want), sent)

@@ -1,18 +1,19 @@
 package envelope
 
 const (
-	// A snapshot may expand to expansionFree bytes, plus expansionMax for each of its own. LZ4 cannot exceed that.
-	// Zstandard can by 32 times on runs of one byte, so that a megabyte would fill the memory of most machines.
+	// A snapshot may decompress to at most expansionFree bytes, plus expansionMax for each compressed byte. LZ4 cannot
+	// exceed that ratio. Zstandard can exceed it 32-fold on runs of one byte, so that a megabyte would fill the memory of
+	// most machines.
 	expansionFree = 1 << 30
 	expansionMax  = 1024
-	// tightBlockBytes is how much a Writer puts into a block when it is about to exceed that. No block is shorter than
-	// four bytes.
+	// tightBlockBytes is the block size to which a Writer falls back when it is about to exceed the expansion limit. No
+	// compressed block is shorter than four bytes, so such blocks stay within the ratio.
 	tightBlockBytes = 2 * expansionMax
 
-	// windowMax is how much history a Zstandard frame may ask its reader to keep. Valkey's ask for 2 MiB, and those of
-	// the program zstd for at most this, unless it is given --ultra or --long.
+	// windowMax is the largest window that a Zstandard frame may require of its reader. Valkey's frames use 2 MiB, and
+	// those of the program zstd at most windowMax, unless it is given --ultra or --long.
 	windowMax = 8 << 20
-	// window is how much ours ask for.
+	// window is the window size of the Zstandard frames that a Writer produces.
 	window = 1 << 20
 
 	// blockBytes is how much a Writer compresses at once, and how much a reader asks of its source.

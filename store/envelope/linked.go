@@ -8,20 +8,21 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// linkedFrame begins an LZ4 frame without checksums, whose blocks of up to 64 KiB may refer to earlier ones.
+// linkedFrame is the header of an LZ4 frame without checksums, whose blocks of up to 64 KiB may refer to earlier ones.
 const linkedFrame = "\x04\x22\x4d\x18\x40\x40\xc0"
 
-// A block begins with its length in four bytes. The highest bit says that it is stored as it is.
+// A block begins with its length in four bytes. The highest bit says that the block is stored uncompressed.
 const (
 	lengthBytes = 4
 	storedBit   = 1 << 31
 )
 
-// linkedLZ4 is the encoder of an LZ4 stream. The library's writer compresses each block by itself, which gains nothing
-// where a block is a single command, as on most links most of the time.
+// linkedLZ4 is the encoder of an LZ4 replication stream, with blocks that refer to earlier data. The lz4 package's
+// writer compresses each block independently, which gains nothing when a block is a single command, as it usually is.
 type linkedLZ4 struct {
-	to     io.Writer
-	recent []byte // the end of what has been written, up to recentBytes
+	to io.Writer
+	// recent is the latest input, up to recentBytes of it. It is the dictionary for the next block.
+	recent []byte
 	block  []byte
 }
 
@@ -41,7 +42,7 @@ func (e *linkedLZ4) Write(p []byte) (int, error) {
 
 func (e *linkedLZ4) writeBlock(plain []byte) error {
 	before := e.recent
-	if len(plain) >= recentBytes { // it has repetitions enough, and a dictionary is indexed for each block
+	if len(plain) >= recentBytes { // A long block has enough repetitions itself, and indexing the dictionary takes time.
 		before = nil
 	}
 	n, err := lz4.CompressBlockWithDict(plain, e.block[lengthBytes:], before)
@@ -60,7 +61,7 @@ func (e *linkedLZ4) writeBlock(plain []byte) error {
 	return err
 }
 
-// Flush has nothing to do.
+// Flush does nothing, because Write buffers no output.
 func (e *linkedLZ4) Flush() error { return nil }
 
 // Close writes the mark that ends a frame.

@@ -7,19 +7,24 @@ import (
 	"io"
 )
 
-// Reader gives a snapshot as it was before it was compressed, and one that is not compressed as it is. It reads its
-// source to the end, where the last frame must end too. Only io.EOF says that all checksums were right.
+// Reader decompresses a snapshot, or passes it through if it is not compressed. It reads its source to the end, where
+// the last frame must end too. The checksums are known to be right only once it returns io.EOF.
 type Reader struct {
-	source   source
-	buffered *bufio.Reader // of source, for a decoder
-	from     io.Reader     // a decoder, or the source; nil before the first Read
-	codec    Codec
-	plain    int64 // bytes that were given
-	free     int64 // how far they may exceed their share of expansionMax
-	err      error
+	source source
+	// buffered buffers source for the decoder.
+	buffered *bufio.Reader
+	// from is the decoder or, for uncompressed data, the source. It is nil before the first Read.
+	from  io.Reader
+	codec Codec
+	// plain counts the decompressed bytes.
+	plain int64
+	// free is how far plain may exceed expansionMax times the compressed bytes: expansionFree, except in tests.
+	free int64
+	err  error
 }
 
-// source counts what it reads, and keeps its error apart from those of a decoder.
+// source wraps the underlying reader. It counts the bytes read, and records the reader's error so that it can be told
+// from a decoder's.
 type source struct {
 	r   io.Reader
 	n   int64
@@ -37,13 +42,13 @@ func NewReader(from io.Reader) *Reader {
 	return &Reader{source: source{r: from}, buffered: new(bufio.Reader), free: expansionFree}
 }
 
-// Codec is what the snapshot is compressed with, once something has been read.
+// Codec returns the snapshot's codec. It is known after the first Read.
 func (r *Reader) Codec() Codec { return r.codec }
 
-// Consumed is how many bytes of the source have been used.
+// Consumed returns how many bytes of the source have been used, excluding those that are only buffered.
 func (r *Reader) Consumed() int64 { return r.source.n - int64(r.buffered.Buffered()) }
 
-// Read implements io.Reader. An error stays.
+// Read implements io.Reader. After an error, every call returns that error.
 func (r *Reader) Read(p []byte) (n int, err error) {
 	if r.from == nil && r.err == nil {
 		r.err = r.begin()
@@ -79,7 +84,7 @@ func (r *Reader) begin() (err error) {
 	if r.from, r.codec, err = open(r.buffered, Snapshot); err != nil {
 		return r.explain(err)
 	}
-	if _, err = r.buffered.Peek(1); errors.Is(err, io.EOF) { // a decoder is content with no frame
+	if _, err = r.buffered.Peek(1); errors.Is(err, io.EOF) { // A decoder would accept a header with no frame after it.
 		return io.ErrUnexpectedEOF
 	}
 	return err
@@ -98,10 +103,10 @@ func (r *Reader) explain(err error) error {
 	return damaged(err)
 }
 
-// ErrRest says that there is more in the envelope than the snapshot.
+// ErrRest means that the envelope has more data after the end of the snapshot.
 var ErrRest = errors.New("more data follows the end of the snapshot")
 
-// Finish makes sure that the snapshot ends here, and that all of it was sound.
+// Finish checks that the snapshot ends at the current position, and that its checksums were right.
 func (r *Reader) Finish() error {
 	var b [1]byte
 	switch n, err := io.ReadFull(r, b[:]); {

@@ -6,26 +6,32 @@ import (
 	"iter"
 )
 
-// StreamReader takes a live stream out of its envelope. A Read gives all that can be decoded from what has arrived, and
-// waits for its source only if that is nothing. It passes the source's errors on, and may be called again after one.
+// StreamReader decompresses a live replication stream. Read returns all that can be decoded from the input so far, and
+// waits for the source only if that is nothing. It passes on the source's errors, and may be called again after one.
 //
-// A decoder gives single blocks only by WriteTo, and does not outlive an error. So it runs as a coroutine, which
-// yields when the caller's buffer is full, before it would wait, and at an error of the source.
+// A decoder delivers single blocks only through WriteTo, and cannot continue after an error. So it runs as a coroutine,
+// which yields when the caller's buffer is full, before it would wait, and at an error of the source.
 type StreamReader struct {
-	from     io.Reader
-	buf, raw []byte // raw has been read into buf, and the decoder has yet to take it
-	received int    // see Received
+	from io.Reader
+	// buf is the input buffer, and raw is the part of it that the decoder has yet to consume.
+	buf, raw []byte
+	// received counts the compressed bytes read since the last call of Received.
+	received int
 
-	room []byte // what is left of the buffer of the present Read
-	gave bool   // something has gone into that
+	// room is the unfilled part of the current Read's buffer.
+	room []byte
+	// gave says that the current Read has produced some output.
+	gave bool
 
 	resume func() (error, bool)
 	yield  func(error) bool
 	stop   func()
-	err    error // of the decoder, which has ended
+	// err is the error with which the decoder has ended.
+	err error
 }
 
-// NewStreamReader makes a StreamReader of a stream whose first bytes have been read already. Close ends it.
+// NewStreamReader returns a StreamReader for a stream whose first bytes, head, have been read already. The caller must
+// Close it.
 func NewStreamReader(head []byte, from io.Reader) *StreamReader {
 	s := &StreamReader{from: from, buf: make([]byte, max(blockBytes, len(head))), received: len(head)}
 	s.raw = s.buf[:copy(s.buf, head)]
@@ -54,7 +60,7 @@ func (s *StreamReader) Received() (n int) {
 // Close frees the decoder.
 func (s *StreamReader) Close() { s.stop() }
 
-// decode is the coroutine. Its input has no end, so it ends only with damage or with Close.
+// decode is the coroutine. A live stream has no end, so it returns only on corrupt data or after Close.
 func (s *StreamReader) decode(yield func(error) bool) {
 	s.yield = yield
 	d, _, err := open((*streamEnds)(s), Stream)

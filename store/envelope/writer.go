@@ -8,14 +8,19 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Writer compresses into one frame. All that a Write was given can be read from what has been written by its end.
+// Writer compresses into one frame. Each Write flushes, so all of its input can be decoded from the output once it
+// returns.
 type Writer struct {
-	to      countingWriter
-	codec   Codec
-	of      Content
-	encoder encoder // nil before the first Write: it takes a while to make
-	plain   int64   // bytes that were compressed
-	free    int64   // how far a snapshot may exceed its share of expansionMax
+	to    countingWriter
+	codec Codec
+	of    Content
+	// encoder is nil until the first Write, because creating it is slow.
+	encoder encoder
+	// plain counts the uncompressed bytes written.
+	plain int64
+	// free is how far a snapshot's plain may exceed expansionMax times its compressed bytes. It is half of what a Reader
+	// allows.
+	free int64
 }
 
 // encoder is the writer of a codec.
@@ -44,7 +49,8 @@ func (w *Writer) begin() error {
 	return err
 }
 
-// newEncoder begins a frame. A snapshot's ends with a checksum. A stream's never ends, and is made while clients wait.
+// newEncoder begins a frame. A snapshot's frame ends with a checksum. A stream's frame never ends, so it has none, and
+// it is tuned for speed because clients wait for it.
 func newEncoder(to io.Writer, c Codec, of Content) (encoder, error) {
 	switch {
 	case c == LZ4 && of == Stream:
@@ -67,7 +73,8 @@ func (w *Writer) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	size := max(len(p), 1)
-	if w.of == Snapshot && w.plain+int64(len(p)) > w.free+expansionMax*w.to.n { // or a Reader might refuse it
+	// Otherwise a Reader might fail with ErrExpansion.
+	if w.of == Snapshot && w.plain+int64(len(p)) > w.free+expansionMax*w.to.n {
 		size = tightBlockBytes
 	}
 	for piece := range slices.Chunk(p, size) {
@@ -82,7 +89,7 @@ func (w *Writer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Written returns how many bytes have been written.
+// Written returns how many compressed bytes have been written, including the header.
 func (w *Writer) Written() int64 { return w.to.n }
 
 // Close ends the frame.
