@@ -12,18 +12,20 @@ import (
 	"valkey/store/lists"
 )
 
-// stalled is a store with a cut that nobody steps, as beside a reader that has stopped.
+// stalled is a store with a cut that is never stepped, as when a snapshot's reader has stopped reading.
 type stalled struct {
 	*store.Store
-	t        *testing.T
-	elements int // that the cut has emitted; a string is one
-	peak     int // of the pages in use and the cut's copies
+	t *testing.T
+	// elements counts the elements that the cut has emitted; a string counts as one.
+	elements int
+	// peak is the maximum so far, in bytes, of the active pages plus the cut's copies.
+	peak int
 }
 
 func (s *stalled) Element(*store.Element) { s.elements++ }
 func (s *stalled) End()                   {}
 
-// done ends a command.
+// done records the peak, and does the background work that follows a command.
 func (s *stalled) done() {
 	s.peak = max(s.peak, s.Memory().Active+s.Copied())
 	s.KeepPace()
@@ -105,7 +107,8 @@ func TestStalledCutHoldsLittle(t *testing.T) {
 		"trimmed list": {list, func(s *stalled) {
 			s.edit("list", lists.Kind{}, func(ed *store.Edit) {
 				lists.Delete(ed, 100, total/500-100)
-				s.peak = max(s.peak, total+ed.Value().Cuts.(store.Copying).Copied()) // the freed pages are still resident
+				// The freed pages are still resident, so they count too.
+				s.peak = max(s.peak, total+ed.Value().Cuts.(store.Copying).Copied())
 			})
 		}},
 	} {

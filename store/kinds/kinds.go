@@ -1,5 +1,5 @@
-// Package kinds is the table of the types of values that a server has: a row per type. Strings are the store's own and
-// have none.
+// Package kinds lists the store.Kind of every value type that a server has. Strings are built into the store and have
+// no Kind.
 package kinds
 
 import (

@@ -8,8 +8,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// FuzzForms: a payload of any kind is refused, or makes a sound value that loads again once it is written. The seeds
-// are hashes, lists and the forms of Redis; the other kinds have theirs beside them.
+// FuzzForms checks that any payload is either rejected or yields a valid value, which loads again after being written.
+// The seeds cover hashes, lists and the Redis-only forms; the other kinds have seeds in their own packages.
 func FuzzForms(f *testing.F) {
 	const (
 		listpack = "\x0c\x0c\x00\x00\x00\x02\x00\x81a\x02\x01\x01\xff"
@@ -22,7 +22,8 @@ func FuzzForms(f *testing.F) {
 	f.Cleanup(func() { _ = st.Close() })
 	db, key := st.DB(0), []byte("k")
 	sum := string(make([]byte, 8))
-	footers := map[bool]string{false: "\x50\x00" + sum, true: "\x0d\x00" + sum} // by whether it is Redis's
+	// keyed by whether the payload is in a Redis format
+	footers := map[bool]string{false: "\x50\x00" + sum, true: "\x0d\x00" + sum}
 	load := func(payload []byte) (e store.Entry) {
 		db.Flush(false)
 		if v, err := rdb.ReadPayload(payload, st.Kinds()); err == nil && v.Kind() != nil && !v.Empty() {

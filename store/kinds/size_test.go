@@ -54,7 +54,7 @@ func TestRoomFollowsLength(t *testing.T) {
 // TestLargeFormsShrink checks what is left of a collection of 3,000 elements after most have been removed.
 func TestLargeFormsShrink(t *testing.T) {
 	const peak = 3000
-	bytesMax := map[string]map[int]int{ // by the elements that are left
+	bytesMax := map[string]map[int]int{ // by type, then by the number of remaining elements
 		"hash":       {300: 14_000, 1: 200},
 		"set":        {300: 9000, 1: 170},
 		"sorted set": {300: 20_000, 1: 500},
@@ -76,7 +76,7 @@ func TestLargeFormsShrink(t *testing.T) {
 	}
 }
 
-// One text among the numbers of a small set does not turn them into text.
+// Adding a non-numeric member to a small set of numbers must not convert the numbers to text.
 func TestMixedSetKeepsNumbersShort(t *testing.T) {
 	const numbers, listpackBytesEach = 100, 6
 	for _, textAt := range []int{0, numbers / 2, numbers} {

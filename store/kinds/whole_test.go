@@ -13,7 +13,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// payloadOf returns a payload, without a checksum, of a form that is one listpack.
+// payloadOf returns a DUMP payload, without a checksum, for an RDB type that consists of one listpack.
 func payloadOf(form rdb.Type, elements []string) []byte {
 	var run []byte
 	for _, e := range elements {
@@ -24,8 +24,8 @@ func payloadOf(form rdb.Type, elements []string) []byte {
 	return slices.Concat([]byte{byte(form), 0x80, 0, byte(n >> 16), byte(n >> 8), byte(n)}, listpack, make([]byte, 10))
 }
 
-// TestSmallValuesLoadWhole: an ordinary listpack is read as one element. Under any limits it makes the value, and the
-// commands, that its elements make one by one. A duplicate key is refused.
+// TestSmallValuesLoadWhole checks that an ordinary listpack is read as a single Element. Under any limits, that must
+// give the same value and commands as adding its elements one by one. A duplicate key must be rejected.
 func TestSmallValuesLoadWhole(t *testing.T) {
 	st, err := store.New(store.Options{Databases: 2, Kinds: kinds.All(), ReserveBytes: 1 << 30})
 	if err != nil {
@@ -36,7 +36,7 @@ func TestSmallValuesLoadWhole(t *testing.T) {
 	for round := range 300 {
 		form := []rdb.Type{rdb.TypeSetListpack, rdb.TypeHashListpack, rdb.TypeZSetListpack}[round%3]
 		var elements []string
-		var want [][]string // by key
+		var want [][]string // the elements, grouped by key
 		n, limit := 1+r.IntN(40), store.PackedLimits{Entries: r.IntN(60), Value: 64}
 		for i := range n {
 			pair := []string{[]string{fmt.Sprint("key:", i), strconv.Itoa(i*i*i - 500)}[r.IntN(2)]}

@@ -1,6 +1,6 @@
-// Package kindtest holds a kind of values to what package store asks of it: a model test beside a running cut, round
-// trips of every form, damage at every byte, freeing and walking in slices, equal digests of equal values. The test of
-// a type is a Subject and a call of Run.
+// Package kindtest checks a store.Kind against the contract of package store: a model test with running cuts, round
+// trips of every form, corruption of every byte, incremental freeing and walking, and equal digests for equal values.
+// To test a type, fill in a Subject and call Run.
 package kindtest
 
 import (
@@ -17,19 +17,19 @@ import (
 // Subject is a kind under test.
 type Subject struct {
 	Kind store.Kind
-	// Change makes a random change of a value and returns the elements that it has then; want are those that it had.
+	// Change makes a random change to a value. want holds the value's elements before it; the result is those after it.
 	Change func(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element
-	// Big is an element that makes no two alike, for values of many.
+	// Big returns element i of a large value. Different i must give different elements.
 	Big func(i int) store.Element
-	// Count is how many of the elements that Len counts one element stands for; one if it is nil.
+	// Count returns how much one Element contributes to Kind.Len. If Count is nil, each contributes one.
 	Count func(store.Element) int
 	// Unordered says that walks may emit elements in any order.
 	Unordered bool
-	// Samples are payloads without a footer of forms that are only read, with what they hold.
+	// Samples are example payloads, without the footer, of forms that the kind reads but never writes.
 	Samples []Sample
 }
 
-// Sample is a payload, a form's byte and what follows it, and its elements.
+// Sample is a payload (a form's code and the data that follows it), with the elements that it must decode to.
 type Sample struct {
 	Payload  []byte
 	Elements []store.Element
@@ -38,7 +38,7 @@ type Sample struct {
 const (
 	many       = 5000
 	slice      = 100
-	sliceSlack = 4 // a step may do so many times the work that it was asked for
+	sliceSlack = 4 // a step may do up to this multiple of the work requested
 )
 
 // Run runs all tests.
@@ -74,7 +74,7 @@ func newStore(t *testing.T, k store.Kind) *store.Store {
 	return st
 }
 
-// Text writes an element for comparison.
+// Text formats an element for comparison.
 func Text(e store.Element) string {
 	return fmt.Sprintf("%d %q %q %d %v", e.Tag, e.Key, e.Value, e.Num, e.Score)
 }
@@ -89,7 +89,7 @@ func (s Subject) count(list ...store.Element) (n int) {
 	return n
 }
 
-// content lists elements; in order of text where they have none.
+// content formats the elements with Text, and sorts them if the subject is Unordered.
 func (s Subject) content(list []store.Element) []string {
 	var out []string
 	for _, e := range list {
@@ -101,7 +101,7 @@ func (s Subject) content(list []store.Element) []string {
 	return out
 }
 
-// walked lists the elements that a walk in slices emits.
+// walked returns the formatted elements that an incremental Walk of v emits.
 func (s Subject) walked(v store.Value) []string {
 	var list []store.Element
 	for at, more := uint64(0), true; more; more = at != 0 {
@@ -132,10 +132,10 @@ func (s Subject) digest(v store.Value) (d store.Digest) {
 	return d
 }
 
-// name is a key.
+// name returns key number i.
 func name(i int) []byte { return fmt.Appendf(nil, "key%d", i) }
 
-// grown makes values of many sizes: of random changes, and a big one.
+// grown fills st with values of many sizes, built by random changes, plus one big value. It returns their entries.
 func (s Subject) grown(st *store.Store) []store.Entry {
 	db, r := st.DB(0), rand.New(rand.NewPCG(1, 0))
 	for i := range 40 {
@@ -219,7 +219,7 @@ func (s Subject) read(t *testing.T, to *store.Store, payload []byte) store.Entry
 	return e
 }
 
-// damage cuts payloads off and changes each of their bytes: what is still read must be a sound value.
+// damage truncates payloads at each byte, and corrupts each byte. Whatever still loads must be a valid value.
 func (s Subject) damage(t *testing.T) {
 	from, to := newStore(t, s.Kind), newStore(t, s.Kind)
 	key := []byte("read")
@@ -258,7 +258,7 @@ func (s Subject) damage(t *testing.T) {
 	}
 }
 
-// slices walks and frees a big value, and holds each step to its share.
+// slices walks and frees a big value incrementally, and checks that each step stays within its budget.
 func (s Subject) slices(t *testing.T) {
 	st := newStore(t, s.Kind)
 	e := s.fill(st, []byte("many"), many)
@@ -295,9 +295,10 @@ func (s Subject) slices(t *testing.T) {
 	}
 }
 
-const pageSlack = 16 << 10 // what one allocation may be, whatever the share
+// pageSlack is how many bytes a step may free beyond its budget, to allow for one large allocation.
+const pageSlack = 16 << 10
 
-// compact has much of what values took freed and the rest moved: they are what they were.
+// compact deletes most values and compacts the store, then checks that the remaining values are unchanged.
 func (s Subject) compact(t *testing.T) {
 	st := newStore(t, s.Kind)
 	kept := map[string][]string{}

@@ -7,20 +7,25 @@ import (
 	"valkey/store"
 )
 
-// Library stands for a loaded library: a store.OpaqueType whose values are texts.
+// Library is a fake module library: a store.OpaqueType whose values are strings.
 type Library struct {
 	Name    string
 	Version int
-	Texts   map[store.Pointer]string    // the values that are not freed
-	Aux     map[store.AuxSection]string // its own data
-	Effort  uint64                      // of freeing any value
-	Beside  bool                        // what LoadsBeside reports
-	Calls   []string                    // those of its methods that were told a key, such as "unlink 0 k"
+	// Texts holds the values that have not been freed.
+	Texts map[store.Pointer]string
+	// Aux is the library's auxiliary data, for SaveAux and LoadAux.
+	Aux map[store.AuxSection]string
+	// Effort is what FreeEffort returns for any value.
+	Effort uint64
+	// Beside is what LoadsBeside returns.
+	Beside bool
+	// Calls logs the method calls that were given a key, such as "unlink 0 k", and the calls of LoadAux.
+	Calls []string
 
 	last store.Pointer
 }
 
-// Texts that a Library does not treat like the others.
+// Special values that make the corresponding method of a Library fail.
 const (
 	NoSave    = "no save"
 	NoLoad    = "no load"

@@ -17,13 +17,14 @@ const (
 	databases  = 2
 	keys       = 5
 	checkEvery = 8
-	growth     = 80 // changes at a time, so that values become large
+	growth     = 80 // the most changes in one edit, so that values become large
 )
 
 // record is what the model knows of a key.
 type record struct {
 	elements []store.Element
-	at       int64 // its deadline
+	// at is the key's deadline, or store.NoExpire.
+	at int64
 }
 
 // world is the databases of the model.
@@ -50,10 +51,10 @@ func (w *world) len() (n int) {
 	return n
 }
 
-// model runs random operations on keys beside cuts, each of which must emit what there was at its beginning:
-// whole, or in pieces where the kind can.
+// model runs random operations on keys while cuts are in progress. Each cut must emit the data as it was when the cut
+// began: whole, or in pieces if the kind supports that.
 func (s Subject) model(t *testing.T) {
-	moved := uint64(0) // while cuts ran
+	moved := uint64(0) // allocations that compaction has moved during cuts
 	for seed := range uint64(seeds) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		st := newStore(t, s.Kind)
@@ -62,7 +63,7 @@ func (s Subject) model(t *testing.T) {
 		var cuts []*cutting
 		for range steps {
 			s.step(t, st, &now, r)
-			if seed%2 == 1 { // the other seeds leave values open for longer
+			if seed%2 == 1 { // Without KeepPace, the other seeds keep values open in cuts for longer.
 				st.KeepPace()
 			}
 			switch n := r.IntN(16); {
@@ -103,7 +104,8 @@ func (s Subject) model(t *testing.T) {
 	}
 }
 
-// shuffle makes holes for small allocations and compacts into them. It returns how many have moved.
+// shuffle fragments the slabs of the small size classes, and runs a round of compaction. It returns how many
+// allocations have moved.
 func shuffle(st *store.Store, r *rand.Rand) uint64 {
 	const sizeMax, bytesOfSize, oneIn = 2 << 10, 24 << 10, 4
 	var all, staying []store.Lease
@@ -172,7 +174,7 @@ func (s Subject) step(t *testing.T, st *store.Store, now *world, r *rand.Rand) {
 		db.Unlink(key, hash)
 		delete(now[i], string(key))
 	case op == 16:
-		db.SetString(key, hash, []byte("text"), store.NoExpire) // over a value of the kind
+		db.SetString(key, hash, []byte("text"), store.NoExpire) // Overwrite a value of the kind with a string.
 		db.Unlink(key, hash)
 		delete(now[i], string(key))
 	case op < 19:
@@ -191,11 +193,12 @@ func (s Subject) step(t *testing.T, st *store.Store, now *world, r *rand.Rand) {
 	}
 }
 
-// cutting is a cut of the model, with what it has yet to emit.
+// cutting is a running cut, with the model of the keys that it has yet to emit.
 type cutting struct {
 	Subject
-	t    *testing.T
-	to   *store.Store // where values that came in pieces are read back
+	t *testing.T
+	// to is the store into which values that came in pieces are loaded back.
+	to   *store.Store
 	cut  *store.Cut
 	left world
 }
@@ -209,7 +212,7 @@ func (s Subject) cut(t *testing.T, st, to *store.Store, left world) *cutting {
 		}
 	})
 	if err != nil {
-		return nil // those that were aborted have yet to be cleaned up after
+		return nil // Aborted cuts still occupy the remaining mark bits.
 	}
 	c.cut.Pieces = func(db int, e store.Entry) store.Sink {
 		want, _ := c.take(db, e)
@@ -240,7 +243,8 @@ func (c *cutting) step(n int) (more bool) {
 	return false
 }
 
-// arriving is a value that comes in pieces. They are written as files have them, and read back at the end.
+// arriving is the Sink for a value that a cut emits in pieces. It serializes them as an RDB file, which End loads back
+// and checks.
 type arriving struct {
 	c     *cutting
 	key   string
@@ -273,7 +277,7 @@ func (a *arriving) End() {
 	db.Remove(e)
 }
 
-// pieces has a cut take a big value, and holds each step to its share.
+// pieces makes a cut emit a big value in pieces, and checks that each step stays within its budget.
 func (s Subject) pieces(t *testing.T) {
 	if _, ok := s.Kind.(store.Piecewise); !ok {
 		t.Skip("its values are emitted whole")

@@ -9,20 +9,21 @@ import (
 	"valkey/store/mem"
 )
 
-// Toy is the smallest kind that has all that one can have: a sequence of texts. A short one lies in the body as
-// lengths and bytes, a long one is a chain of nodes in the arena under a root in the body. To the store it is a List.
+// Toy is a minimal kind for tests, with a small and a big encoding, two forms and piecewise cuts. Its value is a
+// sequence of strings. A short one lies in the body as lengths and bytes; a long one is a linked list of nodes in the
+// arena, with a root in the body. Its type is store.List.
 type Toy struct{}
 
 const (
-	toyCode     = 1 // as Valkey writes a list
+	toyCode     = 1 // the RDB type of a plain list
 	toyOldCode  = 9
-	toyShortMax = 64 // bytes
-	toyRoot     = 32 // first node, last node, elements, bytes of nodes
-	toyHead     = 12 // of a node: the next one, its length
+	toyShortMax = 64 // longest body of the short encoding, in bytes
+	toyRoot     = 32 // size of the root: first node, last node, element count, bytes of all nodes
+	toyHead     = 12 // size of a node's header: the next node and the text's length
 	toyTextMax  = 255
 )
 
-// ErrToyLong refuses an element.
+// ErrToyLong is what Add returns for an element that is too long.
 var ErrToyLong = errors.New("toy: an element of more than 255 bytes")
 
 type toyValue struct{ store.Value }
@@ -39,7 +40,7 @@ func (v toyValue) text(r int) []byte { return v.Arena.Bytes(mem.Ref(r), v.size(r
 // Type is store.List.
 func (Toy) Type() store.Type { return store.List }
 
-// DropsEmpty is true, as of lists.
+// DropsEmpty returns true, as for lists.
 func (Toy) DropsEmpty() bool { return true }
 
 // Outside counts the bytes of the nodes.
@@ -187,7 +188,7 @@ func (k Toy) all(v store.Value, each func(store.Element)) {
 	}
 }
 
-// Commands is RPUSH.
+// Commands emits one RPUSH of the batch.
 func (Toy) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	argv := [][]byte{[]byte("RPUSH"), key}
 	for _, e := range batch {
@@ -228,7 +229,7 @@ func (k Toy) Forms() []store.Form {
 	}
 }
 
-// Form is the one that is written.
+// Form returns the only form that is written.
 func (k Toy) Form(store.Value, int) store.Form { return k.Forms()[0] }
 
 func (k Toy) write(w store.PartWriter, v store.Value) {

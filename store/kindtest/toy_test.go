@@ -9,7 +9,7 @@ import (
 	"valkey/store/kindtest"
 )
 
-// TestToy shows a kind that keeps every promise.
+// TestToy runs the suite on Toy, as an example of a kind that meets the whole contract.
 func TestToy(t *testing.T) {
 	toy := kindtest.Toy{}
 	kindtest.Run(t, kindtest.Subject{

@@ -2,8 +2,8 @@ package kindtest
 
 import "valkey/store"
 
-// toyCuts follow cuts through a long value. It changes at its ends alone, so what a walk has passed lies in front, what
-// came after the cut behind.
+// toyCuts tracks the cuts through a long Toy value. Such a value changes only at its ends, so the nodes that a walk has
+// passed are always at the front, and those added after the cut began are at the back.
 type toyCuts struct {
 	save    func(cut int, e *store.Element)
 	running uint8
@@ -11,12 +11,15 @@ type toyCuts struct {
 }
 
 type toyWalk struct {
-	next   int // the node to emit next; 0 for the first
-	passed int // nodes in front of it
-	fresh  int // nodes that came after the cut
+	// next is the node to emit next; 0 means the first.
+	next int
+	// passed counts the nodes before next.
+	passed int
+	// fresh counts the nodes added since the cut began.
+	fresh int
 }
 
-// Follow follows long values.
+// Follow implements store.Piecewise. Only long values are emitted in pieces.
 func (Toy) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !(toyValue{v}).long() {
 		return nil
@@ -31,7 +34,7 @@ func (c *toyCuts) Begin(cut int) {
 
 func (c *toyCuts) Running(cut int) bool { return c.running>>cut&1 != 0 }
 
-// Abort has nothing to clear.
+// Abort ends the cut at once, as there are no marks to clear.
 func (c *toyCuts) Abort(cut int) { c.running &^= 1 << cut }
 
 func (c *toyCuts) Walk(v store.Value, cut, n int) (more bool) {
@@ -50,7 +53,7 @@ func (c *toyCuts) Walk(v store.Value, cut, n int) (more bool) {
 	return c.Running(cut)
 }
 
-// removing emits the first node where a walk has yet to come to it.
+// removing must precede the removal of the first node, r. It emits the node to the cuts that still need it.
 func (c *toyCuts) removing(v toyValue, r int) {
 	for cut := range c.walks {
 		switch w := &c.walks[cut]; {
