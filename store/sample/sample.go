@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// stackWords is how many words of a bitmap lie on the stack, which is enough for any small value by default.
+	// stackWords is the size in words of the bitmap on the stack, which covers any small value under the default limits.
 	stackWords = 8
-	// wordsPerRank is how many words of a bitmap cost as much as one rank costs in a map and a sort.
+	// wordsPerRank is the break-even point: this many bitmap words cost as much as one rank in fromMap.
 	wordsPerRank = 16
 )
 
-// Ranks yields n different numbers below total in rising order, any n with the same probability. It needs at most n
-// draws, by Floyd's algorithm.
+// Ranks yields n distinct numbers below total in ascending order; every such subset is equally likely. It needs at most
+// n draws, by Floyd's algorithm.
 func Ranks(r *rand.Rand, n, total int) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		if total/64 > n*wordsPerRank {
@@ -27,7 +27,7 @@ func Ranks(r *rand.Rand, n, total int) iter.Seq[int] {
 	}
 }
 
-// fromBitmap draws the ranks that are taken, or those that are left if they are fewer.
+// fromBitmap implements Ranks with a bitmap. If n is more than half of total, it draws the ranks to leave out instead.
 func fromBitmap(r *rand.Rand, n, total int, yield func(int) bool) {
 	var room [stackWords]uint64
 	drawn := append(room[:0], make([]uint64, (total+63)/64)...)

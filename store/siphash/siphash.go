@@ -48,7 +48,8 @@ func tail(data []byte) uint64 {
 		high := uint64(binary.LittleEndian.Uint32(data[n-4:]))
 		return low | high<<(8*(n-4))
 	case n > 0:
-		// The first, the middle and the last byte are all there are; where two coincide, so do their places.
+		// With up to three bytes, the first, middle and last cover them all. Where two are the same byte, their shifts are
+		// equal too.
 		return uint64(data[0]) | uint64(data[n/2])<<(8*(n/2)) | uint64(data[n-1])<<(8*(n-1))
 	default:
 		return 0
@@ -69,8 +70,8 @@ func round(v0, v1, v2, v3 uint64) (uint64, uint64, uint64, uint64) {
 	return v0, v1, v2, v3
 }
 
-// SumCounted13 returns SipHash-1-3 of the length of data, in eight bytes, and then data. That is how Rust hashes a
-// slice, and so what the bits of Bloom filters follow from.
+// SumCounted13 returns SipHash-1-3 of data prefixed with its length in eight bytes. That is how Rust hashes a slice,
+// and the bit positions in Bloom filters depend on it.
 func (k Key) SumCounted13(data []byte) uint64 {
 	v0, v1, v2, v3 := k.start()
 	last := uint64(8+len(data)) << 56

@@ -52,7 +52,7 @@ func count(n int) []byte {
 
 func TestSum64(t *testing.T) {
 	seed := [16]byte(count(16))
-	// The example of the paper's appendix, for SipHash-2-4, shows that the slow form is the right one.
+	// The test vector in the paper's appendix, for SipHash-2-4, validates the reference implementation.
 	if got := sum(seed, count(15), 2, 4); got != 0xa129ca6149be45e5 {
 		t.Fatalf("the reference itself is wrong: %x", got)
 	}
