@@ -6,17 +6,19 @@ import (
 	"strings"
 )
 
-// Two groups that meet exchange claims: the primaries that a quorum of their members watches, each with its config
-// epoch and its identity. A group gives way to another that claims all of its primaries, none with a lower epoch
-// and one with a higher; if all are equal, the groups' ids decide. Epochs only grow, and those of a group that has
-// given way stand still, so two never give way to each other.
+// When two groups of sentinels meet, they exchange claims to decide which gives way. These claims are unrelated to the
+// Claim record of strict mode. A group claims the primaries that a quorum of its members watches, each with its config
+// epoch and its identity. It gives way to a group that claims all of its primaries, none with a lower epoch and one
+// with a higher; if all are equal, the groups' ids decide. Epochs only grow, and stop growing in a group that has given
+// way, so two groups never give way to each other.
 //
 // A name does not identify a primary: most fleets call theirs "mymaster", and one reused address brings their sentinels
-// together. Two claims are about the same primary if they share a replication id or, where a group has not heard its
-// primary yet, the address.
+// together. Two claims are about the same primary if they share a replication id or, where a group has not heard from
+// its primary yet, the address.
 //
-// Claims are a list of (name, epoch). A primary's identity follows it as an item whose name is identityMark and the
-// digests of its address and replication ids. Versions that compare names alone pass over that item.
+// Claims are encoded as a list of (name, epoch). Each primary is followed by an extra item with its identity, whose
+// name is identityMark and the digests of its address and replication ids. Releases that compare only names skip that
+// item.
 const (
 	identityMark = "\x00"
 	digestBytes  = 8
@@ -24,11 +26,14 @@ const (
 
 // claim is what another group says about one primary.
 type claim struct {
-	epoch   Epoch
-	digests []string // of the address, then of the replication ids; none from a version that sends no identity
+	epoch Epoch
+	// digests are the hashes of the primary's address and then of its replication ids; empty if the sender's release sends
+	// no identity.
+	digests []string
 }
 
-// Claims gives what another group may know. Enough says for a primary whether as many watch it as its quorum asks for.
+// Claims encodes the primaries that this group claims, for another group's [Ledger.Yields]. enough reports whether the
+// given number of watchers reaches a primary's quorum; only such primaries are claimed.
 func (l *Ledger) Claims(enough func(name string, watchers int) bool) []byte {
 	c := &codec{}
 	for _, p := range l.Primaries() {
@@ -43,8 +48,8 @@ func (l *Ledger) Claims(enough func(name string, watchers int) bool) []byte {
 	return c.buf
 }
 
-// Yields reports whether a group with this state gives way to one with those claims; first says that the other one
-// comes first where epochs are equal. A group that is failing a primary over does not give way.
+// Yields reports whether this ledger's group gives way to the group that sent claims. first says whether the other
+// group wins if all epochs are equal. A group that is failing a primary over does not give way.
 func (l *Ledger) Yields(claims []byte, first bool) bool {
 	theirs, mine := parseClaims(claims), l.Primaries()
 	behind := false
@@ -83,7 +88,8 @@ func parseClaims(data []byte) map[string]claim {
 	return claims
 }
 
-// isAbout reports whether the claim is shown to be about the same primary.
+// isAbout reports whether c is provably about the primary p: they share a replication id or, if either side knows none,
+// the address.
 func (c claim) isAbout(p *Primary) bool {
 	own := p.digests()
 	switch {
@@ -95,7 +101,7 @@ func (c claim) isAbout(p *Primary) bool {
 	return slices.ContainsFunc(own[1:], func(d string) bool { return slices.Contains(c.digests[1:], d) })
 }
 
-// digests identify the primary: the first is of its address, the others are of its replication ids.
+// digests returns the hashes that identify p to another group: first of its address, then of each replication id.
 func (p *Primary) digests() (out []string) {
 	for _, text := range append([]string{p.Addr.String()}, p.Lineages...) {
 		sum := sha256.Sum256([]byte(text))

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// claiming is a ledger with primaries of those epochs.
+// claiming returns a ledger with one primary for each name in epochs, at that config epoch.
 func claiming(epochs map[string]Epoch) *Ledger {
 	l := New()
 	for name, e := range epochs {

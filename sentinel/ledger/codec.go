@@ -8,29 +8,31 @@ import (
 	"time"
 )
 
-// entryVersion is the newest form of an entry that this ledger reads. It is raised together with a rule by which all
-// members of a group begin to read the new form at the same index; until then a newer entry is refused by all alike.
+// entryVersion is the newest entry format that this ledger reads. It may be raised only together with a rule by which
+// all members of a group begin to read the new format at the same index; until then all members refuse a newer entry.
 const entryVersion = 1
 
 // ErrNewer marks an entry of a newer version than this ledger reads: some member runs a newer program.
 var ErrNewer = errors.New("the entry is of a newer version")
 
-// The errors of bytes that are no entry. Callers see them as the reason of a refused entry.
+// Errors for bytes that do not decode as an entry. Callers see them as the reason why the entry was refused.
 var (
 	errDamaged = errors.New("the entry is damaged")
 	errLarge   = errors.New("the entry is larger than the limit")
 )
 
-// codec walks the fields of a record in one direction: it appends them, or reads them back. One description of each
-// record serves both, so that the two cannot disagree.
+// codec either encodes or decodes, depending on reading. Each record lists its fields once, in a code method that
+// serves both directions, so that encoder and decoder cannot disagree.
 type codec struct {
 	buf     []byte
 	reading bool
-	bad     bool // reading: something did not fit
-	list    int  // the longest list that is read
+	// bad is set once the input has turned out to be malformed.
+	bad bool
+	// list is the maximum length of a decoded list.
+	list int
 }
 
-// Encode makes an entry of records.
+// Encode serializes records as one log entry.
 func Encode(records ...Record) []byte {
 	c := &codec{list: listMax}
 	c.buf = append(c.buf, entryVersion)
@@ -44,7 +46,7 @@ func Encode(records ...Record) []byte {
 	return c.buf
 }
 
-// Decode reads an entry back; the error says why it is none.
+// Decode parses a log entry into its records. It fails for an entry that is damaged, too large or of a newer version.
 func Decode(data []byte) ([]Record, error) {
 	switch {
 	case len(data) > entryBytesMax:
@@ -88,8 +90,8 @@ func (c *codec) uint(v *uint64) {
 	*v, c.buf = x, c.buf[n:]
 }
 
-// length is a count: of v things when writing, at most limit when reading. A count takes at least that many bytes, so
-// that a liar cannot make the reader allocate more than it sent.
+// length encodes the count v, or decodes a count of at most limit, and returns it. A decoded count may not exceed the
+// remaining bytes either, so that a forged entry cannot cause an allocation out of proportion to its size.
 func (c *codec) length(v, limit int) int {
 	n := uint64(v)
 	c.uint(&n)
@@ -135,7 +137,7 @@ func (c *codec) bool(v *bool) {
 	c.bad = c.bad || u > 1
 }
 
-// small is a value of a closed set, below limit.
+// small encodes or decodes an enumeration value, which must be below limit.
 func small[T ~uint8](c *codec, v *T, limit T) {
 	u := uint64(*v)
 	c.uint(&u)
@@ -156,7 +158,7 @@ func (c *codec) ref(r *Ref) {
 	c.uint(&r.Incarnation)
 }
 
-// each walks a list, with one description of its items.
+// each encodes or decodes a list, calling item for each element.
 func each[T any](c *codec, list *[]T, item func(*T)) {
 	n := c.length(len(*list), c.list)
 	if c.reading {
@@ -207,7 +209,8 @@ func (r *Down) code(c *codec) {
 	each(c, &r.Counted, c.text)
 }
 
-// targetFollows is a bit beside an Intent's kind. Without a target, the record has the bytes that level 1 reads.
+// targetFollows is a flag in the encoded kind of an Intent, set if a target address follows. Without a target the
+// record has the encoding that level 1 reads.
 const targetFollows Kind = 1 << 2
 
 func (r *Intent) code(c *codec) {

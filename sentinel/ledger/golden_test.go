@@ -13,7 +13,7 @@ import (
 
 // The samples in this file are fixed: internal/golden holds their bytes. A new field gets a new sample.
 
-// claimsGolden is the version of the claims that groups show each other.
+// claimsGolden is the format version under which the sample of Ledger.Claims is stored.
 const claimsGolden = 2
 
 var goldenSet = syncset.Set{Number: syncset.Number{Round: 2e12, Group: 7, Count: 1}, Members: []syncset.Member{
@@ -65,7 +65,7 @@ func goldenRecords() map[int]map[string]Record {
 
 func TestGoldenRecords(t *testing.T) {
 	task := &Task{Ref: Ref{Name: "m", Incarnation: 1}, Step: TaskEnds, Holder: "a", Outcome: "done", Lapsed: "b"}
-	golden.Check(t, "task/record", 1, Encode(task)) // It belongs to no level.
+	golden.Check(t, "task/record", 1, Encode(task)) // A Task record belongs to no level.
 	sampled := map[kind]bool{task.kind(): true}
 	for level, records := range goldenRecords() {
 		for name, r := range records {
@@ -83,7 +83,7 @@ func TestGoldenRecords(t *testing.T) {
 	}
 }
 
-// goldenLedger returns a ledger of a level that has one failover behind it and is in the middle of the next.
+// goldenLedger returns a ledger at the given level that has completed one failover and is in the middle of the next.
 func goldenLedger(t *testing.T, level int) *Ledger {
 	t.Helper()
 	l := New()
@@ -133,7 +133,8 @@ func goldenLedger(t *testing.T, level int) *Ledger {
 	return l
 }
 
-// A snapshot includes the hash chain, so this also holds what the entries do: members of two releases must agree on it.
+// A snapshot includes the hash chain, so this test also pins the effect of each entry, on which members of different
+// releases must agree.
 func TestGoldenSnapshots(t *testing.T) {
 	for level := 1; level <= LevelMax; level++ {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {

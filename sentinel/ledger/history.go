@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// size is what a decision takes of a snapshot, at most.
+// size returns an upper bound on the bytes that d takes in a snapshot.
 func (d *Decision) size() int { return len(d.By) + len(d.What) + len(d.Detail) + decisionOverhead }
 
-// remember adds a decision to a primary's history, which keeps the last of them.
+// remember appends d to the decision history of the named primary, and drops the oldest decisions beyond the limits.
 func (l *Ledger) remember(name string, d Decision) {
 	h := append(l.history[name], d)
 	l.historyBytes += d.size()
@@ -24,18 +24,19 @@ func (l *Ledger) remember(name string, d Decision) {
 	}
 }
 
-// timesBytes is room for how often something happened, behind a decision's text.
+// timesBytes is the space reserved at the end of a decision's Detail for the suffix " (n times)".
 const timesBytes = 24
 
-// fold takes an attempt that ended like the one right before it into that one's entries, which then say how often. An
-// outage without anybody to promote would fill a history with attempts otherwise. Level 1 keeps every attempt, so that
-// its logs replay to the history that they showed.
+// fold merges a failover attempt that the abort d ends into the previous attempt, if both have the same texts, and
+// reports whether it did. The merged abort ends in " (n times)". Otherwise an outage with no replica to promote would
+// fill the history with attempts. Level 1 keeps every attempt, so that replaying its logs gives the same history.
 func (l *Ledger) fold(name string, d Decision) bool {
 	if l.level < 2 {
 		return false
 	}
 	h := l.history[name]
-	n := len(h) - 3 // a failover, its abort, a failover, and now its abort
+	// The history must end with a failover, its abort, and the failover that d aborts.
+	n := len(h) - 3
 	if n < 0 || h[n].What != "failover" || h[n+1].What != "abort" || h[n+2].What != "failover" {
 		return false
 	}
@@ -45,14 +46,15 @@ func (l *Ledger) fold(name string, d Decision) bool {
 		return false
 	}
 	d.Detail += fmt.Sprintf(" (%d times)", times+1)
-	h = slices.Clone(h[:n+2]) // it may have been handed out
+	// The slice is cloned, since a caller may still hold the old one.
+	h = slices.Clone(h[:n+2])
 	l.historyBytes += d.size() - l.history[name][n+1].size() - l.history[name][n+2].size()
 	h[n+1] = d
 	l.history[name] = h
 	return true
 }
 
-// attempts takes how often it happened from a decision's text.
+// attempts splits the suffix " (n times)" off a decision's detail. Without the suffix, times is 1.
 func attempts(detail string) (text string, times int) {
 	if text, rest, found := cutLast(detail, " ("); found {
 		if count, ok := strings.CutSuffix(rest, " times)"); ok {
@@ -71,7 +73,7 @@ func cutLast(s, sep string) (before, after string, found bool) {
 	return s, "", false
 }
 
-// dropped is a history without its first n decisions.
+// dropped returns h without its first n decisions, and subtracts their size from historyBytes.
 func (l *Ledger) dropped(h []Decision, n int) []Decision {
 	for i := range n {
 		l.historyBytes -= h[i].size()
@@ -79,8 +81,9 @@ func (l *Ledger) dropped(h []Decision, n int) []Decision {
 	return slices.Clone(h[n:])
 }
 
-// trim drops the oldest decisions of all primaries together, an eighth at a time: where there are very many primaries,
-// their histories would make a snapshot that nobody can send. Only the agreed state counts, so all members do it alike.
+// trim drops the oldest decisions across all primaries until an eighth of historyLimit is free. With very many
+// primaries, their histories would otherwise make a snapshot too large to send. It depends only on agreed state, so all
+// members drop the same decisions.
 func (l *Ledger) trim() {
 	type old struct {
 		index uint64

@@ -17,14 +17,14 @@ import (
 // State is the step that a failover has reached.
 type State uint8
 
-// The states of a failover. The words of stock Sentinel for them are the monitor's matter.
+// The states of a failover. Package failover maps them to stock Sentinel's names.
 const (
-	Choosing  State = iota // a driver is named, and looks for a candidate
-	Promoting              // the candidate is named, and is to become a primary
-	Following              // the candidate is the primary; the others are told to follow it
+	Choosing  State = iota // A driver is named, and looks for a replica to promote.
+	Promoting              // The candidate is named, and is being made a primary.
+	Following              // The candidate is the primary, and the other servers are told to follow it.
 )
 
-// Report of a sentinel that stands, as the ledger keeps it.
+// standing is one sentinel's Report that the primary is down, kept until it is withdrawn.
 type standing struct {
 	By      string
 	Index   uint64
@@ -33,7 +33,7 @@ type standing struct {
 	Silence time.Duration
 }
 
-// Verdict is the agreement that a primary is down.
+// Verdict records the group's agreement that a primary is down (odown), with the sentinels whose reports were counted.
 type Verdict struct {
 	Index   uint64
 	At      time.Time
@@ -42,70 +42,99 @@ type Verdict struct {
 	Counted []string
 }
 
-// Failover is the one that is going on.
+// Failover is the agreed state of a failover in progress.
 type Failover struct {
-	Epoch     Epoch
-	State     State
-	Kind      Kind
-	Driver    string // the sentinel that acts
-	Fence     uint64 // the index of the entry that made it the driver
-	From      Addr   // the primary that is replaced
-	Target    Addr   // the only candidate that an operator allows; zero for any
-	Candidate Addr   // from Promoting on
-	RunID     string // of the candidate
-	Way       Way    // from Promoting on
-	Fellback  string // why a hand-over was given up
-	Index     uint64 // of the entry that brought it into this state
+	Epoch Epoch
+	State State
+	Kind  Kind
+	// Driver is the id of the sentinel that carries the failover out.
+	Driver string
+	// Fence is the index of the entry that named Driver. The ledger refuses a step with any other fence.
+	Fence uint64
+	// From is the primary that is being replaced.
+	From Addr
+	// Target is the only candidate that the operator allows; zero allows any.
+	Target Addr
+	// Candidate is the replica chosen for promotion; set from Promoting on.
+	Candidate Addr
+	// RunID is the candidate's run id.
+	RunID string
+	// Way is how the candidate is promoted; set from Promoting on.
+	Way Way
+	// Fellback is why a switchover was given up for a plain promotion; "" if it was not.
+	Fellback string
+	// Index is the index of the entry that began the current State or Way.
+	Index uint64
 }
 
-// Primary is what is agreed about one watched primary. It is a value that is never changed: a later entry makes a new
-// one, so that a Change may be kept and read by anybody.
+// Primary is what is agreed about one watched primary. It is immutable: a later entry makes a new value, so a Change
+// may be kept and read without a lock.
 type Primary struct {
 	Ref
 	Addr        Addr
 	ConfigEpoch Epoch
-	Watchers    []string  // sorted
-	Lineages    []string  // the replication ids that it has had, the latest first
-	Reports     []string  // the sentinels whose report stands, sorted
-	Down        *Verdict  // nil: not agreed to be down
-	Failover    *Failover // nil: none is going on
+	// Watchers are the ids of the sentinels that watch the primary, sorted.
+	Watchers []string
+	// Lineages are the replication ids that the primary has had, the latest first.
+	Lineages []string
+	// Reports are the ids of the sentinels that currently report the primary down, sorted.
+	Reports []string
+	// Down is nil unless the primary is agreed to be down.
+	Down *Verdict
+	// Failover is nil unless a failover is in progress.
+	Failover *Failover
 
-	// Since level 2:
-	RunID   string    // of the process at Addr, "" where it is not known
-	Durable bool      // it keeps data on its disk
-	Synced  []Copy    // the servers that copied it when they were last seen, by address
-	Deposed []Deposed // the primaries before it that have not been seen to follow, the latest last
+	// RunID, Durable, Synced and Deposed are kept from level 2 on.
 
-	// Since level 3:
-	Sync      Sync
-	Paused    *Paused // nil: automatic failovers may begin
-	Automatic []Stamp // the promotions of automatic failovers that may count against a budget, the latest last
+	// RunID is the run id of the process at Addr; "" if it is not known.
+	RunID string
+	// Durable is set if the primary keeps its data on disk.
+	Durable bool
+	// Synced are the replicas that were in sync when they were last seen, sorted by address.
+	Synced []Copy
+	// Deposed are the former primaries that have not been seen to follow this one, the latest last.
+	Deposed []Deposed
 
-	evidence []standing // of Reports, in the same order
+	// Sync, Paused and Automatic are kept from level 3 on.
+
+	Sync Sync
+	// Paused is the pause in force; nil if automatic failovers may begin.
+	Paused *Paused
+	// Automatic has the Promoted entries of recent automatic failovers, the latest last. They may count against a failover
+	// budget.
+	Automatic []Stamp
+
+	// evidence[n] has the details of the report by Reports[n].
+	evidence []standing
 }
 
-// Deposed is a server that was the primary, and may not know yet that it is none.
+// Deposed is a former primary that may not know yet that it has been replaced.
 type Deposed struct {
-	Addr  Addr
-	Epoch Epoch // of the failover that replaced it
+	Addr Addr
+	// Epoch is the epoch of the failover that replaced the server.
+	Epoch Epoch
 }
 
-// Change is what one record did.
+// Change describes the effect of one applied record on one primary.
 type Change struct {
-	Index   uint64
-	At      time.Time
-	By      string
-	Record  Record
-	Was     Addr     // the address before; the zero Addr when the record opened the primary
-	Primary *Primary // after it
-	Closed  bool     // nobody watches it any more
+	Index  uint64
+	At     time.Time
+	By     string
+	Record Record
+	// Was is the primary's address before the record; zero if the record opened the primary.
+	Was Addr
+	// Primary is the state after the record.
+	Primary *Primary
+	// Closed is set if the last watcher has left, so that the ledger has dropped the primary.
+	Closed bool
 }
 
 // Result is the outcome of an entry: what changed, and why the rest of the entry was refused, if it was.
 type Result struct {
 	Changes []Change
-	Task    *Task // The entry was this record, and was accepted. It makes no Change.
-	Err     error
+	// Task is set if the entry was a Task record and was accepted. Such a record produces no Change.
+	Task *Task
+	Err  error
 }
 
 // ErrRefused marks the refusal of a record that the state of the ledger does not allow.
@@ -113,19 +142,25 @@ var ErrRefused = errors.New("refused")
 
 // Ledger is the state machine. The zero value is not usable; New makes an empty one.
 type Ledger struct {
-	index     uint64
-	hash      [sha256.Size]byte
-	level     int // of the records that all members read
-	epoch     Epoch
-	closed    Epoch // the highest config epoch that a primary had when it was closed
+	index uint64
+	hash  [sha256.Size]byte
+	// level is the highest record level that all members are known to read.
+	level int
+	epoch Epoch
+	// closed is the highest config epoch of any primary that has lost its last watcher. A newly opened primary starts from
+	// it.
+	closed    Epoch
 	primaries map[string]*Primary
 	history   map[string][]Decision
 
-	historyBytes int // of all of history
-	historyLimit int // of historyBytes
+	// historyBytes is the total size of all decisions in history.
+	historyBytes int
+	// historyLimit is the maximum for historyBytes.
+	historyLimit int
 }
 
-// entry is what a record may know of its surroundings, and what it leaves behind.
+// entry is the context in which a record is applied: the log entry's index, time and proposer, and the results that its
+// records have produced so far.
 type entry struct {
 	index   uint64
 	at      time.Time
@@ -141,8 +176,8 @@ func New() *Ledger {
 	}
 }
 
-// Apply applies the entry at index, which must be above every index before. It never fails: an entry that is damaged
-// or not allowed is an outcome too, the same one everywhere.
+// Apply applies the log entry at index, which must be above every earlier index. at and by are the proposer's time and
+// id. Apply never fails: refusing a damaged or disallowed entry is an outcome too, and the same on every member.
 func (l *Ledger) Apply(index uint64, at time.Time, by string, data []byte) Result {
 	invariant.Check(index > l.index, "ledger: entry %d applied after %d", index, l.index)
 	e := &entry{index: index, at: at.UTC(), by: by}
@@ -182,33 +217,33 @@ func (l *Ledger) chain(e *entry, data []byte, outcome error) {
 	h.Sum(l.hash[:0])
 }
 
-// Index is the last entry that was applied.
+// Index returns the index of the last applied entry.
 func (l *Ledger) Index() uint64 { return l.index }
 
-// Hash is the chain over all entries up to Index.
+// Hash returns the hash chain over all entries up to Index and their outcomes, in hexadecimal.
 func (l *Ledger) Hash() string { return hex.EncodeToString(l.hash[:]) }
 
 // Epoch is the highest epoch that was agreed.
 func (l *Ledger) Epoch() Epoch { return l.epoch }
 
-// Level is the level of the records that all members read.
+// Level returns the highest record level that all members are known to read.
 func (l *Ledger) Level() int { return l.level }
 
-// Primary is what is agreed about a name, nil when nobody watches it.
+// Primary returns what is agreed about the named primary, or nil if no sentinel watches it.
 func (l *Ledger) Primary(name string) *Primary { return l.primaries[name] }
 
-// Primaries are all that somebody watches, by name.
+// Primaries returns all watched primaries, sorted by name.
 func (l *Ledger) Primaries() []*Primary {
 	return slices.SortedFunc(maps.Values(l.primaries), func(a, b *Primary) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// Watches tells whether a sentinel watches the primary.
+// Watches reports whether the sentinel with the given id watches the primary.
 func (p *Primary) Watches(id string) bool { return has(p.Watchers, id) }
 
-// Reported tells whether a sentinel's report that the primary is down stands.
+// Reported reports whether the sentinel with the given id currently reports the primary down.
 func (p *Primary) Reported(id string) bool { return has(p.Reports, id) }
 
-// Copied tells which process at an address was seen to copy the primary, false for none.
+// Copied returns the run id of the synced replica at a; ok is false if Synced has no replica there.
 func (p *Primary) Copied(a Addr) (runID string, ok bool) {
 	i := slices.IndexFunc(p.Synced, func(c Copy) bool { return c.Addr == a })
 	if i < 0 {
@@ -217,12 +252,12 @@ func (p *Primary) Copied(a Addr) (runID string, ok bool) {
 	return p.Synced[i].RunID, true
 }
 
-// HasDeposed tells whether the server at an address was replaced, and has not been seen to follow since.
+// HasDeposed reports whether the server at a is a replaced primary that has not been seen to follow since.
 func (p *Primary) HasDeposed(a Addr) bool {
 	return slices.ContainsFunc(p.Deposed, func(d Deposed) bool { return d.Addr == a })
 }
 
-// move gives the primary another address and has the old one deposed by an epoch.
+// move changes the primary's address to the server at to, and lists the old address as deposed in epoch e.
 func (p *Primary) move(l *Ledger, to Addr, runID string, e Epoch) {
 	if l.level >= 2 {
 		p.Deposed = slices.DeleteFunc(slices.Clone(p.Deposed), func(d Deposed) bool {
@@ -236,7 +271,8 @@ func (p *Primary) move(l *Ledger, to Addr, runID string, e Epoch) {
 	p.Addr = to
 }
 
-// clone is the next value of the primary, free to be changed until it is stored.
+// clone returns a copy of p that the caller may modify until it is stored. Lineages, Synced, Deposed and Automatic are
+// shared, and must be cloned before they are modified.
 func (p *Primary) clone() *Primary {
 	n := *p
 	n.Watchers = slices.Clone(p.Watchers)
@@ -249,7 +285,7 @@ func (p *Primary) clone() *Primary {
 	return &n
 }
 
-// dropReport takes a sentinel's report out.
+// dropReport removes the report of the sentinel with the given id, if there is one.
 func (p *Primary) dropReport(id string) {
 	if i, found := slices.BinarySearch(p.Reports, id); found {
 		p.Reports = slices.Delete(p.Reports, i, i+1)
@@ -262,12 +298,13 @@ func has(sorted []string, id string) bool {
 	return found
 }
 
-// refuse is the refusal of a record, with the rule that it broke.
+// refuse returns an ErrRefused that names the rule which a record broke.
 func refuse(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrRefused, fmt.Sprintf(format, args...))
 }
 
-// store keeps the next value of a primary and tells of it.
+// store makes next the state of its primary, and adds the Change to e. A primary without watchers is dropped, together
+// with its history.
 func (l *Ledger) store(e *entry, r Record, was Addr, next *Primary) {
 	closed := len(next.Watchers) == 0
 	if closed {
@@ -286,7 +323,7 @@ func (l *Ledger) store(e *entry, r Record, was Addr, next *Primary) {
 	}
 }
 
-// check holds what must be true of every stored primary.
+// check asserts the invariants of a stored primary.
 func (l *Ledger) check(p *Primary) {
 	ordered := slices.IsSorted(p.Watchers) && slices.IsSorted(p.Reports)
 	invariant.Check(ordered, "ledger: %s: lists are out of order", p.Name)

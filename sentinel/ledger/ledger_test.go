@@ -185,7 +185,8 @@ func TestHistoryKeepsTheLastThousand(t *testing.T) {
 	}
 }
 
-// However many primaries there are, their histories together have a limit: the oldest decisions go, everywhere alike.
+// The decision histories of all primaries share one size limit. Beyond it, every member drops the same oldest
+// decisions.
 func TestHistoriesHaveALimitTogether(t *testing.T) {
 	l := New()
 	index := uint64(0)
@@ -242,8 +243,8 @@ func TestHistoriesHaveALimitTogether(t *testing.T) {
 	}
 }
 
-// The largest ledger fits a snapshot: as many primaries as there may be, all of them down and failing over, watched by
-// as many sentinels as a group takes.
+// The largest ledger fits in SnapshotMax: the maximum number of primaries, all down and failing over, each watched by
+// the largest group of sentinels.
 func TestLargestSnapshot(t *testing.T) {
 	host := strings.Repeat("h", 253)
 	l, index := New(), uint64(1)<<40
@@ -354,7 +355,8 @@ func TestWatchersAndPrimariesHaveALimit(t *testing.T) {
 	}
 }
 
-// TestLongDetailSurvivesASnapshot holds history's text to what a snapshot can hold.
+// TestLongDetailSurvivesASnapshot checks that a decision's text is cut to a length that a snapshot can be restored
+// with.
 func TestLongDetailSurvivesASnapshot(t *testing.T) {
 	l := New()
 	ref := Ref{"m", 1}

@@ -1,25 +1,25 @@
 package ledger
 
-// SnapshotMax is the largest snapshot of a ledger at its limits, of primaries as sentinels make them. What carries
-// snapshots has to take as much; a test holds the limits to it.
+// SnapshotMax is the size of the largest snapshot: that of a ledger at all its limits, with primaries as real sentinels
+// record them. Whatever transports snapshots must accept this size. A test checks the limits against it.
 const SnapshotMax = 480 << 20
 
-// What an entry or a snapshot may make grow.
+// Limits on what an entry or a snapshot can make the ledger store.
 const (
-	entryBytesMax   = 256 << 10 // one entry
-	recordsMax      = 256       // records of an entry
-	nameBytesMax    = 4096      // a name, a host, a run id, a reason
-	listMax         = 1024      // sentinels of a primary, replicas of a choice
-	lineagesMax     = 16        // histories of a primary that are remembered
-	LineageBytesMax = 64        // the name of one
-	SyncedMax       = 16        // replicas of a primary that are remembered as its copies
-	BudgetMax       = 32        // automatic failovers of a primary that are remembered, and so the largest budget
-	ReasonBytesMax  = 256       // why a primary is paused; the holder and the outcome of a task
-	deposedMax      = 4         // earlier primaries that have not followed yet
-	primariesMax    = 16384     // open primaries
-	historyMax      = 1000      // decisions kept of a primary
-	historyBytesMax = 64 << 20  // of the histories of all primaries
-	snapshotListMax = 1 << 24   // any list of a snapshot: its bytes are the real limit
+	entryBytesMax   = 256 << 10 // bytes of one entry
+	recordsMax      = 256       // records in one entry
+	nameBytesMax    = 4096      // bytes of a name, a host, a run id or a reason
+	listMax         = 1024      // watchers of one primary, and items of any list in an entry
+	lineagesMax     = 16        // replication ids remembered for one primary
+	LineageBytesMax = 64        // bytes of one replication id
+	SyncedMax       = 16        // synced replicas remembered for one primary
+	BudgetMax       = 32        // automatic failovers remembered for one primary, and so the largest failover budget
+	ReasonBytesMax  = 256       // bytes of a pause's reason, and of a task's holder or outcome
+	deposedMax      = 4         // former primaries remembered as deposed, for one primary
+	primariesMax    = 16384     // primaries watched at one time
+	historyMax      = 1000      // decisions kept in one primary's history
+	historyBytesMax = 64 << 20  // bytes of all primaries' histories together
+	snapshotListMax = 1 << 24   // items of any list in a snapshot; the snapshot's size is the real limit
 
-	decisionOverhead = 48 // of a decision beside its texts
+	decisionOverhead = 48 // bytes that a decision takes in a snapshot in addition to its texts
 )

@@ -6,40 +6,44 @@ import (
 	"time"
 )
 
-// Stamp is the place and the time of an entry.
+// Stamp identifies a log entry by its index, and has the time at which it was proposed.
 type Stamp struct {
 	Index uint64
-	At    time.Time // the proposer's clock
+	// At is on the proposer's wall clock.
+	At time.Time
 }
 
-// Terms are how long a pause lasts, and why.
+// Terms say how long a pause of automatic failovers lasts, and why.
 type Terms struct {
-	For    time.Duration // from its entry on; 0: until an operator resumes
+	// For is the length of the pause, counted from its entry; 0 means until an operator resumes.
+	For    time.Duration
 	Reason string
-	// Budget is 0 for an operator's pause. Otherwise the failover budget is spent, and this is the index of the oldest
-	// promotion that counts against it. The pause ends when that one no longer does.
+	// Budget is 0 for an operator's pause. For a pause caused by a spent failover budget, it is the entry index of the
+	// oldest promotion that counts against the budget. The pause ends when that promotion leaves the budget's window.
 	Budget uint64
 }
 
-// Paused is a pause that stands. The ledger has no clock, so it stands until a Resume, even if its time is over.
+// Paused is a pause that is in force. The ledger has no clock, so it stays in force until a Resume, even if its time is
+// over.
 type Paused struct {
 	Stamp
 	Terms
 }
 
-// Pause forbids automatic failovers. One that has begun goes on. An operator's pause replaces any other.
+// Pause forbids new automatic failovers; a failover in progress continues. An operator's pause replaces any other.
 type Pause struct {
 	Ref
 	Terms
 }
 
-// Resume ends a pause. An operator's also renews the failover budget.
+// Resume ends a pause. An operator's Resume also resets the count of failovers against the budget.
 type Resume struct {
 	Ref
-	Expired uint64 // the index of the pause whose time is over; 0 for an operator's request
+	// Expired is the entry index of the pause whose time is over; 0 if an operator asks to resume.
+	Expired uint64
 }
 
-// openControl is open for the records of LevelControl.
+// openControl is like [Ledger.open], but also refuses the record while the ledger is below LevelControl.
 func (l *Ledger) openControl(e *entry, r Ref) (*Primary, error) {
 	if l.level < LevelControl {
 		return nil, refuse("not all members are known to read it")
@@ -89,7 +93,8 @@ func (r *Resume) apply(l *Ledger, e *entry) error {
 	next, detail := p.clone(), "requested by an operator"
 	next.Paused, next.Automatic = nil, nil
 	if r.Expired != 0 {
-		// A sentinel whose clock is a little behind must not find the same budget spent again.
+		// The promotion that caused the pause is forgotten. Otherwise a sentinel whose clock is a little behind would find
+		// the same budget spent again.
 		outlived := func(s Stamp) bool { return s.Index <= p.Paused.Budget }
 		next.Automatic, detail = slices.DeleteFunc(slices.Clone(p.Automatic), outlived), "the time of the pause is over"
 	}
@@ -97,7 +102,7 @@ func (r *Resume) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// count notes that an automatic failover has promoted its candidate.
+// count records the promotion in e as one by an automatic failover, for the failover budget.
 func (p *Primary) count(e *entry) {
 	p.Automatic = append(slices.Clone(p.Automatic[max(0, len(p.Automatic)+1-BudgetMax):]), Stamp{e.index, e.at})
 }
@@ -123,7 +128,7 @@ func (c *codec) stamp(s *Stamp) {
 	c.time(&s.At)
 }
 
-// control walks what LevelControl adds to a primary.
+// control encodes or decodes the fields that LevelControl adds to a primary.
 func (c *codec) control(p *Primary) {
 	optional(c, &p.Paused, func(v *Paused) {
 		c.stamp(&v.Stamp)

@@ -29,57 +29,62 @@ func (a Addr) Compare(b Addr) int {
 	return cmp.Or(strings.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port))
 }
 
-// Ref names one primary for as long as somebody watches it. A name that was closed and opened again is another primary.
+// Ref identifies a primary for as long as any sentinel watches it. A name that lost all its watchers and is watched
+// again is another primary.
 type Ref struct {
-	Name        string
-	Incarnation uint64 // the index of the entry that opened it
+	Name string
+	// Incarnation is the index of the Watch entry that opened the name.
+	Incarnation uint64
 }
 
-// Record is one thing that a sentinel proposes. The proposer is the entry's, not the record's.
+// Record is one change that a sentinel proposes. It does not name the proposer, which the enclosing log entry does.
 type Record interface {
 	kind() kind
 	code(c *codec)
 	apply(l *Ledger, e *entry) error
 }
 
-// Watch makes the proposer a watcher of a name, and opens the primary when nobody watches it yet. Where it is open,
-// its agreed address holds, unless ConfigEpoch is newer: then a failover that the group knows nothing of has moved it,
-// such as one by stock sentinels that ran in its place.
+// Watch makes the proposer a watcher of Name, and opens (creates) the primary if no sentinel watches it yet. An open
+// primary keeps its agreed address, unless ConfigEpoch is newer. Then a failover outside the group, such as one by
+// stock sentinels, has moved it, and the ledger adopts Addr.
 type Watch struct {
 	Name        string
 	Addr        Addr
 	ConfigEpoch Epoch
 }
 
-// Unwatch withdraws the proposer as a watcher. The last one closes the primary, and so does one after which only Absent
-// ones would be left: sentinels that the proposer cannot hear, which must not keep a name open for ever.
+// Unwatch removes the proposer from the watchers. It closes (drops) the primary if no watcher is left, or only watchers
+// listed in Absent: sentinels that the proposer cannot hear, which must not keep a name open for ever.
 type Unwatch struct {
 	Ref
 	Absent []string
 }
 
-// Forget withdraws another sentinel, one that left the group, from everything that it watched.
+// Forget removes Member, a sentinel that has left the group, from the watchers of every primary.
 type Forget struct{ Member string }
 
 // Report says that the proposer has found the primary at Addr down, and why.
 type Report struct {
 	Ref
-	Addr    Addr // what was found down; a report about an earlier address is refused
-	Reason  string
-	Silence time.Duration // since the last sign of life
+	// Addr is the server that was found down. The report is refused if the primary has moved since.
+	Addr   Addr
+	Reason string
+	// Silence is the time since the primary's last sign of life.
+	Silence time.Duration
 }
 
 // Withdraw takes the proposer's report back.
 type Withdraw struct{ Ref }
 
-// Down says that the reports of Counted, the proposer's among them, reach the proposer's quorum.
+// Down declares the primary objectively down (odown): the sentinels in Counted, the proposer among them, report it down
+// and reach the proposer's Quorum.
 type Down struct {
 	Ref
 	Quorum  int
 	Counted []string
 }
 
-// Up takes Down back: fewer than a quorum stand by their reports.
+// Up revokes Down, because fewer sentinels than the quorum still report the primary down.
 type Up struct{ Ref }
 
 // Kind is why a failover began.
@@ -87,27 +92,30 @@ type Kind uint8
 
 // The kinds of a failover.
 const (
-	Automatic   Kind = iota // the primary is agreed to be down
+	Automatic   Kind = iota // The primary is agreed to be down.
 	Manual                  // SENTINEL FAILOVER: a switchover if the primary can, else a promotion
-	Coordinated             // SENTINEL FAILOVER COORDINATED: a switchover or nothing
+	Coordinated             // SENTINEL FAILOVER COORDINATED: a switchover, or else an abort
 	Forced                  // SENTINEL FAILOVER FORCE: a promotion, even without proof of the data; level 2
 )
 
 // TriesSwitchover tells whether the old primary is asked to hand over to the candidate first.
 func (k Kind) TriesSwitchover() bool { return k == Manual || k == Coordinated }
 
-// HistoryLost is, in Seen, the history of a replica that has restarted without the name of its own.
+// HistoryLost is the value of [Seen.History] for a replica that has lost its replication id in a restart. It ranks
+// after every known id.
 const HistoryLost = 1 << 16
 
-// Intent begins a failover, makes the proposer its driver, and raises the epoch above EpochSeen and every epoch so far.
+// Intent begins a failover and makes the proposer its driver. The failover's epoch is above EpochSeen and above every
+// epoch agreed so far.
 type Intent struct {
 	Ref
 	Kind      Kind
 	EpochSeen Epoch
-	Target    Addr // the only candidate that an operator allows; zero for any. Level 3
+	// Target is the only candidate that the operator allows; zero allows any. A target needs level 3.
+	Target Addr
 }
 
-// Takeover makes the proposer the driver in place of the one that held Fence.
+// Takeover makes the proposer the driver of the failover, in place of the sentinel that holds Fence.
 type Takeover struct {
 	Ref
 	Fence uint64
@@ -119,21 +127,24 @@ type Way uint8
 
 // The ways of a promotion.
 const (
-	Promote    Way = iota // the candidate is told to be a primary, whatever the old one does
-	Switchover            // the old primary is asked to pause its writers, let the candidate catch up and swap roles
+	Promote    Way = iota // The candidate is told to become a primary, whatever the old primary does.
+	Switchover            // The old primary pauses its writers, lets the candidate catch up, and swaps roles.
 )
 
-// Seen is what a replica said when a candidate was chosen: the evidence of the choice.
+// Seen describes one replica at the time when a candidate was chosen, so that HISTORY can explain the choice.
 type Seen struct {
-	Addr     Addr
-	History  int // whose data it holds: 0 the primary's latest history, 1 the one before, ...
+	Addr Addr
+	// History says which of the primary's replication ids the replica has: 0 is the latest, 1 the one before, and so on.
+	// See also HistoryLost.
+	History  int
 	Priority int
 	Offset   uint64
 	RunID    string
-	Excluded string // why it could not be chosen; "" when it could
+	// Excluded is why the replica could not be chosen; "" if it could.
+	Excluded string
 }
 
-// Candidate names the replica that will be promoted, and what the choice was made from.
+// Candidate names the replica that will be promoted, and lists the replicas that were considered.
 type Candidate struct {
 	Ref
 	Fence      uint64
@@ -143,20 +154,21 @@ type Candidate struct {
 	Considered []Seen
 }
 
-// Fallback gives a switchover up: the candidate is promoted as it is.
+// Fallback gives up a switchover: the candidate is promoted without waiting for it to catch up.
 type Fallback struct {
 	Ref
 	Fence uint64
 	Why   string
 }
 
-// Promoted says that the candidate was seen to be a primary. From this entry on its address answers for the name.
+// Promoted says that the candidate was seen to be a primary. From this entry on, its address is the primary's address.
 type Promoted struct {
 	Ref
 	Fence uint64
 }
 
-// Abort ends a failover that has promoted nothing. Where nobody could be promoted, Considered says why each could not.
+// Abort ends a failover that has promoted no replica. If there was no candidate, Considered says why each replica was
+// excluded.
 type Abort struct {
 	Ref
 	Fence      uint64
@@ -164,18 +176,20 @@ type Abort struct {
 	Considered []Seen
 }
 
-// End ends a failover that has: every replica in reach follows the new primary, or the time for it is over.
+// End ends a failover after its promotion: every reachable replica follows the new primary, or the driver has stopped
+// waiting (TimedOut).
 type End struct {
 	Ref
 	Fence    uint64
 	TimedOut bool
 }
 
-// Lineage says that the primary at Addr has a history of the name ID: its replication id, which its replicas take
-// together with its data. It is kept so that also a sentinel that never heard the primary knows whose data is whose.
+// Lineage records ID as a replication id of the primary at Addr. Replicas take that id together with the data, so even
+// a sentinel that never reached the primary can tell which servers have its data.
 type Lineage struct {
 	Ref
-	Addr Addr // whose history it is; one about an earlier address is refused
+	// Addr is the server that has the id. The record is refused if the primary has moved since.
+	Addr Addr
 	ID   string
 }
 
@@ -188,28 +202,33 @@ const LevelMax = 3
 // can go back to a release that does not read it.
 const LevelStrict = 3
 
-// LevelControl is the level that pauses, budgets and targets need. A group that uses none stays below it as well.
+// LevelControl is the level that pauses, failover budgets and targets need. A group that uses none of them stays below
+// it, so that its sentinels can be downgraded.
 const LevelControl = 3
 
-// Upgrade says that every member of the group reads records of a level. Records and fields of that level are used from
-// this entry on: before, a member of an older version would pass over what the others apply.
+// Upgrade says that every member of the group reads the records of Level. Records and fields of that level are used
+// only from this entry on, since a member of an older release would skip what the others apply.
 type Upgrade struct{ Level int }
 
-// Synced says which servers copy the primary at Addr. It replaces what was said before. A replica that restarts from an
-// append-only file alone loses the name of its history; that it is one of these is the next best proof of its data. A
-// server that copies the primary is deposed no longer.
+// Synced lists the replicas that are in sync with the primary at Addr, and replaces the previous list. A replica that
+// restarts from an append-only file alone loses its replication id; being on this list is then the next best proof that
+// it has the primary's data. A listed server is removed from [Primary.Deposed].
 type Synced struct {
 	Ref
-	Addr     Addr   // the primary; one about an earlier address is refused
-	RunID    string // of the primary's process
-	Durable  bool   // the primary keeps data on its disk
-	Replicas []Copy // by address
+	// Addr is the primary's address. The record is refused if the primary has moved since.
+	Addr Addr
+	// RunID is the primary's run id.
+	RunID string
+	// Durable is set if the primary keeps its data on disk.
+	Durable bool
+	// Replicas must be sorted by address.
+	Replicas []Copy
 }
 
-// Copy is a server that copies the primary.
+// Copy identifies a server process that holds a copy of the primary's data, by its address and run id.
 type Copy struct {
 	Addr  Addr
-	RunID string // of the process that does
+	RunID string
 }
 
 // kind numbers the records on the wire. A number is never used again for something else.
@@ -265,7 +284,7 @@ func (*Pause) kind() kind     { return kindPause }
 func (*Resume) kind() kind    { return kindResume }
 func (*Task) kind() kind      { return kindTask }
 
-// blank is an empty record of a kind, nil for a kind that this version does not know.
+// blank returns an empty record of kind k to decode into, or nil if this release does not know k.
 func blank(k kind) Record {
 	switch k {
 	case kindWatch:

@@ -5,17 +5,19 @@ import (
 	"strings"
 )
 
-// A restore mark stands among a primary's Lineages, just after the history that the restore began. It is recorded as a
-// [Lineage], so earlier releases keep it as the name of a history that no server has.
+// restorePrefix begins a restore mark: a pseudo replication id which shows that an operator's restore replaced the
+// data. In Lineages the mark follows the id that the restore began. It is recorded as an ordinary [Lineage], so earlier
+// releases keep it as an id that no server has.
 const restorePrefix = "restore:"
 
-// RestoreMark is the mark of the restore that began a history.
+// RestoreMark returns the mark which shows that the replication id history began with a restore.
 func RestoreMark(history string) string {
 	mark := restorePrefix + history
 	return mark[:min(len(mark), LineageBytesMax)]
 }
 
-// Restored reports whether a restore has replaced the data of the history at an index of lineages.
+// Restored reports whether a restore has replaced the data of the replication id lineages[index]: a restore mark is
+// among the newer ids.
 func Restored(lineages []string, index int) bool {
 	return slices.ContainsFunc(lineages[:index], func(name string) bool { return strings.HasPrefix(name, restorePrefix) })
 }

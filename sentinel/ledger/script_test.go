@@ -129,7 +129,8 @@ func unhex(t *testing.T, s string) []byte {
 	return b
 }
 
-// parseRecord reads one record of a script; index is the entry's, for a record about what an earlier record opens.
+// parseRecord parses one record of a script. index is the index of its entry, which is the incarnation or fence if an
+// earlier record of the same entry creates that.
 func parseRecord(t *testing.T, l *Ledger, index uint64, text string) Record {
 	t.Helper()
 	var words []string
@@ -221,7 +222,7 @@ func numberOf(t *testing.T, opts map[string]string, name string, otherwise uint6
 	return v
 }
 
-// parseSynced reads who copies a primary: synced m 10.0.0.2:6379/run1 ...
+// parseSynced parses a script line that lists a primary's synced replicas: synced m 10.0.0.2:6379/run1 ...
 func parseSynced(words []string, opts map[string]string, ref Ref, here Addr) *Synced {
 	r := &Synced{Ref: ref, Addr: here, RunID: opts["run"], Durable: opts["durable"] != ""}
 	for _, w := range words[2:] {

@@ -9,16 +9,19 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// roundMax is above every round that a claim may have to outbid.
+// roundMax is the bound on the round that a Claim may propose or build on, so that raising a round cannot overflow.
 const roundMax = 1 << 62
 
 // Sync is what is agreed about a primary's in-sync set. It is zero for a primary that was never in strict mode.
 type Sync struct {
-	Set   syncset.Set // the last one that was issued; without members after a Release
-	Claim *Canvass    // nil unless a claim awaits its pledges
+	// Set is the last in-sync set that was issued. After a Release it has no members.
+	Set syncset.Set
+	// Claim is the claim that is waiting for its pledges, or nil.
+	Claim *Canvass
 }
 
-// Top is the highest number that the ledger has given out.
+// Top returns the number of the pending claim, or else of the last in-sync set: the highest that the ledger has
+// assigned.
 func (s Sync) Top() syncset.Number {
 	if s.Claim != nil {
 		return s.Claim.Number
@@ -26,28 +29,36 @@ func (s Sync) Top() syncset.Number {
 	return s.Set.Number
 }
 
-// InForce reports whether there is a set with members.
+// InForce reports whether an in-sync set has been issued, and strict mode has not been released since.
 func (s Sync) InForce() bool { return len(s.Set.Members) > 0 }
 
-// Canvass is a claim that awaits the pledges of servers.
+// Canvass is a claim that is waiting for pledges. By a claim, a group asks for the right to issue a fleet's in-sync
+// sets. By its pledge, a server promises to lead no set of a lower claim.
 type Canvass struct {
-	Number    syncset.Number
-	Base      syncset.Number // the newest set that any server had shown
-	Incumbent string         // the run id of that set's primary, "" if it has none
-	Asked     []Copy         // the processes that have to pledge
-	Doubt     string         // why acknowledged writes may be lost, "" if none can be
-	Forced    bool           // an operator has passed over the servers that do not answer
+	Number syncset.Number
+	// Base is the number of the newest in-sync set that any server had reported when the claim was made.
+	Base syncset.Number
+	// Incumbent is the run id of the preferred primary for the claim's first set: the primary of the set Base, or the
+	// server whose data the fleet goes back to. It is "" if there is none.
+	Incumbent string
+	// Asked are the processes that must pledge before a set is issued.
+	Asked []Copy
+	// Doubt says why acknowledged writes may be lost; "" if none can be.
+	Doubt string
+	// Forced is set if an operator's FORCE has passed over the servers that do not answer.
+	Forced bool
 }
 
-// Claim begins a Canvass in place of any other. Its Number is a proposal: the round is raised above all that the ledger
-// has given out, and to the entry's time in milliseconds.
+// Claim starts a Canvass, and replaces any that is pending. Its Number is only a proposal: the ledger raises the round
+// above every round that it has assigned, and to at least the entry's Unix time in milliseconds.
 type Claim struct {
 	Ref
-	After syncset.Number // Sync.Top, as the proposer knew it
+	// After is Sync.Top as the proposer knew it. The record is refused if that has changed.
+	After syncset.Number
 	Canvass
 }
 
-// Issue names the next set: the first under the claim that awaits its pledges, or else the one after the last.
+// Issue records the next in-sync set: the first under the pending claim, or else the successor of the last set.
 type Issue struct {
 	Ref
 	Set syncset.Set
@@ -57,10 +68,12 @@ type Issue struct {
 // Release says that the servers have left strict mode.
 type Release struct {
 	Ref
-	After syncset.Number // Sync.Top, as the proposer knew it
+	// After is Sync.Top as the proposer knew it. The record is refused if that has changed.
+	After syncset.Number
 }
 
-// openSync is open for the records of this file. after, the number that the record builds on, has to be the latest.
+// openSync is like [Ledger.open], for Claim, Issue and Release. It also refuses the record below LevelStrict, or if
+// after, the number that the record builds on, is not the latest.
 func (l *Ledger) openSync(e *entry, r Ref, after syncset.Number) (*Primary, error) {
 	p, err := l.open(e, r)
 	switch {
@@ -135,7 +148,7 @@ func (r *Release) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// Addresses are those of a set's members, the primary first.
+// Addresses returns the addresses of the members of s, the primary first.
 func Addresses(s syncset.Set) (list []string) {
 	for _, m := range s.Members {
 		list = append(list, m.Address)

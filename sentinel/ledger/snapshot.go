@@ -11,17 +11,19 @@ import (
 	"time"
 )
 
-// snapshotVersion is the newest form of a snapshot that this ledger reads. Version n has what records of level n bring,
-// and a ledger is written in the version of its level.
+// snapshotVersion is the newest snapshot format that this ledger reads. Version n has the state that the records of
+// level n add, and a ledger is written in the version of its level.
 const snapshotVersion = LevelMax
 
-// Decision is one line of a primary's history.
+// Decision is one line of a primary's history, as SENTINEL HISTORY shows it.
 type Decision struct {
-	Index  uint64
-	At     time.Time // the proposer's clock
-	By     string
-	Epoch  Epoch
-	What   string // open, watch, report, odown, failover, takeover, candidate, promoted, end, ...
+	Index uint64
+	// At is on the proposer's wall clock.
+	At    time.Time
+	By    string
+	Epoch Epoch
+	// What is the kind of decision: open, watch, report, odown, failover, takeover, candidate, promoted, end, ...
+	What   string
 	Detail string
 }
 
@@ -29,7 +31,7 @@ type Decision struct {
 // or fewer where the histories of all primaries together reach their limit.
 func (l *Ledger) History(name string) []Decision { return slices.Clone(l.history[name]) }
 
-// errSnapshot is a snapshot that cannot be read.
+// errSnapshot is returned for a snapshot that cannot be read.
 var errSnapshot = errors.New("the snapshot is damaged")
 
 // castagnoli is the table of the checksum at a snapshot's end.
@@ -66,7 +68,7 @@ func (l *Ledger) Restore(data []byte) error {
 	return nil
 }
 
-// ledger walks the whole state.
+// ledger encodes or decodes the whole state of l.
 func (c *codec) ledger(l *Ledger) {
 	c.uint(&l.index)
 	hash := string(l.hash[:])
@@ -179,7 +181,7 @@ func (c *codec) time(t *time.Time) {
 	*t, c.buf = time.Unix(0, x).UTC(), c.buf[n:]
 }
 
-// optional walks a value that may be missing.
+// optional encodes or decodes a pointer that may be nil, calling walk for the value if there is one.
 func optional[T any](c *codec, p **T, walk func(*T)) {
 	there := *p != nil
 	c.bool(&there)

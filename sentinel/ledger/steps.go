@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// epochStepMax bounds what one sentinel's memory of an epoch, which anybody who can send it a command can raise, may
-// add to the group's, so that no forged number brings the epochs near their end.
+// epochStepMax limits how far the EpochSeen of one Intent can raise the group's epoch. Any client of a sentinel can
+// raise the epoch that it has seen, and a forged number must not exhaust the epochs.
 const epochStepMax = 1 << 32
 
-// epochMax is above every epoch that a configuration may bring along.
+// epochMax is the highest config epoch that a Watch record may have.
 const epochMax = Epoch(1) << 62
 
-// open finds the primary that a record is about, for a proposer that watches it.
+// open returns the primary that r refers to. It refuses the record if there is no such primary, or the proposer does
+// not watch it.
 func (l *Ledger) open(e *entry, r Ref) (*Primary, error) {
 	p := l.primaries[r.Name]
 	switch {
@@ -27,7 +28,8 @@ func (l *Ledger) open(e *entry, r Ref) (*Primary, error) {
 	return p, nil
 }
 
-// drive finds the failover that a record moves on, for the driver that holds its fence.
+// drive is like [Ledger.open], for a record that advances a failover. It also refuses the record unless the proposer is
+// the driver, fence is current, and the failover is in one of states.
 func (l *Ledger) drive(e *entry, r Ref, fence uint64, states ...State) (*Primary, error) {
 	p, err := l.open(e, r)
 	switch {
@@ -43,12 +45,12 @@ func (l *Ledger) drive(e *entry, r Ref, fence uint64, states ...State) (*Primary
 	return p, nil
 }
 
-// note stores the next value of a primary, and the decision in its history.
+// note stores next as the state of its primary, and adds a decision with what and detail to the primary's history.
 func (l *Ledger) note(e *entry, r Record, was Addr, next *Primary, what string, detail string) {
 	before := l.primaries[next.Name]
 	l.store(e, r, was, next)
 	if len(next.Watchers) == 0 {
-		return // closed, and its history with it
+		return // The primary was closed, and its history dropped.
 	}
 	d := Decision{Index: e.index, At: e.at, By: e.by, What: what, Detail: detail[:min(len(detail), nameBytesMax)]}
 	switch {
@@ -77,7 +79,8 @@ func (r *Watch) apply(l *Ledger, e *entry) error {
 		return refuse("%q has %d watchers, which is the limit", r.Name, listMax)
 	}
 	if p == nil {
-		// The configuration of an earlier incarnation, which a sentinel that was away may still have, is not newer.
+		// A reopened name starts at the highest config epoch of any closed primary. Otherwise a sentinel that was away could
+		// return with the earlier incarnation's configuration, and have it pass for newer.
 		next := &Primary{
 			Ref: Ref{Name: r.Name, Incarnation: e.index}, Addr: r.Addr, ConfigEpoch: max(r.ConfigEpoch, l.closed),
 			Watchers: []string{e.by},
@@ -86,7 +89,7 @@ func (r *Watch) apply(l *Ledger, e *entry) error {
 		l.note(e, r, Addr{}, next, "open", r.Addr.String())
 		return nil
 	}
-	// A configuration that a failover outside the group made is newer than what the group has agreed.
+	// A higher config epoch means that a failover outside the group has moved the primary.
 	newer := r.ConfigEpoch > p.ConfigEpoch && p.Failover == nil
 	next := p.clone()
 	what := "watch"
@@ -141,7 +144,7 @@ func (r *Forget) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// withdraw takes watchers out, and their reports with them.
+// withdraw removes the sentinels in out from the watchers of p, together with their reports.
 func (l *Ledger) withdraw(e *entry, r Record, p *Primary, out []string, what string) {
 	next := p.clone()
 	for _, id := range out {
@@ -151,7 +154,8 @@ func (l *Ledger) withdraw(e *entry, r Record, p *Primary, out []string, what str
 	l.note(e, r, p.Addr, next, what, strings.Join(out, ", "))
 }
 
-// apply keeps the latest histories. It is no decision: history does not tell of it.
+// apply adds the replication id to Lineages, which keeps the latest lineagesMax. It adds no line to the decision
+// history.
 func (r *Lineage) apply(l *Ledger, e *entry) error {
 	p, err := l.open(e, r.Ref)
 	switch {
@@ -178,7 +182,7 @@ func (r *Upgrade) apply(l *Ledger, _ *entry) error {
 	return nil
 }
 
-// apply keeps the copies. It is no decision: history does not tell of it.
+// apply replaces the list of synced replicas. It adds no line to the decision history.
 func (r *Synced) apply(l *Ledger, e *entry) error {
 	p, err := l.open(e, r.Ref)
 	switch {
@@ -270,7 +274,7 @@ func (r *Down) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// account is the evidence of the reports that were counted, as history tells it.
+// account describes the reports of the sentinels in counted, for the decision history.
 func (p *Primary) account(counted []string) string {
 	var parts []string
 	for _, s := range p.evidence {
@@ -365,7 +369,7 @@ func (r *Candidate) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// listSeen is what was considered, as history tells it.
+// listSeen describes the replicas that a failover considered, for the decision history.
 func listSeen(list []Seen) string {
 	var parts []string
 	for _, s := range list {
@@ -445,7 +449,7 @@ func (r *End) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// finish closes the failover.
+// finish ends the failover of p, and records what and why in the decision history.
 func (l *Ledger) finish(e *entry, r Record, p *Primary, what, why string) {
 	next := p.clone()
 	next.Failover = nil

@@ -5,35 +5,40 @@ import (
 	"strings"
 )
 
-// TaskStep is what a Task says.
+// TaskStep is the event that a Task record reports.
 type TaskStep uint8
 
-// The steps.
+// The steps of a task.
 const (
 	TaskHolds    TaskStep = iota // The holder takes the lease, or renews it.
-	TaskEnds                     // The holder gives it up.
+	TaskEnds                     // The holder gives up the lease.
 	TaskBackedUp                 // A backup has succeeded, which needs no lease.
 )
 
-// The decisions that tasks leave in a history.
+// The values of [Decision.What] that Task records add to a primary's history.
 const (
 	WhatTask    = "task"
 	WhatTaskEnd = "task-end"
 	WhatBackup  = "backup"
 )
 
-// Task is a step of an operator's task. A primary has one lease, so that such tasks run one after the other.
+// Task records a step of an operator's task, such as a fleet upgrade. A primary has one task lease, so that tasks run
+// one after the other.
 //
-// It is the only record that needs no level: the task that upgrades a fleet must not close the way back. Older members
-// pass over it, which is safe because it changes nothing but the history, whose form they know and which no other
-// decision reads. For the same reason it stands alone in its entry, and enters the hash chain as a refused entry does.
-// A member that has its snapshot from an older one learns of a lease at the next renewal.
+// It is the only record that needs no level, because the task that upgrades a fleet must not rule out a downgrade.
+// Members of older releases skip it. That is safe because it changes only the decision history, whose format they know
+// and on which no other record depends. For the same reason it must be alone in its entry, and enters the hash chain as
+// a refused entry does. A member that got its snapshot from an older member learns of a lease at the next renewal.
 type Task struct {
 	Ref
-	Step    TaskStep
-	Holder  string // This names one run of a task.
-	Outcome string // TaskEnds and TaskBackedUp have one.
-	Lapsed  string // The proposer of TaskHolds has heard no renewal from this holder for a whole term.
+	Step TaskStep
+	// Holder identifies one run of a task.
+	Holder string
+	// Outcome describes the result, for TaskEnds and TaskBackedUp.
+	Outcome string
+	// Lapsed, for TaskHolds, names the current holder if the proposer has heard no renewal from it for a whole lease term.
+	// Holder may then take the lease over.
+	Lapsed string
 }
 
 func (r *Task) code(c *codec) {
@@ -62,7 +67,7 @@ func (r *Task) apply(l *Ledger, e *entry) error {
 		note(WhatBackup, r.Holder+": "+r.Outcome)
 	case holder == r.Holder && r.Step == TaskEnds:
 		note(WhatTaskEnd, r.Holder+": "+r.Outcome)
-	case holder == r.Holder: // A renewal leaves no line.
+	case holder == r.Holder: // A renewal adds nothing to the history.
 	case r.Step == TaskEnds, l.TaskEnded(r.Name, r.Holder), holder != "" && holder != r.Lapsed:
 		return refuse("the lease of %q is not for %q", r.Name, r.Holder)
 	default:
@@ -75,7 +80,8 @@ func (r *Task) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// forgetBackup keeps scheduled backups from crowding the failovers out of a history.
+// forgetBackup removes the previous backup from the primary's history, so that scheduled backups do not crowd out the
+// failovers.
 func (l *Ledger) forgetBackup(name string) {
 	h := l.history[name]
 	if i := slices.IndexFunc(h, func(d Decision) bool { return d.What == WhatBackup }); i >= 0 {
@@ -97,7 +103,8 @@ func (l *Ledger) TaskHolder(name string) string {
 	return ""
 }
 
-// TaskEnded reports whether a holder has had the lease. It never gets it again: another task may have run since.
+// TaskEnded reports whether holder has had the lease and lost it or given it up. It never gets the lease again, since
+// another task may have run meanwhile.
 func (l *Ledger) TaskEnded(name, holder string) bool {
 	prefix := holder + ": "
 	return slices.ContainsFunc(l.history[name], func(d Decision) bool {

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// TestTaskLease also holds what lets older members pass over the record: the level and the hash stay theirs.
+// TestTaskLease also checks that members of older releases can skip Task records: the level and the hash stay equal to
+// those of a ledger that cannot read them.
 func TestTaskLease(t *testing.T) {
 	l, older := goldenLedger(t, 2), goldenLedger(t, 2)
 	before := len(l.History("m"))
