@@ -12,7 +12,7 @@ const (
 	announce      = "behind NAT or in containers, set announce-ip and announce-port on each sentinel"
 )
 
-// The group of sentinels.
+// Warnings about the group of sentinels.
 var (
 	NoServer = declare(blocks, "no-server", "there is no group of sentinels yet: this one has reached no server that "+
 		"it watches", "check their addresses, the network and the password")
@@ -53,7 +53,7 @@ var (
 		"<list>. All of them decide about each primary", "run one group per fleet")
 )
 
-// One primary and its failover.
+// Warnings about one primary and its failover.
 var (
 	NotRegistered   = declare(blocks, "not-registered", "the group does not list this sentinel as a watcher yet", wait)
 	AddressConflict = declare(blocks, "address-conflict", "this sentinel was told that the primary is <address>, and "+
@@ -79,7 +79,7 @@ var (
 		"line", "add it: the sentinel adds none that a stock sentinel would refuse")
 )
 
-// Pauses, budgets and targets.
+// Warnings about pauses, failover budgets and failover targets.
 var (
 	Paused = declare(blocks, "paused", "automatic failover is paused until <time>: <reason>",
 		"SENTINEL RESUME <name> ends the pause, and SENTINEL FAILOVER still works")
@@ -91,7 +91,7 @@ var (
 		"support it", "upgrade or start them, or SENTINEL QUORUM REMOVE them")
 )
 
-// Strict mode.
+// Warnings about strict mode.
 var (
 	SyncWaits = declare(blocks, "sync-waits", "strict mode waits for <servers>, which may have acknowledged writes",
 		"start them or mend the network to them; SENTINEL RESET forgets a former replica; SENTINEL FAILOVER ... FORCE "+
@@ -128,7 +128,7 @@ var (
 		"check the data; with appendfsync always, restarts lose nothing")
 )
 
-// A strict cluster as a whole. Every one of its shards has these warnings.
+// Warnings about a strict cluster as a whole. They are shown for every one of its shards.
 var (
 	ShardUnserved = declare(warns, "shard-unserved", "the slots of these shards are not served: <shards>",
 		"SENTINEL CKQUORUM with such a name gives the cause")
@@ -153,7 +153,7 @@ var (
 			"every server")
 )
 
-// OfClusters lists those kinds. Each has a metric.
+// OfClusters returns the kinds of warning about a strict cluster as a whole. Each has a metric.
 func OfClusters() []*Kind {
 	return []*Kind{
 		ShardUnserved, ShardUnprotected, SlotsUnowned, SlotsContested, SlotsUnsettled, SlotsSuperseded,
@@ -161,7 +161,7 @@ func OfClusters() []*Kind {
 	}
 }
 
-// Data that would have been destroyed.
+// Warnings about data that a server has set aside on disk, or cannot set aside, before it is replaced.
 var (
 	SetAside = declare(warns, "set-aside", "data that may hold acknowledged writes was replaced, and is kept: <servers "+
 		"and items>", "valkey-cli --sentinel ... set-aside list has the details, set-aside dump makes a file for "+
@@ -171,7 +171,7 @@ var (
 		"the limit; CONFIG SET set-aside no gives its data up")
 )
 
-// What works today, and would fail with a failover.
+// Warnings about things that work while the primary lives, but would fail in a failover.
 var (
 	CertificateExpires = declare(warns, "certificate-expires", "a certificate expires soon: <processes and times>", renew)
 	CertificateExpired = declare(warns, "certificate-expired", "a certificate has expired, so only open connections "+
@@ -202,7 +202,7 @@ var (
 		"not run: <replicas and commands>", "permit +multi +slaveof +config|rewrite +client|kill +exec on all servers")
 )
 
-// Risks lists the kinds of those that are no obstacle yet. Each has a metric.
+// Risks returns the kinds of early warning: faults that do no harm until a failover is needed. Each has a metric.
 func Risks() []*Kind {
 	return []*Kind{
 		CertificateExpires, CertificateExpired, CannotLoad, OtherSettings, StaleLogin, ZoneRisk, FewReplicas,
@@ -210,7 +210,7 @@ func Risks() []*Kind {
 	}
 }
 
-// Other sentinels.
+// Warnings about other sentinels.
 var (
 	StockFirst = declare(warns, "stock-first", "the stock sentinels <list> could fail it over by themselves and come "+
 		"first", "stop either them or this group")
@@ -229,7 +229,7 @@ var (
 	HelloIgnored = declare(warns, "hello-ignored", "a hello is ignored: <cause>", "find the client that sends it")
 )
 
-// Servers.
+// Warnings about single servers.
 var (
 	OtherFleet = declare(warns, "other-fleet", "belongs to another fleet, whose primary is <address>, and is left alone",
 		"if it is meant to be a replica here, send it REPLICAOF")
@@ -252,7 +252,8 @@ var (
 		"SENTINEL RESET forgets those that are gone")
 )
 
-// Connections to servers and sentinels. The first argument says what fails, the second is the error.
+// Warnings about connections to servers and sentinels. The first argument of With says what fails, and the second is
+// the error.
 var (
 	AuthPassMissing = declare(warns, "auth-pass-missing", failure, "the server requires a password: set auth-pass")
 	AuthPassWrong   = declare(warns, "auth-pass-wrong", failure, "the password is wrong: check auth-pass and auth-user")

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	trackedMax = 256 // warnings of one Log
-	remarksMax = 32  // kept for HISTORY
+	trackedMax = 256 // distinct warnings that one Log tracks; further ones are not logged
+	remarksMax = 32  // logged warnings that one Log keeps for HISTORY
 )
 
 // Log decides when warnings are written to the operator's log, and keeps the latest for HISTORY. The zero value is
@@ -21,18 +21,19 @@ type Log struct {
 	remarks []Remark
 }
 
-// span is the life of a condition so far.
+// span records when a warning was first found, last found, and last logged (0 for never).
 type span struct{ since, seen, written time.Duration }
 
-// Remark is a warning that was written.
+// Remark is a logged warning that is kept for HISTORY. Times counts how often it was logged.
 type Remark struct {
-	At    time.Duration // the last time
+	// At is when the warning was last logged.
+	At    time.Duration
 	Text  string
 	Times int
 }
 
-// Lasts notes that a condition holds, and reports whether to write it: first when it has held for after, then every so
-// often.
+// Lasts records that the condition w holds at now, and reports whether to log it: first once it has held for the
+// duration after, and then at intervals of every.
 func (l *Log) Lasts(w Warning, now, after, every time.Duration) bool {
 	s, known := l.lasting[w]
 	if !known {
@@ -53,17 +54,17 @@ func (l *Log) Lasts(w Warning, now, after, every time.Duration) bool {
 	return due
 }
 
-// Sweep forgets the warnings that were not found at this look, unless they were written within the last minute.
+// Sweep forgets the warnings that were not passed to Lasts at now, unless they were logged within the last minute.
 func (l *Log) Sweep(now time.Duration) {
 	maps.DeleteFunc(l.lasting, func(_ Warning, s span) bool {
 		return s.seen != now && (s.written == 0 || now-s.written >= time.Minute)
 	})
 }
 
-// Throttle reports whether to write an incident: at once, and then once a minute at most.
+// Throttle reports whether to log the incident w: at its first occurrence, and then at most once a minute.
 func (l *Log) Throttle(w Warning, now time.Duration) bool { return l.Lasts(w, now, 0, time.Minute) }
 
-// Remember keeps a warning for HISTORY. One that repeats is kept once, with a count.
+// Remember keeps w for HISTORY. A repeated warning is kept once, with a count.
 func (l *Log) Remember(w Warning, now time.Duration) {
 	times := 1
 	if n := slices.IndexFunc(l.remarks, func(r Remark) bool { return r.Text == w.text }); n >= 0 {

@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// Parts are the pieces of a warning's text, for a reader that lays them out.
+// Parts is a warning's text split into code, problem and remedy, for callers that display them separately.
 type Parts struct {
-	Code    string // "" for text that is not a declared warning
+	// Code is "" for text that is not a declared warning.
+	Code    string
 	Problem string
 	Remedy  string
 }
@@ -18,7 +19,8 @@ var (
 	declared    = Kinds()
 )
 
-// Parse takes apart what String or Join has written. Text that does not end in a known code is a problem by itself.
+// Parse splits text that [Warning.String] or [Join] has written into its warnings. Trailing text without a known code
+// becomes a Parts with only Problem set.
 func Parse(text string) (all []Parts) {
 	from := 0
 	for _, at := range codePattern.FindAllStringSubmatchIndex(text, -1) {
@@ -34,10 +36,10 @@ func Parse(text string) (all []Parts) {
 	return all
 }
 
-// Parts takes apart a warning that was found.
+// Parts splits w into code, problem and remedy. w must not be the zero Warning.
 func (w Warning) Parts() Parts { return w.Kind.parse(strings.TrimSuffix(w.text, " ["+w.Kind.Code+"]")) }
 
-// WithoutForce is the warning without the advice that Parts.WithoutForce drops.
+// WithoutForce returns w without any advice to use FORCE; see [Parts.WithoutForce].
 func (w Warning) WithoutForce() Warning {
 	if w.Found() {
 		p := w.Parts().WithoutForce()
@@ -56,7 +58,8 @@ func (w Warning) ForShard() Warning {
 	return w
 }
 
-// parse finds the remedy by its first clause, which WithoutForce keeps, up to the first placeholder.
+// parse splits the text of a warning of kind k into problem and remedy. It finds the remedy by the fixed words with
+// which k.Remedy begins. Only the first clause is used, since WithoutForce may have removed later ones.
 func (k *Kind) parse(text string) Parts {
 	opening, _, _ := strings.Cut(k.Remedy, "<")
 	opening, _, _ = strings.Cut(opening, "; ")

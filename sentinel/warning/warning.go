@@ -11,15 +11,19 @@ import (
 	"strings"
 )
 
-// listedMax is how many items a message names.
+// listedMax is how many items List names before it only counts the remaining ones.
 const listedMax = 5
 
-// Kind is one declared problem.
+// Kind is one type of problem, with the templates for its message and its remedy.
 type Kind struct {
-	Code     string // released codes never change: operators search for them and alert on them
-	Obstacle bool   // while it lasts, this sentinel cannot have the primary failed over
-	Text     string // what is wrong; each <placeholder> takes one argument of With
-	Remedy   string // what an operator can do; its placeholders follow those of Text
+	// Code identifies the kind. A released code never changes, since operators search for it and alert on it.
+	Code string
+	// Obstacle is set if the problem prevents a successful failover by this sentinel for as long as it lasts.
+	Obstacle bool
+	// Text says what is wrong. Each <placeholder> takes one argument of With.
+	Text string
+	// Remedy says what an operator can do. Its placeholders take the arguments after those for Text.
+	Remedy string
 }
 
 func declare(obstacle bool, code, text, remedy string) *Kind {
@@ -32,7 +36,8 @@ type Warning struct {
 	text string
 }
 
-// With fills the placeholders in order. The arguments may come from the network: the result is one printable line.
+// With returns a warning of kind k, with its placeholders filled from args in order. The arguments may come from the
+// network, so control characters are replaced and the result is one printable line.
 func (k *Kind) With(args ...string) Warning {
 	text, rest := "", k.Text+"; "+k.Remedy
 	for _, arg := range args {
@@ -57,7 +62,7 @@ func (w Warning) About(subject string) Warning {
 	return w
 }
 
-// List words the first few items, and counts the rest.
+// List formats the first listedMax items with word, joins them with separator, and adds "and n more" for any others.
 func List[T any](items []T, separator string, word func(T) string) string {
 	var parts []string
 	for _, item := range items[:min(len(items), listedMax)] {
@@ -69,12 +74,12 @@ func List[T any](items []T, separator string, word func(T) string) string {
 	return strings.Join(parts, separator)
 }
 
-// Join lists the warnings that were found; "" if there are none.
+// Join joins the texts of the non-zero warnings in list, as List does. It returns "" if there are none.
 func Join(list ...Warning) string {
 	return List(slices.DeleteFunc(list, func(w Warning) bool { return !w.Found() }), "; ", Warning.String)
 }
 
-// printable replaces what would end a line of the protocol or of a log.
+// printable replaces control characters with '?', so that s cannot break a protocol line or a log line.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f {
