@@ -2,33 +2,35 @@ package env
 
 import "valkey/sentinel/ledger"
 
-// LinkID numbers the links to instances; a number is never used twice.
+// LinkID identifies a link: the connections to one server or sentinel. An id is never reused.
 type LinkID uint64
 
 // Conn is one of the connections of a link.
 type Conn uint8
 
-// The connections of a link. A sentinel's link has commands only.
+// The connections of a link. A link to a sentinel has only Commands.
 const (
 	Commands Conn = iota
 	PubSub
 )
 
-// Action is something that the shell is to do.
+// Action is a request from the monitor to the shell, the code that runs it and does all I/O.
 type Action interface{ action() }
 
-// Connect asks for a connection of a link. Setup are the commands that go first on it, whose replies are not read:
-// AUTH, CLIENT SETNAME and, for PubSub, SUBSCRIBE. At another sentinel the shell logs in, before that.
+// Connect asks the shell to open one connection of a link. Setup are the commands to send first, whose replies are not
+// passed on: AUTH, CLIENT SETNAME and, for PubSub, SUBSCRIBE. If Sentinel is set, the other end is a sentinel, and the
+// shell logs in before Setup.
 type Connect struct {
 	Link     LinkID
 	Conn     Conn
 	Addr     ledger.Addr
 	Setup    [][]string
 	Sentinel bool
-	Urgent   bool // every moment counts until it is there
+	// Urgent asks the shell to keep trying at short intervals, because the server may be back at any moment.
+	Urgent bool
 }
 
-// Disconnect closes a connection, or gives up making it. A LinkDown need not follow.
+// Disconnect closes a connection, or cancels its dial. A LinkDown need not follow.
 type Disconnect struct {
 	Link LinkID
 	Conn Conn
@@ -42,34 +44,38 @@ type Send struct {
 	Commands [][]string
 }
 
-// Rehearse asks for a connection that belongs to no link, and is closed after its last reply. One Rehearsed with the
-// same ID follows.
+// Rehearse asks for a throwaway connection, to test that a failover could make one (see package rehearsal). The shell
+// sends the commands, closes it after the last reply, and answers with one Rehearsed event with the same ID.
 type Rehearse struct {
 	ID      uint64
 	Addr    ledger.Addr
 	Opening [][]string
-	Queued  [][]string // These must never run, so they are sent only if the last reply to Opening is QUEUED.
+	// Queued are commands that must never execute. They are sent only if the last reply to Opening is QUEUED, which proves
+	// that a transaction is open.
+	Queued [][]string
 }
 
-// Reply is one reply on such a connection. An error has its leading '-', and Items are the elements of an array.
+// Reply is one reply on the connection of a Rehearse. An error keeps its leading '-', and Items are the elements of an
+// array.
 type Reply struct {
 	Text  string
 	Items []string
 }
 
-// Propose offers an entry to the group.
+// Propose asks the shell to propose Data as an entry of the group's log. An Outcome with the same ID follows.
 type Propose struct {
 	ID   uint64
 	Data []byte
 }
 
-// Confirm asks the group whether what is applied here is all that is agreed, before something is done in its name.
+// Confirm asks the group to confirm that this sentinel has applied everything that is agreed. The monitor does that
+// before it acts on a server in the group's name. A Confirmed with the same ID follows.
 type Confirm struct{ ID uint64 }
 
 // Hurry tells the group that a decision is urgent, so that it replaces a silent leader at once. It has no answer.
 type Hurry struct{}
 
-// Level is how loud an event is. All but Debug are published on the channel of their name.
+// Level is the log level of an event. Above Debug, an event is also published on the channel with its name.
 type Level uint8
 
 // The levels of events.
@@ -80,14 +86,14 @@ const (
 	Warning
 )
 
-// Emit is an event of Sentinel's: a line of the log and, above Debug, a message on the channel of its name.
+// Emit reports a Sentinel event such as +sdown: a line in the log and, above Debug, a message on the channel Name.
 type Emit struct {
 	Level   Level
 	Name    string
 	Payload string
 }
 
-// Note is a line for the operator's log alone.
+// Note is a line for the operator's log that is not published as an event.
 type Note struct {
 	Level Level
 	Text  string
@@ -95,34 +101,40 @@ type Note struct {
 
 // Script runs a notification or reconfiguration script.
 type Script struct {
-	Path     string
-	Args     []string
-	Reconfig bool // it tells clients of a new address: it never waits for a notification
+	Path string
+	Args []string
+	// Reconfig marks the client reconfiguration script. It has its own queue, so it never waits for notification scripts.
+	Reconfig bool
 }
 
 // Save asks for the configuration file to be written.
 type Save struct{}
 
-// Resolve asks what a host name means.
+// Resolve asks the shell to resolve a host name. A Resolved event follows.
 type Resolve struct{ Host string }
 
-// Answer answers an operator.
+// Answer is the reply to the operator's request with the number Req.
 type Answer struct {
-	Req  uint64
-	Err  error  // one of package monitor's errors, nil for OK
-	Why  string // its cause in words, "" where there is no more to say
-	Vote Vote   // for AskVote
-	N    int    // for ResetPrimaries
+	Req uint64
+	// Err is one of package monitor's errors, or nil for OK.
+	Err error
+	// Why explains Err in words; "" if there is no more to say.
+	Why string
+	// Vote is set in the reply to AskVote.
+	Vote Vote
+	// N is the number of primaries that ResetPrimaries has reset.
+	N int
 }
 
 // Vote is the answer to AskVote.
 type Vote struct {
-	Down   bool
-	Leader string // "*" for none
+	Down bool
+	// Leader is the id of the sentinel that got the vote, or "*" for none.
+	Leader string
 	Epoch  ledger.Epoch
 }
 
-// Crash ends the process with exit code 99, as SIMULATE-FAILURE wished.
+// Crash ends the process with exit code 99, for SENTINEL SIMULATE-FAILURE.
 type Crash struct{}
 
 func (Connect) action()    {}

@@ -1,5 +1,5 @@
-// Package env is what all parts of the monitor stand on: the time, timers, the actions of the current Step, this
-// sentinel's settings and its place in the group. It is pure and decides nothing.
+// Package env is the context that all parts of the monitor share: the time, timers, the actions of the current Step,
+// this sentinel's settings and its status in the group. It is pure and decides nothing.
 //
 // Start reading at Env.
 package env
@@ -14,40 +14,51 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Env is one sentinel's surroundings. Only package monitor writes its exported fields, except for Epoch.
+// Env is the context of one sentinel's monitor. Only package monitor writes its exported fields, except for Epoch.
 //
 // All times in the monitor are monotonic durations since an origin of the shell's choice, and 0 means never.
 type Env struct {
-	ID      string // myid
+	// ID is this sentinel's id (myid).
+	ID      string
 	Global  Global
 	Timings Timings
 	Now     time.Duration
-	Origin  time.Time // of all times, on the wall clock; zero if it is not known
+	// Origin is the wall-clock time at which Now was 0; zero if it is not known.
+	Origin time.Time
 
-	// Tilted is set for a while after the process has stalled. It has then missed replies that came in time, so it
-	// judges no instance and corrects no replica.
+	// Tilted is set for a while after the process has stalled (TILT). It may then have missed replies that came in time,
+	// so it neither marks instances down nor corrects replicas.
 	Tilted bool
 
-	Standing    Standing
-	Epoch       ledger.Epoch // the highest that this sentinel knows; it never falls
-	AgreedEpoch ledger.Epoch // the ledger's
-	AgreedLevel int          // of the ledger's records that all members read
+	Standing Standing
+	// Epoch is the highest epoch that this sentinel knows. It never decreases.
+	Epoch ledger.Epoch
+	// AgreedEpoch is the ledger's epoch.
+	AgreedEpoch ledger.Epoch
+	// AgreedLevel is the ledger's level: the newest record format that all members read.
+	AgreedLevel int
 
-	Hosts map[string]string      // the IP address that each host name last resolved to
-	Given map[ledger.Addr]string // the host names that an operator gave for agreed addresses
+	// Hosts maps each host name to the IP address that it last resolved to.
+	Hosts map[string]string
+	// Given maps an agreed address to the host name that an operator configured for it.
+	Given map[ledger.Addr]string
 
-	Warnings warning.Log // those that are about no single primary
+	// Warnings throttles the warnings that are not about a single primary.
+	Warnings warning.Log
 
-	caughtUp time.Duration // until then replies that came while the process was late may be unread
+	// caughtUp is the time by which this process should have read the replies that arrived while it ran late.
+	caughtUp time.Duration
 
 	timers  timerHeap
 	actions []Action
 	number  uint64
-	awaited map[uint64]func(error)           // by the ID of a Propose or Confirm
-	visits  map[uint64]func([]Reply, string) // by the ID of a Rehearse
+	// awaited has the callback of each unanswered Propose and Confirm, by ID.
+	awaited map[uint64]func(error)
+	// visits has the callback of each unanswered Rehearse, by ID.
+	visits map[uint64]func([]Reply, string)
 }
 
-// New makes an Env at a time.
+// New returns the Env of the sentinel with the given id, with its clock at now.
 func New(id string, g Global, now time.Duration) *Env {
 	return &Env{
 		ID: id, Global: g, Timings: DefaultTimings(), Now: now, AgreedLevel: 1,
@@ -57,19 +68,23 @@ func New(id string, g Global, now time.Duration) *Env {
 }
 
 const (
-	lateMin    = 50 * time.Millisecond  // of a Step, from which the process counts as starved
-	catchUpMax = 500 * time.Millisecond // for reading what has come meanwhile
+	// lateMin is how late a Step must be for the process to count as starved of CPU.
+	lateMin = 50 * time.Millisecond
+	// catchUpMax limits the extra time that a starved process gets to read the replies that have piled up.
+	catchUpMax = 500 * time.Millisecond
 )
 
-// Late notes by how much a Step has missed its deadline. Reading the backlog may take as long again.
+// Late records that the current Step has missed its deadline by the given duration. The process then gets as long
+// again, up to catchUpMax, to read its backlog of replies; see Patient.
 func (e *Env) Late(by time.Duration) {
 	if by >= lateMin {
 		e.caughtUp = max(e.caughtUp, e.Now+min(by, catchUpMax))
 	}
 }
 
-// Patient postpones the deadline for a reply while the process catches up, as the reply may be waiting in its socket.
-// There is a limit, so that a sentinel that is always late still finds instances down.
+// Patient returns the deadline for a reply, postponed while this process catches up after running late, since the reply
+// may be waiting in its socket. The delay is limited, so that a sentinel that is always late still finds instances
+// down.
 func (e *Env) Patient(deadline time.Duration) time.Duration {
 	return max(deadline, min(e.caughtUp, deadline+e.Timings.TiltTrigger+catchUpMax))
 }
@@ -77,7 +92,7 @@ func (e *Env) Patient(deadline time.Duration) time.Duration {
 // Do adds an action to the current Step.
 func (e *Env) Do(a Action) { e.actions = append(e.actions, a) }
 
-// TakeActions ends a Step.
+// TakeActions returns and clears the actions of the current Step.
 func (e *Env) TakeActions() (actions []Action) {
 	actions, e.actions = e.actions, nil
 	return actions
@@ -89,14 +104,15 @@ func (e *Env) Number() uint64 {
 	return e.number
 }
 
-// Rehearse asks for the connection of a rehearsal. then gets the replies, and the error that has cut them short.
+// Rehearse emits the action a, which opens a test connection. then is called with the replies, and with the
+// connection's error if that cut them short.
 func (e *Env) Rehearse(a Rehearse, then func(replies []Reply, failure string)) {
 	a.ID = e.Number()
 	e.visits[a.ID] = then
 	e.Do(a)
 }
 
-// Rehearsed takes in the outcome.
+// Rehearsed passes the outcome of the Rehearse with the given id to its callback.
 func (e *Env) Rehearsed(id uint64, replies []Reply, failure string) {
 	if then := e.visits[id]; then != nil {
 		delete(e.visits, id)
@@ -104,7 +120,8 @@ func (e *Env) Rehearsed(id uint64, replies []Reply, failure string) {
 	}
 }
 
-// Age is how long ago a time on another sentinel's wall clock was, as far as the two clocks agree; never negative.
+// Age returns how long ago t was, where t is from another sentinel's wall clock. It is only as exact as the two clocks
+// agree, never negative, and 0 if Origin is unknown.
 func (e *Env) Age(t time.Time) time.Duration {
 	if e.Origin.IsZero() {
 		return 0
@@ -122,7 +139,7 @@ func (e *Env) LogRarely(w warning.Warning) {
 	}
 }
 
-// Shown is an address as events, records and hellos show it: by IP address, unless host names are announced.
+// Shown returns a as events, SENTINEL replies and hellos show it: by IP address, unless host names are announced.
 func (e *Env) Shown(a ledger.Addr) ledger.Addr {
 	names := e.Global.AnnounceHostnames && e.Global.ResolveHostnames
 	if ip := e.Hosts[a.Host]; ip != "" && !names {
@@ -133,26 +150,33 @@ func (e *Env) Shown(a ledger.Addr) ledger.Addr {
 	return a
 }
 
-// Same reports whether two addresses are the same place, as far as their host names have been resolved.
+// Same reports whether a and b are the same host and port. Host names that have been resolved are compared by IP
+// address.
 func (e *Env) Same(a, b ledger.Addr) bool {
 	return a.Port == b.Port && strings.EqualFold(cmp.Or(e.Hosts[a.Host], a.Host), cmp.Or(e.Hosts[b.Host], b.Host))
 }
 
-// Accepts reports whether this sentinel's file may have a host: a name only with resolve-hostnames.
+// Accepts reports whether host is valid in this sentinel's configuration file: an IP address, or a name if
+// resolve-hostnames is on.
 func (e *Env) Accepts(host string) bool { return hosts.IsHost(host, e.Global.ResolveHostnames) }
 
-// Global are the settings of a sentinel itself.
+// Global has the settings of the sentinel itself, as opposed to those of one primary.
 type Global struct {
-	AnnounceIP          string // "": the near end of each connection
-	AnnouncePort        int    // 0: Port
-	Port                int    // where this sentinel listens for other sentinels
-	User, Pass          string // for other sentinels; the shell puts requirepass in where no sentinel-pass is set
+	// AnnounceIP is the address that hellos announce; "" means the local address of each connection.
+	AnnounceIP string
+	// AnnouncePort is the port that hellos announce; 0 means Port.
+	AnnouncePort int
+	// Port is where this sentinel listens for other sentinels.
+	Port int
+	// User and Pass are the credentials for other sentinels. If sentinel-pass is not set, the shell passes requirepass.
+	User, Pass          string
 	DenyScriptsReconfig bool
 	ResolveHostnames    bool
 	AnnounceHostnames   bool
 }
 
-// Settings are one primary as the configuration file has it: what an operator set, and what was known at the time.
+// Settings describes one primary as the configuration file stores it: what an operator has set, and the epochs,
+// replicas and sentinels that were known when it was saved.
 type Settings struct {
 	Name            string
 	Addr            ledger.Addr
@@ -160,21 +184,28 @@ type Settings struct {
 	DownAfter       time.Duration
 	FailoverTimeout time.Duration
 	ParallelSyncs   int
-	RebootDownAfter time.Duration // 0: off
-	CrashAfter      time.Duration // 0: off
-	Budget          Budget
-	MaxLagBytes     uint64 // how far a replica may be behind and still be promoted; 0: any lag
-	Notification    string // path of the notification script
-	Reconfig        string // path of the client reconfiguration script
-	User, Pass      string
-	Renamed         map[string]string // upper case to what the instances call it
-	ConfigEpoch     ledger.Epoch
-	LeaderEpoch     ledger.Epoch
-	Replicas        []ledger.Addr
-	Sentinels       []KnownSentinel
+	// RebootDownAfter is primary-reboot-down-after-period; 0 turns it off.
+	RebootDownAfter time.Duration
+	// CrashAfter is how long a server's port must refuse connections to count as crashed; 0 turns that off.
+	CrashAfter time.Duration
+	Budget     Budget
+	// MaxLagBytes is how far a replica may lag and still be promoted; 0 allows any lag.
+	MaxLagBytes uint64
+	// Notification is the path of the notification script.
+	Notification string
+	// Reconfig is the path of the client reconfiguration script.
+	Reconfig   string
+	User, Pass string
+	// Renamed maps a command's standard name, in upper case, to its name on the servers (rename-command).
+	Renamed     map[string]string
+	ConfigEpoch ledger.Epoch
+	LeaderEpoch ledger.Epoch
+	Replicas    []ledger.Addr
+	Sentinels   []KnownSentinel
 }
 
-// Budget limits the automatic failovers in any window of time. The zero value is no limit.
+// Budget allows at most Failovers automatic failovers within any period of length Window. The zero value means no
+// limit.
 type Budget struct {
 	Failovers int
 	Window    time.Duration
@@ -186,7 +217,7 @@ type KnownSentinel struct {
 	Addr ledger.Addr
 }
 
-// Timings are the periods that DEBUG shows and sets.
+// Timings are the periods that SENTINEL DEBUG shows and sets.
 type Timings struct {
 	InfoPeriod             time.Duration
 	PingPeriod             time.Duration

@@ -11,44 +11,68 @@ import (
 )
 
 const (
-	// RetryDelay is the pause after the group has not taken a request.
+	// RetryDelay is how long to wait before a failed Propose or Confirm is tried again.
 	RetryDelay    = 100 * time.Millisecond
 	retryDelayMax = 10 * time.Second
-	refusalsMax   = 5                      // in a row, after which a Proposer is stuck
-	confirmFresh  = 500 * time.Millisecond // the group's shortest election timeout
+	// refusalsMax is how many entries in a row the ledger must refuse for a Proposer to count as stuck.
+	refusalsMax = 5
+	// confirmFresh is how soon the answer to a Confirm must come to be trusted. It is the group's shortest election
+	// timeout.
+	confirmFresh = 500 * time.Millisecond
 )
 
-// Standing is this sentinel's place in the group.
+// Standing is this sentinel's status in its group, the sentinels that share one Raft log. The shell reports it.
 type Standing struct {
-	Formed    bool   // there is a group, and this sentinel knows it
-	Leader    string // the sentinel that leads, "" when none is known
-	InContact bool   // the leader was heard lately and has a majority
-	Steady    bool   // all votes are cast, and none changes hands
-	Needed    bool   // the group has no majority without this sentinel
-	Successor bool   // the group is in the place of another, and has several votes
-	Group     string // its id
-	Pledged   bool   // there may be one: this sentinel has bound itself to Group
-	Removed   bool   // an operator has removed this sentinel; it joins again when its process restarts
-	Halted    bool   // its log has what this version cannot read
-	DiskSlow  bool   // syncs of its log delay decisions
-	DiskStuck bool   // a write to its log does not end
-	Behind    bool   // its disk keeps it from applying what the group agrees
+	// Formed is set if a group exists, and this sentinel holds its state.
+	Formed bool
+	// Leader is the id of the Raft leader; "" if none is known.
+	Leader string
+	// InContact is set if a leader with a majority was heard lately, so that the group can decide.
+	InContact bool
+	// Steady is set if all voters are present and no vote is moving to another member, so that one may be replaced.
+	Steady bool
+	// Needed is set if the group has no majority without this sentinel.
+	Needed bool
+	// Successor is set if the group has replaced an earlier group, and has several voters.
+	Successor bool
+	// Group is the group's id, in hexadecimal.
+	Group string
+	// Pledged is set if this sentinel has promised to join Group, which may or may not have formed yet.
+	Pledged bool
+	// Removed is set if an operator has removed this sentinel from the group. It joins again when its process restarts.
+	Removed bool
+	// Halted is set if the Raft log has entries that this release cannot read.
+	Halted bool
+	// DiskSlow is set if fsyncs of the Raft log are slow enough to delay decisions.
+	DiskSlow bool
+	// DiskStuck is set if a write to the Raft log hangs.
+	DiskStuck bool
+	// Behind is set if this sentinel's disk keeps it from applying what the group agrees.
+	Behind bool
 
-	PeersLogIn      bool     // every link to another sentinel is authenticated, and has been since the start
-	OtherDisksStuck bool     // a majority answers, but stores no entries
-	Need            int      // how many sentinels make a group, 0 when that cannot be told yet
-	Known           int      // how many are known
-	Members         []string // voters and learners
+	// PeersLogIn is set if every link to another sentinel is authenticated, and has been since the start.
+	PeersLogIn bool
+	// OtherDisksStuck is set if a majority of the group answers, but stores no entries.
+	OtherDisksStuck bool
+	// Need is how many sentinels it takes to form a group; 0 if that is not known yet.
+	Need int
+	// Known is how many sentinels that may join are known, this one included.
+	Known int
+	// Members are the ids of the group's voters and learners.
+	Members []string
 
-	Zone         string         // this sentinel's availability-zone
-	Expiry       outlook.Expiry // This describes its certificates.
-	Certificates uint64         // This grows whenever it loads certificates.
+	// Zone is this sentinel's availability-zone.
+	Zone string
+	// Expiry says which of this sentinel's certificates expires first, if any is due for renewal.
+	Expiry outlook.Expiry
+	// Certificates counts how often this sentinel has loaded its certificates, so that a reload can be noticed.
+	Certificates uint64
 }
 
 // Has reports whether a sentinel is a member.
 func (s Standing) Has(id string) bool { return slices.Contains(s.Members, id) }
 
-// Obstacle is why the group could decide nothing for this sentinel now.
+// Obstacle returns why this sentinel could not get a decision from its group now, or the zero Warning if it could.
 func (s Standing) Obstacle() (w warning.Warning) {
 	switch {
 	case s.Removed:
@@ -85,8 +109,9 @@ func (e *Env) Propose(then func(error), records ...ledger.Record) {
 	e.Do(Propose{ID: id, Data: ledger.Encode(records...)})
 }
 
-// Confirm asks the group whether all that is agreed is applied here; then is called with the answer. An answer that
-// took so long that the group may have elected another leader and acted does not count, and the group is asked again.
+// Confirm asks the group to confirm that this sentinel has applied everything that is agreed, and calls then with the
+// outcome. A confirmation that takes confirmFresh or longer is requested again, since the group may have elected
+// another leader and acted meanwhile.
 func (e *Env) Confirm(then func(error)) {
 	id, asked := e.Number(), e.Now
 	e.awaited[id] = func(err error) {
@@ -99,7 +124,7 @@ func (e *Env) Confirm(then func(error)) {
 	e.Do(Confirm{ID: id})
 }
 
-// Answered passes on the group's answer to a Propose or a Confirm.
+// Answered passes the outcome of the Propose or Confirm with the given id to its callback.
 func (e *Env) Answered(id uint64, err error) {
 	if then := e.awaited[id]; then != nil {
 		delete(e.awaited, id)
@@ -112,13 +137,18 @@ func (e *Env) Answered(id uint64, err error) {
 // Its users do not remember what they have proposed. Whenever it is Ready they compare what is agreed with what they
 // observe, and offer the difference. So an entry that was lost, refused or overtaken needs no handling but a pause.
 type Proposer struct {
-	Env   *Env
-	Timer *Timer // is touched when an outcome is known
-	Name  string // of the primary
+	Env *Env
+	// Timer is touched when the outcome of an entry is known, so that its owner runs again.
+	Timer *Timer
+	// Name is the primary's name.
+	Name string
 
-	pending  bool
-	changes  int // counts the applied records: an outcome without one is a refusal by the ledger
-	refusals int // in a row
+	pending bool
+	// changes counts the records applied to the primary. If it has not grown when an entry's outcome arrives, the ledger
+	// refused that entry.
+	changes int
+	// refusals counts the entries in a row that the ledger has refused.
+	refusals int
 	retryAt  time.Duration
 }
 
@@ -133,10 +163,11 @@ func (p *Proposer) Pending() bool { return p.pending }
 // Stuck reports whether the ledger keeps refusing what is offered.
 func (p *Proposer) Stuck() bool { return p.refusals >= refusalsMax }
 
-// Pause holds entries back for a while; 0 ends a pause.
+// Pause makes Ready report false for the duration d; 0 ends an earlier pause.
 func (p *Proposer) Pause(d time.Duration) { p.retryAt = p.Env.Now + d }
 
-// Changed notes that what is agreed about the primary has changed: what was refused may be right by now.
+// Changed records that the ledger's state of the primary has changed. It ends the backoff after refusals, since a
+// refused record may be valid by now.
 func (p *Proposer) Changed() {
 	p.changes++
 	if p.refusals > 0 {

@@ -8,27 +8,29 @@ import (
 // Resolution is the shortest time for which a Timer sleeps.
 const Resolution = time.Millisecond
 
-// Beat is the first multiple of period after t. Periodic work is due on beats, so that an idle monitor wakes once for
-// all its instances.
+// Beat returns the first multiple of period after t. Periodic work is aligned to such beats, so that an idle monitor
+// wakes once for all its instances.
 func Beat(t, period time.Duration) time.Duration { return (t/period + 1) * period }
 
 // Timer runs a function at the earliest time that was asked for since its last run.
 //
-// The monitor's parts keep no timers for single purposes. Each run looks at everything afresh, and a part that has to
-// wait says until when, by Due or At. A run that comes early is therefore harmless.
+// The parts of the monitor have no timer for each deadline. Each run checks everything afresh, and a part that has to
+// wait asks for the next run with Due or At. A run that comes early is therefore harmless.
 type Timer struct {
-	env     *Env
-	run     func()
-	at      time.Duration
-	order   uint64 // timers of one instant run in the order of their creation
-	index   int    // in the heap, plus one; 0: not scheduled
+	env *Env
+	run func()
+	at  time.Duration
+	// order breaks ties: timers that are due at the same instant run in the order of their creation.
+	order uint64
+	// index is the timer's position in the heap plus one; 0 means that it is not scheduled.
+	index   int
 	stopped bool
 }
 
 // NewTimer makes a timer that is not scheduled.
 func (e *Env) NewTimer(run func()) *Timer { return &Timer{env: e, run: run, order: e.Number()} }
 
-// RunTimers runs what is due, and returns when the next timer is; 0 is never.
+// RunTimers runs the timers that are due, and returns when the next one is due; 0 means never.
 func (e *Env) RunTimers() time.Duration {
 	for len(e.timers) > 0 {
 		if next := e.timers[0].at; next > e.Now {
@@ -39,13 +41,13 @@ func (e *Env) RunTimers() time.Duration {
 	return 0
 }
 
-// Touch asks for a run in the current Step.
+// Touch schedules a run of the timer's function in the current Step.
 func (t *Timer) Touch() { t.schedule(t.env.Now) }
 
-// At asks for a run in a later Step, no later than when.
+// At schedules a run at the time when, or keeps an earlier one. A time that has already come is moved to a later Step.
 func (t *Timer) At(when time.Duration) { t.schedule(max(when, t.env.Now+Resolution)) }
 
-// Due reports whether a time has come. If it has not, it asks for a run then.
+// Due reports whether the time when has come. If it has not, Due schedules a run for that time.
 func (t *Timer) Due(when time.Duration) bool {
 	if when > t.env.Now {
 		t.At(when)
@@ -94,7 +96,7 @@ func (h *timerHeap) Push(t any) {
 	t.(*Timer).index = len(*h)
 }
 
-// Pop removes the last one.
+// Pop removes the last timer, for container/heap.
 func (h *timerHeap) Pop() any {
 	last := len(*h) - 1
 	t := (*h)[last]
