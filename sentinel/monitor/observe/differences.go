@@ -10,13 +10,15 @@ func (s *Server) OtherSettings() []string {
 	return s.Profile.Settings.Differences(&s.Fleet.Primary.Profile.Settings)
 }
 
-// settingsRepeated rules out a change that has reached both servers, and was seen on only one so far.
+// settingsRepeated reports whether s and the primary have both answered INFO again since either's settings last
+// changed. Until then, a difference may be a change that has reached both servers but was seen on only one.
 func (s *Server) settingsRepeated() bool {
 	p := s.Fleet.Primary
 	return min(s.InfoAsked, p.InfoAsked) > max(s.settingsSince, p.settingsSince)
 }
 
-// SettingsInDoubt reports whether the server is one side of a difference that its next INFO has to confirm.
+// SettingsInDoubt reports whether s is a replica or the primary whose settings seem to differ from the other's, so that
+// its next INFO is needed soon to confirm that.
 func (s *Server) SettingsInDoubt() bool {
 	if s.IsPrimary() {
 		return slices.ContainsFunc(s.Fleet.Replicas, (*Server).mayHaveOtherSettings)

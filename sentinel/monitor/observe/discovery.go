@@ -14,7 +14,7 @@ import (
 
 // Replicas are discovered in the primary's INFO, sentinels by their hellos.
 
-// discover adds the replicas that the primary lists. Its INFO before this one came at previous.
+// discover adds the replicas that the primary's latest INFO lists. previous is when the INFO before that one arrived.
 func (f *Fleet) discover(previous time.Duration) {
 	if fault := f.Primary.badReplica; fault != "" {
 		f.LogRarely(warning.ReplicaIgnored.With(fault))
@@ -33,7 +33,8 @@ func (f *Fleet) discover(previous time.Duration) {
 			f.LogRarely(warning.TooMany.With("replica"))
 		} else {
 			if s.Down() && (s.ListedAt == 0 || s.ListedAt < previous) {
-				f.saver.Touch() // the file may have left it out as superseded
+				// A dead replica that is listed again may be missing from the configuration file; see superseded.
+				f.saver.Touch()
 			}
 			s.ListedAt = f.Now
 			s.Reveal()
@@ -41,8 +42,8 @@ func (f *Fleet) discover(previous time.Duration) {
 	}
 }
 
-// NamedByServer finds an address among the known replicas and the servers that any of the fleet's servers replicates
-// with. It returns the address as it is spelled there.
+// NamedByServer reports whether a is a known replica, or is named as a primary or replica in the INFO of any server of
+// the fleet. It returns the address as it is spelled there.
 func (f *Fleet) NamedByServer(a ledger.Addr) (named ledger.Addr, ok bool) {
 	if s := f.Replica(a); s != nil {
 		return s.Addr, true
@@ -57,7 +58,7 @@ func (f *Fleet) NamedByServer(a ledger.Addr) (named ledger.Addr, ok bool) {
 	return named, false
 }
 
-// Listed returns the replicas that records and the file show, in the order of their names.
+// Listed returns the replicas that SENTINEL replies and the configuration file show, sorted by address.
 func (f *Fleet) Listed() []*Server {
 	list, gone := slices.Clone(f.Replicas), f.superseded()
 	if i := slices.Index(list, f.Current()); i >= 0 {
@@ -68,9 +69,10 @@ func (f *Fleet) Listed() []*Server {
 	return list
 }
 
-// superseded returns the dead replicas in whose place others have come. A replica in a container gets another address
-// at each restart, and would leave a dead one behind each time. So a dead replica that the primary does not list is
-// left out once another has come since its last answer, one for one. It is still watched, and shown when it answers.
+// superseded returns the dead replicas that newer ones seem to have replaced, which Listed leaves out. A replica in a
+// container gets another address at each restart, and would leave a dead one behind each time. So each replica that
+// appears supersedes one that had fallen silent before, and that the primary does not list. A superseded replica is
+// still watched, and is shown again when it answers.
 func (f *Fleet) superseded() (out []*Server) {
 	var dead []*Server
 	var arrivals []time.Duration
@@ -90,7 +92,7 @@ func (f *Fleet) superseded() (out []*Server) {
 	return out
 }
 
-// Heard takes in a hello about this fleet's primary, and returns its sender; nil if the hello is not used.
+// Heard records a hello about this fleet's primary, and returns the peer that sent it; nil if the hello is ignored.
 func (f *Fleet) Heard(h Hello) *Peer {
 	switch {
 	case h.ID == f.ID:
@@ -114,9 +116,10 @@ func (f *Fleet) Heard(h Hello) *Peer {
 	return p
 }
 
-// sighting is a run of hellos that show a mistake in some sentinel's settings.
+// sighting records a series of hellos that reveal a misconfigured sentinel: one with this sentinel's id or address.
 type sighting struct {
-	addr        ledger.Addr // of the first, so that the warning keeps its text
+	// addr is the address in the first hello of the series, so that the warning's text stays the same.
+	addr        ledger.Addr
 	first, last time.Duration
 }
 
@@ -127,8 +130,9 @@ func (s *sighting) note(w *World, a ledger.Addr) {
 	s.last = w.Now
 }
 
-// Clashes appends warnings about sentinels that use this one's id or address. After a change of its address this
-// sentinel's last hellos come back from every server, so those of a twin have to continue for a while.
+// Clashes appends to list the warnings about sentinels that use this one's id or address. After this sentinel changes
+// its address, its own last hellos still come back from every server. So hellos with its id must continue for a while
+// before they count as another sentinel's.
 func (f *Fleet) Clashes(list []warning.Warning) []warning.Warning {
 	leadsHere := func(p *Peer) bool { return p.MyID == f.ID && p.Announcing() }
 	if f.recent(f.echo.last) || slices.ContainsFunc(f.Peers, leadsHere) {
@@ -140,8 +144,10 @@ func (f *Fleet) Clashes(list []warning.Warning) []warning.Warning {
 	return list
 }
 
-// meet finds the sentinel of a hello, adds it, or moves it. A forged hello moves no sentinel that is in its place, and
-// replaces none that answers there. One that was moved in a moment of silence is back with its next hello.
+// meet returns the peer for a hello with the given id and address. It adds the peer if it is new, and moves it if its
+// address has changed; nil means that the hello is refused. Hellos can be forged, so one neither moves a sentinel that
+// still answers at its address, nor displaces one that answers at a. A sentinel that was wrongly moved while it was
+// silent moves back with its next hello.
 func (f *Fleet) meet(id string, a ledger.Addr) *Peer {
 	p, crowded := f.Peer(id), !f.hasRoom(len(f.Peers), peersMax)
 	if p == nil && crowded && f.neverAnswered() == nil {
@@ -171,8 +177,8 @@ func (f *Fleet) meet(id string, a ledger.Addr) *Peer {
 	return p
 }
 
-// vacate forgets, for all primaries, the sentinels that were known at a newcomer's address. It reports false if one of
-// them still answers there.
+// vacate forgets, for all primaries, the other sentinels that were known at a, which the sentinel newcomer now
+// announces. It reports false if one of them still answers there.
 func (f *Fleet) vacate(a ledger.Addr, newcomer string) bool {
 	for _, id := range slices.Sorted(maps.Keys(f.Sentinels)) {
 		s := f.Sentinels[id]
@@ -191,20 +197,21 @@ func (f *Fleet) vacate(a ledger.Addr, newcomer string) bool {
 	return true
 }
 
-// neverAnswered is the peer that gives its room to a new one: the oldest that is known from hellos alone, nil for none.
+// neverAnswered returns the peer to evict when the limit is reached: the oldest that is known from hellos alone, or
+// nil.
 func (f *Fleet) neverAnswered() *Peer {
 	return find(f.Peers, func(p *Peer) bool { return p.proven.Port == 0 && !p.Genuine() && !p.Member() })
 }
 
-// inPlace reports whether a sentinel is where its link leads: it has answered there lately, and its hellos still give
-// that address. One that was just moved gets the time to answer.
+// inPlace reports whether s is still at its link's address: it has answered there lately, and its hellos still give
+// that address. A sentinel that was just moved counts as in place until it has had time to answer.
 func (f *Fleet) inPlace(s *Sentinel) bool {
 	return !s.Replaced() && f.Now-s.link.LastGood <= contactFresh*f.Timings.PingPeriod && f.recent(s.namedAt)
 }
 
-// verify asks a sentinel whether it announces another address now, as a hello says, and moves it if so. A listener at
-// that address could give any id. Stock sentinels cannot be asked: they move when their hellos have stopped giving
-// the old address.
+// verify asks s, over its existing link, whether it now announces the address a that a hello gave, and moves it if so.
+// Asking at a would prove nothing, since a listener there could give any id. Stock sentinels cannot be asked: they are
+// moved once their hellos have stopped giving the old address.
 func (f *Fleet) verify(s *Sentinel, a ledger.Addr) {
 	if !s.Ours || !s.link.Up() || s.verifying {
 		return
@@ -218,7 +225,7 @@ func (f *Fleet) verify(s *Sentinel, a ledger.Addr) {
 	}, []string{"SENTINEL", "QUORUM", "STATUS"})
 }
 
-// move takes a sentinel to another address, for all primaries.
+// move changes the address of s to a, for all primaries, and reconnects.
 func (f *Fleet) move(s *Sentinel, a ledger.Addr) {
 	to := f.Shown(a)
 	f.Primary.Event(env.Notice, "+sentinel-address-switch", fmt.Sprintf(" ip %s port %d for %s", to.Host, to.Port, s.ID))

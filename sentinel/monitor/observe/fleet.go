@@ -1,7 +1,11 @@
-// Package observe is the first stage of the monitor. It knows the servers and sentinels of each primary, keeps links
-// to them, and records what they say. It is pure, and draws no conclusion beyond an instance's silence.
+// Package observe is the first stage of the monitor. It knows the servers and sentinels of each primary, keeps links to
+// them, and records what they say. It is pure, and draws no conclusion beyond an instance's silence.
 //
-// Start reading at Fleet, then Server and Peer; Link is below both.
+// An instance is a server or another sentinel. A hello is the message by which a sentinel announces itself. A history
+// is a replication stream, named by its replication id. An order is a command that changes a server's role or its part
+// in strict mode.
+//
+// Start reading at Fleet, then Server and Peer; both are built on Link.
 package observe
 
 import (
@@ -20,39 +24,53 @@ import (
 // Fleet is one watched primary with its replicas and the other sentinels that watch it, as this sentinel sees them.
 type Fleet struct {
 	*World
-	Name   string
-	Timer  *env.Timer   // runs all stages for this primary
-	Config env.Settings // Addr is the last address that the file could have; Replicas and Sentinels are not used
+	Name string
+	// Timer runs all stages of the monitor for this primary.
+	Timer *env.Timer
+	// Config has the primary's settings. Config.Addr is the last address that was valid for the configuration file, and
+	// Config.Replicas and Config.Sentinels are unused.
+	Config env.Settings
 
-	// Agreed is the ledger's record of the primary while this sentinel takes part in deciding about it, else nil.
-	// Package monitor keeps it. Primary is at Agreed.Addr, except while Deferred.
-	Agreed       *ledger.Primary
-	DownAgreedAt time.Duration // Agreed.Down was applied here
-	Voted        string        // the sentinel that drives, or was voted for, in Config.LeaderEpoch
+	// Agreed is the ledger's state of the primary while this sentinel is registered as its watcher, and else nil. Package
+	// monitor sets it. Primary is at Agreed.Addr, except while Deferred is set.
+	Agreed *ledger.Primary
+	// DownAgreedAt is when this sentinel applied Agreed.Down.
+	DownAgreedAt time.Duration
+	// Voted is the id of the sentinel that drives the failover of Config.LeaderEpoch, or got this one's vote in that
+	// epoch.
+	Voted string
 
-	Primary  *Server
-	Replicas []*Server // hidden ones included
+	Primary *Server
+	// Replicas includes the hidden servers.
+	Replicas []*Server
 	Peers    []*Peer
-	Previous ledger.Addr   // the primary before the last switch
-	MovedAt  time.Duration // the address last changed
+	// Previous is the primary's address before the last SwitchTo.
+	Previous ledger.Addr
+	// MovedAt is when the primary's address last changed.
+	MovedAt time.Duration
 
-	// Stock Sentinel's leader keeps the old primary in its records until the replicas follow, and publishes
-	// "+switch-master" last. A driver keeps that order if they follow at once. While Deferred, all its replies name
-	// Candidate, but Primary is the old one.
-	Candidate *Server // chosen by the failover in progress
-	Deferred  bool
+	// Candidate is the replica that the failover in progress has chosen, or nil.
+	Candidate *Server
+	// Deferred is set while the driver of a failover has promoted Candidate, but has not yet made it Primary. Replies to
+	// clients already name Candidate. This mimics stock Sentinel's leader, which keeps the old primary until the replicas
+	// follow and publishes "+switch-master" last. The driver keeps that order only if they follow at once.
+	Deferred bool
 
-	// FreshAfter asks for news: a replica that has not been sent INFO since then is asked at once, and only such replies
-	// count for a choice.
+	// FreshAfter is the time before which a replica's INFO is too old for choosing a candidate. A replica that has not
+	// been sent INFO since then is asked at once.
 	FreshAfter time.Duration
-	Answered   *Server // the server whose INFO has come in this Step
+	// Answered is the server whose INFO reply has arrived in the current Step, or nil.
+	Answered *Server
 
-	Warnings   warning.Log
-	Unresolved string   // a host name that the primary lists, while resolve-hostnames is off
-	twin, echo sighting // of other sentinels with this one's id, and with its address
+	Warnings warning.Log
+	// Unresolved is a replica's host name in the primary's INFO that is ignored because resolve-hostnames is off.
+	Unresolved string
+	// twin tracks hellos from another sentinel with this one's id, and echo those from one with this one's address.
+	twin, echo sighting
 }
 
-// Watch makes a fleet from its settings; run is what its timer runs, once the caller has touched it.
+// Watch creates the fleet for the settings s. run is the callback of the fleet's Timer, which the caller must touch to
+// start it.
 func (w *World) Watch(s env.Settings, run func()) *Fleet {
 	f := &Fleet{World: w, Name: s.Name, Timer: w.NewTimer(run), Config: s}
 	c := &f.Config
@@ -77,7 +95,7 @@ func (w *World) Watch(s env.Settings, run func()) *Fleet {
 	return f
 }
 
-// Failover is the one that is agreed to be in progress, nil for none.
+// Failover returns the failover that the ledger has in progress, or nil.
 func (f *Fleet) Failover() *ledger.Failover {
 	if f.Agreed == nil {
 		return nil
@@ -88,7 +106,7 @@ func (f *Fleet) Failover() *ledger.Failover {
 // AgreedDown reports whether the primary is agreed to be down (odown).
 func (f *Fleet) AgreedDown() bool { return f.Agreed != nil && f.Agreed.Down != nil }
 
-// HasDeposed reports whether the group has replaced a server as the primary, and has not seen it follow since.
+// HasDeposed reports whether s is a former primary that the group has replaced, and has not seen follow the new one.
 func (f *Fleet) HasDeposed(s *Server) bool {
 	return f.Agreed != nil && (s.deposed || f.Agreed.HasDeposed(s.Addr))
 }
@@ -98,7 +116,7 @@ func (f *Fleet) PrimaryRestarted() bool {
 	return f.Agreed != nil && f.Agreed.RunID != "" && f.Primary.InfoAt != 0 && f.Primary.RunID != f.Agreed.RunID
 }
 
-// Address is what this sentinel answers for the name.
+// Address returns the primary's address that this sentinel gives to clients.
 func (f *Fleet) Address() ledger.Addr {
 	if f.Agreed != nil {
 		return f.Agreed.Addr
@@ -106,7 +124,7 @@ func (f *Fleet) Address() ledger.Addr {
 	return f.Primary.Addr
 }
 
-// Current is the server at that address.
+// Current returns the server at [Fleet.Address]. That is Primary, except while Deferred is set.
 func (f *Fleet) Current() *Server {
 	if f.Deferred && f.Candidate != nil {
 		return f.Candidate
@@ -135,7 +153,8 @@ func (f *Fleet) Includes(a ledger.Addr) bool {
 // Peer finds another sentinel by its id, nil for none.
 func (f *Fleet) Peer(id string) *Peer { return find(f.Peers, func(p *Peer) bool { return p.ID == id }) }
 
-// InContact counts the sentinels among ids that were heard so lately that their reports count; this one always is.
+// InContact counts the sentinels among ids that were heard recently enough for their down reports to count. This
+// sentinel always counts.
 func (f *Fleet) InContact(ids ...string) (n int) {
 	for _, id := range ids {
 		if p := f.Peer(id); id == f.ID || p != nil && (p.Current(p.LastPong) || p.Current(p.ReportedAt)) {
@@ -145,7 +164,8 @@ func (f *Fleet) InContact(ids ...string) (n int) {
 	return n
 }
 
-// NewServer makes a server with its link, and leaves it to the caller to keep it. role is what it is expected to be.
+// NewServer creates a server and its link, without adding it to the fleet's lists. role is assumed until its first
+// INFO.
 func (f *Fleet) NewServer(a ledger.Addr, role Role) *Server {
 	s := &Server{
 		Instance: Instance{Fleet: f}, Info: Info{Role: role, Priority: 100, Announced: true},
@@ -172,7 +192,7 @@ func (f *Fleet) EnsureReplica(a ledger.Addr) *Server {
 	return s
 }
 
-// Inspect returns the replica at an address. If there is none it adds a hidden one, or returns nil for lack of room.
+// Inspect returns the replica at a. If there is none it adds one as hidden, or returns nil if the limit is reached.
 func (f *Fleet) Inspect(a ledger.Addr) *Server {
 	s := f.Replica(a)
 	if s == nil && f.hasRoom(len(f.Replicas), replicasMax) {
@@ -228,8 +248,8 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 			s.Event(env.Notice, "+slave", "")
 		}
 	}
-	// Other sentinels have just seen the new primary alive. If its silence counted from before, one that has not reached
-	// it since its restart would fail it over again.
+	// The new primary's silence restarts now, since other sentinels have just seen it alive. Otherwise a sentinel that has
+	// not reached it since restarting would fail it over again at once.
 	next.LastGood = f.Now
 	if next.PingSince != 0 {
 		next.PingSince = f.Now
@@ -243,8 +263,8 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	f.Do(env.Save{})
 }
 
-// Adopt takes a server for the primary that a failover outside the group has promoted. This sentinel is then ahead of
-// the ledger, until its Watch record brings the address there.
+// Adopt makes s the primary, because a failover outside the group has promoted it in epoch e. This sentinel is then
+// ahead of the ledger, until its Watch record moves the agreed address too.
 func (f *Fleet) Adopt(s *Server, e ledger.Epoch) {
 	f.Config.ConfigEpoch, f.Agreed = e, nil
 	f.RaiseEpoch(e, f)
@@ -252,14 +272,15 @@ func (f *Fleet) Adopt(s *Server, e ledger.Epoch) {
 	f.Reconfigure("observer", f.Previous, s.Addr)
 }
 
-// Vote remembers who acts in an epoch, as stock Sentinel remembers its vote.
+// Vote records that the sentinel with the given id acts in epoch e, and emits and saves that as stock Sentinel does its
+// vote.
 func (f *Fleet) Vote(id string, e ledger.Epoch) {
 	f.Voted, f.Config.LeaderEpoch = id, e
 	f.Emit(env.Warning, "+vote-for-leader", fmt.Sprintf("%s %d", id, e))
 	f.Do(env.Save{})
 }
 
-// PublishNow makes all hellos due.
+// PublishNow makes this sentinel's hello due at once on every server and peer of the fleet.
 func (f *Fleet) PublishNow() {
 	for s := range f.Servers {
 		s.publishAt = f.Now
@@ -270,7 +291,7 @@ func (f *Fleet) PublishNow() {
 	f.Timer.Touch()
 }
 
-// Reconfigure runs the script that reconfigures clients.
+// Reconfigure runs the client-reconfig-script, if there is one. role is "leader" or "observer".
 func (f *Fleet) Reconfigure(role string, from, to ledger.Addr) {
 	from, to = f.Shown(from), f.Shown(to)
 	if f.Config.Reconfig != "" {
@@ -301,7 +322,8 @@ func (f *Fleet) WarnAbout(s *Server, w warning.Warning) {
 	}
 }
 
-// RaiseEpoch raises the epoch that this sentinel shows. about, if not nil, is the fleet whose script is notified.
+// RaiseEpoch raises this sentinel's current epoch to e, if that is higher. about, if not nil, is the fleet whose
+// notification script gets the event.
 func (w *World) RaiseEpoch(e ledger.Epoch, about *Fleet) {
 	if e <= w.Epoch {
 		return
@@ -314,10 +336,12 @@ func (w *World) RaiseEpoch(e ledger.Epoch, about *Fleet) {
 	w.Do(env.Save{})
 }
 
-// lineBytes is what the file may need for an instance: a byte of the name takes four at most.
+// lineBytes returns the most bytes that one instance's line can take in the configuration file. When escaped, each byte
+// of the primary's name takes up to four.
 func (f *Fleet) lineBytes() int { return fileLineBytes + 4*len(f.Name) }
 
-// hasRoom reports whether a list of n instances, and the file, can take another.
+// hasRoom reports whether another instance may be added: n, the current number, is below limit, and its line fits in
+// the configuration file.
 func (f *Fleet) hasRoom(n, limit int) bool {
 	return n < limit && f.fileBytes+f.lineBytes() <= fileBytesMax
 }

@@ -20,23 +20,31 @@ const (
 	RoleReplica
 )
 
-// String is the role's word in INFO, events and records.
+// String returns the role as INFO, events and SENTINEL replies spell it.
 func (r Role) String() string { return [...]string{"master", "slave"}[r] }
 
-// Info is what a server's INFO says. The first two groups of fields keep their value when a reply lacks the line, as
-// in stock Sentinel; those of Status do not.
+// Info is a server's parsed INFO reply. Its direct fields keep their value when a reply lacks their line, as in stock
+// Sentinel; the fields of Status are reset with each reply.
 type Info struct {
-	RunID       string // of the process
-	Role        Role
-	ReplID      string // the history that it writes or copies
-	ReplID2     string // the history before that
-	ReplOffset  uint64 // its end of ReplID
-	NoReplicas  bool   // "connected_slaves:0"
-	HasFailover bool   // it knows the FAILOVER command
-	InFailover  bool   // and is executing one
+	// RunID identifies the server's process.
+	RunID string
+	Role  Role
+	// ReplID is the server's current replication id.
+	ReplID string
+	// ReplID2 is its previous replication id.
+	ReplID2 string
+	// ReplOffset is the server's offset in the stream ReplID ("master_repl_offset").
+	ReplOffset uint64
+	// NoReplicas is set if INFO shows "connected_slaves:0".
+	NoReplicas bool
+	// HasFailover is set if the server supports the FAILOVER command.
+	HasFailover bool
+	// InFailover is set while the server executes a FAILOVER command.
+	InFailover bool
 
-	// These are from the last time that it was a replica.
-	Upstream  ledger.Addr // the primary that it names
+	// Upstream, LinkUp, Offset, Priority and Announced are from the last INFO in which the server was a replica. Upstream
+	// is the address of the primary that it follows.
+	Upstream  ledger.Addr
 	LinkUp    bool
 	Offset    uint64
 	Priority  int
@@ -47,30 +55,48 @@ type Info struct {
 
 // Status is the part of Info that only the latest reply determines.
 type Status struct {
-	LinkDown    time.Duration // for how long a replica's link has been down; 0 if it is up
-	NeverLinked bool          // it has not been linked to a primary since it started
-	KeepsData   bool          // it refuses a primary that came back without data
-	ForkOffset  int64         // where ReplID leaves ReplID2, plus one; 0 or less if there is no ReplID2
-	Loading     bool
-	Keys        uint64 // in all databases
-	AOF         bool
-	BegunEmpty  bool          // it loaded no key from a dump when it started
-	Durable     bool          // it keeps data on its disk
-	KnowsEpochs bool          // it refuses orders of an epoch below RoleEpoch
-	RoleEpoch   ledger.Epoch  // of the last order that it obeyed
-	MinSync     int           // min-sync-replicas; above 0 in strict mode
-	UsersDigest string        // acl_digest: the name of a key, a dash, and the digest
-	Downstream  []ledger.Addr // the replicas that it lists
-	Unsynced    []ledger.Addr // Those of them are in a full sync.
-	Syncing     bool          // It is a replica in a full sync.
-	Stopping    bool          // It asks for a hand-over before it shuts down.
-	badReplica  string        // what is wrong with a line about one that is left out
+	// LinkDown is how long a replica's link to its primary has been down; 0 if it is up.
+	LinkDown time.Duration
+	// NeverLinked is set for a replica that has not been linked to a primary since it started.
+	NeverLinked bool
+	// KeepsData is set for a replica that refuses to sync from a primary that came back without its data.
+	KeepsData bool
+	// ForkOffset is second_repl_offset: the offset at which ReplID took over from ReplID2, plus one. It is 0 or less if
+	// there is no ReplID2.
+	ForkOffset int64
+	Loading    bool
+	// Keys is the number of keys in all databases.
+	Keys uint64
+	AOF  bool
+	// BegunEmpty is set if the server loaded no key from an RDB file when it started.
+	BegunEmpty bool
+	// Durable is set if the server keeps data on disk: it has an AOF, or has saved or loaded an RDB file.
+	Durable bool
+	// KnowsEpochs is set if the server accepts an epoch with a role change, and refuses one below RoleEpoch.
+	KnowsEpochs bool
+	// RoleEpoch is the epoch of the last role change that the server has obeyed.
+	RoleEpoch ledger.Epoch
+	// MinSync is min-sync-replicas, which is above 0 in strict mode.
+	MinSync int
+	// UsersDigest is acl_digest, a keyed hash of the ACL users: the name of the hash key, a dash, and the digest.
+	UsersDigest string
+	// Downstream are the replicas that the server lists.
+	Downstream []ledger.Addr
+	// Unsynced are the replicas in Downstream that are in a full sync.
+	Unsynced []ledger.Addr
+	// Syncing is set for a replica that is in a full sync.
+	Syncing bool
+	// Stopping is set for a primary that asks for a hand-over before it shuts down.
+	Stopping bool
+	// badReplica says what is wrong with a replica's line that was ignored; "" if none was.
+	badReplica string
 
 	Profile Profile
 }
 
-// HistoryIn returns which of the histories the server has a beginning of, -1 for none. A server takes a replication id
-// only together with the data. One that was promoted, or has loaded a dump, names that id as its ReplID2.
+// HistoryIn returns the index of the server's replication id in histories, or -1. A server takes a replication id only
+// together with the data, so a match shows that it has a prefix of that stream. A server that was promoted, or has
+// loaded an RDB file, is matched by its ReplID2.
 func (i *Info) HistoryIn(histories []string) int {
 	n := slices.Index(histories, i.ReplID)
 	if n < 0 && i.ForkOffset > 0 {
@@ -79,7 +105,7 @@ func (i *Info) HistoryIn(histories []string) int {
 	return n
 }
 
-// End is how far the server has got in its history.
+// End returns the server's replication offset, from the INFO field that fits its role.
 func (i *Info) End() uint64 {
 	if i.Role == RolePrimary {
 		return i.ReplOffset
@@ -87,7 +113,7 @@ func (i *Info) End() uint64 {
 	return i.Offset
 }
 
-// read takes in a reply.
+// read parses the text of an INFO reply into i.
 func (i *Info) read(text string) {
 	i.Status = Status{}
 	for line := range strings.SplitSeq(text, "\r\n") {
@@ -135,7 +161,7 @@ func (i *Info) readLine(key, value string) {
 		i.ForkOffset, _ = strconv.ParseInt(value, 10, 64)
 	case "master_repl_offset":
 		i.ReplOffset = unsigned(value)
-	case "fencing_epoch", "role_epoch": // servers up to 0.3.0 have only the second
+	case "fencing_epoch", "role_epoch": // Servers up to 0.3.0 send only role_epoch.
 		i.KnowsEpochs, i.RoleEpoch = true, ledger.Epoch(unsigned(value))
 	case "acl_digest":
 		i.UsersDigest = value
@@ -189,13 +215,13 @@ func (i *Info) readReplica(value string) {
 	}
 }
 
-// numbered reports whether a key is a prefix and a number, as db0 is.
+// numbered reports whether key is prefix followed by a number, as in db0.
 func numbered(key, prefix string) bool {
 	rest, ok := strings.CutPrefix(key, prefix)
 	return ok && rest != "" && rest[0] >= '0' && rest[0] <= '9'
 }
 
-// attribute finds a value in a list such as keys=3,expires=0.
+// attribute returns the value after prefix in a list such as keys=3,expires=0, or "".
 func attribute(list, prefix string) string {
 	for item := range strings.SplitSeq(list, ",") {
 		if value, ok := strings.CutPrefix(item, prefix); ok {
@@ -205,7 +231,7 @@ func attribute(list, prefix string) string {
 	return ""
 }
 
-// unsigned reads a number; garbage is 0.
+// unsigned parses a decimal number, and returns 0 if s is malformed.
 func unsigned(s string) uint64 {
 	n, _ := strconv.ParseUint(s, 10, 64)
 	return n

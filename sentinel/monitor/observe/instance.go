@@ -11,16 +11,20 @@ import (
 // Instance is what servers and other sentinels have in common: a link, the sdown flag, and hellos to send.
 type Instance struct {
 	*Link
-	Fleet     *Fleet
-	DownSince time.Duration // this sentinel has found it down (sdown) since then; 0 if it is up
-	LastDown  time.Duration // when it last went down
-	publishAt time.Duration // the next hello
+	Fleet *Fleet
+	// DownSince is when this sentinel marked the instance down (sdown); 0 while it is up.
+	DownSince time.Duration
+	// LastDown is when the instance was last marked down. It is kept after the instance recovers.
+	LastDown time.Duration
+	// publishAt is when the next hello is due.
+	publishAt time.Duration
 }
 
 // Down reports whether this sentinel finds the instance down.
 func (i *Instance) Down() bool { return i.DownSince != 0 }
 
-// Silent reports whether the instance has owed an answer for down-after. If it is about to, the fleet is woken then.
+// Silent reports whether the instance has owed a reply to PING for down-after. If it has owed one for less, the fleet's
+// timer is set for the moment when down-after is reached.
 func (i *Instance) Silent() bool {
 	f, silence := i.Fleet, i.Silence()
 	due := f.Now - silence + f.Config.DownAfter
@@ -33,7 +37,8 @@ func (i *Instance) Silent() bool {
 // OwnHost is the host under which this sentinel announces itself to the instance.
 func (i *Instance) OwnHost() string { return cmp.Or(i.Fleet.Global.AnnounceIP, i.localIP) }
 
-// Publish sends this sentinel's hello when it is due. hold postpones it for a moment.
+// Publish sends this sentinel's hello to the instance if it is due. If hold is set, the hello is postponed by
+// publishRetry.
 func (i *Instance) Publish(hold bool) {
 	f := i.Fleet
 	if !i.Ready() || !f.Timer.Due(i.publishAt) {
@@ -58,7 +63,7 @@ func (i *Instance) published(r Reply) {
 	}
 }
 
-// request sends commands, and has the fleet looked at after the reply.
+// request sends commands, calls then with the reply, and makes the fleet's stages run afterwards.
 func (i *Instance) request(then func(Reply), commands ...[]string) {
 	i.send(func(r Reply) {
 		then(r)
@@ -66,7 +71,7 @@ func (i *Instance) request(then func(Reply), commands ...[]string) {
 	}, commands...)
 }
 
-// mark sets the sdown flag, and reports whether that changed it.
+// mark sets or clears the sdown flag. If that is a change, it emits +sdown or -sdown through event and reports true.
 func (i *Instance) mark(down bool, event func(env.Level, string, string)) bool {
 	changed := down != i.Down()
 	if changed && down {
@@ -86,7 +91,7 @@ func (i *Instance) label(kind, name string) string {
 	return fmt.Sprintf("%s %s %s %d @ %s %s %d", kind, name, a.Host, a.Port, f.Name, p.Host, p.Port)
 }
 
-// setName is the command by which a connection shows whose it is.
+// setName returns the CLIENT SETNAME command that labels the connection c with this sentinel's id.
 func setName(id string, c env.Conn) []string {
 	return []string{"CLIENT", "SETNAME", "sentinel-" + id[:min(8, len(id))] + "-" + [...]string{"cmd", "pubsub"}[c]}
 }

@@ -2,40 +2,53 @@ package observe
 
 import "time"
 
-// What input from the network may make grow.
+// Limits on what input from the network can make the monitor store, and the periods and timeouts of this package.
 const (
-	pendingMax       = 100     // commands without a reply on a link, for each primary that shares it
-	replicasMax      = 1000    // of a primary
-	peersMax         = 1000    // of a primary
-	fileBytesMax     = 8 << 20 // of the configuration file, for discovered instances: half of what is read of one
-	fileLineBytes    = 400     // of a known-replica or known-sentinel line, beside the primary's name
-	infoBytesMax     = 1 << 20 // of an INFO that is kept
-	replicaLineMax   = 1 << 10 // bytes of a line of INFO about a replica
-	helloBytesMax    = 2 << 10 // two hosts, a primary's name and some numbers
-	secondsMax       = 1 << 32 // that INFO may report
-	excerptBytesMax  = 100     // kept of a malformed message or an unknown sentinel's reply
-	troubleBytesMax  = 300     // of an error's text that is shown
-	modulesMax       = 64      // This many modules of a server are compared.
-	runIDBytes       = 40
-	contactFresh     = 2                      // PING periods since the last answer of an instance that is in contact
-	helloFresh       = 5                      // publish periods for which a hello counts
-	reportFresh      = 5                      // ask periods for which another sentinel's opinion counts
-	savePeriod       = time.Second            // between saves of what hellos have shown
-	publishRetry     = 100 * time.Millisecond // after a hello could not be published
-	redialUrgent     = 100 * time.Millisecond // between tries to reach a server that may be back any moment
-	restMax          = 100 * time.Millisecond // between SENTINEL RESET and the next dial: a period of stock's timer
-	deposedUrgentFor = 10 * time.Minute       // after which a deposed server is dialled as rarely as others
-	scriptEnd        = 3 * time.Second / 2    // for a script to end after SCRIPT KILL
-	refusedFor       = time.Minute            // after which a server that refused an order is tried like others
+	pendingMax      = 100     // unanswered commands on a link, for each primary that shares it
+	replicasMax     = 1000    // replicas of one primary
+	peersMax        = 1000    // other sentinels of one primary
+	fileBytesMax    = 8 << 20 // config file bytes for discovered instances: half the largest readable file
+	fileLineBytes   = 400     // bytes of a known-replica or known-sentinel line, without the primary's name
+	infoBytesMax    = 1 << 20 // bytes that are kept of an INFO reply
+	replicaLineMax  = 1 << 10 // bytes of one replica's line in INFO
+	helloBytesMax   = 2 << 10 // bytes of a hello: two hosts, a primary's name and some numbers
+	secondsMax      = 1 << 32 // cap on the seconds for which INFO says that a replica's link is down
+	excerptBytesMax = 100     // bytes that are kept of a malformed message or an unknown sentinel's reply
+	troubleBytesMax = 300     // bytes of an error text that a warning shows
+	modulesMax      = 64      // modules of one server that are compared with the primary's
+	runIDBytes      = 40
+	// contactFresh is how many PING periods an instance counts as in contact after its last valid reply.
+	contactFresh = 2
+	// helloFresh is how many publish periods a hello stays valid.
+	helloFresh = 5
+	// reportFresh is how many ask periods another sentinel's opinion of the primary stays valid.
+	reportFresh = 5
+	// savePeriod is the least time between two saves of the configuration file for what discovery has found.
+	savePeriod = time.Second
+	// publishRetry is the delay before a hello that could not be published is tried again.
+	publishRetry = 100 * time.Millisecond
+	// redialUrgent is the time between dials to a server that may be back at any moment.
+	redialUrgent = 100 * time.Millisecond
+	// restMax is the longest delay between SENTINEL RESET and the next dial: one period of stock Sentinel's timer.
+	restMax = 100 * time.Millisecond
+	// deposedUrgentFor is how long after a failover the old primary is dialled every redialUrgent.
+	deposedUrgentFor = 10 * time.Minute
+	// scriptEnd is how long a script gets to end after SCRIPT KILL before its server is reported down.
+	scriptEnd = 3 * time.Second / 2
+	// refusedFor is how long a server that has refused an order ranks last as a candidate.
+	refusedFor = time.Minute
 )
 
-// Limits on epochs, which any client can send.
+// Limits on epochs from outside the group, which any client can forge.
 const (
-	EpochMax     = 1 << 62 // above every epoch that is taken from outside
-	EpochStepMax = 1 << 32 // by which another configuration may be ahead and still be followed
+	// EpochMax is the exclusive upper bound on an epoch that is accepted from outside.
+	EpochMax = 1 << 62
+	// EpochStepMax is how far an epoch from outside may be ahead of this sentinel's and still be followed.
+	EpochStepMax = 1 << 32
 )
 
-// A strict primary gets strictPings PINGs within down-after, but at most one in strictPingMin.
+// With a lowered down-after, a primary in strict mode gets strictPings PINGs per down-after, at least strictPingMin
+// apart.
 const (
 	strictPings   = 100
 	strictPingMin = 20 * time.Millisecond

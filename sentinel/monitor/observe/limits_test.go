@@ -20,7 +20,7 @@ func watch(w *World, name string) *Fleet {
 	return w.Watch(env.Settings{Name: name, Addr: ledger.Addr{Host: "10.0.0.1", Port: 6379}, Quorum: 1}, func() {})
 }
 
-// list has the primary answer INFO with replicas at these hosts.
+// list makes the primary of f answer INFO with replicas at hosts.
 func list(f *Fleet, hosts ...string) {
 	var b strings.Builder
 	for n, host := range hosts {
@@ -148,7 +148,8 @@ func TestRefusedLoginNamesAuthPass(t *testing.T) {
 	}
 }
 
-// FuzzInfo holds that no reply panics, and that listed replicas have addresses which the file can take.
+// FuzzInfo checks that no INFO reply causes a panic, and that the listed replicas have addresses which are valid in the
+// configuration file.
 func FuzzInfo(f *testing.F) {
 	f.Add("role:master\r\nslave0:ip=10.0.0.2,port=6379,state=online\r\nslave1:10.0.0.3,6379,online\r\ndb0:keys=3")
 	f.Add("role:slave\r\nmaster_host:a b\r\nmaster_link_down_since_seconds:-1\r\nslave2:ip=,port=70000")

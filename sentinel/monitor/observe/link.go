@@ -15,17 +15,18 @@ import (
 type endpoint interface {
 	// setup returns the first commands on a new connection.
 	setup(env.Conn) [][]string
-	// Renamed puts in the name by which the other end knows a command.
+	// Renamed returns command with its name replaced as rename-command says for the other end.
 	Renamed(command []string) []string
-	// authProblem is what is wrong if the other end refuses the login.
+	// authProblem returns the kind of warning to raise if the other end refuses the login.
 	authProblem() *warning.Kind
-	// pace says how the link is to be kept up at the moment.
+	// pace returns how often the link should currently dial and PING.
 	pace() pace
 	// connected is called when a command connection has come up.
 	connected()
-	// ponged is called with each answer to PING; gap is how long no valid one had come, 0 if this is not valid.
+	// ponged is called with each reply to PING. For a valid reply, gap is the time since the previous valid one; for any
+	// other it is 0.
 	ponged(text string, gap time.Duration)
-	// touch has the primaries that use the link looked at.
+	// touch schedules a run of the stages for each primary that uses the link.
 	touch()
 	// Users counts the primaries that use the link.
 	Users() int
@@ -33,13 +34,19 @@ type endpoint interface {
 	Event(level env.Level, name, detail string)
 }
 
-// pace is what an endpoint asks of its link.
+// pace is the timing that an endpoint currently wants for its link's dials and PINGs.
 type pace struct {
-	downAfter time.Duration // the shortest of the primaries that use it
-	pingEvery time.Duration // a shorter period for PINGs while all are answered; 0: none
-	urgent    bool          // redial at once and often
-	crashDue  time.Duration // a dial is due then, whatever the period; 0: none
-	deposedAt time.Duration // a silent connection from before then is given up however young it is
+	// downAfter is the shortest down-after among the primaries that use the link.
+	downAfter time.Duration
+	// pingEvery is a shorter PING period, used while no PING is unanswered; 0 means none.
+	pingEvery time.Duration
+	// urgent makes the link redial at once and then every redialUrgent.
+	urgent bool
+	// crashDue is the time of an extra dial that tests whether the server has crashed; 0 means none.
+	crashDue time.Duration
+	// deposedAt is when the server was replaced as the primary, or 0. A silent connection from before then is closed even
+	// if it is younger than MinLinkReconnectPeriod.
+	deposedAt time.Duration
 }
 
 // Link keeps the connections to one instance up, PINGs it, and measures its silence. A server has two connections, one
@@ -51,37 +58,54 @@ type Link struct {
 	Addr     ledger.Addr
 	Troubles Troubles
 
-	PingSince time.Duration // the instance has owed a valid answer since then; 0 if it owes none
-	LastPong  time.Duration // any answer to PING
-	LastGood  time.Duration // a valid one
-	LostAt    time.Duration // the command connection broke; 0 while it is up
+	// PingSince is when the instance began to owe a valid reply to PING; 0 if it owes none.
+	PingSince time.Duration
+	// LastPong is when the last reply to PING arrived, valid or not.
+	LastPong time.Duration
+	// LastGood is when the last valid reply to PING arrived: PONG, LOADING or "MASTERDOWN".
+	LastGood time.Duration
+	// LostAt is when the command connection broke; 0 while it is up.
+	LostAt time.Duration
 
-	// Every dial since RefusedSince was refused, and the last of them began at RefusedAt; both are 0 otherwise. If the
-	// first dial after a break is refused, the port counts as closed from the break on.
+	// RefusedSince is when the port began to refuse every dial, and RefusedAt is when the last refused dial began. Both
+	// are 0 unless the last dial was refused. If the first dial after a break is refused, RefusedSince is the time of the
+	// break.
 	RefusedSince, RefusedAt time.Duration
 
-	env       *env.Env
-	id        env.LinkID
-	to        endpoint
-	timer     *env.Timer
-	conns     [2]connection // by env.Conn
-	localIP   string        // the near end of the command connection
-	pending   map[uint64]func(Reply)
-	onPong    func(Reply) // pong, bound once
-	lastPing  time.Duration
-	lastHello time.Duration // any message on the hello channel
-	restUntil time.Duration // no dial is made before then
-	brokeAt   time.Duration // the command connection broke, or a dial was reset; 0 once a dial has ended otherwise
+	env   *env.Env
+	id    env.LinkID
+	to    endpoint
+	timer *env.Timer
+	// conns is indexed by env.Conn.
+	conns [2]connection
+	// localIP is the local address of the command connection.
+	localIP string
+	pending map[uint64]func(Reply)
+	// onPong is the method value l.pong, stored so that a PING does not allocate it again.
+	onPong   func(Reply)
+	lastPing time.Duration
+	// lastHello is when the last message of any kind arrived on the hello channel.
+	lastHello time.Duration
+	// restUntil is the earliest time for a dial; see Rest.
+	restUntil time.Duration
+	// brokeAt is when the command connection broke, or a dial was reset by the peer. It is 0 once a later dial has ended
+	// in any other way.
+	brokeAt time.Duration
 }
 
-// connection is one of a link's.
+// connection is the state of one of a link's two connections.
 type connection struct {
-	wanted   bool // it is being made, or up
-	urgent   bool // it was dialled in that mode
-	up       bool
-	informed bool          // an INFO was answered on it
-	since    time.Duration // it has been wanted, or up
-	lastTry  time.Duration // to make it; this outlives the connection
+	// wanted is set while the connection is being dialled or is up.
+	wanted bool
+	// urgent is set if the connection was dialled with pace.urgent.
+	urgent bool
+	up     bool
+	// informed is set once INFO has been answered on this connection.
+	informed bool
+	// since is when the dial began or, once up is set, when the connection came up.
+	since time.Duration
+	// lastTry is when the last dial was due. It is kept when the connection closes, to pace the redials.
+	lastTry time.Duration
 }
 
 // newLink makes a link. The instance's silence begins now, as if a PING had just been sent.
@@ -113,7 +137,7 @@ func (l *Link) UpSince() time.Duration { return l.conns[env.Commands].since }
 // SubscribedSince is when the connection for hellos came up.
 func (l *Link) SubscribedSince() time.Duration { return l.conns[env.PubSub].since }
 
-// Answers reports whether the instance is in contact.
+// Answers reports whether the instance is connected, and has lately given a valid reply to PING.
 func (l *Link) Answers() bool {
 	return l.Up() && l.env.Now-l.LastGood <= contactFresh*l.env.Timings.PingPeriod
 }
@@ -124,7 +148,7 @@ func (l *Link) Closed() bool { return l.timer.Stopped() }
 // Pending counts the commands that have no reply yet.
 func (l *Link) Pending() int { return len(l.pending) }
 
-// Full reports whether so much is unanswered that nothing is sent that can wait.
+// Full reports whether the limit of unanswered commands is reached. Commands that can wait are then not sent.
 func (l *Link) Full() bool { return len(l.pending) >= pendingMax*l.to.Users() }
 
 // Silence is how long the instance has owed an answer.
@@ -135,16 +159,16 @@ func (l *Link) Silence() time.Duration {
 	return l.env.Now - cmp.Or(l.PingSince, l.LastGood)
 }
 
-// Diagnose words an error that came from the other end.
+// Diagnose turns the error text why, from the other end, into a warning with a remedy. failure says what has failed.
 func (l *Link) Diagnose(failure, why string) warning.Warning {
 	kind, text := Cause(why, l.to.authProblem())
 	return kind.With(failure, text)
 }
 
-// Review has the link looked at in this Step, as its pace may have changed.
+// Review makes the link check its dials and PINGs in the current Step, because its pace may have changed.
 func (l *Link) Review() { l.timer.Touch() }
 
-// Rest puts off the first dial of a new link, by too little for the instance to be found down.
+// Rest delays the first dial of a new link, briefly enough that the instance is not marked down for it.
 func (l *Link) Rest() { l.restUntil = l.env.Now + min(restMax, l.to.pace().downAfter/4) }
 
 // Reconnect closes the connections and makes them again at once: with other credentials, or to another address.
@@ -154,7 +178,7 @@ func (l *Link) Reconnect() {
 	l.redial()
 }
 
-// Connected takes in that a connection is ready.
+// Connected records that the connection c is ready.
 func (l *Link) Connected(c env.Conn, localIP string) {
 	if !l.conns[c].wanted {
 		return
@@ -179,7 +203,7 @@ func (l *Link) Connected(c env.Conn, localIP string) {
 	l.to.touch()
 }
 
-// Disconnected takes in that a connection is closed, or could not be made.
+// Disconnected records that the connection c has closed or could not be made, with the error why.
 func (l *Link) Disconnected(c env.Conn, why string) {
 	was := l.conns[c]
 	switch {
@@ -196,12 +220,14 @@ func (l *Link) Disconnected(c env.Conn, why string) {
 	}
 	l.lose(c)
 	l.timer.Touch()
-	if was.up || l.Server() != nil { // a failed dial of a sentinel is no news to the many primaries that share it
+	// A failed dial to a sentinel changes nothing, so it does not wake the many primaries that may share the link.
+	if was.up || l.Server() != nil {
 		l.to.touch()
 	}
 }
 
-// dialFailed notes whether the other end has refused a dial that began at a time. A name server's refusal is not that.
+// dialFailed updates RefusedSince and RefusedAt for a dial that started at began and failed with why. A refusal by the
+// name server does not count as one by the instance.
 func (l *Link) dialFailed(began time.Duration, why string) {
 	switch refused := strings.HasSuffix(why, "connection refused") && !strings.Contains(why, "lookup "); {
 	case !refused:
@@ -212,12 +238,13 @@ func (l *Link) dialFailed(began time.Duration, why string) {
 		l.RefusedSince, l.RefusedAt = cmp.Or(l.RefusedSince, l.env.Now), began
 	}
 	l.brokeAt = 0
-	if strings.HasSuffix(why, "connection reset by peer") { // A dying process may close its listener last.
+	// A reset counts like a broken connection, since a dying process may close its listener last.
+	if strings.HasSuffix(why, "connection reset by peer") {
 		l.brokeAt = l.env.Now
 	}
 }
 
-// Replied takes in the answer to a Send.
+// Replied passes r to the callback of the Send with the number seq.
 func (l *Link) Replied(seq uint64, r Reply) {
 	if then := l.pending[seq]; then != nil {
 		delete(l.pending, seq)
@@ -225,13 +252,13 @@ func (l *Link) Replied(seq uint64, r Reply) {
 	}
 }
 
-// HeardHello takes in that the hello channel works.
+// HeardHello records that a message has arrived on the hello channel, so the subscription works.
 func (l *Link) HeardHello() {
 	l.lastHello = l.env.Now
 	l.note(Subscribing, "")
 }
 
-// note records how an operation went: "" is well.
+// note records the outcome of op in Troubles. why is the error text, or "" for success.
 func (l *Link) note(op Operation, why string) {
 	l.Troubles[op] = (warning.Warning{})
 	if why != "" {
@@ -249,7 +276,7 @@ func (l *Link) send(then func(Reply), commands ...[]string) {
 	l.env.Do(env.Send{Link: l.id, Seq: seq, Commands: commands})
 }
 
-// run keeps the connections and the PINGs going.
+// run is the link's timer callback: it dials missing connections, closes silent ones, and sends the PINGs that are due.
 func (l *Link) run() {
 	t, pace := &l.env.Timings, l.to.pace()
 	if c := &l.conns[env.Commands]; !c.wanted && l.RefusedAt < pace.crashDue && l.timer.Due(pace.crashDue) {
@@ -281,8 +308,8 @@ func (l *Link) run() {
 	}
 }
 
-// dial begins to make a connection when that is due. Each of the two has its own clock: one that breaks right after
-// the other must not wait for the other's next try.
+// dial starts to open the connection c if that is due. Each of the two connections has its own retry time, so one that
+// breaks right after the other does not wait for the other's next try.
 func (l *Link) dial(c env.Conn, urgent bool) {
 	e := l.env
 	conn := &l.conns[c]
@@ -293,7 +320,8 @@ func (l *Link) dial(c env.Conn, urgent bool) {
 	if c == env.Commands && urgent {
 		period = min(period, redialUrgent)
 		if !conn.urgent {
-			l.disconnect(c) // the kernel retries an ordinary dial only after seconds
+			// An ordinary dial in progress is cancelled, since the kernel would retry it only after seconds.
+			l.disconnect(c)
 		}
 	}
 	if conn.lastTry != 0 && !l.timer.Due(conn.lastTry+period) {
@@ -313,13 +341,13 @@ func (l *Link) dial(c env.Conn, urgent bool) {
 	e.Do(env.Connect{Link: l.id, Conn: c, Addr: l.Addr, Setup: l.to.setup(c), Sentinel: l.Server() == nil, Urgent: urgent})
 }
 
-// redial has missing connections made at once.
+// redial makes the link dial its missing connections at once.
 func (l *Link) redial() {
 	l.conns[env.Commands].lastTry, l.conns[env.PubSub].lastTry = 0, 0
 	l.timer.Touch()
 }
 
-// expire closes a connection that looks alive and stays silent past a limit.
+// expire closes the connection c once the time limit has passed. The caller derives limit from when c was last heard.
 func (l *Link) expire(c env.Conn, limit time.Duration) {
 	if l.timer.Due(l.env.Patient(limit + env.Resolution)) {
 		l.disconnect(c)
@@ -349,7 +377,7 @@ func (l *Link) ping() {
 	l.send(l.onPong, []string{"PING"})
 }
 
-// pong takes in an answer to PING. Any answer shows that the link works, a valid one that the instance does.
+// pong handles a reply to PING. Any reply shows that the link works; a valid one also shows that the instance does.
 func (l *Link) pong(r Reply) {
 	now := l.env.Now
 	gap := time.Duration(0)

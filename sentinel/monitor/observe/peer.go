@@ -20,61 +20,85 @@ import (
 type Sentinel struct {
 	ID string
 	Identity
-	Level int // of the ledger's records that it reads; 0 until it has said so
+	// Level is the newest ledger record level that the sentinel reads; 0 until it has said so.
+	Level int
 
-	// These are its last words, which outlast a connection.
+	// Zone, Expiry and Reach are from the sentinel's last status reply. Unlike Identity, they are kept across connections.
 	Zone   string
 	Expiry outlook.Expiry
 	Reach  outlook.Reach
 
-	link      *Link
-	peers     []*Peer       // never empty
-	proven    ledger.Addr   // where it last answered under its id
-	namedAt   time.Duration // a hello last gave the link's address
-	verifying bool          // it is being asked for its address
+	link *Link
+	// peers has one Peer for each primary that the sentinel watches with this one. It is never empty.
+	peers []*Peer
+	// proven is the address at which the sentinel last answered SENTINEL MYID with ID.
+	proven ledger.Addr
+	// namedAt is when a hello of the sentinel last gave the link's address.
+	namedAt time.Duration
+	// verifying is set while the sentinel is being asked for its address; see Fleet.verify.
+	verifying bool
 }
 
-// Identity is what a sentinel has said about itself on the present connection.
+// Identity is what a sentinel has said about itself on the current connection.
 type Identity struct {
-	MyID      string // the reply to SENTINEL MYID, which may be an error; "" until it has come
-	Ours      bool   // it knows SENTINEL QUORUM
-	Group     string // valid if Ours
-	InContact bool   // valid if Ours: its group can decide
-	Status    string // the reply to SENTINEL QUORUM STATUS, if that is an error
+	// MyID is the reply to SENTINEL MYID, which may be an error; "" until it has arrived.
+	MyID string
+	// Ours is set if the sentinel supports SENTINEL QUORUM, and so is this implementation and not a stock one.
+	Ours bool
+	// Group is the id of the sentinel's group; valid only if Ours is set.
+	Group string
+	// InContact is set if the sentinel's group can decide; valid only if Ours is set.
+	InContact bool
+	// Status is the error reply to SENTINEL QUORUM STATUS, if there was one.
+	Status string
 
-	refreshAt time.Duration // when its outlook is asked for again; 0 if it tells none, or is being asked
+	// refreshAt is when to ask for the status again, to refresh the outlook in it. It is 0 if the sentinel sends no
+	// outlook, or is being asked.
+	refreshAt time.Duration
 }
 
 // Peer is another sentinel as a watcher of one primary.
 type Peer struct {
 	Instance
 	*Sentinel
-	Hello      Hello         // its last one; zero for a sentinel that is only known from the file
-	LastHello  time.Duration // when that came, or the peer was made
-	ReportedAt time.Duration // its last report about the primary was applied
-	View       View          // members are not asked for theirs, unless this sentinel has an address conflict
-	Shared     bool          // it has been seen to watch this fleet's primary
+	// Hello is the peer's last hello; zero for a sentinel that is known only from the configuration file.
+	Hello Hello
+	// LastHello is when Hello arrived, or else when the peer was added.
+	LastHello time.Duration
+	// ReportedAt is when the peer's last Report about the primary was applied here.
+	ReportedAt time.Duration
+	// View is how the peer sees the primary. Members of the group are asked for it only while this sentinel has an address
+	// conflict.
+	View View
+	// Shared is set once the peer has been seen to watch this fleet's primary.
+	Shared bool
 }
 
 // View is how another sentinel sees the primary, by its reply to SENTINEL PRIMARY.
 type View struct {
 	Asked, Heard time.Duration
-	Addr         ledger.Addr // zero if it does not watch the name
-	ConfigEpoch  ledger.Epoch
-	Quorum       int
-	Known        int           // sentinels, itself included
-	Down         bool          // it finds the primary down
-	Disconnected bool          // it has no connection to the primary
-	FailingSince time.Duration // it has had a failover in progress since then; 0 if it has none
+	// Addr is the primary's address according to the peer; zero if it does not watch the name.
+	Addr        ledger.Addr
+	ConfigEpoch ledger.Epoch
+	Quorum      int
+	// Known is how many sentinels the peer knows for the primary, itself included.
+	Known int
+	// Down is set if the peer finds the primary down (sdown).
+	Down bool
+	// Disconnected is set if the peer has no connection to the primary.
+	Disconnected bool
+	// FailingSince is when the peer was first seen with its current failover in progress; 0 if it has none.
+	FailingSince time.Duration
 }
 
-// Stock reports whether a stock sentinel answers.
+// Stock reports whether s is a stock Valkey or Redis sentinel, which rejects SENTINEL QUORUM as unknown.
 func (s *Sentinel) Stock() bool { return unknownCommand(s.Status) }
 
 // Replaced reports whether a sentinel with another id answers at the address.
 func (s *Sentinel) Replaced() bool { return s.MyID != "" && s.MyID[0] != '-' && s.MyID != s.ID }
 
-// Genuine reports whether the sentinel is in contact and is the one that was announced. Very old ones cannot be asked.
+// Genuine reports whether s answers, and has confirmed the id that its hellos announce. Very old sentinels lack
+// SENTINEL MYID, and are believed.
 func (s *Sentinel) Genuine() bool {
 	return s.link.Answers() && (s.MyID == s.ID || unknownCommand(s.MyID))
 }
@@ -95,7 +119,7 @@ func (p *Peer) Member() bool { return p.Fleet.Standing.Has(p.ID) && !p.Stock() }
 // Announcing reports whether the peer's hellos are being heard.
 func (p *Peer) Announcing() bool { return p.Hello.ID != "" && p.Fleet.recent(p.LastHello) }
 
-// Current reports whether an opinion that the peer gave at a time still counts.
+// Current reports whether an opinion that the peer gave at the time given is recent enough to count.
 func (p *Peer) Current(given time.Duration) bool {
 	return given != 0 && p.Fleet.Now-given < reportFresh*p.Fleet.Timings.AskPeriod
 }
@@ -115,7 +139,7 @@ func (p *Peer) Judge() { p.mark(p.Silent(), p.Event) }
 func (p *Peer) AskView() {
 	p.View.Asked = p.Fleet.Now
 	if p.Ours {
-		p.AskStatus() // its group may be another by now
+		p.AskStatus() // The peer may have changed groups since it was last asked.
 	}
 	p.request(p.viewed, []string{"SENTINEL", "MASTER", p.Fleet.Name})
 }
@@ -137,7 +161,8 @@ func (p *Peer) AskStatus() {
 	}, []string{"SENTINEL", "QUORUM", "STATUS"})
 }
 
-// RefreshOutlook asks for the status when that is due. It sets no timer: the next look at the fleet is soon enough.
+// RefreshOutlook asks for the peer's status again when that is due, to update Zone, Expiry and Reach. It sets no timer,
+// since the fleet's next run is soon enough.
 func (p *Peer) RefreshOutlook() {
 	if p.refreshAt != 0 && p.Fleet.Now >= p.refreshAt && p.Up() && !p.Full() {
 		p.refreshAt = 0
@@ -145,7 +170,8 @@ func (p *Peer) RefreshOutlook() {
 	}
 }
 
-// viewed takes in a view. A peer that may not be asked is taken to see the primary as this sentinel does.
+// viewed parses the peer's reply to AskView into p.View. A peer that refuses the question, as for a missing permission,
+// is assumed to have this sentinel's address and quorum.
 func (p *Peer) viewed(r Reply) {
 	f := p.Fleet
 	v := &p.View
@@ -172,11 +198,13 @@ func (p *Peer) viewed(r Reply) {
 	}
 	v.FailingSince = cmp.Or(failingSince, f.Now)
 	if v.ConfigEpoch > f.Config.ConfigEpoch && v.ConfigEpoch == p.Hello.ConfigEpoch {
-		v.Addr = p.Hello.Primary // a driver's record has the old primary until all replicas follow the new one
+		// The sentinel that drives a failover shows the old primary until all replicas follow, but its hellos name the new
+		// one.
+		v.Addr = p.Hello.Primary
 	}
 }
 
-// The methods of endpoint.
+// The methods below implement endpoint.
 
 func (s *Sentinel) setup(c env.Conn) [][]string { return [][]string{setName(s.link.env.ID, c)} }
 

@@ -10,25 +10,33 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// Profile is the part of Info that no safety rests on, only warnings and preferences.
+// Profile is the part of Info that is used only for warnings and preferences, and never for safety.
 type Profile struct {
 	outlook.Outlook
-	Zone      string
-	Modules   []string
-	LastDB    uint64 // This is the highest database with a key.
+	Zone    string
+	Modules []string
+	// LastDB is the number of the highest database that has a key.
+	LastDB    uint64
 	DataBytes uint64
 	Maxmemory uint64
-	CopyNeeds string // A replica lacked this for its last full sync.
-	Failed    string // This command of its primary was the first to fail on a replica.
+	// CopyNeeds names what a replica lacked for its last full sync; "" if nothing.
+	CopyNeeds string
+	// Failed is the first command from its primary that a replica could not run; "" if none.
+	Failed string
 
 	clients, maxclients uint64
 
-	countsReplicas bool // min-replicas-to-write is set. A stock server does not show its value.
+	// countsReplicas is set if min-replicas-to-write is in use. A stock server shows only that, and not the value.
+	countsReplicas bool
 
-	KeptItems    uint64 // The server has set this many items aside.
-	KeptLatest   string // This names the newest, by its time and its reason.
-	KeptWhy      string // This is that reason in a sentence.
-	KeptObstacle string // The server refuses a full sync, as this keeps it from setting its data aside.
+	// KeptItems is how many items the server has set aside: copies on disk of data that would have been destroyed.
+	KeptItems uint64
+	// KeptLatest is the name of the newest set-aside item, made of its time and its reason.
+	KeptLatest string
+	// KeptWhy is the reason for the newest set-aside item, as a sentence.
+	KeptWhy string
+	// KeptObstacle is what keeps the server from setting its data aside, and so makes it refuse a full sync.
+	KeptObstacle string
 
 	Shard Shard
 }
@@ -74,7 +82,7 @@ func (p *Profile) readLine(key, value string) {
 func (p *Profile) addModule(name string) {
 	switch {
 	case len(p.Modules) >= modulesMax:
-	case name == "lua", name == "vectorset": // Valkey and Redis list these parts of themselves
+	case name == "lua", name == "vectorset": // Valkey and Redis list these built-in parts as modules.
 	case name == "rejson":
 		p.Modules = append(p.Modules, "json")
 	default:
@@ -82,7 +90,8 @@ func (p *Profile) addModule(name string) {
 	}
 }
 
-// ReplicasNeeded is the least number of replicas without which the server would refuse writes as a primary.
+// ReplicasNeeded returns how many replicas the server would need to accept writes as a primary (min-replicas-to-write).
+// It assumes 1 for a stock server that uses the directive.
 func (p *Profile) ReplicasNeeded() int {
 	if p.MinReplicas <= 0 && p.countsReplicas {
 		return 1
@@ -90,13 +99,14 @@ func (p *Profile) ReplicasNeeded() int {
 	return int(min(max(p.MinReplicas, 0), replicasMax+1))
 }
 
-// Crowded reports whether the server is within a tenth of maxclients. A full one is often just below it, as clients
-// come and go.
+// Crowded reports whether the server's client count is within a tenth of maxclients. A full server is often just below
+// the limit, as clients come and go.
 func (p *Profile) Crowded() bool {
 	return p.maxclients > 0 && p.clients >= p.maxclients-p.maxclients/10
 }
 
-// Shortfall says what a replica lacks for the data that its primary has, or could get with a single write.
+// Shortfall says what the replica p lacks to hold the data that primary has, or could get with a single write: a
+// module, databases or memory, for example. It returns "" if nothing is lacking.
 func (p *Profile) Shortfall(primary *Profile) string {
 	for _, module := range primary.Modules {
 		if !slices.Contains(p.Modules, module) {
@@ -111,7 +121,7 @@ func (p *Profile) Shortfall(primary *Profile) string {
 		return fmt.Sprintf("has only %d MiB of memory", p.MemoryBytes>>20)
 	case lowerMaxmemory && p.Maxmemory < primary.DataBytes:
 		return "has a maxmemory below the size of the data"
-	case p.CopyNeeds != "" && p.CopyNeeds != outlook.NeedsRoom: // A lack of room has its own warning.
+	case p.CopyNeeds != "" && p.CopyNeeds != outlook.NeedsRoom: // A lack of space to set data aside has its own warning.
 		return "has refused a full sync because of its " + p.CopyNeeds
 	case p.Failed != "":
 		return "could not run the command " + p.Failed
@@ -119,8 +129,9 @@ func (p *Profile) Shortfall(primary *Profile) string {
 	return ""
 }
 
-// SyncsMuchFaster reports whether most fsyncs of another server are slow beside most of this one's. Disks that slow
-// down or recover together never differ so: the other's are slow only after this one's, and recover before them.
+// SyncsMuchFaster reports whether most fsyncs of other are slow compared with most fsyncs of p. It compares the lower
+// quartile of other with the upper quartile of p, so two disks that slow down or recover together never differ: the
+// lower quartile rises later and falls sooner.
 func (p *Profile) SyncsMuchFaster(other *Profile) bool {
 	own, others := time.Duration(p.FsyncUpperMs)*time.Millisecond, time.Duration(other.FsyncLowerMs)*time.Millisecond
 	return own > 0 && others > syncset.SlowAbove(own)

@@ -8,23 +8,30 @@ import (
 	"valkey/sentinel/monitor/env"
 )
 
-// Strict is what a server says about in-sync sets. It is asked only while some server of its fleet is in strict mode.
+// Strict holds a server's strict-mode reports: its replies to "SLAVEOF SYNC" about in-sync sets. A server is asked only
+// while some server of its fleet is in strict mode.
 type Strict struct {
-	Report      syncset.Report // the last one; Run is "" if there is none
-	ReportAsked time.Duration  // the order that it answers was sent
-	PriorOffset int64          // of the report before
-	StateSince  time.Duration  // Report.State has had its value since then
+	// Report is the server's last report. Report.Run is "" if there is none.
+	Report syncset.Report
+	// ReportAsked is when the order that Report answers was sent.
+	ReportAsked time.Duration
+	// PriorOffset is the replication offset in the report before Report.
+	PriorOffset int64
+	// StateSince is when Report.State or Report.Run last changed.
+	StateSince time.Duration
 
-	sentAt   time.Duration
-	sent     syncset.Number // of the last order; zero for a mere question
+	sentAt time.Duration
+	// sent is the number of the claim or set in the last order; zero if the order had none.
+	sent     syncset.Number
 	awaiting bool
 }
 
-// Reported tells whether Report has come over the present connection. An older one may be of another process, even of
-// another fleet's.
+// Reported reports whether Report has come over the current connection. An older report may be from another process,
+// even from another fleet's.
 func (s *Server) Reported() bool { return s.ReportAsked >= s.UpSince() }
 
-// Instruct sends an order of strict mode: a new one at once, and the same one again on the beats of a period.
+// Instruct sends the strict-mode order o, which the server answers with a report. A new claim or set is sent at once;
+// anything else is sent once per period, after the previous reply.
 func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	f, number := s.Fleet, o.Set.Number
 	if o.Verb == syncset.Claim {
@@ -44,26 +51,26 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	s.request(func(r Reply) { s.reported(r, asked) }, o.Command())
 }
 
-// Detach has a member stop reading its primary's stream. then is called with any answer: a server of an earlier release
-// refuses the order, which is no trouble.
+// Detach tells an in-sync replica to stop reading its primary's stream; last is the number of the last set. then is
+// called on any reply: a server of an earlier release refuses the order, which does no harm.
 func (s *Server) Detach(last syncset.Number, then func()) {
 	s.request(func(Reply) { then() }, syncset.Order{Verb: syncset.Detach, Last: last}.Command())
 }
 
-// ForgetReports is for a fleet that has left strict mode.
+// ForgetReports clears the server's strict-mode state, once its fleet has left strict mode.
 func (s *Server) ForgetReports() {
 	s.Strict = Strict{}
 	s.note(Reporting, "")
 }
 
-// reported takes in the answer to an order.
+// reported handles the reply r to a strict-mode order that was sent at asked.
 func (s *Server) reported(r Reply, asked time.Duration) {
 	s.awaiting = false
 	report, err := syncset.ParseReport(r.Text)
 	unaware := err != nil && s.MinSync == 0 && strings.HasPrefix(r.Text, "-ERR") && !Forbidden(r.Text)
 	s.note(Reporting, "")
 	switch {
-	case unaware: // it is a stock server, or an older one
+	case unaware: // A stock server, or an older release, does not know strict mode.
 		s.Report, s.ReportAsked = syncset.Report{}, asked
 	case err != nil:
 		s.note(Reporting, r.Text)
@@ -77,7 +84,8 @@ func (s *Server) reported(r Reply, asked time.Duration) {
 			s.StateSince = s.Fleet.Now
 		}
 		if changed || report.Last.Number != before.Last.Number {
-			s.InfoSent = 0 // its role or its link has changed too
+			// The server's role or its replication link has changed too, so INFO is requested at once.
+			s.InfoSent = 0
 		}
 	}
 }

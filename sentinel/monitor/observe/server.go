@@ -19,51 +19,77 @@ type Server struct {
 	Info
 	Strict
 
-	// Hidden is set while only the ledger or another sentinel knows the server, and for one of another fleet. It is
-	// watched, but events, records and the file leave it out, and it gets no order unless it is a deposed primary.
-	Hidden   bool
-	Named    bool          // an in-sync set names it, so it is watched even if it is hidden; package insync keeps it
-	Met      time.Duration // it became known
-	ListedAt time.Duration // the primary last listed it as a replica
+	// Hidden is set for a server that only the ledger or another sentinel has named, and for a server of another fleet. A
+	// hidden server is watched, but events, SENTINEL replies and the configuration file leave it out, and it gets no order
+	// unless it is a deposed primary.
+	Hidden bool
+	// Named is set if an in-sync set names the server, so that it stays watched even if hidden. Package insync sets it.
+	Named bool
+	// Met is when this sentinel learned of the server.
+	Met time.Duration
+	// ListedAt is when the primary's INFO last listed the server as a replica.
+	ListedAt time.Duration
 
-	InfoText  string
-	InfoAt    time.Duration // the last INFO came; Info holds defaults while this is 0
-	InfoAsked time.Duration // that INFO was sent: it shows the effect of what happened before then
-	InfoSent  time.Duration // the last INFO was sent, answered or not; 0 asks for one at once
+	InfoText string
+	// InfoAt is when the last INFO reply arrived. Info holds defaults while it is 0.
+	InfoAt time.Duration
+	// InfoAsked is when the last answered INFO was sent. Info reflects everything that happened before then.
+	InfoAsked time.Duration
+	// InfoSent is when the last INFO was sent, answered or not. Setting it to 0 requests another at once.
+	InfoSent time.Duration
 
-	RoleSince     time.Duration // Role has had its value since then
-	UpstreamSince time.Duration // the same for Upstream
-	FailoverSince time.Duration // the same for InFailover
-	StartedAt     time.Duration // the same for RunID
-	usersSince    time.Duration // the same for UsersDigest
-	settingsSince time.Duration // the same for Profile.Settings
+	// RoleSince is when Role last changed.
+	RoleSince time.Duration
+	// UpstreamSince is when Upstream last changed.
+	UpstreamSince time.Duration
+	// FailoverSince is when InFailover last changed.
+	FailoverSince time.Duration
+	// StartedAt is when RunID last changed.
+	StartedAt time.Duration
+	// usersSince is when UsersDigest last changed.
+	usersSince time.Duration
+	// settingsSince is when Profile.Settings last changed.
+	settingsSince time.Duration
 
-	StartedWithKeys bool // the process had keys, or was loading them, when it was first heard
+	// StartedWithKeys is set if the process had keys, or was loading them, at its first INFO.
+	StartedWithKeys bool
 
-	DownReason   string        // valid while it is down
-	RebootSince  time.Duration // a restarted primary has not answered PONG since then ("master_reboot")
-	ScriptKilled bool          // SCRIPT KILL was sent during this outage
-	SparedUntil  time.Duration // it is not reported down before then, as its script may end
+	// DownReason is why the server is marked down; valid only while it is.
+	DownReason string
+	// RebootSince is when a restart of the primary was noticed, until it answers PONG; else 0 (the flag "master_reboot").
+	RebootSince time.Duration
+	// ScriptKilled is set if SCRIPT KILL has been sent since the server was marked down.
+	ScriptKilled bool
+	// SparedUntil delays the report that the server is down, to give a killed script time to end.
+	SparedUntil time.Duration
 
-	OrderedAt        time.Duration // it last got a correction
-	RefusedPromotion bool          // the order that it refuses was its promotion
-	VouchedRunID     string        // the process for whose data the group has vouched; package classify keeps it
+	// OrderedAt is when this sentinel last sent the server an order to correct its role.
+	OrderedAt time.Duration
+	// RefusedPromotion is set if the last order that the server refused was its promotion.
+	RefusedPromotion bool
+	// VouchedRunID is the run id of the process that the group's records show to have the primary's data, although it
+	// lacks the replication id. Package classify sets it.
+	VouchedRunID string
 
-	Avoided Avoidance // Package rehearsal keeps it.
+	// Avoided says whether the server should rank lower as a candidate. Package rehearsal sets it.
+	Avoided Avoidance
 
-	deposed      bool          // stands in for the list of deposed primaries, which a ledger of level 1 lacks
-	refusedAt    time.Duration // of Troubles[Ordering]
-	busy         bool          // its last answer to PING was that a script runs
+	// deposed marks a replaced primary while the ledger is at level 1, which has no Deposed list.
+	deposed bool
+	// refusedAt is when Troubles[Ordering] was last set.
+	refusedAt time.Duration
+	// busy is set if the last reply to PING was BUSY, because a script is running.
+	busy         bool
 	infosPending int
 }
 
-// Avoidance says how far the choice of a candidate avoids a replica that would take no writes after its promotion.
+// Avoidance says how strongly the choice of a candidate avoids a replica that would take no writes after its promotion.
 type Avoidance uint8
 
 // The degrees of avoidance.
 const (
 	NotAvoided         Avoidance = iota
-	AvoidedAmongEquals           // Priority and offset come first.
+	AvoidedAmongEquals           // The replica loses only to one with the same priority and offset.
 	AvoidedAlways
 )
 
@@ -91,7 +117,7 @@ func (s *Server) Event(level env.Level, name, detail string) {
 	}
 }
 
-// Reveal makes a hidden server a replica like others.
+// Reveal turns a hidden server into an ordinary replica, which events, replies and the configuration file show.
 func (s *Server) Reveal() {
 	if s.Hidden {
 		s.Hidden = false
@@ -100,21 +126,24 @@ func (s *Server) Reveal() {
 	}
 }
 
-// Informed reports whether Info is from the present connection, and so from the process that an order would reach.
+// Informed reports whether Info has come over the current connection, and so from the process that an order would
+// reach.
 func (s *Server) Informed() bool { return s.conns[env.Commands].informed }
 
-// Identified reports whether the server has answered INFO on the present connection, if only with a refusal.
+// Identified reports whether the server has answered INFO on the current connection, even if only with an error.
 func (s *Server) Identified() bool { return s.Informed() || s.Troubles[AskingInfo].Found() }
 
 // lastAnswer is when the server last answered PING or INFO.
 func (s *Server) lastAnswer() time.Duration { return max(s.LastGood, s.InfoAt) }
 
-// Gone reports whether the server is down, and silent or crashed. One that is down for another reason may take writes.
+// Gone reports whether the server is down because it is silent or has crashed. A server that is down for another reason
+// may still take writes.
 func (s *Server) Gone() bool {
 	return s.Down() && (s.Silence() >= s.Fleet.Config.DownAfter || s.Refusing())
 }
 
-// CrashDue is when the server's port will have been refused for crash-after; 0 if it is not refused, or that is off.
+// CrashDue returns when the server's port will have refused connections for crash-after. It returns 0 if the port is
+// not refusing them, or crash-after is off.
 func (s *Server) CrashDue() time.Duration {
 	if s.RefusedSince == 0 || s.Fleet.Config.CrashAfter == 0 {
 		return 0
@@ -122,13 +151,15 @@ func (s *Server) CrashDue() time.Duration {
 	return s.RefusedSince + s.Fleet.Config.CrashAfter
 }
 
-// Refusing reports whether a dial from that time on was still refused. So a server that is back sooner never is.
+// Refusing reports whether a dial that began at or after CrashDue was still refused. So it is never true for a server
+// that restarts within crash-after.
 func (s *Server) Refusing() bool { return s.CrashDue() != 0 && s.RefusedAt >= s.CrashDue() }
 
 // Judge sets the sdown flag, with the reason if the server is down. It reports whether that is a change.
 func (s *Server) Judge(down bool, reason string) bool {
 	if !down && s.Down() && !s.IsPrimary() {
-		s.Fleet.saver.Touch() // the file may have left it out as superseded
+		// A replica that answers again may be missing from the configuration file; see Fleet.superseded.
+		s.Fleet.saver.Touch()
 	}
 	if !s.mark(down, s.Event) {
 		return false
@@ -138,8 +169,8 @@ func (s *Server) Judge(down bool, reason string) bool {
 	return true
 }
 
-// Ask sends INFO if the last one is a period ago. One without a reply is waited for, unless it was sent before
-// Fleet.FreshAfter, so that its reply cannot count.
+// Ask sends INFO if period has passed since the last one. While an INFO is unanswered it waits at least a PING period,
+// unless that INFO was sent before Fleet.FreshAfter, so that its reply will not count.
 func (s *Server) Ask(period time.Duration) {
 	f := s.Fleet
 	if !s.Up() || s.Full() {
@@ -158,8 +189,8 @@ func (s *Server) Ask(period time.Duration) {
 	f.Timer.At(asked + period)
 }
 
-// Order sends commands that reconfigure the server. Only the next INFO shows whether it has obeyed; then, if not nil,
-// learns of a refusal early.
+// Order sends commands that reconfigure the server. Only the next INFO shows whether it has obeyed. then, if not nil,
+// is called with the server's refusal, or "" if there was none.
 func (s *Server) Order(then func(refusal string), commands ...[]string) {
 	s.request(func(r Reply) {
 		why := r.Refusal()
@@ -175,19 +206,19 @@ func (s *Server) Order(then func(refusal string), commands ...[]string) {
 // Inquire sends a command that changes nothing. then is not called if the connection breaks first.
 func (s *Server) Inquire(command []string, then func(Reply)) { s.request(then, command) }
 
-// NoteRefusal records why the server has refused an order; "" if it has taken one.
+// NoteRefusal records why the server has refused an order. An empty why records that it has accepted one.
 func (s *Server) NoteRefusal(why string, wasPromotion bool) {
 	s.note(Ordering, why)
 	s.refusedAt, s.RefusedPromotion = s.Fleet.Now, wasPromotion
 }
 
-// Refuses reports whether the server has just refused an order. After a while it is tried again, as nothing else
-// would show that an operator has permitted it.
+// Refuses reports whether the server has refused an order within the last refusedFor. After that it is tried again,
+// since nothing else would show that an operator has granted the permission.
 func (s *Server) Refuses() bool {
 	return s.Troubles[Ordering].Found() && s.Fleet.Now < s.refusedAt+refusedFor
 }
 
-// informed takes in the reply to an INFO.
+// informed handles the reply r to the INFO that was sent at asked.
 func (s *Server) informed(r Reply, asked time.Duration) {
 	f := s.Fleet
 	before := s.Info
@@ -236,7 +267,7 @@ func (s *Server) informed(r Reply, asked time.Duration) {
 	}
 }
 
-// started notes a process that was not seen before.
+// started handles a new run id in the server's INFO. isRestart is false for the first run id that is seen.
 func (s *Server) started(isRestart bool) {
 	f := s.Fleet
 	s.StartedAt, s.StartedWithKeys = f.Now, s.Keys > 0 || s.Loading
@@ -247,30 +278,33 @@ func (s *Server) started(isRestart bool) {
 		s.RebootSince = f.Now
 	}
 	if s.IsPrimary() && f.PrimaryRestarted() {
-		f.FreshAfter = f.Now // its replicas may have what it has lost
+		// The replicas are asked for INFO at once, since they may have data that the primary has lost.
+		f.FreshAfter = f.Now
 	}
 }
 
-// sawUpstream notes which primary a replica names.
+// sawUpstream handles the primary's address in a replica's INFO. before is the previous INFO.
 func (s *Server) sawUpstream(before *Info) {
 	f, host := s.Fleet, s.Upstream.Host
 	if before.Role != RoleReplica || !f.Same(s.Upstream, before.Upstream) {
 		s.UpstreamSince = f.Now
 	}
 	if f.Global.ResolveHostnames && hosts.IsName(host) && !strings.EqualFold(host, f.Address().Host) {
-		f.Do(env.Resolve{Host: host}) // it may be another name for the primary
+		f.Do(env.Resolve{Host: host}) // The host may be another name for the fleet's primary.
 	}
 }
 
-// killScript ends the script that has made a server go down. While that may help the server is not reported: stock
-// sentinels take longer to agree than the script takes to end.
+// killScript sends SCRIPT KILL to a server that is marked down because a script keeps it busy. While that may still
+// help, the server is not reported to the group. Stock sentinels need no such delay, since they take longer to agree
+// than the script takes to end.
 func (s *Server) killScript() {
 	if !s.busy || !s.Up() || !s.Down() || s.ScriptKilled {
 		return
 	}
 	s.ScriptKilled, s.SparedUntil = true, s.Fleet.Now+scriptEnd
 	s.request(func(r Reply) {
-		if r.Failed() { // it has written, is a function, or may not be killed by this user
+		// The script cannot be killed: it has written, is a function, or this user lacks the permission.
+		if r.Failed() {
 			s.SparedUntil = 0
 		} else {
 			s.ping()
@@ -278,7 +312,7 @@ func (s *Server) killScript() {
 	}, []string{"SCRIPT", "KILL"})
 }
 
-// Login is this sentinel's AUTH, or nil if it has no password.
+// Login returns the AUTH command that this sentinel sends to the server, or nil if no auth-pass is set.
 func (s *Server) Login() []string {
 	switch config := &s.Fleet.Config; {
 	case config.Pass == "":
@@ -290,13 +324,13 @@ func (s *Server) Login() []string {
 	}
 }
 
-// Cause finds the kind of an error that this sentinel has got from the server.
+// Cause is the function [Cause] for an error that this sentinel has received from s.
 func (s *Server) Cause(why string) (kind *warning.Kind, text string) {
 	return Cause(why, s.authProblem())
 }
 
-// AddressFor is the address under which another server would be told to follow this one. For the primary that is the
-// text which the replica has announced to it, since FAILOVER TO compares that text.
+// AddressFor returns the address of s to put in an order to follower. If follower is the primary, that is the text
+// which s has announced to it, since FAILOVER TO compares the text.
 func (s *Server) AddressFor(follower *Server) ledger.Addr {
 	f := s.Fleet
 	if !follower.IsPrimary() {
@@ -310,7 +344,7 @@ func (s *Server) AddressFor(follower *Server) ledger.Addr {
 	return s.Addr
 }
 
-// The methods of endpoint.
+// The methods below implement endpoint.
 
 // Users is 1: primaries do not share the links to servers.
 func (s *Server) Users() int { return 1 }
@@ -334,7 +368,7 @@ func (s *Server) setup(c env.Conn) (out [][]string) {
 	return out
 }
 
-// Renamed puts in the name by which the server knows a command.
+// Renamed returns command with its name replaced as rename-command says.
 func (s *Server) Renamed(command []string) []string {
 	if to, ok := s.Fleet.Config.Renamed[command[0]]; ok {
 		return append([]string{to}, command[1:]...)
@@ -349,12 +383,12 @@ func (s *Server) authProblem() *warning.Kind {
 	return warning.AuthPassWrong
 }
 
-// pace is urgent where every write to a returning server would be lost: for a primary whose connection broke, until it
-// is found down, and for a deposed one. When a partition ends, a new connection reaches that at once, where TCP takes
-// seconds to try the old one again.
+// pace asks for urgent redials where a server that comes back could take writes that would be lost: for a primary whose
+// connection broke, until it is marked down, and for a deposed primary. When a partition ends, a new connection gets
+// through at once, whereas TCP takes seconds to retry the old one.
 //
-// Silence begins with a PING, so the period of those adds to every failover. In strict mode a failover loses nothing
-// and costs only time, so its primary gets PINGs often once an operator has lowered down-after.
+// Silence is counted from a PING, so the PING period adds to the time of every failover. In strict mode a failover
+// loses nothing and costs only time, so the primary gets frequent PINGs once an operator has lowered down-after.
 func (s *Server) pace() pace {
 	f := s.Fleet
 	p := pace{downAfter: f.Config.DownAfter, urgent: s.IsPrimary() && !s.Down() && s.InfoAt != 0, crashDue: s.CrashDue()}
@@ -371,7 +405,8 @@ func (s *Server) ponged(text string, gap time.Duration) {
 	s.busy = strings.HasPrefix(text, "BUSY")
 	away := gap > 2*s.Fleet.Timings.PingPeriod && s.infosPending == 0
 	if away {
-		s.InfoSent = 0 // anything may have happened to it meanwhile
+		// The server may have changed in any way while it was silent, so INFO is requested at once.
+		s.InfoSent = 0
 	}
 	booted := s.RebootSince != 0 && strings.HasPrefix(text, "PONG")
 	if booted {
@@ -383,8 +418,8 @@ func (s *Server) ponged(text string, gap time.Duration) {
 	}
 }
 
-// SharesMachine reports whether the server has the address from which this sentinel reaches it. On loopback every
-// sentinel's has, which singles none out.
+// SharesMachine reports whether the server runs on this sentinel's machine: its IP address is the local address of the
+// connection to it. Loopback does not count, since it would match for every sentinel.
 func (s *Server) SharesMachine() bool {
 	ip, err := netip.ParseAddr(s.localIP)
 	return err == nil && !ip.IsLoopback() && s.Fleet.Same(s.Addr, ledger.Addr{Host: s.localIP, Port: s.Addr.Port})

@@ -4,14 +4,19 @@ import "valkey/internal/slot"
 
 // Shard is what a server's INFO says of its part in a strict cluster. It is zero for any other server.
 type Shard struct {
-	State       string // It is "fleet" until the server has a slot map, and then "adopted" or "shard".
-	Cluster, ID string // They are empty without a map.
-	Ranges      string // These are the slots that the map owns, as package slot writes them.
+	// State is "fleet" until the server has a slot map, and then "adopted" or "shard".
+	State string
+	// Cluster and ID identify the cluster and the shard. Both are empty without a slot map.
+	Cluster, ID string
+	// Ranges are the slots that the shard owns, in the text form of package slot.
+	Ranges string
 
-	KnownShards   int // The server's own is among them.
+	// KnownShards is how many shards the server knows, its own included.
+	KnownShards   int
 	UnmetReplicas int
 
-	// These are numbers of slots.
+	// Owned, Exporting, Importing, Prepared, Unsettled and Superseded count the shard's slots in each state.
+	// docs/monitoring.md explains the states, under shard_slots and the INFO fields after it.
 	Owned, Exporting, Importing, Prepared, Unsettled, Superseded int
 }
 
@@ -53,8 +58,8 @@ func shardID(text string) string {
 	return text
 }
 
-// Shard returns the primary's account of the fleet's slots, or nil if the fleet is no shard of a strict cluster. A
-// replica stands in for a primary that is down or has no map. If no server answers, the last account still counts.
+// Shard returns what the primary's INFO says about the fleet's slots, or nil if the fleet is not a shard of a strict
+// cluster. If the primary is down or has no slot map, the latest INFO of any server with a map is used, however old.
 func (f *Fleet) Shard() *Shard {
 	var last *Server
 	if primary := f.Current(); primary.Profile.Shard.ID != "" {

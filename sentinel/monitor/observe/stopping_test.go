@@ -6,7 +6,8 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// A request that outlived its process would move the primary on whenever that server got the role back.
+// Stopping must be cleared when INFO no longer has the line. Otherwise the request would outlive its process, and cause
+// a hand-over whenever that server became the primary again.
 func TestRequestForASuccessorEndsWithItsLine(t *testing.T) {
 	var i Info
 	i.read("role:master\r\n" + syncset.StoppingField + ":1\r\n")

@@ -18,8 +18,8 @@ type Reply struct {
 // Failed reports whether the reply is an error.
 func (r Reply) Failed() bool { return strings.HasPrefix(r.Text, "-") }
 
-// Refusal is why an order was refused, "" when it was not, or is being carried out for an earlier driver. An error
-// inside a transaction says more than EXEC's.
+// Refusal returns the error with which an order was refused. It returns "" if the order was accepted, or is already
+// being carried out for an earlier driver. An error inside a transaction is preferred, since it says more than EXEC's.
 func (r Reply) Refusal() string {
 	for _, text := range append(slices.Clone(r.Items), r.Text) {
 		begun := strings.Contains(text, "already in progress") || strings.Contains(text, "when server is a replica")
@@ -30,7 +30,7 @@ func (r Reply) Refusal() string {
 	return ""
 }
 
-// fields reads a reply of names and values.
+// fields returns a reply of alternating names and values as a map.
 func (r Reply) fields() map[string]string {
 	out := map[string]string{}
 	for n := 0; n+1 < len(r.Items); n += 2 {
@@ -58,10 +58,10 @@ const (
 	Reporting
 )
 
-// RefusedOrder is how a refused order is worded, also in the ledger's Abort records.
+// RefusedOrder is the phrase that describes a refused order, in warnings and in the ledger's Abort records.
 const RefusedOrder = "refused an order"
 
-// failures word the failure of each operation.
+// failures has the phrase with which a warning describes the failure of each Operation.
 var failures = [...]string{
 	Connecting: "cannot be reached", Pinging: "refuses PING", AskingInfo: "refuses INFO",
 	Publishing:  "refuses PUBLISH, so other sentinels cannot discover this one",
@@ -72,10 +72,11 @@ var failures = [...]string{
 // Troubles has the latest failure of each operation, until that operation works again.
 type Troubles [len(failures)]warning.Warning
 
-// First is why an instance cannot be reached or used.
+// First returns the first current failure in the order of the operations, or the zero Warning.
 func (t *Troubles) First() warning.Warning { return cmp.Or(t[:]...) }
 
-// causes recognize errors by a part of their text. Errors of authentication depend on the settings: see Cause.
+// causes maps a substring of an error text to its kind of warning. Authentication errors are not listed, since their
+// kind depends on the settings; see Cause.
 var causes = []struct {
 	part string
 	kind *warning.Kind
@@ -85,7 +86,8 @@ var causes = []struct {
 	{"i/o timeout", warning.TimedOut}, {"DENIED", warning.ProtectedMode}, {"max number of clients", warning.MaxClients},
 }
 
-// Cause finds the kind of an error, and the part of its text that is shown. auth is the kind of a failed login.
+// Cause classifies the error text why, and returns its kind of warning and the part of the text to show. auth is the
+// kind to return for a failed login.
 func Cause(why string, auth *warning.Kind) (kind *warning.Kind, text string) {
 	kind = warning.LinkError
 	for _, c := range slices.Backward(causes) {
@@ -96,7 +98,7 @@ func Cause(why string, auth *warning.Kind) (kind *warning.Kind, text string) {
 	if strings.Contains(why, "NOAUTH") || strings.Contains(why, "WRONGPASS") {
 		kind = auth
 	}
-	if kind == warning.ProtectedMode { // The rest is a page of advice.
+	if kind == warning.ProtectedMode { // Only the first sentence is kept, since a page of advice follows.
 		why, _, _ = strings.Cut(why, ". ")
 	}
 	// Go's "local->remote: " is cut out, as the local port differs from one try to the next.
@@ -109,5 +111,5 @@ func Cause(why string, auth *warning.Kind) (kind *warning.Kind, text string) {
 	return kind, why[:min(len(why), troubleBytesMax)]
 }
 
-// excerpt is as much of a text from the network as is kept.
+// excerpt truncates a text from the network to excerptBytesMax.
 func excerpt(s string) string { return s[:min(len(s), excerptBytesMax)] }

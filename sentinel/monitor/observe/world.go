@@ -12,16 +12,21 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// World is what the fleets of one sentinel share: the links, the other sentinels' processes, and the file.
+// World is what the fleets of one sentinel share: the links, the other sentinels' processes, and the configuration
+// file.
 type World struct {
 	*env.Env
-	Links      map[env.LinkID]*Link
-	Sentinels  map[string]*Sentinel // by id
-	LevelHeard func()               // is called when a sentinel has said which records it reads
+	Links map[env.LinkID]*Link
+	// Sentinels has the other sentinels, by id.
+	Sentinels map[string]*Sentinel
+	// LevelHeard is called when another sentinel has said which ledger record level it reads.
+	LevelHeard func()
 
-	fileBytes int        // that the lines of all instances may need
-	saver     *env.Timer // saves what hellos have shown
-	savedAt   time.Duration
+	// fileBytes is the most bytes that the lines of all known instances can take in the configuration file.
+	fileBytes int
+	// saver saves the configuration file after discoveries, at most once per savePeriod.
+	saver   *env.Timer
+	savedAt time.Duration
 }
 
 // NewWorld makes a world without fleets.
@@ -52,10 +57,10 @@ func (w *World) close(l *Link) {
 	delete(w.Links, l.id)
 }
 
-// port is the one that this sentinel announces.
+// port returns the port that this sentinel announces.
 func (w *World) port() int { return cmp.Or(w.Global.AnnouncePort, w.Global.Port) }
 
-// announces reports whether this sentinel gives an address as its own.
+// announces reports whether a is an address that this sentinel gives as its own in hellos.
 func (w *World) announces(a ledger.Addr) bool {
 	for _, l := range w.Links {
 		if a.Port == w.port() && a.Host == cmp.Or(w.Global.AnnounceIP, l.localIP) {
@@ -65,23 +70,24 @@ func (w *World) announces(a ledger.Addr) bool {
 	return false
 }
 
-// recent reports whether a hello that was heard at a time still counts.
+// recent reports whether a hello that arrived at the time heard is still valid.
 func (w *World) recent(heard time.Duration) bool {
 	return heard != 0 && w.Now-heard < helloFresh*w.Timings.PublishPeriod
 }
 
-// HelloChannel is where sentinels show themselves.
+// HelloChannel is the Pub/Sub channel on which sentinels announce themselves.
 const HelloChannel = "__sentinel__:hello"
 
 // Hello is what a sentinel publishes about itself and one primary. Any client that may publish can forge one, so a
-// hello shows only that there may be a sentinel. What it says about the primary makes the monitor ask, and no more.
+// hello shows only that there may be a sentinel. What it says about the primary only prompts the monitor to check.
 type Hello struct {
-	ID          string
-	Addr        ledger.Addr
-	Name        string // of the primary
+	ID   string
+	Addr ledger.Addr
+	// Name is the primary's name.
+	Name        string
 	Primary     ledger.Addr
 	ConfigEpoch ledger.Epoch
-	// Direct says that it was sent to this sentinel's port, so no client of a server has forged it.
+	// Direct is set if the hello was sent to this sentinel's own port, so that no client of a server can have forged it.
 	Direct bool
 }
 
@@ -97,7 +103,7 @@ func (w *World) ParseHello(payload string) (h Hello, ok bool) {
 		f := strings.Split(payload, ",")
 		h.ID, h.Addr = f[2], ledger.Addr{Host: f[0], Port: int(number(f[1], 16))}
 		h.Name, h.Primary = f[4], ledger.Addr{Host: f[5], Port: int(number(f[6], 16))}
-		_, h.ConfigEpoch = number(f[3], 62), ledger.Epoch(number(f[7], 62)) // 62 bits: below EpochMax
+		_, h.ConfigEpoch = number(f[3], 62), ledger.Epoch(number(f[7], 62)) // 62 bits keep both epochs below EpochMax.
 	}
 	if ok = ok && hosts.IsHost(h.Addr.Host, true) && hosts.IsHost(h.Primary.Host, true) && h.Primary.Port != 0; !ok {
 		w.LogRarely(warning.HelloIgnored.With("it is malformed: " + excerpt(payload)))
