@@ -1,6 +1,6 @@
 // Package candidate chooses the replica to promote, from the classes of package classify. It is pure.
 //
-// Start reading at Chooser.Choose: exclude says who may be promoted, compare in which order.
+// Start reading at Chooser.Choose: exclude decides which replicas may be promoted, and compare ranks them.
 package candidate
 
 import (
@@ -17,12 +17,15 @@ import (
 )
 
 const (
-	evidenceMax = 256         // replicas that an entry lists as the evidence of a choice
-	pauseMin    = time.Second // between failovers that promote no replica
-	pauseMax    = 10 * time.Second
+	// evidenceMax is how many of the considered replicas a ledger entry lists.
+	evidenceMax = 256
+	// pauseMin and pauseMax bound the backoff between failovers that promote no replica; see [Chooser.Failed].
+	pauseMin = time.Second
+	pauseMax = 10 * time.Second
 )
 
-// The reasons to exclude a replica that Choose tells apart. All reasons are stored in the ledger and shown by HISTORY.
+// The reasons for excluding a replica that the code compares; other reasons are plain literals. All are stored in the
+// ledger and shown by HISTORY.
 const (
 	eligible     = ""
 	down         = "s_down"
@@ -34,8 +37,8 @@ const (
 	incomplete   = "it could not run a command of the primary"
 )
 
-// plain words an exclusion for a record or an error. Scripts search those for stock Sentinel's flags, and would take a
-// replica's flag for the primary's.
+// plain rewords an exclusion for a SENTINEL reply or an error, so that it contains none of stock Sentinel's flags.
+// Scripts search replies for those flags, and would take a replica's flag for the primary's.
 func plain(excluded string) string {
 	switch excluded {
 	case down:
@@ -51,31 +54,43 @@ type Chooser struct {
 	fleet  *observe.Fleet
 	survey *classify.Survey
 	owner  *insync.Owner
-	ballot []entry // of the last Choice; reused, so that looking at a healthy fleet allocates nothing
+	// ballot has the replicas that the last Choose considered. It is reused, so that checking a healthy fleet allocates
+	// nothing.
+	ballot []entry
 
-	failures int           // failovers in a row that promoted no replica
-	failedAt time.Duration // the last of them ended
+	// failures counts the failovers in a row that promoted no replica.
+	failures int
+	// failedAt is when the last such failover ended.
+	failedAt time.Duration
 	retryAt  time.Duration
-	thenBest ledger.Copy // the best candidate at failedAt; another one shortens the pause
+	// thenBest was the best candidate at failedAt. The backoff is cut short when another becomes the best.
+	thenBest ledger.Copy
 }
 
-// entry is a replica that was considered.
+// entry is a replica that Choose has considered, with the reason why it is excluded, or eligible.
 type entry struct {
 	*classify.Server
 	excluded string
 }
 
-// Choice is the outcome of Choose. It is valid until the next call.
+// Choice is the result of Choose. It is valid until the next call of Choose.
 type Choice struct {
-	Best    *classify.Server // nil if no replica can be promoted
-	Waiting bool             // a replica that might qualify has not answered yet
-	Unsure  bool             // and it may have more: nothing shows that Best has all data
+	// Best is the replica to promote; nil if none can be.
+	Best *classify.Server
+	// Waiting is set if a replica that might qualify has not answered yet.
+	Waiting bool
+	// Unsure is set if a synced replica is absent and may have more data than Best, which is empty or has lost its
+	// replication id.
+	Unsure bool
 
-	Unfit string // after Only: why the target cannot be promoted
+	// Unfit, after Only, is why the target cannot be promoted.
+	Unfit string
 
-	fleet    *observe.Fleet
-	ballot   []entry
-	admitted string // the exclusion of those among which Best was chosen: eligible, or a last resort
+	fleet  *observe.Fleet
+	ballot []entry
+	// admitted is the exclusion shared by the replicas among which Best was chosen. It is eligible, unless a last resort
+	// was needed.
+	admitted string
 }
 
 // New makes a chooser.
@@ -83,8 +98,9 @@ func New(f *observe.Fleet, v *classify.Survey, o *insync.Owner) *Chooser {
 	return &Chooser{fleet: f, survey: v, owner: o}
 }
 
-// Choose looks at every replica. Only INFO that was asked for after since counts; with 0 the question is whether there
-// is a candidate at all, and nothing is waited for. force drops the need for a proof of the data.
+// Choose ranks the replicas, and returns the best that may be promoted. Only INFO that was sent at or after since
+// counts; pass 0 to learn whether there is a candidate at all, without waiting for fresh INFO. force drops the need to
+// prove that a replica has the primary's data.
 func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
 	replicas := c.survey.Replicas
 	furthest := c.fleet.Primary.ReplOffset
@@ -98,7 +114,8 @@ func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
 	for n := range replicas {
 		s := &replicas[n]
 		if s.Hidden && (!s.Remembered || s.Stranger && s.LinkUp) {
-			continue // it is watched for another reason, or is another fleet's
+			// This hidden server is not a remembered replica, or is linked to another fleet.
+			continue
 		}
 		why := cmp.Or(c.unavailable(s, since), c.exclude(s, furthest, force))
 		expected := entry{s, why}.expected()
@@ -119,8 +136,8 @@ func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
 	return choice
 }
 
-// Only narrows a choice to an operator's target; the zero address leaves it as it is. Priority and offset do not count
-// against a target, but all that would cost data does.
+// Only narrows the choice to an operator's target; the zero address leaves it unchanged. The target need not have the
+// best priority or offset, but any other exclusion still applies, since ignoring it would cost data.
 func (c Choice) Only(target ledger.Addr) Choice {
 	f := c.fleet
 	if target == (ledger.Addr{}) {
@@ -151,8 +168,8 @@ func (c Choice) Only(target ledger.Addr) Choice {
 	return only
 }
 
-// Furthest puts the offset before the priority. In strict mode writes wait for the other members, and one that is ahead
-// of the new primary needs a full sync before it can acknowledge anything.
+// Furthest chooses again, ranking offset before priority. In strict mode writes wait for the other in-sync replicas,
+// and one that is ahead of the new primary would need a full sync before it could acknowledge anything.
 func (c Choice) Furthest() Choice {
 	for _, e := range c.ballot {
 		if c.Best == nil || e.excluded != c.admitted {
@@ -165,8 +182,8 @@ func (c Choice) Furthest() Choice {
 	return c
 }
 
-// Fittest passes over the replicas that could not hold the primary's data, if an equal one could. It is for a
-// switchover, in which the candidate catches up, so that its offset does not matter.
+// Fittest chooses again if Best could not hold the primary's data (see [observe.Profile.Shortfall]) and a replica among
+// Equals could. It is meant for a switchover, in which the candidate catches up, so that its offset does not matter.
 func (c Choice) Fittest() Choice {
 	fits := func(s *observe.Server) bool { return s.Profile.Shortfall(&s.Fleet.Primary.Profile) == "" && s.LinkUp }
 	equals, primary := c.Equals(), &c.Best.Fleet.Primary.Profile
@@ -207,7 +224,8 @@ func (c Choice) All(matches func(*observe.Server) bool) bool {
 	return !slices.ContainsFunc(c.ballot, differs)
 }
 
-// Equals are the replicas of which any may be the best when the primary dies: only their offsets set them apart.
+// Equals returns the candidates that differ from Best at most in their offset, Best included. Any of them may be the
+// best by the time the primary dies.
 func (c Choice) Equals() (list []*observe.Server) {
 	for _, e := range c.ballot {
 		if c.Best != nil && e.excluded == c.admitted && compareData(e.Server, c.Best) == 0 && e.Priority == c.Best.Priority {
@@ -217,12 +235,14 @@ func (c Choice) Equals() (list []*observe.Server) {
 	return list
 }
 
-// expected reports whether a replica is excluded only until it answers.
+// expected reports whether the replica's exclusion is temporary, so that it is worth waiting for: its INFO is stale, it
+// is loading, or it has not been connected to yet.
 func (e entry) expected() bool {
 	return e.excluded == staleInfo || e.excluded == loading || e.excluded == disconnected && e.InfoAt == 0
 }
 
-// unavailable is why the monitor cannot tell what a replica has, or could not promote it.
+// unavailable returns why s cannot be judged or promoted at the moment, for example because it is down or its INFO is
+// stale. Otherwise it returns eligible.
 func (c *Chooser) unavailable(s *classify.Server, since time.Duration) string {
 	f := c.fleet
 	infoAge := 3 * f.Timings.InfoPeriod
@@ -246,16 +266,18 @@ func (c *Chooser) unavailable(s *classify.Server, since time.Duration) string {
 	return eligible
 }
 
-// exclude is why an available replica must not be promoted. furthest is the highest offset that is known.
+// exclude returns why the available replica s must not be promoted, or eligible. furthest is the highest known
+// replication offset.
 func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) string {
 	if c.owner.Promised() {
-		return c.owner.Exclusion(s.Server) // the in-sync set is the only proof that counts
+		return c.owner.Exclusion(s.Server) // In strict mode only membership of the in-sync set counts.
 	}
 	f, outage := c.fleet, time.Duration(0)
 	if p := f.Primary; p.Down() {
 		outage = f.Now - p.DownSince
 		if p.Role == observe.RoleReplica {
-			outage = max(outage, f.Now-p.RoleSince) // it stopped serving long before it was found down for that
+			// A primary that turned replica stopped serving long before it was marked down for that.
+			outage = max(outage, f.Now-p.RoleSince)
 		}
 	}
 	tookOver := s.ByHand || s.Server == c.survey.Successor() || force && s.Remembered
@@ -274,7 +296,7 @@ func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) strin
 	case unproven && !(force && (s.Follows || s.Remembered)):
 		return "another history"
 	case f.Failover() != nil && s.RoleEpoch > f.Failover().Epoch:
-		return "it obeyed a newer epoch" // the next attempt begins above that
+		return "it obeyed a newer epoch" // The next attempt gets an epoch above the server's.
 	case !force && f.Config.MaxLagBytes != 0 && lag > f.Config.MaxLagBytes:
 		return "it lags"
 	case s.Priority == 0:
@@ -283,13 +305,13 @@ func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) strin
 	return eligible
 }
 
-// restoreHasSpread reports whether a replica is known to have had the restored data. Until then the restore has not
-// succeeded, and a replica that was running may take over with the former data.
+// restoreHasSpread reports whether a replica is known to have received the data of the last restore. Until then the
+// restore has not succeeded, and a replica that was running may take over with the former data.
 func (c *Chooser) restoreHasSpread() bool {
 	return c.fleet.Agreed != nil && len(c.fleet.Agreed.Synced) > 0
 }
 
-// best is the first, by compare, of the replicas with an exclusion.
+// best returns the highest-ranked replica among those whose exclusion equals excluded, or nil.
 func (c *Chooser) best(excluded string) (best *classify.Server) {
 	for _, e := range c.ballot {
 		if e.excluded == excluded && (best == nil || compare(e.Server, best) < 0) {
@@ -304,11 +326,13 @@ func (c *Chooser) best(excluded string) (best *classify.Server) {
 func compare(a, b *classify.Server) int {
 	byKeys, byAddress := 0, 0
 	if rank(a) >= ledger.HistoryLost {
-		// Without a history, offsets say little. A server that is not remembered may have missed a failover.
+		// Without a known replication id, offsets say little, so the number of keys ranks first. A server that the ledger
+		// does not remember as synced comes last, as it may have missed a failover.
 		byKeys = cmp.Or(last(!a.Remembered, !b.Remembered), cmp.Compare(b.Keys, a.Keys))
 	}
 	if a.NeverLinked && b.NeverLinked {
-		byAddress = a.Addr.Compare(b.Addr) // after a power cut all run ids are new
+		// After a power cut all run ids are new, so the address breaks the tie.
+		byAddress = a.Addr.Compare(b.Addr)
 	}
 	return cmp.Or(
 		compareData(a, b),
@@ -317,17 +341,17 @@ func compare(a, b *classify.Server) int {
 		last(a.RunID == "", b.RunID == ""), strings.Compare(strings.ToLower(a.RunID), strings.ToLower(b.RunID)))
 }
 
-// compareData is the part of the order that neither priority nor offset outweighs.
+// compareData is the first part of compare: the criteria that outweigh both priority and offset.
 func compareData(a, b *classify.Server) int {
 	return cmp.Or(
-		last(a.Role == observe.RoleReplica, b.Role == observe.RoleReplica), // one that is promoted already comes first
+		last(a.Role == observe.RoleReplica, b.Role == observe.RoleReplica), // A server that is already a primary comes first.
 		last(a.Blank, b.Blank),
 		last(a.Refuses(), b.Refuses()),
 		last(a.Avoided == observe.AvoidedAlways, b.Avoided == observe.AvoidedAlways),
 		cmp.Compare(rank(a), rank(b)))
 }
 
-// last orders the one with a property after the one without it.
+// last compares two booleans so that true sorts after false.
 func last(a, b bool) int {
 	switch {
 	case a == b:
@@ -338,7 +362,8 @@ func last(a, b bool) int {
 	return -1
 }
 
-// rank orders proofs: the latest history, older ones, the group's word, none.
+// rank returns the strength of the proof that s has the primary's data, the lower the better: the latest replication
+// id, older ids, the group's memory of the server, no proof.
 func rank(s *classify.Server) int {
 	if s.Proof == classify.None {
 		return ledger.HistoryLost + 1
@@ -361,13 +386,13 @@ func (c *Chooser) nothingIsLeft() bool {
 	})
 }
 
-// Evidence is what an entry records of the choice: as many replicas as fit, and the best in any case.
+// Evidence returns the considered replicas, for a ledger entry: at most evidenceMax, always including Best.
 func (c Choice) Evidence() (list []ledger.Seen) {
 	for _, e := range c.ballot {
 		if c.Best != nil && e.excluded == c.admitted {
 			e.excluded = outranked(e.Server, c.Best)
 			if e.excluded == eligible && compare(e.Server, c.Best) < 0 {
-				e.excluded = "it is behind" // see Furthest
+				e.excluded = "it is behind" // Only Furthest passes over a replica that compare prefers.
 			}
 		}
 		seen := ledger.Seen{
@@ -383,7 +408,7 @@ func (c Choice) Evidence() (list []ledger.Seen) {
 	return list
 }
 
-// outranked is why a candidate lost to the best, where its priority and offset do not show it.
+// outranked returns why s lost to best, if priority and offset do not explain that; else eligible.
 func outranked(s, best *classify.Server) string {
 	switch {
 	case s.Role != best.Role:
@@ -416,16 +441,16 @@ func (c *Chooser) Obstacle() (w warning.Warning) {
 	}))
 }
 
-// Spoiled reports whether a failed command has cost the fleet its last candidate. Unlike a replica that is down or
-// has priority 0, nothing else tells an operator of that.
+// Spoiled reports whether there is no candidate because a replica failed to run a command from the primary. Unlike a
+// replica that is down or has priority 0, that is easy for an operator to miss.
 func (c *Chooser) Spoiled() bool {
 	choice := c.Choose(0, false)
 	return choice.Best == nil && slices.ContainsFunc(choice.ballot, func(e entry) bool { return e.excluded == incomplete })
 }
 
-// Failed notes a failover that promoted no replica. The pause before the next doubles each time. Without any candidate
-// it grows to twice failover-timeout, since a new candidate ends it. If another driver found no candidate, this
-// sentinel's has not been tried.
+// Failed records a failover that promoted no replica, and doubles the backoff before the next. Without any candidate
+// the backoff grows to twice failover-timeout, since a new candidate ends it. tried is false if another sentinel drove
+// and found no candidate: this sentinel's candidate then counts as new.
 func (c *Chooser) Failed(tried bool) {
 	f := c.fleet
 	best := c.Choose(0, false).Best

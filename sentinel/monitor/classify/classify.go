@@ -1,6 +1,9 @@
 // Package classify is the second stage of the monitor. It compares what each server says with what the group has
 // agreed, and answers one question for all later stages: whose data does this server hold? It is pure.
 //
+// A history is a replication stream, named by its replication id. A server that has one of the primary's replication
+// ids has a prefix of that stream.
+//
 // Start reading at Survey, then Class.
 package classify
 
@@ -15,45 +18,57 @@ import (
 // None is the Lineage, or the Proof, of a server that is not shown to hold the primary's data.
 const None = -1
 
-// Class is what follows from a server's last INFO.
+// Class is what a server's last INFO shows about its data and its relation to the fleet.
 //
 // Neither an address nor a name shows that a server belongs to this fleet: addresses are reused, and most primaries are
-// called "mymaster". Only the replication id does. A server loses that id when it restarts from an append-only file,
-// so the group also remembers which servers were in sync (the ledger's Synced record), as the next best proof.
+// called "mymaster". Only the replication id does. A server loses that id when it restarts from an append-only file, so
+// the group also remembers which servers were in sync (the ledger's Synced record), as the next best proof.
 type Class struct {
-	// Lineage is the index in Survey.Histories of the history that the server holds, or None. Offsets compare only
-	// within one history.
+	// Lineage is the index of the server's replication id in Survey.Histories, or None. Offsets can be compared only
+	// between servers with the same Lineage.
 	Lineage int
-	// Proof ranks the evidence that the server has the primary's data: Lineage if that is known, else
-	// ledger.HistoryLost if the group vouches for it, else None.
+	// Proof ranks the evidence that the server has the primary's data. It is Lineage if that is known; else
+	// ledger.HistoryLost if the group vouches for the server, for example as a remembered replica; else None.
 	Proof int
 
-	Follows    bool // it is a replica, and names the agreed primary
-	Remembered bool // the group remembers its address as that of a synced replica
-	Synced     bool // it follows, is linked, and holds a history of the primary
-	Strayed    bool // it has turned to something else; one that is down or waits for the primary has not
-	Blank      bool // it follows, and has restarted without any data
-	Alias      bool // it is the primary under another address, and must not be told to follow itself
-	Deposed    bool // the group has replaced it, and it still takes writes
-	ByHand     bool // it has the data, and was promoted by an operator after the primary had died
+	// Follows is set if the server is a replica of the agreed primary, whether or not its link is up.
+	Follows bool
+	// Remembered is set if the ledger lists the server's address as that of a synced replica.
+	Remembered bool
+	// Synced is set if the server follows the primary, has its link up, and has one of the primary's replication ids.
+	Synced bool
+	// Strayed is set if the server does not follow the primary, or is linked but has an unknown replication id. A replica
+	// that is merely down, or waits for the primary, has not strayed.
+	Strayed bool
+	// Blank is set if the server follows the primary, but has restarted without any data and has not synced since.
+	Blank bool
+	// Alias is set if the server is the primary's process under another address. It must not be told to follow itself.
+	Alias bool
+	// Deposed is set for a former primary that the group has replaced, and that still takes writes.
+	Deposed bool
+	// ByHand is set if the server has the primary's data, and an operator promoted it after the primary had died.
+	ByHand bool
 
-	// MissedRestore is set if the server's history ended with a restore.
+	// MissedRestore is set if the server has data from before an operator restored the primary from a file.
 	MissedRestore bool
 
-	// Foreign is set if the server has data of another history, or names a primary that is not watched. The group has to
-	// forget that it was synced before it is told to follow: afterwards it looks like a replica that has lost its id.
+	// Foreign is set if the server has data of another history, or follows a primary that is not watched. The group must
+	// remove it from the synced replicas before it is told to follow, since it then looks like a replica that has merely
+	// lost its replication id.
 	Foreign bool
-	// Stranger is set if the server may be part of another fleet: it has no history of this one, and follows none of
-	// its servers. No hello is published on it and no sentinel is met there, so the fleets' sentinels stay apart.
+	// Stranger is set if the server may be part of another fleet: it has none of this fleet's replication ids, and follows
+	// none of its servers. No hello is published on it and no sentinel is discovered through it, so the two fleets'
+	// sentinels stay apart.
 	Stranger bool
-	// Attached is set for a stranger that replicates with unknown servers. A primary without replicas is not: that is
-	// how a server of this fleet looks after a restart, also to a sentinel that was restarted with it.
+	// Attached is set for a stranger that has a primary or a replica outside this fleet. A primary without replicas is not
+	// attached: that is how a server of this fleet looks after a restart, even to a sentinel that was restarted with it.
 	Attached bool
-	// Contested is set for an attached stranger until sentinels of its fleet have had the time to show themselves on it.
-	// It gets no order meanwhile.
+	// Contested is set for an attached stranger until the sentinels of its fleet, if any, have had time to publish hellos
+	// on it. It gets no order meanwhile.
 	Contested bool
-	// KeepsOtherData is set for a strict replica that is not linked and has data of another history. It may be another
-	// fleet's and refuse every copy, so no sentinel is met there, whichever primary it names.
+	// KeepsOtherData is set for a replica in strict mode whose link is down and which has data of another history. It may
+	// belong to another fleet and refuse every full sync, so no sentinel is discovered through it, whichever primary it
+	// follows.
 	KeepsOtherData bool
 }
 
@@ -63,7 +78,7 @@ type Server struct {
 	Class
 }
 
-// CarriesHellos reports whether this fleet's sentinels may meet on the server.
+// CarriesHellos reports whether this sentinel may publish hellos on s, and discover other sentinels through it.
 func (s *Server) CarriesHellos() bool {
 	firstContact := s.IsPrimary() && s.InfoAt == 0
 	return firstContact || s.Identified() && !s.Stranger && !s.KeepsOtherData
@@ -74,11 +89,13 @@ func (v *Survey) classify(s *observe.Server) Server {
 	f, c := v.fleet, Class{Lineage: s.HistoryIn(v.Histories), Stranger: v.isStranger(s)}
 	heard, isPrimary := s.InfoAt != 0, s.Role == observe.RolePrimary
 	if len(v.Histories) == 0 && s.Offset > 0 && f.Same(s.Upstream, f.Primary.Addr) {
-		c.Lineage = 0 // no sentinel has heard the primary, but this server has copied something from its address
+		// No sentinel has heard the primary's replication id, but this server has replicated something from its address.
+		c.Lineage = 0
 	}
 	known := c.Lineage != None
 	c.Follows = !isPrimary && f.Same(s.Upstream, f.Address())
-	outdated := f.HasDeposed(s) && s.InfoAsked < f.MovedAt // the reply may be from before its time as the primary
+	// A deposed primary's INFO may date from before it was promoted, and still show it as a synced replica.
+	outdated := f.HasDeposed(s) && s.InfoAsked < f.MovedAt
 	c.MissedRestore = known && ledger.Restored(v.Histories, c.Lineage)
 	c.Synced = !outdated && s.RunID != "" && c.Follows && s.LinkUp && known && !c.MissedRestore
 	c.Strayed = heard && (!c.Follows || s.LinkUp && !known)
@@ -96,7 +113,7 @@ func (v *Survey) classify(s *observe.Server) Server {
 	return Server{s, c}
 }
 
-// classifyByLedger adds what depends on the group's memory.
+// classifyByLedger fills in the parts of c that depend on the ledger.
 func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 	f := v.fleet
 	p := v.fleet.Agreed
@@ -109,8 +126,8 @@ func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 	// primary first, and is no longer remembered. The proof stays with the process until it follows another server.
 	restartedWithData := s.Keys > 0 && s.NeverLinked && s.ForkOffset <= 0
 	vouched := remembered && (runID == s.RunID || restartedWithData)
-	// The same goes for a replica that has refused an emptied primary, and for a deposed primary whose keys are from its
-	// disk: one that came back empty may have taken a few writes.
+	// The group also vouches for a replica that has refused an emptied primary (KeepsData), and for a deposed primary that
+	// has reloaded its keys from disk. Having keys is not enough: one that came back empty may have taken a few writes.
 	reloaded := f.HasDeposed(s) && restartedWithData && s.StartedWithKeys && (s.AOF || !s.BegunEmpty)
 	// A replica that is linked has its data from the primary's address, even if no sentinel has heard that history: the
 	// primary may refuse INFO, or die before the next one.
@@ -125,17 +142,20 @@ func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 		c.Proof = ledger.HistoryLost
 	}
 
-	defied := f.Primary.InfoAt != 0 && s.RoleSince < f.Primary.LastGood // it turned primary beside a live one
+	// A replica that became a primary while the agreed primary still answered was not promoted to replace it.
+	defied := f.Primary.InfoAt != 0 && s.RoleSince < f.Primary.LastGood
 	c.ByHand = isPrimary && p.Down != nil && !f.HasDeposed(s) && !defied && c.Proof != None
 
 	beingPromoted := p.Failover != nil && p.Failover.State == ledger.Promoting && f.Same(p.Failover.Candidate, s.Addr)
 	stillWrites := isPrimary && !s.IsPrimary() && s.InfoAsked >= f.MovedAt && !beingPromoted
-	sameServer := !s.Hidden || c.Lineage != None // an address that only the ledger knows may be another's by now
+	// A hidden server is known only from the ledger, and another server may have its address by now.
+	sameServer := !s.Hidden || c.Lineage != None
 	c.Deposed = f.HasDeposed(s) && stillWrites && sameServer
 }
 
-// isStranger decides Class.Stranger. At the primary's address it takes a new process that is a replica: a primary that
-// has restarted has another history too. While no history is known, a replica is judged by whom it follows alone.
+// isStranger computes Class.Stranger. The server at the primary's address is a stranger only if it is a new process and
+// a replica, since a restarted primary has a new replication id too. While no replication id is known, a replica is
+// judged only by the server that it follows.
 func (v *Survey) isStranger(s *observe.Server) bool {
 	f := v.fleet
 	if s.Role == observe.RolePrimary {
@@ -145,10 +165,11 @@ func (v *Survey) isStranger(s *observe.Server) bool {
 	return s.InfoAt != 0 && unrelated && !f.Includes(s.Upstream) && (!s.IsPrimary() || f.PrimaryRestarted())
 }
 
-// linkedLately is far less than the time for which a primary without replicas keeps its history (repl-backlog-ttl).
+// linkedLately is how long a replica's link may have been down for it to count as just linked. It is far less than the
+// time for which a primary without replicas keeps its replication id (repl-backlog-ttl).
 const linkedLately = time.Minute
 
-// lostData reports whether a restarted primary has less than a replica that could take its place.
+// lostData reports whether the restarted primary has less data than a replica that could replace it.
 func (v *Survey) lostData() bool {
 	f := v.fleet
 	primary := v.fleet.Primary
@@ -156,7 +177,8 @@ func (v *Survey) lostData() bool {
 	if primary.Loading {
 		return false
 	}
-	// The primary shows how much of the old history it has: up to its fork, or nothing if it began empty.
+	// held is how much of its old stream the primary still has: up to ForkOffset, or nothing if it began empty. shown is
+	// false if its INFO does not tell.
 	held, shown := uint64(0), beganEmpty(primary)
 	if n := slices.Index(agreed, primary.ReplID2); primary.ForkOffset > 0 && n >= 0 {
 		held, shown = uint64(primary.ForkOffset-1), true
@@ -164,7 +186,8 @@ func (v *Survey) lostData() bool {
 			held = 0
 		}
 	}
-	// A dump without a history was saved while the primary had no replicas, so before those came that were just linked.
+	// An RDB file without a replication id was saved while the primary had no replicas. So it is older than the data of
+	// any replica that was linked just before the restart.
 	oldDump := primary.Durable && !primary.BegunEmpty && !primary.AOF && primary.ForkOffset <= 0
 	return slices.ContainsFunc(f.Replicas, func(r *observe.Server) bool {
 		current := r.InfoAt != 0 && r.InfoAsked >= primary.StartedAt && !r.Down() && r.Ready()
@@ -181,37 +204,44 @@ func beganEmpty(primary *observe.Server) bool {
 	return primary.Keys == 0 || primary.BegunEmpty && !primary.AOF
 }
 
-// RebornEmpty reports whether the primary is reborn without any of its data. Even a replica that could not run some of
-// its commands is then better, since it would otherwise be overwritten.
+// RebornEmpty reports whether the primary has restarted without any of its data, which a replica still has. Even a
+// replica that failed to run some of the primary's commands is then promoted, since its data would otherwise be
+// overwritten.
 func (v *Survey) RebornEmpty() bool { return v.Reborn && beganEmpty(v.fleet.Primary) }
 
 // Survey is the classification of one fleet. Update recomputes it at the start of each run, and every change of its
 // inputs causes a run in the same Step. So later stages, callbacks and accessors all read the same, current classes.
 type Survey struct {
-	Primary  Server
-	Replicas []Server // in the order of Fleet.Replicas; pointers into it are valid until the next Update
+	Primary Server
+	// Replicas is in the order of Fleet.Replicas. Pointers into it are valid until the next Update.
+	Replicas []Server
 
 	// Histories are the replication ids that the primary has had, the latest first: News, then the agreed ones. They are
 	// in the ledger so that a driver that started after the primary had died knows them too.
 	Histories []string
-	News      []string // the beginning of Histories that has yet to be agreed
+	// News are the first elements of Histories, which the ledger does not have yet.
+	News []string
 
 	// Reborn is set if the primary has restarted with less data than a replica has. It is then down.
 	Reborn bool
-	// Unproven is set while a restarted primary's new history does not count: it is reborn, or no replica has copied it.
+	// Unproven is set while a restarted primary's new replication id is kept out of Histories: the primary is Reborn, or
+	// no replica has synced from it yet.
 	Unproven bool
 
-	fleet    *observe.Fleet
-	current  *observe.Server // Fleet.Current at the last Update
-	heard    string          // the agreed primary's history, if it has named one since the last Lineage record
-	restored bool            // That history began with a restore.
+	fleet *observe.Fleet
+	// current is Fleet.Current as of the last Update.
+	current *observe.Server
+	// heard is the replication id in the agreed primary's INFO, if one has arrived since the last Lineage record.
+	heard string
+	// restored is set if the history heard began with an operator's restore.
+	restored bool
 }
 
 // New makes the survey of a fleet. It is empty until the first Update.
 func New(f *observe.Fleet) *Survey { return &Survey{fleet: f} }
 
-// Update classifies every server. If one has just answered INFO, it also shows the hidden servers that have turned out
-// to be replicas, and drops those that have not.
+// Update classifies every server. It also reveals a hidden server whose new INFO shows that it follows the primary.
+// When the primary's INFO arrives, it drops the hidden servers that are no longer needed.
 func (v *Survey) Update() {
 	f := v.fleet
 	if v.current != f.Current() {
@@ -227,7 +257,8 @@ func (v *Survey) Update() {
 		if s == f.Answered && c.Follows {
 			s.Reveal()
 		}
-		// A hidden server is watched until the primary has listed its replicas, and while an entry about it is due.
+		// A hidden server stays watched until the primary has listed its replicas, and for as long as an in-sync set or the
+		// ledger's lists still need it.
 		named := s.Named || f.HasDeposed(s) || c.Remembered && c.Stranger
 		needed := !s.Hidden || f.Answered != f.Primary || c.Follows || named
 		if needed {
@@ -237,23 +268,25 @@ func (v *Survey) Update() {
 	})
 }
 
-// Hear takes in the history that the primary last named; one that follows another server has that one's. A server that
-// only this sentinel's old file takes for the primary does not count, as it may be back without its data. Nor does one
-// that is loading: no replica has the id that it shows.
+// Hear takes the replication id from the agreed primary's last INFO, so that it is proposed to the ledger if it is new.
+// A primary that follows another server shows that server's id. A server that only this sentinel's old configuration
+// file names as the primary does not count, as it may be back without its data. Nor does one that is loading, since no
+// replica has the id that it shows.
 func (v *Survey) Hear() {
 	f, s := v.fleet, v.fleet.Current()
 	named := !s.Loading && s.ReplID != "" && len(s.ReplID) <= ledger.LineageBytesMax
 	if !named || f.Agreed == nil || !f.Same(f.Agreed.Addr, s.Addr) {
 		return
 	}
-	isPromoted := f.Failover() != nil && f.Failover().RunID == s.RunID // a driver's candidate, not restarted since
+	// While the driver defers its switch, the new primary is still listed as a replica. It counts unless it has restarted.
+	isPromoted := f.Failover() != nil && f.Failover().RunID == s.RunID
 	v.trace()
 	if isPromoted || s.IsPrimary() && !v.isStranger(s) {
 		v.heard, v.restored = s.ReplID, s.Profile.Restored
 	}
 }
 
-// Outdate forgets what was heard, because the ledger has something newer.
+// Outdate forgets the replication id that Hear took, because the ledger may have a newer one.
 func (v *Survey) Outdate() { v.heard = "" }
 
 // Servers yields the primary, then the replicas.
@@ -273,8 +306,8 @@ func (v *Survey) Of(s *observe.Server) *Server {
 	return &Server{s, Class{Lineage: None, Proof: None, Stranger: true}}
 }
 
-// Excludes reports whether the fleet's history is known and the server does not hold it. Until the group has agreed on
-// one, the primary's last word counts.
+// Excludes reports whether the fleet's replication ids are known and s has none of them. Until the group has agreed on
+// one, the id in the primary's last INFO is used.
 func (v *Survey) Excludes(s *observe.Server) bool {
 	known := v.Histories
 	if p := v.fleet.Primary; len(known) == 0 && p.ReplID != "" {
@@ -283,8 +316,8 @@ func (v *Survey) Excludes(s *observe.Server) bool {
 	return len(known) > 0 && s.HistoryIn(known) == None
 }
 
-// Successor is the replica that has become a primary without the group, and that the agreed primary follows; nil for
-// none. An operator has swapped the roles, or a switchover that was given up has completed after all.
+// Successor returns the replica that has become a primary without the group's doing, and that the agreed primary
+// follows, or nil. Either an operator has swapped the roles, or a switchover that was given up has completed after all.
 func (v *Survey) Successor() *observe.Server {
 	f := v.fleet
 	if f.Primary.Role == observe.RoleReplica {
@@ -295,7 +328,7 @@ func (v *Survey) Successor() *observe.Server {
 	return nil
 }
 
-// trace computes the primary's histories.
+// trace recomputes Histories, News, Reborn and Unproven.
 func (v *Survey) trace() {
 	f := v.fleet
 	p := v.fleet.Agreed
