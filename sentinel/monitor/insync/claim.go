@@ -11,12 +11,14 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Canvass is the claim that the group can make now, or why it can make none. force passes over the servers that do not
-// answer or cannot lead. leader is the server whose data an operator has chosen, or nil.
+// Canvass returns the claim that the group could propose now, with the servers that must pledge, or the obstacle that
+// prevents a claim. force passes over the servers that do not answer or cannot lead. With force, leader is the server
+// whose data an operator has chosen, or nil.
 func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obstacle warning.Warning) {
 	base := v.Newest()
 	if v.isReleased(base.Number) {
-		base.Members = nil // An operator has ended the promise of that set.
+		// An operator has ended strict mode, so the claim need not wait for the members of that set.
+		base.Members = nil
 	}
 	c = ledger.Canvass{
 		Number: syncset.Number{Round: v.top().Round + 1, Group: v.Group},
@@ -24,7 +26,8 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	}
 	var r roll
 	v.call(&r, base)
-	if v.lacksAgreedSet() { // It was never led, or its members are away or have lost it.
+	// The ledger's last set never reached a server's data, or its members are away or have lost it. They must pledge too.
+	if v.lacksAgreedSet() {
 		v.call(&r, v.Agreed.Set)
 	}
 	if !force {
@@ -65,7 +68,8 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	return c, obstacle
 }
 
-// lacksAgreedSet reports whether the newest data has never been under the ledger's last set.
+// lacksAgreedSet reports whether the newest data that any server reports has never been under the ledger's last in-sync
+// set: that data is older, or belongs to a history that bypassed the set's claim.
 func (v *Situation) lacksAgreedSet() bool {
 	newest, agreed := v.Newest().Number, v.Agreed.Set.Number
 	return agreed.Above(newest) || v.find(func(s *Server) bool {
@@ -73,16 +77,22 @@ func (v *Situation) lacksAgreedSet() bool {
 	}) != nil
 }
 
-// roll is what has become of the servers that a claim depends on.
+// roll is the roll call for a claim: it sorts the servers that the claim depends on by what has become of them.
 type roll struct {
-	holders   []*Server // have the data of members
-	named     []*Server // are at the addresses of members
-	missing   []string  // addresses that the claim waits for
-	forgetful []string  // addresses of members that answer without their data id
-	retired   []string  // silent addresses that the claim does not wait for
+	// holders are the servers that answer and have kept a member's data.
+	holders []*Server
+	// named are the servers at the members' addresses; an element is nil where no server is known.
+	named []*Server
+	// missing are the addresses of the servers that do not answer, and that the claim must wait for.
+	missing []string
+	// forgetful are the addresses of members that answer with another data id, and so may have lost writes.
+	forgetful []string
+	// retired are the addresses of silent non-members that the claim has stopped waiting for.
+	retired []string
 }
 
-// call adds the members of a set to a roll.
+// call looks for the server behind each member of the in-sync set x, and files it in r as a holder, forgetful or
+// missing.
 func (v *Situation) call(r *roll, x syncset.Set) {
 	heirs, kept := v.heirs(x)
 	for n, m := range x.Members {
@@ -98,11 +108,12 @@ func (v *Situation) call(r *roll, x syncset.Set) {
 	}
 }
 
-// mayPassOver reports whether a claim can do without the members that are away, as after a power cut.
+// mayPassOver reports whether a claim can do without the pledges of the members in r.missing, as after a power cut.
 //
-// The group has issued the newest set and sees no other claim, so it knows that none of them was promoted. They are too
-// few to have made a set with another group. A witness shows that the servers at hand have every acknowledged write.
-// The witness has restarted, which ends the set for good: by the time that the fleet has settled, its lease is over.
+// That is safe if all of the following hold. This group issued the newest set and sees no other claim, so it knows that
+// no absent member was promoted. The absent members are too few to have formed a set under another group. A witness
+// shows that the servers that answer have every acknowledged write. That witness has restarted, which ends the set for
+// good: by the time the fleet is Settled, the set's lease has expired.
 func (v *Situation) mayPassOver(r *roll) bool {
 	returning := slices.ContainsFunc(r.named, func(s *Server) bool { return s != nil && s.Loading })
 	if !v.issuedNewest() || !v.Settled || returning || len(r.forgetful) > 0 {
@@ -115,9 +126,12 @@ func (v *Situation) mayPassOver(r *roll) bool {
 	})
 }
 
-// callOthers adds the silent servers to a roll, as they may have been members of a set that was forgotten. The group
-// that has issued the last set knows its members, so it gives the others only the time to start. It waits for good if
-// the fleet would begin from nothing although it has append-only files. Without them, any restart may leave it empty.
+// callOthers adds the other silent servers to r, since they may have been members of a set that was forgotten.
+//
+// They normally count as missing. But a group that issued the last set knows its members, so it gives non-members only
+// the time to start, and then lists them as retired. Even that group waits indefinitely if no server reports any set
+// although the fleet has append-only files, because it would start from nothing. Without such files, any restart may
+// leave the fleet empty.
 func (v *Situation) callOthers(r *roll, base syncset.Set) {
 	last := v.Agreed.Set.Number
 	mayBeEmpty := base.Number.IsZero() && v.find(func(s *Server) bool { return s.Answers && s.AOF }) == nil
@@ -133,8 +147,9 @@ func (v *Situation) callOthers(r *roll, base syncset.Set) {
 	}
 }
 
-// withThoseAhead adds to the members the servers that have more than all of them, unless the incumbent is among them.
-// A member may have been restored from a snapshot, which its data id does not show.
+// withThoseAhead returns members, plus each eligible server whose position is beyond that of all members. A member may
+// have been restored from a disk snapshot, which its data id does not show. Nothing is added if the process with the
+// run id incumbent, the last primary, is still among members.
 func (v *Situation) withThoseAhead(members []*Server, incumbent string) []*Server {
 	if slices.Contains(members, v.process(incumbent)) {
 		return members
@@ -149,7 +164,7 @@ func (v *Situation) withThoseAhead(members []*Server, incumbent string) []*Serve
 	return list
 }
 
-// answering returns the servers that can pledge.
+// answering returns the servers that answer and know strict mode, and so can pledge to a claim.
 func (v *Situation) answering() (able []*Server) {
 	for n := range v.Servers {
 		if s := &v.Servers[n]; s.Answers && s.Report.Run != "" {
@@ -159,7 +174,7 @@ func (v *Situation) answering() (able []*Server) {
 	return able
 }
 
-// forceDoubt says what a forced claim gives up.
+// forceDoubt returns the Doubt of a forced claim: a text for operators that says which servers and data FORCE gives up.
 func (v *Situation) forceDoubt(r *roll, leader *Server) string {
 	text := "FORCE has voided the promise, and passed over " +
 		cmp.Or(listed(slices.Concat(r.missing, r.retired)), "no absent server")
@@ -172,7 +187,7 @@ func (v *Situation) forceDoubt(r *roll, leader *Server) string {
 	return text
 }
 
-// listed names each of some addresses once.
+// listed formats addresses for a warning, sorted and without duplicates.
 func listed(addresses []string) string {
 	return warning.List(distinct(addresses), ", ", strings.Clone)
 }
@@ -181,20 +196,22 @@ func distinct(addresses []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(addresses)))
 }
 
-// Asks reports whether the pending claim still needs a server's pledge.
+// Asks reports whether this group's pending claim still needs the pledge of s.
 func (v *Situation) Asks(s *Server) bool {
 	c := v.Agreed.Claim
 	asked := func(a ledger.Copy) bool { return a.RunID == s.Report.Run }
 	return c != nil && c.Number.Group == v.Group && c.Number.Above(s.Report.Pledge) && slices.ContainsFunc(c.Asked, asked)
 }
 
-// Spoiled reports whether the pending claim can never succeed.
+// Spoiled reports whether the pending claim can never succeed: it is another group's, a server knows a higher claim, or
+// a server reports a newer in-sync set than the one that the claim builds on.
 func (v *Situation) Spoiled() bool {
 	c := v.Agreed.Claim
 	return c.Number.Group != v.Group || v.Outbid() || v.Newest().Number.Above(c.Base)
 }
 
-// Open is the first set under the pending claim; ok is false until every process that was asked has pledged.
+// Open returns the first in-sync set under the pending claim. ok is false until every process that was asked has
+// pledged, and if the claim is spoiled or no server may lead.
 func (v *Situation) Open() (x syncset.Set, ok bool) {
 	c := v.Agreed.Claim
 	var pledged []*Server
@@ -214,9 +231,11 @@ func (v *Situation) Open() (x syncset.Set, ok bool) {
 	}
 	since := x.Number
 	if c.Forced {
-		since = c.Number // see syncset.Set.Forced
+		// Replicas whose Since is the claim itself mark the set as forced; see [syncset.Set.Forced].
+		since = c.Number
 	}
-	// A server that would refuse the primary's data only holds the set up.
+	// A server that has writes which the primary lacks would refuse the full sync, and stall the set. It is left out if
+	// enough others remain.
 	if willing := slices.DeleteFunc(slices.Clone(pledged), primary.lacks); !c.Forced && !tooFew(willing).Found() {
 		pledged = willing
 	}
@@ -228,7 +247,8 @@ func (v *Situation) Open() (x syncset.Set, ok bool) {
 	return x, true
 }
 
-// elect chooses the primary of a claim's first set among the servers that pledge, or says why there can be no set.
+// elect chooses the primary of the first in-sync set under the claim c, or returns why there can be no set. among are
+// the servers that pledge. The incumbent is preferred, and then the newest data.
 func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.Warning) {
 	if w := tooFew(among); w.Found() {
 		return nil, w
@@ -255,8 +275,8 @@ func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.
 	}
 }
 
-// compareData orders servers by how much they have of what was promised. Offsets are compared only within the stream
-// of one set, or of one replication id.
+// compareData returns a positive number if a has more of the writes acknowledged in strict mode than b, and a negative
+// one if it has fewer. Offsets are compared only within the stream of one set, or of one replication id.
 func (v *Situation) compareData(c *ledger.Canvass, a, b *Server) int {
 	order := a.Report.Last.Number.Compare(b.Report.Last.Number)
 	nothingPromised := c.Incumbent == "" && !v.Agreed.InForce()
@@ -266,7 +286,7 @@ func (v *Situation) compareData(c *ledger.Canvass, a, b *Server) int {
 	case order != 0:
 		return order
 	case a.Report.Last.Number.IsZero() && (a.Report.Damaged || b.Report.Damaged):
-		// Damaged data was under a set, so it is newer than data that never was.
+		// Damaged data reports no set but was under one, so it is newer than data that never was.
 		return cmp.Or(prefer(a.Report.Damaged, b.Report.Damaged), a.Report.Noted.Compare(b.Report.Noted),
 			cmp.Compare(a.Keys, b.Keys))
 	case nothingPromised:
@@ -278,8 +298,9 @@ func (v *Situation) compareData(c *ledger.Canvass, a, b *Server) int {
 		prefer(hasLeft(a) && a.fit(), hasLeft(b) && b.fit()))
 }
 
-// compareAsynchronous orders servers outside strict mode. There the primary has the fleet's data, whatever the records
-// say, unless a replica has found that it lost data.
+// compareAsynchronous is compareData for data outside strict mode. There the primary has the fleet's data, whatever
+// sets the servers report, so they tie. The exception is a replica that has found that the primary lost data
+// (KeepsData): it wins, and between two such replicas the offset decides.
 func compareAsynchronous(a, b *Server) int {
 	if a.KeepsData && b.KeepsData {
 		return cmp.Compare(a.Report.Offset, b.Report.Offset)
@@ -287,7 +308,8 @@ func compareAsynchronous(a, b *Server) int {
 	return prefer(a.KeepsData, b.KeepsData)
 }
 
-// unprotected is how far a server that may lead has written since it left strict mode.
+// unprotected returns the offset of the last write that s took after it left strict mode. It returns 0 if there is
+// none, or if s may not lead.
 func unprotected(s *Server) int64 {
 	if !s.fit() {
 		return 0
@@ -295,8 +317,9 @@ func unprotected(s *Server) int64 {
 	return s.Report.Unprotected
 }
 
-// offset is how far a server counts as having followed its last set. One that is kept out of sets does not compete:
-// it may be ahead by probes alone, and the gate looks after its writes.
+// offset returns how far s has followed the primary of its last in-sync set, for ranking. A non-member that may not
+// join a set gets 0: it may be ahead only by the primary's PINGs, and the lead gate protects any real writes that it
+// has.
 func (v *Situation) offset(s *Server) int64 {
 	if members, _ := v.heirs(s.Report.Last); !s.fit() && !slices.Contains(members, s) {
 		return 0
@@ -309,7 +332,7 @@ func hasLeft(s *Server) bool {
 	return !s.Report.Last.Number.IsZero() && len(s.Report.Last.Members) == 0
 }
 
-// prefer orders the one with a property above the one without it.
+// prefer compares two booleans so that true ranks above false.
 func prefer(a, b bool) int {
 	switch {
 	case a == b:
@@ -320,7 +343,8 @@ func prefer(a, b bool) int {
 	return -1
 }
 
-// tooFew is the obstacle if the servers make no set: that takes a primary and min-sync-replicas replicas.
+// tooFew returns a warning if servers are not enough for an in-sync set, which takes a primary and min-sync-replicas
+// replicas.
 func tooFew(servers []*Server) (w warning.Warning) {
 	fit, least := 0, 1
 	for _, s := range servers {

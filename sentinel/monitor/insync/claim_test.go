@@ -12,7 +12,8 @@ func TestClaimWaitsForTheMembersInTheLedger(t *testing.T) {
 	v := newScene()
 	v.Agreed.Set = syncset.Set{Number: number(3), Members: []syncset.Member{v.a.member(number(0)), v.d.member(number(3))}}
 	for _, s := range []*Server{v.a, v.b, v.c} {
-		restart(s, false) // a from a snapshot that lacks set 3
+		// Server a restarts from a snapshot that lacks set 3, and b and c are not in that set.
+		restart(s, false)
 	}
 	v.d.Answers, v.Settled = false, true
 	if _, w := v.Canvass(false, nil); w.Kind != warning.SyncWaits {
@@ -78,7 +79,7 @@ func TestCopyOfAFolderRenewsItsID(t *testing.T) {
 	}
 }
 
-// forked is a fleet in which a, b and c have begun from nothing, and d has an earlier set.
+// forked returns a fleet with two histories: a, b and c have started from nothing, while d still has an earlier set.
 func forked() *scene {
 	v := newScene()
 	for n := range v.Servers {

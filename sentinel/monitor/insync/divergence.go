@@ -7,8 +7,8 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Diverged returns the servers that keep data from which the fleet's does not descend. They refuse its copies, so two
-// histories exist until an operator chooses one.
+// Diverged returns the servers that keep writes from which the fleet's newest data does not descend. They refuse a full
+// sync from the fleet, so two histories exist until an operator chooses one.
 func (v *Situation) Diverged() (list []*Server) {
 	newest := v.Newest().Number
 	holder := v.find(func(s *Server) bool { return s.Report.Last.Number == newest })
@@ -21,12 +21,13 @@ func (v *Situation) Diverged() (list []*Server) {
 	return list
 }
 
-// lacks reports whether another server keeps writes of a claim from which this one's data does not descend.
+// lacks reports whether other has a stake from which the data of s does not descend, so that other would refuse a full
+// sync from s.
 func (s *Server) lacks(other *Server) bool {
 	return !s.Report.Ancestry.Includes(s.Report.Last.Number, cmp.Or(other.Unrelated, &other.Report).Stake)
 }
 
-// Divergence is the warning about those servers.
+// Divergence returns the warning that names the servers of [Situation.Diverged], if there are any.
 func (v *Situation) Divergence() (w warning.Warning) {
 	list := v.Diverged()
 	if len(list) == 0 {
@@ -39,8 +40,8 @@ func addresses(list []*Server) string {
 	return warning.List(list, ", ", func(s *Server) string { return s.Addr.String() })
 }
 
-// survivor is the server whose data the fleet returns to without an operator, or nil: the fleet has begun from nothing
-// in its absence, and is still empty.
+// survivor returns the server whose data the fleet goes back to without an operator, or nil. There is one if the fleet
+// started from nothing while that server was away, and is still empty, so that going back loses nothing.
 func (v *Situation) survivor() *Server {
 	p := v.Primary
 	if !v.isEmpty(p) {
@@ -59,7 +60,7 @@ func (v *Situation) survivor() *Server {
 	return best
 }
 
-// isEmpty reports whether a server has the newest set and no data.
+// isEmpty reports whether s is under the newest in-sync set and has no data to lose.
 func (v *Situation) isEmpty(s *Server) bool {
 	blank := s != nil && s.Answers && s.strict() && s.Report.HasAncestry && s.Report.Stake.Set.IsZero()
 	return blank && s.Report.Last.Number == v.Newest().Number

@@ -7,7 +7,8 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// objection is a reason why a server may not lead. The ledger stores these texts, and HISTORY shows them.
+// objection is a reason why a server may not become the primary of an in-sync set. The ledger stores these texts, and
+// HISTORY shows them.
 type objection string
 
 const (
@@ -20,8 +21,8 @@ const (
 	lacksWrites objection = "another server has more"
 )
 
-// gate answers the question "May this server lead?" for every choice of a primary in strict mode. claim is the claim
-// whose first set the server would lead, or nil for the set that follows the last one.
+// gate is the lead gate: it answers "May this server lead?" for every choice of a primary in strict mode. claim is the
+// pending claim whose first in-sync set s would lead, or nil if s would lead the next set under the current claim.
 func (v *Situation) gate(s *Server, claim *ledger.Canvass) objection {
 	switch {
 	case claim == nil && !v.Owns():
@@ -44,8 +45,9 @@ func (v *Situation) gate(s *Server, claim *ledger.Canvass) objection {
 	return noObjection
 }
 
-// ledBy begins the next set with its primary; ok is false if the gate objects. A server serves only under a set, and
-// tools/tidy allows no other code to begin one. settled becomes [syncset.Set.Settled], if the data is that recent.
+// ledBy returns the next in-sync set, with the primary s as its only member so far; ok is false if the lead gate
+// objects to s. A server serves only under a set, and tools/tidy allows no other code to create one. settled becomes
+// [syncset.Set.Settled], unless it is above the last set in the data of s.
 func (v *Situation) ledBy(s *Server, settled syncset.Number) (x syncset.Set, ok bool) {
 	if v.gate(s, v.Agreed.Claim) != noObjection {
 		return x, false
@@ -56,10 +58,12 @@ func (v *Situation) ledBy(s *Server, settled syncset.Number) (x syncset.Set, ok 
 	return syncset.Set{Number: v.Agreed.Top().Next(), Members: []syncset.Member{s.member(settled)}}, true
 }
 
-// Electable reports whether a server may lead the set that follows the last one.
+// Electable reports whether s may be promoted without a new claim: this group owns the last in-sync set, and s is in
+// sync as one of its members.
 func (v *Situation) Electable(s *Server) bool { return v.gate(s, nil) == noObjection }
 
-// inSync reports whether a server is known to have every write that was acknowledged up to the last set.
+// inSync reports whether s is known to have every write that was acknowledged up to the last in-sync set: its process
+// is a member, and its data contains the record of the set with which it joined.
 func (v *Situation) inSync(s *Server) bool {
 	if s == nil {
 		return false
@@ -68,28 +72,30 @@ func (v *Situation) inSync(s *Server) bool {
 	return n >= 0 && s.strict() && !v.Agreed.Set.Members[n].Since.Above(s.Report.Last.Number)
 }
 
-// aheadOf finds a server that answers and has a write beyond the data of s, or returns nil.
+// aheadOf returns a server that answers and has a write that s lacks, or nil.
 func (v *Situation) aheadOf(s *Server) *Server {
 	return v.find(func(t *Server) bool { return t.Answers && t.isAheadOf(s) })
 }
 
-// isAheadOf reports whether the server has a write beyond the data of another. A write that was made after strict mode
-// was switched off counts too, as its client has been told that it succeeded.
+// isAheadOf reports whether s has a write that other lacks. A write made after strict mode was switched off counts too,
+// since its client was told that it succeeded.
 func (s *Server) isAheadOf(other *Server) bool {
 	ours, theirs := &s.Report, &other.Report
 	switch {
 	case ours.Unprotected == 0:
 		return theirs.Position().Older(ours.Stake)
 	case theirs.Ancestry.Floor.Above(ours.Last.Number):
-		return false // An operator has passed over those writes.
+		// The other data comes from a later FORCE, by which an operator gave up these writes.
+		return false
 	case !slices.Contains(theirs.Ancestry.Ends, ours.Position()):
-		return true // The other data never left strict mode at that place.
+		// The other data did not leave strict mode at the same position, so it cannot have the later writes.
+		return true
 	}
 	return theirs.Last.Number == ours.Last.Number && theirs.Offset < ours.Unprotected
 }
 
-// mayBeNewest reports whether a server has data without a position that may include acknowledged writes which every
-// server with a position lacks. Its file is damaged or was edited, and no witness speaks for the others.
+// mayBeNewest reports whether s may have acknowledged writes that all other servers lack, although it reports no
+// position because its file is damaged or was edited. A witness among the other servers normally rules that out.
 func (v *Situation) mayBeNewest(s *Server) bool {
 	newest, noted := v.Newest(), s.Report.Noted
 	if !s.Answers || s.Keys == 0 || !s.Report.Last.Number.IsZero() || newest.Number.IsZero() {

@@ -18,7 +18,8 @@ func afterPowerCut() *scene {
 	return v
 }
 
-// lose leaves servers without a position, and with so many keys of a damaged file.
+// lose makes servers report no position. With keys above 0 they have that many keys from a damaged file; with 0 they
+// are empty.
 func lose(keys uint64, servers ...*Server) {
 	for _, s := range servers {
 		s.Keys = keys
@@ -60,7 +61,7 @@ func TestGateOfAClaim(t *testing.T) {
 	}
 }
 
-// enter gives two servers the first set of a claim.
+// enter makes primary and replica report the first in-sync set under claim, and returns that set.
 func enter(claim syncset.Number, forced bool, primary, replica *Server) syncset.Set {
 	x := syncset.Set{Number: claim.Next(), Members: []syncset.Member{primary.member(claim), replica.member(claim.Next())}}
 	if forced {
@@ -77,7 +78,8 @@ func TestLaterClaimDoesNotUndoForce(t *testing.T) {
 	for name, c := range map[string]struct {
 		change     func(v *scene)
 		alsoForced bool
-		want       string // The incumbent of the next claim, or the code of its obstacle.
+		// want is the incumbent of the next claim, or the code of the obstacle to that claim.
+		want string
 	}{
 		"the group that was forced": {change: func(*scene) {}, want: "c'"},
 		"a new group":               {change: func(v *scene) { v.Agreed = ledger.Sync{} }, want: "c'"},

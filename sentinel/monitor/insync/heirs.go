@@ -7,15 +7,17 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// holds reports whether the server shows that it has all that a member had.
+// holds reports whether s has all the data that the member m had: it answers, and is the same process or has kept m's
+// data id across a restart.
 func (s *Server) holds(m syncset.Member) bool {
 	return s.Answers && (s.Report.Run == m.Run || s.Report.Data == m.Data)
 }
 
-// heirs finds, for each member of a set, the server that has its data, or else its address; nil if there is none.
+// heirs returns, for each member of x, the server that stands for it now: the one that has its data, else the one at
+// its address, else nil. kept[n] reports whether heirs[n] has the data of member n.
 //
-// A copy of a folder has the data id of the original. So a server holds the data of one member at most, and a member
-// is looked for at another address last. kept says for each member whether its heir holds its data.
+// A copy of a data folder has the data id of the original. So each server is matched to the data of one member at most:
+// first by run id, then at the member's address, and only then at any other address.
 func (v *Situation) heirs(x syncset.Set) (heirs []*Server, kept []bool) {
 	heirs, kept = make([]*Server, len(x.Members)), make([]bool, len(x.Members))
 	for _, fits := range []func(*Server, syncset.Member) bool{
@@ -38,20 +40,22 @@ func (v *Situation) heirs(x syncset.Set) (heirs []*Server, kept []bool) {
 	return heirs, kept
 }
 
-// MustRenew reports whether a server has to give up its data id, because another server has the same and a better right
-// to it. Otherwise a stale copy of a member's folder could answer for that member while it is away.
+// MustRenew reports whether s has to replace its data id, because another running server has the same id and a better
+// right to it. Otherwise a stale copy of a member's folder could pass for that member while it is away.
 func (v *Situation) MustRenew(s *Server) bool {
 	if !s.Answers || !s.Report.HasAncestry || s.Report.Data == s.Report.Run {
 		return false
 	}
 	return v.find(func(t *Server) bool {
-		// A member that has moved is listed twice for a moment, but its two processes never ran at the same time.
+		// A member that has moved to another address is listed twice for a moment. That is no copy, since its two processes
+		// never ran at the same time.
 		concurrent := t.AskedAt > s.SeenSince && s.AskedAt > t.SeenSince
 		return t != s && t.Answers && t.Report.Data == s.Report.Data && concurrent && v.ownsID(t, s)
 	}) != nil
 }
 
-// ownsID reports whether a has the better right to the data id that it shares with b.
+// ownsID reports whether a has the better right to the data id that it shares with b. The process whose run id it is
+// wins, then the heir of the earlier member of the newest set, then the lower address.
 func (v *Situation) ownsID(a, b *Server) bool {
 	x := v.Newest()
 	heirs, kept := v.heirs(x)

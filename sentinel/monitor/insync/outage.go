@@ -8,29 +8,35 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// retryMin is the least time for which the successor of a stranded primary keeps its role, if it is stranded too.
+// retryMin is the least time for which the successor of a stranded primary keeps its role if it cannot commit either.
 const retryMin = time.Minute
 
-// outage is what a sentinel remembers while no primary serves.
+// outage is what a sentinel remembers about stranded primaries while no primary serves.
 //
-// A primary is stranded if it answers and cannot commit, while enough other servers for a set answer too. It then
-// counts as down. Only a trial shows whether the others reach each other. So that roles do not circle, each trial after
-// the first waits for as long as the outage has lasted.
+// A primary is stranded if it answers the sentinels but cannot commit, while enough other servers for an in-sync set
+// answer too. It then counts as down. Only promoting one of the others shows whether they reach each other. So that the
+// role does not keep rotating, each attempt after the first waits for as long as the outage has lasted.
 type outage struct {
-	began    time.Duration // The first primary was found stranded then.
-	since    time.Duration // The present one has looked stranded since then; 0 if it does not.
-	stranded string        // This is its run id once it counts as down.
-	tried    []string      // These are the run ids of all that were found stranded.
+	// began is when the first primary of this outage was found stranded.
+	began time.Duration
+	// since is when the current primary began to look stranded; 0 if it does not.
+	since time.Duration
+	// stranded is the current primary's run id once it has looked stranded for long enough to count as down.
+	stranded string
+	// tried are the run ids of all primaries that were found stranded in this outage.
+	tried []string
 }
 
-// watchOutage decides whether the primary is stranded.
+// watchOutage updates o.outage: it marks the primary as stranded once it has been unable to commit for about
+// down-after, while other servers could serve.
 func (o *Owner) watchOutage() {
 	f, u := o.fleet, &o.outage
 	switch {
 	case o.Leased():
 		*u = outage{}
 		return
-	case o.Observed(o.Primary).Server != f.Current(): // A successor is being promoted, and the verdict stands.
+	case o.Observed(o.Primary).Server != f.Current():
+		// A successor is being promoted, so the old primary stays marked as stranded.
 		u.since = 0
 		return
 	case !o.cannotCommit() || !o.othersCouldServe():
@@ -39,7 +45,8 @@ func (o *Owner) watchOutage() {
 	}
 	run := o.Primary.Report.Run
 	u.since = cmp.Or(u.since, f.Now)
-	wait := max(f.Config.DownAfter-syncset.Lease, syncset.Lease) // The members were silent for a lease before.
+	// The primary reports members as silent only after a lease, so that much of down-after has passed already.
+	wait := max(f.Config.DownAfter-syncset.Lease, syncset.Lease)
 	if slices.ContainsFunc(u.tried, func(other string) bool { return other != run }) {
 		wait = max(wait, retryMin, u.since-u.began)
 	}
@@ -52,18 +59,20 @@ func (o *Owner) watchOutage() {
 	}
 }
 
-// cannotCommit reports whether the primary has taken its set, and no next set would let it serve.
+// cannotCommit reports whether the primary has accepted its in-sync set but cannot serve under it or under any next
+// one: too few members acknowledge, or it has been waiting to begin for over two leases.
 func (v *Situation) cannotCommit() bool {
 	p := v.Primary
 	cannotBegin := p.Report.State == syncset.Waiting && p.AskedAt > p.SeenSince+2*syncset.Lease
 	return p.Answers && v.Owns() && v.Taken() && (v.lacksMembers() || cannotBegin)
 }
 
-// lacksMembers reports whether the primary leads a set of which too few members acknowledge.
+// lacksMembers reports whether the primary leads the last in-sync set, and fewer than min-sync-replicas of its replicas
+// are sound.
 func (v *Situation) lacksMembers() bool { return v.Leads() && len(v.sound()) < v.Primary.Report.Min }
 
-// othersCouldServe reports whether a set could be made without the primary. A server in a full sync does not count:
-// the primary reaches it, and will serve with it.
+// othersCouldServe reports whether an in-sync set could be formed without the primary. A server in a full sync does not
+// count: the primary evidently reaches it, and will serve again once the sync ends.
 func (v *Situation) othersCouldServe() bool {
 	ready := slices.DeleteFunc(v.spares(), func(s *Server) bool { return s.Copying })
 	return len(ready) > v.Primary.Report.Min && slices.ContainsFunc(ready, v.Electable)

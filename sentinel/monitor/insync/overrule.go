@@ -6,9 +6,12 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// overrule sets aside the servers whose sets are the newest by number alone. That is how a site looks that an operator
-// has passed over, and whose own sentinels have claimed its servers since. Such a server counts as one without data.
-// Its claim still outbids the group's, so that the next one is above it.
+// overrule disqualifies the servers whose in-sync sets are the newest by number only, and belong to a history that has
+// lost. That happens when an operator's FORCE has passed over a site, and the site's own sentinels have claimed its
+// servers since.
+//
+// The report of such a server moves to Unrelated, so that it counts as a server without data. Its claim is kept as a
+// pledge and still outbids this group's, so that the group's next claim is numbered above it.
 func (v *Situation) overrule() {
 	var list []*Server
 	for n := range v.Servers {
@@ -26,14 +29,16 @@ func (v *Situation) overrule() {
 	}
 }
 
-// outranks reports whether t has been under a claim that the newer data of s has bypassed: the ledger's, or a later one
-// that an operator has forced. Between two forced histories the later FORCE decides.
+// outranks reports whether the history of t beats that of s, although s has the higher set number. It does if t has
+// been under a claim that the data of s bypassed: the ledger's claim, or a later one that an operator forced. Between
+// two forced histories the later FORCE wins.
 func (v *Situation) outranks(t, s *Server) bool {
 	ours, theirs := &t.Report, &s.Report
 	claim := v.Agreed.Set.Number.Claim()
 	if forced := ours.Ancestry.Floor; forced.Above(claim) {
 		if theirs.Ancestry.Precedes(theirs.Last.Number, forced) {
-			return false // The operator has not passed over a history that began later.
+			// The history of s began after that FORCE, so the operator cannot have rejected it.
+			return false
 		}
 		claim = forced
 	}
@@ -42,8 +47,8 @@ func (v *Situation) outranks(t, s *Server) bool {
 	return wasUnder && !forcedLater && theirs.Ancestry.Bypasses(theirs.Last.Number, claim)
 }
 
-// undoesRelease reports whether another group has given a server a set after this fleet had left strict mode, as it
-// does when FORCE continues with a single server.
+// undoesRelease reports whether s reports an in-sync set, without this fleet's primary, that another group issued after
+// this fleet had left strict mode. A fleet leaves the mode in that way when FORCE continues with a single server.
 func (v *Situation) undoesRelease(s *Server) bool {
 	released := !v.Agreed.InForce() && !v.Agreed.Set.Number.IsZero() && v.Primary != nil && !v.Primary.strict()
 	last := s.Report.Last
@@ -51,7 +56,7 @@ func (v *Situation) undoesRelease(s *Server) bool {
 	return released && len(last.Members) > 0 && last.Number.Above(v.Agreed.Set.Number) && !hasPrimary
 }
 
-// isChosen reports whether an operator has asked for the data of a process, in the claim that is pending.
+// isChosen reports whether the pending claim is a forced one that keeps the data of the process with the given run id.
 func (v *Situation) isChosen(run string) bool {
 	c := v.Agreed.Claim
 	return c != nil && c.Forced && c.Incumbent == run

@@ -16,46 +16,64 @@ import (
 )
 
 const (
-	claimPatience = 3 * syncset.Lease // for pledges, until a claim is made again
-	claimPause    = syncset.Lease / 4 // between a claim or set and the next claim
-	handOverWait  = syncset.Lease / 2 // for the other side of an operator's FAILOVER command to show itself
-	unservedAfter = 2 * syncset.Lease // without the lease, until CKQUORUM fails: a new primary waits one lease out
-	lapseNoticed  = syncset.Lease / 2 // without the lease, until that is an event: each new set begins without it
-	settlesAfter  = 10 * time.Second  // without a start or a new role among the servers: see Situation.Settled
-	relapseWithin = time.Minute       // a process that leaves the set twice in this time is kept out
-	keptOutFor    = 10 * time.Second  // for so long, unless the set needs it
+	// claimPatience is how long a claim waits for its pledges before the group claims again.
+	claimPatience = 3 * syncset.Lease
+	// claimPause is the least time between a claim or set and the next claim.
+	claimPause = syncset.Lease / 4
+	// handOverWait is how long a primary that has turned replica gets no new set. An operator's FAILOVER command may be
+	// the cause, and its target needs time to show up as a primary.
+	handOverWait = syncset.Lease / 2
+	// unservedAfter is how long the primary may lack its lease before CKQUORUM fails. It is more than one lease, since a
+	// new primary first waits for the old one's to expire.
+	unservedAfter = 2 * syncset.Lease
+	// lapseNoticed is how long the primary may lack its lease before -sync-lease is emitted. A short gap is normal, since
+	// each new set begins without a lease.
+	lapseNoticed = syncset.Lease / 2
+	// settlesAfter is how long no server may have started or changed its role for [Situation.Settled] to be set.
+	settlesAfter = 10 * time.Second
+	// A process that leaves the in-sync set twice within relapseWithin may not rejoin for keptOutFor, unless the primary
+	// cannot serve. Each departure stalls the writers.
+	relapseWithin = time.Minute
+	keptOutFor    = 10 * time.Second
 )
 
-// Owner applies the rules to one fleet. While no server is in strict mode it is inactive, and costs nothing.
+// Owner applies the rules of [Situation] to one fleet, from what the monitor observes. While no server is in strict
+// mode it is inactive, and costs nothing.
 //
-// The ledger's address and its set are moved by different entries, and one rule joins them: sets are issued to the
-// server that the failover machinery means to be the primary. If that server is not electable it counts as down, and
-// an ordinary failover goes to one that is.
+// The primary's address and the in-sync set are changed by different ledger entries, and one rule connects them: sets
+// are issued to the agreed primary or, during a failover, to its candidate. An agreed primary that is not electable
+// counts as down, and an ordinary failover replaces it with a server that is.
 type Owner struct {
 	Situation
-	Active    bool          // a server is in strict mode, or the ledger has a set or a claim
-	ChangedAt time.Duration // the last claim or set was applied here
+	// Active is set if a server is in strict mode, or the ledger has an in-sync set or a pending claim.
+	Active bool
+	// ChangedAt is when this sentinel applied the last claim or set.
+	ChangedAt time.Duration
 
-	fleet    *observe.Fleet
-	survey   *classify.Survey
-	observed []*classify.Server // in the order of Servers
+	fleet  *observe.Fleet
+	survey *classify.Survey
+	// observed[n] is the classified server from which Servers[n] was made.
+	observed []*classify.Server
 
-	leased     bool // as events have told it
-	leasedAt   time.Duration
-	unservedAt time.Duration        // Since then a strict primary has answered and not served; 0 if that is not so.
-	departures map[string]departure // by run id
+	// leased is true if the last lease event was +sync-lease.
+	leased   bool
+	leasedAt time.Duration
+	// unservedAt is when the strict primary began to answer without holding its lease; 0 while it serves or is silent.
+	unservedAt time.Duration
+	// departures has the replicas that have lately left the in-sync set, by run id.
+	departures map[string]departure
 	outage     outage
 }
 
-// departure is when a process last left the set, and until when it is kept out.
+// departure records when a process last left the in-sync set, and until when it may not rejoin.
 type departure struct{ at, until time.Duration }
 
-// New makes the owner of a fleet's set.
+// New returns the Owner for the in-sync set of the fleet f.
 func New(f *observe.Fleet, v *classify.Survey) *Owner {
 	return &Owner{Situation: Situation{Same: f.Same}, fleet: f, survey: v, departures: map[string]departure{}}
 }
 
-// Update fills the situation in. It follows Survey.Update.
+// Update rebuilds the Situation from the ledger and the servers' latest reports. It must run after Survey.Update.
 func (o *Owner) Update() {
 	f := o.fleet
 	before := o.Agreed
@@ -93,7 +111,7 @@ func (o *Owner) Update() {
 	}
 }
 
-// list makes Servers and Primary.
+// list fills in Servers, Primary and Settled from the observed servers. The server that is meant to lead comes first.
 func (o *Owner) list() {
 	f, meant := o.fleet, o.meant()
 	needed := !meant.Report.Leased
@@ -132,7 +150,7 @@ func (o *Owner) list() {
 	o.overrule()
 }
 
-// copied is how many bytes a server has of the primary's latest history.
+// copied returns how many bytes c has of the replication stream with the primary's latest replication id.
 func (o *Owner) copied(c *classify.Server) uint64 {
 	switch histories := o.survey.Histories; {
 	case c.HistoryIn(histories) != 0:
@@ -143,7 +161,8 @@ func (o *Owner) copied(c *classify.Server) uint64 {
 	return uint64(c.ForkOffset - 1)
 }
 
-// meant is the server that is meant to lead. In a switchover that is the old primary until it has handed over.
+// meant returns the server that should lead the next in-sync set: the candidate while a failover promotes it, and
+// otherwise the current primary. In a switchover it is the old primary until that has handed over.
 func (o *Owner) meant() *observe.Server {
 	f, fo := o.fleet, o.fleet.Failover()
 	if fo != nil && fo.State == ledger.Promoting {
@@ -155,9 +174,10 @@ func (o *Owner) meant() *observe.Server {
 	return f.Current()
 }
 
-// foreign reports whether a server's sets are another fleet's: it has another history, and its last set is not of this
-// group and has neither a member of this group's set nor the primary's address. Other addresses prove nothing, since
-// they are reused. Nor does whom it follows: it may have been told to follow this fleet, and refuse the copy.
+// foreign reports whether the in-sync sets that c reports are another fleet's. They are if c has another replication
+// history, and its last set is not this group's and contains neither a member of this group's set nor the primary's
+// address. Other addresses prove nothing, since they are reused. Nor does the primary that c follows: c may have been
+// told to follow this fleet, and be refusing the full sync.
 func (o *Owner) foreign(c *classify.Server) bool {
 	last := c.Report.Last
 	ours := func(m syncset.Member) bool {
@@ -166,19 +186,23 @@ func (o *Owner) foreign(c *classify.Server) bool {
 		return o.Same(a, o.fleet.Address()) && !o.Same(a, c.Addr) || slices.ContainsFunc(o.Agreed.Set.Members, sameData)
 	}
 	related := len(last.Members) > 0 && last.Number.Group == o.Group || slices.ContainsFunc(last.Members, ours)
-	if len(o.Servers) > 0 { // The first is the primary, and no two fleets have a claim in common.
+	// Servers[0] is the primary. Sharing a claim with it proves the relation, since no two fleets have a claim in common.
+	if len(o.Servers) > 0 {
 		led := o.Servers[0].Report.Last
 		related = related || led.Index(c.Report.Run) >= 0 || c.Report.Ancestry.WasUnder(last.Number, led.Number.Claim())
 	}
 	chosen := o.Agreed.Set.Index(c.Report.Run) == 0 || o.isChosen(c.Report.Run)
-	// A process that has lost data reports another run id than INFO does, but both come over one connection.
+	// A process that has lost data reports another run id than its INFO shows. It is still the same process if both
+	// replies came over the current connection.
 	sameProcess := c.Report.Run == c.RunID || c.Informed() && c.Reported()
-	replaced := len(last.Members) > 0 && !sameProcess // the class is another process's
+	// If the report and INFO are from different processes, the class of c says nothing about the reported set.
+	replaced := len(last.Members) > 0 && !sameProcess
 	otherHistory := replaced || c.Stranger || c.Role == observe.RoleReplica && o.survey.Excludes(c.Server)
 	return otherHistory && !related && !chosen && (c.Attached || len(last.Members) > 0)
 }
 
-// watchMembers has the members of a set watched, also those that no primary has listed to this sentinel.
+// watchMembers makes the fleet watch every member of x, including those that this sentinel has not seen in a primary's
+// INFO.
 func (o *Owner) watchMembers(x syncset.Set) {
 	f := o.fleet
 	heirs, _ := o.heirs(x)
@@ -196,7 +220,7 @@ func (o *Owner) watchMembers(x syncset.Set) {
 	}
 }
 
-// Observed is the monitor's server for one of Servers.
+// Observed returns the classified server from which s was made. s must point into Servers.
 func (o *Owner) Observed(s *Server) *classify.Server {
 	for n := range o.Servers {
 		if &o.Servers[n] == s {
@@ -206,7 +230,8 @@ func (o *Owner) Observed(s *Server) *classify.Server {
 	panic("BUG: the server is not of this situation")
 }
 
-// of is the reverse of Observed; nil for an alias.
+// of returns the element of Servers that was made from s, or nil if s is not listed, as for a second address of a
+// listed process.
 func (o *Owner) of(s *observe.Server) *Server {
 	if n := slices.IndexFunc(o.observed, func(c *classify.Server) bool { return c.Server == s }); n >= 0 {
 		return &o.Servers[n]
@@ -214,7 +239,7 @@ func (o *Owner) of(s *observe.Server) *Server {
 	return nil
 }
 
-// changed notes a new claim or set.
+// changed records that a new claim or set was applied, and which replicas of the previous set, before, have left.
 func (o *Owner) changed(before syncset.Set) {
 	now := o.fleet.Now
 	o.ChangedAt = now
@@ -235,12 +260,12 @@ func (o *Owner) changed(before syncset.Set) {
 	}
 }
 
-// Leased reports whether the primary has lately said that it serves.
+// Leased reports whether the primary has lately reported that it holds its lease, and so serves clients.
 func (o *Owner) Leased() bool {
 	return o.Primary != nil && o.Primary.Answers && o.Primary.Report.Leased
 }
 
-// watchLease emits an event when the primary begins or ceases to serve.
+// watchLease tracks whether the primary holds its lease, and emits +sync-lease or -sync-lease when that changes.
 func (o *Owner) watchLease() {
 	f, leased := o.fleet, o.Leased()
 	if leased {
@@ -260,7 +285,7 @@ func (o *Owner) watchLease() {
 	}
 }
 
-// Applied emits the event of a record about the set. before is what was agreed until then.
+// Applied emits the events for an applied Claim, Issue or Release. before is the ledger's state until that record.
 func (o *Owner) Applied(r ledger.Record, before ledger.Sync) {
 	f := o.fleet
 	label := f.Current().LabelAsPrimary()
@@ -279,7 +304,7 @@ func (o *Owner) Applied(r ledger.Record, before ledger.Sync) {
 	}
 }
 
-// Exclusion is why strict mode forbids a replica's promotion, "" if it does not.
+// Exclusion returns why strict mode forbids promoting replica, or "" if it does not.
 func (o *Owner) Exclusion(replica *observe.Server) string {
 	if o.Outbid() {
 		return string(notOwned)
@@ -292,19 +317,21 @@ func (o *Owner) Exclusion(replica *observe.Server) string {
 	return string(o.gate(s, nil))
 }
 
-// LeftBehind reports whether a strict replica has nothing of what the primary has done since strict mode ended.
+// LeftBehind reports whether replica is still in strict mode and has missed the fleet's exit from it, so that it lacks
+// every write since.
 func (o *Owner) LeftBehind(replica *observe.Server) bool {
 	s := o.of(replica)
 	return s != nil && replica.MinSync > 0 && o.isLeftBehind(s)
 }
 
-// CouldJoin reports whether a server would join the set once it follows the primary.
+// CouldJoin reports whether server would join the in-sync set once it follows the primary.
 func (o *Owner) CouldJoin(server *observe.Server) bool {
 	s := o.of(server)
 	return slices.Contains(o.spares(), s) && s.Report.State != syncset.Leading && !o.Observed(s).Stranger
 }
 
-// PrimaryFault is why a server that answers has to be replaced as the primary, or "".
+// PrimaryFault returns why strict mode requires s to be replaced as the primary although it answers. It returns "" if
+// there is no such reason, or s is not the current primary.
 func (o *Owner) PrimaryFault(s *observe.Server) string {
 	f := o.fleet
 	if s != f.Current() {
@@ -315,7 +342,8 @@ func (o *Owner) PrimaryFault(s *observe.Server) string {
 	switch {
 	case !o.Owns() || o.MustClaim() || o.Ended():
 	case s.Informed() && s.Loading && s.RunID != o.Agreed.Set.Primary().Run:
-		return "has restarted" // it gives no report until it has loaded its data, which may take minutes
+		// A server sends no report until it has loaded its data, which may take minutes, so INFO has to show the restart.
+		return "has restarted"
 	case !known:
 	case !o.Electable(p):
 		return "is not in sync"
@@ -327,14 +355,16 @@ func (o *Owner) PrimaryFault(s *observe.Server) string {
 	return ""
 }
 
-// handedOver reports whether the primary follows a member that has become a primary, as after a FAILOVER command.
+// handedOver reports whether the primary follows an in-sync replica that has become a primary, as after a FAILOVER
+// command sent to the server.
 func (o *Owner) handedOver() bool {
 	s := o.of(o.survey.Successor())
 	return o.fleet.Primary.Report.State == syncset.Following && o.Electable(s) && s.Answers && !s.Shunned &&
 		s.Report.State == syncset.Idle
 }
 
-// Due is the record about the set that the ledger lacks, nil for none. With defers, the group makes no claim.
+// Due returns the Claim, Issue or Release that the group should agree on next, or nil. defers is set while another
+// group comes first; no claim is made then.
 func (o *Owner) Due(defers bool) ledger.Record {
 	f, claim := o.fleet, o.Agreed.Claim
 	switch {
@@ -364,16 +394,18 @@ func (o *Owner) Due(defers bool) ledger.Record {
 	return nil
 }
 
-// primaryIsCertain reports whether the primary is beyond doubt where no set says who has the data. That server gets
-// the first set.
+// primaryIsCertain reports whether a claim can rely on the choice of the primary. Until a fleet has an in-sync set,
+// nothing else says who has the data, and the first set goes to the primary. So it must then be a healthy primary with
+// a proven history, and no failover may be running.
 func (o *Owner) primaryIsCertain() bool {
 	f := o.fleet
 	sane := f.Failover() == nil && !f.Primary.Down() && f.Primary.Role == observe.RolePrimary && !o.survey.Unproven
 	return o.Promised() || sane
 }
 
-// handingOver reports whether the primary may be giving its role away, which a new set would undo. Nor does a
-// primary get one while it is being replaced: the members that the driver has detached would look silent, and leave.
+// handingOver reports whether the primary may be giving its role away, which a new in-sync set would undo. It also
+// reports true while a failover chooses the primary's replacement: the members that the driver has detached would look
+// silent, and a new set would drop them.
 func (o *Owner) handingOver() bool {
 	f, p := o.fleet, o.Observed(o.Primary)
 	if fo := f.Failover(); fo != nil {
@@ -383,15 +415,17 @@ func (o *Owner) handingOver() bool {
 	return p.Report.State == syncset.Following && (o.handedOver() || !f.Timer.Due(p.StateSince+handOverWait))
 }
 
-// Claim is the record of Canvass.
+// Claim returns the ledger record for the claim that [Situation.Canvass] finds, and any obstacle to proposing it.
 func (o *Owner) Claim(force bool) (*ledger.Claim, warning.Warning) {
 	return o.claim(o.Canvass(force, nil))
 }
 
-// ForceTo is the record by which an operator chooses the history of the server at an address.
+// ForceTo returns the forced claim for FAILOVER FORCE TO, by which an operator keeps the data of the server at a and
+// gives up all other data.
 func (o *Owner) ForceTo(a ledger.Addr) (ledger.Record, warning.Warning) {
 	s := o.find(func(s *Server) bool { return o.Same(s.Addr, a) })
-	if s != nil && s.Unrelated != nil { // the operator vouches for it
+	// The operator's choice overrides the suspicion that the server's data is unrelated to the fleet.
+	if s != nil && s.Unrelated != nil {
 		s.Report, s.Answers = *s.Unrelated, true
 		s.Unrelated = nil
 	}
@@ -408,8 +442,8 @@ func (o *Owner) claim(c ledger.Canvass, obstacle warning.Warning) (*ledger.Claim
 	return &ledger.Claim{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top(), Canvass: c}, obstacle
 }
 
-// Force is the record by which an operator passes over the servers that do not answer: a claim, or the end of strict
-// mode if none of the others is in it.
+// Force returns the record for FAILOVER FORCE, by which an operator passes over the servers that do not answer. It is a
+// forced Claim, or a Release if no server that answers is in strict mode.
 func (o *Owner) Force() (ledger.Record, warning.Warning) {
 	anyStrict := o.find(func(s *Server) bool { return s.Answers && s.strict() }) != nil
 	anyAnswers := o.find(func(s *Server) bool { return s.Answers }) != nil
@@ -419,7 +453,8 @@ func (o *Owner) Force() (ledger.Record, warning.Warning) {
 	return o.Claim(true)
 }
 
-// Obstacle is what keeps the fleet from serving, or the group from issuing its next set, until an operator acts.
+// Obstacle returns what keeps the fleet from serving, or the group from issuing its next in-sync set, until an operator
+// acts.
 func (o *Owner) Obstacle() warning.Warning {
 	w := o.obstacle()
 	if w.Found() && o.fleet.Shard() != nil {
@@ -449,7 +484,7 @@ func (o *Owner) obstacle() (w warning.Warning) {
 		cmp.Or(warning.List(absent, ", ", strings.Clone), "another replica"))
 }
 
-// Unserved warns if the primary answers and has not served for a while, whatever the cause. It stands behind
+// Unserved warns if the primary answers but has not served for a while, whatever the cause. It is the fallback for
 // [Owner.Obstacle], which names the causes that the rules know.
 func (o *Owner) Unserved() (w warning.Warning) {
 	if !o.Active || o.unservedAt == 0 || o.fleet.Now < o.unservedAt+unservedAfter {
@@ -458,14 +493,15 @@ func (o *Owner) Unserved() (w warning.Warning) {
 	return warning.SyncUnserved.With(o.Primary.Addr.String())
 }
 
-// Keeps reports whether a server must not be told to follow the primary, because it has writes that the primary lacks
-// and the claim that decides between them is still to come.
+// Keeps reports whether server must not be told to follow the primary yet. It has taken writes outside strict mode that
+// the primary lacks, and the claim that chooses between the two is still to come.
 func (o *Owner) Keeps(server *observe.Server) bool {
 	s := o.of(server)
 	return s != nil && s.Report.Unprotected > 0 && o.Promised() && o.MustClaim() && s.isAheadOf(o.Primary)
 }
 
-// Unready is what would keep a primary from serving if it followed its replicas into strict mode now.
+// Unready returns what would keep the primary from serving if it switched to strict mode now, as some of its replicas
+// already have.
 func (o *Owner) Unready() (w warning.Warning) {
 	if !o.Active || o.fleet.Agreed == nil || o.Wanted() {
 		return w

@@ -9,8 +9,8 @@ import (
 	"valkey/sentinel/monitor/observe"
 )
 
-// TestASetIsJudgedByTheProcessThatHasShownIt has an address come back from a neighbouring fleet: INFO is of a server of
-// ours, while the last report is still that of the neighbour's.
+// TestASetIsJudgedByTheProcessThatHasShownIt covers an address that returns to this fleet from a neighbouring one: its
+// INFO is from our server, while its last strict-mode report is still from the neighbour's.
 func TestASetIsJudgedByTheProcessThatHasShownIt(t *testing.T) {
 	v := newScene()
 	o := &Owner{Situation: v.Situation, fleet: &observe.Fleet{Agreed: &ledger.Primary{Addr: v.a.Addr}}}
@@ -31,7 +31,8 @@ func TestASetIsJudgedByTheProcessThatHasShownIt(t *testing.T) {
 	}
 }
 
-// TestForceEndsStrictModeWithoutThePrimary is the way out for a single survivor, which can never make a set.
+// TestForceEndsStrictModeWithoutThePrimary covers the way out for a single surviving server, which can never form an
+// in-sync set.
 func TestForceEndsStrictModeWithoutThePrimary(t *testing.T) {
 	v := newScene()
 	v.a.Answers = false

@@ -9,7 +9,7 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// MembersNeeded is how many replicas a server would need in its set as the primary; 0 outside strict mode.
+// MembersNeeded returns how many in-sync replicas leader would need to serve as the primary; 0 outside strict mode.
 func (o *Owner) MembersNeeded(leader *observe.Server) int {
 	s := o.of(leader)
 	if s == nil || o.Primary == nil || !o.Promised() {
@@ -18,20 +18,23 @@ func (o *Owner) MembersNeeded(leader *observe.Server) int {
 	return max(s.Report.Min, o.Primary.Report.Min)
 }
 
-// CouldBeMember reports whether a server could be in the set of any primary, the present one included.
+// CouldBeMember reports whether server could be in an in-sync set, whichever server is the primary. The current primary
+// counts too, since it could follow a successor.
 func (o *Owner) CouldBeMember(server *observe.Server) bool {
 	s := o.of(server)
 	return s != nil && (s == o.Primary && s.fit() || slices.Contains(o.spares(), s))
 }
 
-// spares are the servers that could be in a set without the primary.
+// spares returns the servers other than the primary that could be in an in-sync set: they answer, are eligible, and
+// would accept the primary's data.
 func (v *Situation) spares() []*Server {
 	return slices.DeleteFunc(v.answering(), func(s *Server) bool {
 		return s == v.Primary || !s.fit() || s.Optional || v.Primary.lacks(s)
 	})
 }
 
-// Slow names the members that hold all writes back, and the servers that stay outside the set because they would.
+// Slow warns about the in-sync replicas whose late acknowledgements delay every write, and about the servers that are
+// kept out of the set because theirs would.
 func (v *Situation) Slow() (w warning.Warning) {
 	if !v.serves() {
 		return w
@@ -57,5 +60,5 @@ func (v *Situation) Slow() (w warning.Warning) {
 	return warning.SyncSlow.With(listed(slow), strconv.FormatInt(syncset.SlowDelay.Milliseconds(), 10))
 }
 
-// serves reports whether the primary has lately said that it holds the lease of the last set.
+// serves reports whether the primary has lately reported that it leads the last in-sync set and holds its lease.
 func (v *Situation) serves() bool { return v.Leads() && v.Primary.Answers && v.Primary.Report.Leased }

@@ -1,7 +1,3 @@
-// Package insync owns the in-sync set of a fleet in strict mode: it says which claims and sets the group has to agree
-// on, and which servers may be promoted. It is pure, and gives no orders.
-//
-// Start reading at Situation, which has the protocol. Owner fills it in from what the monitor observes.
 package insync
 
 import (
@@ -13,39 +9,55 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// Server is what the rules know of a server.
+// Server is what the rules of strict mode know about one server. [Owner] derives it from the server's reports and INFO.
 type Server struct {
-	Addr    ledger.Addr
-	Report  syncset.Report // its last one, however old; Run is "" if there is none
-	Answers bool           // it has lately given a report, or said that it does not know strict mode
+	Addr ledger.Addr
+	// Report is the server's last strict-mode report, however old. Report.Run is "" if there is none.
+	Report syncset.Report
+	// Answers is set if the server has lately sent a report, or replied that it does not know strict mode.
+	Answers bool
 
-	// Unrelated is the report of a server whose sets look like another fleet's, or are overruled. It counts only for
-	// [Situation.Diverged], so that an operator hears of the server and decides.
+	// Unrelated holds the report, in place of Report, if the server's in-sync sets look like another fleet's or are
+	// overruled. It counts only for [Situation.Diverged], so that an operator hears of the server and decides.
 	Unrelated *syncset.Report
 
-	SeenSince, AskedAt time.Duration // the process has run at least between these times
+	// SeenSince is when the process first reported its current state, and AskedAt is when its last report was requested.
+	// The process has run at least between these times.
+	SeenSince, AskedAt time.Duration
 
-	// These rank data that has no set. Copied is how many bytes the server has of the primary's latest history.
+	// Copied and Keys rank servers whose data has never been under an in-sync set. Copied is how many bytes the server has
+	// of the primary's latest replication stream, and Keys is its number of keys.
 	Copied, Keys uint64
 
-	Gone      bool // It is silent or has crashed, which may be known while its last report is still recent.
-	AOF       bool // it has an append-only file
-	Loading   bool // it runs, and gives no report until it has loaded its data
-	Optional  bool // nothing shows that it is of this fleet, so no claim waits for it
-	Shunned   bool // it is a replica with priority 0
-	KeepsUp   bool // it copies the primary directly and without lag, and may join
-	Copying   bool // It waits for a full copy, or receives one.
-	Stranded  bool // It could not serve as the primary, and no server has served since.
-	KeepsData bool // It is a replica, and refuses a primary that has come back with less data.
+	// Gone is set if the server is down by silence or a crash. That can be known while Answers is still set.
+	Gone bool
+	// AOF is set if the server has an append-only file.
+	AOF bool
+	// Loading is set while the server loads its data. It sends no report until that ends.
+	Loading bool
+	// Optional is set if nothing shows that the server belongs to this fleet, so no claim waits for it.
+	Optional bool
+	// Shunned is set for a replica with replica-priority 0, which may not be promoted and so may not be in a set.
+	Shunned bool
+	// KeepsUp is set if the server replicates directly from the primary without lag, and is not being kept out of the set
+	// for leaving it too often.
+	KeepsUp bool
+	// Copying is set while the server waits for a full sync or receives one.
+	Copying bool
+	// Stranded is set if the server could not commit as the primary, and no primary has served since.
+	Stranded bool
+	// KeepsData is set for a replica that refuses to sync from a primary that came back with less data.
+	KeepsData bool
 }
 
-// strict reports whether the server acknowledges and leads as strict mode demands.
+// strict reports whether the server runs in strict mode, with min-sync-replicas above 0.
 func (s *Server) strict() bool { return s.Report.Min > 0 }
 
-// fit reports whether the server may be in a set.
+// fit reports whether the server is eligible for an in-sync set: it is in strict mode, and may be promoted.
 func (s *Server) fit() bool { return s.strict() && !s.Shunned }
 
-// member is the server as it joins with a set. A data id from the mark of an orderly stop ends with that set's record.
+// member returns the entry for s in an in-sync set; since becomes its Since. A data id that s has kept over an orderly
+// stop lasts only until s receives that set's record, so the entry names its next data id, which is the run id.
 func (s *Server) member(since syncset.Number) syncset.Member {
 	m := syncset.Member{Address: s.Addr.String(), Run: s.Report.Run, Data: s.Report.Data, Since: since}
 	if s.Report.Stopped {
@@ -55,48 +67,53 @@ func (s *Server) member(since syncset.Number) syncset.Member {
 }
 
 // Situation is what one sentinel knows about a fleet's in-sync set. Its methods are the group's half of the protocol;
-// the servers' half is in server/strict/core.
+// the servers' half is in server/strict/core. The package comment defines the terms.
 //
 // A set names a primary and the replicas that have every acknowledged write. A primary serves only under a set that was
-// issued to its very process, and writes that set into its stream as a record. Sets are numbered, and each is an entry.
+// issued to its current process, and writes that set into its stream as a record. Each set is a numbered ledger entry.
 //
 //  1. The primary of the next set is an electable member of the last one ([Situation.Electable]): the same process,
-//     which has shown the record with which it joined. From that record on nothing was acknowledged without it.
-//  2. A member leaves only if min-sync-replicas electable ones remain beside the primary ([Situation.Next]).
-//  3. A group issues sets only under a claim of its own. A ledger that it has inherited gives it none, as its
-//     predecessor may live on. It claims when it is new, is outbid, or has no member left that it may promote
-//     ([Situation.MustClaim]).
-//  4. A claim builds on the newest set that any server shows, and needs a pledge from every member, since the last
-//     owner could promote any one of them. If the ledger has a later set, its members have to pledge too. If a member
-//     has a new data id, it may have forgotten a later set: then every known server has to pledge, and writes may be
-//     lost ([Situation.Canvass]). Only the last owner itself may do without some members ([Situation.mayPassOver]).
-//  5. Pledges are kept in memory, so only the processes that were seen before the claim count. The set that follows is
-//     led by the last primary if its process lives, and else by the newest data ([Situation.Open]).
-//  6. A claim can miss a server that the group does not know. That server keeps its data, and the group reports it
+//     whose data contains the record of the set with which it joined. Every later acknowledgement waited for it.
+//  2. A member is dropped only if min-sync-replicas electable members remain beside the primary ([Situation.Next]).
+//  3. A group issues sets only under a claim that it made itself. A claim in a ledger inherited from an earlier group
+//     does not count, as that group may still be running. A group claims when it is new, when a server knows a higher
+//     claim, or when it has no member left that it may promote ([Situation.MustClaim]).
+//  4. A claim builds on the newest set that any server reports. It needs a pledge from every member, since the group
+//     that issued the set could promote any one of them. If the ledger has a later set, its members must pledge too.
+//     A member with a new data id may have forgotten a later set: then every known server must pledge, and writes may
+//     be lost ([Situation.Canvass]). Only the group that issued the set may skip members ([Situation.mayPassOver]).
+//  5. Servers keep pledges only in memory, so only the processes that were seen before the claim count. The claim's
+//     first set is led by the last primary if its process still runs, and else by the server with the newest data
+//     ([Situation.Open]).
+//  6. A claim can miss a server that the group does not know. That server keeps its data, and the group warns of it
 //     until an operator forces a claim for one of the two histories ([Situation.Diverged]). A higher number alone does
-//     not take the fleet from the history that it has, or that an operator has chosen ([Situation.overrule]).
-//  7. A server that returns with writes which were never acknowledged, or which an operator has given up, needs no
-//     such choice: the group has it yield them ([Situation.MustYield]).
+//     not replace the history that the fleet has, or that an operator has chosen ([Situation.overrule]).
+//  7. No operator is needed for a server that returns with writes which were never acknowledged, or which an operator
+//     has already given up: the group tells it to yield them ([Situation.MustYield]).
 //
-// Reports may be arbitrarily old. That is safe because a process's position and pledge never go back.
+// Reports may be arbitrarily old. That is safe because a process's position and pledge never decrease.
 type Situation struct {
-	Group   uint64 // this sentinel's
-	Agreed  ledger.Sync
-	Servers []Server // no process is listed twice
-	Primary *Server  // among Servers: the one that is meant to lead; nil if it is not listed
+	// Group is the id of this sentinel's group, as it appears in the numbers of claims and sets.
+	Group  uint64
+	Agreed ledger.Sync
+	// Servers lists each known server process once.
+	Servers []Server
+	// Primary points to the element of Servers that is meant to lead; nil if that server is not listed.
+	Primary *Server
 
-	// Settled is set once no server has started or changed its role for a while. Those that are still silent may be gone.
+	// Settled is set once no server has started or changed its role for a while. Servers that are still silent by then may
+	// be gone for good, and not merely slow to start.
 	Settled bool
 
 	Same func(a, b ledger.Addr) bool
 }
 
-// process finds the server that has last reported a run id, or returns nil.
+// process returns the server whose last report has the given run id, or nil.
 func (v *Situation) process(run string) *Server {
 	return v.find(func(s *Server) bool { return run != "" && s.Report.Run == run })
 }
 
-// at finds the server at a member's address, or returns nil.
+// at returns the server at the address of m, or nil.
 func (v *Situation) at(m syncset.Member) *Server {
 	a, ok := ledger.AddrOf(m)
 	return v.find(func(s *Server) bool { return ok && v.Same(s.Addr, a) })
@@ -111,7 +128,8 @@ func (v *Situation) find(match func(*Server) bool) *Server {
 	return nil
 }
 
-// Newest is the newest set that any server shows. The end of strict mode comes after the set whose number it has.
+// Newest returns the newest in-sync set that any server reports. The record that ends strict mode repeats the last
+// set's number without members, and counts as newer than that set.
 func (v *Situation) Newest() (x syncset.Set) {
 	for n := range v.Servers {
 		last := v.Servers[n].Report.Last
@@ -122,7 +140,7 @@ func (v *Situation) Newest() (x syncset.Set) {
 	return x
 }
 
-// top is the highest number that any server shows.
+// top returns the highest number among all servers' pledges and last sets.
 func (v *Situation) top() (top syncset.Number) {
 	for n := range v.Servers {
 		r := &v.Servers[n].Report
@@ -131,18 +149,20 @@ func (v *Situation) top() (top syncset.Number) {
 	return top
 }
 
-// Promised reports whether writes may have been acknowledged in strict mode. Only electable members are then promoted.
+// Promised reports whether writes may have been acknowledged in strict mode, with its promise that none is lost. Only
+// electable members are then promoted.
 func (v *Situation) Promised() bool {
 	x := v.Newest()
 	shown := len(x.Members) > 0 && x.Number.Above(v.Agreed.Set.Number)
 	return v.Agreed.InForce() || shown && v.find((*Server).strict) != nil
 }
 
-// Wanted reports whether the fleet needs a set.
+// Wanted reports whether the fleet needs an in-sync set: it is Promised, or its primary is in strict mode.
 func (v *Situation) Wanted() bool { return v.Promised() || v.Primary != nil && v.Primary.strict() }
 
-// Ended reports whether an operator has switched strict mode off. A primary that has merely restarted without the
-// directive does not show that. It is replaced, unless it has every acknowledged write and has taken more since.
+// Ended reports whether an operator has switched strict mode off. A primary that has merely restarted without
+// min-sync-replicas is no evidence of that. Such a primary is replaced, unless it has every acknowledged write and has
+// taken more writes since.
 func (v *Situation) Ended() bool {
 	p := v.Primary
 	if p == nil || !p.Answers || p.strict() {
@@ -155,16 +175,18 @@ func (v *Situation) Ended() bool {
 	return wasLeading || wentOn || !v.Promised() || !unheard && v.find((*Server).strict) == nil
 }
 
-// Owns reports whether the last set was issued under a claim of this group, and no other claim has begun.
+// Owns reports whether this group may issue the next in-sync set without a new claim: the last set was issued under its
+// claim, and no other claim is pending.
 func (v *Situation) Owns() bool {
 	return v.Agreed.InForce() && v.Agreed.Claim == nil && v.Agreed.Set.Number.Group == v.Group
 }
 
-// Outbid reports whether a server knows a later claim than that of the last set. A later set under the same claim only
-// shows that this sentinel's ledger lags.
+// Outbid reports whether a server knows a higher claim than the ledger's latest. A later set under the same claim does
+// not count, since it only shows that this sentinel's ledger lags.
 func (v *Situation) Outbid() bool { return v.top().Claim().Above(v.Agreed.Top().Claim()) }
 
-// MustClaim reports whether the group cannot continue under the claim of its last set.
+// MustClaim reports whether the group needs a new claim before it can issue an in-sync set: it is outbid, its ledger
+// lacks a set, no electable member answers, or the fleet has to go back to a survivor's data.
 func (v *Situation) MustClaim() bool {
 	mayLead := func(s *Server) bool { return s.Answers && v.Electable(s) && !s.Shunned }
 	if v.Outbid() || v.behind() || v.find(mayLead) == nil {
@@ -174,27 +196,30 @@ func (v *Situation) MustClaim() bool {
 	return s != nil && !v.Electable(s)
 }
 
-// behind reports whether a server shows a set that the ledger lacks. If this sentinel merely lags, the group refuses
-// what it proposes. Otherwise the group's log was restored from a snapshot, and its members are out of date.
+// behind reports whether a server reports an in-sync set that the ledger lacks. If this sentinel's copy merely lags,
+// the ledger refuses the claim that it then proposes. Otherwise the group's log was restored from a snapshot, and the
+// members that it lists are out of date.
 func (v *Situation) behind() bool { return v.Newest().Number.Above(v.Agreed.Top()) }
 
-// Leads reports whether the primary has said that it leads the last set.
+// Leads reports whether the primary has reported that it leads the ledger's last in-sync set.
 func (v *Situation) Leads() bool {
 	p := v.Primary
 	return v.isLeader(p) && p.Report.State == syncset.Leading && p.Report.Last.Number == v.Agreed.Set.Number
 }
 
-// Taken reports whether the primary leads the last set, or will once it has waited out a lease.
+// Taken reports whether the primary has accepted the last in-sync set: it leads the set, or will once the lease that it
+// granted to its predecessor has expired.
 func (v *Situation) Taken() bool {
 	return v.Leads() || v.isLeader(v.Primary) && v.Primary.Report.Next == v.Agreed.Set.Number
 }
 
-// isLeader reports whether the last set was issued to a server's process.
+// isLeader reports whether the last in-sync set names the current process of s as its primary.
 func (v *Situation) isLeader(s *Server) bool {
 	return s != nil && v.Agreed.InForce() && s.Report.Run == v.Agreed.Set.Primary().Run
 }
 
-// Next is the set that has to follow the last one, with the reason; "" if none is due or allowed.
+// Next returns the in-sync set that should follow the last one under the same claim, with the reason for HISTORY. why
+// is "" if no new set is due or allowed, and x must then be ignored.
 func (v *Situation) Next() (x syncset.Set, why string) {
 	last, p := v.Agreed.Set, v.Primary
 	if !v.Owns() || v.behind() {
@@ -223,7 +248,8 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 		}
 		switch fault := v.fault(m); {
 		case m.Run == p.Report.Run:
-		case slices.Contains(joining, v.at(m)): // its process has ended, and the next one takes its place
+		case slices.Contains(joining, v.at(m)):
+			// The member's process has ended, and the new process at its address joins in its place.
 		case fault != "" && enough:
 			reasons = append(reasons, m.Address+" "+fault)
 		case v.doesWithout(m.Run):
@@ -238,25 +264,28 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 	return x, strings.Join(reasons, ", ")
 }
 
-// mayJoin reports whether a server outside the last set would not hold its writes up.
+// mayJoin reports whether s can be added to the in-sync set without delaying writes: it is no member yet, has received
+// the last set's record, and keeps up with the primary.
 func (v *Situation) mayJoin(s *Server) bool {
 	current := v.Leads() && s.Report.Last.Number == v.Agreed.Set.Number
 	outside := v.Agreed.Set.Index(s.Report.Run) < 0
 	return current && outside && s.Answers && s.KeepsUp && s.fit() && !v.doesWithout(s.Report.Run)
 }
 
-// isSlow reports whether the primary finds a process much slower than a member.
+// isSlow reports whether the primary finds that the replica with the given run id acknowledges much later than the
+// fastest member.
 func (v *Situation) isSlow(run string) bool {
 	return v.Leads() && slices.Contains(v.Primary.Report.Slow, run)
 }
 
-// doesWithout reports whether a process is slow, and the set has enough sound members that are not.
+// doesWithout reports whether the in-sync set is better off without the replica with the given run id: it is slow, and
+// at least min-sync-replicas sound members are not.
 func (v *Situation) doesWithout(run string) bool {
 	return v.isSlow(run) && len(slices.DeleteFunc(v.sound(), v.isSlow)) >= v.Primary.Report.Min
 }
 
-// fault is why a member should leave, "" if it should not. A primary that leads knows best whom it waits for: this
-// sentinel may be the one that is cut off.
+// fault returns why m should leave the in-sync set, or "" if it should stay. While the primary leads, its report
+// decides who is silent, since this sentinel may be the one that is cut off.
 func (v *Situation) fault(m syncset.Member) string {
 	s := v.process(m.Run)
 	switch {
@@ -266,13 +295,14 @@ func (v *Situation) fault(m syncset.Member) string {
 		return "does not acknowledge"
 	case !v.Leads() && (s == nil || !s.Answers || s.Gone):
 		return "is gone"
-	case s != nil && s.Stranded && s.Report.Last.Primary().Run == m.Run: // It has followed no successor yet.
+	case s != nil && s.Stranded && s.Report.Last.Primary().Run == m.Run:
+		// The member was stranded as the primary, and has not received a successor's set yet.
 		return "could not serve"
 	}
 	return ""
 }
 
-// sound returns the run ids of the electable members beside the primary that have no fault.
+// sound returns the run ids of the members, other than the primary, that are electable and have no fault.
 func (v *Situation) sound() (runs []string) {
 	for _, m := range v.Agreed.Set.Members {
 		if s := v.process(m.Run); s != v.Primary && v.Electable(s) && v.fault(m) == "" {

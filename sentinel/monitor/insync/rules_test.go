@@ -11,12 +11,13 @@ import (
 
 const ourGroup = 7
 
-// number is that of a set under the claim of round 5.
+// number returns the number of the in-sync set with the given count under our group's claim of round 5.
 func number(count uint64) syncset.Number {
 	return syncset.Number{Round: 5, Group: ourGroup, Count: count}
 }
 
-// scene is a fleet of the servers a to d. Set 2 has a, b and c, and c has joined with it. All four have its record.
+// scene is a fleet of the servers a to d. Its last in-sync set, number 2, has the primary a and the replicas b and c; c
+// joined with that set. All four servers have received its record.
 type scene struct {
 	Situation
 	a, b, c, d *Server
@@ -43,7 +44,7 @@ func newScene() *scene {
 	return v
 }
 
-// restart gives a server a new process; with forgets, also a new data id.
+// restart gives s a new run id. With forgets, s also gets a new data id, as if it may have lost writes.
 func restart(s *Server, forgets bool) {
 	s.Report.Run += "'"
 	s.Report.State = syncset.Following
@@ -64,7 +65,8 @@ func runs(x syncset.Set) string {
 func TestNext(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(v *scene)
-		want   string // the members; "" for no set
+		// want lists the members of the next set; "" if none is due.
+		want string
 	}{
 		"all is well":           {func(*scene) {}, ""},
 		"a replica keeps up":    {func(v *scene) { v.d.KeepsUp = true }, "a b c d"},
@@ -127,8 +129,8 @@ func TestMustClaim(t *testing.T) {
 	}
 }
 
-// claim takes a new group through a claim, with something happening before the pledges come. It returns the members of
-// the first set and whether that is in doubt, or the code of the obstacle.
+// claim makes a group with an empty ledger claim the fleet, and calls meanwhile before the servers pledge. It returns
+// the members of the first set and whether writes may be lost, or the code of the obstacle.
 func (v *scene) claim(force bool, meanwhile func(*scene)) string {
 	v.Agreed = ledger.Sync{}
 	c, obstacle := v.Canvass(force, nil)

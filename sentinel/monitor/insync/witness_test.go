@@ -7,8 +7,8 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// outcome is the members of the first set of the claim that the group makes with its ledger, or the code of the
-// obstacle. The members take that set.
+// outcome makes the group claim the fleet with its current ledger, and returns the members of the first in-sync set, or
+// the code of the obstacle. The members then report that set.
 func (v *scene) outcome(force bool) string {
 	c, obstacle := v.Canvass(force, nil)
 	if obstacle.Found() {
@@ -32,14 +32,14 @@ func (v *scene) outcome(force bool) string {
 	return runs(x)
 }
 
-// miss gives servers the data of the set before the last.
+// miss makes servers report set 1, as if the last in-sync set had never reached them.
 func miss(servers ...*Server) {
 	for _, s := range servers {
 		s.Report.Last.Number, s.Report.Stake.Set = number(1), number(1)
 	}
 }
 
-// writeAlone has a server leave strict mode at an offset, and take writes.
+// writeAlone makes s leave strict mode at the offset leftAt, and then take writes up to offset 500.
 func writeAlone(s *Server, leftAt int64) {
 	r, left := &s.Report, syncset.Set{Number: s.Report.Last.Number}
 	r.Ancestry = r.Ancestry.After(r.Last, leftAt, left)
