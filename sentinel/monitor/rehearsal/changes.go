@@ -9,16 +9,19 @@ import (
 	"valkey/sentinel/monitor/observe"
 )
 
-// changes notices when the results of a round may no longer hold.
+// changes polls the fleet for changes that may invalidate the results of the last rehearsal round.
 type changes struct {
-	lookAt       time.Duration
-	last, buffer []mark // The first is from the last look. The second is reused, so that a look allocates nothing.
-	own          uint64 // This is the number of this sentinel's certificates.
-	ownExpired   bool
-	pending      bool // A look has found a change, and no round has been made due for it.
+	lookAt time.Duration
+	// last has the servers' marks from the last poll. buffer is reused for the next, so that a poll allocates nothing.
+	last, buffer []mark
+	// own is Standing.Certificates at the last poll, which changes when this sentinel reloads its certificates.
+	own        uint64
+	ownExpired bool
+	// pending is set if the last poll found a change, for which no round has been scheduled yet.
+	pending bool
 }
 
-// mark is all that a server's connections depend on, as far as a sentinel can see it.
+// mark is a snapshot of everything that connections to a server depend on, as far as a sentinel can see it.
 type mark struct {
 	server      *observe.Server
 	connectedAt time.Duration
@@ -32,8 +35,8 @@ type mark struct {
 	disputed    bool
 }
 
-// settled reports whether the fleet has changed, and has been still for one look since. So a series of changes, such as
-// a failover or a new password on each server, costs one round.
+// settled polls the fleet if that is due. It reports true if the previous poll found a change and this one finds no
+// further change. So a series of changes, such as a failover or a new password on each server, costs one round.
 func (c *changes) settled(f *observe.Fleet) bool {
 	if !f.Timer.Due(c.lookAt) {
 		return false

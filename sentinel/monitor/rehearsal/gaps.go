@@ -10,20 +10,25 @@ import (
 
 // Gap is a connection or a command that has failed in a rehearsal. The zero value means that there is none.
 type Gap struct {
-	From, To *observe.Server // From is nil for this sentinel.
-	Command  string          // The server refuses this command of the sentinel; "" for any other gap.
-	Kind     *warning.Kind   // This has the code and the remedy.
-	Error    string          // These are the words of the system or of the server.
+	// From tried to connect to To. From is nil if this sentinel tried.
+	From, To *observe.Server
+	// Command is the sentinel's command that the server refuses; "" for any other gap.
+	Command string
+	// Kind is the kind of warning, with its code and remedy.
+	Kind *warning.Kind
+	// Error is the error text from the operating system or the server.
+	Error string
 
-	// doubtful is set for a first silence, which may be a stall of either end, and for a refused SUBSCRIBE, since a
-	// failover can do without hellos.
+	// doubtful is set if the gap may not affect a failover: for a first missing reply, which may be a stall of either end,
+	// and for a refused SUBSCRIBE, since a failover can do without hellos.
 	doubtful bool
 }
 
 // Found reports whether there is a gap.
 func (g Gap) Found() bool { return g.Kind != nil }
 
-// cause is the Kind, given what the server's INFO shows. Over TLS a full server hangs up without a word.
+// cause returns g.Kind, refined by the server's INFO: a hang-up by a nearly full server is put down to maxclients,
+// since over TLS a full server closes the connection without an error message.
 func (g Gap) cause() *warning.Kind {
 	if g.Kind == warning.HungUp && g.To.Profile.Crowded() {
 		return warning.MaxClients
@@ -31,10 +36,11 @@ func (g Gap) cause() *warning.Kind {
 	return g.Kind
 }
 
-// certain reports whether a failover would meet the gap too. A promotion closes the clients that fill maxclients.
+// certain reports whether a real failover would run into the gap too. A full server does not count, since a promotion
+// disconnects the clients that fill maxclients.
 func (g Gap) certain() bool { return g.Found() && !g.doubtful && g.cause() != warning.MaxClients }
 
-// after decides whether a gap is doubtful, given the one of the previous round.
+// after returns g, marked as doubtful if it is a missing reply and the previous round's result, before, had no gap.
 func (g Gap) after(before Gap) Gap {
 	g.doubtful = g.Error == outlook.Silence && !before.Found()
 	return g
@@ -59,7 +65,7 @@ func (g Gap) subject() string {
 // String is the gap as one item of a warning's list.
 func (g Gap) String() string { return g.subject() + " (" + g.Error + ")" }
 
-// Warning is the gap with its own remedy and code.
+// Warning returns the gap as a warning by itself, with the remedy and code of its cause.
 func (g Gap) Warning() (none warning.Warning) {
 	if !g.Found() {
 		return none
@@ -69,24 +75,26 @@ func (g Gap) Warning() (none warning.Warning) {
 
 func name(s *observe.Server) string { return s.Fleet.Shown(s.Addr).String() }
 
-// result is what the rounds have found out about one process.
+// result is what the rehearsal rounds have found out about one server process.
 type result struct {
 	runID string
 	visited
-	links map[string]link // The keys are the run ids of the targets.
+	// links has the outcome of the server's connection to each target, by the target's run id.
+	links map[string]link
 }
 
-// link is the outcome of one server's try to follow another.
+// link is the outcome of one server's attempt to connect to another as its replica would.
 type link struct {
-	gap       Gap
-	unchecked bool // The target has not told whether it would accept PSYNC.
+	gap Gap
+	// unchecked is set if the login worked, but the target does not tell whether it would accept PSYNC.
+	unchecked bool
 }
 
 // untried stands in for the result of a server that has not been visited.
 var untried = &result{}
 
-// resultOf is the last result of a server's present process. One that has stopped answering has none: that it is down
-// explains its gaps, and is reported elsewhere.
+// resultOf returns the last result for the current process of s, or untried. A server that has stopped answering counts
+// as untried: being down explains its gaps, and is reported elsewhere.
 func (r *Rehearsal) resultOf(s *observe.Server) *result {
 	if found := r.results[s]; found != nil && found.runID == s.RunID && s.Informed() && s.Answers() && !s.Down() {
 		return found
@@ -94,17 +102,17 @@ func (r *Rehearsal) resultOf(s *observe.Server) *result {
 	return untried
 }
 
-// Extent says how much of something has been tried.
+// Extent says how much of a connection a rehearsal has tested.
 type Extent uint8
 
-// The extents.
+// The values of Extent, from least to most tested.
 const (
 	Untried Extent = iota
 	Partly         // The login works, and the target does not tell whether PSYNC would.
 	Fully
 )
 
-// Link is the outcome of a server's try to follow another.
+// Link returns the outcome of the attempt by the server from to connect to the server to as its replica.
 func (r *Rehearsal) Link(from, to *observe.Server) (Gap, Extent) {
 	l, tried := r.resultOf(from).links[to.RunID]
 	switch {
@@ -118,7 +126,7 @@ func (r *Rehearsal) Link(from, to *observe.Server) (Gap, Extent) {
 	return l.gap, Fully
 }
 
-// Visit is the outcome of this sentinel's own connection to a server.
+// Visit returns the outcome of this sentinel's own test connection to s.
 func (r *Rehearsal) Visit(s *observe.Server) (Gap, Extent) {
 	switch found := r.resultOf(s); {
 	case !found.done:
@@ -130,10 +138,11 @@ func (r *Rehearsal) Visit(s *observe.Server) (Gap, Extent) {
 	}
 }
 
-// HandOverOrder is the primary's refusal of the commands of a switchover, if the last round has tried them.
+// HandOverOrder returns the gap if the primary refuses the commands of a switchover. It is zero if the last round did
+// not try them.
 func (r *Rehearsal) HandOverOrder() Gap { return r.resultOf(r.fleet.Primary).handOver }
 
-// Targets are the servers to which some other has tried a link.
+// Targets returns the servers that the others try to connect to in a round: the primary and the likeliest candidates.
 func (r *Rehearsal) Targets() []*observe.Server { return targetsAmong(r.cast()) }
 
 // Gaps lists this sentinel's own gaps, and then those between the servers.
@@ -165,7 +174,8 @@ func (found *result) hasBrokenLink() bool {
 	return false
 }
 
-// AddReach adds this fleet's servers to what the sentinel tells the others.
+// AddReach adds to reach, which this sentinel reports to the others, the servers that it could not use on a new
+// connection, and those that it could use although another sentinel could not.
 func (r *Rehearsal) AddReach(reach *outlook.Reach) {
 	for s := range r.fleet.Servers {
 		switch found := r.resultOf(s); {
@@ -177,9 +187,9 @@ func (r *Rehearsal) AddReach(reach *outlook.Reach) {
 	}
 }
 
-// wouldBeFoundDown reports whether a quorum of the sentinels could not use a server after its promotion, which closes
-// their connections. Passwords and certificates are mostly shared, so this sentinel's own gap counts for each of the
-// others until that one has tried, and says otherwise.
+// wouldBeFoundDown reports whether a quorum of the sentinels could not reconnect to s after its promotion, which closes
+// their connections. Passwords and certificates are mostly shared, so if this sentinel has failed to connect, each
+// other sentinel is assumed to fail too until it reports a success.
 func (r *Rehearsal) wouldBeFoundDown(s *observe.Server) bool {
 	f, tag := r.fleet, outlook.Tag(s.RunID)
 	own := r.resultOf(s).unreached.certain()

@@ -12,29 +12,35 @@ import (
 )
 
 const (
-	// The pause between two questions for a server's results doubles from askAgainMin to askAgainMax.
+	// The delay between two requests for a server's results doubles from askAgainMin to askAgainMax.
 	askAgainMin = 10 * time.Millisecond
 	askAgainMax = 50 * time.Millisecond
-	// inquiryMax is above the time that a server allows a probe, with a name server that is slow.
+	// inquiryMax limits an inquiry. It is longer than a server takes to give up on a test connection, even with a slow
+	// name server.
 	inquiryMax = 12 * time.Second
 )
 
-// inquiry has one server try its links to the targets of a round, and repeats the order until it has all results. It
-// uses the sentinel's open link, so it works even if this sentinel can make no new connection to that server.
+// inquiry tells one server to test its connections to the targets of a round, and repeats that order until all results
+// are in. It uses the sentinel's existing link, so it works even if this sentinel cannot open a new connection to that
+// server.
 type inquiry struct {
-	server      *observe.Server
-	result      *result
-	order       []string
-	connectedAt time.Duration // The order goes over the connection of this time.
+	server *observe.Server
+	result *result
+	order  []string
+	// connectedAt is the UpSince of the connection that carries the order. The inquiry ends if the link reconnects.
+	connectedAt time.Duration
 	endsAt      time.Duration
 
-	targets []string // These are run ids, in the order's sequence. One becomes "" when its result has come.
+	// targets are the run ids of the order's addresses, in the same sequence. Each becomes "" when its result has arrived.
+	targets []string
 	askAt   time.Duration
 	pause   time.Duration
-	waiting bool // A reply is due.
+	// waiting is set while the order is unanswered.
+	waiting bool
 }
 
-// newInquiry returns nil if the server cannot try any link.
+// newInquiry prepares the inquiry in which s tests its connections to targets, with the results going to into. It
+// returns nil if s does not support rehearsals, or there is no other target.
 func newInquiry(s *observe.Server, targets []*observe.Server, into *result) *inquiry {
 	f := s.Fleet
 	q := &inquiry{server: s, result: into, connectedAt: s.UpSince(), endsAt: f.Now + inquiryMax}
@@ -53,7 +59,7 @@ func newInquiry(s *observe.Server, targets []*observe.Server, into *result) *inq
 	if len(addresses) == 0 {
 		return nil
 	}
-	// The time keeps the names of a restarted sentinel apart from its earlier ones.
+	// The order's name includes the time, so that a restarted sentinel does not reuse an earlier name.
 	name := outlook.Tag(f.ID) + "-" + strconv.FormatInt(int64(f.Now), 36)
 	q.order = outlook.Order(name, addresses)
 	return q
@@ -73,7 +79,8 @@ func (q *inquiry) advance() (over bool) {
 	return false
 }
 
-// read takes in a reply. An error ends the inquiry, and leaves the remaining links untried.
+// read stores the results in the reply r. An error reply ends the inquiry, and leaves the remaining connections
+// untried.
 func (q *inquiry) read(r observe.Reply) {
 	q.waiting = false
 	q.pause = min(max(2*q.pause, askAgainMin), askAgainMax)
@@ -91,7 +98,8 @@ func (q *inquiry) read(r observe.Reply) {
 	}
 }
 
-// readLink leaves the To of a gap open, since results name their targets by run id.
+// readLink parses item, the result for the target with runID. It leaves Gap.To nil for [Rehearsal.Link] to fill in,
+// since results are stored by run id.
 func (q *inquiry) readLink(item, runID string) link {
 	why, failed := strings.CutPrefix(item, "-")
 	switch {
@@ -104,7 +112,8 @@ func (q *inquiry) readLink(item, runID string) link {
 	switch {
 	case observe.Forbidden(why):
 		kind = warning.ReplicationDenied
-	case strings.Contains(why, "without any password"): // The target has none, and a replica gives up on that.
+	case strings.Contains(why, "without any password"):
+		// The target has no password. A replica that sends one gets this error, and gives up.
 		kind = warning.PrimaryauthWrong
 	}
 	text, _, _ = strings.Cut(text, ", with args beginning with")

@@ -1,10 +1,10 @@
-// Package rehearsal makes the connections that a failover would need while the primary still lives, and says from
-// their outcome whether a server could serve as the primary. It is pure, and changes nothing on any server.
+// Package rehearsal makes the connections that a failover would need while the primary still lives, and says from their
+// outcome whether a server could serve as the primary. It is pure, and changes nothing on any server.
 //
 // Open connections hide faults: they outlive their password, their certificate and their firewall rule. A failover
-// replaces nearly all of them. So in each round this sentinel opens a new connection to every server (visit.go). There
-// it logs in, and queues the commands of a promotion in a transaction that it never executes. It also has each server
-// connect to each candidate as its replica would (inquiry.go). Whatever goes wrong is a Gap (gaps.go), with the real
+// replaces nearly all of them. So in each round this sentinel visits every server: it opens a new connection, logs in,
+// and queues the commands of a promotion in a transaction that it never executes (visit.go). It also tells each server
+// to connect to each candidate as a replica would (inquiry.go). Whatever goes wrong is a Gap (gaps.go), with the real
 // error.
 //
 // For example, A is the primary of B and C, all have min-replicas-to-write 1, and a firewall stands between B and C. B
@@ -27,26 +27,35 @@ import (
 )
 
 const (
-	// periodMin lies between the rounds of a fleet in which nothing changes. It keeps their cost small beside the PINGs.
+	// periodMin is the time between the rounds of a fleet in which nothing changes. It keeps their cost small compared
+	// with that of the PINGs.
 	periodMin = 2 * time.Minute
-	// periodPerFleet lengthens that for a sentinel with many primaries, whose PINGs share their wake-ups and cost less.
+	// periodPerFleet, times the number of watched primaries, replaces periodMin if it is longer. The PINGs of many
+	// primaries share their wake-ups and cost less each, so rounds have to be rarer to stay cheap in comparison.
 	periodPerFleet = 6 * time.Second
-	// retryMin is the pause after the first round with a gap. It doubles with each further one, up to periodMin.
+	// retryMin is the delay after the first round that finds a gap. It doubles with each further such round, up to
+	// periodMin.
 	retryMin = 2 * time.Second
-	// lookEvery lies between two looks for changes. A round follows the first look that finds no further change.
+	// lookEvery is the time between two polls for changes. After a change, a round follows the first poll that finds no
+	// further change.
 	lookEvery = time.Second
-	// spacing lies between the unasked rounds of all fleets of one sentinel, which would otherwise come in bursts.
+	// spacing is the least time between the routine rounds of all fleets of one sentinel, which would otherwise come in
+	// bursts.
 	spacing = 100 * time.Millisecond
-	// recent is the age up to which a round answers a question, and the least time between two rounds for questions.
+	// recent is how old a round may be and still answer a question such as CKQUORUM. It is also the least time between two
+	// rounds that questions start.
 	recent = 3 * time.Second
 )
 
-// Pacer is what the rehearsals of all fleets of one sentinel share.
+// Pacer spreads out the rehearsal rounds of all fleets of one sentinel.
 type Pacer struct {
-	Fleets int // Package monitor keeps it.
+	// Fleets is the number of watched primaries. Package monitor sets it.
+	Fleets int
 
-	freeAt  time.Duration // The next unasked round may begin then.
-	askedAt time.Duration // A question last started a round then.
+	// freeAt is the earliest time for the next routine round of any fleet.
+	freeAt time.Duration
+	// askedAt is when a question such as CKQUORUM last started a round.
+	askedAt time.Duration
 }
 
 // Rehearsal runs the rounds of one fleet, one at a time, and keeps their results. A round is due after a period, after
@@ -59,38 +68,48 @@ type Rehearsal struct {
 	pacer  *Pacer
 
 	results map[*observe.Server]*result
-	running *round        // It is nil between rounds.
-	began   time.Duration // The last complete round began then.
-	reason  reason        // It ran for this reason.
-	nextAt  time.Duration // The next unasked round is due then.
-	turnAt  time.Duration // The pacer lets that round begin then; 0 until it is due.
-	retry   time.Duration // This was the last pause after a gap; 0 if the last round found none.
+	// running is the round in progress; nil between rounds.
+	running *round
+	// began is when the last completed round began.
+	began time.Duration
+	// reason is why the last completed round ran.
+	reason reason
+	// nextAt is when the next routine round is due; 0 if none is scheduled.
+	nextAt time.Duration
+	// turnAt is when the pacer lets that routine round begin; 0 until the round is due.
+	turnAt time.Duration
+	// retry is the current delay between rounds that find a gap; 0 if the last round found none.
+	retry   time.Duration
 	waiters []waiter
 
 	changes changes
 }
 
-// reason is why a round runs. Each does all that the ones before it do.
+// reason is why a round runs. A round for a higher reason does everything that one for a lower reason does.
 type reason uint8
 
 const (
-	routine  reason = iota
-	question        // Somebody waits for the round, so it also waits for fresh INFO.
-	// order also tries the commands of a hand-over. A fleet may do without them, and each refusal is an entry in the
-	// server's ACL LOG, so monitoring that polls CKQUORUM must not cause one.
+	routine reason = iota
+	// question is for a command such as CKQUORUM that waits for the result. The round also waits for fresh INFO.
+	question
+	// order is for REHEARSE and planned failovers, and also tries the commands of a hand-over. A fleet may run without
+	// permission for those, and each refusal adds an entry to the server's ACL LOG, so monitoring that polls CKQUORUM must
+	// not try them.
 	order
 )
 
-// round is one that has begun.
+// round is a rehearsal in progress. cast are the servers that take part.
 type round struct {
-	began     time.Duration
-	cast      []*observe.Server
-	inquiries []*inquiry // These still lack results.
-	visiting  int        // This many visits have no result yet.
-	reason    reason
+	began time.Duration
+	cast  []*observe.Server
+	// inquiries has the inquiries that still lack results.
+	inquiries []*inquiry
+	// visiting counts the visits that have no result yet.
+	visiting int
+	reason   reason
 }
 
-// waiter is a call of Await or Ask.
+// waiter is a pending call of Await or Ask. It waits for a round that began at or after since, but not beyond until.
 type waiter struct {
 	reason       reason
 	since, until time.Duration
@@ -102,7 +121,8 @@ func New(f *observe.Fleet, v *classify.Survey, o *insync.Owner, p *Pacer) *Rehea
 	return &Rehearsal{fleet: f, survey: v, owner: o, pacer: p, results: map[*observe.Server]*result{}}
 }
 
-// Update ends a round, begins one that is due, and marks the replicas that could not serve.
+// Update ends a round that has all its results, begins one that is due, and marks the replicas that could not serve as
+// the primary.
 func (r *Rehearsal) Update() {
 	f := r.fleet
 	r.advance()
@@ -116,9 +136,9 @@ func (r *Rehearsal) Update() {
 	r.markAvoided()
 }
 
-// choiceIsNear reports whether the primary has stopped answering since the last round, in a fleet where the next one
-// may change which replica is promoted. That round runs while the sentinels wait for down-after, so it delays nothing,
-// and the driver knows what any other sentinel knew.
+// choiceIsNear reports whether the primary has stopped answering since the last round, in a fleet where a new round may
+// change which replica is promoted. That round runs while the sentinels wait for down-after, so it delays nothing, and
+// whichever sentinel drives the failover has current results.
 func (r *Rehearsal) choiceIsNear() bool {
 	f, primary := r.fleet, r.fleet.Primary
 	needsReplicas := func(s *observe.Server) bool { return s.MinSync > 0 || s.Profile.ReplicasNeeded() > 0 }
@@ -126,13 +146,13 @@ func (r *Rehearsal) choiceIsNear() bool {
 	return fellSilent && len(f.Replicas) > 1 && slices.ContainsFunc(f.Replicas, needsReplicas)
 }
 
-// Outdate makes a round due.
+// Outdate makes a new round due now, because the last results may no longer hold.
 func (r *Rehearsal) Outdate() {
 	r.nextAt = r.fleet.Now
 	r.fleet.Timer.Touch()
 }
 
-// turn reserves a time with the pacer.
+// turn returns the time at which the pacer lets the next routine round begin, and reserves it on the first call.
 func (r *Rehearsal) turn() time.Duration {
 	if r.turnAt == 0 {
 		r.turnAt = max(r.fleet.Now, r.pacer.freeAt)
@@ -141,9 +161,9 @@ func (r *Rehearsal) turn() time.Duration {
 	return r.turnAt
 }
 
-// Covers reports whether the results are from a round that began at or after since, and starts one if they are not.
-// The caller asks again on each run. It also gets true once until has come, or if a server has fallen silent, and then
-// has to do with older results.
+// Covers reports whether the results are from a round that began at or after since, and starts such a round if they are
+// not. The caller asks again on each run. Covers also reports true once the deadline until has come, or if a server has
+// fallen silent; the caller must then make do with older results.
 func (r *Rehearsal) Covers(since, until time.Duration) bool { return r.covers(order, since, until) }
 
 func (r *Rehearsal) covers(why reason, since, until time.Duration) bool {
@@ -158,7 +178,8 @@ func (r *Rehearsal) covers(why reason, since, until time.Duration) bool {
 	return r.fleet.Timer.Due(until) || slices.ContainsFunc(r.running.cast, isSilent)
 }
 
-// Await has Answer call then once a round that begins from now on has ended, or after a limit.
+// Await requests a new round. [Rehearsal.Answer] calls then once a round that begins from now on has ended, or after
+// limit.
 func (r *Rehearsal) Await(limit time.Duration, then func()) { r.await(order, limit, then) }
 
 func (r *Rehearsal) await(why reason, limit time.Duration, then func()) {
@@ -167,7 +188,7 @@ func (r *Rehearsal) await(why reason, limit time.Duration, then func()) {
 	f.Timer.Touch()
 }
 
-// Answer calls the functions of Await that are due; all of them if the primary is no longer watched.
+// Answer runs the callbacks of Await and Ask that are due; all of them if the primary is no longer watched.
 func (r *Rehearsal) Answer() {
 	waiters := r.waiters
 	r.waiters = nil
@@ -180,8 +201,9 @@ func (r *Rehearsal) Answer() {
 	}
 }
 
-// Ask is Await for a question such as CKQUORUM, which gets no round of its own soon after another. The limit holds for
-// all fleets together, so a script that asks about a hundred primaries waits for one.
+// Ask is like Await, for a question such as CKQUORUM, but calls then at once if the last round is recent or the primary
+// is down or failing over. Questions start at most one round per recent period across all fleets, so a script that asks
+// about a hundred primaries waits for only one round.
 func (r *Rehearsal) Ask(limit time.Duration, then func()) {
 	f, p := r.fleet, r.pacer
 	isRecent := func(t time.Duration) bool { return t != 0 && f.Now < t+recent }
@@ -193,7 +215,7 @@ func (r *Rehearsal) Ask(limit time.Duration, then func()) {
 	r.await(question, limit, then)
 }
 
-// begin visits every server that answers.
+// begin starts a round: a visit and an inquiry for every server that takes part.
 func (r *Rehearsal) begin(why reason) {
 	f := r.fleet
 	now := &round{began: f.Now, cast: r.cast(), reason: why}
@@ -236,7 +258,7 @@ func (r *Rehearsal) cast() (list []*observe.Server) {
 	return list
 }
 
-// takesPart reports whether a server answers and belongs to the fleet. No other is sent a login.
+// takesPart reports whether s answers and belongs to the fleet. A rehearsal sends credentials to no other server.
 func takesPart(s *classify.Server) bool {
 	return s.Informed() && s.Answers() && !s.Down() && !s.Hidden && !s.Stranger && (s.IsPrimary() || !s.Alias)
 }
@@ -255,7 +277,7 @@ func targetsAmong(cast []*observe.Server) []*observe.Server {
 	return list[:min(len(list), outlook.TargetsMax)]
 }
 
-// advance carries the round on. Once all results are there, it ends it and sets the time of the next.
+// advance moves the running round forward. Once all results are in, it ends the round and schedules the next.
 func (r *Rehearsal) advance() {
 	now := r.running
 	if now == nil {
@@ -284,12 +306,13 @@ func (r *Rehearsal) advance() {
 	} else {
 		r.retry = 0
 	}
-	if r.nextAt == 0 { // Otherwise a change during the round has made the next one due.
+	// If nextAt is set, a change during the round has already made the next round due.
+	if r.nextAt == 0 {
 		r.nextAt = env.Beat(r.fleet.Now+pause, lookEvery)
 	}
 }
 
-// explainHangUps asks for the INFO that tells whether a server has hung up because it is full.
+// explainHangUps requests INFO from each server that hung up on a new connection, to learn whether it is at maxclients.
 func (r *Rehearsal) explainHangUps(gaps []Gap) {
 	for _, g := range gaps {
 		if g.Kind == warning.HungUp {

@@ -11,7 +11,7 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Loss tells which servers are assumed to be gone.
+// Loss is a failure scenario: it reports whether a server is assumed to be lost.
 type Loss func(*observe.Server) bool
 
 // NoLoss is the Loss of a planned failover, after which the old primary follows the new one.
@@ -20,9 +20,9 @@ func NoLoss(*observe.Server) bool { return false }
 // PrimaryLoss is the Loss of the primary alone.
 func PrimaryLoss(s *observe.Server) bool { return s.IsPrimary() }
 
-// Obstacle is why a server would take no writes as the primary after a loss. For a replica that includes its promotion
-// and the new links to it, whereas the present primary keeps the links that it has. What was not tried counts as
-// working, as it does for a stock sentinel.
+// Obstacle returns why leader would take no writes as the primary once the servers in lost are gone. For a replica that
+// covers its promotion and the new connections to it; the current primary keeps the connections that it has. Anything
+// that was not tested is assumed to work, as a stock sentinel assumes.
 func (r *Rehearsal) Obstacle(leader *observe.Server, lost Loss) warning.Warning {
 	if !leader.IsPrimary() {
 		if w := cmp.Or(r.PassedOver(leader), r.refusesWrites(leader)); w.Found() {
@@ -32,11 +32,14 @@ func (r *Rehearsal) Obstacle(leader *observe.Server, lost Loss) warning.Warning 
 	return cmp.Or(r.lacksMembers(leader, lost), r.lacksReplicas(leader, lost))
 }
 
-// PassedOver is why the sentinels would give a candidate up, and try the next.
+// PassedOver returns why the sentinels would give up on candidate and try the next: it refuses the promotion, or they
+// could not reconnect to it afterwards.
 func (r *Rehearsal) PassedOver(candidate *observe.Server) (none warning.Warning) {
 	found := r.resultOf(candidate)
 	refused := found.refused
-	promotedBySet := r.owner.Promised() && refused.Command != "SLAVEOF" // A set needs no transaction.
+	// In strict mode the order to lead a set promotes the server, and needs only the `SLAVEOF` command, with no
+	// transaction.
+	promotedBySet := r.owner.Promised() && refused.Command != "SLAVEOF"
 	switch {
 	case refused.Found() && !promotedBySet && refused.Kind == warning.Renamed:
 		return warning.PromotionRenamed.With(refused.String())
@@ -50,7 +53,8 @@ func (r *Rehearsal) PassedOver(candidate *observe.Server) (none warning.Warning)
 	return warning.NoNewLinks.With("the other sentinels cannot connect to " + name(candidate))
 }
 
-// refusesWrites leaves out what the present primary suffers from as well, since a failover then makes nothing worse.
+// refusesWrites warns if candidate would refuse writes as the primary, for a disk error or for lack of memory. It
+// ignores a problem that the current primary has too, since a failover then makes nothing worse.
 func (r *Rehearsal) refusesWrites(candidate *observe.Server) (none warning.Warning) {
 	own, primary := &candidate.Profile, &r.fleet.Primary.Profile
 	hasLessMemory := primary.Maxmemory == 0 || own.Maxmemory < primary.Maxmemory
@@ -60,7 +64,8 @@ func (r *Rehearsal) refusesWrites(candidate *observe.Server) (none warning.Warni
 	return warning.WouldRefuseWrites.With(name(candidate), own.Refusal)
 }
 
-// lacksMembers applies min-sync-replicas.
+// lacksMembers warns if leader would have fewer in-sync replicas than min-sync-replicas once the servers in lost are
+// gone.
 func (r *Rehearsal) lacksMembers(leader *observe.Server, lost Loss) (none warning.Warning) {
 	needed := r.owner.MembersNeeded(leader)
 	able, gaps := r.followers(leader, lost, needed, r.owner.CouldBeMember)
@@ -75,7 +80,7 @@ func (r *Rehearsal) lacksMembers(leader *observe.Server, lost Loss) (none warnin
 	return warning.SyncNoSpare.With(strconv.Itoa(needed+1), strconv.Itoa(able+1))
 }
 
-// lacksReplicas applies min-replicas-to-write.
+// lacksReplicas warns if leader would have fewer replicas than min-replicas-to-write once the servers in lost are gone.
 func (r *Rehearsal) lacksReplicas(leader *observe.Server, lost Loss) (none warning.Warning) {
 	needed := leader.Profile.ReplicasNeeded()
 	counts := func(s *observe.Server) bool { return !leader.IsPrimary() || s.LinkUp }
@@ -95,8 +100,8 @@ func noNewLinks(gaps []Gap) warning.Warning {
 	return warning.NoNewLinks.With(warning.List(gaps, ", ", Gap.String))
 }
 
-// followers counts the servers that would follow a leader, up to the number that is needed, and lists the gaps of those
-// that would not.
+// followers counts, up to needed, the servers that would follow leader, and lists the gaps of those that would not.
+// Only servers that are not lost, and for which counts returns true, are considered.
 func (r *Rehearsal) followers(
 	leader *observe.Server, lost Loss, needed int, counts func(*observe.Server) bool,
 ) (able int, gaps []Gap) {
@@ -116,12 +121,13 @@ func (r *Rehearsal) followers(
 	return able, gaps
 }
 
-// followingGap is why a server would not become a leader's replica.
+// followingGap returns why s could not become a replica of leader, or the zero Gap.
 func (r *Rehearsal) followingGap(s *classify.Server, leader *observe.Server) Gap {
 	if leader.IsPrimary() {
 		return Gap{}
 	}
-	if refused := r.resultOf(s.Server).refused; refused.Found() && !s.IsPrimary() { // A switchover re-points the primary.
+	// A refusal by the current primary does not matter, since a switchover makes it a replica without that order.
+	if refused := r.resultOf(s.Server).refused; refused.Found() && !s.IsPrimary() {
 		return refused
 	}
 	gap, _ := r.Link(s.Server, leader)
@@ -129,7 +135,8 @@ func (r *Rehearsal) followingGap(s *classify.Server, leader *observe.Server) Gap
 }
 
 // markAvoided tells package candidate which replicas would not serve after the primary's death. In strict mode every
-// candidate has all acknowledged writes, so one that would serve always comes first. Otherwise data comes first.
+// candidate has all acknowledged writes, so one that would serve always ranks first. Otherwise having more data matters
+// more, and the mark only breaks ties.
 func (r *Rehearsal) markAvoided() {
 	for _, s := range r.fleet.Replicas {
 		switch {

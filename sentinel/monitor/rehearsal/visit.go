@@ -11,14 +11,18 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// purpose says what the refusal of a command would cost.
+// purpose says what a command of a visit is needed for, and so what its refusal would mean.
 type purpose uint8
 
 const (
-	forLogin     purpose = iota // Nothing: a server may admit the sentinel without AUTH, as it does on a link.
-	forPromotion                // The server takes no order to change its role.
-	forWatching                 // The sentinel gets no hellos there once its connections are closed.
-	forHandOver                 // The primary cannot be told to hand over.
+	// A refused login means nothing by itself: the server may admit the sentinel without AUTH, as it does on a link.
+	forLogin purpose = iota
+	// A refusal means that the server would take no order to change its role.
+	forPromotion
+	// A refusal means that the sentinel could not PING the server, or hear hellos on it, once its connections are closed.
+	forWatching
+	// A refusal means that the primary cannot be told to hand over.
+	forHandOver
 )
 
 // step is one command of a visit.
@@ -27,10 +31,10 @@ type step struct {
 	words   []string
 }
 
-// The opening of a visit runs an empty transaction, and begins a second one that ends with the connection. The other
-// commands are sent only after the server has answered QUEUED. It checks names and permissions when it queues a
-// command, so it refuses these as it would refuse the real ones. Their arguments would change no role and close no
-// client.
+// The commands of a visit. It first runs an empty transaction, and then begins a second one that is discarded when the
+// connection closes. The commands in promotion and handOver are sent only after the server has answered QUEUED. A
+// server checks names and permissions when it queues a command, so it refuses these as it would refuse the real ones.
+// Even if they ran, their arguments would change no role and close no client.
 var (
 	transactions = []step{
 		{forPromotion, []string{"MULTI"}},
@@ -50,7 +54,7 @@ var (
 	}
 )
 
-// visit is this sentinel's new connection to one server.
+// visit is a throwaway connection on which this sentinel tests whether a server would accept its login and its orders.
 type visit struct {
 	server          *observe.Server
 	disputed        bool
@@ -69,7 +73,7 @@ func newVisit(s *observe.Server, why reason) *visit {
 	return v
 }
 
-// commands gives steps the names that this sentinel has been told for them.
+// commands returns the commands of steps, renamed as rename-command says.
 func (v *visit) commands(steps []step) [][]string {
 	commands := make([][]string, len(steps))
 	for i, s := range steps {
@@ -78,17 +82,22 @@ func (v *visit) commands(steps []step) [][]string {
 	return commands
 }
 
-// visited is what a visit has found. A zero Gap means that the thing works.
+// visited is what a visit has found. Each Gap is zero if that part works.
 type visited struct {
-	done           bool
-	answersDispute bool // Another sentinel had failed to use the server before this visit began.
+	done bool
+	// answersDispute is set if another sentinel had reported, before this visit began, that it could not use the server.
+	answersDispute bool
 
-	unreached Gap // This sentinel could not watch the server over new connections.
-	refused   Gap // The server would refuse the transaction that changes its role.
-	handOver  Gap // The server would refuse the order to hand over.
+	// unreached is set if this sentinel could not watch the server over new connections.
+	unreached Gap
+	// refused is set if the server would refuse the transaction that changes its role.
+	refused Gap
+	// handOver is set if the server would refuse the order to hand over.
+	handOver Gap
 }
 
-// read takes in the replies. failure is why some are missing.
+// read evaluates the replies of the visit. failure is the connection's error if some replies are missing, and before is
+// the previous visit's result.
 func (v *visit) read(replies []env.Reply, failure string, before visited) visited {
 	now := visited{done: true, answersDispute: v.disputed}
 	loginError := ""
@@ -105,7 +114,7 @@ func (v *visit) read(replies []env.Reply, failure string, before visited) visite
 			failure = cmp.Or(loginError, why)
 		case outlook.TurnsAway(why):
 			failure = why
-		case observe.Forbidden(why): // Other errors pass by themselves, as LOADING and BUSY do.
+		case observe.Forbidden(why): // Other errors, such as LOADING and BUSY, are temporary.
 			v.noteRefusal(s, why, &now)
 		}
 	}
@@ -115,7 +124,7 @@ func (v *visit) read(replies []env.Reply, failure string, before visited) visite
 	return now
 }
 
-// noteRefusal keeps the first refusal of each purpose.
+// noteRefusal records in now that the server refused the step s. Only the first refusal for each purpose is kept.
 func (v *visit) noteRefusal(s step, why string, now *visited) {
 	kept := &now.refused
 	if s.purpose == forWatching {
@@ -129,13 +138,15 @@ func (v *visit) noteRefusal(s step, why string, now *visited) {
 	*kept = cmp.Or(*kept, gap)
 }
 
-// ownGap is one between this sentinel and the server; command is "" if the connection or the login has failed.
+// ownGap returns the Gap for the error why between this sentinel and the server. command is the refused command, or ""
+// if the connection or the login has failed.
 func (v *visit) ownGap(command, why string) Gap {
 	kind, text := v.server.Cause(why)
 	return Gap{To: v.server, Command: command, Kind: ownKind(kind, why), Error: text}
 }
 
-// ownKind tells apart the failures of a new connection that a lasting link does not.
+// ownKind refines kind for the failures of a new connection that [observe.Cause] does not distinguish: no reply, a
+// failed name lookup, and a hang-up.
 func ownKind(kind *warning.Kind, why string) *warning.Kind {
 	endsWith := func(words string) bool { return strings.HasSuffix(why, words) }
 	switch {
