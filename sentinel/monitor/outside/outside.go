@@ -19,42 +19,57 @@ import (
 )
 
 const (
-	viewWait       = 500 * time.Millisecond // for outsiders to answer after the primary was found down
-	rivalIdle      = 3 * time.Second / 2    // for a rival to find the primary down too: a PING period, and a bit
-	rivalElection  = 3 * time.Second        // for one that does to begin a failover
-	rivalPromotion = 3 * time.Second / 2    // for one that has begun to promote a replica
-	rivalAsk       = 100 * time.Millisecond // between questions to rivals meanwhile
-	rivalStagger   = 500 * time.Millisecond // more for each further rival, which passes the first over before we do
-	staggersMax    = 5
+	// viewWait is how long a failover waits for the outsiders to answer after the primary was marked down.
+	viewWait = 500 * time.Millisecond
+	// rivalIdle is how long a rival gets to find the primary down too: a little more than a PING period.
+	rivalIdle = 3 * time.Second / 2
+	// rivalElection is how long a rival that finds the primary down gets to begin a failover.
+	rivalElection = 3 * time.Second
+	// rivalPromotion is how long a rival that has begun a failover gets to promote a replica.
+	rivalPromotion = 3 * time.Second / 2
+	// rivalAsk is how often the outsiders are asked for their view while the group waits for them.
+	rivalAsk = 100 * time.Millisecond
+	// rivalStagger is added to the wait for each rival after the first, up to staggersMax times, since that rival takes
+	// over from the first before this group does.
+	rivalStagger = 500 * time.Millisecond
+	staggersMax  = 5
 )
 
-// Outsiders is what the other authorities over one primary mean for this group.
+// Outsiders tracks the sentinels outside the group that watch one primary, and decides when the group defers to them.
 //
 // The log keeps two drivers of one group apart, but nothing binds an outsider. Waiting for every sentinel that has ever
 // shown itself would let one wrong password or forged hello end automatic failover. So the group defers only to
 // outsiders that answer on a link that this sentinel dialled, and that could fail the primary over themselves:
 //
-//   - stock sentinels that are as many as their election needs;
+//   - enough stock sentinels to win their own election;
 //   - another group that watches the primary with its quorum, and has the higher config epoch or else the lower id;
 //   - either kind, if it has begun a failover.
 //
-// These rivals get a few seconds, and are then passed over. If one promotes a server that has the primary's data, the
-// group follows. Stock sentinels also count as witnesses towards the quorum, which was chosen for the whole fleet.
+// These are the rivals. They get a few seconds, and then the group acts without them. If one promotes a server that has
+// the primary's data, the group adopts that server. Stock sentinels also count towards the quorum, as witnesses, since
+// the quorum was chosen for all sentinels of the fleet.
 type Outsiders struct {
 	fleet  *observe.Fleet
 	survey *classify.Survey
 
-	// Update computes these.
-	watching []*observe.Peer // those that watch this primary and could act: by party, stock ones first
-	idle     []*observe.Peer // ours that watch it, but whose group cannot decide
-	rivals   []rival
-	asking   bool // one of them has yet to answer since the primary was found down
+	// Update computes the fields below.
+
+	// watching are the outsiders that watch this primary and could act, sorted by group, with stock sentinels first.
+	watching []*observe.Peer
+	// idle are the non-stock outsiders that watch this primary, but whose group cannot decide.
+	idle   []*observe.Peer
+	rivals []rival
+	// asking is set while an outsider has yet to answer since the primary was marked down, for viewWait at most.
+	asking bool
 }
 
-// rival is a party that comes before this group.
+// rival is a party of outsiders, either all the stock sentinels or one other group, that gets to fail the primary over
+// before this group does.
 type rival struct {
 	peers []*observe.Peer
-	able  bool // it could fail the primary over; if not, it only says that it has begun
+	// able is set if the party has the numbers and the precedence to fail the primary over. If not, it is a rival only
+	// because it says that it has begun.
+	able bool
 }
 
 // New makes the outsiders of a fleet.
@@ -81,7 +96,7 @@ func (o *Outsiders) Ask(p *observe.Peer) {
 	}
 }
 
-// Update sorts the outsiders into parties, and finds the rivals among them.
+// Update sorts the outsiders into parties (the stock sentinels, and each other group), and finds the rivals among them.
 func (o *Outsiders) Update() {
 	f, downSince := o.fleet, o.fleet.Primary.DownSince
 	o.watching = o.watching[:0]
@@ -116,8 +131,8 @@ func (o *Outsiders) Update() {
 	}
 }
 
-// mayBeSuccessor reports whether the primary that a peer names may be this fleet's, although the peer was never seen to
-// watch the former one. A group that was away as a whole can tell by the history in its ledger.
+// mayBeSuccessor reports whether the primary that p names may be this fleet's new primary, although p was never seen to
+// watch the former one. A group that was away as a whole can check that by the replication ids in its ledger.
 func (o *Outsiders) mayBeSuccessor(p *observe.Peer) bool {
 	f := o.fleet
 	_, named := f.NamedByServer(p.View.Addr)
@@ -135,7 +150,7 @@ func (o *Outsiders) blind() bool {
 	return true
 }
 
-// consider adds a party to the rivals if it comes first.
+// consider adds party to the rivals if it could fail the primary over ahead of this group, or has begun to.
 func (o *Outsiders) consider(party []*observe.Peer) {
 	f := o.fleet
 	able := false
@@ -144,7 +159,8 @@ func (o *Outsiders) consider(party []*observe.Peer) {
 		v := &p.View
 		begun = begun || v.FailingSince != 0 && f.Now-v.FailingSince < f.Config.FailoverTimeout
 		if p.Stock() {
-			// Whatever it says, it knows the sentinels that send it hellos; one is allowed for that it has not heard yet.
+			// Whatever number a stock sentinel reports, it knows the sentinels that send it hellos. One is subtracted for a
+			// sentinel that it may not have heard yet.
 			known := max(v.Known, len(party)+f.InContact(f.Agreed.Watchers...)-1)
 			able = able || len(party) >= max(v.Quorum, known/2+1)
 		} else {
@@ -160,15 +176,15 @@ func (o *Outsiders) consider(party []*observe.Peer) {
 // HasStock reports whether stock sentinels watch the primary.
 func (o *Outsiders) HasStock() bool { return len(o.watching) > 0 && o.watching[0].Stock() }
 
-// StockNames lists them.
+// StockNames lists the stock sentinels that watch the primary, for a warning.
 func (o *Outsiders) StockNames() string {
 	return names(slices.DeleteFunc(slices.Clone(o.watching), func(p *observe.Peer) bool { return !p.Stock() }))
 }
 
-// Asking reports whether it is not known yet what the outsiders do about a primary that has just gone down.
+// Asking reports whether the primary has just gone down, and some outsider has not yet said what it does about that.
 func (o *Outsiders) Asking() bool { return o.asking }
 
-// Rival names the first party that comes before this group.
+// Rival returns the warning that names the first rival, or the zero Warning if there is none.
 func (o *Outsiders) Rival() (w warning.Warning) {
 	if len(o.rivals) == 0 {
 		return w
@@ -180,8 +196,9 @@ func (o *Outsiders) Rival() (w warning.Warning) {
 	return warning.GroupFirst.With(names(party), party[0].Group, o.fleet.Name)
 }
 
-// Overtaken is why the primary is left to a rival without a limit: it has promoted one of the primary's replicas, and
-// this sentinel can neither follow it there nor see that it is not so.
+// Overtaken returns a warning if the group leaves the primary to a rival without a time limit. That happens when the
+// rival says that it has promoted one of the primary's replicas, and this sentinel can neither adopt that server nor
+// disprove the promotion.
 func (o *Outsiders) Overtaken() (w warning.Warning) {
 	f := o.fleet
 	for _, r := range o.rivals {
@@ -213,8 +230,8 @@ func (o *Outsiders) Defers() bool {
 	return true
 }
 
-// deadline is when all rivals have had their chance. One that does not find the primary down has a longer down-after or
-// another view, and is not about to act.
+// deadline returns when all rivals will have had their chance to fail the primary over. A rival that does not find the
+// primary down gets only rivalIdle: it has a longer down-after or sees the primary alive, and is not about to act.
 func (o *Outsiders) deadline() time.Duration {
 	since := o.lostSince()
 	t, elected := since+rivalIdle, since+rivalElection
@@ -223,7 +240,8 @@ func (o *Outsiders) deadline() time.Duration {
 			if r.able && p.View.Down {
 				t = max(t, elected)
 			}
-			if p.View.ConfigEpoch > o.fleet.Config.ConfigEpoch { // it is done, which the servers have yet to show
+			// The rival has finished its failover, but the servers do not show that yet.
+			if p.View.ConfigEpoch > o.fleet.Config.ConfigEpoch {
 				t = max(t, elected+rivalPromotion)
 			}
 			if begun := p.View.FailingSince; begun != 0 {
@@ -246,9 +264,9 @@ func (o *Outsiders) PassOver() {
 	}
 }
 
-// Witnesses counts the outsiders that count towards the quorum, and those of them that find the primary down. Ours
-// whose group cannot decide count if that makes a majority of all known sentinels: one sentinel may be the third for
-// two fleets, and is in the group of only one.
+// Witnesses counts the outsiders that count towards the quorum, and how many of them find the primary down. Stock
+// sentinels always count. Non-stock ones whose group cannot decide count if that makes a majority of all known
+// sentinels: one sentinel may serve as the third for two fleets, but can be in the group of only one.
 func (o *Outsiders) Witnesses() (all, down int) {
 	f, list := o.fleet, o.watching
 	if n := slices.IndexFunc(list, func(p *observe.Peer) bool { return !p.Stock() }); n >= 0 {
@@ -266,7 +284,7 @@ func (o *Outsiders) Witnesses() (all, down int) {
 }
 
 // Follow adopts the primary that an outsider has promoted. One outsider's word is enough, as it is among stock
-// sentinels: those that elected it may be gone, or be ours from before they had a group.
+// sentinels: the sentinels that elected it may be gone, or may be this group's own members from before it formed.
 func (o *Outsiders) Follow() {
 	f, epoch := o.fleet, o.fleet.Config.ConfigEpoch
 	var ahead *observe.Peer
@@ -281,16 +299,19 @@ func (o *Outsiders) Follow() {
 	}
 	for _, p := range f.Peers {
 		if o.AnnouncesFailover(p) && !slices.Contains(o.watching, p) {
-			// The least epoch that a failover can have had: a forged hello must not outrank the group's decision.
+			// The hello's epoch is not trusted. The lowest that a failover can have had is used, so that a forged hello cannot
+			// outrank the group's decision.
 			o.follow(p, p.Hello.Primary, f.Config.ConfigEpoch+1)
 		}
 	}
 }
 
-// AnnouncesFailover reports whether a peer's hello announces a failover that no group can report to this sentinel,
-// which clients still ask. The servers must bear it out: the primary is lost, and the hello names one of its replicas
-// or a server that one of them follows. A sentinel that has never reached a server has nothing to compare, and believes
-// a peer that answers and has no group which it could join.
+// AnnouncesFailover reports whether the hello of p announces a failover that this sentinel should follow. That applies
+// only while it is out of contact with its group, since clients still ask it for the primary.
+//
+// The servers must confirm the hello: the primary is down or has turned replica, and the hello names one of its
+// replicas or a server that one of them follows. A sentinel that has never reached a server has nothing to compare. It
+// believes a peer that answers, unless that peer has a working group which this sentinel could join.
 func (o *Outsiders) AnnouncesFailover(p *observe.Peer) bool {
 	f, primary := o.fleet, o.fleet.Current()
 	if f.Standing.InContact || !p.Announcing() || p.Hello.ConfigEpoch <= f.Config.ConfigEpoch {
@@ -302,8 +323,8 @@ func (o *Outsiders) AnnouncesFailover(p *observe.Peer) bool {
 	return lost && named || groupless && o.blind()
 }
 
-// follow adopts the server that a peer names, once it shows itself as a primary with this fleet's data. Until then it
-// stays hidden, so that another fleet's primary is never told to follow this one.
+// follow adopts the server at a, which p names as the primary of epoch e, once its INFO shows a primary with this
+// fleet's data. Until then the server stays hidden, so that another fleet's primary is never told to follow this one.
 func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
 	f := o.fleet
 	if !f.Accepts(a.Host) || a.Port < 1 || a.Port > 65535 || f.Same(a, f.Primary.Addr) {
@@ -313,7 +334,8 @@ func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
 	if !ok {
 		return
 	}
-	mayHaveMissed := f.Agreed == nil && f.Primary.Down() // several failovers, after which no server names the old history
+	// This sentinel may have missed several failovers, after which no server shows the replication id that it knows.
+	mayHaveMissed := f.Agreed == nil && f.Primary.Down()
 	switch to := f.Inspect(a); {
 	case to == nil:
 	case to.InfoAt == 0 || to.Down() || to.Role != observe.RolePrimary:
@@ -327,13 +349,14 @@ func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
 	}
 }
 
-// corroborate returns the address under which the server that a peer names may be dialled; ok is false if there is
-// none yet. A dial sends auth-pass, and any client that may PUBLISH can pose as a sentinel. So the peer's word counts
-// only if it has logged in with the sentinels' password and said so on that link. Otherwise a server of the fleet has
-// to name the address too, and its spelling is used: the peer may control what its own host name resolves to.
+// corroborate returns the address under which the server that p names at a may be dialled; ok is false if there is none
+// yet. A dial sends auth-pass, and any client that may PUBLISH can pose as a sentinel. So the word of p counts only if
+// it has logged in with the sentinels' password and named a on that link. Otherwise a server of the fleet has to name
+// the address too, and that server's spelling is used, since p may control what its own host name resolves to.
 //
-// A blind sentinel has no server to ask. It also believes a peer that has sent the hello to this sentinel's port: that
-// takes the sentinels' password, and without one, whoever reaches the port may join the group in any case.
+// A sentinel that has reached no server (see blind) has none to ask. It also believes a peer that has sent the hello to
+// this sentinel's port. That takes the sentinels' password; if there is none, anyone who reaches the port could join
+// the group anyway.
 func (o *Outsiders) corroborate(p *observe.Peer, a ledger.Addr) (_ ledger.Addr, ok bool) {
 	f := o.fleet
 	if named, ok := f.NamedByServer(a); ok {
@@ -347,13 +370,15 @@ func (o *Outsiders) corroborate(p *observe.Peer, a ledger.Addr) (_ ledger.Addr, 
 		f.Do(env.Resolve{Host: a.Host})
 	}
 	for s := range f.Servers {
-		s.Ask(f.Timings.AskPeriod) // after a real failover they soon follow the new primary
+		// After a real failover the servers soon name the new primary in their INFO.
+		s.Ask(f.Timings.AskPeriod)
 	}
 	f.WarnAbout(f.Primary, warning.UnknownAddress.With(p.ID, a.String()))
 	return a, false
 }
 
-// Uncounted lists the outsiders that send hellos and cannot be asked who they are. The group does not wait for them.
+// Uncounted returns a warning for each outsider that sends hellos but cannot be asked who it is. The group does not
+// wait for such sentinels.
 func (o *Outsiders) Uncounted() (list []warning.Warning) {
 	for _, p := range o.fleet.Peers {
 		if p.Member() || !p.Announcing() {

@@ -8,11 +8,13 @@ import (
 
 const (
 	refusesConnections = "refuses connections"
-	witnessPeriod      = 100 * time.Millisecond // between INFOs to the replicas of a primary that may have crashed
+	// witnessPeriod is the INFO period for the replicas of a primary that may have crashed.
+	witnessPeriod = 100 * time.Millisecond
 )
 
-// crashed reports whether a server is down by crash evidence. For a replica it is enough that its port has been refused
-// for crash-after. A firewall can refuse too, so the primary's replicas must have lost their links as well.
+// crashed reports whether s counts as down because it has evidently crashed. For a replica it is enough that its port
+// has refused connections for crash-after. A firewall can refuse them too, so for the primary its replicas must also
+// have lost their links.
 //
 // A failover changes what the replicas say. So a primary that was found crashed stays down until it answers, or a
 // replica is linked to it again.
@@ -31,17 +33,20 @@ func (j *Judge) crashed(s *observe.Server) bool {
 		switch {
 		case r == s || r.Hidden || r.Down():
 		case r.InfoAsked < s.CrashDue():
-			unheard = true // it may be beside the primary, behind a partition
+			// This replica may still be linked to the primary, on the other side of a partition.
+			unheard = true
 		case follows && r.LinkUp:
 			return false
-		case follows && !r.NeverLinked: // in a fleet that is starting, the primary may merely be the last
+		case follows && !r.NeverLinked:
+			// A replica that was never linked proves nothing: in a fleet that is starting, the primary may merely be the last.
 			lost = true
 		}
 	}
 	return found || lost && !unheard
 }
 
-// WitnessPeriod shortens a replica's period of INFO while its word would decide whether the primary has crashed.
+// WitnessPeriod returns the INFO period for replica: shorter than period while its INFO would decide whether the
+// primary has crashed.
 func (j *Judge) WitnessPeriod(replica *observe.Server, period time.Duration) time.Duration {
 	primary := j.Fleet.Current()
 	switch due := primary.CrashDue(); {

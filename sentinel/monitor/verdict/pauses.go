@@ -13,18 +13,22 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Pauses keeps the time for the ledger, which has no clock. It ends a pause whose time is over, and begins one when the
-// failover budget is spent. So a budget binds every member and shows in HISTORY, like an operator's pause.
+// Pauses times the pauses of automatic failovers for the ledger, which has no clock. It ends a pause whose time is
+// over, and begins one when the failover budget is spent. So one sentinel's budget binds every member and shows in
+// HISTORY, like an operator's pause.
 //
 // An entry's age is measured on this sentinel's monotonic clock, from when it was applied here. Wall clocks are
 // compared only for an entry from before the start of the process: otherwise each restart would prolong a pause.
 type Pauses struct {
 	Fleet *observe.Fleet
 
-	began map[uint64]time.Duration // by index: the times of the agreed pause and promotions; they may be negative
+	// began has the time, by entry index, of the agreed pause and of each counted promotion. A time from before the start
+	// of the process may be negative.
+	began map[uint64]time.Duration
 }
 
-// Applied notes the time of an entry that has just been applied.
+// Applied records the time of the change ch if it is a pause or a counted promotion, and forgets the times that are no
+// longer needed.
 func (p *Pauses) Applied(ch ledger.Change) {
 	stamps := slices.Clip(ch.Primary.Automatic)
 	if paused := ch.Primary.Paused; paused != nil {
@@ -39,7 +43,8 @@ func (p *Pauses) Applied(ch ledger.Change) {
 	}
 }
 
-// Forget is for a ledger that was replaced as a whole, in which an index may mean another entry.
+// Forget drops the recorded times. It is called when the ledger is replaced as a whole, since an index may then mean
+// another entry.
 func (p *Pauses) Forget() { p.began = nil }
 
 func (p *Pauses) note(index uint64, at time.Duration) {
@@ -49,7 +54,8 @@ func (p *Pauses) note(index uint64, at time.Duration) {
 	p.began[index] = at
 }
 
-// when is the time of an entry on this sentinel's clock.
+// when returns the time of the entry s on this sentinel's monotonic clock. For an entry that it did not see applied,
+// the time is estimated from the proposer's wall clock.
 func (p *Pauses) when(s ledger.Stamp) time.Duration {
 	if _, known := p.began[s.Index]; !known {
 		p.note(s.Index, p.Fleet.Now-p.Fleet.Age(s.At))
@@ -57,7 +63,7 @@ func (p *Pauses) when(s ledger.Stamp) time.Duration {
 	return p.began[s.Index]
 }
 
-// Standing is the agreed pause, nil for none.
+// Standing returns the pause that is in force, or nil.
 func (p *Pauses) Standing() *ledger.Paused {
 	if p.Fleet.Agreed == nil {
 		return nil
@@ -95,7 +101,8 @@ func (p *Pauses) overBudget() bool {
 // Hold reports whether an automatic failover is forbidden now.
 func (p *Pauses) Hold() bool { return p.Standing() != nil || p.overBudget() }
 
-// Due is the Pause or Resume that the ledger lacks, nil for none. A failover in progress needs the proposer more.
+// Due returns the Pause or Resume that the group should agree on now, or nil. During a failover it returns nil, so as
+// not to delay the failover's own entries.
 func (p *Pauses) Due() ledger.Record {
 	f := p.Fleet
 	paused := p.Standing()
@@ -114,7 +121,7 @@ func (p *Pauses) Due() ledger.Record {
 	return nil
 }
 
-// Obstacle words the agreed pause.
+// Obstacle returns the warning that describes the pause in force, if there is one.
 func (p *Pauses) Obstacle() (w warning.Warning) {
 	paused := p.Standing()
 	end := "further notice"

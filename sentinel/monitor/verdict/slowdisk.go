@@ -7,17 +7,19 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// slowDiskRest is how long a slow primary keeps its role after any failover, be it completed or not. Whichever server
-// leads may be the slow one, and the role must not circle then.
+// slowDiskRest is how long a slow primary keeps its role after any failover, completed or not. The slowness may come
+// with being the primary, and the role must not keep rotating then.
 const slowDiskRest = 5 * time.Minute
 
-// slowDisk is the hand-over by which a primary with a slow disk leaves the in-sync set, as a slow replica does.
+// slowDisk is the state for handing over from a primary whose slow disk delays every write in strict mode. As a replica
+// it can then be dropped from the in-sync set.
 type slowDisk struct {
 	turn       Turn
 	restsUntil time.Duration
 }
 
-// leavesForSlowDisk reports whether this sentinel should begin that hand-over.
+// leavesForSlowDisk reports whether this sentinel should now begin a hand-over because the disk of primary is slow, and
+// logs a warning if so.
 func (j *Judge) leavesForSlowDisk(primary *observe.Server) bool {
 	f, slow := j.Fleet, &j.slowDisk
 	healthy := j.Owner.Promised() && j.Owner.Leased() && primary.Up() && !primary.Down()

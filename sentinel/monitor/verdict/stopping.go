@@ -7,17 +7,19 @@ import (
 )
 
 const (
-	// stopSettle lets processes go that were stopped together with the primary, before a failover counts on them.
+	// stopSettle delays the hand-over, so that processes which were stopped together with the primary have exited before a
+	// failover counts on them.
 	stopSettle = 200 * time.Millisecond
-	// stopBesideDelay lets the other sentinels go before the one on the primary's machine, which may be about to stop
-	// too. Replacing a driver would prolong the pause of writes.
+	// stopBesideDelay is an extra delay for a sentinel on the primary's machine, so that another sentinel drives the
+	// hand-over. This one may be about to stop too, and replacing a driver would prolong the pause of writes.
 	stopBesideDelay = 2 * standbyDelay
 )
 
-// stopping is a primary's request for a hand-over before it shuts down.
+// stopping is the state of a primary's request for a hand-over before it shuts down.
 type stopping struct {
-	turn  Turn
-	tried bool // A failover has run since the request. It gets no second one.
+	turn Turn
+	// tried is set once a failover has begun since the request. A request gets only one.
+	tried bool
 }
 
 // handOverDue reports whether this sentinel should begin the failover that a stopping primary has asked for.

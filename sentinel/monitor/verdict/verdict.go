@@ -19,9 +19,13 @@ import (
 )
 
 const (
-	standbyDelay = 500 * time.Millisecond // for each sentinel before this one that could propose and does not
-	syncedSettle = 200 * time.Millisecond // so that replicas that start together make one Synced entry
-	epochRoom    = 15                     // epochs that outsiders may use up between two looks at them
+	// standbyDelay is how long a sentinel waits for each sentinel whose turn to propose comes before its own.
+	standbyDelay = 500 * time.Millisecond
+	// syncedSettle delays a Synced record, so that replicas that start together share one entry.
+	syncedSettle = 200 * time.Millisecond
+	// epochRoom is how many epochs an Intent skips, because sentinels outside the group may have used them since they were
+	// last heard.
+	epochRoom = 15
 )
 
 // Judge takes one primary from silence to the start of a failover.
@@ -46,9 +50,9 @@ type Judge struct {
 	slowDisk                        slowDisk
 }
 
-// Turn staggers the proposals that every watcher could make. The leader goes first, and each of the others half a
-// second after the one before it, so that one that cannot act holds the rest up only briefly. Two that propose the
-// same do no harm: the ledger refuses the second.
+// Turn staggers the proposals that every watcher could make. The Raft leader goes first, and each other watcher half a
+// second after the one before it, so a sentinel that cannot act delays the others only briefly. Two equal proposals do
+// no harm: the ledger refuses the second.
 type Turn struct{ since time.Duration }
 
 // Come reports whether it is this sentinel's turn. The wait starts when needed is first true, and is at least delay.
@@ -75,9 +79,11 @@ func (j *Judge) Examine() {
 		f.FreshAfter = f.Now
 	}
 	for _, s := range f.Replicas {
-		fault := cmp.Or(j.absence(s), j.Owner.PrimaryFault(s)) // A driver lists the new primary here until the end.
+		// The driver lists the new primary among the replicas until its deferred switch, so PrimaryFault applies here too.
+		fault := cmp.Or(j.absence(s), j.Owner.PrimaryFault(s))
 		if s.Judge(fault != "", fault) && f.Primary.CrashDue() != 0 {
-			f.Timer.Touch() // the primary's crash evidence may have waited for it
+			// The primary is examined again, since the evidence of its crash may have been waiting for this replica.
+			f.Timer.Touch()
 		}
 	}
 	for _, p := range f.Peers {
@@ -85,7 +91,7 @@ func (j *Judge) Examine() {
 	}
 }
 
-// absence is why a server counts as not running, "" if it does not.
+// absence returns why s counts as not running (silent or crashed), or "" if it runs.
 func (j *Judge) absence(s *observe.Server) string {
 	switch {
 	case s.Silent():
@@ -114,8 +120,9 @@ func (j *Judge) primaryFault() string {
 	return j.Owner.PrimaryFault(s)
 }
 
-// demotionGrace is the time that stock Sentinel adds to down-after for a primary that says it is a replica. There is
-// none if an operator has swapped roles: a primary that is linked to one of its replicas will not recover by itself.
+// demotionGrace returns the time that is added to down-after, as in stock Sentinel, before a primary that says it is a
+// replica is marked down. It is 0 if an operator has swapped roles: a primary that is linked to one of its replicas
+// will not recover by itself.
 func (j *Judge) demotionGrace() time.Duration {
 	f := j.Fleet
 	s := j.Fleet.Primary
@@ -150,7 +157,8 @@ func (j *Judge) Propose() {
 	}
 }
 
-// proposeInTurn offers what any watcher can see.
+// proposeInTurn offers the most urgent of the entries that any watcher could propose, when it is this sentinel's turn.
+// s is the current primary.
 func (j *Judge) proposeInTurn(s *observe.Server) {
 	f, p := j.Fleet, j.Fleet.Agreed
 	if records := j.tally(s); j.verdict.Come(f, len(records) > 0, 0) {
@@ -165,8 +173,8 @@ func (j *Judge) proposeInTurn(s *observe.Server) {
 		j.Proposer.Offer(r)
 		return
 	}
-	// A new primary may die before its replicas follow, so its history is not left until End. The driver's entries and
-	// orders come first, though.
+	// A new primary may die before its replicas follow, so its replication id is recorded without waiting for End. The
+	// delay lets the driver's entries and orders go first.
 	healthy := !s.Down() && p.Down == nil
 	calm := p.Failover == nil
 	delay := time.Duration(0)
@@ -177,21 +185,24 @@ func (j *Judge) proposeInTurn(s *observe.Server) {
 		j.Proposer.Offer(j.lineageNews()...)
 		return
 	}
-	// Only the leader records the synced replicas, if it watches: two that see different things would never agree.
+	// Only the Raft leader records the synced replicas, if it watches this primary. Two sentinels that see different
+	// replicas would keep overwriting each other's list.
 	var next *ledger.Synced
 	if leader := f.Standing.Leader; healthy && calm && (leader == f.ID || !p.Watches(leader)) {
 		next = j.syncedNews()
 	}
 	settle := syncedSettle
 	if p.RunID == "" && !slices.ContainsFunc(f.Replicas, func(r *observe.Server) bool { return r.InfoAt == 0 }) {
-		settle = 0 // the group remembers nothing yet, and all replicas have answered
+		// There is no reason to wait: the ledger has no list yet, and all replicas have answered.
+		settle = 0
 	}
 	if j.synced.Come(f, next != nil, settle) {
 		j.Proposer.Offer(next)
 	}
 }
 
-// lineageNews returns the records of the primary's new history. After a restore, no replica has its data any more.
+// lineageNews returns the Lineage records for the primary's new replication id. After a restore it adds a Synced record
+// with an empty list, since no replica has the restored data yet.
 func (j *Judge) lineageNews() (records []ledger.Record) {
 	f, p := j.Fleet, j.Fleet.Agreed
 	for _, name := range slices.Backward(j.Survey.News) {
@@ -203,7 +214,8 @@ func (j *Judge) lineageNews() (records []ledger.Record) {
 	return records
 }
 
-// tally returns the records that follow from the standing reports.
+// tally counts the reports that the primary s is down, and returns the records that follow from them: Down, Intent or
+// Up.
 func (j *Judge) tally(s *observe.Server) (records []ledger.Record) {
 	f, p := j.Fleet, j.Fleet.Agreed
 	counted := slices.DeleteFunc(slices.Clone(p.Reports), func(id string) bool { return f.InContact(id) == 0 })
@@ -237,13 +249,17 @@ func (j *Judge) mayStart() bool {
 	return f.Timer.Due(at) && !j.Outsiders.Defers()
 }
 
-// Intent is the record that begins a failover. Its epoch is above all that servers have obeyed, also from a group that
-// is no more, as they would refuse a lower one. It leaves room for the epochs of stock sentinels, and of sentinels that
-// are still in this group's predecessor or that FORCE has passed over: if both sides act, they follow the higher epoch.
+// Intent returns the record that begins a failover of the given kind.
+//
+// Its epoch is above every epoch that a server has obeyed, even from a group that no longer exists, since the server
+// would refuse a lower one. It also skips epochRoom epochs if other sentinels may be using them: stock sentinels, those
+// still in this group's predecessor, or those that FORCE has passed over. If both sides act, those sentinels then
+// follow this group's higher epoch.
 func (j *Judge) Intent(kind ledger.Kind) *ledger.Intent {
 	f, seen := j.Fleet, j.Fleet.Epoch
 	for s := range f.Servers {
-		if s.RoleEpoch < observe.EpochMax { // no group gave a higher one, and none could follow it
+		// An epoch from EpochMax on is ignored: no group has issued it, and none could exceed it.
+		if s.RoleEpoch < observe.EpochMax {
 			seen = max(seen, s.RoleEpoch)
 		}
 	}
@@ -255,9 +271,9 @@ func (j *Judge) Intent(kind ledger.Kind) *ledger.Intent {
 	return &ledger.Intent{Ref: f.Agreed.Ref, Kind: kind, EpochSeen: seen}
 }
 
-// syncedNews is what the group is to remember of the primary and its replicas, nil if it does already or nothing can be
-// told. After a power cut, a RESET or the loss of a file, this is all that is known of them. A replica that is down
-// stays on the list; one that has strayed leaves it.
+// syncedNews returns the Synced record that brings the ledger's list of synced replicas up to date. It returns nil if
+// the list is current, or cannot be determined. After a power cut, a RESET or the loss of a configuration file, that
+// list is all that is known of the replicas. A replica that is down stays on it; one that has strayed is removed.
 func (j *Judge) syncedNews() *ledger.Synced {
 	f := j.Fleet
 	p := j.Fleet.Agreed
@@ -286,8 +302,9 @@ func (j *Judge) syncedNews() *ledger.Synced {
 	return &ledger.Synced{Ref: p.Ref, Addr: p.Addr, RunID: s.RunID, Durable: s.Durable, Replicas: slices.Clone(list)}
 }
 
-// Disown has the group forget that foreign servers among these were synced. It reports whether there are any: they get
-// no order until that is agreed.
+// Disown proposes to remove the foreign ones among servers from the ledger's list of synced replicas. It reports
+// whether any is still listed. Such a server must get no order yet, or it would pass for a replica with the primary's
+// data.
 func (j *Judge) Disown(servers ...*classify.Server) bool {
 	f, p := j.Fleet, j.Fleet.Agreed
 	rest := slices.DeleteFunc(slices.Clone(p.Synced), func(c ledger.Copy) bool {
