@@ -12,7 +12,7 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Corrector gives servers the roles that the ledger has for them.
+// Corrector gives servers the roles that the ledger has for them. It corrects these faults, after these delays:
 //
 //	a deposed primary takes writes            at once: every write to it is lost
 //	a replica has turned primary              after four publish periods, as in stock Sentinel
@@ -20,15 +20,16 @@ import (
 //	or is stuck in a FAILOVER command         after failover-timeout
 //	a late order has demoted the primary      after a second
 //
-// Every member in contact corrects, each time after the group has confirmed that no newer address is agreed. A sentinel
-// out of contact may have been left behind with an old address, and corrects nothing.
+// Every member that is in contact with the group makes corrections, each after the group has confirmed that no newer
+// address is agreed. A sentinel that is out of contact may have an outdated address, and corrects nothing.
 type Corrector struct {
-	Judge      *verdict.Judge
-	confirming []*observe.Server // those whose correction awaits the group's answer
+	Judge *verdict.Judge
+	// confirming are the servers whose correction is waiting for the group's confirmation.
+	confirming []*observe.Server
 }
 
-// Run begins the corrections that are due. Except for a deposed primary, a replica is looked at only when its INFO is
-// new.
+// Run begins the corrections that are due. A replica is checked only when its INFO has just arrived, and a deposed
+// primary on every run.
 func (c *Corrector) Run() {
 	f := c.Judge.Fleet
 	if f.Agreed == nil || !f.Standing.InContact {
@@ -44,7 +45,8 @@ func (c *Corrector) Run() {
 	}
 }
 
-// confirmed calls act when the group has confirmed what is applied here. act has to check its reason again.
+// confirmed calls act for s once the group has confirmed that this sentinel's ledger is up to date. Time passes until
+// then, so act must check again that its order is still needed.
 func (c *Corrector) confirmed(s *observe.Server, act func(*classify.Server)) {
 	f := c.Judge.Fleet
 	if slices.Contains(c.confirming, s) {
@@ -61,19 +63,22 @@ func (c *Corrector) confirmed(s *observe.Server, act func(*classify.Server)) {
 	})
 }
 
-// needs is the event of the correction that a replica needs, "" for none.
+// needs returns the name of the event for the correction that s needs now, or "" if it needs none.
 func (c *Corrector) needs(s *classify.Server) string {
 	f, primary := c.Judge.Fleet, c.Judge.Fleet.Primary
 	justOrdered := s.OrderedAt != 0 && f.Now < s.OrderedAt+orderAgain
 	sane := primary.Role == observe.RolePrimary && !primary.Down() && !f.AgreedDown()
 	fresh := primary.InfoAt != 0 && f.Now-primary.InfoAt < 2*f.Timings.InfoPeriod
-	// lasted reports whether a fault is too old to be part of a failover, and the server has been up all that time.
+	// lasted reports whether a fault that began at since has outlasted the grace period patience, so that it is not part
+	// of a failover, and the server has been up all that time.
 	lasted := func(since, patience time.Duration) bool {
 		return f.Now-since > patience && !s.Down() && (s.LastDown == 0 || f.Now-s.LastDown > patience)
 	}
 	switch {
 	case s.IsPrimary(), s.Alias, s.Contested, justOrdered, c.Judge.Owner.Keeps(s.Server):
-	case !s.Informed(): // another sentinel's order may have broken the connection; a second would kill clients again
+	case !s.Informed():
+		// Wait for INFO on the new connection. Another sentinel's order may have closed the old one, and a second order would
+		// disconnect the clients again.
 	case s.Deposed:
 		return "+convert-to-slave"
 	case s.Hidden, f.Failover() != nil, f.Tilted, !sane, !fresh:
@@ -88,9 +93,10 @@ func (c *Corrector) needs(s *classify.Server) string {
 	return ""
 }
 
-// correct tells a replica whom to follow, unless another authority is in charge of it. Rivals correct all servers but
-// a deposed primary. A server that has obeyed an epoch above the ledger's knows of a decision that this group does not,
-// such as one that was lost before FORCE-NEW-GROUP: if it is a primary with the data, the group follows it.
+// correct tells s to follow the agreed primary, unless sentinels outside the group are in charge. While there are such
+// rivals, only a deposed primary is corrected. A server that has obeyed an epoch above the ledger's knows of a decision
+// that this group does not, such as one that was lost before FORCE-NEW-GROUP. It is not corrected; if it is a primary
+// with the fleet's data, the group adopts it.
 func (c *Corrector) correct(s *classify.Server) {
 	f := c.Judge.Fleet
 	outsiders := c.Judge.Outsiders
@@ -105,11 +111,11 @@ func (c *Corrector) correct(s *classify.Server) {
 		f.Adopt(s.Server, s.RoleEpoch)
 	case ahead:
 		f.WarnAbout(s.Server, warning.NewerEpoch.With(fmt.Sprint(s.RoleEpoch), fmt.Sprint(f.AgreedEpoch)))
-	case c.Judge.Disown(s): // the next INFO brings the correction back
+	case c.Judge.Disown(s): // The ledger must first drop s from the synced replicas; its next INFO retries.
 	case order(s.Server, &to, f.AgreedEpoch, nil):
 		s.Reveal()
 		s.Event(env.Notice, event, "")
-		// A new period of patience begins, so that the order is not repeated at each INFO.
+		// The grace periods restart, so that the order is not repeated at each INFO.
 		s.OrderedAt = f.Now
 		s.RoleSince = f.Now
 		s.UpstreamSince = f.Now
@@ -117,8 +123,9 @@ func (c *Corrector) correct(s *classify.Server) {
 	}
 }
 
-// demoted reports whether a late order has made the agreed primary a replica. It still has all data, and loses it when
-// the server that it was told to follow comes back. One that is in a FAILOVER has given its role away itself.
+// demoted reports whether a late order has made the agreed primary a replica. It still has all the data, but would lose
+// it when the server that it was told to follow comes back. A primary that is running a FAILOVER command does not
+// count, since it has given its role away itself.
 func (c *Corrector) demoted() bool {
 	f := c.Judge.Fleet
 	p := c.Judge.Fleet.Agreed
@@ -132,7 +139,7 @@ func (c *Corrector) demoted() bool {
 	return intact && sameProcess && (other == nil || other.Down())
 }
 
-// reinstate tells a demoted primary again that it is one.
+// reinstate makes a demoted primary a primary again, unless sentinels outside the group are in charge.
 func (c *Corrector) reinstate(s *classify.Server) {
 	f, outsiders := c.Judge.Fleet, c.Judge.Outsiders
 	inCharge := !outsiders.Asking() && !outsiders.Rival().Found()

@@ -1,5 +1,6 @@
 // Package failover is the last stage of the monitor, and the only one that gives servers orders. Driver carries an
-// agreed failover out; Corrector repairs roles between failovers. It is pure.
+// agreed failover out, Corrector repairs roles between failovers, and SetUpdater does the work of strict mode. It is
+// pure.
 //
 // Start reading at Driver.
 package failover
@@ -17,25 +18,40 @@ import (
 )
 
 const (
-	choosePeriod     = 20 * time.Millisecond  // between INFOs to replicas while a candidate is chosen
-	promotePeriod    = 10 * time.Millisecond  // between INFOs to the candidate
-	switchoverPeriod = 30 * time.Millisecond  // the same during a switchover, so that scripts can see its state
-	followPeriod     = 100 * time.Millisecond // between INFOs to servers that are told to follow or to hand over
+	// choosePeriod is the INFO period for replicas while a candidate is being chosen.
+	choosePeriod = 20 * time.Millisecond
+	// promotePeriod is the INFO period for the candidate while it is being promoted.
+	promotePeriod = 10 * time.Millisecond
+	// switchoverPeriod replaces promotePeriod during a switchover. It is longer, so that scripts can see that state.
+	switchoverPeriod = 30 * time.Millisecond
+	// followPeriod is the INFO period for servers that are told to follow the new primary, or to hand over.
+	followPeriod = 100 * time.Millisecond
 
-	chooseWait  = 200 * time.Millisecond // for replicas that have not answered, if there is a candidate
-	unsureWait  = time.Second            // the same if the candidate has lost its history or its data
-	connectWait = 2 * time.Second        // for any replica to answer, and for the two sides of a switchover to connect
-	announceMax = 200 * time.Millisecond // for the sentinels to know the new address before clients are disconnected
+	// chooseWait is how long the driver waits for replicas that have not answered, if it already has a candidate.
+	chooseWait = 200 * time.Millisecond
+	// unsureWait replaces chooseWait if the candidate has lost its replication id or its data.
+	unsureWait = time.Second
+	// connectWait is how long the driver waits for any candidate at all, and for the two sides of a switchover to connect.
+	connectWait = 2 * time.Second
+	// announceMax is how long the driver waits for the other sentinels to announce the new address before it disconnects
+	// clients.
+	announceMax = 200 * time.Millisecond
 
-	orderAgain      = time.Second            // between orders to a server that does not obey
-	switchoverAgain = 100 * time.Millisecond // between switchovers that the primary refuses for lack of the candidate
-	switchoverMax   = 5 * time.Second        // for a switchover that may fall back to a promotion
+	// orderAgain is the delay before an order is repeated to a server that has not obeyed.
+	orderAgain = time.Second
+	// switchoverAgain is the delay before a switchover is retried that failed because the candidate was not connected.
+	switchoverAgain = 100 * time.Millisecond
+	// switchoverMax is how long a plain FAILOVER tries a switchover before it falls back to a promotion.
+	switchoverMax = 5 * time.Second
 
-	driverSilence = 2 * time.Second        // until a driver that does not answer is replaced
-	driverBroken  = 250 * time.Millisecond // the same for one whose connection broke
+	// driverSilence is how long a driver may leave PINGs unanswered before another sentinel takes over.
+	driverSilence = 2 * time.Second
+	// driverBroken is how long the connection to a driver may be broken before another sentinel takes over.
+	driverBroken = 250 * time.Millisecond
 )
 
-// Driver is this sentinel's part in the failovers of one primary: it drives, or stands by to take over.
+// Driver is this sentinel's part in the failovers of one primary: it carries a failover out (drives it), or stands by
+// to take over from the sentinel that does.
 //
 // The state of a failover is in the ledger, and only an entry changes it:
 //
@@ -45,46 +61,62 @@ const (
 //	                      |                   +-----+ Fallback: the switchover is given up
 //	                      +------ Abort ------+
 //
-// Run looks at the state and does what it asks for. All that is kept here is progress within one state, and each step
-// may be repeated. So after a crash or a Takeover, the next driver simply starts the state again.
+// Run does what the current state requires. A Driver keeps only its progress within one state, and each step may be
+// repeated. So after a crash or a Takeover, the next driver starts the state again.
 //
 // Intent and Takeover give the driver a fence, the entry's index, and the ledger refuses records with an older one.
-// Servers know nothing of fences. So before it gives orders the driver has the group confirm that it still drives; see
-// fenced. An order that is late all the same goes to its epoch's candidate, which is harmless within the epoch. In a
-// later one it makes a second primary that no sentinel names, which the Corrector brings back; a server that knows
-// epochs refuses it.
+// Servers know nothing of fences. So before it gives orders, the driver asks the group to confirm that it still drives;
+// see fenced. An order can still arrive late. Within its epoch that is harmless, since the candidate is the same. In a
+// later epoch it creates a second primary that no sentinel names, which the Corrector turns back into a replica. A
+// server that knows epochs refuses such an order.
 type Driver struct {
-	Judge     *verdict.Judge // and through it the earlier stages
+	// Judge also gives access to the fleet and the earlier stages.
+	Judge     *verdict.Judge
 	Rehearsal *rehearsal.Rehearsal
 	Crashes   *Crashes
-	Requested bool // this sentinel is proposing the Intent of a planned failover
+	// Requested is set while this sentinel's Intent for a planned failover awaits its outcome.
+	Requested bool
 	// Begun is the last failover that began with this sentinel as its driver. It may be over before the proposer hears
 	// the outcome of its Intent.
 	Begun *ledger.Failover
 
-	state         step
-	takeover      verdict.Turn
-	handOverEpoch ledger.Epoch  // of a failover in which this driver passed a better priority over; 0 for none
-	forcedUntil   time.Duration // see FinishForce
+	state    step
+	takeover verdict.Turn
+	// handOverEpoch is the epoch of a failover in which this driver chose a higher offset over a better priority; 0 for
+	// none. See handOver.
+	handOverEpoch ledger.Epoch
+	// forcedUntil is the time until which an operator's FORCE may still start a failover; see FinishForce.
+	forcedUntil time.Duration
 }
 
 // Crashes are the steps after which SENTINEL SIMULATE-FAILURE ends the driver's process.
 type Crashes struct{ AfterElection, AfterPromotion bool }
 
-// step is the progress within one state of the failover.
+// step is the driver's progress within one state of the failover. It is reset for each new state or driver.
 type step struct {
-	since       time.Duration // the state, or its driver, was applied here
-	volunteered bool          // this process asked to drive; false after a restart
-	confirming  bool          // the group is being asked whether the fence holds
-	detached    bool          // in Choosing: the members were told to leave the old primary's stream
-	detaching   int           // and so many have yet to answer
-	sentAt      time.Duration // the promotion or switchover was last sent
-	switching   bool          // the switchover was sent, and is not to be repeated
-	refusal     string        // the final refusal of either
-	calledOff   bool          // the old primary was told to end the switchover
-	killed      bool          // in Following: clients were disconnected after a switchover, or need not be
+	// since is when this sentinel applied the entry that began the state, or named its driver.
+	since time.Duration
+	// volunteered is set if this process proposed the planned failover or the Takeover itself; false after a restart.
+	volunteered bool
+	// confirming is set while the group is being asked whether this sentinel still drives.
+	confirming bool
+	// detached is set, in Choosing, once the in-sync replicas were told to stop reading the old primary's stream.
+	detached bool
+	// detaching counts the replicas that have yet to answer that order to detach.
+	detaching int
+	// sentAt is when the order to promote or to switch over was last sent; 0 if it has not been.
+	sentAt time.Duration
+	// switching is set once the switchover has been sent, and must not be repeated.
+	switching bool
+	// refusal is the error of a promotion or switchover that was refused and will not be retried.
+	refusal string
+	// calledOff is set once the old primary was told to abort the switchover.
+	calledOff bool
+	// killed is set, in Following, once the clients were disconnected after a switchover, or need not be.
+	killed bool
 
-	progress map[*observe.Server]progress // in Following: of each follower
+	// progress tracks, in Following, how far each server has got in following the new primary.
+	progress map[*observe.Server]progress
 }
 
 // Driving is the failover that this sentinel drives, nil for none.
@@ -95,7 +127,8 @@ func (d *Driver) Driving() *ledger.Failover {
 	return nil
 }
 
-// Run does the driver's next step, or checks that there is a driver.
+// Run takes the failover's next step if this sentinel is its driver. Otherwise it checks whether the driver has to be
+// replaced.
 func (d *Driver) Run() {
 	f, fo := d.Judge.Fleet, d.Judge.Fleet.Failover()
 	if !f.Standing.InContact {
@@ -108,8 +141,8 @@ func (d *Driver) Run() {
 	if fo == nil || !d.Judge.Proposer.Ready() {
 		return
 	}
-	// No client waits for a planned failover that has not touched a server yet. If its driver has crashed or stopped
-	// watching, an operator may be about to rearrange the servers, so they are left alone for a moment.
+	// No client is waiting for a planned failover that has not touched a server yet. If its driver has crashed or stopped
+	// watching, an operator may be about to rearrange the servers, so the failover rests for driverSilence.
 	urgent := f.AgreedDown() || f.Primary.Down() || f.Primary.Stopping
 	harmless := fo.State == ledger.Choosing && fo.Kind.TriesSwitchover() && !urgent
 	switch {
@@ -127,8 +160,8 @@ func (d *Driver) Run() {
 	}
 }
 
-// driverFault is why another sentinel is to be replaced as the driver, "" if it is not. Contact is not enough: one
-// whose disk hangs answers for ever.
+// driverFault returns why the other sentinel that drives fo should be replaced, or "". Answering PINGs is not enough to
+// stay the driver: a sentinel whose disk hangs answers for ever, and makes no progress.
 func (d *Driver) driverFault(fo *ledger.Failover) string {
 	f, p := d.Judge.Fleet, d.Judge.Fleet.Peer(fo.Driver)
 	allowed := [...]time.Duration{
@@ -143,7 +176,8 @@ func (d *Driver) driverFault(fo *ledger.Failover) string {
 	case p == nil && f.Timer.Due(d.state.since+driverSilence):
 		return "it is not known here"
 	case !f.Timer.Due(d.state.since + driverBroken), !d.couldDrive(fo):
-		// The driver's last entry shows that it lives, whether or not this sentinel can reach it.
+		// There is no takeover yet: the driver's recent entry shows that it is alive, even if this sentinel cannot reach it,
+		// or this sentinel could not do better.
 	case p != nil && p.LostAt != 0 && f.Timer.Due(p.LostAt+driverBroken),
 		p != nil && p.PingSince != 0 && f.Timer.Due(p.PingSince+driverSilence):
 		return "no contact"
@@ -151,7 +185,8 @@ func (d *Driver) driverFault(fo *ledger.Failover) string {
 	return ""
 }
 
-// couldDrive reports whether this sentinel sees the server that the next step needs. If not, it would only abort.
+// couldDrive reports whether this sentinel can reach the server that the next step of fo needs. If not, it would take
+// over only to abort.
 func (d *Driver) couldDrive(fo *ledger.Failover) bool {
 	if fo.State == ledger.Choosing {
 		return d.Judge.Chooser.Choose(0, fo.Kind == ledger.Forced).Only(fo.Target).Best != nil
@@ -160,8 +195,8 @@ func (d *Driver) couldDrive(fo *ledger.Failover) bool {
 	return s == nil || !s.Down() || d.Judge.Fleet.Timer.Due(d.state.since+driverSilence)
 }
 
-// fenced calls act once the group has confirmed that this sentinel still drives the failover in the same state, if
-// possible holds both before and after. Otherwise a later run tries again.
+// fenced calls act once the group has confirmed that this sentinel still drives fo in the same state. The function
+// possible must return true both before and after the confirmation. Otherwise a later run tries again.
 func (d *Driver) fenced(fo *ledger.Failover, possible func() bool, act func()) {
 	f := d.Judge.Fleet
 	if d.state.confirming || !possible() {
@@ -188,8 +223,8 @@ func (d *Driver) stillAt(fo *ledger.Failover) bool {
 	return now != nil && now.Fence == fo.Fence && now.State == fo.State && now.Way == fo.Way
 }
 
-// Applied follows an applied record about the primary: it emits stock Sentinel's events, and begins the next state.
-// before is the failover as it was.
+// Applied handles a record about the primary that the ledger has applied: it emits stock Sentinel's events, and begins
+// the next state. before is the failover as it was until that record.
 func (d *Driver) Applied(r ledger.Record, before *ledger.Failover) {
 	f, driving := d.Judge.Fleet, d.Driving() != nil
 	switch r := r.(type) {
@@ -257,7 +292,8 @@ func (d *Driver) begun(fo *ledger.Failover) {
 	f.Primary.Event(env.Warning, "+failover-state-select-slave", "")
 }
 
-// promoted announces the new primary. An observer switches to it at once; the driver defers its event.
+// promoted handles the Promoted record, and announces the new primary. Other sentinels switch to it at once, but the
+// driver defers its "+switch-master"; see [observe.Fleet.Deferred].
 func (d *Driver) promoted(fo *ledger.Failover) {
 	f := d.Judge.Fleet
 	d.Restart()
@@ -278,7 +314,8 @@ func (d *Driver) promoted(fo *ledger.Failover) {
 	f.PublishNow()
 }
 
-// aborted takes in an Abort, whose reason is the last word of stock Sentinel's event and, after a colon, the cause.
+// aborted handles an Abort record. why has the form "word: cause", where word completes the name of stock Sentinel's
+// -failover-abort- event, and the cause is optional.
 func (d *Driver) aborted(fo *ledger.Failover, why string) {
 	f := d.Judge.Fleet
 	word, cause, _ := strings.Cut(why, ": ")
@@ -298,7 +335,7 @@ func (d *Driver) aborted(fo *ledger.Failover, why string) {
 	d.Judge.Chooser.Failed(drove || word != noCandidate)
 }
 
-// Restart begins a state of the failover: nothing has been done in it yet.
+// Restart resets the driver's progress, so that the current state of the failover starts from its beginning.
 func (d *Driver) Restart() {
 	d.state, d.takeover = step{since: d.Judge.Fleet.Now, progress: map[*observe.Server]progress{}}, verdict.Turn{}
 }
@@ -326,21 +363,22 @@ func (d *Driver) InfoPeriod(s *observe.Server, period time.Duration) time.Durati
 	return period
 }
 
-// MayBePaused reports whether a switchover may be holding a server's writers back. A PUBLISH would wait with them,
-// count against the server, and keep the command that ends the pause waiting behind it. s is nil for a sentinel.
+// MayBePaused reports whether hellos to s should be held back because a switchover may have paused writes. A PUBLISH
+// would block with the writers, make the server look silent, and delay the command that ends the pause. s is nil for a
+// hello to another sentinel.
 func (d *Driver) MayBePaused(s *observe.Server) bool {
 	f, fo := d.Judge.Fleet, d.Judge.Fleet.Failover()
 	if fo == nil || !fo.Kind.TriesSwitchover() {
 		return false
 	}
 	isOldPrimary := s != nil && f.Same(s.Addr, fo.From)
-	if !f.Standing.InContact { // the failover may never end, and new sentinels find this one by its hellos alone
+	if !f.Standing.InContact { // the failover may never end, so hellos must resume for new sentinels to find this one
 		return isOldPrimary && f.Now < d.state.since+max(f.Config.FailoverTimeout, switchoverMax)
 	}
 	return fo.State != ledger.Following || fo.Way == ledger.Switchover && !d.state.killed && isOldPrimary
 }
 
-// StateName is stock Sentinel's word for the state of a failover.
+// StateName returns stock Sentinel's name for the state of fo, as the field failover-state shows it.
 func (d *Driver) StateName(fo *ledger.Failover) string {
 	if fo.State == ledger.Promoting && d.Driving() != nil && d.state.sentAt == 0 {
 		return "send_slaveof_noone"

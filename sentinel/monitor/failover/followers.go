@@ -17,25 +17,26 @@ type Stage uint8
 // The stages, in their order.
 const (
 	Untold  Stage = iota
-	Sent          // it has the order
-	Syncing       // it names the new primary
-	Done          // its link is up, or it has not reacted in time
+	Sent          // The server has been told to follow the new primary.
+	Syncing       // The server's INFO names the new primary, but its link is not up yet.
+	Done          // The server's link is up, or it has not reacted in time.
 )
 
-// progress is a server's stage, and since when it has had it.
+// progress is a server's Stage, and the time at which it reached that stage.
 type progress struct {
 	stage Stage
 	since time.Duration
 }
 
-// deferMax is how long a driver keeps "+switch-master" back, so that it comes last as from stock Sentinel. Clients that
-// wait for that event must not wait for a slow replica.
+// deferMax is how long a driver holds "+switch-master" back, so that it is the last event, as with stock Sentinel. The
+// limit is short, since clients that wait for that event must not wait for a slow replica.
 const deferMax = 250 * time.Millisecond
 
-// Stage is how far this driver has got with a server.
+// Stage returns how far s has got in following the new primary, in the failover that this sentinel drives.
 func (d *Driver) Stage(s *observe.Server) Stage { return d.state.progress[s].stage }
 
-// reconfigure has every other server follow the new primary, parallel-syncs at a time, and ends the failover.
+// reconfigure is the work of the state Following: it tells every other server to follow the new primary, parallel-syncs
+// at a time, and then proposes End.
 func (d *Driver) reconfigure(fo *ledger.Failover) {
 	f, p := d.Judge.Fleet, d.Judge.Fleet.Agreed
 	if !d.state.killed {
@@ -50,7 +51,7 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 	}
 	if f.Deferred && f.Timer.Due(f.MovedAt+deferMax) {
 		f.SwitchTo(p.Addr)
-		f.Timer.Touch() // The servers have to be classified again.
+		f.Timer.Touch() // The primary has changed, so the servers have to be classified again.
 		return
 	}
 	followers := d.followers()
@@ -61,7 +62,8 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 	unfinished := false
 	timedOut := p.Down != nil || f.Timer.Due(f.MovedAt+f.Config.FailoverTimeout)
 	for _, s := range followers {
-		if stage := d.track(s); (stage == Sent || stage == Syncing) && !s.Gone() { // one that hangs takes no place
+		// A server that is gone does not count against parallel-syncs.
+		if stage := d.track(s); (stage == Sent || stage == Syncing) && !s.Gone() {
 			running++
 		}
 	}
@@ -69,7 +71,8 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 		unfinished = unfinished || d.Stage(s.Server) != Done && !s.Gone()
 		hasTurn := running < f.Config.ParallelSyncs || f.Same(s.Addr, fo.From) || timedOut
 		waiting := d.Stage(s.Server) == Untold && !s.Gone() && s.Identified()
-		gathered := d.Judge.Owner.Taken() && s.OrderedAt >= d.Judge.Owner.ChangedAt && s.OrderedAt != 0 // by the SetUpdater
+		// In strict mode the SetUpdater may have told the server to follow already.
+		gathered := d.Judge.Owner.Taken() && s.OrderedAt >= d.Judge.Owner.ChangedAt && s.OrderedAt != 0
 		if waiting && (gathered || hasTurn && order(s.Server, &p.Addr, fo.Epoch, nil)) {
 			d.advance(s, Sent, map[bool]string{false: "+slave-reconf-sent", true: "+slave-reconf-sent-be"}[timedOut])
 			running++
@@ -80,7 +83,8 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 	}
 }
 
-// followers are the servers that are to follow the new primary, with the old one last.
+// followers returns the servers that have to follow the new primary, sorted by address. The old primary is
+// last while it is still Fleet.Primary.
 func (d *Driver) followers() []*classify.Server {
 	f, all := d.Judge.Fleet, slices.Collect(d.Judge.Survey.Servers)
 	slices.SortFunc(all[1:], func(a, b *classify.Server) int { return cmp.Compare(a.Addr.String(), b.Addr.String()) })
@@ -89,7 +93,8 @@ func (d *Driver) followers() []*classify.Server {
 	})
 }
 
-// track notices how far a server has got, by itself or after its order.
+// track advances the stage of s by its latest INFO, and returns that stage. A server may also follow without an order
+// from this driver.
 func (d *Driver) track(s *classify.Server) Stage {
 	f := d.Judge.Fleet
 	if p := d.state.progress[s.Server]; p.stage == Sent && f.Timer.Due(p.since+f.Timings.ReplicaReconfTimeout) {
@@ -105,7 +110,8 @@ func (d *Driver) track(s *classify.Server) Stage {
 	return d.Stage(s.Server)
 }
 
-// advance sets a server's stage. Events are about replicas only, and the old primary becomes one with the switch.
+// advance sets the stage of s and emits event. The old primary gets no event while it is still Fleet.Primary, since
+// these events are about replicas.
 func (d *Driver) advance(s *classify.Server, stage Stage, event string) {
 	d.state.progress[s.Server] = (progress{stage, s.Fleet.Now})
 	if !s.IsPrimary() {
@@ -113,8 +119,9 @@ func (d *Driver) advance(s *classify.Server, stage Stage, event string) {
 	}
 }
 
-// endSwitchover disconnects the clients of both sides and ends the pause. The servers have swapped roles by
-// themselves, so one that knows epochs is now told the epoch of its role.
+// endSwitchover disconnects the clients of the old and the new primary and ends the write pause, if the failover was a
+// switchover. The two have swapped roles without an order, so a server that knows epochs is also told the epoch of its
+// new role.
 func (d *Driver) endSwitchover(fo *ledger.Failover) {
 	f := d.Judge.Fleet
 	d.state.killed = true

@@ -6,14 +6,15 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// forceLasts is how long an operator's FORCE waits for the set that gives it a candidate.
+// forceLasts is how long an operator's FORCE waits for the new in-sync set, which provides a candidate to promote.
 const forceLasts = 10 * time.Second
 
 // FinishForce notes that an operator's FORCE has claimed the in-sync set or ended strict mode. If the primary is down,
 // this sentinel then starts the failover itself: too few may be left for a quorum of reports.
 func (d *Driver) FinishForce() { d.forcedUntil = d.Judge.Fleet.Now + forceLasts }
 
-// startForced starts that failover once there is a candidate. No failover is in progress.
+// startForced proposes the failover that follows FinishForce, once there is a candidate. It must be called only while
+// no failover is in progress.
 func (d *Driver) startForced() {
 	j, f := d.Judge, d.Judge.Fleet
 	if f.Now >= d.forcedUntil || f.Agreed == nil || !f.Primary.Down() || d.Requested || !j.Proposer.Ready() {

@@ -9,17 +9,22 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// In strict mode a new primary serves only once the other members follow it, and a member that is ahead of it needs a
-// full sync first. So the driver stops the members' streams, promotes the highest offset, and honours replica-priority
-// afterwards by a switchover. None of this matters for safety: every member has all acknowledged writes.
+// In strict mode a new primary serves only once the other in-sync replicas follow it, and a replica that is ahead of it
+// would need a full sync first. So the driver stops the replicas' streams, promotes the highest offset, and honours
+// replica-priority afterwards by a switchover. None of this matters for safety: every in-sync replica has all
+// acknowledged writes.
 
 const (
-	handOverAfter  = 5 * time.Second // since the promotion, so that clients have settled on the new primary
-	handOverWithin = time.Minute     // after which the new primary stays
+	// handOverAfter is how long after the promotion that switchover begins, so that clients have settled on the new
+	// primary.
+	handOverAfter = 5 * time.Second
+	// handOverWithin is how long after the promotion it may still begin. After that the new primary stays.
+	handOverWithin = time.Minute
 )
 
-// detachMembers stops the streams of the members that an old primary may still be feeding, once per state. Their
-// offsets are then final, and are asked for again.
+// detachMembers tells the in-sync replicas to stop reading from the old primary, which may still be feeding them. Their
+// offsets are then final, and INFO is requested again. It acts once per Choosing state, and not if a switchover may
+// follow.
 func (d *Driver) detachMembers(fo *ledger.Failover) {
 	f, o := d.Judge.Fleet, d.Judge.Owner
 	mayHandOver := fo.Kind == ledger.Coordinated || fo.Kind == ledger.Manual && !f.Primary.Down()
@@ -42,7 +47,8 @@ func (d *Driver) detachMembers(fo *ledger.Failover) {
 	}
 }
 
-// furthest narrows a choice to the highest offset, and remembers if that passes a better priority over.
+// furthest returns c with the highest offset as its best replica. If that is not the replica with the best priority, it
+// notes that a hand-over should follow.
 func (d *Driver) furthest(fo *ledger.Failover, c candidate.Choice) candidate.Choice {
 	furthest := c.Furthest()
 	if furthest.Best != c.Best {
@@ -51,8 +57,8 @@ func (d *Driver) furthest(fo *ledger.Failover, c candidate.Choice) candidate.Cho
 	return furthest
 }
 
-// handOver begins one coordinated failover if this driver has passed a better priority over, and the fleet is healthy
-// again. The wish is not in the ledger: if this sentinel dies, the new primary stays.
+// handOver begins one coordinated failover to the replica with the best priority, if furthest passed it over and the
+// fleet is healthy again. That plan is not in the ledger: if this sentinel dies, the new primary stays.
 func (d *Driver) handOver() {
 	j, f := d.Judge, d.Judge.Fleet
 	if d.handOverEpoch == 0 || f.Agreed == nil {

@@ -13,10 +13,10 @@ import (
 const (
 	// RequestRehearsalMax is how long an operator's FAILOVER waits for its rehearsal before it is answered.
 	RequestRehearsalMax = 1500 * time.Millisecond
-	// rehearsalValid is how long before its Intent a planned failover may have been rehearsed.
+	// rehearsalValid is how much older than the Intent a rehearsal may be and still count for a planned failover.
 	rehearsalValid = RequestRehearsalMax + 500*time.Millisecond
-	// secondRehearsalAfter is when the driver tries once more before it aborts or drops the switchover. A gap may be
-	// brief, and a promotion without a switchover can lose writes.
+	// secondRehearsalAfter is when the driver repeats a failed rehearsal, before it aborts or gives up the switchover. The
+	// fault may be brief, and a promotion without a switchover can lose writes.
 	secondRehearsalAfter = time.Second
 	// rehearsalMax is how long the driver waits for a rehearsal. It is below the time after which a driver is replaced.
 	rehearsalMax = 3500 * time.Millisecond
@@ -25,18 +25,21 @@ const (
 // failedRehearsal is the exclusion that HISTORY shows for a replica that a Plan passes over.
 const failedRehearsal = "it failed the rehearsal"
 
-// Plan is what the last rehearsal leaves of a planned failover. Nobody is paused for a switchover that cannot succeed.
+// Plan is the choice of a candidate for a planned failover, narrowed by the results of the last rehearsal. It keeps
+// writers from being paused for a switchover that cannot succeed.
 type Plan struct {
 	Choice candidate.Choice
-	// Refusal is why no replica would take writes.
+	// Refusal is set if no replica would take writes after its promotion, and says why.
 	Refusal warning.Warning
-	// NoSwitchover is why the primary cannot hand over to the choice, which a plain FAILOVER then promotes as it is.
-	// COORDINATED is accepted and then aborted, since that is what scripts know from stock Sentinel.
+	// NoSwitchover is why the primary cannot hand over to the chosen replica. A plain FAILOVER then promotes the replica
+	// without a switchover. COORDINATED is accepted and then aborted, since that is what scripts expect from stock
+	// Sentinel.
 	NoSwitchover warning.Warning
 }
 
-// NewPlan narrows a choice that has a best replica. A replica that would take no writes is dropped, unless the primary
-// takes none either.
+// NewPlan narrows c, which must have a Best, by the results of r. It drops the replicas that would take no writes,
+// unless the primary takes none either. It also drops those that the primary could not follow, unless none would
+// remain.
 func NewPlan(r *rehearsal.Rehearsal, c candidate.Choice) Plan {
 	primary := c.Best.Fleet.Primary
 	obstacle := func(s *observe.Server) warning.Warning { return r.Obstacle(s, rehearsal.NoLoss) }
@@ -58,7 +61,8 @@ func NewPlan(r *rehearsal.Rehearsal, c candidate.Choice) Plan {
 	return Plan{Choice: c.Without(failedRehearsal, unreachable)}
 }
 
-// plan rehearses a planned failover, and reports whether it can go on now. It aborts one that cannot succeed.
+// plan rehearses the planned failover fo, and reports whether it can proceed now. It aborts a failover that cannot
+// succeed.
 func (d *Driver) plan(fo *ledger.Failover, c candidate.Choice) (plan Plan, ready bool) {
 	r, began := d.Rehearsal, d.state.since
 	if !r.Covers(began-rehearsalValid, began+rehearsalMax) {

@@ -12,7 +12,8 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// choose names the best replica as soon as all have answered, or those that have not have had their time.
+// choose is the work of the state Choosing: it proposes the best replica as Candidate, or Abort if there is none. It
+// first waits until all replicas have answered, or the wait for them has timed out.
 func (d *Driver) choose(fo *ledger.Failover) {
 	f, p := d.Judge.Fleet, d.Judge.Fleet.Agreed
 	d.detachMembers(fo)
@@ -60,10 +61,11 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	if next.Way == ledger.Promote && d.Judge.Owner.Promised() {
 		c = d.furthest(fo, c)
 	}
-	next.Addr = cmp.Or(fo.Target, c.Best.Addr) // this sentinel may know the target by another name
+	// The ledger requires the target's own spelling, and this sentinel may know it by another name.
+	next.Addr = cmp.Or(fo.Target, c.Best.Addr)
 	next.RunID, next.Considered = c.Best.RunID, c.Evidence()
-	// If the group knows no history yet, the candidate's becomes the first. Servers that are told to follow it will name
-	// the right primary, which then proves nothing.
+	// If the ledger has no replication id yet, the candidate's is recorded as the first. Without one, servers are judged
+	// by the primary that they name, which proves nothing once they have been told to follow it.
 	id, copied := c.Best.ReplID, c.Best.Role == observe.RoleReplica && !c.Best.NeverLinked
 	if len(p.Lineages) == 0 && copied && id != "" && len(id) <= ledger.LineageBytesMax {
 		d.Judge.Proposer.Offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: id}, next)
@@ -103,7 +105,7 @@ func (d *Driver) promote(fo *ledger.Failover) {
 	giveUp := func(symptom string) {
 		d.abort(fo, "slave-timeout: "+s.Addr.String()+" "+cmp.Or(s.Troubles.First().String(), symptom))
 	}
-	// In strict mode a set promotes its primary, also one that refuses the other orders.
+	// In strict mode the order to lead an in-sync set also promotes the server, even if it refuses the usual transaction.
 	leadsAnyway := d.state.refusal != "" && fo.Way == ledger.Promote && d.Judge.Owner.Leads()
 	switch {
 	case obeyed(), leadsAnyway:
@@ -126,7 +128,7 @@ func (d *Driver) promote(fo *ledger.Failover) {
 	}
 }
 
-// sent notes that the candidate's promotion is under way.
+// sent records that the order to promote candidate has been sent, and emits the event the first time.
 func (d *Driver) sent(candidate *observe.Server) {
 	if d.state.sentAt == 0 {
 		candidate.Event(env.Notice, "+failover-state-wait-promotion", "")
@@ -155,13 +157,14 @@ func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 	case d.state.switching && hasGivenUp(old, d.state.sentAt):
 		d.giveUpSwitchover(fo, "it has given up")
 	case d.state.switching:
-	case !s.LinkUp && !s.KeepsData && !f.Timer.Due(connectBy): // the primary would refuse it until it has reconnected
+	case !s.LinkUp && !s.KeepsData && !f.Timer.Due(connectBy):
+		// Wait for the candidate to reconnect, since the primary would refuse to hand over to it until then.
 	case d.state.sentAt == 0 || f.Timer.Due(d.state.sentAt+switchoverAgain):
 		d.fenced(fo, func() bool { return old.Up() && worthStarting() }, func() {
 			ms := strconv.FormatInt((deadline - f.Now).Milliseconds(), 10)
 			to := s.AddressFor(old)
 			d.sent(s)
-			d.state.switching, s.InfoSent = true, f.Now // the next INFO follows in a period
+			d.state.switching, s.InfoSent = true, f.Now // Setting InfoSent delays the candidate's next INFO by one period.
 			old.Order(func(refusal string) {
 				if retry := lacksReplica(refusal) && f.Now < connectBy; d.stillAt(fo) && retry {
 					d.state.switching = false
@@ -174,28 +177,30 @@ func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 	}
 }
 
-// hasGivenUp reports whether a primary that was told to hand over at some time has ended that by itself, as it does
-// when the candidate refuses it. Its writers stay paused until the driver releases them.
+// hasGivenUp reports whether the primary old, told to hand over at toldAt, has aborted that by itself, as it does when
+// the candidate refuses it. Its writers stay paused until the driver releases them.
 func hasGivenUp(old *observe.Server, toldAt time.Duration) bool {
 	return old.InfoAsked > toldAt && old.Role == observe.RolePrimary && !old.InFailover
 }
 
-// lacksReplica reports whether a primary refused to hand over because the candidate is not connected to it. That can
-// pass: a replica reports its link as up until it notices that the primary has closed it, and then reconnects.
+// lacksReplica reports whether why is a primary's refusal to hand over because the candidate is not connected to it.
+// That can be temporary: a replica reports its link as up until it notices that the primary has closed it, and then
+// reconnects.
 func lacksReplica(why string) bool {
 	return strings.Contains(why, "requires connected replicas") || strings.Contains(why, "is not a replica") ||
 		strings.Contains(why, "is not online")
 }
 
-// giveUpSwitchover first has the old primary undo what it has begun. Then a manual failover falls back to a promotion,
-// and a coordinated one ends.
+// giveUpSwitchover first tells the old primary to undo what it has begun. Then a manual failover falls back to a
+// promotion, and a coordinated one is aborted.
 func (d *Driver) giveUpSwitchover(fo *ledger.Failover, why string) {
 	f, old := d.Judge.Fleet, d.Judge.Fleet.Primary
 	begun := d.state.sentAt != 0 || old.InFailover
 	running, staysPrimary := d.state.refusal == "", fo.Kind == ledger.Coordinated
 	switch {
 	case begun && (running || staysPrimary) && old.Up() && !d.state.calledOff:
-		d.fenced(fo, old.Up, func() { // the next driver may be in the middle of its switchover
+		// The order is fenced, since a later driver may be in the middle of its own switchover.
+		d.fenced(fo, old.Up, func() {
 			d.state.calledOff = true
 			if d.state.refusal == "" {
 				old.Order(nil, []string{"FAILOVER", "ABORT"})
@@ -213,8 +218,8 @@ func (d *Driver) giveUpSwitchover(fo *ledger.Failover, why string) {
 	}
 }
 
-// order tells a server to follow a primary, or for nil to be one, and disconnects its clients. It reports false if
-// there is no connection. then is as for Server.Order.
+// order tells s to replicate from follow or, if follow is nil, to become a primary, and disconnects its clients. It
+// reports false if s is not connected. then is as for [observe.Server.Order].
 func order(s *observe.Server, follow *ledger.Addr, epoch ledger.Epoch, then func(refusal string)) bool {
 	if !s.Up() {
 		return false
@@ -224,12 +229,12 @@ func order(s *observe.Server, follow *ledger.Addr, epoch ledger.Epoch, then func
 		commands = append(commands, []string{"FAILOVER", "ABORT"})
 	}
 	s.Order(then, killClients(append(commands, roleCommand(s, follow, epoch)))...)
-	s.InfoSent = 0 // the next INFO shows whether it has obeyed
+	s.InfoSent = 0 // Request INFO at once, to see whether the server has obeyed.
 	return true
 }
 
-// roleCommand gives a server its role. One that knows epochs is told the order's, and refuses it if it has obeyed a
-// newer one.
+// roleCommand returns the command that makes s a replica of follow, or a primary if follow is nil. For a server that
+// knows epochs it includes epoch, so that the server refuses it if it has obeyed a newer one.
 func roleCommand(s *observe.Server, follow *ledger.Addr, epoch ledger.Epoch) []string {
 	command := []string{"SLAVEOF", "NO", "ONE"}
 	if follow != nil {
@@ -242,7 +247,8 @@ func roleCommand(s *observe.Server, follow *ledger.Addr, epoch ledger.Epoch) []s
 	return command
 }
 
-// killClients completes a transaction so that clients look for their primary again; last comes just before EXEC.
+// killClients completes the transaction begun with commands that save the server's configuration and disconnect its
+// clients, so that they ask for the primary again. The commands in last come just before EXEC.
 func killClients(begun [][]string, last ...[]string) [][]string {
 	begun = append(begun, []string{"CONFIG", "REWRITE"},
 		[]string{"CLIENT", "KILL", "TYPE", "normal"}, []string{"CLIENT", "KILL", "TYPE", "pubsub"})

@@ -16,18 +16,25 @@ import (
 )
 
 const (
-	reportPeriod    = syncset.Lease / 4     // between questions to a server in strict mode
-	stalledPeriod   = 20 * time.Millisecond // the same while a new set does not serve yet
-	candidatePeriod = 4 * time.Millisecond  // the same for the candidate of a switchover
-	stalledFor      = 2 * syncset.Lease     // after which a set that does not serve is watched like any other
-	hurryPeriod     = 10 * time.Millisecond // between words to the group that a decision is urgent
-	hurryFor        = time.Second           // after which any election timeout has passed
+	// reportPeriod is how often a server in strict mode is asked for its report.
+	reportPeriod = syncset.Lease / 4
+	// stalledPeriod replaces reportPeriod while a new in-sync set does not serve yet.
+	stalledPeriod = 20 * time.Millisecond
+	// candidatePeriod replaces reportPeriod for the candidate of a switchover.
+	candidatePeriod = 4 * time.Millisecond
+	// stalledFor is how long after a new claim or set stalledPeriod may apply.
+	stalledFor = 2 * syncset.Lease
+	// hurryPeriod is the time between two [env.Hurry] actions.
+	hurryPeriod = 10 * time.Millisecond
+	// hurryFor is how long after the primary went down the group is hurried. By then any election timeout has passed.
+	hurryFor        = time.Second
 	driverHeadStart = 200 * time.Millisecond
-	answerKept      = time.Minute // for which a silent sentinel is taken to give clients the address of its last hello
+	// answerKept is how long a silent sentinel is assumed to keep giving clients the address in its last hello.
+	answerKept = time.Minute
 )
 
-// SetUpdater carries out what the owner of the in-sync set finds due: it proposes claims and sets, takes them to the
-// servers, and has the members follow the set's primary.
+// SetUpdater carries out what [insync.Owner] finds due in strict mode: it proposes claims and in-sync sets, sends them
+// to the servers, and tells the set's members to follow its primary.
 //
 // Claims and sets are sent without the group's confirmation: a server judges them by their number, so a late one is
 // harmless.
@@ -74,8 +81,8 @@ func (u *SetUpdater) Run() {
 	}
 }
 
-// hurry has the group replace a leader that has fallen silent with the primary, as on the same machine. An election
-// timeout would outlast a short down-after.
+// hurry asks the group to replace its Raft leader at once if that has fallen silent together with the primary, as when
+// they share a machine. Waiting for an election timeout would take longer than a short down-after.
 func (u *SetUpdater) hurry() {
 	f, primary := u.Judge.Fleet, u.Judge.Fleet.Current()
 	undecided := f.Agreed != nil && f.Agreed.Down == nil && !f.Tilted
@@ -86,7 +93,8 @@ func (u *SetUpdater) hurry() {
 	}
 }
 
-// turn reports whether this sentinel is to act. The driver of a failover goes first.
+// turn reports whether it is this sentinel's turn, by t, to do something that is needed. The driver of a failover goes
+// first.
 func (u *SetUpdater) turn(t *verdict.Turn, needed bool) bool {
 	f, delay := u.Judge.Fleet, time.Duration(0)
 	if f.Failover() != nil {
@@ -95,7 +103,7 @@ func (u *SetUpdater) turn(t *verdict.Turn, needed bool) bool {
 	return t.Come(f, needed, delay) || needed && u.Driver.Driving() != nil
 }
 
-// orderFor is the order that a server has yet to obey, or else a mere question.
+// orderFor returns the strict-mode order that s has yet to obey, or else a plain request for its report.
 func (u *SetUpdater) orderFor(s *insync.Server) syncset.Order {
 	o, x := u.Judge.Owner, u.Judge.Owner.Agreed.Set
 	switch {
@@ -111,7 +119,8 @@ func (u *SetUpdater) orderFor(s *insync.Server) syncset.Order {
 	return u.question(s)
 }
 
-// question asks for a report, and tells the server whether any sentinel may send it the primary's clients.
+// question returns the order that only asks s for a report. Its verb tells s whether any sentinel may be sending
+// clients to it as the primary.
 func (u *SetUpdater) question(s *insync.Server) syncset.Order {
 	f := u.Judge.Fleet
 	namesIt := func(p *observe.Peer) bool { return f.Now-p.LastHello < answerKept && f.Same(p.Hello.Primary, s.Addr) }
@@ -121,8 +130,9 @@ func (u *SetUpdater) question(s *insync.Server) syncset.Order {
 	return syncset.Order{Verb: syncset.Ask, Hint: u.hint(s)}
 }
 
-// hint is the lease that would be over when this sentinel finds a dead primary down. It is 0 if a full one would be,
-// and for a process that has not said that it takes hints.
+// hint returns the lease length to suggest to s: short enough to have expired when this sentinel marks a dead primary
+// down, so that a successor need not wait. It is 0 if a full lease is short enough, or s has not said that it takes
+// hints.
 func (u *SetUpdater) hint(s *insync.Server) time.Duration {
 	config, server := &u.Judge.Fleet.Config, u.Judge.Owner.Observed(s)
 	soonest := min(config.DownAfter, cmp.Or(config.CrashAfter, config.DownAfter))
@@ -132,7 +142,7 @@ func (u *SetUpdater) hint(s *insync.Server) time.Duration {
 	return max(soonest, syncset.LeaseMin)
 }
 
-// period is how often a server is asked.
+// period returns how often s is asked for its report.
 func (u *SetUpdater) period(s *insync.Server) time.Duration {
 	f, o := u.Judge.Fleet, u.Judge.Owner
 	fo := u.Driver.Driving()
@@ -146,8 +156,9 @@ func (u *SetUpdater) period(s *insync.Server) time.Duration {
 	return reportPeriod
 }
 
-// strays reports whether the set needs a server that does not follow its primary: a member, one that could join, or any
-// strict server while the set does not serve. It gets no patience, as it refuses a copy that is older than its data.
+// strays reports whether s should be told to follow the primary of the in-sync set. That applies to a member, to a
+// server that could join, and to any strict server while the set does not serve. No grace period is needed, since a
+// strict server refuses a full sync that is older than its data.
 func (u *SetUpdater) strays(s *observe.Server) bool {
 	f, o := u.Judge.Fleet, u.Judge.Owner
 	if !o.Owns() || o.Outbid() || !o.Taken() || !o.Primary.Answers || !s.Reported() {
@@ -166,8 +177,8 @@ func (u *SetUpdater) strays(s *observe.Server) bool {
 	return needed && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
 }
 
-// gather tells a stray server to follow the set's primary. The set is the authority for that, so the order is not held
-// back by an epoch that the server has from another group.
+// gather tells s to follow the primary of the in-sync set, if it still strays. The set is the authority for that, so
+// the order carries at least the server's own epoch, in case it has a higher one from another group.
 func (u *SetUpdater) gather(s *classify.Server) {
 	f := u.Judge.Fleet
 	if u.strays(s.Server) && order(s.Server, &u.Judge.Owner.Primary.Addr, max(f.AgreedEpoch, s.RoleEpoch), nil) {
