@@ -52,7 +52,7 @@ const (
 	HelloChannel = observe.HelloChannel
 )
 
-// DefaultTimings are stock Sentinel's.
+// DefaultTimings returns stock Sentinel's default periods.
 func DefaultTimings() Timings { return env.DefaultTimings() }
 
 // Option is a setting of a primary as an operator writes it; rename-command and failover-budget have a
@@ -63,15 +63,18 @@ type Option struct {
 	Value2 string
 }
 
-// Config is what a monitor begins with.
+// Config is the initial state of a monitor, mostly from the configuration file.
 type Config struct {
-	ID           string // myid
+	// ID is this sentinel's id (myid).
+	ID           string
 	CurrentEpoch ledger.Epoch
-	Level        int // of the ledger's records that this sentinel reads
-	Global       Global
-	Primaries    []Settings
+	// Level is the newest ledger record level that this sentinel reads.
+	Level     int
+	Global    Global
+	Primaries []Settings
 
-	// Templated says that the file has lost its state since the last run, while the log was kept.
+	// Templated is set if the configuration file has lost its saved state since the last run, as when it is generated
+	// again from a template, while the group's log was kept.
 	Templated bool
 }
 
@@ -80,10 +83,11 @@ type State struct {
 	ID           string
 	CurrentEpoch ledger.Epoch
 	Global       Global
-	Primaries    []Settings // by name
+	// Primaries is sorted by name.
+	Primaries []Settings
 }
 
-// The reasons for which an operator's request is refused; the shell has their texts on the wire.
+// The reasons for which an operator's request is refused. The shell maps them to the error replies that clients see.
 var (
 	ErrNoSuchPrimary  = errors.New("no primary has that name")
 	ErrDuplicate      = errors.New("a primary has that name already")
@@ -108,10 +112,10 @@ type OptionError struct {
 
 func (e *OptionError) Error() string { return e.Err.Error() + ": " + e.Option.Name }
 
-// Unwrap is the reason.
+// Unwrap returns the reason why the option was refused.
 func (e *OptionError) Unwrap() error { return e.Err }
 
-// Event is what happened, or what an operator asks.
+// Event is an input to [Monitor.Step]: something that happened, or an operator's request.
 type Event interface{ event() }
 
 // Reply answers a Send.
@@ -132,16 +136,16 @@ type Rehearsed struct {
 	Failure string
 }
 
-// Standing is this sentinel's place in the group.
+// Standing reports this sentinel's status in its group; see [env.Standing].
 type Standing env.Standing
 
-// Trouble is why the group could decide nothing now, with the remedy; "" when it could.
+// Trouble returns why the group could decide nothing now, with the remedy; "" if it could.
 func (s Standing) Trouble() string { return env.Standing(s).Obstacle().String() }
 
 // Tick says that Deadline has come.
 type Tick struct{}
 
-// LinkUp says that a connection is ready for commands; LocalIP is its near end.
+// LinkUp says that a connection is ready for commands. LocalIP is its local address.
 type LinkUp struct {
 	Link    LinkID
 	Conn    Conn
@@ -155,13 +159,14 @@ type LinkDown struct {
 	Reason string
 }
 
-// HelloHeard is a message on the hello channel of an instance, or, with Link 0, one that was published here.
+// HelloHeard is a message on a server's hello channel. With Link 0 it is a hello that was sent to this sentinel's own
+// port.
 type HelloHeard struct {
 	Link    LinkID
 	Payload string
 }
 
-// Resolved is what a host name means now; no IP when it means nothing.
+// Resolved answers a Resolve. IP is "" if Host does not resolve.
 type Resolved struct {
 	Host string
 	IP   string
@@ -169,8 +174,10 @@ type Resolved struct {
 
 // Applied is an entry that the ledger has applied.
 type Applied struct {
-	Epoch   ledger.Epoch // the ledger's, after it
-	Level   int          // likewise
+	// Epoch is the ledger's epoch after the entry.
+	Epoch ledger.Epoch
+	// Level is the ledger's record level after the entry.
+	Level   int
 	Changes []ledger.Change
 }
 
@@ -179,7 +186,9 @@ type Restored struct {
 	Epoch     ledger.Epoch
 	Level     int
 	Primaries []*ledger.Primary
-	At        time.Time // the wall clock now, by which the age of their entries is estimated; zero: they count as new
+	// At is the current wall-clock time, from which the age of the restored entries is estimated. If it is zero, they
+	// count as new.
+	At time.Time
 }
 
 // Outcome answers a Propose. No error means that the entry was applied, whether or not the ledger refused a part.
@@ -188,14 +197,14 @@ type Outcome struct {
 	Err error
 }
 
-// Confirmed answers a Confirm. No error means that a majority still stood behind the group's log after it was asked,
-// and that everything up to that moment has been applied here.
+// Confirmed answers a Confirm. A nil Err means that a majority still backed the group's log after the Confirm was
+// issued, and that every entry up to that moment has been applied here.
 type Confirmed struct {
 	ID  uint64
 	Err error
 }
 
-// The events of operators carry a number of the shell's choice, which the Answer repeats.
+// The requests of operators. Req is a number of the shell's choice, which the Answer repeats.
 type (
 	// WatchPrimary begins to watch a primary.
 	WatchPrimary struct {
@@ -204,17 +213,17 @@ type (
 		Addr   ledger.Addr
 		Quorum int
 	}
-	// RemovePrimary ends it.
+	// RemovePrimary stops watching a primary.
 	RemovePrimary struct {
 		Req  uint64
 		Name string
 	}
-	// ResetPrimaries forgets what is known about the primaries with these names, but not the primaries.
+	// ResetPrimaries forgets the discovered replicas and sentinels of the named primaries, which stay watched.
 	ResetPrimaries struct {
 		Req   uint64
 		Names []string
 	}
-	// SetPrimary changes settings of a primary, from left to right until one is wrong.
+	// SetPrimary changes settings of a primary. It applies Options in order, and stops at the first invalid one.
 	SetPrimary struct {
 		Req     uint64
 		Name    string
@@ -225,7 +234,7 @@ type (
 		Req    uint64
 		Global Global
 	}
-	// SetTimings changes periods, as DEBUG does.
+	// SetTimings changes the monitor's periods, for SENTINEL DEBUG.
 	SetTimings struct {
 		Req     uint64
 		Timings Timings
@@ -235,17 +244,20 @@ type (
 		Req         uint64
 		Name        string
 		Coordinated bool
-		Force       bool        // promote a replica even if nothing vouches for its data
-		Target      ledger.Addr // the only replica that may be promoted; zero for the best
+		// Force allows promoting a replica that is not shown to have the primary's data.
+		Force bool
+		// Target is the only replica that may be promoted; zero means the best one.
+		Target ledger.Addr
 	}
-	// RehearseNow asks for a new rehearsal, and is answered when that has ended. With IfStale it is answered at once if
-	// the last one is recent, and within a second in any case.
+	// RehearseNow asks for a new rehearsal, a test of the connections that a failover would need, and is answered when
+	// that has ended. With IfStale it is answered at once if the last rehearsal is recent, and within a second in any
+	// case.
 	RehearseNow struct {
 		Req     uint64
 		Name    string
 		IfStale bool
 	}
-	// PauseFailover holds automatic failovers of a primary back, for a time or, with 0, until ResumeFailover.
+	// PauseFailover suspends automatic failovers of a primary for the duration For or, if that is 0, until ResumeFailover.
 	PauseFailover struct {
 		Req    uint64
 		Name   string
@@ -257,12 +269,13 @@ type (
 		Req  uint64
 		Name string
 	}
-	// RecordTask has the group apply a step of an operator's task. The monitor adds the primary's incarnation.
+	// RecordTask proposes a step of an operator's task to the group. The monitor fills in the primary's incarnation.
 	RecordTask struct {
 		Req  uint64
 		Task ledger.Task
 	}
-	// AskVote is stock Sentinel's question whether a primary is down, and for a vote when RunID is not "*".
+	// AskVote is stock Sentinel's IS-PRIMARY-DOWN-BY-ADDR: it asks whether the primary at Addr is down and, unless RunID
+	// is "*", for a vote for that sentinel in Epoch.
 	AskVote struct {
 		Req   uint64
 		Addr  ledger.Addr

@@ -10,15 +10,18 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// census sorts the watched primaries into strict clusters, and keeps each cluster's warnings. It looks at all shards
-// once in lookEvery, however many of them ask, so that its cost is linear in their number. No decision depends on it.
+// census groups the watched primaries into strict clusters, and keeps each cluster's warnings. It checks all shards
+// once per lookEvery, however many of them call look, so that its cost is linear in their number. No decision depends
+// on it.
 type census struct {
-	watches  map[string]*watch   // This is the monitor's map.
-	clusters map[string]*cluster // They are keyed by their IDs.
+	// watches is the same map as Monitor.watches.
+	watches map[string]*watch
+	// clusters is keyed by cluster ID.
+	clusters map[string]*cluster
 	lookAt   time.Duration
 }
 
-// look renews the warnings if that is due.
+// look regroups the shards and recomputes each cluster's warnings, if lookEvery has passed since the last time.
 func (c *census) look(now time.Duration) {
 	if now < c.lookAt {
 		return
@@ -47,7 +50,7 @@ func (c *census) look(now time.Duration) {
 	}
 }
 
-// of returns the cluster of a watched primary as of the last look, or nil.
+// of returns the cluster that the primary of d is a shard of, as of the last check, or nil.
 func (c *census) of(d *diagnosis) *cluster {
 	if account := d.fleet.Shard(); account != nil {
 		return c.clusters[account.Cluster]
@@ -55,8 +58,8 @@ func (c *census) of(d *diagnosis) *cluster {
 	return nil
 }
 
-// clusterWarnings are what is wrong with the cluster that the primary is a shard of, in one text. It has all of them,
-// since there is at most one of each kind.
+// clusterWarnings returns the warnings about the cluster that the primary is a shard of, as one text. Unlike
+// warning.Join it omits none, since there is at most one of each kind.
 func (d *diagnosis) clusterWarnings() string {
 	if c := d.census.of(d); c != nil {
 		return c.text
@@ -64,7 +67,8 @@ func (d *diagnosis) clusterWarnings() string {
 	return ""
 }
 
-// clusterRemarks are the cluster's warnings for the log. Only its first shard has them, so each is logged once.
+// clusterRemarks returns the cluster's warnings for the log. It returns them only for the cluster's first shard, so
+// that each is logged once.
 func (d *diagnosis) clusterRemarks() []warning.Warning {
 	if c := d.census.of(d); c != nil && c.first == d.fleet.Name {
 		return c.warnings
@@ -72,7 +76,7 @@ func (d *diagnosis) clusterRemarks() []warning.Warning {
 	return nil
 }
 
-// addShard adds the fields of a strict cluster's shard to a primary's record.
+// addShard adds the fields of a strict cluster's shard to r, the primary's reply to SENTINEL PRIMARY.
 func (w *watch) addShard(r *record) {
 	s := w.fleet.Shard()
 	if s == nil {

@@ -11,20 +11,22 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// The shards are heard at different moments, so every move and failover shows a fault for a look or two. A warning
-// therefore needs the same slots, or the same shard, to be at fault for a while.
+// The shards answer INFO at different moments, so every slot move and failover looks like a fault for a check or two. A
+// warning therefore needs the same slots, or the same shard, to be at fault for a while.
 const (
-	// looksCompared is how many looks in a row must find a slot without an owner, or with two.
+	// looksCompared is how many checks in a row must find a slot without an owner, or with two, before a warning.
 	looksCompared = 5
-	// faultAfter is how long a shard must be at fault.
+	// faultAfter is how long a shard must be at fault before a warning.
 	faultAfter = 5 * time.Second
-	// gossipAfter is faultAfter for what spreads by gossip, or by a task that tells one sentinel after the other.
+	// gossipAfter replaces faultAfter for facts that spread slowly: by gossip, or by a task that tells one sentinel after
+	// the other.
 	gossipAfter = 15 * time.Second
-	// accountAgeMax is the age up to which a primary's INFO shows its present slots. Strict ones are asked each second.
+	// accountAgeMax is how old a primary's INFO may be and still count as showing its current slots. Primaries in strict
+	// mode are asked every second.
 	accountAgeMax = 3 * time.Second
 )
 
-// shard is a watched primary with its account of its slots.
+// shard is a watched primary, with what its INFO says about its slots.
 type shard struct {
 	*observe.Shard
 	watch *watch
@@ -37,40 +39,43 @@ func (s shard) compare(other shard) int { return strings.Compare(s.name(), other
 // serves reports whether the primary holds its lease.
 func (s shard) serves() bool { return s.watch.owner.Leased() }
 
-// isCurrent reports whether the account is a recent one of a primary that serves.
+// isCurrent reports whether the slot information is from a recent INFO of the primary itself, and the primary serves.
 func (s shard) isCurrent() bool {
 	f := s.watch.fleet
 	return s.serves() && s.Shard == &f.Current().Profile.Shard && f.Now-f.Current().InfoAt <= accountAgeMax
 }
 
 func ownedBy(s *observe.Shard) *slot.Set {
-	owned, _ := slot.ParseRanges(s.Ranges) // A server that garbles them owns none.
+	owned, _ := slot.ParseRanges(s.Ranges) // Ranges that do not parse count as no slots.
 	return owned
 }
 
 // cluster finds what is wrong across the shards of one strict cluster.
 type cluster struct {
-	first    string // This is the first name of a shard.
+	// first is the name of the shard that sorts first.
+	first    string
 	warnings []warning.Warning
-	text     string // These are the warnings, joined.
+	// text is warnings, joined into one line.
+	text string
 
 	unowned, contested recentSlots
-	since              map[fault]time.Duration // Each fault of the last look has lasted since then.
+	// since has, for each fault that the last check found, the time at which it was first found.
+	since map[fault]time.Duration
 }
 
-// fault is one finding of a kind of warning.
+// fault identifies one finding: a kind of warning, and the shard or server that it is about.
 type fault struct {
 	kind    *warning.Kind
 	subject string
 }
 
-// recentSlots has the slots that were at fault in each of the last looks.
+// recentSlots is a ring buffer of the slots that were at fault in each of the last looksCompared checks.
 type recentSlots struct {
 	looks [looksCompared]slot.Set
 	next  int
 }
 
-// add takes in a look, and returns the slots that all recent ones share.
+// add records the slots that one check found at fault, and returns the slots that all recent checks have found.
 func (r *recentSlots) add(slots *slot.Set) *slot.Set {
 	r.looks[r.next] = *slots
 	r.next = (r.next + 1) % looksCompared
@@ -83,7 +88,7 @@ func (r *recentSlots) add(slots *slot.Set) *slot.Set {
 	return &lasting
 }
 
-// look renews the warnings. The shards are sorted by name.
+// look recomputes the cluster's warnings from shards, which must be sorted by name.
 func (c *cluster) look(shards []shard, now time.Duration) {
 	before := c.since
 	c.since = map[fault]time.Duration{}
@@ -139,8 +144,9 @@ func isUnprotected(s shard) bool {
 	return s.Owned > 0 && s.serves() && s.watch.diagnosis.hasOwnObstacle
 }
 
-// checkOwners warns of slots that have no owner, or two. A slot may belong to a shard that is not heard, or be prepared
-// there, so it counts as having none only while every shard is known and has settled.
+// checkOwners warns of slots that have no owner, or two. A slot may belong to a shard that does not answer, or be in
+// the middle of a move. So it counts as unowned only while every shard is watched, has current INFO, and has no
+// prepared slots.
 func (c *cluster) checkOwners(shards []shard) (unowned, contested warning.Warning) {
 	var owned, twice, missing slot.Set
 	conclusive := len(unwatched(shards)) == 0
@@ -174,7 +180,7 @@ func sayRanges(slots *slot.Set) string {
 	return warning.List(slots.Ranges(), ", ", func(r slot.Range) string { return slot.RangesText([]slot.Range{r}) })
 }
 
-// misconfigured names the servers that could not keep a shard's map.
+// misconfigured names the servers whose settings would not let them keep their shard's slot map.
 func misconfigured(shards []shard) (findings []string) {
 	for _, s := range shards {
 		f := s.watch.fleet
@@ -192,8 +198,8 @@ func misconfigured(shards []shard) (findings []string) {
 	return findings
 }
 
-// busGaps names the primaries that do not reach their replicas, and the servers that miss a shard with slots. One
-// without slots may be on its way in or out.
+// busGaps names the primaries that do not reach all their replicas over the cluster bus, and the servers that do not
+// know every shard with slots. Shards without slots need not be known, since they may be joining or leaving.
 func busGaps(shards []shard) (findings []string) {
 	withSlots := len(namesOf(shards, func(s shard) bool { return s.Owned > 0 }))
 	for _, s := range shards {
@@ -214,7 +220,7 @@ func busGaps(shards []shard) (findings []string) {
 	return findings
 }
 
-// unwatched has one finding if the bus knows more shards than this sentinel hears.
+// unwatched returns one finding, "n of m", if the cluster bus knows more shards than this sentinel hears from.
 func unwatched(shards []shard) []string {
 	known := 0
 	for _, s := range shards {

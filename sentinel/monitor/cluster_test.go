@@ -12,7 +12,7 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// stagedShards are two shards that serve half of the slots each. The tests change their accounts between looks.
+// stagedShards are two shards that serve half of the slots each. Tests change what the shards report between checks.
 type stagedShards struct {
 	cluster  cluster
 	one, two shard
@@ -35,7 +35,7 @@ func newStagedShards(t *testing.T) *stagedShards {
 	return &stagedShards{one: half("one", "0-8191"), two: half("two", "8192-16383")}
 }
 
-// look returns the codes of the warnings.
+// look advances the time, runs one check of the cluster, and returns the codes of its warnings.
 func (s *stagedShards) look() (codes []string) {
 	s.now += lookEvery
 	s.cluster.look([]shard{s.one, s.two}, s.now)
@@ -58,7 +58,8 @@ func TestClusterWarnsOfWhatLasts(t *testing.T) {
 			s.Prepared, s.Unsettled = 8, 8
 		}},
 		{"slots-superseded", ": two;", func(s shard) { s.Superseded = 1 }},
-		{"shard-unserved", ": two;", func(s shard) { // Its last account is of no use any more.
+		// The slots that an unserved shard last reported must be ignored.
+		{"shard-unserved", ": two;", func(s shard) {
 			s.watch.owner.Primary.Answers = false
 			s.Ranges = "8000-9000"
 		}},
@@ -66,7 +67,7 @@ func TestClusterWarnsOfWhatLasts(t *testing.T) {
 		{"shard-misconfigured", "of two lacks appendonly", func(s shard) { s.watch.fleet.Primary.AOF = false }},
 		{"bus-gap", "of two knows 1 of 2", func(s shard) { s.KnownShards = 1 }},
 		{"bus-gap", "primary of two", func(s shard) { s.UnmetReplicas = 1 }},
-		{"shard-unwatched", "2 of 3", func(s shard) { // The third may have the missing slots.
+		{"shard-unwatched", "2 of 3", func(s shard) { // The unwatched third shard may own the missing slots.
 			s.KnownShards = 3
 			s.Ranges = "8200-16383"
 		}},
@@ -87,7 +88,8 @@ func TestClusterWarnsOfWhatLasts(t *testing.T) {
 	}
 }
 
-// TestSeriesOfMovesIsNoFault hears one end of each move a look later than the other, so no look adds up.
+// TestSeriesOfMovesIsNoFault sees one end of each slot move one check later than the other, so that every check finds
+// some slots unowned or contested, but never the same ones.
 func TestSeriesOfMovesIsNoFault(t *testing.T) {
 	for _, lag := range []int{-10, 10} {
 		s := newStagedShards(t)

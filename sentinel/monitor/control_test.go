@@ -14,7 +14,8 @@ const (
 	linkLost             = "master_link_status:down\r\nmaster_link_down_since_seconds:0"
 )
 
-// controlled is a lone sentinel with two replicas, of which the second is the better, and down-after at 30 s.
+// controlled stages a lone sentinel whose primary has two replicas, of which the one at the address second has the
+// better priority. down-after is 30 s.
 func controlled(t *testing.T, options ...Option) (*stage, *watch) {
 	t.Helper()
 	e, w := staged(t, "m", []string{"10.0.0.2", "10.0.0.3"}, func(n int) string {
@@ -27,7 +28,7 @@ func controlled(t *testing.T, options ...Option) (*stage, *watch) {
 	return e, w
 }
 
-// end breaks the connections to a server, whose dials then fail with an error.
+// end breaks the connections to the server at addr, and makes further dials fail with dialError.
 func (e *stage) end(addr, dialError string) {
 	delete(e.live, addr)
 	e.infos["dial "+addr] = dialError
@@ -36,10 +37,10 @@ func (e *stage) end(addr, dialError string) {
 	e.step(LinkDown{Link: id, Conn: PubSub, Reason: "EOF"})
 }
 
-// said reports whether the monitor has done something since the last call of expect.
+// said reports whether the monitor's output since the last call of expect contains text.
 func (e *stage) said(text string) bool { return strings.Contains(strings.Join(e.out, "\n"), text) }
 
-// expect checks for each text that it was said, or with "no " before it that it was not.
+// expect checks that the monitor's output contains each of texts. A text with the prefix "no " must be absent.
 func (e *stage) expect(texts ...string) {
 	e.t.Helper()
 	for _, text := range texts {
@@ -53,8 +54,9 @@ func (e *stage) expect(texts ...string) {
 func TestCrashEvidence(t *testing.T) {
 	const never = "master_link_status:down\r\nmaster_link_down_since_seconds:-1"
 	for name, c := range map[string]struct {
-		dialError     string
-		second, third string // what the replicas say of their links, or what becomes of them
+		dialError string
+		// second and third are each replica's INFO lines about its link, or "crashes" or "hangs".
+		second, third string
 		down          bool
 	}{
 		"a crash":                       {portRefused, linkLost, linkLost, true},
@@ -107,7 +109,7 @@ func TestRestartWithinCrashAfterIsNoCrash(t *testing.T) {
 	e.expect("no +sdown")
 }
 
-// promote has a replica obey its promotion, and the other one follow it.
+// promote makes the replica candidate report that it is a primary, and the replica other that it follows candidate.
 func (e *stage) promote(candidate, other string) {
 	e.infos[candidate] += "\r\nrole:master"
 	e.infos[other] += "\r\nmaster_link_status:up\r\nmaster_host:" + address(candidate).Host
@@ -218,7 +220,8 @@ func TestTargetIsPromotedOrRefused(t *testing.T) {
 		linkLost:           "is unfit: it is not linked to the primary",
 	} {
 		e, _ := controlled(t)
-		e.infos[third] += info // only the driver's fresh INFO shows it
+		// The sentinel sees this change only when the driver asks for fresh INFO.
+		e.infos[third] += info
 		e.step(StartFailover{Name: "m", Target: address(third)})
 		e.advance(time.Second)
 		e.expect(want, "no +selected-slave slave "+second)
@@ -227,7 +230,7 @@ func TestTargetIsPromotedOrRefused(t *testing.T) {
 
 func TestStarvedSentinelReadsBeforeItJudges(t *testing.T) {
 	e, w := controlled(t, Option{Name: "down-after-milliseconds", Value: "1000"})
-	e.advance(20 * time.Second) // the connection is old enough to be given up
+	e.advance(20 * time.Second) // Age the connection, so that silence could get it closed.
 	e.live[first], e.out = "", nil
 	for w.fleet.Primary.PingSince == 0 {
 		e.advance(time.Millisecond)
@@ -271,7 +274,8 @@ func TestHandOverNamesTheReplicaAsThePrimaryDoes(t *testing.T) {
 	}
 }
 
-// TestFailoverEndsBeforeItsOutcome has the operator's own failover be over when the proposer hears that it was agreed.
+// TestFailoverEndsBeforeItsOutcome covers an operator's failover that is already over when the sentinel receives the
+// outcome of its Intent.
 func TestFailoverEndsBeforeItsOutcome(t *testing.T) {
 	e, w := controlled(t)
 	e.lateOutcome = true

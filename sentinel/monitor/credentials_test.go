@@ -7,17 +7,19 @@ import (
 	"time"
 )
 
-// TestPasswordGoesOnlyToNamedAddresses has a stock sentinel, which any client that may PUBLISH can imitate, first agree
-// on the primary and then name another one.
+// TestPasswordGoesOnlyToNamedAddresses checks where auth-pass is sent when a stock sentinel, which any client that may
+// PUBLISH can imitate, first agrees on the primary and then names another one.
 func TestPasswordGoesOnlyToNamedAddresses(t *testing.T) {
 	const outsider, named = "10.0.1.9:26379", "10.0.0.7"
 	repoint := func(e *stage) {
 		e.infos["10.0.0.2:6379"] = strings.Replace(e.infos["10.0.0.2:6379"], "10.0.0.1", named, 1)
 	}
 	for name, c := range map[string]struct {
-		host    string // that the outsider names
+		// host is the new primary that the outside sentinel names.
+		host    string
 		prepare func(*stage)
-		want    string // the address that gets the password, "" for none
+		// want is the address that gets the password; "" for none.
+		want string
 	}{
 		"healthy fleet": {named, func(*stage) {}, ""},
 		"dead fleet": {named, func(e *stage) {

@@ -20,12 +20,15 @@ import (
 )
 
 const (
-	lookEvery = time.Second     // between looks for what an operator should know
-	warnAfter = 5 * time.Second // for which a problem has to last before it is logged
+	// lookEvery is the time between two checks for problems that an operator should know of.
+	lookEvery = time.Second
+	// warnAfter is how long a problem has to last before it is logged.
+	warnAfter = 5 * time.Second
 )
 
-// diagnosis says what would keep a primary from being failed over before it dies: in CKQUORUM, in its record, in the
-// log and in HISTORY. It only reads the other stages, and takes its words from package warning.
+// diagnosis finds, while a primary still lives, what would keep it from being failed over. Its findings appear in
+// CKQUORUM, SENTINEL PRIMARY, the log and HISTORY. It only reads the other stages, and takes its texts from package
+// warning.
 type diagnosis struct {
 	fleet        *observe.Fleet
 	owner        *insync.Owner
@@ -37,7 +40,8 @@ type diagnosis struct {
 	census       *census
 	lookAt       time.Duration
 
-	hasOwnObstacle bool // The last look has found an obstacle, and the group was not to blame.
+	// hasOwnObstacle is set if the last check found an obstacle to a failover while the group itself could decide.
+	hasOwnObstacle bool
 }
 
 // noAuthority is why the group could not decide about the primary now.
@@ -67,7 +71,8 @@ func (d *diagnosis) allAnswer() bool {
 	return !slices.ContainsFunc(d.fleet.Peers, (*observe.Peer).Down)
 }
 
-// stockDecides reports whether ours are too few to form a group, so that they vote in the stock sentinels' elections.
+// stockDecides reports whether the non-stock sentinels are too few to form a group, so that they vote in the stock
+// sentinels' elections.
 func (d *diagnosis) stockDecides() bool {
 	f, ours := d.fleet, 1
 	for _, p := range f.Peers {
@@ -88,7 +93,7 @@ func (d *diagnosis) misdirection() (none warning.Warning) {
 	return warning.PrimaryIsReplica.With(f.Shown(s.Addr).String(), s.Upstream.String())
 }
 
-// loginTrouble is the primary's refusal of this sentinel's password, if that is why it cannot be used.
+// loginTrouble warns if the primary refuses this sentinel's login, because auth-pass is missing or wrong.
 func (d *diagnosis) loginTrouble() (none warning.Warning) {
 	for _, w := range d.fleet.Primary.Troubles {
 		if w.Kind == warning.AuthPassMissing || w.Kind == warning.AuthPassWrong {
@@ -106,7 +111,7 @@ func (d *diagnosis) obstacle() warning.Warning {
 	return cmp.Or(d.losses().ofPrimary(), d.owner.Unserved())
 }
 
-// mistakes are the faults in settings and surroundings that this sentinel has noticed.
+// mistakes returns warnings about the faults in settings and environment that this sentinel has noticed.
 func (d *diagnosis) mistakes() (list []warning.Warning) {
 	f := d.fleet
 	list = setAside(f)
@@ -143,7 +148,7 @@ func (d *diagnosis) forecast() forecast { return forecast{d.fleet, d.owner, d.re
 
 func (d *diagnosis) losses() losses { return losses{d.fleet, d.owner, d.rehearsal, d.chooser} }
 
-// slowPrimary warns if the primary's disk holds all writes back, and a replica's would not.
+// slowPrimary warns if the primary's slow fsyncs delay every write, and a replica has a much faster disk.
 func (d *diagnosis) slowPrimary() (none warning.Warning) {
 	f := d.fleet
 	var faster []string
@@ -175,8 +180,8 @@ func (d *diagnosis) otherUsers() (none warning.Warning) {
 	}))
 }
 
-// run logs the problems that have lasted, and repeats them each hour. An obstacle is logged sooner and each minute
-// while the primary is down.
+// run logs the problems that have lasted for warnAfter, and repeats them every hour. While the primary is down, an
+// obstacle to its failover is logged sooner, and every minute.
 func (d *diagnosis) run() {
 	f := d.fleet
 	if !f.Timer.Due(d.lookAt) {

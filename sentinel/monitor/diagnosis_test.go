@@ -11,7 +11,8 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// TestAddedFieldsHaveNoSearchedWord has a healthy primary whose replicas are down and disconnected in turn.
+// TestAddedFieldsHaveNoSearchedWord checks that the fields which stock Sentinel lacks contain no word that scripts
+// search for, such as s_down. The primary is healthy, and its replica is first disconnected and then down.
 func TestAddedFieldsHaveNoSearchedWord(t *testing.T) {
 	e, w := staged(t, "m", []string{"10.0.0.2"}, nothingMore)
 	e.step(SetPrimary{Name: "m", Options: []Option{
@@ -40,7 +41,8 @@ func TestAddedFieldsHaveNoSearchedWord(t *testing.T) {
 	}
 }
 
-// TestFileThatNamesAReplica leads to the server that it follows. Until then CKQUORUM fails.
+// TestFileThatNamesAReplica checks that a sentinel whose file names a replica as the primary moves to that replica's
+// primary, and that CKQUORUM fails until then.
 func TestFileThatNamesAReplica(t *testing.T) {
 	e := &stage{t: t, leader: "S1", now: time.Second, book: ledger.New(), at: map[LinkID]string{}, quiet: []string{""}}
 	e.live = map[string]string{"10.0.0.1:6379": "PONG", "10.0.0.2:6379": "PONG"}
@@ -66,7 +68,8 @@ func TestFileThatNamesAReplica(t *testing.T) {
 	}
 }
 
-// TestFirstSentinelAmongStockOnes votes in their elections, so a failover is possible.
+// TestFirstSentinelAmongStockOnes checks that a failover counts as possible for a lone sentinel among stock ones, since
+// it votes in their elections.
 func TestFirstSentinelAmongStockOnes(t *testing.T) {
 	e, _ := staged(t, "m", []string{"10.0.0.2"}, nothingMore)
 	e.step(Standing{Need: 3, Known: 3})
@@ -83,12 +86,14 @@ func TestFirstSentinelAmongStockOnes(t *testing.T) {
 	}
 }
 
-// TestTemplateBesideAnOldLog starts from a file without state, and a log that has a failover to 10.0.0.2.
+// TestTemplateBesideAnOldLog starts a sentinel from a configuration file without saved state, and a Raft log that has a
+// failover to 10.0.0.2.
 func TestTemplateBesideAnOldLog(t *testing.T) {
 	const first, second = "10.0.0.1:6379", "10.0.0.2:6379"
 	follows := func(host string) string { return "role:slave\r\nmaster_port:6379\r\nmaster_host:" + host }
 	for name, c := range map[string]struct {
-		infos map[string]string // of the servers that run
+		// infos has the INFO reply of each server that runs, by address.
+		infos map[string]string
 		wait  time.Duration
 		want  string
 	}{
@@ -139,7 +144,8 @@ func TestOtherUsers(t *testing.T) {
 	}
 }
 
-// TestReplicatedUsersCauseNoWarning, although the servers' INFO is of different moments.
+// TestReplicatedUsersCauseNoWarning checks that ACL changes which reach both servers cause no warning, although the
+// servers answer INFO at different moments.
 func TestReplicatedUsersCauseNoWarning(t *testing.T) {
 	e, w := staged(t, "m", []string{"10.0.0.2"}, func(int) string { return "slave_priority:100" })
 	e.advance(time.Second)

@@ -12,7 +12,8 @@ import (
 // Findings is the reply to REHEARSE: one record for each thing that the last rehearsal has tried or concluded.
 func (m *Monitor) Findings(name string) ([][]Field, bool) { return view(m, name, (*watch).findings) }
 
-// Reach is what this sentinel reports to the others about its own new connections.
+// Reach returns what this sentinel tells the others about its rehearsals: which servers it could or could not use on a
+// new connection.
 func (m *Monitor) Reach() (reach outlook.Reach) {
 	for _, w := range m.inOrder() {
 		w.rehearsal.AddReach(&reach)
@@ -20,12 +21,13 @@ func (m *Monitor) Reach() (reach outlook.Reach) {
 	return reach
 }
 
-// finding is one such record.
+// finding is one record of the reply to REHEARSE: the outcome of one check of a server.
 type finding struct {
 	check          string
 	server, target *observe.Server
 	problem        warning.Warning
-	untried        string // This says what could not be tried, and why.
+	// untried says what could not be tested, and why; "" if everything was.
+	untried string
 }
 
 func (w *watch) findings() (records [][]Field) {
@@ -38,7 +40,8 @@ func (w *watch) findings() (records [][]Field) {
 		}
 		add(w.visitFinding(s))
 		if !present(s) || !s.Answers() {
-			if s.IsPrimary() { // Its loss is no longer a supposition, so the operator needs the answer most.
+			// The primary seems to be lost already, which is when the operator most needs to know whether writes would resume.
+			if s.IsPrimary() {
 				add(w.lossFinding(s))
 			}
 			continue

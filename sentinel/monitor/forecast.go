@@ -15,15 +15,15 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// forecast finds what does no harm until the primary dies. Its texts have no figures that drift, since the log tells
-// warnings apart by their text.
+// forecast finds the problems that do no harm until the primary dies. Its texts contain no numbers that keep changing,
+// since the log tells warnings apart by their text.
 type forecast struct {
 	fleet     *observe.Fleet
 	owner     *insync.Owner
 	rehearsal *rehearsal.Rehearsal
 }
 
-// risks appends the warnings.
+// risks appends the forecast's warnings to list.
 func (c forecast) risks(list []warning.Warning) []warning.Warning {
 	logins, links := c.gaps()
 	list = append(list, c.unfitReplicas()...)
@@ -75,7 +75,7 @@ func (c forecast) certificates(expired bool) (findings []string) {
 	return findings
 }
 
-// gaps names the logins that the rehearsal found refused, and its other gaps.
+// gaps describes what failed in the last rehearsal: the refused logins, and all other failures.
 func (c forecast) gaps() (logins, others []string) {
 	for _, g := range c.rehearsal.Gaps() {
 		switch {
@@ -99,7 +99,8 @@ func (c forecast) smallReplicas() (findings []string) {
 	return findings
 }
 
-// otherSettings leaves out the replicas that are never promoted, which may differ on purpose.
+// otherSettings names the replicas whose settings differ from the primary's. It leaves out replicas with priority 0,
+// which are never promoted and may differ on purpose.
 func (c forecast) otherSettings() (findings []string) {
 	for _, s := range c.fleet.Replicas {
 		if names := s.OtherSettings(); len(names) > 0 && present(s) && s.Priority != 0 {
@@ -125,7 +126,8 @@ func (c forecast) unfitReplicas() (list []warning.Warning) {
 	return list
 }
 
-// zonesOfSentinels names the zones without which the other sentinels have no majority, or no quorum.
+// zonesOfSentinels names the availability zones whose loss would leave the remaining sentinels without a majority or a
+// quorum.
 func (c forecast) zonesOfSentinels() (findings []string) {
 	f := c.fleet
 	counts := map[string]int{cmp.Or(f.Standing.Zone, c.zoneOfHost(f.Primary.OwnHost())): 1}
@@ -143,7 +145,7 @@ func (c forecast) zonesOfSentinels() (findings []string) {
 	return findings
 }
 
-// zoneOfHost is the zone of the servers on a host, if they agree.
+// zoneOfHost returns the availability zone of the servers on host; "" if none has a zone, or their zones differ.
 func (c forecast) zoneOfHost(host string) (zone string) {
 	for s := range c.fleet.Servers {
 		switch {
@@ -157,7 +159,8 @@ func (c forecast) zoneOfHost(host string) (zone string) {
 	return zone
 }
 
-// zoneOfCopies names the primary's zone, unless a replica that could be promoted is in sync elsewhere.
+// zoneOfCopies returns a finding for the primary's availability zone, unless a replica that could be promoted is in
+// sync in another zone.
 func (c forecast) zoneOfCopies() []string {
 	f := c.fleet
 	zone := f.Primary.Profile.Zone

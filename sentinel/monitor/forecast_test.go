@@ -22,7 +22,8 @@ func TestForecast(t *testing.T) {
 		return fmt.Sprintf("%sfsync_lower_ms=%d,fsync_upper_ms=%d", tells, lowerMs, upperMs)
 	}
 	for name, c := range map[string]struct {
-		primary, first, second string // lines of INFO, with spaces between them
+		// primary, first and second are each server's INFO lines, separated by spaces.
+		primary, first, second string
 		warning                string
 		fails                  bool
 	}{

@@ -6,8 +6,8 @@ import (
 	"valkey/sentinel/monitor/observe"
 )
 
-// Isolated reports whether this sentinel could miss a failover, and has a reason to doubt its primary. Another sentinel
-// may then know a newer one.
+// Isolated reports whether this sentinel could miss a failover of the named primary, because it is cut off from the
+// majority or its disk lags, and also has reason to doubt that primary. Another sentinel may then know a newer address.
 func (m *Monitor) Isolated(name string) bool {
 	isolated, _ := view(m, name, (*watch).isolated)
 	return isolated
@@ -26,7 +26,8 @@ func (w *watch) namesSuccessor(p *observe.Peer) bool {
 	return p.Announcing() && p.Hello.ConfigEpoch > f.Config.ConfigEpoch && !f.Same(p.Hello.Primary, f.Address())
 }
 
-// hasMajority counts stock sentinels too, whose hellos would bring a new address.
+// hasMajority reports whether this sentinel is in contact with its group, or reaches a majority of the known sentinels.
+// Stock sentinels count too, since their hellos would bring a new address.
 func (w *watch) hasMajority() bool {
 	f, reachable := w.fleet, 1
 	for _, p := range f.Peers {

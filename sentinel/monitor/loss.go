@@ -14,8 +14,8 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// losses answers the question "would writes resume if this machine went now?". CKQUORUM, the records, REHEARSE and
-// through them the page, the metrics and the tasks all take their answer from outage.
+// losses answers the question "would writes resume if this machine failed now?". CKQUORUM, SENTINEL PRIMARY and
+// REHEARSE, and through them the web page, the metrics and the tasks, all take their answer from its method outage.
 type losses struct {
 	fleet     *observe.Fleet
 	owner     *insync.Owner
@@ -23,13 +23,15 @@ type losses struct {
 	chooser   *candidate.Chooser
 }
 
-// outage is why writes would not resume without some servers, given that the sentinels can decide.
+// outage returns why writes would not resume if the servers in lost were gone, assuming that the sentinels can decide.
+// It returns the zero Warning if they would resume.
 func (l losses) outage(lost rehearsal.Loss) (none warning.Warning) {
 	f, r := l.fleet, l.rehearsal
 	if !lost(f.Primary) {
 		return r.Obstacle(f.Primary, lost)
 	}
-	if w := l.chooser.Obstacle(); w.Found() || f.Deferred { // While Deferred, Primary is the one that was replaced.
+	// While Deferred is set, f.Primary is the server that was already replaced, so its loss changes nothing.
+	if w := l.chooser.Obstacle(); w.Found() || f.Deferred {
 		return w
 	}
 	choice := l.chooser.Choose(0, false).Without("lost", lost)
@@ -41,11 +43,12 @@ func (l losses) outage(lost rehearsal.Loss) (none warning.Warning) {
 		choice = choice.Without("passed over", passedOver)
 	}
 	w := r.Obstacle(choice.Best.Server, lost)
-	servesNothing := w.Kind == warning.SyncNoSpare && !l.owner.Leased() // That has obstacles of its own.
+	// A fleet that serves nothing even now is reported by other obstacles.
+	servesNothing := w.Kind == warning.SyncNoSpare && !l.owner.Leased()
 	if !w.Found() || servesNothing {
 		return none
 	}
-	// Of equal replicas, the one that would serve is promoted, unless another has more data by then.
+	// Among equally ranked replicas, one that would serve is preferred, unless another has more data by then.
 	if slices.ContainsFunc(choice.Equals(), func(s *observe.Server) bool { return !r.Obstacle(s, lost).Found() }) {
 		return none
 	}
@@ -55,8 +58,8 @@ func (l losses) outage(lost rehearsal.Loss) (none warning.Warning) {
 // ofPrimary is the outage that the death of the primary's process would bring.
 func (l losses) ofPrimary() warning.Warning { return l.outage(rehearsal.PrimaryLoss) }
 
-// lacksServers reports whether an outage comes from too few servers, and from no fault of those that run. As with stock
-// Sentinel, that leaves CKQUORUM OK: it is the state of every fleet of three between a failover and the repair.
+// lacksServers reports whether the outage w is due only to too few servers, and not to a fault of those that run. As
+// with stock Sentinel, CKQUORUM then stays OK: every fleet of three is in that state between a failover and the repair.
 func lacksServers(w warning.Warning) bool {
 	kinds := [...]*warning.Kind{warning.NoReplica, warning.NoCandidate, warning.FewReplicas, warning.SyncNoSpare}
 	return slices.Contains(kinds[:], w.Kind)
@@ -74,8 +77,8 @@ func (l losses) ofMachine(s *observe.Server) warning.Warning {
 	return l.lacksSentinels(s, lost(l.fleet.Primary))
 }
 
-// ofAnyMachine is the first outage that the loss of one machine would bring. A lack of servers comes before a lack of
-// sentinels, which a planned restart does not mind.
+// ofAnyMachine returns the first outage that the loss of any one machine would cause. An outage for lack of servers
+// takes precedence over one for lack of sentinels, which does not stand in the way of a planned restart.
 func (l losses) ofAnyMachine() (sentinels warning.Warning) {
 	f := l.fleet
 	if f.Failover() != nil || !present(f.Primary) || l.rehearsal.Obstacle(f.Primary, rehearsal.NoLoss).Found() {
@@ -108,13 +111,13 @@ func (l losses) hasMachines() bool {
 	return !isLoopback && slices.ContainsFunc(f.Replicas, elsewhere)
 }
 
-// isOn reports whether a host is a server's.
+// isOn reports whether host is the host of s.
 func (l losses) isOn(host string, s *observe.Server) bool {
 	return l.fleet.Same(ledger.Addr{Host: host, Port: s.Addr.Port}, s.Addr)
 }
 
-// lacksSentinels warns if the sentinels outside a server's machine could not replace the primary or, in strict mode,
-// take a member out of the set.
+// lacksSentinels warns if the sentinels left after the loss of the machine of s would be too few to replace the primary
+// or, in strict mode, to drop a member from the in-sync set. hasPrimary says whether the primary is on that machine.
 func (l losses) lacksSentinels(s *observe.Server, hasPrimary bool) (none warning.Warning) {
 	f := l.fleet
 	needed := (len(f.Peers)+1)/2 + 1
@@ -135,7 +138,8 @@ func (l losses) lacksSentinels(s *observe.Server, hasPrimary bool) (none warning
 		}
 	}
 	matters := hasPrimary || l.owner.Promised()
-	if !matters || left >= needed || running < needed { // Too few in any case is an obstacle of its own.
+	// If too few sentinels run even now, another obstacle reports that.
+	if !matters || left >= needed || running < needed {
 		return none
 	}
 	return warning.MachineRisk.With(strconv.Itoa(left), strconv.Itoa(needed))

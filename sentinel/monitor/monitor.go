@@ -20,19 +20,39 @@ import (
 )
 
 // Monitor is the state of one sentinel. It is not safe for use by several goroutines.
+//
+// The contract with the shell, the code that runs the monitor and does its I/O:
+//
+//  1. The shell calls Step with every event, from one goroutine, and carries the actions out in the order given. now is
+//     a monotonic time since an origin of the shell's choice, above zero.
+//  2. After a Step the shell sleeps until an event, or until Deadline, and then steps with Tick. Waking up much later
+//     than Deadline tells the monitor that the process was stalled; it then marks no instance down for a while (TILT).
+//  3. The shell owns the connections. A link is an instance's two connections (one for a sentinel), under an id that
+//     the monitor assigns. Connect and Disconnect are requests; LinkUp and LinkDown report what happened. A Send on a
+//     connection that is down may be dropped, as its LinkDown implies. After a Disconnect, no more events come from
+//     that connection.
+//  4. What the group has agreed arrives as Applied, in the order of the log and before the Outcome of the proposal that
+//     caused it. Propose and Confirm are always answered, by Outcome and Confirmed. What was agreed before this process
+//     began, or was learned while it caught up after its start, is not replayed: it arrives as one Restored.
+//  5. Accessors (Record, Address, Usable, ...) read the state as the last Step left it and change nothing.
 type Monitor struct {
 	world    *observe.World
 	registry *registry
-	watches  map[string]*watch // by name
-	census   *census
+	// watches has the watched primaries, by name.
+	watches map[string]*watch
+	census  *census
 
-	deadline     time.Duration // as the last Step left it; 0: none
-	standingSeen bool          // until the first Standing there may be a group
+	// deadline is when the next timer is due, as of the last Step; 0 means none.
+	deadline time.Duration
+	// standingSeen is set once the first Standing has arrived. Until then this sentinel may have a group without knowing
+	// it.
+	standingSeen bool
 	tiltSince    time.Duration
-	tiltEnd      *env.Timer // wakes the monitor when TILT is over
-	tilts        int
-	crashes      failover.Crashes
-	pacer        rehearsal.Pacer
+	// tiltEnd wakes the monitor when TILT is over.
+	tiltEnd *env.Timer
+	tilts   int
+	crashes failover.Crashes
+	pacer   rehearsal.Pacer
 }
 
 // New makes a monitor at time now. Its first actions come from the first Step, which should be a Tick.
@@ -54,7 +74,8 @@ func New(c Config, now time.Duration) *Monitor {
 	return m
 }
 
-// Step takes in what happened at time now, and says what is to be done.
+// Step handles the event ev at time now, runs the timers that are due, and returns the actions for the shell to carry
+// out.
 func (m *Monitor) Step(ev Event, now time.Duration) []Action {
 	w := m.world
 	if w.Now = max(w.Now, now); m.deadline != 0 && w.Now-m.deadline > w.Timings.TiltTrigger {
@@ -72,7 +93,7 @@ func (m *Monitor) Step(ev Event, now time.Duration) []Action {
 // Deadline is when the shell should step with a Tick if nothing else happens; 0 means never.
 func (m *Monitor) Deadline() time.Duration { return m.deadline }
 
-// take hands an event to its part.
+// take routes ev to the part of the monitor that handles it.
 func (m *Monitor) take(ev Event) {
 	w := m.world
 	switch ev := ev.(type) {
@@ -120,13 +141,13 @@ func (m *Monitor) watch(s Settings) *watch {
 	return w
 }
 
-// inOrder returns the watches by name, for wherever the order can be seen.
+// inOrder returns the watches sorted by name, for loops whose order shows in the output.
 func (m *Monitor) inOrder() []*watch {
 	byName := func(a, b *watch) int { return strings.Compare(a.fleet.Name, b.fleet.Name) }
 	return slices.SortedFunc(maps.Values(m.watches), byName)
 }
 
-// touchAll has every primary looked at in this Step.
+// touchAll schedules a run of the stages for every primary, in the current Step.
 func (m *Monitor) touchAll() {
 	for _, w := range m.watches {
 		w.fleet.Timer.Touch()
@@ -170,7 +191,8 @@ func (m *Monitor) heard(ev HelloHeard) {
 	}
 }
 
-// resolved takes in what a host name means now.
+// resolved records the current IP address of a host name. When hostsMax is reached, it first forgets the names that are
+// no longer in use.
 func (m *Monitor) resolved(ev Resolved) {
 	w := m.world
 	if ev.IP == "" || w.Hosts[ev.Host] == ev.IP {
@@ -197,7 +219,8 @@ func (m *Monitor) resolved(ev Resolved) {
 	m.touchAll()
 }
 
-// stand takes in this sentinel's place in the group, which the shell repeats each second.
+// stand records this sentinel's status in the group, which the shell repeats every second, and wakes whatever a change
+// affects.
 func (m *Monitor) stand(s env.Standing) {
 	was, r := m.world.Standing, m.registry
 	slices.Sort(s.Members)
@@ -225,7 +248,7 @@ func (m *Monitor) stand(s env.Standing) {
 	r.upgrade()
 }
 
-// applied takes in an entry that the ledger has applied.
+// applied copies the changes of an applied ledger entry into the registry, and passes each to its primary's watch.
 func (m *Monitor) applied(ev Applied) {
 	r := m.registry
 	m.world.AgreedEpoch = ev.Epoch
@@ -248,13 +271,15 @@ func (m *Monitor) applied(ev Applied) {
 		if m.watches[name] != nil {
 			m.watches[name].applied(ch)
 		} else {
-			r.leave(name, nil) // it was removed here while the log was out of reach
+			// The primary is not watched here. If it was removed while the group was unreachable, the ledger still lists this
+			// sentinel.
+			r.leave(name, nil)
 		}
 	}
 	r.reviewCoverage()
 }
 
-// restored replaces everything that was agreed.
+// restored replaces the monitor's whole copy of the ledger with that in ev.
 func (m *Monitor) restored(ev Restored) {
 	r := m.registry
 	m.world.AgreedEpoch, m.world.AgreedLevel = ev.Epoch, max(1, ev.Level)

@@ -12,8 +12,8 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// staged returns a sentinel that leads its group and watches a primary at 10.0.0.1 with these replicas. All have the
-// history h1, and the replicas answer INFO with the lines that more returns as well.
+// staged returns a sentinel that leads its group and watches a primary at 10.0.0.1, with replicas at the given hosts.
+// All servers have the replication id h1. more(n) returns extra INFO lines for replica n.
 func staged(t *testing.T, name string, replicas []string, more func(n int) string) (*stage, *watch) {
 	t.Helper()
 	e := &stage{t: t, leader: "S1", now: time.Second, book: ledger.New(), at: map[LinkID]string{}, quiet: []string{""}}
@@ -58,7 +58,8 @@ func TestUnusedHostsAreForgotten(t *testing.T) {
 	}
 }
 
-// TestEvidenceFitsAnEntry chooses among more replicas than an entry lists, under names as long as may be.
+// TestEvidenceFitsAnEntry checks that the Candidate entry stays within its size limit with more replicas than it can
+// list, all with the longest host names.
 func TestEvidenceFitsAnEntry(t *testing.T) {
 	var names []string
 	for n := range 270 {
@@ -68,7 +69,7 @@ func TestEvidenceFitsAnEntry(t *testing.T) {
 		if n == len(names)-1 {
 			return ""
 		}
-		return "master_link_down_since_seconds:3600" // the longest reason
+		return "master_link_down_since_seconds:3600" // This causes the exclusion with the longest text.
 	})
 	c := w.chooser.Choose(0, false)
 	records, err := ledger.Decode(ledger.Encode(&ledger.Candidate{Ref: w.fleet.Agreed.Ref, Considered: c.Evidence()}))
@@ -105,7 +106,8 @@ func TestOnlyForceTakesAReplicaThatHasMissedACommand(t *testing.T) {
 	}
 }
 
-// TestReplicaThatHasMissedACommandOutranksAnEmptyPrimary, but not one with an older file, which may have what it lacks.
+// TestReplicaThatHasMissedACommandOutranksAnEmptyPrimary checks that such a replica replaces a primary that restarted
+// empty, but not one that restarted from an older file, which may have what the replica lacks.
 func TestReplicaThatHasMissedACommandOutranksAnEmptyPrimary(t *testing.T) {
 	const olderFile = "rdb_last_load_keys_loaded:5\r\ndb0:keys=5,expires=0"
 	for loaded, promoted := range map[string]bool{"rdb_last_load_keys_loaded:0": true, olderFile: false} {
@@ -133,8 +135,8 @@ func TestReplicaThatRefusesInfoIsNoCandidate(t *testing.T) {
 	}
 }
 
-// TestOnlyTheAgreedPrimaryHasHistories holds that a server which only an old file names as the primary, and which may
-// be back without its data, lends its history to no replica.
+// TestOnlyTheAgreedPrimaryHasHistories checks that a server's replication id proves nothing about a replica if only an
+// old configuration file names that server as the primary. It may be back without its data.
 func TestOnlyTheAgreedPrimaryHasHistories(t *testing.T) {
 	m := New(Config{ID: "S1"}, time.Second)
 	agreed := func(host string) *ledger.Primary {

@@ -66,7 +66,7 @@ func (m *Monitor) operate(ev Event) {
 	m.world.Do(answer)
 }
 
-// with applies a change to the watch of a name.
+// with calls change for the watch with the given name, or returns ErrNoSuchPrimary.
 func (m *Monitor) with(name string, change func(*watch) error) error {
 	if m.watches[name] == nil {
 		return ErrNoSuchPrimary
@@ -84,7 +84,8 @@ func (m *Monitor) add(ev WatchPrimary) error {
 		return ErrBadValue
 	}
 	w := m.watch(Settings{Name: ev.Name, Addr: ev.Addr, Quorum: ev.Quorum})
-	w.registration.toldUntil = m.world.Now + m.world.Timings.PublishPeriod // as stock has it, until the next hello
+	// As in stock Sentinel, the operator's address holds against a newer epoch until the next hello.
+	w.registration.toldUntil = m.world.Now + m.world.Timings.PublishPeriod
 	m.world.Do(Save{})
 	return nil
 }
@@ -94,7 +95,8 @@ func (m *Monitor) remove(w *watch) error {
 	f := w.fleet
 	f.Primary.Event(Warning, "-monitor", "")
 	var absent []string
-	if p := w.registration.record(); p != nil && f.Standing.InContact { // to one that is cut off, all seem absent
+	// Absent watchers are listed only while in contact, since all seem absent to a sentinel that is cut off.
+	if p := w.registration.record(); p != nil && f.Standing.InContact {
 		absent = slices.DeleteFunc(slices.Clone(p.Watchers), func(id string) bool {
 			return id == f.ID || f.Peer(id) != nil && !f.Peer(id).Down()
 		})
@@ -127,8 +129,8 @@ func (m *Monitor) setGlobal(g Global) {
 	m.world.Do(Save{})
 }
 
-// vote answers stock Sentinel's IS-PRIMARY-DOWN-BY-ADDR. A vote is given once an epoch. Where there is a group, or may
-// be one, its sentinels vote for themselves alone: a stock sentinel that could win an election would be a second
+// vote answers stock Sentinel's IS-PRIMARY-DOWN-BY-ADDR, and gives at most one vote per epoch. A sentinel that has a
+// group, or may have one, votes only for itself: a stock sentinel that could win an election would be a second
 // authority. The exception is a group that is out of contact and can decide nothing without this sentinel.
 func (m *Monitor) vote(ev AskVote) env.Vote {
 	all := m.inOrder()
@@ -152,7 +154,7 @@ func (m *Monitor) vote(ev AskVote) env.Vote {
 	return v
 }
 
-// set changes settings from left to right; those before a wrong one stay changed.
+// set applies options in order. It stops at the first invalid one, and keeps the changes before it.
 func (w *watch) set(options []Option) error {
 	f := w.fleet
 	f.Timer.Touch()
@@ -179,7 +181,7 @@ func (w *watch) setOne(o Option) error {
 	switch strings.ToLower(o.Name) {
 	case "down-after-milliseconds":
 		for s := range f.Servers {
-			s.Review() // the links to sentinels take the new value with their next PING
+			s.Review() // Links to sentinels pick up the new value with their next PING.
 		}
 		return setNumber(&c.DownAfter, o.Value, 1, millisecondsMax, time.Millisecond)
 	case "failover-timeout":
@@ -219,14 +221,15 @@ func (w *watch) setOne(o Option) error {
 	return nil
 }
 
-// warnUnsaved warns if a setting that stock Sentinel does not know has been switched on.
+// warnUnsaved warns that a setting which stock Sentinel does not know will not be added to the configuration file, if
+// it has just been switched on. was is its previous value.
 func warnUnsaved[T comparable](f *observe.Fleet, name string, setting *T, was T) {
 	if off := *new(T); was == off && *setting != off {
 		f.Log(warning.NotSaved.With(strings.ToLower(name), f.Name))
 	}
 }
 
-// setBudget sets a budget of failovers in a number of seconds; no failovers means no budget.
+// setBudget parses a limit of failovers per window of seconds into budget. A limit of 0 removes the budget.
 func setBudget(budget *Budget, failovers, seconds string) error {
 	var b Budget
 	if err := setNumber(&b.Failovers, failovers, 0, ledger.BudgetMax, 1); err != nil {
@@ -251,7 +254,7 @@ func (w *watch) setScript(path *string, value string) error {
 	return nil
 }
 
-// setCredential also has the servers see the new value.
+// setCredential stores value in credential, and reconnects to the servers so that it is used at once.
 func (w *watch) setCredential(credential *string, value string) {
 	*credential = value
 	w.registration.dropProbe()
@@ -260,7 +263,8 @@ func (w *watch) setCredential(credential *string, value string) {
 	}
 }
 
-// rename sets the name by which the servers know a command. That has to be ASCII, whose case is the same everywhere.
+// rename records in names that the servers know command by the name to. command must be ASCII, so that converting its
+// case gives the same result everywhere.
 func rename(names map[string]string, command, to string) error {
 	from := strings.ToUpper(command)
 	ascii := !strings.ContainsFunc(command, func(r rune) bool { return r > unicode.MaxASCII })
@@ -274,7 +278,7 @@ func rename(names map[string]string, command, to string) error {
 	return nil
 }
 
-// setNumber sets a setting to a multiple of unit, if the value is within its range.
+// setNumber parses value, checks that it is between least and most, and stores it times unit in setting.
 func setNumber[T ~int | ~int64 | ~uint64](setting *T, value string, least, most int64, unit T) error {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil || n < least || n > most {

@@ -12,10 +12,11 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Field is one field of an instance's record.
+// Field is one name and value in the record of an instance: its description in a reply such as SENTINEL PRIMARY.
 type Field struct{ Name, Value string }
 
-// record builds the reply about one instance. Fields and flags are in stock Sentinel's order, and ours come last.
+// record builds the reply about one instance. Fields and flags are in stock Sentinel's order, and those that stock
+// Sentinel lacks come last.
 type record struct {
 	now    time.Duration
 	fields []Field
@@ -40,7 +41,7 @@ func (r *record) flag(name string, on bool) {
 	}
 }
 
-// ageMs is how many milliseconds ago a time was: 0 for never, else at least 1.
+// ageMs returns the milliseconds from t to now, at least 1. It returns 0 if t is 0, which means never.
 func ageMs(now, t time.Duration) int64 {
 	if t == 0 {
 		return 0
@@ -58,7 +59,8 @@ func newRecord(i *observe.Instance, kind string) *record {
 	return r
 }
 
-// head adds the fields that all instances have. state is the failover's, for a primary.
+// head adds the fields that all instances have. users is the number of primaries that share the link, and state is the
+// name of the failover's state for a primary, or "".
 func (r *record) head(i *observe.Instance, name, runID string, users int, state string) {
 	f, a := i.Fleet, i.Fleet.Shown(i.Addr)
 	r.text("name", name)
@@ -81,7 +83,7 @@ func (r *record) head(i *observe.Instance, name, runID string, users int, state 
 	r.duration("down-after-milliseconds", f.Config.DownAfter)
 }
 
-// end completes a record.
+// end adds the last field, link-trouble, and returns the record's fields.
 func (r *record) end(i *observe.Instance) []Field {
 	r.optional("link-trouble", i.Troubles.First().String())
 	return r.fields
@@ -136,7 +138,7 @@ func (w *watch) replicaRecord(s *observe.Server) []Field {
 	r.number("master-port", int64(s.Upstream.Port))
 	r.number("slave-priority", int64(s.Priority))
 	r.text("slave-repl-offset", strconv.FormatUint(s.Offset, 10))
-	r.text("replica-announced", "1") // the others have no record
+	r.text("replica-announced", "1") // Replicas that are not announced get no record at all.
 	return r.end(&s.Instance)
 }
 
@@ -170,7 +172,8 @@ func (w *watch) primaryRecord() []Field {
 	return r.end(&f.Current().Instance)
 }
 
-// addControl adds the fields of those controls that are in use.
+// addControl adds the fields for crash detection, the failover budget, a pause and a failover target, each only if it
+// is in use.
 func (r *record) addControl(c Control) {
 	if c.CrashAfter != 0 {
 		r.duration("crash-after-milliseconds", c.CrashAfter)

@@ -12,37 +12,45 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// probeWait is the time for a server to answer before an address conflict is judged without it.
+// probeWait is how long a server gets to answer before an address conflict is judged without it.
 const probeWait = 2 * time.Second
 
-// registration ties what this sentinel was told to watch to the ledger's record of that name. It keeps Fleet.Agreed.
+// registration connects a primary that this sentinel was told to watch with the ledger's state of the same name. It
+// sets Fleet.Agreed, and is in one of four states:
 //
-//	unregistered   The sentinel watches for itself and fails nothing over. It proposes Watch as soon as it can.
+//	unregistered   The sentinel watches on its own and fails nothing over. It proposes Watch as soon as it can.
 //	registered     Fleet.Agreed is set, and the fleet follows the agreed address wherever that goes.
-//	ahead          Its config epoch is above the ledger's: the log lags behind the file, or it has adopted an outside
-//	               failover. It proposes Watch, which moves the agreed address.
-//	in conflict    It was given another address than the agreed one, and no failover explains that. It answers its
-//	               address as a stock sentinel would, and stays out of the ledger.
+//	ahead          Its config epoch is above the ledger's: the log lags behind the configuration file, or it has
+//	               adopted an outside failover. It proposes Watch, which moves the agreed address.
+//	in conflict    It was given another address than the agreed one, and no failover explains that. It gives clients
+//	               its own address, as a stock sentinel would, and does not register as a watcher.
 //
-// Operators move a name by REMOVE and MONITOR, or in the files, on one sentinel after the other. So when most members
-// are in conflict with the same address, they close the name and open it again there. That deposes no server.
+// Operators move a name to another address by REMOVE and MONITOR, or in the files, on one sentinel after the other. So
+// once most members are in conflict and have the same address, they close the name in the ledger and open it again at
+// that address. No server is marked as deposed by that.
 type registration struct {
 	fleet    *observe.Fleet
 	survey   *classify.Survey
 	registry *registry
 	proposer *env.Proposer
 
-	incarnation uint64          // of the record that the fleet last followed; a conflict is possible only while it is 0
-	accepted    uint64          // the incarnation that it has asked to join: a conflict with that one is resolved
-	toldUntil   time.Duration   // until then the address of MONITOR holds against a newer epoch
-	probe       *observe.Server // what answers at the agreed address, during a conflict
-	templated   bool            // see Config.Templated
+	// incarnation is that of the ledger's primary that the fleet last followed; 0 if none. A conflict is possible only
+	// while it is 0.
+	incarnation uint64
+	// accepted is the incarnation for which this sentinel has proposed Watch. No conflict arises with it afterwards.
+	accepted uint64
+	// toldUntil is the time until which the address from SENTINEL MONITOR holds against a newer agreed epoch.
+	toldUntil time.Duration
+	// probe is a hidden server at the agreed address, which is asked for INFO during a conflict; else nil.
+	probe *observe.Server
+	// templated is set if the configuration file has lost its saved state; see Config.Templated.
+	templated bool
 }
 
-// record is the ledger's record of the name, nil if no sentinel watches it.
+// record returns the ledger's state of this primary's name, or nil if no sentinel watches it.
 func (r *registration) record() *ledger.Primary { return r.registry.primaries[r.fleet.Name] }
 
-// leaving reports whether an earlier withdrawal from the name has yet to be applied.
+// leaving reports whether this sentinel's earlier Unwatch of the name has yet to be applied.
 func (r *registration) leaving() bool { return r.registry.leaving[r.fleet.Name] != nil }
 
 // refresh sets Fleet.Agreed.
@@ -55,12 +63,15 @@ func (r *registration) refresh() {
 	}
 }
 
-// follow brings the fleet to the agreed address. by is the sentinel whose entry moved it, if one did.
+// follow refreshes Fleet.Agreed, and switches the fleet to the agreed address if that has changed. by is the id of the
+// sentinel whose entry moved it, or "".
 func (r *registration) follow(by string) {
 	r.refresh()
 	f, p := r.fleet, r.fleet.Agreed
 	if p == nil {
-		if f.Deferred { // this driver will not see the end of its failover, but keeps what it has answered
+		// This driver will not see the end of its failover, so it completes the switch to the address that it already gives
+		// to clients.
+		if f.Deferred {
 			f.SwitchTo(f.Current().Addr)
 		}
 		return
@@ -84,14 +95,16 @@ func (r *registration) follow(by string) {
 	case same:
 		f.Primary.Addr = p.Addr
 		if len(p.Lineages) == 0 {
-			r.survey.Hear() // what it said before it was agreed
+			r.survey.Hear() // Use the replication id that the primary showed before it was agreed.
 		}
 	default:
 		if peer := f.Peer(by); peer != nil {
 			peer.Event(Warning, "+config-update-from", "")
 		}
 		f.SwitchTo(p.Addr)
-		if unrelated { // these servers are another fleet's, and an order would take their data
+		// The servers watched so far are another fleet's. They are dropped, since an order to follow would destroy their
+		// data.
+		if unrelated {
 			f.Warn(warning.AddressOverruled.With(f.Name, p.Addr.String(), f.Previous.String()))
 			f.DropReplicas(func(*observe.Server) bool { return true })
 			r.recall()
@@ -100,15 +113,16 @@ func (r *registration) follow(by string) {
 	}
 }
 
-// recall watches the servers that the group remembers and this sentinel does not know, as after RESET or the loss of
-// its file: the deposed ones, and the synced ones until the primary has listed its replicas.
+// recall starts watching the servers that the ledger remembers and this sentinel does not know, as after RESET or the
+// loss of its configuration file. These are the deposed primaries, and the synced replicas until the primary has
+// answered INFO.
 func (r *registration) recall() {
 	f, p := r.fleet, r.fleet.Agreed
 	inspect := func(a ledger.Addr) {
 		if f.Same(a, f.Primary.Addr) {
 			f.Primary.Review()
 		} else if !f.Same(a, p.Addr) && f.Inspect(a) != nil {
-			f.Replica(a).Review() // a deposed server is dialled more often from now on
+			f.Replica(a).Review() // A deposed server is dialled more often from now on.
 		}
 	}
 	for _, d := range p.Deposed {
@@ -136,7 +150,7 @@ func (r *registration) run() {
 	}
 	r.seekPrimary()
 	if r.incarnation == 0 {
-		r.follow("") // the conflict may have ended before this sentinel has left
+		r.follow("") // The conflict may have ended while the ledger still lists this sentinel as a watcher.
 	}
 	if f.Agreed != nil || !f.Standing.Formed || r.leaving() || !r.proposer.Ready() {
 		return
@@ -148,7 +162,9 @@ func (r *registration) run() {
 	}
 	r.toldUntil = 0
 	if p != nil {
-		r.accepted = p.Incarnation // what is agreed before Watch is applied must not leave a watcher on another address
+		// From here on no conflict may arise, even if the address moves before Watch is applied. Otherwise the ledger would
+		// list a watcher that uses another address.
+		r.accepted = p.Incarnation
 	}
 	if r.orphaned(p) {
 		r.proposer.Offer(&ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, watch)
@@ -157,9 +173,10 @@ func (r *registration) run() {
 	}
 }
 
-// seekPrimary handles files that name a replica as the primary, as a template from before a failover does. If the group
-// has never seen that server as a primary, and no other sentinels are in charge, the server that it copies is added to
-// the fleet. The two then look like a pair whose roles were swapped by hand, and an ordinary failover follows.
+// seekPrimary handles a configuration file that names a replica as the primary, as a template from before a failover
+// does. If the group has never seen that server as a primary, and no other sentinels are in charge, the server that it
+// replicates from is added to the fleet. The two then look like a pair whose roles were swapped by hand, and an
+// ordinary failover follows.
 func (r *registration) seekPrimary() {
 	f, s := r.fleet, r.fleet.Primary
 	neverLed := f.Agreed != nil && f.AgreedLevel >= 2 && f.Agreed.RunID == "" && f.Agreed.ConfigEpoch == 0
@@ -167,7 +184,7 @@ func (r *registration) seekPrimary() {
 	if !neverLed || !copies || slices.ContainsFunc(f.Peers, func(p *observe.Peer) bool { return !p.Member() }) {
 		return
 	}
-	// The sentinels of another fleet get the time to show themselves.
+	// Wait for two publish periods, so that the sentinels of another fleet can show themselves by their hellos.
 	if !f.Timer.Due(s.UpSince() + 2*f.Timings.PublishPeriod) {
 		return
 	}
@@ -183,8 +200,8 @@ func (r *registration) dropProbe() {
 	}
 }
 
-// orphaned reports whether the ledger has a failover that no driver will end, because an outside one has overtaken it.
-// The ledger adopts no address meanwhile, so the name has to be opened again.
+// orphaned reports whether the ledger has a failover that no driver will end, because a failover outside the group has
+// overtaken it. The ledger adopts no address during a failover, so the name has to be closed and opened again.
 func (r *registration) orphaned(p *ledger.Primary) bool {
 	if !r.registry.watches(r.fleet.Name) || p.Failover == nil || !r.proposer.Stuck() {
 		return false
@@ -192,7 +209,8 @@ func (r *registration) orphaned(p *ledger.Primary) bool {
 	return p.Failover.Driver == r.fleet.ID || r.fleet.InContact(p.Failover.Driver) == 0
 }
 
-// inConflict reports whether this sentinel keeps the address that it was given against the agreed one.
+// inConflict reports whether this sentinel was configured with another address than the agreed one, and keeps to its
+// own.
 func (r *registration) inConflict() bool {
 	f := r.fleet
 	p := r.record()
@@ -200,28 +218,31 @@ func (r *registration) inConflict() bool {
 	if r.incarnation != 0 || p == nil || p.Incarnation == r.accepted || f.Same(own.Addr, p.Addr) {
 		return false
 	}
-	// The same data at its address is not enough for an alias: from here 127.0.0.1 may be another server, or none.
+	// There is no conflict if the same process answers at both addresses. The same data would not be enough: seen from
+	// here, 127.0.0.1 may be another server, or none.
 	probed := r.probe != nil && r.probe.Addr == p.Addr && own.RunID != ""
 	if probed && r.probe.RunID == own.RunID {
 		return false
 	}
-	// No epoch makes one fleet follow another, in either direction.
+	// If the two addresses belong to separate fleets, neither follows the other, whichever has the higher epoch.
 	separate, inUse := len(p.Lineages) > 0 && r.unrelated(p), own.Keys > 0
 	for s := range f.Servers {
-		separate = separate && (s.Hidden || s.HistoryIn(p.Lineages) == classify.None) // it may be the other fleet's
+		// A hidden server is ignored, since it may belong to the other fleet.
+		separate = separate && (s.Hidden || s.HistoryIn(p.Lineages) == classify.None)
 		inUse = inUse || len(f.Replicas) > 0 && (s.InfoAt != 0 || !r.asked(s))
 	}
 	if p.ConfigEpoch < f.Config.ConfigEpoch || separate && inUse {
 		return separate
 	}
-	// The others were given a replica of this sentinel's primary, and report it. Only this one can name the successor.
+	// The other sentinels may have been given a replica of this sentinel's primary, and report it down. This sentinel then
+	// has to join them, since only it knows the server to promote.
 	needed := probed && len(p.Reports) > 0 && r.probe.Role == observe.RoleReplica && f.Replica(p.Addr) != nil
 	mistaken := own.Down() || own.Role == observe.RoleReplica
 	return !needed && !mistaken && !r.outdated(p)
 }
 
-// outdated reports whether a failover explains why the agreed address is another one. A newer epoch alone does not: the
-// log may be all that is left of a fleet that was rebuilt with new addresses and new files.
+// outdated reports whether a failover explains why the agreed address differs from this sentinel's. A newer epoch alone
+// does not: the log may be all that is left of a fleet that was rebuilt with new addresses and new files.
 func (r *registration) outdated(p *ledger.Primary) bool {
 	f := r.fleet
 	alive := r.probe != nil && r.probe.Addr == p.Addr && slices.Contains(p.Lineages, r.probe.ReplID) && r.asked(f.Primary)
@@ -230,9 +251,10 @@ func (r *registration) outdated(p *ledger.Primary) bool {
 	return p.ConfigEpoch > f.Config.ConfigEpoch && explained && !r.mayBeRebuilt(p)
 }
 
-// mayBeRebuilt reports whether the servers may have been reset to their first roles, together with this sentinel's
-// file: the agreed primary follows the file's, or has yet to answer. That may take long, as the pods of a set start one
-// after the other, and each asks the running sentinels whom to follow.
+// mayBeRebuilt reports whether the servers may have been reset to their original roles, together with this sentinel's
+// configuration file. That is possible if the agreed primary follows the primary in the file, or has yet to answer. The
+// answer may take long, as the pods of a StatefulSet start one after the other, and each asks the running sentinels
+// whom to follow.
 func (r *registration) mayBeRebuilt(p *ledger.Primary) bool {
 	if !r.templated {
 		return false
@@ -243,14 +265,14 @@ func (r *registration) mayBeRebuilt(p *ledger.Primary) bool {
 	return r.probe.Role == observe.RoleReplica && r.fleet.Same(r.probe.Upstream, r.fleet.Primary.Addr)
 }
 
-// succeeds reports whether the agreed primary has forked from the history of this sentinel's primary. The group may
-// not know that history, if stock sentinels failed it over.
+// succeeds reports whether the agreed primary is a promoted replica of this sentinel's primary, as its previous
+// replication id shows. The ledger may lack that id, if stock sentinels made the failover.
 func (r *registration) succeeds(p *ledger.Primary) bool {
 	own := r.fleet.Primary.ReplID
 	return r.probe != nil && r.probe.Addr == p.Addr && own != "" && r.probe.ForkOffset > 0 && r.probe.ReplID2 == own
 }
 
-// asked reports whether a server has answered, or has had its chance.
+// asked reports whether s has answered INFO, cannot be connected to, or has had probeWait to answer.
 func (r *registration) asked(s *observe.Server) bool {
 	return s.InfoAt != 0 || s.Troubles[observe.Connecting].Found() || r.fleet.Timer.Due(s.Met+probeWait)
 }
@@ -263,8 +285,8 @@ func (r *registration) unrelated(p *ledger.Primary) bool {
 	return r.incarnation != p.Incarnation && !tied
 }
 
-// nameless reports whether this sentinel's address may be what the agreed host name last meant: the name does not
-// resolve, and the address has not answered. Containers lose their names when they stop.
+// nameless reports whether this sentinel's IP address for the primary may be what the agreed host name last resolved
+// to: the name does not resolve now, and the address has not answered. Containers lose their names when they stop.
 func (r *registration) nameless(p *ledger.Primary) bool {
 	f, own := r.fleet, r.fleet.Primary
 	unresolved := hosts.IsName(p.Addr.Host) && f.Hosts[p.Addr.Host] == ""
@@ -272,7 +294,8 @@ func (r *registration) nameless(p *ledger.Primary) bool {
 	return r.incarnation == 0 && own.InfoAt == 0 && unresolved && fits
 }
 
-// contest leaves the agreed primary, and replaces it once most members were given this sentinel's address.
+// contest acts on an address conflict. It withdraws this sentinel as a watcher of the agreed primary p and, once most
+// members have been given this sentinel's address, reopens the name there with watch.
 func (r *registration) contest(p *ledger.Primary, watch *ledger.Watch) {
 	f := r.fleet
 	f.Timer.Due(r.toldUntil)
@@ -281,7 +304,7 @@ func (r *registration) contest(p *ledger.Primary, watch *ledger.Watch) {
 	ownMayEnd := p.ConfigEpoch != f.Config.ConfigEpoch && (unasked(f.Primary) || slices.ContainsFunc(f.Replicas, unasked))
 	serversAbsent := r.templated && r.probe.InfoAt == 0 && f.Primary.InfoAt == 0 && p.ConfigEpoch > f.Config.ConfigEpoch
 	if probeMayEnd && unasked(r.probe) || ownMayEnd || serversAbsent || r.nameless(p) {
-		return // an answer may yet end the conflict
+		return // An answer from one of these servers may still end the conflict.
 	}
 	if p.Watches(f.ID) {
 		r.registry.leave(f.Name, nil)
@@ -295,6 +318,7 @@ func (r *registration) contest(p *ledger.Primary, watch *ledger.Watch) {
 		}
 	}
 	if alike > len(f.Standing.Members)/2 && p.Failover == nil {
-		r.proposer.Offer(watch, &ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, watch) // only a watcher can close a name
+		// The first Watch is needed because only a watcher can close a name.
+		r.proposer.Offer(watch, &ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, watch)
 	}
 }

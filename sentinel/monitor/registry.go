@@ -12,16 +12,20 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// registry is the monitor's copy of what the ledger has agreed, and the upkeep of it that concerns no watched primary:
-// withdrawing this sentinel and former members from names, and raising the ledger's level.
+// registry is the monitor's copy of what the ledger has agreed. It also does the upkeep that belongs to no watched
+// primary: removing this sentinel and former members as watchers, and raising the ledger's level.
 type registry struct {
 	world     *observe.World
 	primaries map[string]*ledger.Primary
-	leaving   map[string]*env.Proposer // by name: withdrawals of this sentinel that are not applied yet
-	level     int                      // of the records that this sentinel reads
+	// leaving has, by primary name, the proposer of each Unwatch by this sentinel that has not been applied yet.
+	leaving map[string]*env.Proposer
+	// level is the newest ledger record level that this sentinel reads.
+	level int
 
-	upgrading  bool            // an Upgrade awaits its outcome
-	forgetting map[string]bool // by member: a Forget does
+	// upgrading is set while a proposed Upgrade awaits its outcome.
+	upgrading bool
+	// forgetting has the ids of the former members for which a proposed Forget awaits its outcome.
+	forgetting map[string]bool
 	coverage   *env.Timer
 }
 
@@ -30,8 +34,8 @@ func (r *registry) watches(name string) bool {
 	return r.primaries[name] != nil && r.primaries[name].Watches(r.world.ID)
 }
 
-// leave withdraws this sentinel from a name, as soon as the group can be told. absent are the watchers that are not to
-// keep the name open.
+// leave removes this sentinel from the watchers of name, as soon as the group can be reached. absent are the watchers
+// that it cannot hear; the name is closed if only they would remain.
 func (r *registry) leave(name string, absent []string) {
 	if r.leaving[name] != nil || !r.watches(name) {
 		return
@@ -45,7 +49,7 @@ func (r *registry) leave(name string, absent []string) {
 	p.Timer.Touch()
 }
 
-// endLeaving ends the withdrawals that the ledger shows.
+// endLeaving stops proposing Unwatch for the names that the ledger no longer lists this sentinel as watching.
 func (r *registry) endLeaving() {
 	for name, p := range r.leaving {
 		if !r.watches(name) {
@@ -55,7 +59,7 @@ func (r *registry) endLeaving() {
 	}
 }
 
-// forgetFormerMembers withdraws sentinels that have left the group from what they watched. The leader does that.
+// forgetFormerMembers proposes Forget for each watcher that has left the group. Only the Raft leader does that.
 func (r *registry) forgetFormerMembers() {
 	w := r.world
 	if !w.Leads() || len(w.Standing.Members) == 0 {
@@ -71,14 +75,16 @@ func (r *registry) forgetFormerMembers() {
 	}
 }
 
-// upgrade raises the ledger to the level that every fleet uses. The leader does that.
+// upgrade raises the ledger to level 2, which every fleet uses; higher levels wait until a feature needs them. Only the
+// Raft leader does that.
 func (r *registry) upgrade() {
 	if r.world.Leads() {
 		r.upgradeTo(ledger.LevelStrict - 1)
 	}
 }
 
-// upgradeTo raises the ledger's level as far towards one as every member has shown that it reads.
+// upgradeTo proposes to raise the ledger's level to wanted, or to the highest level below it that every member has
+// shown that it reads.
 func (r *registry) upgradeTo(wanted int) {
 	w, level := r.world, min(r.level, wanted)
 	for _, id := range w.Standing.Members {
@@ -94,7 +100,8 @@ func (r *registry) upgradeTo(wanted int) {
 	}
 }
 
-// unsupported names the members that have not shown that they read the level that a feature needs.
+// unsupported returns a warning that names the members not known to read the ledger level that feature needs, if there
+// are any.
 func (r *registry) unsupported(feature string, level int) (none warning.Warning) {
 	w := r.world
 	older := slices.DeleteFunc(slices.Clone(w.Standing.Members), func(id string) bool {
@@ -106,7 +113,8 @@ func (r *registry) unsupported(feature string, level int) (none warning.Warning)
 	return warning.OlderMembers.With(feature, warning.List(older, ", ", strings.Clone))
 }
 
-// reviewCoverage has the coverage checked soon: once for all the entries of a sentinel that joins.
+// reviewCoverage schedules checkCoverage in a second, so that one check covers all the entries of a sentinel that
+// joins.
 func (r *registry) reviewCoverage() { r.coverage.At(r.world.Now + time.Second) }
 
 // checkCoverage warns if the members do not watch the same primaries: a member that is absent from a fleet still counts

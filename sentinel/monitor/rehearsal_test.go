@@ -21,10 +21,11 @@ const (
 	dropped       = "-dial tcp: i/o timeout"
 )
 
-// script is what a stage's instances answer, as the keys of stage.infos have it.
+// script sets what the instances of a stage answer. It has the same keys as stage.infos.
 type script map[string]string
 
-// rehearsing stages three of our servers that need so many replicas to write, and lets the first rounds pass.
+// rehearsing stages three servers that support rehearsals and have min-replicas-to-write set to minReplicas, and lets
+// the first rounds pass.
 func rehearsing(t *testing.T, minReplicas int, answers script) *stage {
 	t.Helper()
 	told := outlook.Outlook{Rehearses: true, Changes: 1, MinReplicas: int64(minReplicas)}
@@ -151,7 +152,7 @@ func TestPlannedFailoverPausesNobodyInVain(t *testing.T) {
 		"the rehearsal never ends": {script{"visit " + serverC: "hang"}, true, "[FAILOVER TO 10.0.0.2", "ABORT"},
 	} {
 		e := rehearsing(t, 1, nil)
-		maps.Copy(e.infos, c.answers) // No regular round sees these before the operator acts.
+		maps.Copy(e.infos, c.answers) // No routine rehearsal sees these answers before the operator acts.
 		e.quiet = nil
 		e.step(StartFailover{Name: "m", Coordinated: c.coordinated})
 		e.advance(6 * time.Second)
@@ -227,7 +228,8 @@ func TestOneSentinelsGapIsNoObstacleIfTheOthersHaveNone(t *testing.T) {
 
 func TestLossOfAMachine(t *testing.T) {
 	for name, c := range map[string]struct {
-		sentinels []string // These are the hosts of the other sentinels.
+		// sentinels are the hosts of the other sentinels.
+		sentinels []string
 		answers   script
 		want      string
 	}{

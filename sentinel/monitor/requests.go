@@ -16,17 +16,18 @@ const (
 	// questionWaitMax is how long CKQUORUM waits for a rehearsal. It is below the one-second timeout of common checks,
 	// and above the time in which a server notices a firewall.
 	questionWaitMax = 900 * time.Millisecond
-	// rehearsalWaitMax is how long REHEARSE waits. It covers a dial that times out, and a name server that does.
+	// rehearsalWaitMax is how long REHEARSE waits. It is long enough for both a name lookup and a dial to time out.
 	rehearsalWaitMax = 8 * time.Second
 )
 
-// request is an operator's command about one primary that becomes an entry. It is answered when the group has decided.
+// request is an operator's command about one primary that cannot be answered at once, usually because the group has to
+// agree on an entry first. id is the number that the Answer repeats.
 type request struct {
 	*watch
 	id uint64
 }
 
-// request hands a command to the watch of a name.
+// request calls run with a request for the named primary, or answers ErrNoSuchPrimary.
 func (m *Monitor) request(id uint64, name string, run func(request)) {
 	if w := m.watches[name]; w != nil {
 		run(request{w, id})
@@ -42,7 +43,8 @@ func (r request) cutOff() bool { return r.fleet.Agreed == nil || !r.fleet.Standi
 
 func (r request) noQuorum() { r.answer(ErrNoQuorum, r.diagnosis.noAuthority().String()) }
 
-// conclude answers with the outcome of an entry. refusal is the answer if the entry was applied and had no effect.
+// conclude answers the request with the outcome of its entry. taken says whether the entry had its effect; if it was
+// applied without effect, the answer is refusal.
 func (r request) conclude(outcome error, taken bool, refusal error) {
 	switch {
 	case outcome == nil && !taken:
@@ -54,7 +56,9 @@ func (r request) conclude(outcome error, taken bool, refusal error) {
 	}
 }
 
-// then makes the callback for a step that has changed nothing yet: next looks at everything afresh.
+// then returns the callback for a preliminary step of the request, such as an Upgrade or a Confirm. The callback
+// answers with an error if the step failed or the primary was removed. Otherwise it calls next, which must check
+// everything afresh.
 func (r request) then(next func()) func(error) {
 	return func(err error) {
 		switch {
@@ -68,8 +72,8 @@ func (r request) then(next func()) func(error) {
 	}
 }
 
-// upgrade raises the ledger to the level of pauses and targets, and then calls again. That cannot be undone, so it is
-// left to the first command that needs it.
+// upgrade raises the ledger to the level that pauses and targets need, and then calls the function again. Raising the
+// level cannot be undone, so it is left to the first command that needs it.
 func (r request) upgrade(feature string, again func()) {
 	if w := r.registration.registry.unsupported(feature, ledger.LevelControl); w.Found() {
 		r.answer(ErrUnsupported, w.String())
@@ -78,7 +82,8 @@ func (r request) upgrade(feature string, again func()) {
 	r.fleet.Propose(r.then(again), &ledger.Upgrade{Level: ledger.LevelControl})
 }
 
-// rehearse answers once the results of the rehearsal are new enough.
+// rehearse starts a rehearsal, and answers when it has ended or the wait has timed out. With ifStale, recent results
+// are enough.
 func (r request) rehearse(ifStale bool) {
 	done := func() { r.answer(nil, "") }
 	if ifStale {
@@ -106,7 +111,7 @@ func (r request) startFailover(ev StartFailover, rehearsed bool) {
 	case ev.Force && targeted && !choosesData:
 		r.answer(ErrForcedTarget, "")
 	case ev.Force && r.cutOff() && (f.Failover() != nil || choice.Best != nil):
-		r.noQuorum() // which the shell takes for the reason to form a new group
+		r.noQuorum() // On this error the shell forms a new group for FORCE.
 	case f.Failover() != nil || r.driver.Requested:
 		r.answer(ErrInProgress, "")
 	case ev.Coordinated && why != "":
@@ -138,7 +143,8 @@ func (r request) startFailover(ev StartFailover, rehearsed bool) {
 	}
 }
 
-// proposeFailover proposes the Intent. With targeted, only the best of the choice may be promoted.
+// proposeFailover proposes the Intent for a failover of the given kind. With targeted, only choice.Best may be
+// promoted.
 func (r request) proposeFailover(kind ledger.Kind, choice candidate.Choice, targeted bool) {
 	intent := r.judge.Intent(kind)
 	r.driver.Requested = true
@@ -149,12 +155,14 @@ func (r request) proposeFailover(kind ledger.Kind, choice candidate.Choice, targ
 	r.fleet.Propose(func(err error) {
 		fo := cmp.Or(r.driver.Driving(), r.driver.Begun)
 		r.driver.Requested = false
-		r.conclude(err, fo != nil && fo.Target == intent.Target, ErrInProgress) // another failover may have been faster
+		// The entry has no effect if another failover began first.
+		r.conclude(err, fo != nil && fo.Target == intent.Target, ErrInProgress)
 	}, intent)
 }
 
-// forceClaim claims the in-sync set with the servers that answer. If the newest data among them is not the primary's, a
-// failover follows by itself. A target's data leads whether or not it is the newest.
+// forceClaim carries out FAILOVER FORCE in strict mode: it claims the in-sync set with only the servers that answer. If
+// the newest data among them is not the primary's, a failover follows by itself. A non-zero target becomes the primary
+// whether or not its data is the newest.
 func (r request) forceClaim(target ledger.Addr) {
 	if r.fleet.Agreed == nil {
 		r.noQuorum()
@@ -178,11 +186,12 @@ func (r request) forceClaim(target ledger.Addr) {
 		if taken && err == nil {
 			r.driver.FinishForce()
 		}
-		r.conclude(err, taken, ErrInProgress) // another entry about the set may have been faster
+		// The entry has no effect if another entry about the in-sync set came first.
+		r.conclude(err, taken, ErrInProgress)
 	}, record)
 }
 
-// pause holds automatic failovers back.
+// pause proposes a Pause, which suspends automatic failovers.
 func (r request) pause(ev PauseFailover) {
 	switch f := r.fleet; {
 	case ev.For < 0 || ev.For > PauseMax || len(ev.Reason) > ledger.ReasonBytesMax:
@@ -221,7 +230,8 @@ func (r request) recordTask(t ledger.Task) {
 	r.enter(&t)
 }
 
-// enter proposes a record that has its effect as long as this sentinel is a watcher of the same primary.
+// enter proposes record and answers the request. The record is assumed to have had its effect if this sentinel still
+// watches the same incarnation of the primary afterwards.
 func (r request) enter(record ledger.Record) {
 	f, ref := r.fleet, r.fleet.Agreed.Ref
 	f.Propose(func(err error) { r.conclude(err, f.Agreed != nil && f.Agreed.Ref == ref, ErrNoSuchPrimary) }, record)

@@ -14,9 +14,9 @@ func TestReturningSentinelFollowsStock(t *testing.T) {
 	const stock, successor, unrelated = "10.0.1.9:26379", "10.0.0.7:6379", "10.0.9.9:6379"
 	for name, c := range map[string]struct {
 		templated, peersLogIn, viaServer bool
-		// replicaOf is the host that the known replica follows. Without one the replica is gone.
+		// replicaOf is the host that the known replica follows; "" means that the replica is gone.
 		replicaOf string
-		// agreedHistory is in the ledger of a group that has returned as a whole.
+		// agreedHistory is the replication id in the ledger, for a group that has returned as a whole.
 		agreedHistory string
 		want          string
 	}{

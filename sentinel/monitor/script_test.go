@@ -43,30 +43,40 @@ func TestScripts(t *testing.T) {
 
 // stage is a monitor, a ledger, and instances that answer as they are told.
 type stage struct {
-	t     *testing.T
-	now   time.Duration
-	mon   *Monitor
-	book  *ledger.Ledger
-	out   []string
-	quiet []string // what is not printed, by its beginning
+	t    *testing.T
+	now  time.Duration
+	mon  *Monitor
+	book *ledger.Ledger
+	out  []string
+	// quiet has the prefixes of the output lines to suppress.
+	quiet []string
 
-	live   map[string]string // address to what PING is answered with
-	infos  map[string]string // address to what INFO is answered with
-	at     map[LinkID]string // where links lead
-	queue  []Event           // what comes in next
+	// live has each running instance's reply to PING, by address.
+	live map[string]string
+	// infos has each server's reply to INFO, by address, and other scripted replies under keys such as "dial <address>".
+	infos map[string]string
+	// at has the address of each link.
+	at map[LinkID]string
+	// queue has the events that the monitor gets next.
+	queue  []Event
 	leader string
 	log    []entry
-	hold   bool    // confirmations are held back
-	held   []Event // those
-	req    uint64
+	// hold makes the answers to Confirm go into held.
+	hold bool
+	// held are the events that are withheld from the monitor.
+	held []Event
+	req  uint64
 
-	handingOver string     // This server shows a FAILOVER in its INFO, until the next order.
-	visits      []Rehearse // These are all connections of rehearsals so far.
+	// handingOver is the address of a server whose INFO shows a FAILOVER in progress, until its next order.
+	handingOver string
+	// visits has every Rehearse action so far.
+	visits []Rehearse
 
-	lateOutcome bool // The outcome of the next proposal goes into held.
+	// lateOutcome makes the outcome of the next proposal go into held.
+	lateOutcome bool
 }
 
-// entry is one that the group has agreed on.
+// entry is a log entry that the group has agreed on, with its proposer.
 type entry struct {
 	by   string
 	data []byte
@@ -159,7 +169,8 @@ func (e *stage) sent(a Send) {
 		}
 	case "INFO":
 		ping, live := e.live[addr]
-		if text, ok := e.infos[addr]; ok && (ping != "" || !live) { // one that hangs is in live without an answer
+		// A server that hangs is in live with an empty reply, and does not answer INFO either.
+		if text, ok := e.infos[addr]; ok && (ping != "" || !live) {
 			if addr == e.handingOver {
 				text = strings.Replace(text, "no-failover", "waiting-for-sync", 1)
 			}
@@ -184,7 +195,8 @@ func (e *stage) sent(a Send) {
 		e.queue = append(e.queue, Reply{Link: a.Link, Seq: a.Seq, Text: "OK"})
 	case "PUBLISH":
 		e.queue = append(e.queue, Reply{Link: a.Link, Seq: a.Seq, Text: cmp.Or(e.infos["publish "+addr], "OK")})
-	case "SCRIPT": // `info script` has the reply; a script that is ended lets PING be answered
+	case "SCRIPT":
+		// `info script` sets the reply. Once the script is killed, the server answers PING again.
 		text := cmp.Or(e.infos["script "+addr], "OK")
 		if text == "OK" {
 			e.live[addr] = "PONG"
@@ -195,8 +207,8 @@ func (e *stage) sent(a Send) {
 	}
 }
 
-// probed answers a rehearsal's order without a line of output, and with results only when it is repeated. `info link
-// <from> <to>` has what a server reports of another.
+// probed answers a rehearsal's order to a server, and prints nothing. The results come only when the order is repeated.
+// `info link <from> <to>` sets what one server reports about its connection to another.
 func (e *stage) probed(a Send, addr string) {
 	word, r := a.Commands[0][2], Reply{Link: a.Link, Seq: a.Seq}
 	targets, _ := outlook.ParseOrder(word)
@@ -210,8 +222,8 @@ func (e *stage) probed(a Send, addr string) {
 	e.queue = append(e.queue, r)
 }
 
-// rehearsed answers the connection of a rehearsal without a line of output. `info visit <address>` has the error of the
-// connection, or hang; `info refuse <address> <command>` has that command's reply.
+// rehearsed answers a Rehearse action, and prints nothing. `info visit <address>` sets the connection's error, or hang;
+// `info refuse <address> <command>` sets that command's reply.
 func (e *stage) rehearsed(a Rehearse) {
 	addr := a.Addr.String()
 	e.visits = append(e.visits, a)
@@ -228,9 +240,9 @@ func (e *stage) rehearsed(a Rehearse) {
 	}
 }
 
-// sentinel answers as another sentinel does: one of ours in group 1, unless `info probe` says that it is a stock one or
-// `info group` that it is of another; `info view` has what it answers to `SENTINEL MASTER`, `info myid` who it is if it
-// is not the one that was announced.
+// sentinel answers a as the sentinel at addr would. By default that is a non-stock sentinel of group 1. `info probe`
+// makes it a stock one, and `info group` puts it in another group. `info view` sets its reply to `SENTINEL MASTER`, and
+// `info myid` its id, if that differs from the announced one.
 func (e *stage) sentinel(a Send, addr string) Reply {
 	r := Reply{Link: a.Link, Seq: a.Seq}
 	items := func(text string) (out []string) {
@@ -296,7 +308,7 @@ func (e *stage) proposed(a Propose) {
 	e.queue = append(e.queue, Outcome{ID: a.ID})
 }
 
-// enter has the group agree on records.
+// enter applies records to the ledger as one agreed entry from the sentinel by.
 func (e *stage) enter(by string, records ...ledger.Record) {
 	e.log = append(e.log, entry{by, ledger.Encode(records...)})
 	r := e.book.Apply(e.book.Index()+1, time.Unix(0, 0), by, e.log[len(e.log)-1].data)
@@ -385,7 +397,7 @@ func (e *stage) command(d *datadriven.TestData) {
 				e.live[a] = ""
 			}
 		}
-	case "broken": // both connections, pubsub first, by somebody who kills clients
+	case "broken": // Break both connections, Pub/Sub first, as CLIENT KILL would.
 		id := e.link(words[0])
 		e.step(LinkDown{Link: id, Conn: PubSub, Reason: "reset"})
 		e.step(LinkDown{Link: id, Conn: Commands, Reason: "reset"})
@@ -396,7 +408,7 @@ func (e *stage) command(d *datadriven.TestData) {
 	}
 }
 
-// agree are what the group does.
+// agree runs the script commands that act as the group.
 func (e *stage) agree(d *datadriven.TestData, words []string, opts map[string]string) {
 	switch d.Cmd {
 	case "join":
@@ -409,13 +421,13 @@ func (e *stage) agree(d *datadriven.TestData, words []string, opts map[string]st
 			s = Standing{Removed: true}
 		}
 		e.step(s)
-	case "alone": // the group is not formed
+	case "alone": // The group has not formed.
 		e.step(Standing{Pledged: opts["pledged"] != "", Group: "1"})
 	case "by":
 		e.other(words)
 	case "remarks":
 		e.remarks(words[0])
-	case "restore": // the first entries alone
+	case "restore": // Rebuild the ledger from only its first n entries.
 		e.log, e.book = e.log[:number(words[0], 0)], ledger.New()
 		for i, x := range e.log {
 			e.book.Apply(uint64(i+1), time.Unix(0, 0), x.by, x.data)
@@ -431,17 +443,17 @@ func (e *stage) agree(d *datadriven.TestData, words []string, opts map[string]st
 	}
 }
 
-// newConfig is what a script's sentinel has in its file.
+// newConfig returns the configuration of a script's sentinel, from the options of `new`.
 func newConfig(opts map[string]string) Config {
 	c := Config{ID: "S1", Level: number(opts["level"], 1), Global: Global{
 		Port: 26379, DenyScriptsReconfig: opts["deny"] != "", ResolveHostnames: opts["resolve"] != "",
 		AnnounceHostnames: opts["announce"] != "",
 	}}
-	if bound, err := strconv.ParseUint(opts["max-lag"], 10, 64); err == nil { // a file with two primaries
+	if bound, err := strconv.ParseUint(opts["max-lag"], 10, 64); err == nil { // The configuration has two primaries.
 		c.Primaries = []Settings{{Name: "m", Addr: address("10.0.0.1:6379"), Quorum: 2, MaxLagBytes: bound},
 			{Name: "n", Addr: address("10.0.0.9:6379"), Quorum: 2, MaxLagBytes: 1}}
 	}
-	if opts["replicas"] != "" { // a file that knows them
+	if opts["replicas"] != "" { // The configuration already lists the replicas.
 		s := Settings{Name: "m", Addr: address("10.0.0.1:6379"), Quorum: 1, DownAfter: time.Second}
 		for a := range strings.SplitSeq(opts["replicas"], "/") {
 			s.Replicas = append(s.Replicas, address(a))
@@ -451,7 +463,7 @@ func newConfig(opts map[string]string) Config {
 	return c
 }
 
-// other enters a record of another sentinel: by S2 report m.
+// other applies a record from another sentinel, for a script line such as: by S2 report m.
 func (e *stage) other(words []string) {
 	p := e.book.Primary(words[2])
 	var ref ledger.Ref
@@ -528,10 +540,11 @@ func (e *stage) remarks(name string) {
 	}
 }
 
-// ask2 are the wishes of operators, and what commands read.
+// ask2 runs the script commands for operators' requests and for the monitor's accessors.
 func (e *stage) ask2(d *datadriven.TestData, words []string, opts map[string]string) {
 	switch d.Cmd {
-	case "restart": // with a file that has this address for the primary; then what was agreed comes in
+	case "restart":
+		// Restart from a file with this address for the primary, and then restore the ledger.
 		file := Settings{Name: words[0], Addr: address(words[1]), Quorum: 2, Notification: "/notify", Reconfig: "/reconf"}
 		if opts["epoch"] != "" {
 			file.ConfigEpoch = ledger.Epoch(number(opts["epoch"], 0))

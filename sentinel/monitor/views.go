@@ -14,15 +14,15 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// The accessors that take a name report false if it is not watched.
+// The accessors that take a primary's name also return false if that primary is not watched.
 
 // Names are the watched primaries, in order.
 func (m *Monitor) Names() []string { return slices.Sorted(maps.Keys(m.watches)) }
 
-// Timings are the periods as DEBUG shows them.
+// Timings returns the periods that SENTINEL DEBUG shows.
 func (m *Monitor) Timings() Timings { return m.world.Timings }
 
-// view reads something from the watch of a name.
+// view returns the result of read for the watch with the given name; ok is false if there is none.
 func view[T any](m *Monitor, name string, read func(*watch) T) (value T, ok bool) {
 	if w := m.watches[name]; w != nil {
 		return read(w), true
@@ -35,10 +35,10 @@ func (m *Monitor) Address(name string) (ledger.Addr, bool) {
 	return view(m, name, func(w *watch) ledger.Addr { return m.world.Shown(w.fleet.Address()) })
 }
 
-// Record is a primary's record.
+// Record returns the fields of the reply to SENTINEL PRIMARY.
 func (m *Monitor) Record(name string) ([]Field, bool) { return view(m, name, (*watch).primaryRecord) }
 
-// Replicas are the records of a primary's replicas that want to be announced.
+// Replicas returns the records for SENTINEL REPLICAS. It leaves out replicas with replica-announced no.
 func (m *Monitor) Replicas(name string) ([][]Field, bool) {
 	return view(m, name, func(w *watch) (out [][]Field) {
 		for _, s := range w.fleet.Listed() {
@@ -72,7 +72,8 @@ func (m *Monitor) Remarks(name string) ([]Remark, bool) {
 // CachedInfo is what INFO-CACHE shows of one server.
 type CachedInfo struct {
 	AgeMs int64
-	Text  string // "" when it has never answered
+	// Text is the server's last INFO reply; "" if it has never answered.
+	Text string
 }
 
 // InfoCache are the last INFO replies of a primary and its replicas.
@@ -85,21 +86,31 @@ func (m *Monitor) InfoCache(name string) ([]CachedInfo, bool) {
 	})
 }
 
-// Quorum is whether a failover could be agreed to now.
+// Quorum is the result of CKQUORUM: whether the sentinels could agree on a failover now, and carry it out.
 type Quorum struct {
-	Usable    int    // sentinels that answer, this one included
-	Quorum    bool   // they are enough to find the primary down
-	Majority  bool   // they are a majority of all that are known, or the group is in contact
-	Group     bool   // nothing keeps the group from deciding, and from being obeyed
-	Paused    bool   // a pause is all that makes Group false
-	Steady    bool   // all votes are cast, and none changes hands
-	Why       string // the obstacle if Group is false; else the rival that a failover would wait for, if any
-	Uncounted string // the sentinels that have shown themselves and count for nothing
-	Warnings  string // what else an operator should know
+	// Usable counts the sentinels that answer, this one included.
+	Usable int
+	// Quorum is set if the usable sentinels are enough to declare the primary down.
+	Quorum bool
+	// Majority is set if the usable sentinels are a majority of all known ones, or the group is in contact.
+	Majority bool
+	// Group is set if nothing keeps the group from deciding on a failover, or the servers from obeying it.
+	Group bool
+	// Paused is set if a pause is the only reason why Group is false.
+	Paused bool
+	// Steady is set if all voters of the group are present, and no vote is moving to another member.
+	Steady bool
+	// Why is the obstacle if Group is false. Otherwise it names the outside sentinels that a failover would wait for, if
+	// any.
+	Why string
+	// Uncounted describes the sentinels that send hellos but cannot be asked who they are, and so are not counted.
+	Uncounted string
+	// Warnings has whatever else an operator should know.
+	Warnings string
 }
 
-// Usable is what CKQUORUM reports. As with stock Sentinel, a lack of servers does not make it fail while the primary
-// serves, and is a warning.
+// Usable returns what CKQUORUM reports. As with stock Sentinel, a lack of servers is only a warning, and no failure,
+// while the primary serves.
 func (m *Monitor) Usable(name string) (Quorum, bool) {
 	return view(m, name, func(w *watch) Quorum {
 		f := w.fleet
@@ -129,7 +140,8 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 		case outage == obstacle:
 		case isDown:
 			warnings = append(warnings, outage)
-		case outage.Kind != warning.NoReplica: // A primary that has never had a replica gets stock's reply.
+		case outage.Kind != warning.NoReplica:
+			// A primary without any known replica gets no warning, so that the reply is stock Sentinel's.
 			warnings = slices.Insert(warnings, 0, outage.WithoutForce())
 		}
 		paused := !obstacle.Found() && w.pauses.Standing() != nil
@@ -153,8 +165,9 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 	})
 }
 
-// Settled reports whether a new group has done what it can by itself about a primary: it lists this sentinel as a
-// watcher, can read FORCE, and has the in-sync set unless that takes an operator.
+// Settled reports whether a newly formed group is ready for FAILOVER FORCE on the named primary: it lists this sentinel
+// as a watcher, has reached the level that FORCE needs, and has claimed the in-sync set, unless only an operator can
+// make that possible.
 func (m *Monitor) Settled(name string) bool {
 	settled, _ := view(m, name, func(w *watch) bool {
 		f, o := w.fleet, w.owner
@@ -166,19 +179,26 @@ func (m *Monitor) Settled(name string) bool {
 
 // Control is how operators have restricted the failovers of a primary.
 type Control struct {
-	Paused   bool
-	ByBudget bool          // the pause is the budget's, and not an operator's
-	Reason   string        // of the pause, as the operator wrote it
-	Left     time.Duration // of the pause; 0 if it has no limit
+	Paused bool
+	// ByBudget is set if a spent failover budget caused the pause, and not an operator.
+	ByBudget bool
+	// Reason is the reason that was given for the pause.
+	Reason string
+	// Left is the remaining time of the pause; 0 if it has no limit.
+	Left time.Duration
 
-	Budget Budget // this sentinel's; zero for none
-	Spent  int    // automatic failovers that count against it
+	// Budget is this sentinel's failover budget; zero for none.
+	Budget Budget
+	// Spent is how many automatic failovers count against Budget.
+	Spent int
 
-	Target     ledger.Addr   // of the failover in progress; zero for none
-	CrashAfter time.Duration // this sentinel's; 0: off
+	// Target is the operator's target for the failover in progress; zero for none.
+	Target ledger.Addr
+	// CrashAfter is this sentinel's crash-after-milliseconds; 0 means off.
+	CrashAfter time.Duration
 }
 
-// Control is what a primary's record shows of pauses, budgets, targets and crash evidence.
+// Control returns the pause, failover budget, failover target and crash-after setting of the named primary.
 func (m *Monitor) Control(name string) (Control, bool) { return view(m, name, (*watch).control) }
 
 func (w *watch) control() Control {
@@ -196,7 +216,7 @@ func (w *watch) control() Control {
 	return c
 }
 
-// Tilt is whether this sentinel refuses to judge, for how long it has, and how often it did.
+// Tilt returns whether this sentinel is in TILT mode, for how long it has been, and how often it has entered that mode.
 func (m *Monitor) Tilt() (tilted bool, since time.Duration, total int) {
 	if m.world.Tilted {
 		since = m.world.Now - m.tiltSince
@@ -210,7 +230,8 @@ func (m *Monitor) SimulatedFailures() int {
 	return bit[m.crashes.AfterElection] | bit[m.crashes.AfterPromotion]<<1
 }
 
-// Line is the line of INFO about a primary, without its number; "" for a name that is not watched.
+// Line returns the text about the named primary in INFO, without the numbered key before it; "" if the primary is not
+// watched.
 func (m *Monitor) Line(name string) string {
 	line, _ := view(m, name, func(w *watch) string {
 		f := w.fleet
@@ -227,8 +248,9 @@ func (m *Monitor) Line(name string) string {
 	return line
 }
 
-// State is what the configuration file has to remember. The group may have agreed on a host name that this sentinel
-// may not use: then the last address before it stays in the file, and the log has the name.
+// State returns what the configuration file has to store. The group may have agreed on a host name that this sentinel
+// may not use, because resolve-hostnames is off. The file then keeps the previous address, and only the group's log has
+// the name.
 func (m *Monitor) State() State {
 	state := State{ID: m.world.ID, CurrentEpoch: m.world.Epoch, Global: m.world.Global}
 	for _, w := range m.inOrder() {
@@ -252,7 +274,8 @@ func (m *Monitor) State() State {
 	return state
 }
 
-// NeedsNames names a primary that is known by a host name alone, "" for none: resolve-hostnames has to stay.
+// NeedsNames returns the name of a primary that is known only by a host name, or "". While there is one,
+// resolve-hostnames must stay on.
 func (m *Monitor) NeedsNames() string {
 	for _, w := range m.inOrder() {
 		if host := w.fleet.Address().Host; !hosts.IsAddress(host) && m.world.Hosts[host] == "" {

@@ -63,7 +63,8 @@ func newWatch(s Settings, r *registry, c *census, crashes *failover.Crashes, pac
 	return w
 }
 
-// run looks at everything that may be due. Each stage asks the timer for the next run that it needs.
+// run passes through all stages once, and does whatever is due. Each stage asks the fleet's timer for the next run that
+// it needs.
 func (w *watch) run() {
 	f := w.fleet
 	w.survey.Update()
@@ -75,7 +76,8 @@ func (w *watch) run() {
 	w.poll()
 	w.outsiders.Update()
 
-	// These two may move the primary. If they do, the classes are out of date, and the pipeline starts again.
+	// Follow and registration.run may change the primary. If they do, the survey is out of date, and the pipeline starts
+	// again.
 	primary, agreed := f.Primary, f.Agreed
 	deciding := f.Failover() != nil && f.Standing.InContact || w.proposer.Pending()
 	if !deciding && !w.registration.leaving() {
@@ -103,7 +105,7 @@ func (w *watch) run() {
 	f.Answered = nil
 }
 
-// poll asks for the next observations, and publishes hellos.
+// poll sends the INFO and status requests that are due, and publishes hellos.
 func (w *watch) poll() {
 	f := w.fleet
 	for s := range w.survey.Servers {
@@ -124,9 +126,10 @@ func (w *watch) poll() {
 	}
 }
 
-// welcomes reports whether hellos are sent to the sentinel that has taken a peer's address. It may be another fleet's,
-// and a stock one would believe them. So it has to watch a server of this fleet; or else be lost, as after a start from
-// an old file, in the place of a member or of a stock sentinel.
+// welcomes reports whether to send hellos to the sentinel that now answers at the address of p under another id. It may
+// be another fleet's, and a stock sentinel would believe them. So it must watch a server of this fleet. Or else it must
+// have lost its primary, as after a start from an old file, and either be a stock sentinel or have replaced a member of
+// the group.
 func (w *watch) welcomes(p *observe.Peer) bool {
 	lost := p.View.Down || p.View.Disconnected
 	return w.fleet.Includes(p.View.Addr) || lost && (p.Stock() || w.fleet.Standing.Has(p.ID))
@@ -137,11 +140,11 @@ func (w *watch) welcomes(p *observe.Peer) bool {
 func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	f, degraded := w.fleet, min(w.fleet.Timings.InfoPeriod, time.Second)
 	if s.IsPrimary() && !f.Deferred {
-		// Its history gets a new id with the first replica, which must be known before it dies. An id that was heard
-		// before an entry named another is not proposed until it is heard again.
+		// A primary gets a new replication id with its first replica, and the ledger must have that id before the primary
+		// dies. Likewise, an id that was heard before an entry recorded another is proposed only once it is heard again.
 		unrecorded := s.NoReplicas || w.survey.Excludes(s.Server)
-		// While a replica calls itself a primary, an operator may point the primary at it at any moment, which must not
-		// be corrected.
+		// While a replica calls itself a primary, an operator may be swapping roles and point the primary at it at any
+		// moment. That has to be seen soon, so that it is not undone by a correction.
 		challenged := f.Failover() == nil && slices.ContainsFunc(w.survey.Replicas, w.challenges)
 		if unrecorded || w.owner.Active || challenged || s.UsersInDoubt() || s.SettingsInDoubt() {
 			return w.driver.InfoPeriod(s.Server, degraded)
@@ -164,7 +167,8 @@ func (w *watch) challenges(s classify.Server) bool {
 	return s.Role == observe.RolePrimary && s.InfoAsked > w.fleet.MovedAt && !s.Hidden && !s.Down() && !s.Deposed
 }
 
-// applied follows one change of what is agreed about the primary.
+// applied handles one change to the ledger's state of the primary: it updates the stages, emits the events, and follows
+// a new address.
 func (w *watch) applied(ch ledger.Change) {
 	f := w.fleet
 	before := w.fleet.Failover()
@@ -203,10 +207,11 @@ func (w *watch) applied(ch ledger.Change) {
 	w.registration.follow(ch.By)
 }
 
-// restored follows a ledger that was replaced as a whole.
+// restored resets the stages after the ledger was replaced as a whole.
 func (w *watch) restored() {
 	if !w.registration.registry.watches(w.fleet.Name) {
-		w.registration.incarnation, w.registration.accepted = 0, 0 // this may be another group's ledger
+		// The ledger may be another group's, in which the remembered incarnations mean nothing.
+		w.registration.incarnation, w.registration.accepted = 0, 0
 	}
 	w.proposer.Changed()
 	w.pauses.Forget()
@@ -216,7 +221,7 @@ func (w *watch) restored() {
 	w.fleet.Timer.Touch()
 }
 
-// heard takes in a hello about this primary. via is the server on which it was heard, nil if it was sent directly.
+// heard handles a hello about this primary. via is the server on which it was heard, or nil if it was sent directly.
 func (w *watch) heard(h observe.Hello, via *classify.Server) {
 	f := w.fleet
 	if h.ID != f.ID && f.Peer(h.ID) == nil && !w.admits(h, via) {
@@ -227,7 +232,7 @@ func (w *watch) heard(h observe.Hello, via *classify.Server) {
 		return
 	}
 	if h.ConfigEpoch > f.Config.ConfigEpoch && !p.Member() && f.Now-p.View.Asked >= f.Timings.AskPeriod {
-		p.View.Asked = 0 // it may have moved the primary
+		p.View.Asked = 0 // The outsider may have failed the primary over, so ask for its view at once.
 		f.Timer.Touch()
 	}
 	if fo := w.driver.Driving(); fo != nil && fo.State == ledger.Following || w.outsiders.AnnouncesFailover(p) {
@@ -235,14 +240,16 @@ func (w *watch) heard(h observe.Hello, via *classify.Server) {
 	}
 }
 
-// admits reports whether a hello may introduce a sentinel. Any on a server of a watched fleet may. One that was sent
-// directly may be meant for an earlier owner of this address, so it has to name a server of this fleet. The exception
-// is a sentinel that knows nothing but a dead address from before a failover: it has no other way to find its fleet.
+// admits reports whether the hello h may add an unknown sentinel to the fleet. Any hello heard on a server of a watched
+// fleet (via) may. A hello that was sent directly may be meant for an earlier owner of this sentinel's address, so it
+// must name a server of this fleet or come from a member. The exception is when this sentinel knows only a dead address
+// from before a failover: it then has no other way to find its fleet.
 func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	f, primary := w.fleet, w.fleet.Primary
 	if via != nil {
-		// Another server may have the address by now. A new subscription can show that before the old INFO is withdrawn.
-		// One that refuses INFO may be any fleet's.
+		// Another server may have taken the address of via, and its hellos can arrive on a new subscription while the old
+		// server's INFO still counts. A server that refuses INFO may be any fleet's. In both cases the hello must name a
+		// server of this fleet.
 		current := via.IsPrimary() || via.Informed() && via.LastGood >= via.SubscribedSince()
 		return via.CarriesHellos() && (current || f.Includes(h.Primary))
 	}
@@ -252,8 +259,8 @@ func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	return f.Includes(h.Primary) || f.Standing.Has(h.ID) || lost
 }
 
-// dropForeign stops managing a server of another fleet, permanently. The evidence is a hello on that server from other
-// sentinels that watch it or its primary.
+// dropForeign hides s permanently if it is another fleet's server. The evidence is the hello h, heard on s, from
+// another fleet's sentinel that watches s or the primary of s.
 func (w *watch) dropForeign(s *classify.Server, h observe.Hello) {
 	f, head := w.fleet, s.Addr
 	if !s.Attached || s.IsPrimary() || s.Hidden {
@@ -286,7 +293,7 @@ func (w *watch) reset() {
 		w.registration.recall()
 	}
 	for s := range f.Servers {
-		s.Rest() // a script that checks its RESET has to find the lists empty
+		s.Rest() // Delay the first dial, so that a script that checks its RESET finds the lists empty.
 	}
 	f.Timer.Touch()
 }
