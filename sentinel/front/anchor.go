@@ -7,27 +7,36 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// anchoring is a session's part in receipts (docs/adr/0025-receipts.md).
+// anchoring is the state that lets a session survive a crash of its primary (docs/adr/0025-receipts.md). An anchor is a
+// checkpoint up to which every request is answered and committed. The session confirms anchors to the server, which can
+// then free the replies and receipts that it keeps for a recovery.
 type anchoring struct {
-	// These replies lie behind the last anchor. The client must not see them yet, as another server could give others.
-	held    bytequeue.Queue
-	charged int // The session counts with so many bytes in loop.surplus.
+	// held buffers the replies that follow the last anchor. The client must not see them yet: after a crash, the next
+	// primary could answer the same requests differently.
+	held bytequeue.Queue
+	// charged is the number of bytes that this session contributes to loop.surplus.
+	charged int
 
-	anchors    uint32        // This is keep.Decoder.Anchors as last seen.
-	anchoredAt time.Duration // It last changed then.
+	// anchors is the last seen value of keep.Decoder.Anchors, the count of anchors from the current server.
+	anchors uint32
+	// anchoredAt is when the last anchor arrived.
+	anchoredAt time.Duration
 
 	confirmed confirmation
-	confirmAt time.Duration // A confirmation is sent then, if no request has taken it along. It is 0 unless that matters.
+	// confirmAt is when to confirm the last anchor if no request has carried the confirmation by then. It is 0 if the
+	// confirmation can wait for the next request.
+	confirmAt time.Duration
 }
 
-// confirmation is an anchor that the server has been told of.
+// confirmation describes the last anchor that the session has confirmed to the server: its number, and its
+// keep.Anchor.Receipts and Output.
 type confirmation struct {
 	anchors          uint32
 	receipts, output uint64
 }
 
-// deliver gives the client the replies up to the last anchor, and holds the rest back. A session that cannot hold so
-// much delivers everything, and does not survive a crash before its next anchor.
+// deliver writes the replies up to the last anchor to the client, and holds the later ones back. If those exceed the
+// memory limits, it delivers everything, and the session cannot survive a crash until its next anchor.
 func (s *session) deliver(replies []byte) {
 	all, unanchored := s.held.Unread()+len(replies), s.frames.Unanchored
 	due := all
@@ -45,7 +54,7 @@ func (s *session) mayHold(bytes int) bool {
 	return bytes <= heldAnywayMax || bytes <= s.carriedMax() && s.loop.surplus <= surplusMax
 }
 
-// deliverHeld gives the client up to limit bytes that were held back, and returns their number.
+// deliverHeld writes up to limit bytes of held replies to the client, and returns how many it wrote.
 func (s *session) deliverHeld(limit int) (n int) {
 	for n < limit && s.held.Unread() > 0 {
 		b := s.held.Peek()
@@ -58,7 +67,8 @@ func (s *session) deliverHeld(limit int) (n int) {
 	return n
 }
 
-// account follows the memory that holding back has cost: the server has sent more than the client's window.
+// account updates the session's share of loop.surplus. Held replies do not count against the flow-control window, so
+// they can pile up beyond it. They stay charged until the client's socket has taken them.
 func (s *session) account() {
 	if s.charged == 0 && s.held.Unread() == 0 {
 		return
@@ -68,12 +78,14 @@ func (s *session) account() {
 	s.charged = charge
 }
 
-// isRecoverable reports whether the session stands on an anchor, and its client has seen nothing behind that.
+// isRecoverable reports whether the session could survive a crash now: its last checkpoint is an anchor, and the client
+// has seen no reply that follows it.
 func (s *session) isRecoverable() bool {
 	return s.frames.Checkpoint.Flags.Has(keep.Covered) && s.frames.Unanchored == uint64(s.held.Unread())
 }
 
-// followAnchor notes a new anchor. Its confirmation goes with the next request, unless servers keep much for it.
+// followAnchor records a new anchor, if one has arrived. Its confirmation normally goes with the next request. If the
+// servers are keeping receipts or much output until then, it is sent within confirmAfter.
 func (s *session) followAnchor() {
 	if s.anchors == s.frames.Anchors {
 		return
@@ -87,8 +99,8 @@ func (s *session) followAnchor() {
 	}
 }
 
-// takeConfirmation returns the number that confirms the last anchor, if that is due. hasCompany says that the server
-// is sent something else anyway.
+// takeConfirmation returns the number of the last anchor if its confirmation should be sent now, and marks it as
+// confirmed. hasCompany means that other frames are going to the server anyway, so the confirmation costs no write.
 func (s *session) takeConfirmation(hasCompany bool) (anchors uint32, isDue bool) {
 	if s.phase != live || s.anchors == s.confirmed.anchors {
 		return 0, false
@@ -101,7 +113,7 @@ func (s *session) takeConfirmation(hasCompany bool) (anchors uint32, isDue bool)
 	return s.anchors, true
 }
 
-// release has the servers drop the receipts under a ticket, which may be zero.
+// release tells the servers to drop the receipts stored under ticket. A zero ticket is ignored.
 func (s *session) release(ticket keep.Ticket) {
 	if ticket != (keep.Ticket{}) && s.carrier != nil {
 		s.carrier.release(ticket)

@@ -10,20 +10,23 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// SessionTLS is the TLS of kept sessions. Each function is as Options.TLS, and one goroutine calls both.
+// SessionTLS supplies the TLS configurations of kept sessions, whose TLS ends at the front port. Each function behaves
+// like Options.TLS, and a single goroutine calls both.
 type SessionTLS struct{ ToClients, ToServers func() (*tls.Config, error) }
 
-// certificates are the present configurations of SessionTLS. All are nil without TLS.
+// certificates holds the current configurations from SessionTLS: serving for clients, and certified and anonymous for
+// dialing servers with and without the front port's certificate. All are nil without TLS.
 type certificates struct {
 	serving, certified, anonymous atomic.Pointer[tls.Config]
 
-	trouble string // The files were last unusable for this reason.
+	// trouble is the last error from loading the certificate files, or "".
+	trouble string
 }
 
 func (c *certificates) toClient() *tls.Config { return c.serving.Load() }
 
-// toServer shows the front port's certificate only for a client that has shown one. So it is still the server that
-// decides whether clients need one.
+// toServer returns the configuration for dialing a server. It includes the front port's certificate only if the client
+// presented a valid one, so the server still decides whether clients need certificates.
 func (c *certificates) toServer(clientIsCertified bool) *tls.Config {
 	if clientIsCertified {
 		return c.certified.Load()
@@ -31,7 +34,7 @@ func (c *certificates) toServer(clientIsCertified bool) *tls.Config {
 	return c.anonymous.Load()
 }
 
-// follow keeps up with the files until ctx ends.
+// follow picks up changes to the certificate files until ctx ends.
 func (c *certificates) follow(ctx context.Context, o *Options) {
 	for o.SessionTLS != nil {
 		select {
@@ -50,7 +53,8 @@ func (c *certificates) renew(o *Options) {
 	serving, servingErr := o.SessionTLS.ToClients()
 	dialing, dialingErr := o.SessionTLS.ToServers()
 	c.serving.Store(serving)
-	if dialing != c.certified.Load() { // A new configuration costs new links.
+	// Links are keyed by the configuration's pointer, so store new ones only after a change.
+	if dialing != c.certified.Load() {
 		anonymous := dialing.Clone()
 		anonymous.Certificates, anonymous.GetClientCertificate = nil, nil
 		c.certified.Store(dialing)
@@ -59,7 +63,8 @@ func (c *certificates) renew(o *Options) {
 	c.trouble = reportTLS(o.Log, c.trouble, errors.Join(servingErr, dialingErr))
 }
 
-// reportTLS logs trouble with the certificate files unless it is the same as before, and returns it as text.
+// reportTLS logs an error with the certificate files unless its text equals before. It returns that text, or "" if err
+// is nil.
 func reportTLS(log zerolog.Logger, before string, err error) string {
 	if err == nil {
 		return ""

@@ -7,12 +7,14 @@ import (
 	"time"
 )
 
-// entry is how a client has come to the front port. It decides what the server sees of the client's connection, so
-// only clients with the same entry may share one.
+// entry describes how a client connected to the front port. It determines how the front port connects to the server
+// (source address, certificate), so only clients with equal entries may share a link.
 type entry struct {
-	local     netip.AddrPort
-	isRemote  bool // The client's own address is not a loopback address.
-	certified bool // It has shown a valid certificate.
+	local netip.AddrPort
+	// isRemote is set if the client's address is not a loopback address.
+	isRemote bool
+	// certified is set if the client presented a valid TLS certificate.
+	certified bool
 }
 
 func entryOf(client net.Conn) entry {
@@ -24,10 +26,11 @@ func addressOf(a net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(mapped.Addr().Unmap(), mapped.Port())
 }
 
-// dial connects to a route's primary. A resp.Error says that no further try would help.
+// dial connects to the primary of r. An error of type resp.Error means that a retry would not help.
 //
 // A server trusts connections from a loopback address: in protected mode, and for the commands that are enabled as
-// "local". So a remote client's connection to a primary on loopback is made from the address that the client came to.
+// "local". A remote client must not gain that trust. So if the primary is on loopback, dial uses the address that the
+// client connected to as the source address.
 func dial(r *route, from entry, limit time.Duration) (net.Conn, error) {
 	d := net.Dialer{Timeout: limit, Control: func(_, resolved string, _ syscall.RawConn) error {
 		if resolved == from.local.String() {
@@ -42,7 +45,7 @@ func dial(r *route, from entry, limit time.Duration) (net.Conn, error) {
 	if !from.isRemote || !addressOf(server.LocalAddr()).Addr().IsLoopback() {
 		return server, nil
 	}
-	_ = server.Close() // nothing was sent
+	_ = server.Close() // Nothing was sent.
 	source, to := from.local.Addr(), addressOf(server.RemoteAddr())
 	if source.Is4() != to.Addr().Is4() || source.IsLoopback() {
 		return nil, errLocal

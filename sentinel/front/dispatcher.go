@@ -12,19 +12,23 @@ import (
 	"time"
 )
 
-// dispatcher starts the sessions of a front port with Options.KeepSessions, and deals them out to its loops.
+// dispatcher turns new clients into kept sessions and distributes them over its event loops. It exists only with
+// Options.KeepSessions.
 type dispatcher struct {
-	port         *port
-	ctx          context.Context // It ends with the front port.
+	port *port
+	// ctx ends when the front port stops.
+	ctx          context.Context
 	certificates certificates
 	loops        []*loop
-	turn         atomic.Uint64 // It picks the next loop.
-	warnOfOlder  sync.Once
+	// turn counts admitted sessions, to assign them to loops round-robin.
+	turn        atomic.Uint64
+	warnOfOlder sync.Once
 
-	// Links are numbered from firstNumber on. It is random, so that front ports with few links do not all pick the
-	// same loops of a server.
+	// firstNumber is the lowest link number; a link's number selects the server's event loop. It is random, so that front
+	// ports with few links do not all pick the same loops of a server.
 	firstNumber uint32
-	serverLoops atomic.Int32 // The last server that has accepted a link has so many event loops.
+	// serverLoops is the number of event loops reported by the last server that accepted a link.
+	serverLoops atomic.Int32
 }
 
 func newDispatcher(ctx context.Context, f *port) (*dispatcher, error) {
@@ -41,7 +45,7 @@ func newDispatcher(ctx context.Context, f *port) (*dispatcher, error) {
 	return d, nil
 }
 
-// start runs the dispatcher's goroutines, which end with its context and a call of wake.
+// start launches the dispatcher's goroutines. To end them, cancel d.ctx and then call wake.
 func (d *dispatcher) start() {
 	d.port.running.Go(func() { d.certificates.follow(d.ctx, &d.port.options) })
 	for _, l := range d.loops {
@@ -55,21 +59,22 @@ func (d *dispatcher) wake() {
 	}
 }
 
-// close ends all sessions, once the front port's goroutines have returned.
+// close ends all sessions. It must be called only after the front port's goroutines have returned.
 func (d *dispatcher) close() {
 	for _, l := range d.loops {
 		l.close()
 	}
 }
 
-// support is what is known of a route's primary.
+// support caches whether a route's primary supports kept sessions.
 type support struct {
-	keeps   bool // It keeps sessions.
+	// keeps is set if the primary supports kept sessions.
+	keeps   bool
 	askedAt time.Time
 }
 
-// admit starts a session for a client. It reports false, and leaves the connection untouched, if the primary keeps no
-// sessions.
+// admit starts a session for a client, or turns the client away. If the primary does not support kept sessions, it
+// returns false and leaves the connection untouched.
 func (d *dispatcher) admit(client net.Conn) (taken bool) {
 	s := &session{address: addressOf(client.RemoteAddr()), entry: entryOf(client)}
 	began := time.Now()
@@ -95,8 +100,8 @@ func (d *dispatcher) admit(client net.Conn) (taken bool) {
 	return true
 }
 
-// probe returns errNoSessions for a primary that keeps none. That has to be known before the client's TLS begins, as
-// such a server gets it unopened.
+// probe returns errNoSessions if the primary does not support kept sessions. That must be known before the client's TLS
+// handshake, because a relay passes the client's TLS through to such a server undecrypted.
 func (d *dispatcher) probe(r *route, from entry, limit time.Duration) error {
 	known := r.support.Load()
 	if known == nil || !known.keeps && time.Since(known.askedAt) > probeEvery {
@@ -117,8 +122,8 @@ func (d *dispatcher) probe(r *route, from entry, limit time.Duration) error {
 	return errNoSessions
 }
 
-// secure ends the client's TLS here, if there is any, and notes in its entry whether it has shown a valid certificate.
-// It returns the connection on which the client can be told of an error.
+// secure terminates the client's TLS, if TLS is configured, and records in e whether the client presented a valid
+// certificate. Even on failure it returns a connection, on which the error can be sent to the client.
 func (d *dispatcher) secure(client net.Conn, e *entry) (net.Conn, error) {
 	config := d.certificates.toClient()
 	if config == nil {

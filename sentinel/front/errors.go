@@ -9,8 +9,8 @@ import (
 	"valkey/frontend/resp"
 )
 
-// What a client is told before any of its bytes has been forwarded. Later an error could land inside a reply, so the
-// connection is only closed.
+// Errors that a client is sent before any of its bytes has been forwarded. Later an error could land in the middle of a
+// reply, so the connection is closed without one.
 const (
 	errMaxClients = resp.Error("ERR max number of clients reached")
 	errLoop       = resp.Error("ERR The sentinels name this front port as the primary; choose another --port")
@@ -20,7 +20,7 @@ const (
 		"local client; have the sentinels monitor it by another address")
 )
 
-// These end one try of a session, or its wait for a hand-over.
+// Reasons why a session's attempt to reach a server fails, or why the session cannot move to the next primary.
 var (
 	errNoLinks  = errors.New("the server knows no links")
 	errRetired  = errors.New("the server takes no new session on this link")
@@ -31,7 +31,8 @@ var (
 	errStuck    = errors.New("the client reads no reply, and sends more than a session can carry to the next primary")
 )
 
-// errNoPrimary has the code that clients know from a replica without its primary, and retry.
+// errNoPrimary is the error for a client that has waited too long for a primary. It uses the code "MASTERDOWN", which
+// clients know from replicas that have lost their primary, and after which they retry.
 func errNoPrimary(name string, waited time.Duration, why string) resp.Error {
 	return resp.Error(fmt.Sprintf("MASTERDOWN The front port has reached no primary of %q in %v: %s", name, waited, why))
 }
@@ -40,10 +41,11 @@ func errFailed(cause error) resp.Error {
 	return resp.Error("ERR The front port cannot forward the connection: " + cause.Error())
 }
 
-// errOfServer passes a server's refusal on.
+// errOfServer wraps a server's error reply, so that it reaches the client unchanged.
 func errOfServer(text string) resp.Error { return resp.Error(text) }
 
-// knowsNoSessions reports whether a server has taken the greeting for an ordinary command.
+// knowsNoSessions reports whether an error reply shows that the server took KEEPSESSION for an ordinary command, and so
+// does not support it.
 func knowsNoSessions(refusal string) bool {
 	return strings.HasPrefix(refusal, "ERR unknown command") || strings.HasPrefix(refusal, "NOAUTH")
 }

@@ -6,15 +6,18 @@ import (
 	"valkey/frontend/keep"
 )
 
-// farewell is the time in which a live session waits for a former primary to hand it over. The session sends that
-// server nothing more. The hand-over comes behind all replies, which a slow network or a slow client may hold up.
+// farewell is the state of a live session whose route has ended, while it waits for the former primary to hand it over.
+// The session sends that server no more requests. The hand-over arrives after all pending replies, so a slow network or
+// a slow client can delay it.
 type farewell struct {
-	began      time.Duration // The wait for the server began then. The time that the client takes does not count.
-	stuckSince time.Duration // Since then the session can take neither requests nor replies. It is 0 while it can.
+	// began is when the wait for the server started. It is reset while a slow client is the cause of the delay.
+	began time.Duration
+	// stuckSince is when the session's buffers for requests and replies both became full. It is 0 while either has space.
+	stuckSince time.Duration
 }
 
-// beginFarewell follows the end of a live session's route. A session that can do without a hand-over does not wait for
-// a server that has fallen silent, since that is most likely why the route has ended.
+// beginFarewell starts the wait for a hand-over when a live session's route ends. A session that can recover from its
+// anchor moves at once if the server has fallen silent, since a dead server is most likely why the route ended.
 func (s *session) beginFarewell() {
 	now := s.loop.now
 	s.farewell = &farewell{began: now}
@@ -25,17 +28,19 @@ func (s *session) beginFarewell() {
 	s.loop.keepTime(s)
 }
 
-// mustHoldReplies reports whether the client waits to send, while the session waits for its hand-over. A client that
-// sends everything before it reads anything would wait for ever. So the session takes replies until the hand-over is
-// among them.
+// mustHoldReplies reports whether the request buffer is full during the wait for a hand-over, which blocks the client's
+// writes. A client that sends everything before it reads would then deadlock. So the session buffers replies beyond its
+// usual window, until the hand-over that follows them arrives.
 func (s *session) mustHoldReplies() bool { return s.farewell != nil && s.requests.Unread() >= aheadMax }
 
-// mustHoldRequests reports whether those replies are too many, so that only reading the client can end the wait.
+// mustHoldRequests reports whether to read requests beyond aheadMax during the wait for a hand-over. That is needed
+// once the reply buffer is full too: the client may read no reply until it has finished sending.
 func (s *session) mustHoldRequests() bool {
 	return s.farewell != nil && s.isBackedUp() && s.requests.Unread() < s.carriedMax()
 }
 
-// tickFarewell gives up a server that has kept the session waiting, and a session that cannot go on.
+// tickFarewell enforces the timeouts of the wait for a hand-over. It stops waiting for a server that makes no progress,
+// and abandons a session that is deadlocked with its client.
 func (s *session) tickFarewell() {
 	f, now := s.farewell, s.loop.now
 	if s.isBackedUp() {
@@ -45,7 +50,9 @@ func (s *session) tickFarewell() {
 	}
 	f.stuckSince = 0
 	quietSince := f.began
-	if !s.isAtRest(keep.Idle) { // An idle session has no backlog, and loses little without a hand-over.
+	// Progress does not extend the wait of an idle session: it has no backlog of replies, and loses little without a
+	// hand-over.
+	if !s.isAtRest(keep.Idle) {
 		quietSince = max(quietSince, s.carrier.progress().at)
 	}
 	patience := farewellMax
@@ -68,11 +75,13 @@ func (s *session) tickStuck() {
 	}
 }
 
-// progressMeter notes what a server sends.
+// progressMeter tracks a server's output, to tell a slow server from a silent one.
 type progressMeter struct {
-	bytes   int
-	at      time.Duration // It completed another progressBytes then.
-	heardAt time.Duration // It last sent anything then.
+	bytes int
+	// at is when the server last completed another progressBytes of output.
+	at time.Duration
+	// heardAt is when the server last sent anything.
+	heardAt time.Duration
 }
 
 func (m *progressMeter) count(n int, now time.Duration) {

@@ -15,20 +15,25 @@ import (
 	"valkey/sentinel/link"
 )
 
-// route is where clients go, until it ends.
+// route says where to forward clients. When the primary changes, the follower ends the route and publishes a new one.
 type route struct {
-	primary string          // host:port; "" while none is known
-	why     string          // no primary is known
-	ctx     context.Context // ends when another route takes its place
-	end     context.CancelFunc
+	// primary is the primary's host:port, or "" while none is known.
+	primary string
+	// why explains why no primary is known, if primary is "".
+	why string
+	// ctx ends when another route replaces this one.
+	ctx context.Context
+	end context.CancelFunc
 
-	support       atomic.Pointer[support]   // It is nil until a dispatcher has asked the primary.
-	refusedLinkAt atomic.Pointer[time.Time] // It is nil unless the primary has refused a link.
+	// support says whether the primary supports kept sessions. It is nil until the dispatcher has asked.
+	support atomic.Pointer[support]
+	// refusedLinkAt is when the primary last refused a shared link as unsupported, or nil if it never has.
+	refusedLinkAt atomic.Pointer[time.Time]
 }
 
-// The questions of one round, by their number on a link. A stock or older sentinel that drives a failover has the old
-// primary in its record, so the address has a question of its own. That is asked before and after the epoch, to show
-// that the two belong together.
+// Sequence numbers of the commands sent to a sentinel: the login, and the three queries of one polling round. While a
+// stock or older sentinel drives a failover, the record that has the epoch still shows the old primary, so the address
+// needs a separate query. It is asked before and after the epoch; equal answers show that the two belong together.
 const (
 	askLogin = iota
 	askBefore
@@ -36,34 +41,46 @@ const (
 	askAfter
 )
 
-// source is the connection to one sentinel.
+// source is the state of the connections to one sentinel.
 type source struct {
 	Address
-	dialled [2]bool // by link.Role: the connection is up, or being made
-	up      bool    // the one for commands is up
+	// dialled says, for each link.Role, whether that connection is up or being made.
+	dialled [2]bool
+	// up is set while the command connection is established.
+	up      bool
 	askedAt time.Time
-	asking  bool // a round has no answer yet
-	again   bool // an event has come since that round began
+	// asking is set while a polling round awaits its replies.
+	asking bool
+	// again requests another round, because a Pub/Sub event has arrived since the current one began.
+	again bool
 
-	before  string // the answers of the round so far
+	// before, epoch and refusal collect the replies of the current round: the first address, the config epoch, and the
+	// first error.
+	before  string
 	epoch   uint64
 	refusal string
 }
 
-// follower keeps the route by asking every sentinel: periodically, and at once when one announces a new primary. One
-// goroutine runs it; any may read the route.
+// follower keeps the route up to date by polling every sentinel: periodically, and at once when one announces a new
+// primary. One goroutine runs it; any goroutine may read the route.
 type follower struct {
 	options *Options
 	log     zerolog.Logger
-	moved   func(old *route) // is called after a route has been replaced
-	links   *link.Links
-	sources []source // the index is the number of the link
-	views   []view   // likewise
-	route   atomic.Pointer[route]
+	// moved is called after a route has been replaced.
+	moved func(old *route)
+	links *link.Links
+	// sources has one element per sentinel. The index is also the sentinel's number in links.
+	sources []source
+	// views holds each sentinel's last answer, indexed like sources.
+	views []view
+	route atomic.Pointer[route]
 
-	downAfter atomic.Int64 // A sentinel has last given this duration for a strict fleet, or it is 0.
+	// downAfter is the down-after-milliseconds that a sentinel last reported, as a time.Duration. It stays 0 unless
+	// sessions are kept and the fleet is in strict mode.
+	downAfter atomic.Int64
 
-	tlsTrouble      string // why the certificate files were unusable at the last dial
+	// tlsTrouble is the error from loading the certificate files at the last dial, or "".
+	tlsTrouble      string
 	hasWarnedOfWait bool
 }
 
@@ -95,7 +112,7 @@ func (f *follower) run(ctx context.Context) {
 	}
 }
 
-// tend makes the missing connections, gives up silent ones, and asks on the others.
+// tend dials missing connections, drops sentinels that do not answer, and polls the others.
 func (f *follower) tend() {
 	for n := range f.sources {
 		s := &f.sources[n]
@@ -105,7 +122,7 @@ func (f *follower) tend() {
 		if !s.dialled[link.Commands] {
 			f.dial(n, link.Commands)
 		}
-		// A sentinel that refuses the subscription is merely polled, so that is tried only once for each connection.
+		// A sentinel that refuses the subscription is only polled, so subscribing is tried once per command connection.
 		if s.up && !s.dialled[link.PubSub] {
 			f.dial(n, link.PubSub, append(f.login(), []string{"SUBSCRIBE", "+switch-master", "+promoted-slave"})...)
 		}
@@ -120,7 +137,7 @@ func (f *follower) dial(n int, role link.Role, setup ...[]string) {
 	f.links.Connect(link.Target{Link: uint64(n), Role: role, Host: s.Host, Port: s.Port, Setup: setup})
 }
 
-// renewTLS has the next connection use the certificates as they are now, and logs new trouble with them.
+// renewTLS makes the next connection use the current certificate files, and logs any new error with them.
 func (f *follower) renewTLS() {
 	if f.options.TLS == nil {
 		return
@@ -130,7 +147,7 @@ func (f *follower) renewTLS() {
 	f.tlsTrouble = reportTLS(f.log, f.tlsTrouble, err)
 }
 
-// login is the AUTH command, if there is a password.
+// login returns the AUTH command for the sentinels, or nil if there is no password.
 func (f *follower) login() [][]string {
 	switch o := f.options; {
 	case o.Password == "":
@@ -142,7 +159,7 @@ func (f *follower) login() [][]string {
 	}
 }
 
-// lose closes the connections to a sentinel; tend makes them again.
+// lose closes the connections to sentinel n; tend dials them again.
 func (f *follower) lose(n int, why string) {
 	f.links.Disconnect(uint64(n), link.Commands)
 	f.links.Disconnect(uint64(n), link.PubSub)
@@ -150,7 +167,7 @@ func (f *follower) lose(n int, why string) {
 	f.note(n, why)
 }
 
-// note records how a sentinel's last question went, and logs a change.
+// note records why the last poll of sentinel n failed ("" for success), and logs when it starts or stops failing.
 func (f *follower) note(n int, trouble string) {
 	v, at := &f.views[n], f.sources[n].String()
 	if trouble != "" && (v.trouble == "" || v.trouble == unasked) {
@@ -163,7 +180,7 @@ func (f *follower) note(n int, trouble string) {
 
 const unasked = "has not answered yet"
 
-// ask begins a round of questions, unless one is under way.
+// ask begins a polling round with sentinel n, unless one is under way.
 func (f *follower) ask(n int) {
 	s := &f.sources[n]
 	if !s.up || s.asking {
@@ -179,7 +196,7 @@ func (f *follower) ask(n int) {
 	f.links.Send(uint64(n), askAfter, address)
 }
 
-// take handles what a connection reports.
+// take handles an event from a connection to a sentinel.
 func (f *follower) take(e link.Event) {
 	n := int(e.Link)
 	switch s := &f.sources[n]; {
@@ -201,7 +218,7 @@ func (f *follower) take(e link.Event) {
 	}
 }
 
-// answered takes in the reply to one question.
+// answered handles sentinel n's reply to one command.
 func (f *follower) answered(n int, e link.Event) {
 	s, address := &f.sources[n], ""
 	why, refused := strings.CutPrefix(e.Text, "-")
@@ -213,7 +230,8 @@ func (f *follower) answered(n int, e link.Event) {
 	}
 	switch e.Seq {
 	case askLogin:
-		if strings.HasPrefix(why, "WRONGPASS") { // not so the refusal of a sentinel that needs no password
+		// Other errors are ignored: a sentinel that needs no password also rejects AUTH.
+		if strings.HasPrefix(why, "WRONGPASS") {
 			f.lose(n, why)
 		}
 		s.refusal = ""
@@ -226,7 +244,7 @@ func (f *follower) answered(n int, e link.Event) {
 	}
 }
 
-// readRecord takes the reply to "SENTINEL MASTER". Garbage counts as 0, so its epoch ranks last.
+// readRecord parses the reply to "SENTINEL MASTER". A malformed number counts as 0, so such an epoch ranks last.
 func (f *follower) readRecord(s *source, items []string) {
 	number := func(field string) (n uint64) {
 		for pair := range slices.Chunk(items, 2) {
@@ -249,7 +267,8 @@ func (f *follower) readRecord(s *source, items []string) {
 	}
 }
 
-// conclude ends a round with the address that its last question got.
+// conclude ends a polling round, whose last query returned address. The sentinel's view is updated only if the first
+// query returned the same address.
 func (f *follower) conclude(n int, address string) {
 	s, v := &f.sources[n], &f.views[n]
 	switch s.asking = false; {
@@ -268,7 +287,7 @@ func (f *follower) conclude(n int, address string) {
 	}
 }
 
-// publish replaces the route if the views call for another.
+// publish replaces the route if the sentinels' views yield another primary, or another reason for having none.
 func (f *follower) publish(ctx context.Context) {
 	old, next := f.route.Load(), &route{}
 	if old == nil {
@@ -285,7 +304,7 @@ func (f *follower) publish(ctx context.Context) {
 		return
 	}
 	next.ctx, next.end = context.WithCancel(ctx)
-	old.end() // first, so that two routes are never alive
+	old.end() // The old route ends first, so that two routes are never alive at once.
 	f.route.Store(next)
 	if old.ctx != nil {
 		f.moved(old)

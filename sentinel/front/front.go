@@ -28,45 +28,61 @@ func (a Address) String() string { return net.JoinHostPort(a.Host, strconv.Itoa(
 
 // Options are a front port's settings.
 type Options struct {
-	Name           string // of the primary
-	Sentinels      []Address
-	User, Password string // for the sentinels; "" for none
-	// TLS, unless nil, gives the configuration for each new connection to a sentinel. With an error it gives the last
-	// one that was good.
+	// Name is the name under which the sentinels monitor the primary.
+	Name      string
+	Sentinels []Address
+	// User and Password are the credentials for the sentinels; "" means none.
+	User, Password string
+	// TLS, unless nil, returns the configuration for each new connection to a sentinel. On an error it also returns the
+	// last good configuration.
 	TLS func() (*tls.Config, error)
 
-	Wait       time.Duration // for a primary, before a new client is turned away
-	WaitIsSet  bool          // The operator has chosen Wait, so it holds for covered sessions too.
-	MaxClients int           // waiting ones included
-	Threads    int           // that copy bytes
-	Log        zerolog.Logger
+	// Wait is how long a client may wait for a primary before it is turned away.
+	Wait time.Duration
+	// WaitIsSet means that the operator chose Wait. It then also applies to sessions that can survive a crash, which
+	// otherwise may wait longer; see coveredWait.
+	WaitIsSet bool
+	// MaxClients limits the number of clients, including those that are waiting for a primary.
+	MaxClients int
+	// Threads is the number of event loops that forward traffic.
+	Threads int
+	Log     zerolog.Logger
 
 	KeepSessions bool
-	SessionTLS   *SessionTLS // It is nil if clients and servers use no TLS.
-	HTTP         *web.Server // It is nil without health checks and metrics.
+	// SessionTLS configures TLS for kept sessions. It is nil if clients and servers use no TLS.
+	SessionTLS *SessionTLS
+	// HTTP serves health checks and metrics. It is nil if they are disabled.
+	HTTP *web.Server
 
 	// Standby, unless nil, is called once the sentinels have named a primary. No connection is accepted before it
 	// returns, and none at all if it reports false.
-	Standby   func() bool
-	Orders    <-chan Order  // It is nil if only the context ends the front port.
-	DrainOver time.Duration // A drain spreads the ends of the connections over this time.
+	Standby func() bool
+	// Orders delivers Retire and Drain. If it is nil, only the context stops the front port.
+	Orders <-chan Order
+	// DrainOver is the period over which a drain spreads the closing of connections.
+	DrainOver time.Duration
 }
 
 // port is a running front port.
 type port struct {
-	options    Options
-	follower   *follower
-	relays     []*relay
-	turn       atomic.Uint64 // picks the next relay
-	dispatcher *dispatcher   // It is nil unless sessions are kept.
+	options  Options
+	follower *follower
+	relays   []*relay
+	// turn counts relayed clients, to assign them to relays round-robin.
+	turn atomic.Uint64
+	// dispatcher is nil unless Options.KeepSessions is set.
+	dispatcher *dispatcher
 	stats      *stats
-	lingering  atomic.Int64 // This many were turned away and are not closed yet.
-	refusals   zerolog.Logger
-	running    sync.WaitGroup
-	stopping   atomic.Bool // A drain has begun, and no other process has taken the listeners.
+	// lingering counts the clients that were turned away and whose connections are still open.
+	lingering atomic.Int64
+	refusals  zerolog.Logger
+	running   sync.WaitGroup
+	// stopping makes /ready fail. It is set when a drain begins, unless another process has taken over the listeners.
+	stopping atomic.Bool
 }
 
-// coveredWait is Options.Wait for a session with receipts, which by default outlasts the detection of a crash.
+// coveredWait returns how long a session that can survive a crash may wait for a primary. Unless the operator has set
+// Options.Wait, that is long enough for the sentinels to detect the crash and fail over.
 func (f *port) coveredWait() time.Duration {
 	if f.options.WaitIsSet {
 		return f.options.Wait
@@ -108,7 +124,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 		defer f.dispatcher.close()
 		f.dispatcher.start()
 	}
-	// Each of these ends with ctx.
+	// Each of these goroutines ends with ctx.
 	f.running.Go(func() { f.follower.run(ctx) })
 	for _, r := range f.relays {
 		f.running.Go(func() { r.run(ctx) })
@@ -123,7 +139,7 @@ func Serve(ctx context.Context, o Options, listeners ...net.Listener) error {
 	return nil
 }
 
-// fitFileLimit lowers MaxClients to what the descriptors allow. The Go runtime has raised their limit already.
+// fitFileLimit lowers MaxClients to fit the limit on open files, which the Go runtime has already raised.
 func (f *port) fitFileLimit() {
 	var limit unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) == nil && limit.Cur < uint64(2*f.options.MaxClients+reservedFiles) {
@@ -154,14 +170,15 @@ func (f *port) accept(ctx context.Context, l net.Listener) {
 			<-time.After(acceptPause)
 		case f.stats.clients.Add(1) > int64(f.options.MaxClients):
 			f.stats.clients.Add(-1)
-			f.running.Go(func() { f.turnAway(client, errMaxClients) }) // for lingerMax at most
+			f.running.Go(func() { f.turnAway(client, errMaxClients) }) // The goroutine ends within lingerMax.
 		default:
-			f.running.Go(func() { f.admit(ctx, client) }) // for Options.Wait and lingerMax at most
+			f.running.Go(func() { f.admit(ctx, client) }) // The goroutine ends within Options.Wait plus lingerMax.
 		}
 	}
 }
 
-// admit hands a client to the dispatcher, or with its connection to the primary to a relay, or turns it away.
+// admit hands a new client to the dispatcher if sessions are kept. Otherwise it dials the primary and hands both
+// connections to a relay, or turns the client away if that fails.
 func (f *port) admit(ctx context.Context, client net.Conn) {
 	if f.dispatcher != nil && f.dispatcher.admit(client) {
 		return
@@ -182,7 +199,8 @@ func (f *port) admit(ctx context.Context, client net.Conn) {
 	}
 }
 
-// reach connects to the primary on behalf of a client. It waits while none is known or the known one does not answer.
+// reach calls connect with the current route until it succeeds, fails for good, or Options.Wait has passed. It waits
+// and retries while no primary is known or the known one does not answer.
 func (f *port) reach(ctx context.Context, connect func(r *route, limit time.Duration) error) error {
 	patience := time.NewTimer(f.options.Wait)
 	pause := dialPause
@@ -215,11 +233,11 @@ func (f *port) reach(ctx context.Context, connect func(r *route, limit time.Dura
 // is reset, which may destroy the reply. So the input is discarded for a moment first.
 func (f *port) turnAway(client net.Conn, why error) {
 	defer client.Close()
-	_ = client.SetDeadline(time.Now().Add(lingerMax)) // it fails only if the client has gone
+	_ = client.SetDeadline(time.Now().Add(lingerMax)) // This fails only if the client has gone.
 	_, err := client.Write(f.refusal(client.RemoteAddr().String(), why))
 	defer f.lingering.Add(-1)
 	if f.lingering.Add(1) <= lingeringMax && err == nil && client.(halfCloser).CloseWrite() == nil {
-		_, _ = io.Copy(io.Discard, client) // any end will do
+		_, _ = io.Copy(io.Discard, client) // EOF, a timeout and an error all mean that it is time to close.
 	}
 }
 

@@ -35,7 +35,7 @@ func listen(t *testing.T) net.Listener {
 	return l
 }
 
-// serve has each connection to a new port handled until the test ends, and returns the port's address.
+// serve listens on a new port and calls handle for each connection until the test ends. It returns the port's address.
 func serve(t *testing.T, handle func(net.Conn)) *net.TCPAddr {
 	t.Helper()
 	l := listen(t)
@@ -56,7 +56,7 @@ func serve(t *testing.T, handle func(net.Conn)) *net.TCPAddr {
 	return l.Addr().(*net.TCPAddr)
 }
 
-// echo is a server that says its name, and then returns what it gets.
+// echo starts a server that sends its name and then echoes its input.
 func echo(t *testing.T, name string) *net.TCPAddr {
 	t.Helper()
 	return serve(t, func(c net.Conn) {
@@ -65,7 +65,7 @@ func echo(t *testing.T, name string) *net.TCPAddr {
 	})
 }
 
-// sentinel is a fake one, whose password is "secret".
+// sentinel is a fake sentinel whose password is "secret".
 type sentinel struct {
 	primary atomic.Pointer[net.TCPAddr]
 	epoch   atomic.Int64
@@ -100,7 +100,7 @@ func (s *sentinel) handle(c net.Conn) {
 	}
 }
 
-// start runs a front port on a listener. change adjusts its options.
+// start runs a front port on l, with a fake sentinel that names primary. change, unless nil, adjusts the options.
 func start(t *testing.T, l net.Listener, primary *net.TCPAddr, change func(*Options)) *sentinel {
 	t.Helper()
 	s := &sentinel{}
@@ -141,7 +141,7 @@ func expect(t *testing.T, c net.Conn, want string) {
 	}
 }
 
-// lastWords sends a command, and returns all that comes until the connection is closed in an orderly way.
+// lastWords sends PING on a new connection, and returns everything received until the connection closes cleanly.
 func lastWords(t *testing.T, l net.Listener) string {
 	t.Helper()
 	c := connect(t, l)
@@ -154,7 +154,7 @@ func lastWords(t *testing.T, l net.Listener) string {
 	return string(text)
 }
 
-// The stream is larger than the sockets' buffers, and is not read before they are full.
+// The client sends more than the socket buffers hold, and starts reading only after they are full.
 func TestBytesSurviveBackPressureAndHalfClose(t *testing.T) {
 	l := listen(t)
 	start(t, l, echo(t, "a"), nil)
@@ -189,7 +189,8 @@ func TestClientsOfADemotedPrimaryAreClosed(t *testing.T) {
 	expect(t, connect(t, l), "b")
 }
 
-// gone is an address that refuses connections, and that no other test can take: it is the near end of a connection.
+// gone returns an address that refuses connections. No other test can bind it, because it is the local end of an open
+// connection.
 func gone(t *testing.T) *net.TCPAddr {
 	t.Helper()
 	l := listen(t)
@@ -258,7 +259,7 @@ func TestFrontPortDoesNotForwardToItself(t *testing.T) {
 	}
 }
 
-// remote is a listener whose clients seem to be on another machine, and to have come to an address.
+// remote is a listener whose clients appear to be on another machine, and to have connected to the IP address at.
 type remote struct {
 	net.Listener
 	at net.IP
@@ -288,7 +289,8 @@ func TestRemoteClientIsNeverMadeLocal(t *testing.T) {
 	})
 	for at, want := range map[string]string{
 		"127.0.0.1": "-DENIED", "2001:db8::1": "-DENIED",
-		"203.0.113.2": "203.0.113.2:", // the source, in the server's reply or, on a machine without it, in the error
+		// The source address shows in the server's reply, or in the error if this machine lacks that address.
+		"203.0.113.2": "203.0.113.2:",
 	} {
 		l := listen(t)
 		start(t, remote{l, net.ParseIP(at)}, primary, func(o *Options) { o.Wait = 50 * time.Millisecond })
@@ -308,7 +310,7 @@ func TestEachDialAsksForTheCertificates(t *testing.T) {
 			if dials.Add(1) == 1 {
 				return &tls.Config{ServerName: "outdated"}, nil
 			}
-			return nil, nil // which speaks plainly, as the fake sentinel does
+			return nil, nil // A nil configuration means no TLS, which the fake sentinel lacks.
 		}
 	})
 	expect(t, connect(t, l), "a")

@@ -8,29 +8,39 @@ import (
 	"valkey/frontend/resp"
 )
 
-// handshake is a session's part of the handshake in package keep.
+// handshake is the state of a session's KEEPSESSION handshake with a server. Package keep defines the protocol.
 type handshake struct {
 	awaits   awaited
 	hasTerms bool
 	unsent   []byte
-	answer   []byte // This much of the present answer has come.
+	// answer is the part of the server's current answer that has arrived so far.
+	answer []byte
 
 	outcome keep.Outcome
-	frames  keep.Decoder // The session keeps those of its last server until these have a checkpoint.
+	// frames decodes the new server's output. It replaces session.frames only when the handshake is complete, so that a
+	// failed attempt loses nothing that the last server sent.
+	frames keep.Decoder
 }
 
-// awaited is what a handshake waits for.
+// awaited says which message a handshake expects next from the server.
 type awaited uint8
 
 const (
-	awaitsInvitation awaited = iota // The state is sent only to a server that knows sessions. Any other would run it.
+	// awaitsInvitation expects the OK to RESUME. The session's state is sent only after it, because a server without kept
+	// sessions would run the state as ordinary commands.
+	awaitsInvitation awaited = iota
+	// awaitsOutcome expects the keep.Outcome of a recovery: how many request bytes the lost server has run.
 	awaitsOutcome
+	// awaitsState expects the session state that the outcome has announced.
 	awaitsState
+	// awaitsAcceptance expects the OK with which the server accepts the session.
 	awaitsAcceptance
+	// awaitsCheckpoint expects the first checkpoint, which completes a handshake that had keep.Terms.
 	awaitsCheckpoint
 )
 
-// newHandshake begins with the greeting. Every server that knows links knows terms.
+// newHandshake returns a handshake whose KEEPSESSION greeting is ready to send. hasTerms adds keep.Terms, which ask for
+// receipts; every server that supports links understands them.
 func (s *session) newHandshake(hasTerms bool) handshake {
 	h, word := handshake{hasTerms: hasTerms}, keep.Resume
 	if s.frames.State == nil {
@@ -58,7 +68,7 @@ func (h *handshake) appendNext(b []byte, limit int) []byte {
 	return b
 }
 
-// takeAnswer takes bytes of the handshake, and returns those that follow its end.
+// takeAnswer consumes the server's handshake bytes from b, and returns any bytes that follow the handshake.
 func (s *session) takeAnswer(b []byte) (rest []byte) {
 	for len(b) > 0 && s.phase == greeting {
 		var err error
@@ -102,7 +112,7 @@ func (s *session) takeLine(b []byte) (rest []byte, err error) {
 	return rest, nil
 }
 
-// endOfRecovery follows the state of a session that has lost its server.
+// endOfRecovery is the request that marks the end of the session's state, in a handshake that recovers from a crash.
 var endOfRecovery = resp.AppendCommand(nil, keep.Command)
 
 func (s *session) takeOutcome(answer string) error {
@@ -122,7 +132,8 @@ func (s *session) takeOutcome(answer string) error {
 	return nil
 }
 
-// takeState collects the state that the session's last receipt has, and sends it back.
+// takeState collects the session state that the server found in the last receipt. Once the state is complete, it is
+// queued to be sent back, so that the server runs it.
 func (h *handshake) takeState(b []byte) (rest []byte) {
 	n := min(len(b), int(h.outcome.StateBytes)-len(h.answer))
 	h.answer = append(h.answer, b[:n]...)
@@ -133,7 +144,8 @@ func (h *handshake) takeState(b []byte) (rest []byte) {
 	return b[n:]
 }
 
-// takeFirstFrames holds the replies back until the session has a checkpoint of its new server.
+// takeFirstFrames decodes the new server's first frames. It holds their replies back until a checkpoint arrives, which
+// completes the handshake.
 func (s *session) takeFirstFrames(piece []byte) error {
 	frames := &s.search.frames
 	replies, err := frames.Decode(piece)
@@ -142,7 +154,8 @@ func (s *session) takeFirstFrames(piece []byte) error {
 		return err
 	case frames.HasCheckpoint:
 		s.arrive(replies)
-	case s.held.Unread() > 2*keep.CarriedMax: // A receipt's replies and a subscriber's messages have less.
+	case s.held.Unread() > 2*keep.CarriedMax:
+		// A receipt's replies plus a subscriber's missed messages are never this large.
 		return keep.ErrFrame
 	default:
 		s.held.Push(&s.loop.blocks, replies)

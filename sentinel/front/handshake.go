@@ -16,9 +16,10 @@ import (
 	"valkey/frontend/resp"
 )
 
-// This file has what waits for a server, and so runs beside the loops.
+// This file has the code that blocks on a server, which therefore runs on goroutines outside the event loops.
 
-// connect runs a dial on a goroutine, and then gives its outcome to a loop. Every dial ends with its route.
+// connect runs dial on a new goroutine, and then calls done with the result on loop l. A dial ends at the latest when
+// its route does.
 func (d *dispatcher) connect(l *loop, dial func() (*wire, error), done func(*wire, error)) {
 	if d.ctx.Err() != nil { // The loop is closing its sessions.
 		return
@@ -31,7 +32,8 @@ func (d *dispatcher) connect(l *loop, dial func() (*wire, error), done func(*wir
 	})
 }
 
-// dialWire connects to a route's primary, and has greet talk to it unless that is nil. limit is for the dial itself.
+// dialWire connects to the primary of r, and calls greet on the connection unless greet is nil. limit is the timeout of
+// the TCP dial alone.
 func (d *dispatcher) dialWire(
 	r *route, from entry, config *tls.Config, limit time.Duration, greet func(io.ReadWriter) error,
 ) (*wire, error) {
@@ -40,7 +42,7 @@ func (d *dispatcher) dialWire(
 		return nil, err
 	}
 	defer plain.Close()
-	spare := context.AfterFunc(r.ctx, func() { _ = plain.Close() }) // That ends any wait.
+	spare := context.AfterFunc(r.ctx, func() { _ = plain.Close() }) // Closing interrupts a blocked read or write.
 	conn, err := d.introduce(plain, config, greet)
 	switch {
 	case !spare():
@@ -63,7 +65,7 @@ func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.
 	return conn, err
 }
 
-// dialLink makes a link. It returns errNoLinks for a server that knows none, and notes that in the route.
+// dialLink opens a shared link. If the server does not support links, it records that in r and returns errNoLinks.
 func (d *dispatcher) dialLink(r *route, key linkKey, limit time.Duration) (*wire, error) {
 	return d.dialWire(r, key.entry, key.config, limit, func(server io.ReadWriter) error {
 		answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(key.number)))
@@ -71,7 +73,7 @@ func (d *dispatcher) dialLink(r *route, key linkKey, limit time.Duration) (*wire
 			return err
 		}
 		if text, accepted := strings.CutPrefix(answer, keep.LinkOK); accepted {
-			loops, _ := strconv.Atoi(strings.TrimSpace(text)) // Garbage counts as one loop.
+			loops, _ := strconv.Atoi(strings.TrimSpace(text)) // A malformed number counts as one loop.
 			d.serverLoops.Store(int32(min(max(loops, 1), linksMax)))
 			return nil
 		}
@@ -89,7 +91,8 @@ func (r *route) takesLinks() bool {
 	return at == nil || time.Since(*at) > probeEvery
 }
 
-// askForSessions returns nil if a route's primary keeps sessions, and errNoSessions if it keeps none.
+// askForSessions uses a throwaway connection to find out whether the primary of r supports kept sessions. It returns
+// nil if so, and errNoSessions if not.
 func (d *dispatcher) askForSessions(r *route, from entry, limit time.Duration) error {
 	config := d.certificates.toServer(true)
 	w, err := d.dialLink(r, linkKey{entry: from, config: config}, limit)
@@ -108,17 +111,17 @@ func (d *dispatcher) askForSessions(r *route, from entry, limit time.Duration) e
 	return err
 }
 
-// request sends something, and returns the line that answers it. It may read beyond that line.
+// request sends b and returns the first line of the answer. It may read and discard bytes after that line.
 func request(server io.ReadWriter, b []byte) (answer string, err error) {
-	_, _ = server.Write(b) // A server that has hung up may have said why.
+	_, _ = server.Write(b) // Even if this fails, the server may have sent an error before it hung up.
 	line, err := bufio.NewReaderSize(server, refusalBytesMax).ReadSlice('\n')
-	if len(line) >= len(keep.OK) { // A part of a refusal will do.
+	if len(line) >= len(keep.OK) { // A truncated error reply is good enough.
 		return string(line), nil
 	}
 	return string(line), err
 }
 
-// refusalOf returns the error that an answer other than OK stands for.
+// refusalOf converts a server's answer other than OK into an error.
 func refusalOf(answer string) error {
 	text, isError := strings.CutPrefix(strings.TrimSpace(answer), "-")
 	switch {
@@ -130,7 +133,7 @@ func refusalOf(answer string) error {
 	return errOfServer(text)
 }
 
-// isFinal reports whether another try could not improve on a result.
+// isFinal reports whether there is no point in retrying: err is nil, or a refusal other than keep.ErrNotPrimary.
 func isFinal(err error) bool {
 	refusal, refused := errors.AsType[resp.Error](err)
 	return err == nil || refused && refusal != keep.ErrNotPrimary

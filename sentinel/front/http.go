@@ -7,17 +7,21 @@ import (
 	"valkey/frontend/web"
 )
 
-// stats are what a front port counts.
+// stats holds the front port's gauges and counters, which /metrics reports.
 type stats struct {
-	clients  atomic.Int64 // These wait or are forwarded.
-	sessions atomic.Int64 // These of them are kept.
-	detached atomic.Int64 // These sessions have no server now.
-	links    atomic.Int64 // So many shared links are open.
+	// clients counts the clients that are being forwarded or are waiting for a primary.
+	clients atomic.Int64
+	// sessions counts the clients that are kept sessions.
+	sessions atomic.Int64
+	// detached counts the kept sessions that currently have no server.
+	detached atomic.Int64
+	// links counts the open shared links.
+	links atomic.Int64
 
 	refused, moved, recovered, closed, switches atomic.Int64
 }
 
-// addRoutes makes a web server the front port's.
+// addRoutes registers the front port's HTTP endpoints with w.
 func (f *port) addRoutes(w *web.Server) {
 	w.Check("/health", func(web.Request) web.Verdict { return web.Verdict{} })
 	w.Check("/ready", func(web.Request) (v web.Verdict) {

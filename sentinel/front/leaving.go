@@ -21,14 +21,15 @@ func (s *session) isOver() bool {
 	return s.client.failed && s.ended && hasSentAll
 }
 
-// isAtRest reports whether the last checkpoint covers all that was sent, and has one of some flags.
+// isAtRest reports whether the server had consumed every request sent as of the last checkpoint, and that checkpoint
+// has any of flags.
 func (s *session) isAtRest(flags keep.Flags) bool {
 	point := s.frames.Checkpoint
 	return point.Flags.Has(flags) && (s.phase != live || point.Taken == s.sent)
 }
 
-// abandon ends a session that has no way to go on. Only a new client can be told why: any other would take the error
-// for a reply.
+// abandon ends a session that cannot continue. Only a client that no server has accepted yet is sent the reason: any
+// other would mistake the error for the reply to a request.
 func (s *session) abandon(why error) {
 	port := s.loop.dispatcher.port
 	if !s.isCounted {
@@ -44,7 +45,8 @@ func (s *session) abandon(why error) {
 	s.settle()
 }
 
-// finish ends the session. Its client still gets the replies that have come.
+// finish detaches the session from its server and enters the closing phase. The client still gets the replies that have
+// arrived.
 func (s *session) finish() {
 	if s.phase >= closing {
 		return
@@ -66,7 +68,7 @@ func (s *session) finish() {
 	}
 	s.requests.Clear(&s.loop.blocks)
 	s.enter(closing)
-	s.ended = s.ended && !s.isDismissed // The client may still be sending; see linger.
+	s.ended = s.ended && !s.isDismissed // After a drain the client may still be sending; see linger.
 }
 
 // linger closes the connection of a finished session once the replies are sent. A socket that is closed with unread
@@ -101,10 +103,11 @@ func (s *session) close() {
 	s.loop.dispatcher.port.stats.clients.Add(-1)
 }
 
-// drainPlan is the time over which a loop ends its sessions.
+// drainPlan is the period over which a loop ends its sessions during a drain: its start and its length.
 type drainPlan struct{ began, over time.Duration }
 
-// drain is called once, when a drain begins. Each session then ends between two requests, from a moment of its own on.
+// drain is called once, when a drain begins. It picks a random time within the period over for each session, after
+// which the session ends as soon as no request is outstanding.
 func (d *dispatcher) drain(over time.Duration) {
 	for _, l := range d.loops {
 		l.post(d.ctx, func() {
@@ -121,8 +124,8 @@ func (d *drainPlan) schedule(s *session) {
 	s.loop.keepTime(s)
 }
 
-// tickDrain ends the input of a session that has found no moment between two requests. The server then answers the
-// whole requests that it has got, and closes.
+// tickDrain cuts off the input of a session that is still busy when the drain's grace period is over. The server then
+// answers the complete requests that it has received, and closes the session.
 func (s *session) tickDrain() {
 	l := s.loop
 	if l.now >= l.drain.began+l.drain.over+drainGrace && !s.ended {

@@ -12,19 +12,21 @@ type Order int
 
 // The orders. Drain may follow Retire, and repeating one changes nothing.
 const (
-	Retire Order = iota // Another process has the listeners. The clients stay for as long as they like.
-	Drain               // Each connection ends between two requests, within Options.DrainOver.
+	// Retire means that another process has taken over the listeners. Clients stay for as long as they like.
+	Retire Order = iota
+	// Drain ends each connection between two requests, within Options.DrainOver.
+	Drain
 )
 
 const (
-	// drainGrace is how long a connection may stay busy after a drain's time, before its input is ended. Its last
-	// replies then have as long again.
+	// drainGrace is how long a connection may stay busy after Options.DrainOver before its input is cut off. Its last
+	// replies then get another drainGrace.
 	drainGrace = time.Second / 2
-	// vacantEvery is the time between two looks at whether the last client has left.
+	// vacantEvery is the interval between checks whether the last client has left.
 	vacantEvery = 50 * time.Millisecond
 )
 
-// awaitPrimary reports false if ctx ends before the sentinels have named a primary.
+// awaitPrimary waits until the sentinels have named a primary. It returns false if ctx ends first.
 func (f *port) awaitPrimary(ctx context.Context) bool {
 	for f.follower.route.Load().primary == "" {
 		select {
@@ -36,24 +38,24 @@ func (f *port) awaitPrimary(ctx context.Context) bool {
 	return true
 }
 
-// live accepts clients until an order comes, and returns when that is carried out or ctx has ended.
+// live accepts clients until an Order arrives, and returns when the order has been carried out or ctx has ended.
 func (f *port) live(ctx context.Context, listeners []net.Listener) {
 	httpCtx, stopHTTP := context.WithCancel(ctx)
 	defer stopHTTP()
 	if w := f.options.HTTP; w != nil {
 		f.addRoutes(w)
-		f.running.Go(func() { w.Serve(httpCtx) }) // It ends with httpCtx.
+		f.running.Go(func() { w.Serve(httpCtx) }) // The goroutine ends with httpCtx.
 	}
 	var accepting sync.WaitGroup
 	for _, l := range listeners {
-		accepting.Go(func() { f.accept(ctx, l) }) // It ends with its listener.
+		accepting.Go(func() { f.accept(ctx, l) }) // The goroutine ends when its listener is closed.
 	}
 	order := f.awaitOrder(ctx)
 	f.stopping.Store(order == Drain)
 	closeAll(listeners)
 	accepting.Wait() // From here on the number of clients only falls.
 	if w := f.options.HTTP; w != nil && order == Retire {
-		// Requests that have been accepted get their answers. Later ones belong to the other process.
+		// HTTP requests that were already accepted are still answered. Later ones go to the new process.
 		w.StopAccepting()
 		time.AfterFunc(lingerMax, stopHTTP)
 		defer func() { <-httpCtx.Done() }()
@@ -61,7 +63,7 @@ func (f *port) live(ctx context.Context, listeners []net.Listener) {
 	f.serveOut(ctx, order)
 }
 
-// awaitOrder returns the first order. The end of ctx counts as a drain that has no time.
+// awaitOrder waits for the first Order. If ctx ends first it returns Drain, and the clients get no time to finish.
 func (f *port) awaitOrder(ctx context.Context) Order {
 	select {
 	case <-ctx.Done():

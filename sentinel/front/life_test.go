@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// startWithOrders runs a front port that takes orders. The returned function gives one, and waits until the listener
-// is closed.
+// startWithOrders runs a front port with Options.Orders set. The returned function sends an Order, and waits until the
+// listener is closed.
 func startWithOrders(t *testing.T, l net.Listener, primary *net.TCPAddr) (*sentinel, func(Order)) {
 	t.Helper()
 	orders, watched := make(chan Order), watchedListener{l, make(chan struct{}, 2)}
@@ -49,7 +49,8 @@ func TestRetiredPortServesAndFollowsItsClients(t *testing.T) {
 	expectEnd(t, c)
 }
 
-// The server answers only when its input has ended, so the drain has to run to its last resort.
+// The server answers only when its input has ended, so the drain never sees a quiet moment and has to cut the input
+// off.
 func TestDrainDeliversTheReplyThatIsOwed(t *testing.T) {
 	asked := make(chan struct{}, 1)
 	slow := serve(t, func(c net.Conn) {

@@ -3,60 +3,94 @@ package front
 import "time"
 
 const (
-	// chunkBytes is one read. It is also all that is kept for a peer that does not read: the other side is then not read.
+	// chunkBytes is the size of a relay's read. It also bounds what a relay buffers for a socket that accepts no more,
+	// because the relay then stops reading from the other side.
 	chunkBytes = 64 << 10
-	eventsMax  = 256 // A relay or a loop takes so many events in one round.
-	handedMax  = 256 // So many connections may be on their way to one.
+	// eventsMax is the most epoll events that a relay or a loop fetches at once.
+	eventsMax = 256
+	// handedMax is the capacity of the channel that passes new connections to a relay, or jobs to a loop.
+	handedMax = 256
 
-	askPeriod   = 250 * time.Millisecond // between questions to a sentinel, beside those that its events cause
-	answerMax   = 2 * time.Second        // for a sentinel's answer, before its connections are made again
-	viewMemory  = 10 * time.Second       // for which a lost sentinel's answer counts beside those of a majority
-	dialMax     = time.Second            // for one try to reach the primary
-	dialPause   = 20 * time.Millisecond  // after the first that fails; it doubles up to askPeriod
-	acceptPause = 50 * time.Millisecond  // after accept has failed, as when descriptors run out
-	logEvery    = 10 * time.Second       // between lines about clients that were turned away
+	// askPeriod is the interval between polls of a sentinel. Its Pub/Sub events trigger extra polls.
+	askPeriod = 250 * time.Millisecond
+	// answerMax is how long a sentinel may take to answer before it is disconnected and dialed again.
+	answerMax = 2 * time.Second
+	// viewMemory is how long a lost sentinel's last answer still counts while a majority of the sentinels answers.
+	viewMemory = 10 * time.Second
+	// dialMax is the timeout of one attempt to connect to the primary.
+	dialMax = time.Second
+	// dialPause is the delay after the first failed attempt to reach the primary. It doubles up to askPeriod, or up to
+	// idlePauseMax for an idle session.
+	dialPause = 20 * time.Millisecond
+	// acceptPause is the delay after a failed accept, as when file descriptors run out.
+	acceptPause = 50 * time.Millisecond
+	// logEvery is the minimum interval between log lines about clients that were turned away.
+	logEvery = 10 * time.Second
 
-	lingerMax     = time.Second // for a client that was turned away to read why
-	lingeringMax  = 64          // such clients at a time; further ones are closed at once
-	reservedFiles = 256         // descriptors beside the two of each client
+	// lingerMax is how long a connection that is being closed stays open, so that the client can read the last reply.
+	lingerMax = time.Second
+	// lingeringMax limits how many refused clients linger at a time. Further ones are closed at once.
+	lingeringMax = 64
+	// reservedFiles is the number of file descriptors set aside in addition to the two for each client.
+	reservedFiles = 256
 )
 
-// Limits of kept sessions. keep.CarriedMax is another.
+// Limits of kept sessions. See also keep.CarriedMax.
 const (
-	readMax         = 256 << 10 // A socket is read, or its backlog written, up to so many bytes in a turn.
-	aheadMax        = 64 << 10  // A client is not read while so many of its bytes have yet to be sent.
-	strangerMax     = 64 << 10  // This is readMax and keep.CarriedMax for a client that has not logged in.
-	refusalBytesMax = 2 << 10   // So much of a server's refusal is read.
+	// readMax is the most bytes read from one socket, or flushed to it, in one turn of a loop.
+	readMax = 256 << 10
+	// aheadMax is the number of unsent request bytes at which a session stops reading from its client.
+	aheadMax = 64 << 10
+	// strangerMax replaces readMax and keep.CarriedMax for a client that has not logged in.
+	strangerMax = 64 << 10
+	// refusalBytesMax is the most bytes read of a server's error reply during a handshake.
+	refusalBytesMax = 2 << 10
 
-	// A session holds heldAnywayMax bytes of replies back for an anchor, and more only while those of its loop have no
-	// more than surplusMax beyond that.
+	// heldAnywayMax is how many bytes of replies any session may hold back while it waits for an anchor. It may hold more
+	// only while the excess of all sessions on its loop is within surplusMax.
 	heldAnywayMax = 256 << 10
 	surplusMax    = 256 << 20
-	// An anchor is confirmed after confirmAfter if the session has written, or has got more than unconfirmedMax bytes.
+	// confirmAfter is the longest delay before an anchor is confirmed to the server, if since the last confirmation the
+	// session has run a write or received more than unconfirmedMax bytes.
 	confirmAfter   = 100 * time.Millisecond
 	unconfirmedMax = 4 << 10
-	// Without --wait-milliseconds, a covered session waits so much longer than the sentinels' down-after-milliseconds.
+	// failoverAllowance is added to the sentinels' down-after-milliseconds to get the time that a session which can
+	// survive a crash waits for a primary, unless --wait-milliseconds is set.
 	failoverAllowance = 3 * time.Second
 
-	looksMax    = 4   // A turn asks so many more times what is ready, before it writes to the links.
-	linksMax    = 128 // Sessions are spread over so many of a server's loops at most.
-	resumingMax = 64  // A session that is not busy waits while so many of its loop resume over links.
-	dialingMax  = 8   // This takes its place if each needs a connection of its own.
+	// looksMax is the most extra polls for ready sockets that a turn of a loop makes before it writes to the links.
+	looksMax = 4
+	// linksMax limits the number of a server's event loops over which sessions are spread.
+	linksMax = 128
+	// resumingMax is the number of concurrent resume handshakes on a loop at which sessions without a waiting client are
+	// queued.
+	resumingMax = 64
+	// dialingMax replaces resumingMax if the server has no links, so that each session has to dial it.
+	dialingMax = 8
 
-	// A former primary has farewellMax to hand a session over. That time starts again with each progressBytes that it
-	// sends, up to backlogMax in all.
+	// farewellMax is how long a session waits for a former primary to hand it over. The timeout restarts with each
+	// progressBytes that the server sends, up to backlogMax in all.
 	farewellMax   = time.Second
 	progressBytes = 16 << 10
 	backlogMax    = time.Minute
-	// This replaces farewellMax for a session that can do without a hand-over.
+	// coveredFarewellMax replaces farewellMax for a session that can recover from its anchor without a hand-over.
 	coveredFarewellMax = 10 * time.Millisecond
-	// Such a session does not wait at all for a server that has sent nothing for so long.
+	// silentAfter is how long a former primary must have been silent for a recoverable session to skip the wait for a
+	// hand-over.
 	silentAfter = 150 * time.Millisecond
 
-	handshakeMax = 10 * time.Second      // A client's TLS handshake may take so long.
-	abandonAfter = time.Second / 2       // A client that has hung up after so long without a server has given up.
-	silenceMax   = 50 * time.Millisecond // So has one that hangs up so long after its last bytes, if a pause holds those.
-	idlePauseMax = 5 * time.Second       // An idle session without a server tries again after this time at the latest.
-	probeEvery   = time.Minute           // A primary that knows no sessions, or no links, is asked again after this time.
-	renewEvery   = time.Second           // The certificate files are looked at so often.
+	// handshakeMax limits a client's TLS handshake.
+	handshakeMax = 10 * time.Second
+	// abandonAfter is how long a session must have waited for a server for a hang-up to mean that the client gave up. Its
+	// buffered requests are then dropped.
+	abandonAfter = time.Second / 2
+	// silenceMax is the longest gap between a client's last bytes and its hang-up that counts as a normal end of input.
+	// After a longer gap the client has given up, and the server drops any of its requests that a pause is delaying.
+	silenceMax = 50 * time.Millisecond
+	// idlePauseMax caps the retry delay of an idle session that has no server.
+	idlePauseMax = 5 * time.Second
+	// probeEvery is the interval after which a primary that did not support sessions, or links, is asked again.
+	probeEvery = time.Minute
+	// renewEvery is the interval between checks of the certificate files for changes.
+	renewEvery = time.Second
 )

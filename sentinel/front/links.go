@@ -5,22 +5,28 @@ import (
 	"math"
 )
 
-// linkKey is what the sessions of one link have in common.
+// linkKey identifies a shared link within a loop. Sessions share a link only if their keys are equal.
 type linkKey struct {
-	entry  entry
-	config *tls.Config // It changes with the certificate files.
-	number uint32      // It picks the server's event loop.
+	entry entry
+	// config is the TLS configuration for the server, or nil. It is a new pointer after the certificate files change.
+	config *tls.Config
+	// number is sent in the link's greeting, and selects the server's event loop.
+	number uint32
 }
 
-// links are a loop's links to servers.
+// links is the set of shared links from one loop to the servers.
 type links struct {
 	loop *loop
-	open map[linkKey]*sharedLink // These go to the primary of the loop's route, and take new sessions.
-	due  []*sharedLink           // These have something to write at the end of the turn.
-	turn int                     // It picks the link for the next session.
+	// open holds the links that take new sessions. All of them go to the primary of the loop's current route.
+	open map[linkKey]*sharedLink
+	// due lists the links to flush at the end of the loop's turn.
+	due []*sharedLink
+	// turn rotates through the link numbers, to assign sessions to links round-robin.
+	turn int
 }
 
-// carry returns a way to the primary for a session: a stream of a link, unless the server knows none.
+// carry returns a carrier to the primary for s: a stream of a shared link if takesLinks is set, and otherwise a
+// dedicated connection.
 func (all *links) carry(s *session, takesLinks bool) carrier {
 	l := all.loop
 	config := l.dispatcher.certificates.toServer(s.entry.certified)
@@ -40,7 +46,8 @@ func (all *links) carry(s *session, takesLinks bool) carrier {
 	return t
 }
 
-// nextNumber deals sessions out to so many links that the front port's loops together feed each of the server's.
+// nextNumber returns the link number for the next session. Each loop rotates through just enough numbers that the front
+// port's loops together reach every event loop of the server.
 func (all *links) nextNumber() uint32 {
 	d := all.loop.dispatcher
 	each := (int(d.serverLoops.Load()) + len(d.loops) - 1) / len(d.loops)
@@ -54,7 +61,8 @@ func (all *links) retireAll() {
 	}
 }
 
-// queue has a link written to at the end of the turn, when every session has had its say.
+// queue schedules k to be flushed at the end of the loop's turn, so that one write carries the data of all its
+// sessions.
 func (all *links) queue(k *sharedLink) {
 	if !k.isDue {
 		k.isDue = true
@@ -63,7 +71,7 @@ func (all *links) queue(k *sharedLink) {
 }
 
 func (all *links) flush() {
-	for i := 0; i < len(all.due); i++ { // A link that is written to may queue others.
+	for i := 0; i < len(all.due); i++ { // Flushing a link may append other links to due.
 		k := all.due[i]
 		k.flush()
 		all.due[i], k.isDue = nil, false

@@ -12,8 +12,8 @@ import (
 	"valkey/internal/sockets"
 )
 
-// loop is an event loop with some of the kept sessions, and with its own links for them. A turn reads each ready socket
-// once, and then writes to each link once. Only post and wake may be called by other goroutines.
+// loop is an event loop that owns a share of the kept sessions, and the links that carry them. Each turn (iteration)
+// reads the ready sockets, and then writes to each link once. Other goroutines may call only post and wake.
 type loop struct {
 	poller
 	dispatcher *dispatcher
@@ -22,22 +22,31 @@ type loop struct {
 
 	route   *route
 	started time.Time
-	now     time.Duration // The present turn began so long after started. All times of the loop count from there.
+	// now is the start of the current turn, measured from started. All times in the loop and its sessions use this origin.
+	now time.Duration
 
-	wires   []*wire // The index is the descriptor.
-	rereads []*wire // These may have input that no event announces.
+	// wires holds the loop's sockets, indexed by file descriptor.
+	wires []*wire
+	// rereads lists the wires that may have input that epoll will not report, such as bytes buffered by TLS.
+	rereads []*wire
 	links   links
 	mover   mover
 
-	timed   []*session // These have a time to keep; see session.tick.
+	// timed lists the sessions that have a pending deadline; see session.tick.
+	timed   []*session
 	sweepAt time.Duration
-	drain   *drainPlan // It is nil until a drain begins.
+	// drain is nil until a drain begins.
+	drain *drainPlan
 
-	surplus  int // The sessions hold so many bytes of replies beyond heldAnywayMax each; see session.account.
-	blocks   bytequeue.Pool
-	input    []byte // Every wire reads into it.
-	outgoing []byte // A connection of a session's own collects its requests in it.
-	records  []byte // TLS seals into it.
+	// surplus is the total of the reply bytes that sessions buffer in excess of heldAnywayMax each; see session.account.
+	surplus int
+	blocks  bytequeue.Pool
+	// input is the read buffer that all of the loop's wires share.
+	input []byte
+	// outgoing is the scratch buffer in which an ownLink collects requests for a write.
+	outgoing []byte
+	// records is the scratch buffer for encrypted TLS output.
+	records []byte
 }
 
 func newLoop(d *dispatcher, index int) (*loop, error) {
@@ -53,7 +62,7 @@ func newLoop(d *dispatcher, index int) (*loop, error) {
 	return l, nil
 }
 
-// post has the loop run a job, unless ctx ends first.
+// post schedules job to run on the loop's goroutine. It returns false if ctx ends before the job is queued.
 func (l *loop) post(ctx context.Context, job func()) (posted bool) {
 	select {
 	case l.jobs <- job:
@@ -71,10 +80,11 @@ func (l *loop) run(ctx context.Context) {
 	for {
 		ready := events[:waiter.Wait(l.epoll, events[:], l.patience())]
 		l.now = time.Since(l.started)
-		l.followRoute() // It comes first, so that nothing more is sent on a route that has ended.
+		l.followRoute() // The route is checked first, so that nothing more is sent on one that has ended.
 		l.serveRereads()
 		hasRung := l.dispatchAll(ready)
-		// Serving several sockets takes long enough for more requests to arrive. They join the batch, if they are there.
+		// Serving several sockets takes long enough for more requests to arrive. Polling again, without waiting, lets them
+		// join this turn's batch.
 		for looks, more := 0, len(ready) > 1; more && looks < looksMax; looks++ {
 			ready = events[:sockets.Poll(l.epoll, events[:])]
 			hasRung, more = l.dispatchAll(ready) || hasRung, len(ready) > 0
@@ -82,7 +92,9 @@ func (l *loop) run(ctx context.Context) {
 		if hasRung && ctx.Err() != nil {
 			return
 		}
-		if hasRung { // Jobs come after the events, as they may reuse the descriptor of a wire that was just dropped.
+		// Jobs run after the events: a job's new wire may reuse the descriptor of one that was just dropped, and must not get
+		// that wire's events.
+		if hasRung {
 			l.runJobs()
 		}
 		l.sweep()
@@ -91,7 +103,7 @@ func (l *loop) run(ctx context.Context) {
 	}
 }
 
-// patience is how long the loop may wait for an event.
+// patience returns the timeout for the loop's next epoll wait.
 func (l *loop) patience() time.Duration {
 	switch {
 	case len(l.rereads) > 0:
@@ -102,7 +114,7 @@ func (l *loop) patience() time.Duration {
 	return time.Hour
 }
 
-// dispatchAll serves the wires of some events, and reports whether the bell is among those.
+// dispatchAll serves the wires that have events in ready, and reports whether the loop was woken through poller.bell.
 func (l *loop) dispatchAll(ready []unix.EpollEvent) (hasRung bool) {
 	for _, event := range ready {
 		if int(event.Fd) < len(l.wires) && l.wires[event.Fd] != nil {
@@ -123,12 +135,12 @@ func (l *loop) dispatch(w *wire, events uint32) {
 }
 
 func (l *loop) runJobs() {
-	for range len(l.jobs) { // Each later job rings again.
+	for range len(l.jobs) { // A job posted after this point wakes the loop again.
 		(<-l.jobs)()
 	}
 }
 
-// add makes a wire the loop's.
+// add registers w with the loop, which passes its events to owner.
 func (l *loop) add(w *wire, owner wireOwner) {
 	if missing := int(w.fd) + 1 - len(l.wires); missing > 0 {
 		l.wires = append(l.wires, make([]*wire, missing)...)
@@ -136,7 +148,7 @@ func (l *loop) add(w *wire, owner wireOwner) {
 	w.loop, w.owner, l.wires[w.fd] = l, owner, w
 }
 
-// reread has a wire served in the next turn, without an event.
+// reread schedules w to be served in the next turn, even if epoll reports nothing for it.
 func (l *loop) reread(w *wire) {
 	if !w.again {
 		w.again = true
@@ -156,7 +168,7 @@ func (l *loop) serveRereads() {
 	l.rereads = slices.Delete(l.rereads, 0, n)
 }
 
-// sessions yields every session that has its client's socket.
+// sessions yields every session of the loop whose client socket is still open.
 func (l *loop) sessions() iter.Seq[*session] {
 	return func(yield func(*session) bool) {
 		for _, w := range l.wires {
@@ -170,7 +182,7 @@ func (l *loop) sessions() iter.Seq[*session] {
 	}
 }
 
-// followRoute turns to the route that has replaced the loop's, if one has.
+// followRoute switches the loop and its sessions to the follower's current route, if that has changed.
 func (l *loop) followRoute() {
 	next := l.dispatcher.port.follower.route.Load()
 	if next == l.route {
@@ -184,7 +196,7 @@ func (l *loop) followRoute() {
 	}
 }
 
-// keepTime has a session's tick called from now on, until that reports that it has no time to keep.
+// keepTime makes the loop call s.tick every sweepEvery, until tick reports that no deadline is pending.
 func (l *loop) keepTime(s *session) {
 	if !s.isTimed {
 		s.isTimed = true
@@ -208,7 +220,7 @@ func (l *loop) sweep() {
 	l.timed = slices.Delete(l.timed, 0, n)
 }
 
-// close ends all that the loop has, once it and all callers of post have returned.
+// close closes the loop's sessions and sockets. It must be called only after run and all callers of post have returned.
 func (l *loop) close() {
 	l.runJobs()
 	for s := range l.sessions() {

@@ -8,7 +8,8 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// reroute follows the end of a route.
+// reroute reacts to a change of route. A session without a server starts over with the new primary, and a live one
+// begins to wait for its hand-over.
 func (s *session) reroute() {
 	switch {
 	case s.search != nil:
@@ -21,7 +22,7 @@ func (s *session) reroute() {
 	s.settle()
 }
 
-// serverClosed is told that the server has ended this session on purpose.
+// serverClosed is called by the carrier when the server has deliberately closed this session.
 func (s *session) serverClosed() {
 	if s.phase == greeting {
 		s.serverLost(io.EOF)
@@ -31,7 +32,7 @@ func (s *session) serverClosed() {
 	s.settle()
 }
 
-// serverLost is told that the carrier has failed.
+// serverLost is called by the carrier when its connection to the server has failed.
 func (s *session) serverLost(why error) {
 	if s.phase == greeting {
 		s.fail(why)
@@ -41,7 +42,8 @@ func (s *session) serverLost(why error) {
 	s.settle()
 }
 
-// move leaves a live session's server, and looks for the next if the session can continue.
+// move detaches a live session from its server, and starts the search for the next primary. That is possible if the
+// session was handed over, is idle, or can recover from its anchor. Any other session ends.
 func (s *session) move() {
 	point, isStale := s.frames.Checkpoint, s.farewell != nil
 	untaken, handedOver := s.sent-point.Taken, point.Flags.Has(keep.Moved)
@@ -67,7 +69,8 @@ func (s *session) move() {
 	if !isIdle || point.Flags.Has(keep.Caches) || s.isBusy() {
 		s.search.waitsSince = s.loop.now
 	}
-	if (handedOver || s.frames.Lost) && !isStale { // The sentinels are about to name the successor.
+	// If the server gave the session up while the route still names it, the sentinels are about to name its successor.
+	if (handedOver || s.frames.Lost) && !isStale {
 		s.search.due = s.loop.now + askPeriod
 		s.loop.keepTime(s)
 	} else {
@@ -75,7 +78,8 @@ func (s *session) move() {
 	}
 }
 
-// lose ends a session that cannot follow its server's successor. Only one that has had receipts was promised more.
+// lose ends a session that cannot move to the next primary. The reason is logged only if the session has a ticket,
+// because only then was it expected to survive a crash.
 func (s *session) lose() {
 	switch {
 	case s.frames.Ticket == keep.Ticket{}:
@@ -88,17 +92,23 @@ func (s *session) lose() {
 	}
 }
 
-// recovery is what a session needs to continue from its anchor.
+// recovery is what a session needs to resume from its last anchor on another server.
 type recovery struct {
 	question keep.Recovery
-	replay   []byte // These requests complete the state.
-	suspect  uint64 // Two crashes count against so many of the first bytes of the requests.
+	// replay holds the requests of the transaction that was open at the anchor. They are sent after the session's state,
+	// to complete it.
+	replay []byte
+	// suspect is the number of leading request bytes that were outstanding in two crashes, and may have caused them.
+	// Unless the next server reports that they have run, the session is closed.
+	suspect uint64
 }
 
-// newRecovery drops all that has come behind the anchor. The requests must have been rewound.
+// newRecovery prepares to resume from the last anchor, and discards the replies that arrived after it. s.requests must
+// already be rewound.
 func (s *session) newRecovery(isIdle bool) *recovery {
 	blocks, sent := &s.loop.blocks, s.behindCheckpoint(s.sent)
-	// Requests behind a blocked command have most likely not begun, and sendable holds them back from now on.
+	// Requests that follow a blocked command have most likely not started, so the crash does not count against them.
+	// sendable holds them back from now on.
 	struck := sent
 	if s.frames.Checkpoint.Flags.Has(keep.Waits) && s.requests.Unread() < aheadMax {
 		struck = 0
@@ -112,9 +122,10 @@ func (s *session) newRecovery(isIdle bool) *recovery {
 	return r
 }
 
-// sendable is how many bytes of the requests may be sent now. Doubtful requests stay here while the command before them
-// is blocked, so that a crash which they cause is not taken for one during the wait. They go if the client's end could
-// not be seen behind them.
+// sendable returns how many bytes of the requests may be sent now. Doubtful requests (those that a lost server may have
+// run) are held back while the command before them is blocked. That way a crash during the block can be told from a
+// crash that they cause. They are sent anyway if the client's input has ended or the buffer is full, since holding them
+// would hide the client's hang-up from the server.
 func (s *session) sendable() int {
 	unread := s.requests.Unread()
 	if s.blockedEnd == 0 || s.ended || unread >= aheadMax {
@@ -123,8 +134,9 @@ func (s *session) sendable() int {
 	return min(unread, int(s.blockedEnd-min(s.sent, s.blockedEnd)))
 }
 
-// behindCheckpoint turns a position in the input of the last server into one in that of the next. It is 0 for a
-// position that the last checkpoint has passed.
+// behindCheckpoint converts a position in the bytes sent to the last server into a position in the bytes for the next
+// one, which start at the last checkpoint, preceded by any waiting command. It returns 0 for a position at or before
+// that checkpoint.
 func (s *session) behindCheckpoint(position uint64) uint64 {
 	if taken := s.frames.Checkpoint.Taken; position > taken {
 		return uint64(len(s.frames.Waiting)) + position - taken
@@ -139,7 +151,8 @@ func (s *session) leaveServer() {
 	s.carrier, s.farewell = nil, nil
 }
 
-// rewind puts the command that was waiting in front of the requests that were not taken, which are unread again.
+// rewind resets the send position for the next server. If the last server returned a command that was still waiting to
+// run, rewind puts it in front of s.requests, which the caller has already rewound.
 func (s *session) rewind() {
 	s.sent, s.endIsSent = 0, false
 	s.blockedEnd = 0

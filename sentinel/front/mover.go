@@ -2,13 +2,17 @@ package front
 
 import "valkey/frontend/keep"
 
-// mover resumes the sessions whose clients wait for no reply, a few at a time, so that they never delay a busy one.
+// mover resumes the sessions whose clients are not waiting for a reply. It starts only a few handshakes at a time, so
+// that they never delay a session whose client is waiting.
 type mover struct {
 	loop *loop
-	// Listeners go first, since the new primary keeps their messages only for a short time.
+	// listeners and idle are the queues of sessions to resume. listeners has subscribers, clients with a client-side cache
+	// and others that were not idle. It goes first, since the new primary keeps missed messages only for a short time.
 	listeners, idle []*session
-	resuming        int   // So many sessions, busy ones too, are in a handshake to resume.
-	trouble         error // The last try of any session has failed for this reason.
+	// resuming counts the loop's sessions that are in a handshake to resume, including those that were never queued.
+	resuming int
+	// trouble is the error of the latest attempt by any of the loop's sessions. Success or a new route resets it to nil.
+	trouble error
 }
 
 func (m *mover) enqueue(s *session) {
@@ -22,7 +26,7 @@ func (m *mover) enqueue(s *session) {
 	s.search.isListed = true
 }
 
-// advance has the next sessions try, as far as others have finished.
+// advance starts the handshakes of queued sessions, up to the limit on concurrent handshakes.
 func (m *mover) advance() {
 	if len(m.listeners)+len(m.idle) == 0 {
 		return

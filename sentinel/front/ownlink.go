@@ -6,11 +6,13 @@ import (
 	"valkey/frontend/keep"
 )
 
-// ownLink is the carrier of a session on a server that knows no links: a connection of its own.
+// ownLink is a carrier that gives one session a dedicated connection, for a server that does not support shared links.
 type ownLink struct {
-	session *session // It is nil once the session has left.
-	wire    *wire    // It is nil until the connection is made.
-	meter   progressMeter
+	// session is nil once the session has left this carrier.
+	session *session
+	// wire is nil until the connection is established.
+	wire  *wire
+	meter progressMeter
 }
 
 func newOwnLink(s *session, config *tls.Config) *ownLink {

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// poller is an event loop's epoll, and a bell by which other goroutines end its wait.
+// poller holds an event loop's epoll descriptor, and bell, an eventfd through which other goroutines wake the loop.
 type poller struct{ epoll, bell int }
 
 func newPoller() (p poller, err error) {
@@ -25,24 +25,24 @@ func newPoller() (p poller, err error) {
 	return p, nil
 }
 
-// wake rings the bell. Any goroutine may call it.
+// wake interrupts the loop's epoll wait. Any goroutine may call it.
 func (p poller) wake() {
 	_, _ = unix.Write(p.bell, []byte{1, 0, 0, 0, 0, 0, 0, 0}) // A full counter wakes the loop as well.
 }
 
-// hasRung reports whether the bell is among some events, and silences it.
+// hasRung reports whether events include a wake-up through bell, and if so resets the eventfd.
 func (p poller) hasRung(events []unix.EpollEvent) bool {
 	if !slices.ContainsFunc(events, func(e unix.EpollEvent) bool { return e.Fd == int32(p.bell) }) {
 		return false
 	}
 	var count [8]byte
-	_, _ = unix.Read(p.bell, count[:]) // Only the wake-up counts.
+	_, _ = unix.Read(p.bell, count[:]) // The read only resets the counter; its value is irrelevant.
 	return true
 }
 
 func (p poller) closePoller() { _, _ = unix.Close(p.epoll), unix.Close(p.bell) }
 
-// duplicate returns a descriptor of a TCP connection that the Go runtime does not poll.
+// duplicate returns a copy of a TCP connection's file descriptor. The Go runtime does not poll the copy.
 func duplicate(conn net.Conn) (int32, error) {
 	raw, err := conn.(socket).SyscallConn()
 	if err != nil {

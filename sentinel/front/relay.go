@@ -28,21 +28,27 @@ type end struct {
 	peer     *end
 	via      *route
 	isServer bool
-	unsent   []byte // read from the peer, which is not read again until this socket has taken it
-	ended    bool   // a client sends no more, or what it sends has nowhere to go
-	events   uint32 // that epoll watches; with 0 the socket is not registered, as a hang-up would be reported for ever
+	// unsent holds bytes read from peer that this socket has not accepted yet. peer is not read until unsent is empty.
+	unsent []byte
+	// ended stops reads from this socket: it is a client that has sent EOF, or writing to its peer has failed.
+	ended bool
+	// events is the mask registered with epoll. With 0 the socket is unregistered, or epoll would report a hang-up for
+	// ever.
+	events uint32
 	leaving
 }
 
 // relay is an event loop that copies bytes between pairs of sockets: one read and one write for each batch, through a
-// buffer that all pairs share. A goroutine for each direction would pay a further, failing read, and hold two buffers
-// for each idle client.
+// buffer that all pairs share. A goroutine for each direction would cost an extra read that fails with EAGAIN, and two
+// buffers for each idle client.
 //
-// A client that closes its sending side still gets its replies. A server never does that, so its end closes the pair.
+// A client that closes its sending side still gets its replies. A server never half-closes, so its EOF closes the pair.
 type relay struct {
-	poller // Its bell says that there are new pairs, or that a route has ended.
+	// poller is woken when there are new pairs, a route has ended, or a drain begins.
+	poller
 	handed chan *end
-	closed func() // is called for each pair that ends
+	// closed is called for each pair that ends.
+	closed func()
 	drain  atomic.Pointer[drain]
 
 	ends    map[int32]*end
@@ -58,15 +64,15 @@ func newRelay(closed func()) (*relay, error) {
 	return &relay{poller: p, handed: make(chan *end, handedMax), closed: closed, ends: map[int32]*end{}}, nil
 }
 
-// adopt takes the sockets of two connections over. It closes the server's in any case, and the client's unless it
-// fails. Any goroutine may call it.
+// adopt hands the sockets of client and server to the relay. It always closes the net.Conn server, and closes client
+// unless it returns an error. Any goroutine may call it.
 func (r *relay) adopt(client, server net.Conn, via *route) error {
 	s, c := &end{via: via, isServer: true}, &end{via: via}
 	s.peer, c.peer = c, s
 	var err error
 	s.fd, err = duplicate(server)
 	_ = server.Close()
-	if err != nil { // the duplicate keeps the socket open
+	if err != nil { // Closing server is safe: the duplicate keeps the socket open.
 		return err
 	}
 	if c.fd, err = duplicate(client); err != nil {
@@ -87,14 +93,14 @@ func (r *relay) adopt(client, server net.Conn, via *route) error {
 func (r *relay) run(ctx context.Context) {
 	var waiter sockets.Waiter
 	var events [eventsMax]unix.EpollEvent
-	var via *route // of all pairs
+	var via *route // via is the route of all current pairs.
 	for {
 		patience := time.Hour
 		if d := r.drain.Load(); d != nil {
 			patience = r.sweep(d)
 		}
 		ready := events[:waiter.Wait(r.epoll, events[:], patience)]
-		// The bell comes first, so that nothing more is sent on a route that has ended.
+		// Wake-ups are handled first, so that nothing more is sent on a route that has ended.
 		if r.hasRung(ready) {
 			via = r.review(via)
 			if ctx.Err() != nil {
@@ -109,7 +115,8 @@ func (r *relay) run(ctx context.Context) {
 	}
 }
 
-// review closes the pairs of a route that has ended, and takes new pairs in. It returns the route of the rest.
+// review closes all pairs if their route via has ended, and registers newly adopted pairs. It returns the route of the
+// pairs that remain.
 func (r *relay) review(via *route) *route {
 	for {
 		var client *end
@@ -117,7 +124,8 @@ func (r *relay) review(via *route) *route {
 		case client = <-r.handed:
 		default:
 		}
-		// Only one route is alive at a time. So if the new pair's is, any other has ended before this look.
+		// Only one route is alive at a time. So if the new pair's route is alive here, any other route has already ended, and
+		// the next check drops its pairs.
 		alive := client != nil && client.via.ctx.Err() == nil
 		if via != nil && via.ctx.Err() != nil {
 			r.dropAll()
@@ -137,7 +145,7 @@ func (r *relay) review(via *route) *route {
 	}
 }
 
-// serve does what a socket is ready for. A call without cause does no harm.
+// serve flushes pending output to e and forwards one read from it. A spurious call is harmless.
 func (r *relay) serve(e *end) {
 	open := len(e.unsent) == 0 || r.send(e, e.unsent)
 	if open && e.readable() {
@@ -147,7 +155,7 @@ func (r *relay) serve(e *end) {
 			open = false
 		case n == 0:
 			e.ended = true
-			_ = unix.Shutdown(int(e.peer.fd), unix.SHUT_WR) // if the server has gone, reading from it shows that
+			_ = unix.Shutdown(int(e.peer.fd), unix.SHUT_WR) // If the server has gone, the next read from it shows that.
 		case !e.dismissed:
 			e.spoke = true
 			e.spokeLast, e.peer.spokeLast = true, false
@@ -163,13 +171,14 @@ func (r *relay) serve(e *end) {
 
 func (e *end) readable() bool { return !e.ended && len(e.peer.unsent) == 0 }
 
-// send writes to a socket, and keeps what it does not take. It reports false if the pair is of no more use.
+// send writes data to a socket, and buffers what the socket does not accept. It returns false if the pair must be
+// closed.
 func (r *relay) send(to *end, data []byte) bool {
 	n, errno := sockets.Write(to.fd, data)
 	switch {
 	case errno == unix.EAGAIN || errno == unix.EINTR:
 		n = 0
-	case errno != 0: // a server's last words may still be on their way
+	case errno != 0: // A server's last replies may still be on their way, so only a failed client ends the pair.
 		to.unsent, to.peer.ended = nil, true
 		return to.isServer
 	}
@@ -184,7 +193,8 @@ func (r *relay) send(to *end, data []byte) bool {
 	return true
 }
 
-// watch has epoll report what a pair waits for. In a steady flow that never changes, and costs no system call.
+// watch updates the epoll registration of both sockets of a pair. In a steady flow nothing changes, so it makes no
+// system call.
 func (r *relay) watch(one *end) {
 	for _, e := range [...]*end{one, one.peer} {
 		events, op := uint32(0), unix.EPOLL_CTL_MOD
@@ -212,11 +222,11 @@ func (r *relay) watch(one *end) {
 
 // release closes the sockets of a pair, which also takes them out of epoll.
 func (r *relay) release(e *end) {
-	_, _ = unix.Close(int(e.fd)), unix.Close(int(e.peer.fd)) // the descriptors are gone either way
+	_, _ = unix.Close(int(e.fd)), unix.Close(int(e.peer.fd)) // The descriptors are gone either way.
 	r.closed()
 }
 
-// drop ends a pair that the loop serves.
+// drop closes a registered pair and removes it from r.ends.
 func (r *relay) drop(e *end) {
 	r.release(e)
 	delete(r.ends, e.fd)
@@ -229,7 +239,8 @@ func (r *relay) dropAll() {
 	}
 }
 
-// close ends all that the relay has, once its loop and all callers of adopt have returned.
+// close closes the relay's pairs and its poller. It must be called only after run and all callers of adopt have
+// returned.
 func (r *relay) close() {
 	for r.dropAll(); len(r.handed) > 0; {
 		r.release(<-r.handed)

@@ -7,27 +7,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sweepEvery is the time between two looks at a relay's pairs during a drain. A pair is quiet if no byte has passed
-// between two looks.
+// sweepEvery is the interval between sweeps: of a relay's pairs during a drain, and of a loop's sessions with
+// deadlines. A pair is quiet if no byte has passed between two sweeps.
 const sweepEvery = 20 * time.Millisecond
 
-// drain is the schedule by which the relays end their pairs.
+// drain is the period over which the relays close their pairs: its start and its length.
 type drain struct {
 	began time.Time
 	over  time.Duration
 }
 
-// leaving is what a drain needs to know of one end of a pair.
+// leaving tracks the activity of one socket of a pair, so that a drain can find a quiet moment to close it.
 type leaving struct {
-	spoke     bool // It has sent something since the last look.
-	spokeLast bool // Its peer has sent nothing since it did.
+	// spoke is set if this side has sent something since the last sweep.
+	spoke bool
+	// spokeLast is set if this side sent the pair's most recent bytes.
+	spokeLast bool
 
-	// Only a client's end has the rest.
-	dismissed bool          // What it sends is discarded.
-	due       time.Duration // Its turn comes so long after the drain has begun. It is 0 before the first look.
+	// dismissed and due are used only on the client's side.
+	dismissed bool          // Further input from the client is discarded.
+	due       time.Duration // When to end the pair, from drain.began; 0 before the first sweep.
 }
 
-// sweep dismisses the clients whose moment has come, and returns the time until the next look.
+// sweep dismisses the clients that are due to be closed, and returns the time until the next sweep.
 func (r *relay) sweep(d *drain) time.Duration {
 	if wait := sweepEvery - time.Since(r.sweptAt); wait > 0 {
 		return wait
@@ -37,7 +39,7 @@ func (r *relay) sweep(d *drain) time.Duration {
 		if e.isServer || e.dismissed {
 			continue
 		}
-		if e.due == 0 { // A new client's first request gets until the next look.
+		if e.due == 0 { // A new client gets until the next sweep to send its first request.
 			e.due = 1 + rand.N(d.over+1)
 		} else if d.releases(e, r.sweptAt.Sub(d.began)) {
 			r.dismiss(e)
@@ -48,7 +50,8 @@ func (r *relay) sweep(d *drain) time.Duration {
 }
 
 // releases reports whether a client's connection should end now. A relay cannot see where a request ends, so it waits
-// for a quiet moment after the server has spoken. It settles for less as time runs out.
+// for a quiet moment after the server has answered. After drainGrace it stops requiring quiet, and when the whole drain
+// is overdue it stops requiring an answer.
 func (d *drain) releases(client *end, elapsed time.Duration) bool {
 	server := client.peer
 	answered := !client.spokeLast && len(client.unsent) == 0 && len(server.unsent) == 0
@@ -62,8 +65,9 @@ func (d *drain) releases(client *end, elapsed time.Duration) bool {
 	}
 }
 
-// dismiss ends a client's input. The server answers the whole requests that it has got and closes, which ends the pair.
-// The client is still read, because closing a socket with unread input resets it, and may destroy those replies.
+// dismiss cuts off a client's input. The server answers the complete requests that it has received and closes, which
+// ends the pair. The client is still read, because closing a socket with unread input resets it, and may destroy those
+// replies.
 func (r *relay) dismiss(client *end) {
 	client.dismissed = true
 	client.peer.unsent = nil

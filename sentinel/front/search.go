@@ -10,20 +10,26 @@ import (
 
 // search is the state of a session that is looking for a server: its first, or the next.
 type search struct {
-	// Options.Wait counts from waitsSince. It is 0 for an idle session, which waits for as long as its client does not
-	// mind.
+	// waitsSince is when the client began to wait for a server; the timeout (see session.wait) counts from then. It is 0
+	// for an idle session, which has no timeout until its client sends a request.
 	waitsSince time.Duration
-	due        time.Duration // A resting session tries again then, and a handshake is given up.
-	pause      time.Duration // The next rest is so long.
-	trouble    error         // The last try has failed for this reason.
-	isListed   bool          // The session is in one of the mover's queues.
+	// due is when a resting session retries, or when the current handshake times out.
+	due time.Duration
+	// pause is the delay after the next failed attempt. It doubles with each failure.
+	pause time.Duration
+	// trouble is the error of the last failed attempt.
+	trouble error
+	// isListed is set while the session is in one of the mover's queues.
+	isListed bool
 
-	recovery *recovery // It is nil unless the session has lost its server on an anchor.
+	// recovery is nil unless the session can resume from an anchor of its last server.
+	recovery *recovery
 
 	handshake
 }
 
-// begin has a new session look for its first server. Its client has waited for some time already.
+// begin starts a new session's search for its first server. waited is how long the client has already waited for a
+// primary.
 func (s *session) begin(waited time.Duration) {
 	s.loop.add(s.client, s)
 	s.heardAt = s.loop.now
@@ -35,7 +41,8 @@ func (s *session) begin(waited time.Duration) {
 	s.settle()
 }
 
-// isBusy reports whether the client of a session without a server waits for something.
+// isBusy reports whether the client of a session without a server is waiting: it has unsent requests, or no server has
+// accepted it yet.
 func (s *session) isBusy() bool { return s.requests.Unread() > 0 || !s.isCounted }
 
 // wait is how long a session that is looking for a server may keep its client waiting.
@@ -47,7 +54,8 @@ func (s *session) wait() time.Duration {
 	return port.options.Wait
 }
 
-// hurry follows the first request of a session that has no server.
+// hurry is called when an idle session without a server gets a request. It starts the timeout, and skips the mover's
+// queue or the delay after a failed attempt.
 func (s *session) hurry() {
 	search := s.search
 	search.waitsSince, search.pause = s.loop.now, dialPause
@@ -56,7 +64,7 @@ func (s *session) hurry() {
 	}
 }
 
-// seek has a busy session try the route at once, and any other in its turn.
+// seek starts a handshake at once if the client is waiting, and otherwise queues the session with the mover.
 func (s *session) seek() {
 	if s.isBusy() {
 		s.try()
@@ -87,7 +95,7 @@ func (s *session) try() {
 	s.carrier = l.links.carry(s, search.hasTerms)
 }
 
-// endTry gives up the handshake that is under way, if there is one.
+// endTry detaches the session from its server, aborting any handshake, and leaves it resting.
 func (s *session) endTry() {
 	if s.phase == greeting && s.isCounted {
 		s.loop.mover.resuming--
@@ -97,7 +105,7 @@ func (s *session) endTry() {
 	s.phase = resting
 }
 
-// arrive makes a session live that its server has accepted, and gives the client the first replies.
+// arrive makes the session live once a server has accepted it, and delivers the first replies to the client.
 func (s *session) arrive(replies []byte) {
 	l, stats := s.loop, s.loop.dispatcher.port.stats
 	h, r := &s.search.handshake, s.search.recovery
@@ -130,7 +138,7 @@ func (s *session) arrive(replies []byte) {
 	s.followCheckpoint()
 }
 
-// skip drops the first bytes of the requests, which a lost server has run.
+// skip drops the given number of bytes from the start of the requests, because the lost server has already run them.
 func (s *session) skip(bytes uint64) {
 	s.doubtful -= min(s.doubtful, bytes)
 	s.struck -= min(s.struck, bytes)
@@ -143,7 +151,7 @@ func (s *session) skip(bytes uint64) {
 	s.requests.Retain(&s.loop.blocks, 0)
 }
 
-// enter begins a phase in which the session needs neither a search nor the frames of its last server.
+// enter switches to the phase next (live or closing), and discards the search and the last server's frames.
 func (s *session) enter(next phase) {
 	s.phase = next
 	s.search = nil
@@ -157,7 +165,8 @@ func (s *session) hasGivenUp() bool {
 	return since != 0 && s.loop.now-since >= abandonAfter && (s.ended || s.client.hasHungUp())
 }
 
-// fail ends a try, and decides when the next one comes.
+// fail ends a failed attempt to reach a server. Depending on why, it retries at once, retries after a delay, or
+// abandons the session.
 func (s *session) fail(why error) {
 	l, search := s.loop, s.search
 	s.endTry()
@@ -167,7 +176,7 @@ func (s *session) fail(why error) {
 	switch {
 	case errors.Is(why, errNoLinks), errors.Is(why, errRetired) && !errors.Is(search.trouble, errRetired):
 		search.trouble = why
-		s.seek() // It takes another way now.
+		s.seek() // Retry at once, on a dedicated connection or a new link.
 	case isFinal(why):
 		s.abandon(why)
 	default:
@@ -180,7 +189,8 @@ func (s *session) fail(why error) {
 	}
 }
 
-// tickSearch ends a handshake, a rest or the whole search when its time is over.
+// tickSearch enforces the deadlines of a session without a server: the handshake's timeout, the next retry, and the
+// limit on the client's total wait.
 func (s *session) tickSearch() {
 	l, search, o := s.loop, s.search, &s.loop.dispatcher.port.options
 	if s.phase == greeting {
@@ -190,7 +200,8 @@ func (s *session) tickSearch() {
 		s.carrier.distrust()
 		s.fail(errSilent)
 	}
-	trouble := cmp.Or(search.trouble, l.mover.trouble) // Waiting for its turn alone ends no session.
+	// A session times out only after a failed attempt, never just from waiting in the mover's queue.
+	trouble := cmp.Or(search.trouble, l.mover.trouble)
 	switch {
 	case s.search == nil:
 	case trouble != nil && search.waitsSince != 0 && l.now-search.waitsSince >= s.wait():

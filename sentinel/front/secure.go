@@ -11,15 +11,19 @@ import (
 	"valkey/internal/sockets"
 )
 
-// secure lies below a tls.Conn. During the handshake, which a goroutine makes, it is the connection itself. Afterwards
-// it serves a wire, and never waits: it returns EAGAIN, which TLS knows to be temporary, and collects what is written.
+// secure is the net.Conn underneath a tls.Conn. During the TLS handshake, which runs on a goroutine, it passes through
+// to the real connection. Once a wire owns the socket it never blocks: Read returns EAGAIN, which crypto/tls treats as
+// temporary, and Write collects the records for the wire to send.
 type secure struct {
-	net.Conn // It is nil once a wire has the socket.
+	// Conn is nil once a wire has taken over the socket.
+	net.Conn
 
-	tls     *tls.Conn
-	fd      int32
-	mayRead bool   // The socket may have more.
-	records []byte // These have been written, and the wire has yet to send them.
+	tls *tls.Conn
+	fd  int32
+	// mayRead is set while the socket may have more input.
+	mayRead bool
+	// records holds encrypted output that the wire has yet to send.
+	records []byte
 }
 
 // secured returns a TLS connection whose socket a wire can take over. side is tls.Client or tls.Server.
@@ -37,7 +41,7 @@ func (s *secure) Read(b []byte) (int, error) {
 		return 0, unix.EAGAIN
 	}
 	n, err := receive(s.fd, b)
-	s.mayRead = n == len(b) // After a short read, another would only fail.
+	s.mayRead = n == len(b) // A short read has emptied the socket, so another would only return EAGAIN.
 	if n == 0 && err == nil {
 		return 0, unix.EAGAIN
 	}
@@ -52,7 +56,7 @@ func (s *secure) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// SetWriteDeadline is called by TLS around its farewell.
+// SetWriteDeadline is called by crypto/tls when it sends its close_notify alert, possibly after Conn has become nil.
 func (s *secure) SetWriteDeadline(t time.Time) error {
 	if s.Conn != nil {
 		return s.Conn.SetWriteDeadline(t)
@@ -60,7 +64,7 @@ func (s *secure) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// receive reads a socket once. It returns neither bytes nor an error if nothing has come.
+// receive reads from fd once, without blocking. It returns 0 and no error if there is no input yet.
 func receive(fd int32, b []byte) (int, error) {
 	switch n, errno := sockets.Read(fd, b); {
 	case errno == unix.EAGAIN || errno == unix.EINTR:

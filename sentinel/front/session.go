@@ -11,70 +11,97 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// session is a client whose connection outlasts its servers. This file has its traffic, anchor.go the replies that
-// it holds back, farewell.go and move.go its way from a server, search.go and greeting.go its way to the next, and
-// leaving.go its end.
+// session is a client connection that survives a change of primary. The package comment lists its phases. This file
+// forwards its traffic; anchor.go holds replies back, farewell.go and move.go leave a server, search.go and greeting.go
+// reach the next one, and leaving.go ends the session.
 //
-// Every event changes the session's state and ends in settle, which derives what it sends and waits for.
+// Every event handler updates the session's state and then calls settle, which derives what to send and what to wait
+// for.
 type session struct {
-	loop    *loop
-	client  *wire
-	address netip.AddrPort // This is the client's.
+	loop   *loop
+	client *wire
+	// address is the remote address of the client.
+	address netip.AddrPort
 	entry   entry
-	carrier carrier      // It is nil unless the phase is greeting or live.
-	frames  keep.Decoder // These have come from the server on which the session was last live.
+	// carrier connects the session to its server. It is nil unless the phase is greeting or live.
+	carrier carrier
+	// frames decodes the output of the server on which the session was last live, and holds its last checkpoint, session
+	// state and ticket.
+	frames keep.Decoder
 
-	// The unread requests have yet to be sent. The retained ones are the last of those that were sent and not taken.
-	requests   bytequeue.Queue
-	sent       uint64 // The present server has been sent so many bytes since the handshake.
-	doubtful   uint64 // A lost server has been sent so many of the first of those bytes.
-	struck     uint64 // It may have died of so many.
-	blockedEnd uint64 // Unless it is 0, a command that is blocked ends at this byte, and doubtful requests follow.
+	// requests buffers the client's input. Its unread bytes have yet to be sent. Its retained bytes were sent, and are
+	// kept for the next server until a checkpoint shows that they are no longer needed.
+	requests bytequeue.Queue
+	// sent is the number of request bytes sent to the current server since the handshake. doubtful, struck and blockedEnd
+	// count from the same origin.
+	sent uint64
+	// doubtful is the number of leading request bytes that were already sent to a lost server, which may have run them.
+	doubtful uint64
+	// struck is the number of leading request bytes that were outstanding when a server crashed, and may have caused the
+	// crash.
+	struck uint64
+	// blockedEnd is the end of a resent blocking command that doubtful requests follow, or 0 if there is none; see
+	// sendable.
+	blockedEnd uint64
 
 	anchoring
 
-	phase       phase
-	search      *search // It is nil unless the session is looking for a server.
-	farewell    *farewell
-	heardAt     time.Duration // The client last sent something then.
-	closesAt    time.Duration // The client's socket is closed then at the latest. With 0 there is no such time.
-	leavesAt    time.Duration // A drain ends the session from then on. It is 0 without one.
-	ending      mux.Ending
-	ended       bool // The client's input has ended.
-	isDismissed bool // A drain has ended the input, and not the client.
-	endIsSent   bool
-	paused      bool // The client is not read, because its requests have nowhere to go.
-	loggedIn    bool
-	wasIdle     bool // The last checkpoint before any hand-over has said so.
-	isCounted   bool // A server has accepted the session, so it counts in stats.sessions.
-	isTimed     bool // It is in loop.timed.
+	phase phase
+	// search is nil unless the session is looking for a server.
+	search *search
+	// farewell is nil unless the session is live and waiting for a former primary to hand it over.
+	farewell *farewell
+	// heardAt is when the client last sent anything.
+	heardAt time.Duration
+	// closesAt is the deadline for closing the client's socket, or 0 if there is none.
+	closesAt time.Duration
+	// leavesAt is the time from which a drain may end the session, or 0 if there is no drain.
+	leavesAt time.Duration
+	// ending tells the server whether the client hung up right after its last request, or gave up waiting.
+	ending mux.Ending
+	// ended is set once the client's input has ended.
+	ended bool
+	// isDismissed is set if a drain, and not the client, ended the input.
+	isDismissed bool
+	// endIsSent is set once the current server has been told that the client's input has ended.
+	endIsSent bool
+	// paused is set while the client is not read because the request buffer is full.
+	paused   bool
+	loggedIn bool
+	// wasIdle is the keep.Idle flag of the last checkpoint before any hand-over. It selects the mover's queue.
+	wasIdle bool
+	// isCounted is set once a server has accepted the session, which from then on counts in stats.sessions.
+	isCounted bool
+	// isTimed is set while the session is in loop.timed.
+	isTimed bool
 }
 
+// phase is the state of a session. The package comment lists the transitions.
 type phase uint8
 
 const (
-	resting  phase = iota // The session has no server, and tries again at a time.
-	queued                // It has no server, and waits for its turn.
-	greeting              // It has a carrier, and the handshake is under way.
-	live
-	closing // The client gets the replies that are left, and nothing more is forwarded.
+	resting  phase = iota // The session has no server, and retries at search.due.
+	queued                // The session has no server, and waits for its turn in the mover's queue.
+	greeting              // The session has a carrier, and the handshake is under way.
+	live                  // The session forwards requests and replies.
+	closing               // The client gets the replies that are left, and nothing more is forwarded.
 	closed
 )
 
-// carrier is a session's way to one server: a stream of a link, or a connection of its own. It reports to the session's
-// receive, serverClosed and serverLost.
+// carrier connects a session to one server: it is a stream of a shared link, or a dedicated connection. It reports back
+// by calling the session's receive, serverClosed and serverLost.
 type carrier interface {
-	// settle sends what the session has, and takes more from the server if the client keeps up.
+	// settle sends the session's pending bytes, and accepts more replies from the server if the client keeps up.
 	settle()
-	// leave ends the carrier, which reports nothing more.
+	// leave closes the carrier, which then makes no more calls to the session.
 	leave()
-	// release tells the server that a ticket is of no more use.
+	// release tells the server that it can drop the receipts stored under the ticket.
 	release(keep.Ticket)
-	// distrust keeps further sessions from taking the same way.
+	// distrust keeps new sessions off the carrier's link, after a handshake on it has timed out.
 	distrust()
-	// progress says when the server was last seen to send anything, and to work off a backlog.
+	// progress returns when the server last sent anything, and when it last made progress on a backlog of replies.
 	progress() progressMeter
-	// window is how many bytes of replies may wait for a client that has logged in.
+	// window returns the flow-control window for a logged-in client: how many bytes of replies may be buffered for it.
 	window() int
 }
 
@@ -93,7 +120,7 @@ func (s *session) serve(readable bool) {
 	s.settle()
 }
 
-// wantsInput reports whether the client may be read. A client that is not slows down, as it would for a busy server.
+// wantsInput reports whether to read from the client. Not reading applies backpressure, as a busy server would.
 func (s *session) wantsInput() bool {
 	return s.phase == closing || s.requests.Unread() < aheadMax || s.mustHoldRequests()
 }
@@ -120,7 +147,8 @@ func (s *session) readClient() {
 	}
 }
 
-// endInput notes that the client sends no more. One that closes only its sending side still gets its replies.
+// endInput records that the client will send no more. A client that closes only its sending side still gets its
+// replies.
 func (s *session) endInput() {
 	s.ended = true
 	if s.loop.now-s.heardAt > silenceMax {
@@ -128,7 +156,7 @@ func (s *session) endInput() {
 	}
 }
 
-// hasUnsent reports whether appendNext has something.
+// hasUnsent reports whether appendNext would append any bytes.
 func (s *session) hasUnsent() bool {
 	if s.phase == greeting {
 		return len(s.search.unsent) > 0
@@ -147,12 +175,14 @@ func (s *session) appendNext(b []byte, limit int) []byte {
 	before := len(b)
 	b = s.requests.AppendNext(b, min(limit, s.sendable()))
 	s.sent += uint64(len(b) - before)
-	// The oldest bytes go, since they are the most likely to be taken: their checkpoint may wait behind unread replies.
+	// Beyond the limit the oldest bytes are dropped. The server has most likely consumed them, and the checkpoint that
+	// says so may be stuck behind replies that the client has not read.
 	s.requests.Retain(&s.loop.blocks, s.carriedMax())
 	return b
 }
 
-// carriedMax is how many bytes the session may hold for the sake of a move, in each direction.
+// carriedMax returns how many bytes of requests, and of replies, the session may buffer in order to move to another
+// server.
 func (s *session) carriedMax() int {
 	switch {
 	case s.frames.Raw:
@@ -163,14 +193,15 @@ func (s *session) carriedMax() int {
 	return strangerMax
 }
 
-// takeEnd reports, once for each server, that the client's last request has been sent.
+// takeEnd reports whether to tell the server now that the client's input has ended. It returns true once per server,
+// after the last request has been sent.
 func (s *session) takeEnd() bool {
 	due := s.ended && !s.endIsSent && s.phase == live && s.farewell == nil && s.requests.Unread() == 0
 	s.endIsSent = s.endIsSent || due
 	return due
 }
 
-// window is how many bytes of replies may wait for the client.
+// window returns how many bytes of replies may be buffered for the client.
 func (s *session) window() int {
 	switch {
 	case !s.loggedIn:
@@ -181,8 +212,8 @@ func (s *session) window() int {
 	return s.carrier.window()
 }
 
-// backlog is how many bytes of replies count against the window. A handshake does not wait for the client to read: it
-// may bring missing replies, and the client may be waiting to send.
+// backlog returns how many buffered reply bytes count against the window. None count during a handshake, which must not
+// wait for the client to read: the handshake may bring missed replies while the client is blocked on sending.
 func (s *session) backlog() int {
 	if s.phase == greeting {
 		return 0
@@ -190,10 +221,10 @@ func (s *session) backlog() int {
 	return s.client.unsent.Unread()
 }
 
-// isBackedUp reports whether the server may have to wait, because the client does not read.
+// isBackedUp reports whether the client reads so slowly that flow control may be stalling the server.
 func (s *session) isBackedUp() bool { return s.client.unsent.Unread() > s.window()/2 }
 
-// receive takes bytes from the server, and may overwrite them.
+// receive handles bytes from the server. It may overwrite b.
 func (s *session) receive(b []byte) {
 	if s.phase == greeting {
 		b = s.takeAnswer(b)
@@ -204,7 +235,7 @@ func (s *session) receive(b []byte) {
 	s.settle()
 }
 
-// forward passes the replies in a piece of the server's frames on.
+// forward decodes a piece of the server's framed output, passes its replies to the client, and acts on any checkpoint.
 func (s *session) forward(piece []byte) {
 	ticket := s.frames.Ticket
 	replies, err := s.frames.Decode(piece)
@@ -227,7 +258,8 @@ func (s *session) followCheckpoint() {
 	}
 	s.loggedIn = s.loggedIn || point.Flags.Has(keep.LoggedIn)
 	s.requests.Retain(&s.loop.blocks, int(s.sent-point.Taken+point.Replay))
-	if point.Flags.Has(keep.Waits) { // The command has most likely blocked on the lost server too.
+	// A command that blocks here most likely blocked on the lost server too, so no request is blamed for that crash.
+	if point.Flags.Has(keep.Waits) {
 		s.struck = 0
 	} else if point.Taken >= s.blockedEnd {
 		s.blockedEnd = 0
@@ -240,7 +272,8 @@ func (s *session) followCheckpoint() {
 	}
 }
 
-// settle has the session send what it can, and wait for what it needs.
+// settle runs after every event. It sends what can be sent, ends the session if it is over, and updates what epoll
+// watches on the client's socket.
 func (s *session) settle() {
 	if s.phase < closing && s.isOver() {
 		s.finish()
@@ -256,13 +289,13 @@ func (s *session) settle() {
 		return
 	}
 	if s.client.failed {
-		s.closeWithin(s.loop.dispatcher.port.options.Wait) // Its last requests may never be taken.
+		s.closeWithin(s.loop.dispatcher.port.options.Wait) // The server may never consume the dead client's last requests.
 	}
 	s.paused = s.paused && !s.wantsInput()
 	s.client.watch(!s.ended && !s.paused)
 }
 
-// tick lets the session look at the clock, and reports whether it has to again.
+// tick enforces the session's deadlines, and reports whether any is still pending.
 func (s *session) tick() bool {
 	switch now := s.loop.now; {
 	case s.phase == closed:

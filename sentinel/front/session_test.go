@@ -12,11 +12,12 @@ import (
 	"valkey/frontend/resp"
 )
 
-// linkless is a server that keeps sessions and knows no links. It returns what it gets, and hands a session over when
-// it has taken a number of its bytes. Like a real one, it reads on while its replies wait.
+// linkless is a fake server that supports kept sessions but not links. It echoes its input, and hands a session over
+// after consuming takes bytes. Like a real server, it keeps reading while its replies are queued.
 type linkless struct {
-	takes    uint64
-	handOver func() // It is called before each hand-over.
+	takes uint64
+	// handOver is called before each hand-over.
+	handOver func()
 	resumed  atomic.Int64
 }
 
@@ -25,10 +26,10 @@ func (s *linkless) handle(c net.Conn) {
 		return
 	}
 	frames, written := make(chan []byte, 1<<16), make(chan struct{})
-	go func() { // It ends with frames.
+	go func() { // The goroutine ends when frames is closed.
 		defer close(written)
 		for b := range frames {
-			_, _ = c.Write(b) // The client notices what is missing.
+			_, _ = c.Write(b) // After a failed write, the client notices the missing bytes.
 		}
 	}()
 	defer func() { <-written }()
@@ -66,7 +67,8 @@ func (s *linkless) greet(c net.Conn) bool {
 	return true
 }
 
-// The client sends more than the sockets hold before it reads anything, so the hand-over lies behind unread replies.
+// The client sends more than the sockets hold before it reads anything, so the hand-over is queued after unread
+// replies.
 func TestSessionMovesBetweenServersWithoutLinks(t *testing.T) {
 	requests := make([]byte, 40<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(requests)

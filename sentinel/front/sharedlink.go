@@ -9,11 +9,12 @@ import (
 )
 
 // sharedLink is a connection to a server that carries many sessions, each as a stream (package mux). Streams may be
-// opened while it is being made: their frames wait in the outbox.
+// opened while it is still being dialed: their frames wait in the outbox.
 type sharedLink struct {
-	loop    *loop
-	key     linkKey
-	wire    *wire // It is nil until the server has accepted the link.
+	loop *loop
+	key  linkKey
+	// wire is nil until the server has accepted the link.
+	wire    *wire
 	frames  mux.Decoder
 	outbox  mux.Outbox
 	streams map[uint32]*stream
@@ -21,8 +22,10 @@ type sharedLink struct {
 	window  int
 	meter   progressMeter
 
-	isDue     bool // It is in links.due.
-	isRetired bool // It takes no new session, and is closed after its last.
+	// isDue is set while the link is in links.due.
+	isDue bool
+	// isRetired means that the link takes no new sessions, and closes when its last stream ends.
+	isRetired bool
 	isClosed  bool
 }
 
@@ -58,7 +61,7 @@ func (k *sharedLink) openStream(s *session) *stream {
 	return t
 }
 
-// serve implements wireOwner. The link is always read: each stream's window bounds what it can bring.
+// serve implements wireOwner. The link is always read, because each stream's window bounds what the server can send.
 func (k *sharedLink) serve(readable bool) {
 	k.loop.links.queue(k)
 	if !readable {
@@ -94,7 +97,7 @@ func (k *sharedLink) take(f *mux.Frame) error {
 	case f.Kind == mux.KindClose, f.Kind == mux.KindAbort:
 		t.forget()
 		if f.Kind == mux.KindAbort && t.session.phase == live {
-			t.session.closeWithin(lingerMax) // A client that does not read would keep its place for ever.
+			t.session.closeWithin(lingerMax) // A client that does not read would otherwise stay connected for ever.
 		}
 		t.session.serverClosed()
 	case f.Kind == mux.KindRefuse:
@@ -127,7 +130,7 @@ func (k *sharedLink) flush() {
 	}
 }
 
-// retire leaves new sessions to another link.
+// retire stops assigning new sessions to the link. It closes once its last stream has ended.
 func (k *sharedLink) retire() {
 	if !k.isRetired {
 		k.isRetired = true
@@ -136,7 +139,7 @@ func (k *sharedLink) retire() {
 	}
 }
 
-// fail ends the link, and with it the way of all its sessions.
+// fail closes the link, and tells each of its sessions that the server is lost.
 func (k *sharedLink) fail(why error) {
 	k.retire()
 	k.close()
@@ -154,7 +157,7 @@ func (k *sharedLink) close() {
 	k.isClosed = true
 }
 
-// stream is the carrier of a session on a link.
+// stream is the carrier of one session on a shared link.
 type stream struct {
 	account mux.Stream
 	link    *sharedLink
@@ -198,7 +201,7 @@ func (t *stream) leave() {
 	}
 }
 
-// forget takes the stream off its link.
+// forget removes the stream from its link, without telling the server.
 func (t *stream) forget() {
 	t.account.Forget()
 	delete(t.link.streams, t.account.ID())

@@ -7,18 +7,22 @@ import (
 
 // view is what one sentinel has last said about the primary.
 type view struct {
-	primary string // host:port; "" until it has named one
-	epoch   uint64 // the config epoch that goes with it
+	// primary is the primary's host:port, or "" until the sentinel has named one.
+	primary string
+	// epoch is the config epoch that the sentinel reported with primary.
+	epoch   uint64
 	heardAt time.Time
-	trouble string // why its last question was not answered; "" if it was
+	// trouble is why the last poll of the sentinel failed, or "" if it succeeded.
+	trouble string
 }
 
-// choose returns the address to forward to, "" if no sentinel has named one. The highest epoch wins, so a sentinel that
-// is cut off with an old address is outvoted by any other. Within an epoch most sentinels win, and then current.
+// choose returns the address to forward to, or "" if no sentinel has named one. The highest epoch wins, so a sentinel
+// that is cut off with an old address is outvoted by any other. Within an epoch the address that most sentinels name
+// wins, and a tie goes to current.
 //
-// The last answer of a lost sentinel still counts, or the front would fall back to a deposed primary whenever it
-// reached only sentinels that lag. It is dropped once a majority has answered without it for a while: epochs start
-// again in a fleet that was rebuilt.
+// The last answer of a lost sentinel still counts, or the front port would fall back to a deposed primary whenever it
+// reached only sentinels that lag. That answer is dropped after viewMemory if a majority is answering, because epochs
+// start over in a fleet that was rebuilt.
 func choose(views []view, current string, now time.Time) string {
 	answering := 0
 	for _, v := range views {

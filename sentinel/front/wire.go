@@ -11,29 +11,34 @@ import (
 	"valkey/internal/sockets"
 )
 
-// wire is a socket of a loop, with or without TLS. It never waits, and holds no buffer at rest.
+// wire is a non-blocking socket owned by a loop, with or without TLS. It holds no buffer while idle.
 type wire struct {
-	loop   *loop
-	owner  wireOwner
-	secure *secure // It is nil without TLS.
+	loop  *loop
+	owner wireOwner
+	// secure is nil without TLS.
+	secure *secure
 	unsent bytequeue.Queue
 	fd     int32
-	events uint32 // epoll watches for these. They are 0 until the wire is registered.
+	// events is the mask registered with epoll. It is 0 until the wire is registered.
+	events uint32
 
-	failed  bool // Nothing can be written any more. What has been received can still be read.
-	ending  bool // The sending side is closed once everything is sent.
-	again   bool // The wire is in loop.rereads.
+	// failed means that nothing more can be written. Input that has already arrived can still be read.
+	failed bool
+	// ending means that the sending side is shut down once unsent is empty.
+	ending bool
+	// again is set while the wire is in loop.rereads.
+	again   bool
 	dropped bool
 }
 
-// wireOwner is a session, for its client, or a link to a server.
+// wireOwner handles a wire's events. A session owns its client's wire; a sharedLink or an ownLink owns a server's.
 type wireOwner interface {
-	// serve is called when the wire may have input, or has sent what was waiting. A call without cause does no harm.
+	// serve is called when the wire may have input, or has flushed pending output. A spurious call is harmless.
 	serve(readable bool)
 }
 
-// newWire takes the socket of a connection, which is plain or comes from secured. Unless it fails, it closes the
-// connection. Any goroutine may call it.
+// newWire takes over the socket of conn, which is a plain TCP connection or comes from secured. On success it closes
+// conn, and the wire keeps a duplicate of the descriptor. Any goroutine may call it.
 func newWire(conn net.Conn) (*wire, error) {
 	w := new(wire)
 	if t, ok := conn.(*tls.Conn); ok {
@@ -51,7 +56,8 @@ func newWire(conn net.Conn) (*wire, error) {
 	return w, nil
 }
 
-// read returns what has come, which is valid until the loop's next read. It may return neither bytes nor an error.
+// read returns up to limit bytes of input, which are valid until the loop's next read. It returns no bytes and no error
+// if there is no input yet.
 func (w *wire) read(limit int) ([]byte, error) {
 	room := w.loop.input[:limit]
 	if w.secure == nil {
@@ -66,18 +72,18 @@ func (w *wire) read(limit int) ([]byte, error) {
 		n, err = w.secure.tls.Read(room[total:])
 		total += n
 	}
-	w.sendRecords() // TLS may have answered something itself.
+	w.sendRecords() // Reading may have made TLS write a response, such as an alert.
 	switch {
 	case errors.Is(err, unix.EAGAIN):
 	case total == 0:
 		return nil, err
-	default: // No event announces what TLS has buffered, be it bytes or the error.
+	default: // TLS may have buffered more bytes or an error, which epoll will not report.
 		w.loop.reread(w)
 	}
 	return room[:total], nil
 }
 
-// write sends bytes, and keeps what the socket does not take.
+// write sends b, encrypted if the wire uses TLS, and buffers what the socket does not accept.
 func (w *wire) write(b []byte) {
 	if w.secure == nil {
 		w.send(b)
@@ -106,7 +112,7 @@ func (w *wire) send(b []byte) {
 	}
 }
 
-// offer returns how many bytes the socket has taken.
+// offer writes b to the socket once, and returns how many bytes the socket accepted.
 func (w *wire) offer(b []byte) int {
 	if w.failed {
 		return 0
@@ -121,7 +127,7 @@ func (w *wire) offer(b []byte) int {
 	return 0
 }
 
-// flush sends what has waited, up to the wire's share of a turn.
+// flush writes buffered output. It stops after about readMax bytes, so that other wires get their turn.
 func (w *wire) flush() {
 	for sent := 0; w.isBehind() && sent < readMax; {
 		next := w.unsent.Peek()
@@ -134,11 +140,11 @@ func (w *wire) flush() {
 		}
 	}
 	if w.ending && !w.isBehind() {
-		_ = unix.Shutdown(int(w.fd), unix.SHUT_WR) // A read shows any failure.
+		_ = unix.Shutdown(int(w.fd), unix.SHUT_WR) // The next read shows any failure.
 	}
 }
 
-// isBehind reports whether bytes wait for the socket.
+// isBehind reports whether the wire has buffered output that the socket has not accepted yet.
 func (w *wire) isBehind() bool { return w.unsent.Unread() > 0 }
 
 func (w *wire) fail() {
@@ -146,7 +152,7 @@ func (w *wire) fail() {
 	w.unsent.Clear(&w.loop.blocks)
 }
 
-// endOutput tells the peer that nothing will follow what has been written.
+// endOutput shuts down the sending side, once all buffered output has been sent.
 func (w *wire) endOutput() {
 	if w.ending {
 		return
@@ -158,7 +164,8 @@ func (w *wire) endOutput() {
 	w.flush()
 }
 
-// watch has epoll report what the wire waits for. In a steady flow that never changes, and costs no system call.
+// watch updates the wire's epoll registration: for input if reads is set, and for output while any is buffered. In a
+// steady flow nothing changes, so it makes no system call.
 func (w *wire) watch(reads bool) {
 	var events uint32
 	if reads {
@@ -167,7 +174,7 @@ func (w *wire) watch(reads bool) {
 	if w.isBehind() {
 		events |= unix.EPOLLOUT
 	}
-	if events == 0 { // A hang-up is reported regardless. Level-triggered, it would keep the loop spinning.
+	if events == 0 { // epoll always reports a hang-up. Level-triggered, that would keep the loop spinning.
 		events = unix.EPOLLET
 	}
 	if events == w.events {
@@ -183,23 +190,24 @@ func (w *wire) watch(reads bool) {
 	w.events = events
 	if unix.EpollCtl(w.loop.epoll, op, int(w.fd), &unix.EpollEvent{Events: events, Fd: w.fd}) != nil {
 		w.fail()
-		_ = unix.Shutdown(int(w.fd), unix.SHUT_RDWR) // The owner then reads the end.
+		_ = unix.Shutdown(int(w.fd), unix.SHUT_RDWR) // The owner's next read then returns EOF.
 		w.loop.reread(w)
 	}
 }
 
-// hasHungUp reports whether the peer's end has arrived, also behind bytes that are not read yet.
+// hasHungUp reports whether the peer has closed its side, even if unread input precedes the EOF.
 func (w *wire) hasHungUp() bool {
 	polls := []unix.PollFd{{Fd: w.fd, Events: unix.POLLRDHUP}}
-	_, _ = unix.Poll(polls, 0) // It is interrupted only if there is no event.
+	_, _ = unix.Poll(polls, 0) // The call can fail with EINTR only if there is no event.
 	return polls[0].Revents != 0
 }
 
-// drop closes the socket. What has not been sent is lost.
+// drop closes the socket and discards any buffered output.
 func (w *wire) drop() {
 	w.dropped = true
 	if w.loop != nil {
-		// A reload's child has a copy of the descriptor until its exec, which would keep the socket in epoll.
+		// Closing alone may leave the socket in epoll: a child forked for a reload holds a copy of the descriptor until its
+		// exec.
 		_ = unix.EpollCtl(w.loop.epoll, unix.EPOLL_CTL_DEL, int(w.fd), nil)
 		w.fail()
 		w.loop.wires[w.fd] = nil
