@@ -9,17 +9,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// order is what the parent wants of a worker.
+// order is a one-byte command from the parent to a worker.
 type order byte
 
 const (
 	accept order = 'A' // The worker begins to accept clients.
-	retire order = 'R' // It stops accepting, and serves its clients out.
-	drain  order = 'D' // It ends their connections between two requests.
-	stop   order = 'S' // It does what its options make of SIGTERM.
+	retire order = 'R' // The worker stops accepting, and serves its clients until they leave.
+	drain  order = 'D' // The worker closes each client's connection between two requests.
+	stop   order = 'S' // The worker acts as on SIGTERM: it drains if DrainOver is set, or else stops at once.
 )
 
-// channel connects the parent and one child. It keeps the bounds of messages.
+// channel connects the parent and one child. It is a SOCK_SEQPACKET socket, which preserves message boundaries.
 type channel struct{ *net.UnixConn }
 
 // newChannel returns the parent's end, and the file that becomes the child's.
@@ -36,7 +36,7 @@ func newChannel() (channel, *os.File, error) {
 	return near, os.NewFile(uintptr(fds[1]), "channel"), nil
 }
 
-// openChannel takes a descriptor over.
+// openChannel wraps the descriptor fd in a channel, and takes ownership of it.
 func openChannel(fd int) (channel, error) {
 	file := os.NewFile(uintptr(fd), "channel")
 	defer file.Close()
@@ -52,7 +52,7 @@ func openChannel(fd int) (channel, error) {
 }
 
 func (c channel) give(o order) {
-	_, _ = c.Write([]byte{byte(o)}) // It fails only if the child has ended, which is noticed elsewhere.
+	_, _ = c.Write([]byte{byte(o)}) // This fails only if the child has exited, which cmd.Wait reports.
 }
 
 func (c channel) nextOrder() (order, error) {
@@ -61,7 +61,7 @@ func (c channel) nextOrder() (order, error) {
 	return order(message[0]), err
 }
 
-// sendSockets sends the names, one to a line, with the descriptors in the same order.
+// sendSockets sends the sockets' names, one per line, with their descriptors in the same order.
 func (c channel) sendSockets(s sockets) error {
 	var names []string
 	var fds []int
@@ -82,7 +82,7 @@ func (c channel) receiveSockets() (sockets, error) {
 	}
 	var fds []int
 	if messages, _ := unix.ParseSocketControlMessage(control[:controlBytes]); len(messages) == 1 {
-		fds, _ = unix.ParseUnixRights(&messages[0]) // The count below shows either failure.
+		fds, _ = unix.ParseUnixRights(&messages[0]) // The count check below catches either parse failure.
 	}
 	names := strings.Split(string(text[:textBytes]), "\n")
 	if len(fds) != len(names) {

@@ -3,13 +3,20 @@ package reload
 import "time"
 
 const (
-	readyMax   = 10 * time.Second // A new process has so long to learn the primary.
-	retiredMax = 16               // So many former processes may serve their clients out. Older ones drain.
+	// readyMax is how long a new process may take to learn the primary's address.
+	readyMax = 10 * time.Second
+	// retiredMax limits how many former processes may keep serving their clients. Older ones are told to drain.
+	retiredMax = 16
 
-	socketsMax      = 253      // Linux passes so many descriptors in one message.
-	messageBytesMax = 64 << 10 // This holds their names.
+	// socketsMax is the most descriptors that Linux passes in one message.
+	socketsMax = 253
+	// messageBytesMax is the size of the buffer for the sockets' names in one message.
+	messageBytesMax = 64 << 10
 
-	requestBytesMax = 1 << 20               // A request's options and environment may be so large.
-	requestMax      = 5 * time.Second       // A request may take so long to arrive.
-	acceptPause     = 50 * time.Millisecond // This follows a failed accept, as when descriptors have run out.
+	// requestBytesMax limits the size of a reload request's arguments and environment.
+	requestBytesMax = 1 << 20
+	// requestMax is the timeout for reading a reload request.
+	requestMax = 5 * time.Second
+	// acceptPause is the delay after a failed accept, as when descriptors have run out.
+	acceptPause = 50 * time.Millisecond
 )

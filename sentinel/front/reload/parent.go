@@ -11,17 +11,21 @@ import (
 	"valkey/sentinel/front"
 )
 
-// parent keeps the workers of a service. One goroutine runs it.
+// parent manages the workers of the service: the current one, and those that it has replaced. One goroutine runs it.
 type parent struct {
 	*Process
-	options  Options
-	log      zerolog.Logger
-	settings Settings  // The current worker has them.
-	current  *worker   // It accepts the clients.
-	retired  []*worker // They serve theirs out. The oldest comes first.
+	options Options
+	log     zerolog.Logger
+	// settings are the arguments and environment that the current worker was started with.
+	settings Settings
+	// current is the worker that accepts new clients.
+	current *worker
+	// retired lists the former workers, oldest first. They serve their remaining clients until those leave.
+	retired []*worker
 }
 
-// runParent reloads on request until stopping ends or the current worker does, and then waits for all workers.
+// runParent serves clients and reloads on request, until the context stopping or the current worker ends. It then stops
+// all workers and waits for them.
 func (p *Process) runParent(
 	ctx, stopping context.Context, o Options, port front.Options, listeners []net.Listener,
 ) error {
@@ -36,7 +40,7 @@ func (p *Process) runParent(
 		case <-stopping.Done():
 		case <-s.current.ended:
 		case <-p.reloads:
-			_ = s.reload(ctx, stopping, s.settings) // The log has the outcome.
+			_ = s.reload(ctx, stopping, s.settings) // reload logs the outcome.
 		case r := <-requests:
 			r.answer(s.reload(ctx, stopping, r.settings))
 		}
@@ -45,7 +49,7 @@ func (p *Process) runParent(
 	return s.stop(stopping.Err() != nil)
 }
 
-// reload replaces the current worker, which stays as it is if that fails.
+// reload replaces the current worker with a new process. On failure the current worker keeps running.
 func (s *parent) reload(ctx, stopping context.Context, settings Settings) error {
 	s.log.Info().Str("program", s.program).Msg("Reloading")
 	next, listening, err := s.startSuccessor(ctx, stopping, settings)
@@ -58,7 +62,8 @@ func (s *parent) reload(ctx, stopping context.Context, settings Settings) error 
 	next.give(accept)
 	s.current.give(retire)
 	s.retired = append(slices.DeleteFunc(s.retired, (*worker).hasEnded), s.current)
-	// Former settings may name sentinels or a password that are gone, and so miss the next failover.
+	// If the settings have changed, all former workers drain: with outdated sentinels or an outdated password they could
+	// miss the next failover.
 	outdated := len(s.retired)
 	if settings.equal(s.settings, s.options.PasswordVariable) {
 		outdated = max(0, len(s.retired)-retiredMax)
@@ -72,8 +77,8 @@ func (s *parent) reload(ctx, stopping context.Context, settings Settings) error 
 	return nil
 }
 
-// stop ends all workers. If the current one has failed, nobody accepts clients. The others are then killed, so that the
-// supervisor can start the service again at once.
+// stop ends all workers and waits for them. If the current worker has failed, no process accepts clients. The others
+// are then killed, so that the supervisor can restart the service at once.
 func (s *parent) stop(signalled bool) error {
 	s.listening.close()
 	var failure error

@@ -14,31 +14,42 @@ import (
 )
 
 const (
-	childVariable = "VALKEY_FRONT_CHILD" // It is set for a process that a reload has started.
-	channelFD     = 3                    // Such a process finds its channel here.
+	// childVariable is the environment variable that marks a process started by a reload.
+	childVariable = "VALKEY_FRONT_CHILD"
+	// channelFD is the descriptor on which a child inherits its channel to the parent.
+	channelFD = 3
 )
 
 // Options are what Run needs beside the front port's options.
 type Options struct {
-	Settings Settings // This process was started with them.
-	// PasswordVariable names the only variable that decides how a front port reaches the sentinels.
+	// Settings are the arguments and environment that this process was started with.
+	Settings Settings
+	// PasswordVariable names the environment variable with the sentinels' password. It is the only variable that counts
+	// when a reload checks whether the settings have changed.
 	PasswordVariable string
-	Socket           string // Ask connects to this path. It is empty if only SIGUSR2 reloads.
-	Ready            func() // It tells the supervisor that the service runs. A child never calls it.
+	// Socket is the path of the Unix socket that Ask connects to. If it is empty, only SIGUSR2 triggers a reload.
+	Socket string
+	// Ready tells the supervisor that the service is running. A child never calls it.
+	Ready func()
 }
 
 // Process is the running program, as the parent or as a child.
 type Process struct {
-	parent    *channel // It is nil in the parent.
-	inherited sockets  // A child has got these, and Listen has not asked for them yet.
-	listening sockets  // Listen has returned these.
+	// parent is a child's channel to its parent. It is nil in the parent itself.
+	parent *channel
+	// inherited holds the sockets that a child received from its parent, and that Listen has not claimed yet.
+	inherited sockets
+	// listening holds copies of the sockets that the service listens on, to pass to another process.
+	listening sockets
 
 	stops, reloads chan os.Signal
-	program        string        // A reload starts this file.
-	patience       time.Duration // The new process has so long to get ready.
+	// program is the path of the executable that a reload starts.
+	program string
+	// patience is how long a new process may take to become ready.
+	patience time.Duration
 }
 
-// Begin takes the signals over. In a child it also receives the listening sockets.
+// Begin installs the signal handlers and returns the Process. In a child it also receives the listening sockets.
 func Begin() (*Process, error) {
 	p := &Process{
 		listening: sockets{}, stops: make(chan os.Signal, 2), reloads: make(chan os.Signal, 1),
@@ -61,7 +72,7 @@ func Begin() (*Process, error) {
 	return p, nil
 }
 
-// Listen is net.Listen for TCP, but returns the socket of the former process if that has listened there.
+// Listen is net.Listen for TCP, but reuses the inherited socket if the former process listened on the same address.
 func (p *Process) Listen(network, address string) (net.Listener, error) {
 	l, err := p.inherited.listen(network, address)
 	if err != nil {
@@ -81,7 +92,7 @@ func (p *Process) Run(ctx context.Context, o Options, port front.Options, listen
 	defer abort()
 	stopping, beginStop := context.WithCancel(ctx)
 	defer beginStop()
-	go func() { // It ends with ctx.
+	go func() { // The goroutine ends with ctx.
 		for _, next := range [...]func(){beginStop, abort} {
 			select {
 			case <-p.stops:
@@ -96,7 +107,7 @@ func (p *Process) Run(ctx context.Context, o Options, port front.Options, listen
 	return p.runParent(ctx, stopping, o, port, listeners)
 }
 
-// runChild offers the sockets to the parent once the primary is known, and follows its orders.
+// runChild sends its listening sockets to the parent once the primary is known, and then follows the parent's orders.
 func (p *Process) runChild(ctx, stopping context.Context, port front.Options, listeners []net.Listener) error {
 	accepting := make(chan bool, 1)
 	port.Standby = func() bool {
@@ -106,7 +117,7 @@ func (p *Process) runChild(ctx, stopping context.Context, port front.Options, li
 	}
 	w := serveHere(ctx, port, listeners)
 	defer p.parent.Close() //nolint:errcheck // The process is about to end.
-	go func() {            // It ends with the channel.
+	go func() {            // The goroutine ends when the channel closes.
 		defer w.kill()
 		o, err := p.parent.nextOrder()
 		accepting <- err == nil && o == accept

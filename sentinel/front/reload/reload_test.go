@@ -15,7 +15,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-// TestMain also plays a child, which is ready at once and ends with its channel.
+// TestMain also acts as the child process of a reload, which is ready at once and exits when its channel closes.
 func TestMain(m *testing.M) {
 	if os.Getenv(childVariable) == "" {
 		goleak.VerifyTestMain(m)
@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// recorder is a worker that only notes its orders.
+// recorder returns a fake worker that only appends the orders it gets to orders.
 func recorder(orders *[]order) *worker {
 	return &worker{give: func(o order) { *orders = append(*orders, o) }}
 }

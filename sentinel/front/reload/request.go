@@ -14,7 +14,7 @@ import (
 // succeeded is the answer to a request that was carried out. Any other answer is the cause of a failure.
 const succeeded = "OK"
 
-// Ask has the front port at a socket reload with the given settings, and waits for the outcome.
+// Ask tells the front port that listens on the Unix socket to reload with the settings s, and waits for the outcome.
 func Ask(socket string, s Settings) error {
 	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: socket, Net: "unix"})
 	if err != nil {
@@ -37,7 +37,7 @@ func Ask(socket string, s Settings) error {
 	}
 }
 
-// request is a call of Ask that waits for its answer.
+// request is a reload request from Ask that awaits its answer.
 type request struct {
 	conn     net.Conn
 	settings Settings
@@ -52,7 +52,8 @@ func (r request) answer(failure error) {
 	_ = r.conn.Close()
 }
 
-// takeRequests listens on a socket until the returned function is called. Without a path no request ever comes.
+// takeRequests accepts reload requests on the Unix socket at path, until the returned function is called. If path is
+// empty, no request ever arrives.
 func takeRequests(path string) (<-chan request, func(), error) {
 	if path == "" {
 		return nil, func() {}, nil
@@ -62,7 +63,7 @@ func takeRequests(path string) (<-chan request, func(), error) {
 		return nil, nil, fmt.Errorf("--reload-socket: %w", err)
 	}
 	requests, closed := make(chan request), make(chan struct{})
-	go func() { // It ends with the listener.
+	go func() { // The goroutine ends when the listener is closed.
 		for {
 			conn, err := l.Accept()
 			if errors.Is(err, net.ErrClosed) {
@@ -90,7 +91,7 @@ func takeRequests(path string) (<-chan request, func(), error) {
 }
 
 func readRequest(conn net.Conn) (request, error) {
-	_ = conn.SetReadDeadline(time.Now().Add(requestMax)) // It fails only if the connection is closed.
+	_ = conn.SetReadDeadline(time.Now().Add(requestMax)) // This fails only if the connection is closed.
 	text, err := io.ReadAll(io.LimitReader(conn, requestBytesMax+1))
 	settings, ok := decodeSettings(string(text))
 	if err != nil || !ok || len(text) > requestBytesMax {
@@ -99,8 +100,8 @@ func readRequest(conn net.Conn) (request, error) {
 	return request{conn: conn, settings: settings}, nil
 }
 
-// listenPrivately opens a socket for this user alone, as a request decides what the front port runs with. It replaces
-// the socket that a killed process has left.
+// listenPrivately opens a Unix socket that only this user can reach, because a request sets the front port's arguments
+// and environment. It replaces a stale socket left by a killed process.
 func listenPrivately(path string) (net.Listener, error) {
 	if path[0] == '@' {
 		return nil, errors.New("any user could reach an abstract socket; name a file")
@@ -108,11 +109,11 @@ func listenPrivately(path string) (net.Listener, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode().Type() == fs.ModeSocket {
 		conn, err := net.Dial("unix", path)
 		if err == nil {
-			_ = conn.Close() // Listen reports that the socket is in use.
+			_ = conn.Close() // net.Listen below reports that the socket is in use.
 		} else if errors.Is(err, syscall.ECONNREFUSED) {
-			_ = os.Remove(path) // Listen reports a file that stays.
+			_ = os.Remove(path) // If the file stays, net.Listen below fails.
 		}
 	}
-	defer syscall.Umask(syscall.Umask(0o177)) // A front port creates no other file.
+	defer syscall.Umask(syscall.Umask(0o177)) // The umask is process-wide, but a front port creates no other file.
 	return net.Listen("unix", path)
 }

@@ -7,11 +7,13 @@ import (
 
 // Settings are what a front port's process is started with.
 type Settings struct {
-	Args []string // They follow the program's name.
+	// Args are the command-line arguments, without the program's name.
+	Args []string
 	Env  []string
 }
 
-// equal compares the arguments and one variable. A supervisor sets other variables differently for each command.
+// equal compares the arguments and the one named environment variable. Other variables are ignored, because a
+// supervisor sets them differently for each command.
 func (s Settings) equal(other Settings, variable string) bool {
 	return slices.Equal(s.Args, other.Args) && s.value(variable) == other.value(variable)
 }
@@ -25,13 +27,13 @@ func (s Settings) value(variable string) string {
 	return ""
 }
 
-// encode writes the environment, an empty word and the arguments, with NULs between them. No word can contain a NUL.
+// encode joins the environment, an empty word and the arguments with NULs, which no word can contain.
 func (s Settings) encode() string {
 	env := slices.DeleteFunc(slices.Clone(s.Env), func(entry string) bool { return entry == "" })
 	return strings.Join(slices.Concat(env, []string{""}, s.Args), "\x00")
 }
 
-// decodeSettings reports false for a text without arguments.
+// decodeSettings reverses encode. It returns false if text has no arguments.
 func decodeSettings(text string) (Settings, bool) {
 	words := strings.Split(text, "\x00")
 	gap := slices.Index(words, "")

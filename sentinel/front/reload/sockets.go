@@ -9,11 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sockets are listening descriptors, by their network and address. The Go runtime does not know them: an os.File that
-// is passed to a process is made blocking, which would also block the listener that it was copied from.
+// sockets maps "network address" to a listening descriptor. The descriptors are raw and unknown to the Go runtime: an
+// os.File that is passed to a process is made blocking, which would also block the listener that it was copied from.
 type sockets map[string]int
 
-// listen takes a socket out of the set, or opens it if it is not there.
+// listen removes the socket for network and address from s and returns it as a listener. If s has none, it opens one.
 func (s sockets) listen(network, address string) (net.Listener, error) {
 	name := socketName(network, address)
 	fd, ok := s[name]
@@ -28,7 +28,7 @@ func (s sockets) listen(network, address string) (net.Listener, error) {
 	return net.FileListener(file)
 }
 
-// add puts a copy of a listener's descriptor into the set, which keeps the socket open after the listener.
+// add stores a copy of l's descriptor in s, which keeps the socket open after l is closed.
 func (s sockets) add(network, address string, l net.Listener) error {
 	raw, err := l.(*net.TCPListener).SyscallConn()
 	if err != nil {

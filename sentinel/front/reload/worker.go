@@ -15,13 +15,15 @@ import (
 	"valkey/sentinel/front"
 )
 
-// worker is one front.Serve, in this process or in a child.
+// worker is one running front.Serve, in this process or in a child.
 type worker struct {
-	pid     int
-	give    func(order) // It never blocks, and any goroutine may call it.
-	kill    func()
-	ended   chan struct{}
-	failure error // It is set before ended is closed.
+	pid int
+	// give sends the worker an order. It never blocks, and any goroutine may call it.
+	give  func(order)
+	kill  func()
+	ended chan struct{}
+	// failure is the error with which the worker ended. It is set before ended is closed.
+	failure error
 }
 
 func (w *worker) hasEnded() bool {
@@ -36,7 +38,7 @@ func (w *worker) hasEnded() bool {
 // serveHere starts a worker in this process. The end of ctx kills it.
 func serveHere(ctx context.Context, port front.Options, listeners []net.Listener) *worker {
 	ctx, kill := context.WithCancel(ctx)
-	orders := make(chan front.Order, 2) // It has room for one of each. A further order would be a repetition.
+	orders := make(chan front.Order, 2) // There is space for one Retire and one Drain; any further order is a repeat.
 	port.Orders = orders
 	pass := func(o front.Order) {
 		select {
@@ -55,10 +57,10 @@ func serveHere(ctx context.Context, port front.Options, listeners []net.Listener
 			kill()
 		}
 	}
-	go func() { // It ends with ctx at the latest.
+	go func() { // The goroutine ends with ctx at the latest.
 		w.failure = front.Serve(ctx, port, listeners...)
 		close(w.ended)
-		debug.FreeOSMemory() // A parent lives on, and allocates too little to start a collection.
+		debug.FreeOSMemory() // The parent process lives on, and allocates too little to trigger a garbage collection.
 	}()
 	return w
 }
@@ -85,10 +87,10 @@ func (p *Process) startChild(ctx context.Context, s Settings) (*worker, channel,
 		return nil, channel{}, errors.Join(err, near.Close())
 	}
 	w := &worker{pid: cmd.Process.Pid, give: near.give, kill: kill, ended: make(chan struct{})}
-	go func() { // It ends with the child.
+	go func() { // The goroutine ends when the child exits.
 		defer kill()
 		w.failure = cmd.Wait()
-		_ = near.Close() // Nobody is left to read.
+		_ = near.Close() // The child has exited, so no order can be lost.
 		close(w.ended)
 	}()
 	return w, near, nil
@@ -128,7 +130,7 @@ var errStopping = errors.New("the front port is shutting down")
 // programPath returns the path by which the program was started, so that a reload follows a symbolic link that has been
 // pointed at a new release. A supervisor may give a process any name, so the path has to lead to the running file.
 func programPath() string {
-	resolved, _ := os.Executable() // Without /proc it is empty, and only the name is left.
+	resolved, _ := os.Executable() // Without /proc this is empty, and only os.Args[0] is left.
 	called, err := exec.LookPath(os.Args[0])
 	if err != nil {
 		return resolved
