@@ -10,16 +10,17 @@ import (
 	"valkey/sentinel/admission"
 )
 
-// admitter is the shell of the admission controller: it sorts commands into kinds, and carries out its effects. The
-// lock guards it.
+// admitter connects the pure admission controller to the sentinel: it classifies commands for the controller, and
+// carries out the controller's effects. The sentinel's lock guards it.
 type admitter struct {
 	admission.Controller[*session.Client]
-	s      *Sentinel
-	timer  *time.Timer
-	wakeAt time.Duration // the timer is set to; 0: it is not
+	s     *Sentinel
+	timer *time.Timer
+	// wakeAt is the time for which timer is set, or 0 if it is not set.
+	wakeAt time.Duration
 }
 
-// kind is what a command is to the admission controller.
+// kind classifies a command for the admission controller.
 func (a *admitter) kind(cl *session.Client, e *command.Entry[handler], args [][]byte) admission.Kind {
 	switch {
 	case e == nil:
@@ -56,8 +57,9 @@ func asksForAddress(e *command.Entry[handler]) bool {
 	return false
 }
 
-// turnsAway reports whether an isolated sentinel closes a client's connection, so that it tries the next sentinel. A
-// query for all primaries is answered while any of them serves.
+// turnsAway reports whether to close the client's connection instead of answering its address query, because this
+// sentinel is isolated. The client then tries the next sentinel. A query for all primaries is turned away only if the
+// sentinel is isolated for every one of them.
 func (s *Sentinel) turnsAway(cl *session.Client, e *command.Entry[handler], args [][]byte) bool {
 	m := s.monitor
 	if !s.closesWhenIsolated() || !asksForAddress(e) || cl.SentinelID() != "" {
@@ -70,13 +72,13 @@ func (s *Sentinel) turnsAway(cl *session.Client, e *command.Entry[handler], args
 	return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !m.Isolated(name) })
 }
 
-// readsConsistently reports whether consistent-reads applies to a client. Other sentinels ask for this one's
-// own view, which matters most when it has no group.
+// readsConsistently reports whether consistent-reads applies to cl. Other sentinels are exempt: they ask for this
+// sentinel's local view, which matters most when it has no group.
 func (s *Sentinel) readsConsistently(cl *session.Client) bool {
 	return s.config.Sentinel.ConsistentReads && cl.SentinelID() == ""
 }
 
-// namesAddress reports whether a query is about anything that is watched.
+// namesAddress reports whether the reply to a query would contain an address, which takes a watched primary.
 func (a *admitter) namesAddress(args [][]byte) bool {
 	if len(args) < 3 {
 		return len(a.s.monitor.Names()) > 0
@@ -85,8 +87,9 @@ func (a *admitter) namesAddress(args [][]byte) bool {
 	return watched
 }
 
-// premature reports whether CKQUORUM, or a request for an entry, would be refused for want of the group alone. A
-// request needs no reports, so a leader that knows the primary is enough.
+// premature reports whether a command would be refused only because the group cannot decide yet. request is false for
+// CKQUORUM, and true for commands that propose a log entry. Those need no quorum of down reports, so contact with a
+// leader and a primary that the ledger knows are enough.
 func (a *admitter) premature(name string, request bool) bool {
 	s := a.s
 	if request && s.standing.InContact && s.ledger.Primary(name) != nil {
@@ -96,7 +99,7 @@ func (a *admitter) premature(name string, request bool) bool {
 	return admission.LacksOnlyGroup(q, s.standing.Formed)
 }
 
-// step carries out what the admission controller wants done.
+// step carries out the admission controller's effects: it releases held clients, queries the group and sets the timer.
 func (a *admitter) step() {
 	now := a.s.now()
 	e := a.Step(now)
@@ -113,7 +116,7 @@ func (a *admitter) step() {
 	}
 }
 
-// wake is the timer's function.
+// wake is called by the timer.
 func (a *admitter) wake() {
 	a.s.enter()
 	defer a.s.leave()
@@ -123,7 +126,8 @@ func (a *admitter) wake() {
 	}
 }
 
-// ask has the group confirm that all that is agreed is applied here.
+// ask asks the group to confirm, as a read barrier, that every agreed entry is applied here. It reports the outcome to
+// the controller under the number question.
 func (a *admitter) ask(question uint64) {
 	a.s.inGroup(func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, admission.ConfirmMax)

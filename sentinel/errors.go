@@ -10,7 +10,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// Wire errors: the text after the dash, equal to Valkey's to the byte where Valkey has one.
+// Error replies, without the leading dash. Where Valkey has the same error, the text is identical.
 const (
 	errNoSuchPrimary   = resp.Error("ERR No such master with that name")
 	errSave            = resp.Error("ERR Failed to save config file. Check server logs.")
@@ -35,7 +35,7 @@ const (
 	errNoShutdown       = resp.Error("ERR No shutdown in progress.")
 	errShutdownFailover = resp.Error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.")
 
-	// Ours.
+	// Errors that Valkey does not have.
 	errNoQuorum     = resp.Error("NOQUORUM No majority of the Sentinels' group is in reach, nothing was done")
 	errUnconfirmed  = errNoQuorum + ": consistent-reads is set; SENTINEL LOCAL shows this Sentinel's own view"
 	errUnknown      = resp.Error("NOQUORUM The Sentinels' group has not answered in time, the request may be done yet")
@@ -107,7 +107,7 @@ func errQuorumSubcommand(name []byte) resp.Error {
 	return session.Errorf("unknown subcommand or wrong number of arguments for '%s'. Try SENTINEL HELP.", name)
 }
 
-// refusals are the wire's words for what the monitor and the log refuse.
+// refusals maps the errors of the monitor and of the replicated log to error replies.
 var refusals = []struct {
 	err  error
 	text resp.Error
@@ -130,7 +130,7 @@ var refusals = []struct {
 	{quorum.ErrLastVoter, errLastVoter},
 }
 
-// explained adds the cause to a refusal, after the words that Valkey has.
+// explained appends the cause why to an error reply, so that the reply still begins with Valkey's text.
 func explained(text resp.Error, why string) resp.Error {
 	if why == "" {
 		return text
@@ -138,7 +138,7 @@ func explained(text resp.Error, why string) resp.Error {
 	return text + resp.Error(": "+why)
 }
 
-// refusal is the wire's word for an error.
+// refusal converts err to an error reply.
 func refusal(err error) resp.Error {
 	for _, r := range refusals {
 		if errors.Is(err, r.err) {

@@ -44,7 +44,7 @@ func (s *Sentinel) Apply(data []byte) {
 	machine{s}.Apply(quorum.Entry{Index: next, At: time.Now(), By: "other", Data: data})
 }
 
-// AskAddress executes the question for a primary's address, and gives the allocations of each and the reply.
+// AskAddress runs the query for a primary's address, and returns the allocations per run and the reply.
 func (s *Sentinel) AskAddress(name string) (allocations float64, reply string) {
 	s.enter()
 	defer s.leave()

@@ -30,7 +30,7 @@ func checkQuorum(c *call) error {
 	})
 }
 
-// quorumReply is CKQUORUM's: an error unless this sentinel could have a failover agreed to now.
+// quorumReply returns the reply to CKQUORUM. It is an error unless this sentinel could get a failover agreed now.
 func (s *Sentinel) quorumReply(name string) (string, error) {
 	u, ok := s.monitor.Usable(name)
 	if !ok {
@@ -40,7 +40,8 @@ func (s *Sentinel) quorumReply(name string) (string, error) {
 	versions := warning.List(others, ". ", sayVersion)
 	refused := func(v quorum.PeerVersion) bool { return v.Refused != nil }
 	if !s.standing.InContact && slices.ContainsFunc(others, refused) {
-		u.Why, versions = versions, "" // the network is not to blame, and a new group would not help
+		// Incompatible versions are the cause: the network is not to blame, and a new group would not help.
+		u.Why, versions = versions, ""
 	}
 	notes := clause("Not counted: ", u.Uncounted) + clause("Warning: ", u.Warnings) + clause("", versions)
 	if !u.Quorum || !u.Majority || !u.Group {
@@ -49,7 +50,7 @@ func (s *Sentinel) quorumReply(name string) (string, error) {
 	text := fmt.Sprintf("OK %d usable Sentinels. Quorum and failover authorization can be reached", u.Usable) +
 		clause("A failover would wait some seconds: ", u.Why) + notes
 	st := s.group.Status()
-	if !st.Formed { // stock sentinels decide, so there are no votes to wait for
+	if !st.Formed { // Stock sentinels decide, so there are no Raft votes to report on.
 		return text, nil
 	}
 	if bears := (st.Voters - 1) / 2; bears < (u.Usable-1)/2 {
@@ -74,7 +75,7 @@ var failoverSub = func() sentinelCommand {
 // failover answers FAILOVER once the group has agreed to it.
 func failover(c *call) error {
 	wish := monitor.StartFailover{Name: string(c.Argv[2])}
-	var ways []int // the indexes of the words that are not about the target
+	var ways []int // ways holds the indexes of the arguments that are not part of TO.
 	for i := 3; i < len(c.Argv); i++ {
 		if !c.Is(i, "to") || i == len(c.Argv)-1 || wish.Target.Port != 0 {
 			ways = append(ways, i)
@@ -102,7 +103,7 @@ func failover(c *call) error {
 	return c.request(numbered(wish))
 }
 
-// numbered makes a wish into what request takes.
+// numbered wraps wish in the callback that ask and request take, which fills in the request number.
 func numbered(wish monitor.StartFailover) func(req uint64) monitor.Event {
 	return func(req uint64) monitor.Event {
 		wish.Req = req
@@ -110,8 +111,8 @@ func numbered(wish monitor.StartFailover) func(req uint64) monitor.Event {
 	}
 }
 
-// parseTarget reads what follows TO: a host and a port, or host:port as replicas are named. It returns how many words
-// that took.
+// parseTarget parses the arguments after TO: a host and a port, or a single host:port. It also returns how many
+// arguments it consumed.
 func parseTarget(args [][]byte) (target ledger.Addr, words int, err error) {
 	host, portText, err := net.SplitHostPort(string(args[0]))
 	switch {
@@ -166,7 +167,7 @@ var simulateSub = sub("simulate-failure", -3, "3.2.0", "Has this Sentinel crash 
 	command.OneOf("mode", command.Token("crash-after-election", "CRASH-AFTER-ELECTION"),
 		command.Token("crash-after-promotion", "CRASH-AFTER-PROMOTION"), command.Token("help", "HELP")).Many())
 
-// simulate answers SIMULATE-FAILURE. Words before a wrong one count.
+// simulate answers SIMULATE-FAILURE. The arguments before an invalid one still take effect.
 func simulate(c *call) error {
 	var wish monitor.SimulateFailure
 	defer func() { c.s.step(wish) }()

@@ -10,13 +10,17 @@ import (
 )
 
 const (
-	forcePatience = 2 * time.Second       // without contact, after which FORCE replaces the group: a few elections
-	forceSettle   = 3 * time.Second       // for the new group to register the primary and claim its in-sync set
-	forcePoll     = 20 * time.Millisecond // between two looks at either
+	// forcePatience is how long the sentinel must have been out of contact with a majority before FAILOVER FORCE replaces
+	// the group. It allows for a few elections.
+	forcePatience = 2 * time.Second
+	// forceSettle is how long FAILOVER FORCE waits for the new group to register the primary and claim its in-sync set.
+	forceSettle = 3 * time.Second
+	// forcePoll is the polling interval during both waits.
+	forcePoll = 20 * time.Millisecond
 )
 
-// force answers FAILOVER FORCE, which is the operator's last resort and so needs no majority. If the lack of one is all
-// that stands in the way, this sentinel first forms a new group, as FORCE-NEW-GROUP does.
+// force answers FAILOVER FORCE, which is the operator's last resort and so needs no majority. If a missing majority is
+// the only obstacle, this sentinel first forms a new group, as FORCE-NEW-GROUP does.
 func (c *call) force(wish monitor.StartFailover) error {
 	s := c.s
 	req, a, answered := s.ask(numbered(wish))
@@ -43,8 +47,8 @@ func (c *call) force(wish monitor.StartFailover) error {
 	return nil
 }
 
-// regroup forms a new group unless the old one is back in time, and waits until it can decide about a primary. It takes
-// the lock.
+// regroup forms a new group, unless contact with the old one returns within patience. It then waits until the group can
+// decide about the named primary. It takes the lock itself.
 func (s *Sentinel) regroup(ctx context.Context, name string, patience time.Duration) error {
 	if !s.await(ctx, patience, func() bool { return s.standing.InContact }) {
 		s.log.Warn().Str("primary", name).Msg("FAILOVER FORCE finds no majority, and forms a new group")
@@ -52,11 +56,12 @@ func (s *Sentinel) regroup(ctx context.Context, name string, patience time.Durat
 			return err
 		}
 	}
-	s.await(ctx, forceSettle, func() bool { return s.monitor.Settled(name) }) // if it is not, the refusal says why
+	// After a timeout, the retried FAILOVER reports what is missing.
+	s.await(ctx, forceSettle, func() bool { return s.monitor.Settled(name) })
 	return ctx.Err()
 }
 
-// await polls a condition under the lock, and reports whether it came true in time.
+// await polls holds under the lock, and reports whether it became true within limit.
 func (s *Sentinel) await(ctx context.Context, limit time.Duration, holds func() bool) bool {
 	for deadline := time.Now().Add(limit); ; {
 		s.enter()

@@ -20,13 +20,13 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// The largest ledger can be sent to a new member.
+// Compile-time check that the largest ledger snapshot can be sent to a new member.
 const _ = uint(quorum.MachineMax - ledger.SnapshotMax)
 
-// tellNewerEvery is how often it is told that entries of a newer version are refused.
+// tellNewerEvery is the minimum interval between warnings about log entries from a newer version.
 const tellNewerEvery = time.Minute
 
-// join opens this sentinel's end of the group's log.
+// join opens the replicated log, through which this sentinel is a member of the group.
 func (s *Sentinel) join() error {
 	f := s.config.Sentinel
 	var static []quorum.Peer
@@ -42,7 +42,8 @@ func (s *Sentinel) join() error {
 	var err error
 	s.group, err = quorum.Open(o)
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.ENOSPC) {
-		// Valkey's sentinel runs there. To the group this is a sentinel that loses its folder at each restart.
+		// Valkey's sentinel runs in an unwritable directory, so keep the log in memory. To the group this looks like a
+		// sentinel that loses its folder at each restart.
 		s.log.Warn().Msg(warning.LogInMemory.With(err.Error()).String())
 		o.FS = vfs.NewMem()
 		s.group, err = quorum.Open(o)
@@ -53,10 +54,10 @@ func (s *Sentinel) join() error {
 	return nil
 }
 
-// expected is how many sentinels a group needs to form: at once, as many as have the largest quorum among the primaries
-// that they watch for a majority; and never fewer than that quorum. Who has reached nothing that it watches can have
-// met nobody: there is no group yet. From then on a group waits for several rounds of hello before it forms with one
-// member.
+// expected returns how many sentinels it takes to form a group, unless bootstrap-expect says so. With q as the largest
+// quorum of the watched primaries, 2q-1 sentinels form one at once, and fewer than q never do. Until a watched server
+// has answered, this sentinel cannot have discovered any other, so the result is zero: no group may form. After that, a
+// lone sentinel still waits for several rounds of hellos.
 func (s *Sentinel) expected(watched []configs.MonitoredPrimary) (e quorum.Expect) {
 	if n := s.config.Sentinel.BootstrapExpect; n != 0 {
 		return quorum.Expect{Sentinels: int(n)}
@@ -71,14 +72,16 @@ func (s *Sentinel) expected(watched []configs.MonitoredPrimary) (e quorum.Expect
 	return e
 }
 
-// hasReached reports whether a primary or one of its replicas, where sentinels meet, has answered to this one.
+// hasReached reports whether the primary p or one of its replicas has answered this sentinel's INFO. Sentinels discover
+// each other through those servers.
 func (s *Sentinel) hasReached(p configs.MonitoredPrimary) bool {
 	infos, _ := s.monitor.InfoCache(p.Name)
 	return slices.ContainsFunc(infos, func(i monitor.CachedInfo) bool { return i.AgeMs > 0 })
 }
 
-// address is where the other sentinels reach this one. It is empty until announce-ip or a link shows the host, so that
-// they keep the address that they have discovered: the group recognizes a replaced member by it.
+// address returns the host:port at which other sentinels reach this one. It is empty until announce-ip or a link
+// reveals the host. The others then keep the address that they discovered, by which the group recognizes a replaced
+// member.
 func (s *Sentinel) address() string {
 	g := s.global()
 	host := cmp.Or(g.AnnounceIP, s.localIP)
@@ -88,10 +91,10 @@ func (s *Sentinel) address() string {
 	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(g.AnnouncePort, g.Port)))
 }
 
-// machine is the ledger as the log drives it: quorum.Machine.
+// machine implements quorum.Machine: it lets the replicated log drive the ledger.
 type machine struct{ s *Sentinel }
 
-// Apply applies an entry, and has the monitor step over it in the same hold of the lock.
+// Apply applies an entry to the ledger and passes the changes to the monitor, under one hold of the lock.
 func (m machine) Apply(e quorum.Entry) any {
 	s := m.s
 	s.enter()
@@ -117,14 +120,14 @@ func (m machine) Apply(e quorum.Entry) any {
 	return nil
 }
 
-// Snapshot gives the ledger as bytes.
+// Snapshot returns the serialized ledger.
 func (m machine) Snapshot() []byte {
 	m.s.enter()
 	defer m.s.leave()
 	return m.s.ledger.Snapshot()
 }
 
-// Restore replaces the ledger.
+// Restore replaces the ledger with a snapshot, or with an empty ledger if data is nil.
 func (m machine) Restore(data []byte) error {
 	s := m.s
 	s.enter()
@@ -140,7 +143,7 @@ func (m machine) Restore(data []byte) error {
 	return nil
 }
 
-// Show gives what another group may know: which primaries this one claims.
+// Show returns the encoded list of primaries that this group claims. Another group compares it with its own in Yields.
 func (m machine) Show() []byte {
 	s := m.s
 	s.enter()
@@ -164,15 +167,15 @@ func (m machine) Yields(claims []byte, first bool) bool {
 	return m.s.ledger.Yields(claims, first)
 }
 
-// restore has the monitor see the ledger as it is, without news.
+// restore passes the whole ledger to the monitor as its current state, rather than as a series of changes.
 func (s *Sentinel) restore() {
 	l := s.ledger
 	s.renewals.since = time.Now()
 	s.step(monitor.Restored{Epoch: l.Epoch(), Level: l.Level(), Primaries: l.Primaries(), At: time.Now()})
 }
 
-// afterApply is called when a batch of entries has been applied. Until this member has all that was agreed before its
-// process began, nothing in them is news.
+// afterApply is called after a batch of entries has been applied. Until this member has caught up with what was agreed
+// before its start, the entries are old history, so the monitor gets only the resulting state.
 func (s *Sentinel) afterApply() {
 	s.enter()
 	defer s.leave()
@@ -181,8 +184,8 @@ func (s *Sentinel) afterApply() {
 	}
 }
 
-// catchUp asks the group whether all that was agreed is applied here. What this member knows to be agreed is not
-// enough: after a start its leader tells it of more, little by little.
+// catchUp asks the group to confirm that every agreed entry is applied here, and then sets s.caught. The local commit
+// index cannot show that: after a start, the leader raises it step by step.
 func (s *Sentinel) catchUp() {
 	s.catching = true
 	s.inGroup(s.group.Confirm, func(err error) {
@@ -195,12 +198,14 @@ func (s *Sentinel) catchUp() {
 	})
 }
 
-// lookAtGroup has followGroup look at the place in the group. The log's goroutine calls it, which must not be held up.
+// lookAtGroup wakes followGroup to re-read this sentinel's status in the group. It never blocks, because the log's
+// goroutine calls it.
 func (s *Sentinel) lookAtGroup() {
 	wake.Up(s.stood)
 }
 
-// followGroup tells the monitor of this sentinel's place in the group, and the group whom it has met, until ctx ends.
+// followGroup keeps the monitor informed of this sentinel's status in the group, and the group informed of the
+// discovered sentinels, until ctx ends.
 func (s *Sentinel) followGroup() {
 	for {
 		s.acquaint()
@@ -215,8 +220,9 @@ func (s *Sentinel) followGroup() {
 	}
 }
 
-// stand tells the monitor of the place in the group. It is in contact only when it has caught up: what it proposed
-// before would be no news to it when that is applied.
+// stand passes this sentinel's status in the group to the monitor. The sentinel counts as in contact only once it has
+// caught up. Until then applied entries do not reach the monitor as changes, so it would miss the outcome of its own
+// proposals.
 func (s *Sentinel) stand() {
 	members := s.group.Members()
 	st := s.group.Status()
@@ -257,7 +263,8 @@ func (s *Sentinel) stand() {
 	s.step(next)
 }
 
-// acquaint tells the group whom this sentinel has met, and where it is reached itself.
+// acquaint passes the discovered sentinels to the group, along with this sentinel's address, the expected size of a new
+// group, and whether peers must log in.
 func (s *Sentinel) acquaint() {
 	s.enter()
 	var peers []quorum.Peer
@@ -273,7 +280,7 @@ func (s *Sentinel) acquaint() {
 			}
 		}
 	}
-	var forgot []string // by RESET, mostly
+	var forgot []string // forgot lists the sentinels that the monitor has dropped, mostly through RESET.
 	for id := range s.met {
 		if !seen[id] {
 			forgot = append(forgot, id)
@@ -292,7 +299,7 @@ func (s *Sentinel) acquaint() {
 	s.group.Saw(peers)
 }
 
-// propose offers an entry to the group.
+// propose submits an entry to the group, and reports the outcome to the monitor.
 func (s *Sentinel) propose(p monitor.Propose) {
 	s.inGroup(func(ctx context.Context) error {
 		_, err := s.group.Propose(ctx, p.Data)
@@ -300,12 +307,13 @@ func (s *Sentinel) propose(p monitor.Propose) {
 	}, func(err error) { s.step(monitor.Outcome{ID: p.ID, Err: err}) })
 }
 
-// confirm asks the group whether all that is agreed is applied here.
+// confirm asks the group to confirm that every agreed entry is applied here, and reports the outcome to the monitor.
 func (s *Sentinel) confirm(c monitor.Confirm) {
 	s.inGroup(s.group.Confirm, func(err error) { s.step(monitor.Confirmed{ID: c.ID, Err: err}) })
 }
 
-// inGroup puts a request to the group, in a goroutine that ends with its answer, and delivers that under the lock.
+// inGroup runs request, a blocking call to the group, on a new goroutine. That goroutine passes the result to the
+// callback then, under the lock, and ends.
 func (s *Sentinel) inGroup(request func(context.Context) error, then func(error)) {
 	s.running.Go(func() {
 		err := request(s.ctx)

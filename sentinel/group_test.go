@@ -16,14 +16,15 @@ import (
 	"valkey/testenv"
 )
 
-// group starts sentinels that watch one primary, and waits until all of them have votes. It gives their line, too.
+// group starts size sentinels that watch one primary, and waits until all of them are voters. It also returns their
+// configuration lines.
 func group(t *testing.T, size int) (all []*subject, line string) {
 	t.Helper()
 	line = fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2\nsentinel bootstrap-expect %d", newInstance(t, 0).port, size)
 	return groupOf(t, size, line), line
 }
 
-// groupOf is group with the given line.
+// groupOf is like group, but uses the given configuration lines.
 func groupOf(t *testing.T, size int, line string) (all []*subject) {
 	t.Helper()
 	for range size {
@@ -40,14 +41,14 @@ func groupOf(t *testing.T, size int, line string) (all []*subject) {
 	return all
 }
 
-// introduce sends a sentinel the hello of another.
+// introduce sends s a hello from the sentinel with the given port and id.
 func (s *subject) introduce(port int, id string) {
 	c := s.client()
 	primary := strings.ReplaceAll(strings.Trim(say(c, "SENTINEL GET-PRIMARY-ADDR-BY-NAME m"), "[]"), " ", ",")
 	c.Do("PUBLISH", monitor.HelloChannel, fmt.Sprintf("127.0.0.1,%d,%s,0,m,%s,0", port, id, primary))
 }
 
-// await waits until the reply to a command has a text.
+// await waits until the reply to command contains text.
 func (s *subject) await(command, text string) {
 	s.t.Helper()
 	c := s.client()
@@ -58,12 +59,13 @@ func (s *subject) await(command, text string) {
 
 // shutDown ends a sentinel before the test does.
 func (s *subject) shutDown() {
-	_, _ = s.client().Call("SHUTDOWN") // there is no reply
+	_, _ = s.client().Call("SHUTDOWN") // SHUTDOWN has no reply.
 	s.done <- <-s.done
 }
 
-// TestOperatorWaitsForGroup asks a sentinel that has its quorum and lacks only its group. The commands wait while one
-// could be forming. The admission controller's tests bound that wait, in virtual time.
+// TestOperatorWaitsForGroup sends commands to a sentinel that sees enough sentinels for its quorum but has no group.
+// The commands wait while a group could be forming. The admission controller's tests check the limit of that wait, in
+// virtual time.
 func TestOperatorWaitsForGroup(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"CKQUORUM", "FAILOVER"} {
@@ -71,7 +73,7 @@ func TestOperatorWaitsForGroup(t *testing.T) {
 			t.Parallel()
 			s := start(t, fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2", newInstance(t, 0).port))
 			asked := time.Now()
-			s.introduce(1, otherID) // which is not there, and is not found down for 30 s
+			s.introduce(1, otherID) // That sentinel does not exist, but is not found down for 30 s.
 			replies := s.client().all(slices.Repeat([]string{"SENTINEL " + command + " m"}, 100)...)
 			if took := time.Since(asked); strings.Count(replies, "NO") < 100 || took < sentinel.FormingMax {
 				t.Errorf("answered after %v: %.100s", took, replies)
@@ -96,7 +98,8 @@ func TestQuorumRightAfterMeeting(t *testing.T) {
 	})
 }
 
-// TestVotesSoFar has CKQUORUM say that a group bears less than the number of its sentinels suggests.
+// TestVotesSoFar checks that CKQUORUM warns when the group has too few voters to tolerate as many failures as the
+// number of sentinels suggests.
 func TestVotesSoFar(t *testing.T) {
 	t.Parallel()
 	all, _ := group(t, 2)
@@ -121,8 +124,8 @@ func TestRefoundingIsInHistory(t *testing.T) {
 	all[0].await("SENTINEL HISTORY m", all[0].where()+" finds half of the voters or more replaced by empty sentinels")
 }
 
-// TestTemplateKeepsIdentity writes a member's file again without its myid. The folder is its own at the same address,
-// and a copy at another.
+// TestTemplateKeepsIdentity rewrites a member's configuration file without its myid. At the same address the sentinel
+// keeps the id from its folder; at another address it treats the folder as a copy and takes a new id.
 func TestTemplateKeepsIdentity(t *testing.T) {
 	t.Parallel()
 	all, line := group(t, 3)
@@ -141,7 +144,8 @@ func TestTemplateKeepsIdentity(t *testing.T) {
 	}
 }
 
-// TestTemplateWithPinnedID tells a template that names the sentinel's id from a file that the sentinel has saved.
+// TestTemplateWithPinnedID checks that a sentinel can tell a template that includes its myid from a file that it saved
+// itself.
 func TestTemplateWithPinnedID(t *testing.T) {
 	t.Parallel()
 	all, line := group(t, 3)
@@ -156,7 +160,7 @@ func TestTemplateWithPinnedID(t *testing.T) {
 	}
 }
 
-// TestForceNeedsNoMajority has one sentinel of three left.
+// TestForceNeedsNoMajority runs FAILOVER FORCE with only one of three sentinels left.
 func TestForceNeedsNoMajority(t *testing.T) {
 	t.Parallel()
 	primary := newInstance(t, 0)
@@ -177,8 +181,8 @@ func TestForceNeedsNoMajority(t *testing.T) {
 	all[0].await("SENTINEL GET-PRIMARY-ADDR-BY-NAME m", strconv.Itoa(replica.port))
 }
 
-// TestUnknownHostIsNotAnnounced has a sentinel without any link. A bare port would replace the address at which the
-// others have discovered it, and make them dial their own machine.
+// TestUnknownHostIsNotAnnounced checks that a sentinel without any link announces no address. A bare port would replace
+// the address at which the others have discovered it, and make them dial their own machine.
 func TestUnknownHostIsNotAnnounced(t *testing.T) {
 	t.Parallel()
 	s := start(t, "")
@@ -187,7 +191,7 @@ func TestUnknownHostIsNotAnnounced(t *testing.T) {
 	}
 }
 
-// TestResetRightAfterALoss drops a member that was heard a moment before the RESET.
+// TestResetRightAfterALoss checks that RESET drops a member that died only a moment earlier.
 func TestResetRightAfterALoss(t *testing.T) {
 	t.Parallel()
 	all, _ := group(t, 3)

@@ -10,10 +10,10 @@ import (
 	"valkey/sentinel/admission"
 )
 
-// handler runs a command: as session.Handler, with the sentinel at hand.
+// handler runs a command. It is like session.Handler, but its call also gives access to the sentinel.
 type handler = func(*call) error
 
-// sentinelCommand is a declaration with its handler.
+// sentinelCommand is a command's declaration together with its handler.
 type sentinelCommand = command.Command[handler]
 
 // call is one command being executed. It is valid until the handler returns.
@@ -22,7 +22,7 @@ type call struct {
 	s *Sentinel
 }
 
-// loopHandler is what the event loops call: netloop.Handler.
+// loopHandler implements netloop.Handler, the callbacks of the event loops.
 type loopHandler struct{ s *Sentinel }
 
 // Open registers a new connection, or turns it away.
@@ -47,7 +47,7 @@ func (h *loopHandler) Run(r *netloop.Round) {
 	s.front.Lock()
 	defer s.front.Unlock()
 	s.front.Begin(start)
-	now := s.now() // later than start where the lock had to be waited for
+	now := s.now() // This is later than start if Lock had to wait.
 	s.admitter.Running(now)
 	for i := range r.Commands {
 		cmd := &r.Commands[i]
@@ -63,7 +63,7 @@ func (h *loopHandler) Run(r *netloop.Round) {
 	s.front.EndCycle(r.Loop.Index, clock.Read().Sub(start), len(r.Commands))
 }
 
-// run executes a command, unless another client's of the same round has killed its client.
+// run executes one command, unless an earlier command of the same round has killed its client.
 func (h *loopHandler) run(now time.Duration, r *netloop.Round, i int, cmd *netloop.Command) {
 	s, cl := h.s, cmd.Conn.State.(*session.Client)
 	switch {
@@ -84,7 +84,7 @@ func (h *loopHandler) run(now time.Duration, r *netloop.Round, i int, cmd *netlo
 	s.conns.After(cmd.Conn, cl)
 }
 
-// execute runs a command, or refuses it in Valkey's order.
+// execute runs a command or refuses it. The checks come in the same order as in Valkey.
 func (s *Sentinel) execute(
 	cl *session.Client, e *command.Entry[handler], known bool, verdict admission.Verdict, cmd *netloop.Command,
 ) {
@@ -117,7 +117,7 @@ func (s *Sentinel) execute(
 	s.front.Leave(&c.Call, mark)
 }
 
-// admit says why a command may not run.
+// admit returns the error that keeps a command from running, or nil.
 func (s *Sentinel) admit(c *call, known bool) error {
 	if err := s.front.CheckCommand(&c.Call, known); err != nil {
 		return err
@@ -128,7 +128,7 @@ func (s *Sentinel) admit(c *call, known bool) error {
 	return session.CheckSubscribed(&c.Call)
 }
 
-// Closed forgets a connection's client.
+// Closed releases the client of a closed connection.
 func (h *loopHandler) Closed(c *netloop.Conn) {
 	cl, ok := c.State.(*session.Client)
 	if !ok {
@@ -140,5 +140,5 @@ func (h *loopHandler) Closed(c *netloop.Conn) {
 	c.State = nil
 }
 
-// Tick has nothing to do: see pulse.
+// Tick does nothing, because pulse runs the periodic work.
 func (*loopHandler) Tick() clock.Instant { return clock.Never }

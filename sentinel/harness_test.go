@@ -20,28 +20,30 @@ import (
 
 const patience = 20 * time.Second
 
-// subject is a sentinel of this process on a free port, with its own folder, until the test ends.
+// subject is the sentinel under test. It runs in this process, on a free port and in its own folder, until the test
+// ends.
 type subject struct {
 	*sentinel.Sentinel
 	t    testing.TB
 	file string
 	port int
-	done chan error // of one: how Serve has ended
+	// done receives the result of Serve. Its capacity is 1.
+	done chan error
 }
 
-// start starts a sentinel whose file has these lines.
+// start starts a sentinel whose configuration file has the given lines.
 func start(t testing.TB, lines ...string) *subject {
 	t.Helper()
 	return startOn(t, vfs.OS{}, testenv.Port(t), lines...)
 }
 
-// startOn starts one that writes to a file system of the test's, on a port.
+// startOn is like start, with the given file system and port.
 func startOn(t testing.TB, fsys vfs.FS, port int, lines ...string) *subject {
 	t.Helper()
 	return startIn(t, fsys, t.TempDir(), port, lines...)
 }
 
-// startIn starts one in a folder that may have been used before.
+// startIn is like startOn, in a folder that an earlier sentinel may have used.
 func startIn(t testing.TB, fsys vfs.FS, dir string, port int, lines ...string) *subject {
 	t.Helper()
 	s := &subject{t: t, file: filepath.Join(dir, "sentinel.conf"), port: port}
@@ -60,7 +62,7 @@ func startIn(t testing.TB, fsys vfs.FS, dir string, port int, lines ...string) *
 	s.SetFS(fsys)
 	ctx, cancel := context.WithCancel(context.Background())
 	s.done = make(chan error, 1)
-	go func() { s.done <- s.Serve(ctx) }() // ends with ctx, at Cleanup
+	go func() { s.done <- s.Serve(ctx) }() // The goroutine ends when Cleanup cancels ctx.
 	t.Cleanup(func() {
 		cancel()
 		if err := <-s.done; err != nil {
@@ -102,7 +104,7 @@ func (s *subject) client() client {
 	return client{c, s.t}
 }
 
-// Do gives the reply to a command.
+// Do sends a command and returns its reply.
 func (c client) Do(args ...any) any {
 	c.t.Helper()
 	v, err := c.Call(args...)
@@ -112,7 +114,7 @@ func (c client) Do(args ...any) any {
 	return v
 }
 
-// all gives the replies to commands that go out at once.
+// all pipelines the commands and returns their replies as text.
 func (c client) all(commands ...string) string {
 	c.t.Helper()
 	var out []byte
@@ -133,7 +135,7 @@ func (c client) all(commands ...string) string {
 	return fmt.Sprint(replies)
 }
 
-// say gives the reply to a command as text.
+// say sends a command and returns its reply as text.
 func say(c client, words string) string {
 	c.t.Helper()
 	return fmt.Sprint(c.Do(split(words)...))
@@ -146,7 +148,7 @@ func split(words string) (args []any) {
 	return args
 }
 
-// field gives a field of a record.
+// field returns the value of the named field in a reply of alternating names and values.
 func field(record any, name string) string {
 	list, _ := record.([]any)
 	for i := 0; i+1 < len(list); i += 2 {
@@ -157,22 +159,26 @@ func field(record any, name string) string {
 	return ""
 }
 
-// instance is a data server that says what the test wants it to say.
+// instance is a fake data server whose replies the test controls.
 type instance struct {
 	t    testing.TB
 	port int
 	net.Listener
 
-	state chan instanceState // of one: whoever has it may look and change
+	// state has capacity 1 and acts as a lock: the goroutine that has received the value may read and change it.
+	state chan instanceState
 }
 
 type instanceState struct {
-	primary  int // the port of the one that it follows; 0: it is one itself
+	// primary is the port of the primary that the instance follows, or 0 if it is a primary itself.
+	primary  int
 	replicas []int
 	orders   []string
-	hello    string // the last that was published
-	open     []net.Conn
-	away     bool // closes what comes
+	// hello is the last hello message that was published.
+	hello string
+	open  []net.Conn
+	// away makes the instance close every new connection.
+	away bool
 }
 
 func newInstance(t testing.TB, primary int) *instance {
@@ -183,19 +189,19 @@ func newInstance(t testing.TB, primary int) *instance {
 	}
 	i := &instance{t: t, port: l.Addr().(*net.TCPAddr).Port, Listener: l, state: make(chan instanceState, 1)}
 	i.state <- instanceState{primary: primary}
-	go i.accept() // ends when the listener is closed
+	go i.accept() // The goroutine ends when the listener is closed.
 	t.Cleanup(i.kill)
 	return i
 }
 
-// change looks at the state, or changes it.
+// change calls f with exclusive access to the state.
 func (i *instance) change(f func(*instanceState)) {
 	s := <-i.state
 	f(&s)
 	i.state <- s
 }
 
-// kill ends it as SIGKILL would.
+// kill closes the listener and all connections, as SIGKILL would.
 func (i *instance) kill() {
 	_ = i.Close()
 	i.change(func(s *instanceState) {
@@ -218,7 +224,7 @@ func (i *instance) accept() {
 				_ = c.Close()
 			}
 		})
-		go i.serve(c) // ends with the connection
+		go i.serve(c) // The goroutine ends with the connection.
 	}
 }
 
@@ -278,7 +284,7 @@ func (i *instance) answer(w *resp.Writer, name string, words []string) {
 	}
 }
 
-// obey takes an order.
+// obey records a command from the sentinel, and carries it out if it is "SLAVEOF".
 func (i *instance) obey(words []string) {
 	i.change(func(s *instanceState) {
 		s.orders = append(s.orders, strings.Join(words, " "))

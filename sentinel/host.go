@@ -8,15 +8,15 @@ import (
 	"valkey/internal/clock"
 )
 
-// host is the process as commands about clients see it: session.Host.
+// host implements session.Host, through which the commands shared with the server reach the process.
 type host struct{ s *Sentinel }
 
-// Log writes a line.
+// Log writes a line to the sentinel's log.
 func (h host) Log(level int, message string, fields ...session.LogField) {
 	h.s.logs.Line(level, message, fields...)
 }
 
-// Facts gives what only the process knows.
+// Facts returns the details of the process that INFO shows, with its current port and listeners.
 func (h host) Facts() session.Facts {
 	f := h.s.facts
 	f.Port = int(h.s.config.Port)
@@ -24,7 +24,7 @@ func (h host) Facts() session.Facts {
 	return f
 }
 
-// Usage is what the process has taken of the machine.
+// Usage returns the process's resource usage.
 func (host) Usage() session.Usage { return shell.Usage() }
 
 // Traffic adds up the loops' counters.
@@ -36,10 +36,10 @@ func (h host) LoadUsers() error { return shell.LoadUsers(&h.s.front) }
 // SaveUsers writes the ACL file.
 func (h host) SaveUsers() error { return shell.SaveUsers(&h.s.front) }
 
-// owner is the sentinel as its Front sees it: session.Owner.
+// owner implements session.Owner, the callbacks from the Front to the sentinel.
 type owner struct{ s *Sentinel }
 
-// Disconnect forgets a client.
+// Disconnect removes a client from all of the sentinel's state.
 func (o owner) Disconnect(cl *session.Client) {
 	o.s.stopWaiting(cl)
 	o.s.admitter.Forget(cl)
@@ -47,7 +47,7 @@ func (o owner) Disconnect(cl *session.Client) {
 	o.s.front.Forget(cl)
 }
 
-// Pause holds clients' commands back until a time.
+// Pause implements CLIENT PAUSE: it holds back writes, or all commands, until untilMs.
 func (o owner) Pause(untilMs clock.Instant, all bool) {
 	now, ms := o.s.now(), min(untilMs.MsSince(o.s.front.Now()), pauseMax.Milliseconds())
 	o.s.admitter.Pause(now, now+time.Duration(ms)*time.Millisecond, all)
@@ -56,14 +56,14 @@ func (o owner) Pause(untilMs clock.Instant, all bool) {
 // pauseMax keeps the end of a pause within a time.Duration.
 const pauseMax = 100 * 365 * 24 * time.Hour
 
-// Unpause ends that.
+// Unpause implements CLIENT UNPAUSE.
 func (o owner) Unpause() { o.s.admitter.Unpause(o.s.now()) }
 
-// Unblock ends no wait here: none is a client's own choice.
+// Unblock always returns false: a sentinel has no blocking commands for CLIENT UNBLOCK to end.
 func (owner) Unblock(*session.Client, error) bool { return false }
 
 // FindsPrimaryItself implements session.Owner.
 func (owner) FindsPrimaryItself(*session.Client) bool { return false }
 
-// Role is nothing that a sentinel has.
+// Role returns "", because HELLO shows no role for a sentinel.
 func (owner) Role() string { return "" }

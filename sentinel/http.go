@@ -8,7 +8,7 @@ import (
 	"valkey/sentinel/page"
 )
 
-// listenHTTP opens http-port, if that is set. begin serves it.
+// listenHTTP opens http-port, if it is set. Serving starts later, in begin.
 func (s *Sentinel) listenHTTP() (err error) {
 	if s.config.HttpPort == 0 {
 		return nil
@@ -27,7 +27,7 @@ func (s *Sentinel) listenHTTP() (err error) {
 	return err
 }
 
-// views is the sentinel as HTTP sees it: page.Source.
+// views implements page.Source, through which the HTTP pages read the sentinel's state.
 type views struct{ s *Sentinel }
 
 func (v views) Monitor() *monitor.Monitor                       { return v.s.monitor }

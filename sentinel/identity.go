@@ -10,8 +10,8 @@ import (
 	"valkey/quorum"
 )
 
-// identify gives the sentinel an id that stays, if it has none yet, and finds out whether its file has been replaced by
-// a template. A template may pin the id, as Helm charts do.
+// identify gives the sentinel a persistent id if it has none yet. It also detects whether the configuration file has
+// been overwritten from a template since the last run. Such a template may include the id, as Helm charts do.
 func (s *Sentinel) identify() {
 	f := s.config.Sentinel
 	if f.MyID == "" {
@@ -25,11 +25,12 @@ func (s *Sentinel) identify() {
 	s.log.Info().Msg("This sentinel's id is " + f.MyID)
 }
 
-// folder is where the group's log lies.
+// folder returns the directory of the group's log.
 func (s *Sentinel) folder() string { return s.config.File + ".quorum" }
 
-// formerID is the id in the folder, or "". Configuration management rewrites the file from a template, without the myid
-// and with a primary that may have been replaced since. Under its old id the sentinel keeps the log with the real one.
+// formerID returns the id stored in the log's folder, or "". Configuration management rewrites the file from a
+// template, without the myid and with a primary that may have been replaced since. Under its old id the sentinel keeps
+// its log, which has the real primary.
 //
 // A folder may also have been copied with a machine's image, and two sentinels must not share an id. So the folder
 // counts only if its owner had this sentinel's address, and was not a lone sentinel on loopback, as in a fresh image.
@@ -57,7 +58,7 @@ func (s *Sentinel) formerID() string {
 // isLocal reports whether an address is one of this machine's.
 func isLocal(ip net.IP) bool {
 	addrs, err := net.InterfaceAddrs()
-	if err != nil { // The list needs netlink, which a sandbox may forbid.
+	if err != nil { // Listing the interfaces needs netlink, which a sandbox may forbid.
 		return canBind(ip)
 	}
 	return ip.IsLoopback() || slices.ContainsFunc(addrs, func(a net.Addr) bool {
@@ -66,7 +67,8 @@ func isLocal(ip net.IP) bool {
 	})
 }
 
-// canBind is the second choice, because under ip_nonlocal_bind a socket takes any address.
+// canBind reports whether a socket can bind to ip. It is only a fallback for isLocal, because under ip_nonlocal_bind
+// any address can be bound.
 func canBind(ip net.IP) bool {
 	if ip == nil {
 		return false
@@ -75,6 +77,6 @@ func canBind(ip net.IP) bool {
 	if err != nil {
 		return false
 	}
-	_ = socket.Close() // nothing was sent
+	_ = socket.Close() // Nothing was sent.
 	return true
 }

@@ -5,15 +5,17 @@ import "slices"
 // switchChannel is where client libraries listen for a new primary.
 const switchChannel = "+switch-master"
 
-// closesWhenIsolated also holds without the directive while this sentinel cannot apply its log. Stock Sentinel stops
-// answering when its disk hangs, and so sends its clients to the next one too.
+// closesWhenIsolated reports whether close-when-isolated is in effect. Even without the directive it is, while this
+// sentinel cannot apply its log. Stock Sentinel stops answering when its disk hangs, which also sends clients to the
+// next sentinel.
 func (s *Sentinel) closesWhenIsolated() bool {
 	return s.config.Sentinel.CloseWhenIsolated || s.standing.Behind
 }
 
-// releaseListeners closes the subscribers of switchChannel when queries for a primary begin to be turned away.
-// Some libraries ask again only then, and would otherwise wait for news that this sentinel cannot get. It happens once
-// for each isolation, because the subscribers that return may follow another primary.
+// releaseListeners disconnects the subscribers of switchChannel when this sentinel becomes isolated for a primary. Some
+// client libraries ask for the address again only after a disconnect, and would otherwise wait for an event that this
+// sentinel cannot get. It happens once per isolation, because subscribers that reconnect may care about another
+// primary.
 func (s *Sentinel) releaseListeners() {
 	before := s.isolated
 	s.isolated = nil

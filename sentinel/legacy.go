@@ -8,17 +8,17 @@ import (
 	"valkey/sentinel/link"
 )
 
-// The legacy proof is keyed by the password's SHA-256, which ACL LIST shows. It exists so that a fleet of the release
-// that has no other proof can upgrade one sentinel at a time.
+// The legacy proof is an older login between sentinels. Its key is the password's SHA-256, which ACL LIST shows, so it
+// is weak. It exists so that a fleet whose release has no other proof can upgrade one sentinel at a time.
 
-// idMax bounds what is kept of a client that has not logged in yet.
+// idMax limits the length of the id, user name and nonce that are stored for a client that has not logged in yet.
 const idMax = 128
 
-// allowsLegacy reports whether the legacy proof is accepted and offered. What a peer says has no part in this, so none
-// can ask for a downgrade. It needs no lock.
+// allowsLegacy reports whether the legacy proof is accepted and offered. Nothing that a connecting peer says affects
+// the answer, so no peer can force a downgrade. It needs no lock.
 func (l *logins) allowsLegacy() bool { return l.legacyForced || l.s.group.HasLegacyMember() }
 
-// challengeLegacy answers the first half of the proof.
+// challengeLegacy answers the first PROVE of the legacy proof with this sentinel's id and a nonce.
 func (l *logins) challengeLegacy(c *call) error {
 	p := link.LegacyProof{
 		User: string(c.Argv[2]), Dialler: string(c.Argv[3]), Dialled: string(c.Argv[4]),
@@ -39,7 +39,7 @@ func (l *logins) challengeLegacy(c *call) error {
 	return nil
 }
 
-// checkLegacy answers the second half.
+// checkLegacy verifies the HMAC in the second PROVE of the legacy proof, and logs the client in.
 func (l *logins) checkLegacy(c *call, p *peerLogin) error {
 	front := &l.s.front
 	if u := front.Users.Find([]byte(p.legacy.User)); u != nil && u.Enabled() && l.allowsLegacy() {
@@ -57,7 +57,8 @@ func (l *logins) checkLegacy(c *call, p *peerLogin) error {
 	return session.ErrWrongPass
 }
 
-// legacyConn is a connection that the legacy proof has opened. It ends when that proof is not allowed any more.
+// legacyConn is a connection that was authenticated by the legacy proof. Its reads and writes fail once that proof is
+// no longer allowed.
 type legacyConn struct {
 	net.Conn
 	logins *logins

@@ -25,7 +25,7 @@ func primaryAddress(c *call) error {
 	return nil
 }
 
-// local answers LOCAL: one of the queries that consistent-reads covers, without asking the group.
+// local answers LOCAL, which runs an address query from this sentinel's own view, bypassing consistent-reads.
 func local(c *call) error {
 	queries := map[string]struct {
 		words int
@@ -44,8 +44,8 @@ func local(c *call) error {
 	return q.run(&inner)
 }
 
-// primaryRecord is what is known of a primary. As in Valkey, the driver of a failover keeps the old primary in its
-// record until the replicas follow; a consistent read must not send clients there.
+// primaryRecord returns the fields of SENTINEL PRIMARY. As in Valkey, the driver of a failover keeps the old primary in
+// its record until the replicas follow. A consistent read must not send clients there, so it gets the agreed address.
 func (c *call) primaryRecord(name string) ([]monitor.Field, bool) {
 	fields, ok := c.s.monitor.Record(name)
 	if !c.s.readsConsistently(c.Client) {
@@ -63,7 +63,7 @@ func (c *call) primaryRecord(name string) ([]monitor.Field, bool) {
 	return fields, ok
 }
 
-// writeRecord writes what is known of an instance.
+// writeRecord writes the fields that describe a server or a sentinel, as a map.
 func writeRecord(w *resp.Writer, fields []monitor.Field) {
 	w.Map(len(fields))
 	for _, f := range fields {
@@ -93,7 +93,7 @@ func allPrimaries(c *call) error {
 	return nil
 }
 
-// replicas answers REPLICAS, sentinels SENTINELS.
+// replicas answers REPLICAS, and sentinels below answers SENTINELS.
 func replicas(c *call) error { return writeRecords(c, c.s.monitor.Replicas) }
 
 func sentinels(c *call) error { return writeRecords(c, c.s.monitor.Sentinels) }
@@ -110,7 +110,7 @@ func writeRecords(c *call, of func(string) ([][]monitor.Field, bool)) error {
 	return nil
 }
 
-// infoCache answers INFO-CACHE. A name that is unknown, or comes again, is passed over.
+// infoCache answers INFO-CACHE. It skips unknown and repeated names.
 func infoCache(c *call) error {
 	w := c.Reply
 	at := c.Reply.Later()
@@ -146,14 +146,15 @@ func myID(c *call) error {
 	return nil
 }
 
-// decisions are what was decided, and what this sentinel has logged about a primary, oldest first.
+// decisions returns the entries of HISTORY for a primary, oldest first: the group's decisions and this sentinel's own
+// remarks.
 func (s *Sentinel) decisions(name string) (list []ledger.Decision, known bool) {
 	remarks, watched := s.monitor.Remarks(name)
 	if s.ledger.Primary(name) == nil && !watched {
 		return nil, false
 	}
 	list = slices.Concat(s.ledger.History(name), s.refounds)
-	began := time.Now().Add(-s.now()) // by the wall clock as it is set now
+	began := time.Now().Add(-s.now()) // began is the monitor's time zero by the current wall clock.
 	for _, r := range remarks {
 		d := ledger.Decision{At: began.Add(r.At), By: s.config.Sentinel.MyID, What: "remark", Detail: r.Text}
 		if r.Times > 1 {

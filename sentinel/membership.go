@@ -41,7 +41,7 @@ func membership(c *call) error {
 	return errQuorumSubcommand(c.Argv[2])
 }
 
-// askGroup answers a command when the group has done what it asks, or not.
+// askGroup runs request against the group, and answers the command with OK or the error when it completes.
 func askGroup(c *call, request func(context.Context) error) error {
 	s, w := c.s, c.wait()
 	s.inGroup(request, func(err error) {
@@ -60,7 +60,7 @@ func askGroup(c *call, request func(context.Context) error) error {
 	return nil
 }
 
-// groupStatus writes what this member knows of its group.
+// groupStatus answers QUORUM STATUS.
 func groupStatus(c *call) {
 	st := c.s.group.Status()
 	number := func(n uint64) func() { return func() { c.Reply.Int(int64(n)) } }
@@ -89,10 +89,11 @@ func groupStatus(c *call) {
 	}
 }
 
-// groupMembers writes who belongs to the group. Its loop is asked, which the lock must not wait for.
+// groupMembers answers QUORUM MEMBERS. The list comes from the group's loop, which must not be waited for under the
+// lock.
 func groupMembers(c *call) error {
 	s, w := c.s, c.wait()
-	s.running.Go(func() { // ends with the loop's answer
+	s.running.Go(func() { // The goroutine ends once the group's loop has answered.
 		members := s.group.Members()
 		s.enter()
 		defer s.leave()

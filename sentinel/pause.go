@@ -27,7 +27,7 @@ func pause(c *call) error {
 	if err := clean(c, 3, "SENTINEL PAUSE"); err != nil {
 		return err
 	}
-	// "10m" or "-1" must not become the reason for a pause without end.
+	// A malformed duration such as "10m" or "-1" must not be taken for the reason of an indefinite pause.
 	if len(words) > 0 && len(words[0]) > 0 && bytes.ContainsAny(words[0][:1], "0123456789+-.") {
 		n, ok := integer.Parse(words[0])
 		if !ok || n < 1 || n > int64(monitor.PauseMax/time.Second) {
@@ -44,7 +44,7 @@ func pause(c *call) error {
 	})
 }
 
-// resume answers RESUME likewise.
+// resume answers RESUME once the group has agreed to it.
 func resume(c *call) error {
 	return c.request(func(req uint64) monitor.Event { return monitor.ResumeFailover{Req: req, Name: string(c.Argv[2])} })
 }

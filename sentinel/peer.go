@@ -17,9 +17,9 @@ import (
 	"valkey/sentinel/link"
 )
 
-// This file is the dialling side of a connection between sentinels; proving.go is the other one.
+// This file is the dialling side of a connection between sentinels; proving.go is the accepting side.
 
-// namedMax is how many addresses are remembered that were named by sentinels which showed the password.
+// namedMax limits the number of addresses in logins.named.
 const namedMax = 256
 
 var (
@@ -29,10 +29,11 @@ var (
 		"which no member of this group needs; upgrade it, or set `sentinel allow-legacy-proof yes` here and restart"}
 )
 
-// credentials are what this sentinel logs in with at another one.
+// credentials are what this sentinel uses to log in to another sentinel.
 type credentials struct {
 	user, pass, myid string
-	guarded          bool // this sentinel gives no link to one that has not logged in
+	// guarded is set if this sentinel requires its own peers to log in before they get a link.
+	guarded bool
 }
 
 func (l *logins) credentials() credentials {
@@ -64,7 +65,8 @@ func (l *logins) dialPeer(ctx context.Context, p quorum.Peer) (net.Conn, error) 
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // which ends what waits
+	// A deadline in the past interrupts any blocked read or write.
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	linked, err := l.logIn(conn, p, link.ForLog)
 	if !stop() || err != nil {
 		_ = conn.Close()
@@ -73,12 +75,12 @@ func (l *logins) dialPeer(ctx context.Context, p quorum.Peer) (net.Conn, error) 
 	return linked, nil
 }
 
-// logIn authenticates a connection that was dialled to another sentinel, and returns what to use from then on. The
-// peer's myid may be unknown. It takes the lock.
+// logIn authenticates a connection that was dialled to another sentinel, and returns the connection to use from then
+// on. The peer's myid may be unknown. It takes the lock itself.
 //
-// Both ends prove that they know the password. A peer that cannot, as Valkey's sentinels, is shown it only at an
-// address that a sentinel which has shown it here gave as its own: any other address may be anybody's. A peer that
-// wants no password is accepted only if this sentinel wants none either.
+// Normally both ends prove that they know the password. A peer that cannot, such as Valkey's sentinel, is sent the
+// password with AUTH, but only if its address is in l.named: any other address could belong to anyone. A peer that
+// requires no password is accepted only if this sentinel requires none either.
 func (l *logins) logIn(conn net.Conn, p quorum.Peer, purpose link.Purpose) (net.Conn, error) {
 	addrs := []string{p.Addr, conn.RemoteAddr().String()}
 	l.s.enter()
@@ -121,7 +123,8 @@ func (l *logins) logIn(conn net.Conn, p quorum.Peer, purpose link.Purpose) (net.
 	return conn, begin(conn, purpose)
 }
 
-// begin asks for the link on a connection that has not used link.Login. It reads no byte behind the answer.
+// begin sends QUORUM LINK if purpose is ForLog, on a connection that has not used link.Login. It reads nothing past the
+// reply.
 func begin(conn net.Conn, purpose link.Purpose) error {
 	if purpose != link.ForLog {
 		return nil
@@ -133,7 +136,8 @@ func begin(conn net.Conn, purpose link.Purpose) error {
 	return err
 }
 
-// beginLegacy is begin after the legacy proof, which seals links only.
+// beginLegacy is begin for a connection that passed the legacy proof. Only links of the log are then encrypted with
+// seal; command connections are not.
 func (l *logins) beginLegacy(conn net.Conn, seal *link.Seal, purpose link.Purpose) (net.Conn, error) {
 	if err := begin(conn, purpose); err != nil {
 		return nil, err
@@ -144,7 +148,8 @@ func (l *logins) beginLegacy(conn net.Conn, seal *link.Seal, purpose link.Purpos
 	return legacyConn{conn, l}, nil
 }
 
-// showPassword logs in with AUTH. With optional, a refusal is no error: the peer wants no password.
+// showPassword logs in with a plain AUTH. If optional is set, the peer requires no password, so a refusal is not an
+// error.
 func showPassword(conn net.Conn, c credentials, optional bool) error {
 	words := []string{"AUTH", c.user, c.pass}
 	if c.user == acl.DefaultUser {
@@ -159,13 +164,13 @@ func showPassword(conn net.Conn, c credentials, optional bool) error {
 
 // answersStrangers reports whether the peer serves unauthenticated clients.
 func answersStrangers(conn net.Conn) bool {
-	line, _ := link.Ask(conn, "PING") // no answer is no PONG
+	line, _ := link.Ask(conn, "PING") // An error counts as no PONG.
 	return line == "+PONG"
 }
 
-// mayReveal reports whether a peer that has only the password's hash may be sent the password, inside TLS. The hash
-// is no secret, so the address has to be a member's or one that the operator listed. And if no other password opens a
-// link here, every genuine peer knows this one.
+// mayReveal reports whether a peer that has only the password's hash may be sent the password, inside TLS. The hash is
+// no secret, so the address must be a member's or one that the operator listed. This sentinel must also accept some
+// other password for links: otherwise every genuine peer already knows this one.
 func (l *logins) mayReveal(addrs []string) bool {
 	trusted := slices.ContainsFunc(l.s.config.Sentinel.QuorumPeers, func(p configs.HostPort) bool {
 		return slices.Contains(addrs, net.JoinHostPort(p.Host, strconv.FormatInt(p.Port, 10)))
@@ -179,8 +184,8 @@ func (l *logins) mayReveal(addrs []string) bool {
 	})
 }
 
-// name remembers the address that a hello gives as its sender's, if that has shown the very password that it would be
-// shown.
+// name adds the sender's address from a hello to l.named, if the client logged in with AUTH and its user has this
+// sentinel's password. Sending the password to that address then tells the sender nothing new.
 func (l *logins) name(c *call, hello string) {
 	pass := l.s.global().Pass
 	if pass == "" || l.peers[c.Client] != nil || !c.Client.Authenticated ||
@@ -193,13 +198,13 @@ func (l *logins) name(c *call, hello string) {
 	}
 	addr := net.JoinHostPort(fields[0], fields[1])
 	if len(l.named) >= namedMax && !l.named[addr] {
-		clear(l.named) // each of them says hello every two seconds
+		clear(l.named) // Live sentinels return with their next hello, within two seconds.
 	}
 	l.named[addr] = true
 }
 
-// unname forgets addresses at which the proof has worked, so that nobody there can ask for the password instead. It
-// takes the lock.
+// unname removes addresses from l.named once the proof has worked there, so that no later peer at those addresses can
+// get the password itself. It takes the lock itself.
 func (l *logins) unname(addrs []string) {
 	l.s.enter()
 	defer l.s.leave()

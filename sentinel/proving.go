@@ -16,14 +16,20 @@ import (
 )
 
 // logins authenticates the connections between this sentinel and others, in both directions; sentinel/link has the
-// protocols. Its fields are guarded by the sentinel's lock, and its methods expect that unless they say otherwise.
+// protocols. The sentinel's lock guards its fields, and its methods expect the lock to be held unless they say
+// otherwise.
 type logins struct {
-	s       *Sentinel
-	peers   map[*session.Client]*peerLogin // the clients that have used PROVE
-	named   map[string]bool                // addresses of sentinels that have shown the password here
-	pending int64                          // logins under way on detached connections
+	s *Sentinel
+	// peers holds the login state of the clients that have used PROVE.
+	peers map[*session.Client]*peerLogin
+	// named holds the addresses announced by sentinels that sent the password here with AUTH. Only those addresses may be
+	// sent the password in return.
+	named map[string]bool
+	// pending counts the logins in progress on connections that are detached from the event loops.
+	pending int64
 
-	legacyForced bool // allow-legacy-proof; it never changes
+	// legacyForced is the allow-legacy-proof directive. It never changes.
+	legacyForced bool
 }
 
 func newLogins(s *Sentinel) *logins {
@@ -33,11 +39,13 @@ func newLogins(s *Sentinel) *logins {
 	}
 }
 
-// peerLogin is how far the client of PROVE has come.
+// peerLogin is the login state of a client that has used PROVE.
 type peerLogin struct {
 	proved bool
-	legacy link.LegacyProof // the challenge, if it uses the legacy proof
-	seal   *link.Seal       // set once it has passed that
+	// legacy is the challenge, if the client uses the legacy proof.
+	legacy link.LegacyProof
+	// seal holds the connection's keys, once the client has passed the legacy proof.
+	seal *link.Seal
 }
 
 var proveSub = func() sentinelCommand {
@@ -65,7 +73,7 @@ func prove(c *call) error {
 	return session.ErrSyntax
 }
 
-// startLogin takes the connection away from its loop, for TLS and the proof.
+// startLogin detaches the connection from its event loop, so that a goroutine can run TLS and the SCRAM proof on it.
 func (l *logins) startLogin(c *call, user string) error {
 	s := l.s
 	origin, ok := c.Client.Link.(*netloop.Conn)
@@ -80,12 +88,14 @@ func (l *logins) startLogin(c *call, user string) error {
 	account, client := l.account(user), string(s.front.DescribeClient(nil, c.Client))
 	c.Reply.OK()
 	origin.Detach(func(conn net.Conn) {
-		s.running.Go(func() { l.serve(origin, conn, account, client) }) // ends with the connection, or with s.ctx
+		// The goroutine ends with the connection, or with s.ctx.
+		s.running.Go(func() { l.serve(origin, conn, account, client) })
 	})
 	return nil
 }
 
-// serve runs a login, and hands the connection to the group or back to the loops. It takes the lock.
+// serve runs the accepting side of a login, and then hands the connection to the group or back to the event loops. It
+// takes the lock itself.
 func (l *logins) serve(origin *netloop.Conn, conn net.Conn, account link.Account, client string) {
 	s := l.s
 	s.enter()
@@ -114,7 +124,7 @@ func (l *logins) serve(origin *netloop.Conn, conn net.Conn, account link.Account
 	case err != nil || refusal != "" || guest.Admit() != nil:
 		_ = conn.Close()
 	case guest.Purpose == link.ForLog:
-		_ = s.group.Accept(guest.Conn) // which takes it, or closes it
+		_ = s.group.Accept(guest.Conn) // Accept closes the connection if it fails.
 	default:
 		if err := s.loops.Bridge(s.ctx, origin, guest.Conn, login); err != nil {
 			s.log.Warn().Err(err).Msg("Another sentinel has logged in, and cannot be served")
@@ -122,7 +132,7 @@ func (l *logins) serve(origin *netloop.Conn, conn net.Conn, account link.Account
 	}
 }
 
-// provedLogin is the outcome of a login: a user, and the hash of the password that was proved, empty for none.
+// provedLogin is the outcome of a login: the user, and the hash of the proved password ("" if none was proved).
 type provedLogin struct{ user, hash string }
 
 // userOf returns the user that a login has proved to be, or nil. The user may have changed since the login began.
@@ -134,7 +144,7 @@ func (l *logins) userOf(login provedLogin) *acl.User {
 	return u
 }
 
-// judge says why a login may not have its connection, or "".
+// judge returns the error with which to refuse a completed login, or "" to admit it.
 func (l *logins) judge(login provedLogin, purpose link.Purpose, client string) resp.Error {
 	switch u := l.userOf(login); {
 	case u == nil && !l.isOpen():
@@ -147,7 +157,8 @@ func (l *logins) judge(login provedLogin, purpose link.Purpose, client string) r
 	return ""
 }
 
-// opened logs in the client of a connection that serve has handed back to the loops; state is the connection's.
+// opened logs cl in if its connection was handed back to the event loops by serve. In that case state, the connection's
+// initial State, is a provedLogin.
 func (l *logins) opened(cl *session.Client, state any) {
 	login, ok := state.(provedLogin)
 	if !ok {
@@ -159,7 +170,7 @@ func (l *logins) opened(cl *session.Client, state any) {
 	}
 }
 
-// logDenial adds to ACL LOG for a connection that has no client any more.
+// logDenial adds an entry to ACL LOG for a detached connection, which has no session.Client.
 func (l *logins) logDenial(e acl.Entry) {
 	f := &l.s.front
 	e.Context = acl.TopLevel
@@ -167,8 +178,8 @@ func (l *logins) logDenial(e acl.Entry) {
 	f.ACLLog.Add(e, f.Clocks(), int(f.Config.AcllogMaxLen))
 }
 
-// hashesOf returns the hashes of the passwords that a sentinel may prove to log in as a user. For a user that needs
-// none it is this sentinel's own: operators give sentinel-pass to all before they require it of any.
+// hashesOf returns the hashes of the passwords that a sentinel may prove to log in as u. For a nopass user that is this
+// sentinel's own password, because operators set sentinel-pass on all sentinels before they require it on any.
 func (l *logins) hashesOf(u *acl.User) []string {
 	if pass := l.s.global().Pass; u.NoPass() && pass != "" {
 		return []string{link.HashOf(pass)}
@@ -182,7 +193,8 @@ func (l *logins) needsNoProof(user string) bool {
 	return u != nil && u.Enabled() && u.NoPass() && len(l.hashesOf(u)) == 0
 }
 
-// account sorts a user's passwords into those that the configuration has in the clear, and the others.
+// account returns the passwords of user for a login: in plain text where the configuration has them, and otherwise as
+// hashes.
 func (l *logins) account(user string) link.Account {
 	a := link.Account{User: user}
 	u := l.s.front.Users.Find([]byte(user))
@@ -200,8 +212,8 @@ func (l *logins) account(user string) link.Account {
 	return a
 }
 
-// acceptLink makes a client's connection a link of the group's log, for a peer that has used AUTH, the legacy proof or
-// no password. What is sent behind the command before its answer has come ends it.
+// acceptLink answers QUORUM LINK: it turns the client's connection into a link of the group's log. It serves peers that
+// used AUTH, the legacy proof or no password. A peer that sends more before it has the reply loses the connection.
 func acceptLink(c *call) error {
 	conn, ok := c.Client.Link.(*netloop.Conn)
 	if !ok {
@@ -213,7 +225,7 @@ func acceptLink(c *call) error {
 		if p != nil && p.seal != nil {
 			conn = legacyConn{p.seal.Conn(conn), s.logins}
 		}
-		s.running.Go(func() { _ = s.group.Accept(conn) }) // which takes it, or closes it as the group has ended
+		s.running.Go(func() { _ = s.group.Accept(conn) }) // Accept closes the connection if it fails.
 	})
 	return nil
 }
@@ -230,7 +242,8 @@ func isForPeers(c *call) bool {
 	return false
 }
 
-// admit says why a client may not run a command.
+// admit checks a command against the ACL and the restrictions on clients that logged in by a proof. It returns nil if
+// the command may run.
 func (l *logins) admit(c *call) error {
 	p := l.peers[c.Client]
 	proved := p != nil && p.proved
@@ -251,20 +264,20 @@ func (l *logins) admit(c *call) error {
 
 const linkCommand = "sentinel quorum link"
 
-// isOpen reports whether anybody may have a link without logging in.
+// isOpen reports whether any client may open a link of the group's log without logging in.
 func (l *logins) isOpen() bool {
 	d := l.s.front.Users.Default
 	return d.NoPass() && d.Enabled() && l.permits(d, linkCommand)
 }
 
-// mayLink reports whether a sentinel that has proved to be a user may have a link.
+// mayLink reports whether a sentinel that logged in as u may open a link of the group's log.
 func (l *logins) mayLink(u *acl.User) bool {
 	return l.permits(u, linkCommand) || l.impliedByVote(u, "sentinel|quorum")
 }
 
-// impliedByVote reports whether a user may run a SENTINEL subcommand because it may ask for votes. That is all that
-// Valkey's sentinels ask each other, so a user that was written for them permits what ours ask instead, unless a rule
-// denies the subcommand by name.
+// impliedByVote reports whether u may run the SENTINEL subcommand name because it may ask for votes
+// (IS-PRIMARY-DOWN-BY-ADDR). That is the only subcommand that Valkey's sentinels send each other. So an ACL user
+// written for them also permits the subcommands that ours use instead, unless a rule denies one by name.
 func (l *logins) impliedByVote(u *acl.User, name string) bool {
 	denies := func(p acl.Permissions) bool { return slices.Contains(strings.Fields(p.Commands), "-"+name) }
 	if !strings.HasPrefix(name, "sentinel|") || slices.ContainsFunc(u.Granted(), denies) {
@@ -274,7 +287,8 @@ func (l *logins) impliedByVote(u *acl.User, name string) bool {
 		l.permits(u, "sentinel is-primary-down-by-addr host 1 0 *")
 }
 
-// permits reports whether a user may run a command. No user may run one that rename-command has removed.
+// permits reports whether u may run the command line in words. No user may run a command that rename-command has
+// removed.
 func (l *logins) permits(u *acl.User, words string) bool {
 	argv := bytes.Fields([]byte(words))
 	cmd, found := l.s.table.Find(argv)

@@ -22,7 +22,7 @@ import (
 
 const otherID = "0123456789012345678901234567890123456789"
 
-// dial opens a connection to a sentinel, for the test's time.
+// dial opens a connection to the sentinel that lasts until the test ends.
 func (s *subject) dial() net.Conn {
 	s.t.Helper()
 	conn, err := net.Dial("tcp", s.where())
@@ -36,7 +36,7 @@ func (s *subject) dial() net.Conn {
 	return conn
 }
 
-// ask gives the one line that a command is answered with.
+// ask sends a command and returns its one-line reply.
 func ask(t *testing.T, conn net.Conn, words string) string {
 	t.Helper()
 	line, err := link.Ask(conn, strings.Fields(words)...)
@@ -46,12 +46,13 @@ func ask(t *testing.T, conn net.Conn, words string) string {
 	return line
 }
 
-// logIn logs in at a sentinel as another one does.
+// logIn logs in to s the way another sentinel does.
 func (s *subject) logIn(user, password string, purpose link.Purpose) (net.Conn, error) {
 	return link.Login{User: user, Password: password, Purpose: purpose, Reveal: true}.Run(s.dial())
 }
 
-// TestProve logs another sentinel in by a proof: it may say what sentinels say, and no more.
+// TestProve checks that a sentinel that logs in by a proof may run the commands that sentinels send each other, and no
+// others.
 func TestProve(t *testing.T) {
 	t.Parallel()
 	s := start(t, "requirepass secret")
@@ -135,7 +136,7 @@ func TestWhichUsersGetALink(t *testing.T) {
 			}
 		}
 		conn := s.dial()
-		_, _ = link.ProveLegacy(conn, "peer", "secret", otherID, "") // a refusal shows below
+		_, _ = link.ProveLegacy(conn, "peer", "secret", otherID, "") // A refusal shows in the check below.
 		if got := ask(t, conn, "SENTINEL QUORUM LINK"); (got == "+OK") != want {
 			t.Errorf("%s, by the legacy proof: %s", rules, got)
 		}
@@ -147,16 +148,18 @@ func TestLoginsUnderWayHaveALimit(t *testing.T) {
 	s := start(t, "requirepass secret", "maxclients 3")
 	testenv.Eventually(t, patience, "a login is refused", func() bool {
 		conn := s.dial()
-		line, _ := link.Ask(conn, "SENTINEL", "PROVE", "SCRAM", "default") // no answer is no refusal
+		// On an error, line is empty and the attempt is repeated.
+		line, _ := link.Ask(conn, "SENTINEL", "PROVE", "SCRAM", "default")
 		if !strings.Contains(line, "max number of clients") {
 			return false
 		}
-		line, _ = link.Ask(conn, "PING") // the connection itself was admitted
+		line, _ = link.Ask(conn, "PING") // Only the login was refused, not the connection.
 		return strings.HasPrefix(line, "-NOAUTH")
 	})
 }
 
-// upgraded is a disk on which a new sentinel finds the log of another, as the release before leaves it.
+// upgraded is a file system that seeds a new sentinel's folder with only the log file from the folder from, as the
+// previous release would leave it.
 type upgraded struct {
 	vfs.OS
 	from string
@@ -179,7 +182,7 @@ func TestLegacyProofEndsWithTheUpgrade(t *testing.T) {
 	for s := range ids {
 		conn := s.dial()
 		ask(t, conn, "AUTH secret")
-		_, _ = link.Ask(conn, "SHUTDOWN") // it has no answer
+		_, _ = link.Ask(conn, "SHUTDOWN") // SHUTDOWN has no reply.
 		s.done <- <-s.done
 	}
 	upgrade := func(s *subject) *subject {
@@ -195,7 +198,7 @@ func TestLegacyProofEndsWithTheUpgrade(t *testing.T) {
 	}
 	upgrade(b)
 	testenv.Eventually(t, patience, "the legacy login ends", func() bool {
-		line, _ := link.Ask(conn, "PING") // an error is the end too
+		line, _ := link.Ask(conn, "PING") // An error also means that the login has ended.
 		return line != "+PONG"
 	})
 	if _, err := link.ProveLegacy(first.dial(), "default", "secret", ids[b], ids[a]); err == nil {
@@ -221,7 +224,7 @@ func TestNoDowngrade(t *testing.T) {
 	})
 }
 
-// TestPasswordIsNotRevealedToAStranger has a sentinel dial one that has read the password's hash.
+// TestPasswordIsNotRevealedToAStranger has a sentinel dial an impostor that knows only the password's hash.
 func TestPasswordIsNotRevealedToAStranger(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -236,7 +239,7 @@ func TestPasswordIsNotRevealedToAStranger(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, _ = resp.NewReader(conn).Read() // PROVE; an error shows below
+		_, _ = resp.NewReader(conn).Read() // Skip the PROVE command; an error shows below.
 		_, _ = io.WriteString(conn, "+OK\r\n")
 		guest, err := link.Receive(conn, link.Account{User: "default", Hashes: []string{link.HashOf("secret")}})
 		_ = conn.Close()
@@ -257,7 +260,7 @@ func TestGroupWithDifferentPasswords(t *testing.T) {
 	pairOn(t, ports, lines(0), lines(1))
 }
 
-// TestLinkByPassword has a sentinel of the version before, which shows the password, get its link.
+// TestLinkByPassword checks that an older sentinel, which logs in with AUTH, gets a link.
 func TestLinkByPassword(t *testing.T) {
 	t.Parallel()
 	conn := start(t, "requirepass secret").dial()
@@ -266,21 +269,22 @@ func TestLinkByPassword(t *testing.T) {
 	}
 }
 
-// stock is a sentinel of Valkey's as far as logging in goes. It has one answer, or none, and keeps what it hears.
+// stock starts a fake Valkey sentinel, for login tests. It replies to every command with answer, or not at all if
+// answer is empty, and reports the commands on heard.
 func stock(t *testing.T, answer string) (port int, heard <-chan string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
-	words := make(chan string, 1000) // more than is said in the test's time
-	go func() {                      // until the listener is closed
+	words := make(chan string, 1000) // The capacity exceeds what any test sends.
+	go func() {                      // The goroutine ends when the listener is closed.
 		for {
 			conn, err := l.Accept()
 			if err != nil {
 				return
 			}
-			go func() { // until the sentinel ends
+			go func() { // The goroutine ends when the sentinel closes the connection.
 				defer func() { _ = conn.Close() }()
 				in := resp.NewReader(bufio.NewReader(conn))
 				for {
@@ -303,8 +307,8 @@ func stock(t *testing.T, answer string) (port int, heard <-chan string) {
 	return l.Addr().(*net.TCPAddr).Port, words
 }
 
-// TestPasswordIsShownToNobodyUnknown names an address to a sentinel. Only when someone who has shown the password does
-// so is it shown there.
+// TestPasswordIsShownToNobodyUnknown announces an address in a hello. The sentinel sends its password to that address
+// only if the hello's sender had logged in with the same password.
 func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 	t.Parallel()
 	port, heard := stock(t, "-NOAUTH Authentication required.")
@@ -323,8 +327,9 @@ func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 	testenv.Eventually(t, patience, "the password is shown", func() bool { return <-heard == "AUTH secret" })
 }
 
-// TestOpenStrangerGetsNoLink has a sentinel dial one that wants no password. Its own default user needs none either,
-// but may have no link: the stranger must not get by being dialled what it could not get by dialling.
+// TestOpenStrangerGetsNoLink has a sentinel dial a stranger that requires no password. The sentinel's default user
+// needs no password either, but may not open a link. The stranger must not gain by being dialled what it could not get
+// by dialling.
 func TestOpenStrangerGetsNoLink(t *testing.T) {
 	t.Parallel()
 	port, heard := stock(t, "+PONG")
@@ -341,7 +346,8 @@ func TestOpenStrangerGetsNoLink(t *testing.T) {
 	}
 }
 
-// TestGroupWithSecret has two sentinels form a group that share a password, or are on their way to one.
+// TestGroupWithSecret checks that two sentinels form a group if they share a password, or are midway through
+// introducing one.
 func TestGroupWithSecret(t *testing.T) {
 	t.Parallel()
 	const required, known = "requirepass secret", "sentinel sentinel-pass secret"
@@ -363,7 +369,8 @@ func TestGroupWithSecret(t *testing.T) {
 	}
 }
 
-// pair starts two sentinels with these lines, tells them of each other, and waits for their group.
+// pair starts two sentinels with the configuration lines first and second, introduces them to each other, and waits for
+// their group to form.
 func pair(t *testing.T, first, second string) (a, b *subject) {
 	t.Helper()
 	return pairOn(t, [2]int{testenv.Port(t), testenv.Port(t)}, first, second)

@@ -11,22 +11,25 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// The admission controller must hear of every beat.
+// Compile-time check that the pulse beats at least as often as the admission controller requires.
 const _ = uint(admission.RunEvery - quorum.TickEvery)
 
-// pulse times all periodic work of the process by one beat, as wake-ups are most of what an idle sentinel costs. The
-// lock guards it, but for the channel.
+// pulse drives all periodic work of the process from one ticker, because wake-ups are most of what an idle sentinel
+// costs. The sentinel's lock guards it, except for ticks.
 type pulse struct {
 	s      *Sentinel
 	ticker *sockets.Ticker
-	ticks  chan time.Time // of one, for the group's log; a beat that finds it full is dropped
-	beats  int64
+	// ticks forwards each beat to the group's log. Its capacity is 1, and a beat that finds it full is dropped.
+	ticks chan time.Time
+	beats int64
 
-	// The monitor's deadline is kept exactly. Its timer is set only in the last beat before it, because the runtime
-	// wakes an extra thread for each timer that it sees coming.
-	timer    *time.Timer
-	deadline time.Duration // 0: none
-	armed    bool          // the timer is set to deadline
+	// timer fires at the monitor's exact deadline. It is set only in the last beat before that deadline, because the Go
+	// runtime wakes an extra thread for each pending timer.
+	timer *time.Timer
+	// deadline is when the monitor must next be ticked, or 0 for never.
+	deadline time.Duration
+	// armed is set while timer is set to deadline.
+	armed bool
 }
 
 func (p *pulse) open(s *Sentinel) (err error) {
@@ -35,7 +38,7 @@ func (p *pulse) open(s *Sentinel) (err error) {
 	return err
 }
 
-// run beats until ctx ends.
+// run calls beat on every tick until ctx ends.
 func (p *pulse) run() {
 	defer context.AfterFunc(p.s.ctx, p.ticker.Stop)()
 	for p.ticker.Wait() {
@@ -66,7 +69,7 @@ func (p *pulse) beat() {
 	}
 }
 
-// wakeAt has the monitor ticked at a time, and not at the one before.
+// wakeAt schedules the monitor's next Tick for deadline, replacing any earlier schedule.
 func (p *pulse) wakeAt(deadline time.Duration) {
 	if p.armed && deadline == p.deadline {
 		return
@@ -80,10 +83,10 @@ func (p *pulse) wakeAt(deadline time.Duration) {
 	}
 }
 
-// beatSlack is how late a beat may come without delaying the monitor.
+// beatSlack is how late a beat may come without making the monitor miss its deadline.
 const beatSlack = 20 * time.Millisecond
 
-// expire is the timer's function.
+// expire is called by the timer at the monitor's deadline.
 func (p *pulse) expire() {
 	p.s.enter()
 	defer p.s.leave()

@@ -25,7 +25,8 @@ func rehearse(c *call) error {
 	})
 }
 
-// afterRehearsal writes a reply as soon as the monitor has done the rehearsal that it grants.
+// afterRehearsal asks the monitor for a rehearsal, and calls write for the reply once the monitor answers. That may be
+// at once, for example if a recent rehearsal is good enough.
 func (c *call) afterRehearsal(wish monitor.RehearseNow, write func(*resp.Writer) error) error {
 	req, _, answered := c.s.ask(func(req uint64) monitor.Event {
 		wish.Req = req
@@ -40,13 +41,13 @@ func (c *call) afterRehearsal(wish monitor.RehearseNow, write func(*resp.Writer)
 	return nil
 }
 
-// visit opens the connection of a rehearsal.
+// visit opens a rehearsal's trial connection to a server.
 func (s *Sentinel) visit(a monitor.Rehearse) {
 	s.links.SetDialer(s.dialer())
 	s.links.Rehearse(link.Target{Link: a.ID, Host: a.Addr.Host, Port: a.Addr.Port}, a.Opening, a.Queued)
 }
 
-// visited gives the monitor its outcome.
+// visited passes the outcome of a rehearsal's trial connection to the monitor.
 func (s *Sentinel) visited(e link.Event) {
 	outcome := monitor.Rehearsed{ID: e.Link, Failure: e.Text}
 	for _, a := range e.Answers {

@@ -17,8 +17,8 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// Each folder in testdata/releases holds the quorum files of a released sentinel after some failovers, compressed, and
-// in "shown" what that sentinel replied about its group and its history. `make release` adds two.
+// Each folder in testdata/releases holds the compressed quorum files of a released sentinel after some failovers. Its
+// file "shown" has what that sentinel replied about its group and its history. `make release` adds two folders.
 func TestFoldersOfReleasesOpenWhole(t *testing.T) {
 	folders, err := filepath.Glob("testdata/releases/*")
 	if err != nil || len(folders) == 0 {
@@ -31,7 +31,8 @@ func TestFoldersOfReleasesOpenWhole(t *testing.T) {
 				t.Fatal(err)
 			}
 			dir, myid := unpack(t, folder), strings.Fields(string(want))[1]
-			for _, start := range []string{"first", "second"} { // the first start rewrites the log
+			// The first start rewrites the log, and the second reads the result.
+			for _, start := range []string{"first", "second"} {
 				synctest.Test(t, func(t *testing.T) {
 					if got := replay(t, dir, myid); got != string(want) {
 						t.Errorf("%s start:\n%s\nwant:\n%s", start, got, want)
@@ -71,7 +72,7 @@ func unpack(t *testing.T, folder string) (dir string) {
 	return dir
 }
 
-// replay runs a member alone on a folder, and describes its state as "shown" does.
+// replay runs a lone member on the log in dir, and describes its state in the format of the file "shown".
 func replay(t *testing.T, dir, myid string) string {
 	t.Helper()
 	m := bareLedger{ledger.New()}
@@ -84,7 +85,7 @@ func replay(t *testing.T, dir, myid string) string {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { done <- g.Run(ctx) }() // ends with ctx
+	go func() { done <- g.Run(ctx) }() // The goroutine ends with ctx.
 	synctest.Wait()
 	var members []string
 	for _, member := range g.Members() {

@@ -27,12 +27,14 @@ const (
 	ownID      = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 )
 
-// reloader is a sentinel that talks to nobody, and whose file is in memory.
+// reloader is a sentinel without connections whose configuration file is in memory, for testing that saved files load
+// again.
 type reloader struct {
 	t testing.TB
 	*Sentinel
-	mem   *vfs.Mem
-	known *configs.Sentinel // what a fuzz target's sentinel began with
+	mem *vfs.Mem
+	// known is the state that a fuzz target's sentinel started with.
+	known *configs.Sentinel
 }
 
 func newReloader(t testing.TB, lines ...string) *reloader {
@@ -67,7 +69,7 @@ func newReloader(t testing.TB, lines ...string) *reloader {
 	}
 	ended, end := context.WithCancel(t.Context())
 	end()
-	if err := r.group.Run(ended); err != nil { // it has ended: what it is asked is refused
+	if err := r.group.Run(ended); err != nil { // Run returns at once, and the closed group refuses every request.
 		t.Fatal(err)
 	}
 	r.ctx = ended
@@ -85,10 +87,10 @@ func (r *reloader) load() *configs.Config {
 	return c
 }
 
-// begin starts the monitor with what the file says, as a start does.
+// begin creates the monitor from the loaded configuration, as a real start does.
 func (r *reloader) begin() { r.monitor = monitor.New(r.settings(), r.now()) }
 
-// feed gives the monitor an event, and the commands that it sends.
+// feed passes an event to the monitor, and returns the commands that the monitor sends.
 func (r *reloader) feed(ev monitor.Event) (sent []monitor.Send) {
 	for _, a := range r.monitor.Step(ev, r.now()) {
 		if s, ok := a.(monitor.Send); ok {
@@ -98,10 +100,10 @@ func (r *reloader) feed(ev monitor.Event) (sent []monitor.Send) {
 	return sent
 }
 
-// info has the primary answer INFO.
+// info delivers text as the primary's reply to INFO.
 func (r *reloader) info(text string) {
 	for _, conn := range []monitor.Conn{monitor.Commands, monitor.PubSub} {
-		for id := range monitor.LinkID(8) { // the primary's link is the first
+		for id := range monitor.LinkID(8) { // The primary's link has one of the first ids.
 			for _, s := range r.feed(monitor.LinkUp{Link: id, Conn: conn, LocalIP: "10.0.9.1"}) {
 				if len(s.Commands) == 1 && s.Commands[0][0] == "INFO" {
 					r.feed(monitor.Reply{Link: s.Link, Seq: s.Seq, Text: text})
@@ -112,7 +114,7 @@ func (r *reloader) info(text string) {
 	}
 }
 
-// do executes a command as a client's.
+// do executes a command as if a client had sent it.
 func (r *reloader) do(words ...string) {
 	cl := &session.Client{}
 	r.front.LogInDefault(cl)
@@ -126,8 +128,8 @@ func (r *reloader) do(words ...string) {
 	r.saving.waiters = nil
 }
 
-// check saves, loads and compares: what was written is read without a warning, as it was, and a monitor that begins
-// with it would write the same.
+// check saves the configuration file and loads it again. It must load unchanged and without a warning, and a monitor
+// started from it must save the same state.
 func (r *reloader) check() {
 	r.t.Helper()
 	next := *r.config
@@ -167,7 +169,7 @@ func (r *reloader) check() {
 	}
 }
 
-// words are what a stranger or an operator may put anywhere.
+// nasty lists awkward strings that a stranger or an operator could put in any field.
 var nasty = []string{
 	"", "m", "10.0.0.2", "10.0.0.2", "::1", "fe80::1%eth0", "fe80::1%\n", "host.example", "UPPER.Example", "1.2.3",
 	"a b", "\"", "'", "\\", "a\r\nsentinel monitor evil 1.1.1.1 1 1", "\x00\xff", "é", "#", "0", "1", "-1",
@@ -179,7 +181,7 @@ var nasty = []string{
 
 func pick(r *rand.Rand) string { return nasty[r.IntN(len(nasty))] }
 
-// randomHello is a hello of which some fields are as they should be.
+// randomHello returns a hello message with up to three corrupted fields.
 func randomHello(r *rand.Rand) string {
 	fields := []string{
 		fmt.Sprintf("10.0.0.%d", r.IntN(9)), "26379", fmt.Sprintf("%040x", r.IntN(20)), "0", "m", "10.0.0.1", "6379", "0",
@@ -190,7 +192,7 @@ func randomHello(r *rand.Rand) string {
 	return strings.Join(fields, ",")
 }
 
-// randomInfo is an INFO of which some lines are as they should be.
+// randomInfo returns an INFO reply that mixes valid and corrupted lines.
 func randomInfo(r *rand.Rand) string {
 	lines := []string{
 		"run_id:" + fmt.Sprintf("%040x", r.IntN(3)), "role:" + [...]string{"master", "slave"}[r.IntN(2)],
@@ -203,7 +205,7 @@ func randomInfo(r *rand.Rand) string {
 	return strings.Join(lines, "\r\n")
 }
 
-// randomSet is a command that changes what the file says.
+// randomSet returns a random command that changes the saved configuration.
 func randomSet(r *rand.Rand) []string {
 	options := []string{
 		"down-after-milliseconds", "failover-timeout", "parallel-syncs", "quorum", "max-lag-bytes", "auth-pass", "auth-user",
@@ -234,8 +236,8 @@ func randomSet(r *rand.Rand) []string {
 	}
 }
 
-// TestWhatIsSavedLoadsAgain brings sentinels into random states, by hellos, INFOs, names that resolve, addresses that
-// the group agrees on and operators' commands, and starts each again from the file that it writes.
+// TestWhatIsSavedLoadsAgain drives sentinels into random states with hellos, INFO replies, resolved names, agreed
+// addresses and operators' commands. It restarts each from the file that it saves.
 func TestWhatIsSavedLoadsAgain(t *testing.T) {
 	for seed := range uint64(150) {
 		rng := rand.New(rand.NewPCG(seed, 7))
@@ -248,7 +250,7 @@ func TestWhatIsSavedLoadsAgain(t *testing.T) {
 				r.info(randomInfo(rng))
 			case n < 6:
 				r.feed(monitor.Resolved{Host: pick(rng), IP: "10.0.0.7"})
-			case n < 7 && rng.IntN(3) == 0: // without the command's request to the group, which is not there
+			case n < 7 && rng.IntN(3) == 0: // Bypass the RESET command, which would need a running group.
 				r.feed(monitor.ResetPrimaries{Names: r.monitor.Names()})
 			case n < 7:
 				p := &ledger.Primary{
@@ -274,7 +276,8 @@ func TestWhatIsSavedLoadsAgain(t *testing.T) {
 	}
 }
 
-// TestFullFileLoadsAgain has every primary know as many sentinels and replicas as may be, under the longest names.
+// TestFullFileLoadsAgain saves and loads a file in which every primary has the maximum number of sentinels and
+// replicas, with the longest names.
 func TestFullFileLoadsAgain(t *testing.T) {
 	r := newReloader(t, "sentinel resolve-hostnames yes")
 	for n := range 3 {
@@ -291,7 +294,7 @@ func TestFullFileLoadsAgain(t *testing.T) {
 	}
 }
 
-// FuzzHello publishes anything: no sentinel ends, and the file of each loads again.
+// FuzzHello publishes arbitrary hellos. The sentinel must not crash, and its saved file must load again.
 func FuzzHello(f *testing.F) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 20 {
@@ -300,12 +303,12 @@ func FuzzHello(f *testing.F) {
 	f.Fuzz(func(t *testing.T, payload string, names bool) {
 		r := fuzzed(t, names)
 		r.feed(monitor.HelloHeard{Payload: payload})
-		r.feed(monitor.HelloHeard{Payload: "10.0.0.3" + payload}) // as if an id had moved
+		r.feed(monitor.HelloHeard{Payload: "10.0.0.3" + payload}) // The same id appears at another address.
 		r.checkNews()
 	})
 }
 
-// FuzzInfo has a primary and a replica say anything in INFO.
+// FuzzInfo feeds arbitrary INFO replies from a primary and a replica.
 func FuzzInfo(f *testing.F) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 20 {
@@ -318,10 +321,10 @@ func FuzzInfo(f *testing.F) {
 	})
 }
 
-// fuzzing is the sentinel that each process of a fuzz target keeps.
+// fuzzing is the sentinel that a fuzz worker process reuses across inputs.
 var fuzzing *reloader
 
-// fuzzed is a sentinel that knows a replica and a sentinel.
+// fuzzed returns the fuzz target's sentinel, which knows one replica and one other sentinel.
 func fuzzed(t testing.TB, names bool) *reloader {
 	t.Helper()
 	if fuzzing == nil {
@@ -334,8 +337,8 @@ func fuzzed(t testing.TB, names bool) *reloader {
 	return fuzzing
 }
 
-// checkNews checks a state that is another one than the sentinel began with. Most inputs change nothing, and a file
-// costs a hundred times as much as a hello.
+// checkNews calls check only if the state differs from the initial one. Most inputs change nothing, and saving a file
+// costs a hundred times as much as handling a hello.
 func (r *reloader) checkNews() {
 	if !reflect.DeepEqual(r.state(), r.known) {
 		r.check()

@@ -12,17 +12,20 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// The file takes no budget that the ledger could not count.
+// Compile-time check that the ledger can count up to the largest failover budget that the configuration accepts.
 const _ = uint(ledger.BudgetMax - configs.BudgetFailoversMax)
 
-// saving is how the file follows the state: written by a goroutine of its own, all that was wanted meanwhile at once.
+// saving tracks the rewrites of the configuration file. A dedicated goroutine writes it, and one write serves all
+// requests made since the previous one began.
 type saving struct {
-	wanted, done uint64 // saves, numbered
+	// wanted and done are the numbers of the last save that was requested and the last one that was completed.
+	wanted, done uint64
 	due          chan struct{}
-	waiters      []savedWaiter // in the order of the saves that they wait for
+	// waiters are the clients that wait for a save, ordered by its number.
+	waiters []savedWaiter
 }
 
-// savedWaiter is a client whose command is answered when the file has what it changed.
+// savedWaiter is a client whose command is answered once the save with the given number is complete.
 type savedWaiter struct {
 	save uint64
 	*waiter
@@ -30,14 +33,14 @@ type savedWaiter struct {
 
 func (v *saving) init() { v.due = make(chan struct{}, 1) }
 
-// save asks for the file to be written.
+// save schedules a rewrite of the configuration file.
 func (s *Sentinel) save() {
 	s.saving.wanted++
-	s.lookAtGroup() // which may have to know of what has changed
+	s.lookAtGroup() // The change may concern the group too, such as a newly discovered sentinel.
 	wake.Up(s.saving.due)
 }
 
-// keepFile writes the file whenever it is wanted, until ctx ends; what is wanted then is written yet.
+// keepFile rewrites the configuration file on request until ctx ends, and then completes any pending request.
 func (s *Sentinel) keepFile() {
 	for {
 		select {
@@ -50,7 +53,8 @@ func (s *Sentinel) keepFile() {
 	}
 }
 
-// writeFile writes the present state, outside of the lock.
+// writeFile writes the current state to the configuration file, and answers the clients that waited for that. It takes
+// the lock itself, and releases it during the write.
 func (s *Sentinel) writeFile() {
 	s.enter()
 	save := s.saving.wanted
@@ -77,7 +81,7 @@ func (s *Sentinel) writeFile() {
 	}
 }
 
-// saved tells how a writing went.
+// saved logs the outcome of writing the configuration file.
 func (s *Sentinel) saved(err error) {
 	if err != nil {
 		s.log.Warn().Msg("Cannot save the sentinel's state to its configuration file: " + configs.Strerror(err))
@@ -86,7 +90,7 @@ func (s *Sentinel) saved(err error) {
 	s.log.Info().Msg("Saved the sentinel's state to its configuration file")
 }
 
-// saveReply answers a command whose changes were written, or not.
+// saveReply answers a command with OK, or with errSave if writing the file failed with err.
 func saveReply(w *resp.Writer, err error) error {
 	if err != nil {
 		return errSave
@@ -95,7 +99,7 @@ func saveReply(w *resp.Writer, err error) error {
 	return nil
 }
 
-// replySaved answers a command when the file has all that it changed.
+// replySaved schedules a save, and answers the command once the file has been written.
 func (c *call) replySaved() error {
 	s := c.s
 	s.save()
@@ -103,7 +107,7 @@ func (c *call) replySaved() error {
 	return nil
 }
 
-// settings are what the monitor begins with.
+// settings converts the loaded configuration into the monitor's initial Config.
 func (s *Sentinel) settings() monitor.Config {
 	f := s.config.Sentinel
 	c := monitor.Config{ID: f.MyID, CurrentEpoch: ledger.Epoch(f.CurrentEpoch), Level: ledger.LevelMax, Global: s.global()}
@@ -131,7 +135,7 @@ func (s *Sentinel) settings() monitor.Config {
 	return c
 }
 
-// global are the settings of the sentinel itself, as the monitor wants them.
+// global returns the settings that belong to no particular primary, in the monitor's form.
 func (s *Sentinel) global() monitor.Global {
 	f, c := s.config.Sentinel, s.config
 	g := monitor.Global{
@@ -148,7 +152,7 @@ func (s *Sentinel) global() monitor.Global {
 	return g
 }
 
-// state is what the file is to say.
+// state returns the sentinel section that the configuration file should have now, built from the monitor's state.
 func (s *Sentinel) state() *configs.Sentinel {
 	m, f := s.monitor.State(), *s.config.Sentinel
 	f.CurrentEpoch = uint64(m.CurrentEpoch)
@@ -177,7 +181,7 @@ func (s *Sentinel) state() *configs.Sentinel {
 		}
 		f.Primaries = append(f.Primaries, p)
 	}
-	// Lines of the file keep their order; what is new comes last.
+	// Primaries keep their order in the file, and new ones come last.
 	place := map[string]int{}
 	for i := range s.config.Sentinel.Primaries {
 		place[s.config.Sentinel.Primaries[i].Name] = i - len(s.config.Sentinel.Primaries)

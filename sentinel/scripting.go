@@ -13,14 +13,16 @@ import (
 	"valkey/sentinel/scripts"
 )
 
-// scripting is the operators' programs. The lock guards their queue. Their processes belong to runScripts, since
-// starting one takes too long to hold the lock.
+// scripting runs the operator's notification and reconfiguration scripts. The sentinel's lock guards queue. The child
+// processes belong to runScripts, because starting one takes too long to hold the lock.
 type scripting struct {
-	queue   *scripts.Queue
-	changed chan struct{} // of one: the queue has new work
+	queue *scripts.Queue
+	// changed wakes runScripts when the queue has new work. Its capacity is 1.
+	changed chan struct{}
 
 	children map[*scripts.Job]*os.Process
-	exits    chan scriptExit // has room for all that can run
+	// exits has capacity for every script that can run at once, so a send never blocks.
+	exits chan scriptExit
 }
 
 // scriptExit is how a script's process ended: with an exit code, or by a signal.
@@ -39,7 +41,7 @@ func newScripting(report func(monitor.Emit)) scripting {
 	}
 }
 
-// queueScript has a script run.
+// queueScript schedules a script to run.
 func (s *Sentinel) queueScript(script monitor.Script) {
 	if j := s.scripting.queue.Add(script, s.now()); j != nil {
 		s.log.Warn().Str("path", j.Path).Strs("args", j.Args).
@@ -48,13 +50,14 @@ func (s *Sentinel) queueScript(script monitor.Script) {
 	wake.Up(s.scripting.changed)
 }
 
-// timeScripts changes how long scripts may take.
+// timeScripts applies new values for the scripts' timeout and retry delay.
 func (s *Sentinel) timeScripts(t monitor.Timings) {
 	s.scripting.queue.SetTimings(t)
 	wake.Up(s.scripting.changed)
 }
 
-// runScripts starts and kills scripts until ctx ends. Those that run then are left running.
+// runScripts starts scripts and kills overdue ones until ctx ends. Scripts that are running at that point are left
+// running.
 func (s *Sentinel) runScripts() {
 	v := &s.scripting
 	due := time.NewTimer(time.Hour)
@@ -73,7 +76,7 @@ func (s *Sentinel) runScripts() {
 		}
 		s.enter()
 		for _, j := range v.queue.Overdue(s.now()) {
-			_ = v.children[j].Kill() // it may have ended already
+			_ = v.children[j].Kill() // The process may have exited already.
 		}
 		next := v.queue.Next(s.now())
 		if at, ok := v.queue.Deadline(); ok {
@@ -94,12 +97,12 @@ func (s *Sentinel) startScript(j *scripts.Job) {
 		Path: j.Path, Args: append([]string{j.Path}, j.Args...), Dir: s.config.Dir, Stdout: os.Stdout, Stderr: os.Stderr,
 	}
 	if !filepath.IsAbs(cmd.Path) {
-		cmd.Path = filepath.Join(cmd.Dir, cmd.Path) // and never one of PATH
+		cmd.Path = filepath.Join(cmd.Dir, cmd.Path) // A relative path is never looked up in PATH.
 	}
 	err := cmd.Start()
 	s.enter()
 	defer s.leave()
-	defer wake.Up(v.changed) // the deadline may have moved
+	defer wake.Up(v.changed) // The queue's deadline may have changed.
 	switch {
 	case errors.Is(err, syscall.EAGAIN), errors.Is(err, syscall.ENOMEM), errors.Is(err, syscall.EMFILE):
 		v.queue.Postpone(j, s.now())
@@ -108,12 +111,12 @@ func (s *Sentinel) startScript(j *scripts.Job) {
 	default:
 		v.queue.Started(j, cmd.Process.Pid)
 		v.children[j] = cmd.Process
-		go func() { v.exits <- waitScript(j, cmd) }() // ends with the script
+		go func() { v.exits <- waitScript(j, cmd) }() // The goroutine ends when the script exits.
 	}
 }
 
 func waitScript(j *scripts.Job, cmd *exec.Cmd) scriptExit {
-	_ = cmd.Wait() // the state says it all
+	_ = cmd.Wait() // cmd.ProcessState has the outcome.
 	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return scriptExit{job: j, signal: int(status.Signal())}
 	}

@@ -13,11 +13,12 @@ import (
 	"valkey/testenv"
 )
 
-// scripted is a sentinel of which only the scripts run.
+// scripted is a sentinel in which only the script runner is active.
 type scripted struct {
 	*Sentinel
-	t      *testing.T
-	events []string // under the lock
+	t *testing.T
+	// events is guarded by the sentinel's lock.
+	events []string
 }
 
 func newScripted(t *testing.T, programs map[string]string) *scripted {
@@ -45,13 +46,13 @@ func (s *scripted) queue(scripts ...monitor.Script) {
 	}
 }
 
-// until waits for something that processes bring about.
+// until waits for the condition so, which depends on child processes, to become true.
 func (s *scripted) until(what string, so func() bool) {
 	s.t.Helper()
 	testenv.Eventually(s.t, testenv.Patience, what, so)
 }
 
-// await waits for an event that begins and ends so.
+// await waits for an event with the given prefix and suffix.
 func (s *scripted) await(prefix, suffix string) {
 	s.t.Helper()
 	s.until(prefix+"..."+suffix, func() bool {
@@ -64,7 +65,7 @@ func (s *scripted) await(prefix, suffix string) {
 }
 
 func (s *scripted) read(name string) string {
-	text, _ := os.ReadFile(filepath.Join(s.config.Dir, name)) // empty while it is not there
+	text, _ := os.ReadFile(filepath.Join(s.config.Dir, name)) // A missing file reads as empty.
 	return string(text)
 }
 
@@ -80,7 +81,7 @@ func TestReconfigurationsOutlastNotifications(t *testing.T) {
 		s.stop()
 		s.running.Wait()
 		for _, p := range s.scripting.children {
-			_ = p.Kill() // it may have ended
+			_ = p.Kill() // The process may have exited already.
 		}
 	}()
 	s.until("all reconfigurations have run", func() bool {
@@ -88,20 +89,20 @@ func TestReconfigurationsOutlastNotifications(t *testing.T) {
 	})
 }
 
-// TestScriptProcess runs real programs: what they are given, where they run, and what they find open.
+// TestScriptProcess runs real scripts, and checks their arguments, environment, working directory and open files.
 func TestScriptProcess(t *testing.T) {
 	t.Setenv("SCRIPT_TEST", "inherited")
 	s := newScripted(t, map[string]string{
 		"run.sh": `printf '%s\n' "$(pwd)" "$SCRIPT_TEST" "$@" > out; ls -l /proc/$$/fd > files; exit 5`,
 	})
-	open, err := os.Create(filepath.Join(s.config.Dir, "secret")) // which no child may find
+	open, err := os.Create(filepath.Join(s.config.Dir, "secret")) // No child may inherit this file.
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = open.Close() }()
 	s.queue(monitor.Script{Path: "run.sh", Args: []string{"one word", "", "*"}}, monitor.Script{Path: "true"})
 	s.await("-script-error run.sh 0 5", "")
-	s.await("-script-error true 0 2", "") // PATH is not searched
+	s.await("-script-error true 0 2", "") // PATH is not searched.
 	if got, want := s.read("out"), s.config.Dir+"\ninherited\none word\n\n*\n"; got != want {
 		t.Errorf("the script wrote %q, want %q", got, want)
 	}
@@ -110,7 +111,7 @@ func TestScriptProcess(t *testing.T) {
 	}
 }
 
-// TestScriptIsKilled shortens the time-out of a program that is running.
+// TestScriptIsKilled shortens the timeout while a script is running, and expects the script to be killed.
 func TestScriptIsKilled(t *testing.T) {
 	s := newScripted(t, nil)
 	s.queue(monitor.Script{Path: "/bin/sleep", Args: []string{"1000"}})

@@ -24,76 +24,109 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// Options are what New needs of the process.
+// Options are the inputs of New.
 type Options struct {
-	Config  *configs.Config // with what its sentinel lines say
-	Version string          // of Valkey that this sentinel is compatible with
-	Build   string          // of this program
-	Title   *shell.Title    // nil leaves the process list as it is
+	// Config is the loaded configuration, including its sentinel directives.
+	Config *configs.Config
+	// Version is the Valkey version that this sentinel is compatible with.
+	Version string
+	// Build is the version of this program.
+	Build string
+	// Title sets the title shown in the process list. If it is nil, the title is left alone.
+	Title *shell.Title
 }
 
-// Sentinel is one sentinel. Fields are guarded by the Front's lock unless they are set once, before Serve serves, or
-// say otherwise.
+// Sentinel is one sentinel process. The Front's lock guards its fields, except those that are set once before Serve
+// starts serving, and those that say otherwise.
 type Sentinel struct {
-	front        session.Front
-	config       *configs.Config
-	table        *command.Table[handler]
-	call         call // the one that is executing, kept so that no command allocates one
+	front  session.Front
+	config *configs.Config
+	table  *command.Table[handler]
+	// call is the command being executed. It is reused, so that commands do not allocate.
+	call         call
 	loops        *netloop.Server
 	conns        shell.Conns
 	certificates shell.Certificates
 	facts        session.Facts
 	log          zerolog.Logger
-	logs         *shell.Log // what log writes to
-	title        *shell.Title
-	fs           vfs.FS
-	http         *web.Server // nil without http-port
-	feed         *web.Feed   // of its /events
+	// logs is the destination that log writes to.
+	logs  *shell.Log
+	title *shell.Title
+	fs    vfs.FS
+	// http is nil unless http-port is set.
+	http *web.Server
+	// feed publishes to the HTTP endpoint /events.
+	feed *web.Feed
 
-	began   time.Time // the monitor's time zero
+	// began is the origin of the monitor's time.
+	began   time.Time
 	monitor *monitor.Monitor
 	ledger  *ledger.Ledger
 	links   *link.Links
 	pulse   pulse
-	localIP string // the near end of the newest link
+	// localIP is the local address of the most recently opened link.
+	localIP string
 
-	group       *quorum.Group
-	caught      bool            // the ledger has all that was agreed before this process began
-	catching    bool            // the group is asked whether it has
-	toldNewer   time.Time       // that an entry of a newer version was refused
-	stood       chan struct{}   // of one: the place in the group has changed
-	acquaintDue chan struct{}   // of one: a second has passed
-	reached     bool            // something that is watched has answered
-	met         map[string]bool // the sentinels that the group was told of
-	requests    uint64          // of operators, numbered
-	answers     map[uint64]monitor.Answer
-	wishes      map[uint64]*waiter // operators' requests that the monitor answers later
-	waiting     map[*session.Client]*waiter
-	admitter    admitter
-	isolated    []string // These are the primaries to which close-when-isolated applied at the last beat.
+	group *quorum.Group
+	// caught is set once the ledger has every entry that was agreed before this process started.
+	caught bool
+	// catching is set while catchUp awaits the group's confirmation.
+	catching bool
+	// toldNewer is when the last warning about an entry from a newer version was logged.
+	toldNewer time.Time
+	// stood wakes followGroup when the status in the group may have changed. Its capacity is 1.
+	stood chan struct{}
+	// acquaintDue wakes followGroup once a second. Its capacity is 1.
+	acquaintDue chan struct{}
+	// reached is set once any watched server has answered.
+	reached bool
+	// met holds the ids of the discovered sentinels that were last reported to the group.
+	met map[string]bool
+	// requests is the number given to the last operator request that was passed to the monitor.
+	requests uint64
+	answers  map[uint64]monitor.Answer
+	// wishes holds the clients whose requests the monitor has yet to answer, by request number.
+	wishes   map[uint64]*waiter
+	waiting  map[*session.Client]*waiter
+	admitter admitter
+	// isolated lists the primaries to which close-when-isolated applied at the last beat.
+	isolated []string
 
-	logins     *logins
-	renewals   renewals
-	places     map[string]string // of the group's members, by id
-	members    []quorum.Member   // as of the last look at the group, at most a second ago
-	standing   monitor.Standing  // as the monitor was told
-	pruneUntil time.Time         // a RESET drops members that turn out to be gone
-	refounds   []ledger.Decision // the last time that this process replaced a stranded group, if it has, for HISTORY
-	templated  bool              // the file has lost its state since the last run, and the folder has not
-	contactAt  time.Time         // this sentinel was last in contact with a majority, or has started
-	wasOpen    bool              // anybody could have a link, once in this process' life
+	logins   *logins
+	renewals renewals
+	// places maps the id of each member of the group to its address.
+	places map[string]string
+	// members is the group's member list, refreshed at least once a second.
+	members []quorum.Member
+	// standing is this sentinel's status in the group, as last passed to the monitor.
+	standing monitor.Standing
+	// pruneUntil is the time until which a recent RESET keeps dropping members that turn out to be gone.
+	pruneUntil time.Time
+	// refounds has at most one HISTORY entry: the last time that this process replaced a group that had lost its majority
+	// for good.
+	refounds []ledger.Decision
+	// templated is set if the configuration file lost its saved state since the last run while the log's folder survived,
+	// as when the file is rewritten from a template.
+	templated bool
+	// contactAt is when this sentinel was last in contact with a majority, or when it started.
+	contactAt time.Time
+	// wasOpen is set if peers could open a link without logging in at any time since this process started.
+	wasOpen bool
 
 	saving    saving
 	scripting scripting
 
-	running sync.WaitGroup // of goroutines that end with ctx
+	// running tracks the goroutines that end with ctx.
+	running sync.WaitGroup
 	ctx     context.Context
 	stop    context.CancelFunc
-	ended   bool // nobody steps any more
-	crashed bool // likewise, and what is under way is not brought to its end
+	// ended is set at shutdown. The monitor is not stepped after that.
+	ended bool
+	// crashed is set, along with ended, by a simulated crash. Work in progress is then left unfinished.
+	crashed bool
 }
 
-// New makes a sentinel out of a configuration: everything but listening.
+// New builds a sentinel from its configuration. It does not listen yet; Serve does.
 func New(o Options) (*Sentinel, error) {
 	s := &Sentinel{
 		config: o.Config, title: o.Title, fs: vfs.OS{}, ledger: ledger.New(), stood: make(chan struct{}, 1),
@@ -131,17 +164,18 @@ func New(o Options) (*Sentinel, error) {
 	return s, nil
 }
 
-// Serve listens and watches until ctx ends, a signal comes or a client asks for a shutdown. After ErrCrashed the
-// process is to end at once: goroutines are left behind.
+// Serve listens and watches until ctx ends, a signal arrives or a client sends SHUTDOWN. If it returns ErrCrashed,
+// goroutines are still running and the process must exit at once.
 func (s *Sentinel) Serve(ctx context.Context) error {
 	s.ctx, s.stop = context.WithCancel(ctx)
 	defer s.stop()
 	signals := shell.CatchSignals()
-	go s.onSignals(signals) // ends with ctx
+	go s.onSignals(signals) // The goroutine ends with ctx.
 	shell.Greet(s.log, s.config, s.facts)
 	s.facts.FileLimit = shell.RaiseFileLimit(s.log, s.config)
 	s.loops.SetConnsMax(int(s.config.Maxclients))
-	if err := shell.Listen(s.log, s.config, s.loops); err != nil { // first of all: who has the port has the files
+	// Listening comes first: owning the port keeps a second process away from this sentinel's files.
+	if err := shell.Listen(s.log, s.config, s.loops); err != nil {
 		return err
 	}
 	defer s.loops.CloseListeners()
@@ -177,17 +211,17 @@ func (s *Sentinel) hasCrashed() bool {
 	return s.crashed
 }
 
-// begin starts to watch: from here on the lock guards everything.
+// begin creates the monitor and starts the background goroutines. From here on, shared state needs the lock.
 func (s *Sentinel) begin() {
 	s.enter()
 	defer s.leave()
-	s.began = time.Now().Add(-time.Millisecond) // the monitor's time is above zero
+	s.began = time.Now().Add(-time.Millisecond) // The monitor's time must be above zero.
 	s.monitor = monitor.New(s.settings(), s.now())
 	if len(s.monitor.Names()) == 0 {
 		s.log.Warn().Msg("This sentinel watches no primary: add a line `sentinel monitor`, or tell it by SENTINEL MONITOR")
 	}
-	s.pulse.timer = time.AfterFunc(time.Hour, s.pulse.expire) // its runs end at once when the sentinel has ended
-	s.running.Go(s.followLinks)                               // these end with ctx, and end waits for them
+	s.pulse.timer = time.AfterFunc(time.Hour, s.pulse.expire) // The callback returns at once after the sentinel has ended.
+	s.running.Go(s.followLinks)                               // These goroutines end with ctx, and end waits for them.
 	s.running.Go(s.pulse.run)
 	s.running.Go(s.keepFile)
 	s.running.Go(s.runScripts)
@@ -210,7 +244,8 @@ func (s *Sentinel) begin() {
 	s.admitter.step()
 }
 
-// end lets go of everything. Neither the group nor anybody else is told: a sentinel that ends is one that is silent.
+// end stops all goroutines and closes the links. It notifies no one: to the group, a sentinel that shuts down has
+// fallen silent.
 func (s *Sentinel) end() {
 	shell.TellStopping(s.log, s.config)
 	s.stop()
@@ -235,7 +270,7 @@ func (s *Sentinel) onSignals(ch chan os.Signal) {
 	}
 }
 
-// dialer is how links are opened now.
+// dialer returns a link.Dialer with the current source address and TLS configuration.
 func (s *Sentinel) dialer() link.Dialer {
 	return link.Dialer{Source: s.config.BindSourceAddr, TLS: s.certificates.Client()}
 }

@@ -19,7 +19,7 @@ import (
 	"valkey/testenv"
 )
 
-// replies are what is said to a sentinel, in this order, and what it answers.
+// replies lists commands, which are sent in this order, and the expected replies.
 var replies = []struct{ say, want string }{
 	{"ROLE", "[sentinel [m]]"},
 	{"SENTINEL myid", "MYID"},
@@ -37,7 +37,7 @@ var replies = []struct{ say, want string }{
 	{"SENTINEL CONFIG SET announce-ip 1.2.3.4 port 1", "ERR Invalid argument 'port' to SENTINEL CONFIG SET"},
 	{"SENTINEL CONFIG SET loglevel debug loglevel debug", "ERR Duplicate argument 'loglevel' to SENTINEL CONFIG SET"},
 	{"SENTINEL CONFIG SET announce-ip 1.2.3.4 loglevel", "ERR Missing argument 'loglevel' value"},
-	{"SENTINEL CONFIG GET announce-ip", "[announce-ip ]"}, // none of it was done
+	{"SENTINEL CONFIG GET announce-ip", "[announce-ip ]"}, // The failed CONFIG SET changed nothing.
 	{"SENTINEL CONFIG SHOW x", sentinel.ErrConfigUsage},
 	{"SENTINEL CONFIG SET announce-ip 1.2.3.4 loglevel verbose", "OK"},
 	{"SENTINEL CONFIG GET announce-ip log*", "[announce-ip 1.2.3.4 loglevel verbose]"},
@@ -70,7 +70,7 @@ var replies = []struct{ say, want string }{
 	{"SENTINEL REMOVE n", "ERR No such master with that name"},
 	{"SENTINEL SIMULATE-FAILURE help", "[crash-after-election crash-after-promotion]"},
 	{"SENTINEL SIMULATE-FAILURE no", "ERR Unknown failure simulation specified"},
-	{"SENTINEL HISTORY m", "[]"}, // the group has not heard of it
+	{"SENTINEL HISTORY m", "[]"}, // The group does not know this primary yet.
 	{"SENTINEL QUORUM LINK MYID", "ERR unknown subcommand or wrong number of arguments for 'LINK'. Try SENTINEL HELP."},
 	{"SENTINEL QUORUM REMOVE MYID", sentinel.ErrNoQuorum + ": there is no group of sentinels yet: this one has " +
 		"reached no server that it watches; check their addresses, the network and the password [no-server]"},
@@ -88,7 +88,7 @@ var replies = []struct{ say, want string }{
 	{"SHUTDOWN FAILOVER", "ERR SHUTDOWN FAILOVER is only supported in cluster mode."},
 }
 
-// TestReplies holds commands to the shape and the words that Valkey's sentinel answers with.
+// TestReplies checks that replies have the same shape and wording as those of Valkey's sentinel.
 func TestReplies(t *testing.T) {
 	s := start(t, "sentinel monitor m 127.0.0.1 1 2", "sentinel deny-scripts-reconfig yes", "sentinel max-lag-bytes m 7")
 	c := s.client()
@@ -124,7 +124,7 @@ func TestReplies(t *testing.T) {
 	}
 }
 
-// TestTracking switches tracking on and off. A sentinel has no keys: there is nothing that it would have to tell.
+// TestTracking switches CLIENT TRACKING on and off. A sentinel has no keys, so it never sends an invalidation.
 func TestTracking(t *testing.T) {
 	s := start(t, "sentinel monitor m 127.0.0.1 1 2")
 	c := s.client()
@@ -185,7 +185,7 @@ func TestTracking(t *testing.T) {
 	}
 }
 
-// TestMapsOfRESP3 shows that records are maps for those who speak RESP3.
+// TestMapsOfRESP3 checks that RESP3 clients get records as maps.
 func TestMapsOfRESP3(t *testing.T) {
 	c := start(t, "sentinel monitor m 127.0.0.1 1 2").client()
 	if hello := say(c, "HELLO 3"); strings.Contains(hello, "role") || !strings.Contains(hello, "mode sentinel") {
@@ -201,8 +201,8 @@ func TestMapsOfRESP3(t *testing.T) {
 	}
 }
 
-// TestFailover has a sentinel, a group of its own, watch servers that the test plays: it finds the replica, sees the
-// primary die, promotes the replica and says so to whoever listens.
+// TestFailover runs a single-member group against fake servers. The sentinel discovers the replica, sees the primary
+// die, promotes the replica and publishes the events.
 func TestFailover(t *testing.T) {
 	t.Parallel()
 	primary := newInstance(t, 0)
@@ -252,7 +252,7 @@ func TestFailover(t *testing.T) {
 	})
 }
 
-// TestSimulatedCrash has a sentinel end at the point that it was told to, with nothing done that comes after it.
+// TestSimulatedCrash checks that SIMULATE-FAILURE stops the sentinel at the chosen step, before any later step runs.
 func TestSimulatedCrash(t *testing.T) {
 	t.Parallel()
 	primary := newInstance(t, 0)
@@ -265,7 +265,8 @@ func TestSimulatedCrash(t *testing.T) {
 	}
 	testenv.Eventually(t, patience, "the failover begins", func() bool {
 		reply, err := c.Call("SENTINEL", "FAILOVER", "m")
-		return err != nil || !strings.HasPrefix(fmt.Sprint(reply), "NO") // no group or no replica yet
+		// An error that begins with "NO" means that there is no group or no replica yet.
+		return err != nil || !strings.HasPrefix(fmt.Sprint(reply), "NO")
 	})
 	select {
 	case err := <-s.done:
@@ -286,7 +287,7 @@ func TestSimulatedCrash(t *testing.T) {
 	}
 }
 
-// TestConsistentReads answers addresses only with the group behind it.
+// TestConsistentReads checks that with consistent-reads, address queries are answered only once the group confirms.
 func TestConsistentReads(t *testing.T) {
 	t.Parallel()
 	alone := start(t, "sentinel monitor m 127.0.0.1 1 2", "sentinel consistent-reads yes").client()
@@ -338,8 +339,8 @@ func TestConsistentReads(t *testing.T) {
 	}
 }
 
-// TestNoGroupBeforeAnythingAnswers shows that who has reached no server, where the others are met, does not take itself
-// for the only one.
+// TestNoGroupBeforeAnythingAnswers checks that a sentinel forms no group by itself before it has reached a server,
+// through which it would discover the others.
 func TestNoGroupBeforeAnythingAnswers(t *testing.T) {
 	t.Parallel()
 	primary := newInstance(t, 0)
@@ -357,7 +358,8 @@ func TestNoGroupBeforeAnythingAnswers(t *testing.T) {
 	testenv.Eventually(t, patience, "one is enough", func() bool { return status("needed") == "1" })
 }
 
-// TestResetForgetsThoseWhoAreGone lets an operator take dead sentinels of a file out of what makes a group.
+// TestResetForgetsThoseWhoAreGone checks that after RESET, dead sentinels listed in the file no longer count toward the
+// size needed to form a group.
 func TestResetForgetsThoseWhoAreGone(t *testing.T) {
 	t.Parallel()
 	primary := newInstance(t, 0)
@@ -379,7 +381,7 @@ func TestResetForgetsThoseWhoAreGone(t *testing.T) {
 	testenv.Eventually(t, patience, "the dead count no more", shows("1", "1"))
 }
 
-// TestUnwritableFile tells that a change is not in the file; the change stays.
+// TestUnwritableFile checks that a change which cannot be saved is answered with an error, but stays in effect.
 func TestUnwritableFile(t *testing.T) {
 	s := start(t, "sentinel monitor m 127.0.0.1 1 2")
 	c := s.client()
@@ -399,14 +401,14 @@ func TestUnwritableFile(t *testing.T) {
 	}
 }
 
-// readOnly is a file system in which nothing can be made.
+// readOnly is a file system on which no file or directory can be created.
 type readOnly struct{ vfs.FS }
 
 func (readOnly) Create(string, fs.FileMode) (vfs.File, error) { return nil, syscall.EROFS }
 
 func (readOnly) MkdirAll(string, fs.FileMode) error { return syscall.EROFS }
 
-// TestReadOnlyFolder has a sentinel form a group although its file is all that it could write.
+// TestReadOnlyFolder checks that a sentinel forms a group even though it cannot create its log's folder.
 func TestReadOnlyFolder(t *testing.T) {
 	t.Parallel()
 	c := startOn(t, readOnly{vfs.OS{}}, testenv.Port(t), "sentinel monitor m 127.0.0.1 1 1").client()
@@ -416,7 +418,7 @@ func TestReadOnlyFolder(t *testing.T) {
 	})
 }
 
-// TestEntryOfANewerVersion is passed over, and told of once a while.
+// TestEntryOfANewerVersion checks that log entries from a newer version are skipped, with a rate-limited warning.
 func TestEntryOfANewerVersion(t *testing.T) {
 	s := start(t, "sentinel monitor m 127.0.0.1 1 2")
 	c := s.client()
@@ -436,7 +438,7 @@ func TestEntryOfANewerVersion(t *testing.T) {
 	}
 }
 
-// TestPause holds commands back, and lets them go on in their order.
+// TestPause checks that CLIENT PAUSE holds commands back, and that they then run in order.
 func TestPause(t *testing.T) {
 	s := start(t, "sentinel monitor m 127.0.0.1 1 2")
 	c, other := s.client(), s.client()
@@ -466,18 +468,18 @@ func TestPause(t *testing.T) {
 	}
 }
 
-// TestDeclarations holds arities to the arguments that are declared.
+// TestDeclarations checks each subcommand's arity against its declared arguments.
 func TestDeclarations(t *testing.T) {
 	table := sentinel.NewTable()
 	for d := range table.All {
-		own := d.Name != "config" || d.Parent == nil // whose SET needs two words more than its GET
+		own := d.Name != "config" || d.Parent == nil // CONFIG is exempt: its SET and GET forms have different arities.
 		if err := commandtest.CheckArity(d); err != nil && own && d.Parent != nil && d.Parent.Name == "sentinel" {
 			t.Error(err)
 		}
 	}
 }
 
-// TestAddressAllocatesNothing keeps the most frequent question free of garbage.
+// TestAddressAllocatesNothing checks that the most frequent query, for a primary's address, does not allocate.
 func TestAddressAllocatesNothing(t *testing.T) {
 	s := start(t, "sentinel monitor m 127.0.0.1 1 2")
 	n, got := s.AskAddress("m")

@@ -34,7 +34,7 @@ var role = sentinelCommand{Spec: session.RoleSpec, Run: func(c *call) error {
 // shutdownWords are the options of SHUTDOWN.
 var shutdownWords = []string{"nosave", "save", "now", "force", "safe", "failover", "abort"}
 
-// shutdown ends the sentinel: it has no data that options could be about.
+// shutdown stops the sentinel. It validates the options but otherwise ignores them, as a sentinel has no data to save.
 var shutdown = sentinelCommand{Spec: session.ShutdownSpec, Run: func(c *call) error {
 	said := map[string]bool{}
 	for i := 1; i < len(c.Argv); i++ {
@@ -53,19 +53,20 @@ var shutdown = sentinelCommand{Spec: session.ShutdownSpec, Run: func(c *call) er
 		return errNoShutdown
 	}
 	c.s.log.Info().Msg("Shutting down at a client's request ('" + c.Front.ClientForLog(c.Client) + "')")
-	c.Client.CloseASAP = true // the reply to a shutdown is the end of the connection
+	c.Client.CloseASAP = true // SHUTDOWN has no reply; the connection just closes.
 	c.s.stop()
 	return nil
 }}
 
-// info always answers a plain string.
+// info answers INFO, always with a bulk string.
 var info = sentinelCommand{Spec: session.InfoSpec, Run: func(c *call) error {
 	withRole := report.Names(c.Argv[1:], "sentinel", "all", "everything")
 	c.Reply.Bulk(report.Write(c.s.sections(report.Read(&c.s.front), withRole), c.Argv[1:]))
 	return nil
 }}
 
-// sections are those of INFO. withRole adds sentinel_raft_role, which scripts that run `INFO | grep role` must not see.
+// sections returns the sections of INFO. withRole adds sentinel_raft_role, which is left out by default because it
+// would confuse scripts that run `INFO | grep role`.
 func (s *Sentinel) sections(r report.Reading, withRole bool) []report.Section {
 	r.Extra.Blocked = len(s.waiting) + s.admitter.Held()
 	rows := func(b []byte) []byte { return s.section(b, withRole) }
@@ -74,7 +75,7 @@ func (s *Sentinel) sections(r report.Reading, withRole bool) []report.Section {
 	}
 }
 
-// section is INFO's section about what is watched.
+// section appends the rows of INFO's Sentinel section to b.
 func (s *Sentinel) section(b []byte, withRole bool) []byte {
 	names := s.monitor.Names()
 	tilted, since, total := s.monitor.Tilt()

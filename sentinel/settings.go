@@ -24,20 +24,23 @@ var configSub = func() sentinelCommand {
 	return c
 }()
 
-// setting is one that CONFIG knows; set changes the Sentinel of the file, or the Server for one that is every server's.
+// setting is a parameter of SENTINEL CONFIG. Its set function changes Config.Sentinel, or Config.Server for a parameter
+// that data servers have too.
 type setting struct {
 	name string
-	get  func(*configs.Config) string       // nil for one that is never shown
-	set  func(*configs.Config, string) bool // false: the value is none
+	// get is nil for a parameter that CONFIG GET never shows.
+	get func(*configs.Config) string
+	// set returns false if the value is invalid.
+	set func(*configs.Config, string) bool
 }
 
-// credentialBytesMax is the longest user or password that this sentinel shows to others.
+// credentialBytesMax limits the length of a user name or password used between sentinels.
 const credentialBytesMax = 4096
 
 // closeWhenIsolated is left out of CONFIG GET * while it is off, so that the reply stays that of stock Sentinel.
 const closeWhenIsolated = "close-when-isolated"
 
-// settings are those of CONFIG, in the order of its replies.
+// settings lists the parameters of SENTINEL CONFIG, in the order of its replies.
 var settings = []setting{
 	{"resolve-hostnames", func(c *configs.Config) string { return yesNo(c.Sentinel.ResolveHostnames) },
 		func(c *configs.Config, v string) bool { return setYesNo(&c.Sentinel.ResolveHostnames, v) }},
@@ -119,7 +122,7 @@ func getConfig(c *call) {
 	c.Reply.EndMap(at, n)
 }
 
-// setConfig changes all or nothing: what is asked is tried on a copy first.
+// setConfig answers CONFIG SET. It changes all parameters or none, by trying them on a copy first.
 func setConfig(c *call) error {
 	if err := clean(c, 3, "SENTINEL CONFIG SET"); err != nil {
 		return err
@@ -147,7 +150,8 @@ func setConfig(c *call) error {
 		}
 	}
 	if u := c.Client.User; seen["requirepass"] && !s.logins.permits(u, "acl setuser default") {
-		return session.ErrPermission(u, c.Cmd, acl.DeniedCommand) // or it could make itself the default user
+		// Without this check, a restricted user could set the password and log in as the default user.
+		return session.ErrPermission(u, c.Cmd, acl.DeniedCommand)
 	}
 	if s.config.Sentinel.ResolveHostnames && !file.ResolveHostnames {
 		if err := s.needsNames(); err != nil {
@@ -163,7 +167,8 @@ func setConfig(c *call) error {
 	return c.replySaved()
 }
 
-// needsNames refuses to end the use of names where the file would have one that the next start refuses.
+// needsNames returns an error if resolve-hostnames cannot be turned off, because the saved file would contain a host
+// name that the next start would reject.
 func (s *Sentinel) needsNames() error {
 	if name := s.monitor.NeedsNames(); name != "" {
 		return errPrimaryByName(name)
@@ -188,13 +193,13 @@ func settingOf(name []byte) *setting {
 var debugSub = sub("debug", -2, "7.0.0", "Shows or changes the periods of this Sentinel.", debug,
 	command.Block("data", command.Str("parameter"), command.Str("value")).Many().Opt())
 
-// period is one that DEBUG knows.
+// period is a timing parameter of SENTINEL DEBUG.
 type period struct {
 	name string
 	of   func(*monitor.Timings) *time.Duration
 }
 
-// periods are those of DEBUG, in the order of its reply.
+// periods lists the parameters of SENTINEL DEBUG, in the order of its reply.
 var periods = []period{
 	{"info-period", func(t *monitor.Timings) *time.Duration { return &t.InfoPeriod }},
 	{"ping-period", func(t *monitor.Timings) *time.Duration { return &t.PingPeriod }},
@@ -212,9 +217,9 @@ var periods = []period{
 }
 
 // periodMax keeps sums of periods far from overflow.
-const periodMax = 1 << 32 // milliseconds
+const periodMax = 1 << 32 // in milliseconds
 
-// debug answers DEBUG. Periods before a wrong one are changed.
+// debug answers DEBUG. The parameters before an invalid one still take effect.
 func debug(c *call) error {
 	t := c.s.monitor.Timings()
 	if len(c.Argv) == 2 {

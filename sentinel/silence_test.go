@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A server and a sentinel accept connections and never answer. Every kind of connection to them is made again.
+// A server and a sentinel accept connections and never answer. Every kind of connection to them must be redialled.
 func TestSilentConnectionsAreReplaced(t *testing.T) {
 	t.Parallel()
 	serverPort, serverHears := stock(t, "")

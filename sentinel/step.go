@@ -12,10 +12,11 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// ErrCrashed is what Serve returns where SENTINEL SIMULATE-FAILURE wants a crash: the process is to end at once.
+// ErrCrashed is returned by Serve when SENTINEL SIMULATE-FAILURE triggers a crash. The process must then exit at once.
 var ErrCrashed = errors.New("crashed, as SENTINEL SIMULATE-FAILURE asked for")
 
-// enter takes the lock, for anybody but a command; leave releases it.
+// enter takes the sentinel's lock and refreshes the Front's clock; leave releases the lock. Command handlers already
+// run under it.
 func (s *Sentinel) enter() {
 	s.front.Lock()
 	s.front.Begin(clock.Read())
@@ -23,10 +24,10 @@ func (s *Sentinel) enter() {
 
 func (s *Sentinel) leave() { s.front.Unlock() }
 
-// now is the monitor's time.
+// now returns the monitor's time: the monotonic time since s.began.
 func (s *Sentinel) now() time.Duration { return time.Since(s.began) }
 
-// step gives the monitor news, and does what it wants done.
+// step passes an event to the monitor, and performs the actions that it returns.
 func (s *Sentinel) step(ev monitor.Event) {
 	if s.ended {
 		return
@@ -40,7 +41,7 @@ func (s *Sentinel) step(ev monitor.Event) {
 	s.pulse.wakeAt(s.monitor.Deadline())
 }
 
-// perform does one thing. None of it waits.
+// perform carries out one action of the monitor, without blocking.
 func (s *Sentinel) perform(a monitor.Action) {
 	switch a := a.(type) {
 	case monitor.Connect:
@@ -57,7 +58,7 @@ func (s *Sentinel) perform(a monitor.Action) {
 	case monitor.Disconnect:
 		s.links.Disconnect(uint64(a.Link), link.Role(a.Conn))
 	case monitor.Send:
-		s.links.Send(uint64(a.Link), a.Seq, a.Commands) // if it is not up, its LinkDown is under way
+		s.links.Send(uint64(a.Link), a.Seq, a.Commands) // If the link is not up, a LinkDown event is on its way.
 	case monitor.Rehearse:
 		s.visit(a)
 	case monitor.Resolve:
@@ -86,13 +87,14 @@ func (s *Sentinel) perform(a monitor.Action) {
 	}
 }
 
-// logLevels are the monitor's levels as the log has them.
+// logLevels maps the monitor's log levels to those of the log.
 var logLevels = [...]int{
 	monitor.Debug: session.LogDebug, monitor.Verbose: session.LogVerbose, monitor.Notice: session.LogNotice,
 	monitor.Warning: session.LogWarning,
 }
 
-// emit tells of an event, in the log and to those who listen to the channel of its name.
+// emit logs an event. Unless its level is Debug, it also publishes the event on the Pub/Sub channel of the same name
+// and on /events.
 func (s *Sentinel) emit(e monitor.Emit) {
 	s.logs.Line(logLevels[e.Level], e.Name+" "+e.Payload)
 	if e.Level != monitor.Debug {
@@ -101,10 +103,10 @@ func (s *Sentinel) emit(e monitor.Emit) {
 	}
 }
 
-// eventsPerHold is how many events of links are taken in one hold of the lock.
+// eventsPerHold limits how many link events are handled under one hold of the lock.
 const eventsPerHold = 64
 
-// followLinks delivers what comes from links until ctx ends.
+// followLinks passes link events to the monitor until ctx ends.
 func (s *Sentinel) followLinks() {
 	for {
 		select {
@@ -116,11 +118,11 @@ func (s *Sentinel) followLinks() {
 	}
 }
 
-// takeEvents takes an event, and those that are there already.
+// takeEvents handles e and up to eventsPerHold further events that are already queued, under one hold of the lock.
 func (s *Sentinel) takeEvents(e link.Event) {
 	s.enter()
 	defer s.leave()
-	if s.ended { // From then on the links are closed, without the lock.
+	if s.ended { // Once ended is set, end closes s.links without the lock, so it must not be used.
 		return
 	}
 	for range eventsPerHold {
@@ -143,7 +145,7 @@ func (s *Sentinel) takeEvent(e link.Event) {
 	switch e.Kind {
 	case link.Up:
 		if s.localIP == "" {
-			s.lookAtGroup() // a group that forms now must record this sentinel's address
+			s.lookAtGroup() // A group that forms now must record this sentinel's address.
 		}
 		s.localIP = e.Text
 		s.step(monitor.LinkUp{Link: id, Conn: conn, LocalIP: e.Text})

@@ -10,15 +10,15 @@ import (
 	"valkey/frontend/session/users"
 )
 
-// commands are the sentinel's own.
+// commands lists the top-level commands that this package implements.
 var commands = []sentinelCommand{info, publish, role, container, shutdown}
 
-// newTable joins them with those of every server that a sentinel has too.
+// newTable builds the command table from commands and the commands shared with the data server.
 func newTable() *command.Table[handler] {
 	return command.NewTable(commands, lift(clients.Commands), lift(channels.Commands), lift(users.Commands))
 }
 
-// lift makes commands of a sentinel out of those that every server has and that say so.
+// lift converts the shared commands that have the flag SentinelToo into sentinel commands, and drops the others.
 func lift(list []session.Command) []sentinelCommand {
 	var out []sentinelCommand
 	for _, c := range list {
@@ -34,7 +34,7 @@ func lift(list []session.Command) []sentinelCommand {
 	return out
 }
 
-// container is the command SENTINEL, whose subcommands are in the files about what they do.
+// container is the SENTINEL command. Its subcommands are implemented in the files named after their topics.
 var container = sentinelCommand{
 	Spec: command.Spec{
 		Name: "sentinel", Group: command.GroupSentinel, Since: "2.8.4",
@@ -96,7 +96,7 @@ func sub(name string, arity int, since, summary string, run handler, args ...com
 	}
 }
 
-// renamed declares a subcommand under its older name.
+// renamed declares the deprecated name of the subcommand newer.
 func renamed(name, since, newer string, run handler, args ...command.Arg) sentinelCommand {
 	c := sub(name, 2+len(args), since, "Does what "+strings.ToUpper(newer)+" does.", run, args...)
 	c.DocFlags = command.DocDeprecated
@@ -108,7 +108,6 @@ func renamed(name, since, newer string, run handler, args ...command.Arg) sentin
 	return c
 }
 
-// upper is the upper case of an ASCII word.
 func upper(s string) string { return strings.ToUpper(s) }
 
 // helpSub lists the subcommands.

@@ -9,7 +9,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// taskTerm is how long after its last renewal a task's lease may be taken by another.
+// taskTerm is how long a task's lease lasts after its last renewal. Another task may then take it.
 const taskTerm = 10 * time.Second
 
 var taskSub = sub("task", -5, "9.1.0", "Holds the lease of an operator's task, or records its outcome.", task,
@@ -17,11 +17,13 @@ var taskSub = sub("task", -5, "9.1.0", "Holds the lease of an operator's task, o
 	command.OneOf("step", command.Token("hold", "HOLD"), command.Token("end", "END"), command.Token("backup", "BACKUP")),
 	command.Str("holder"), command.Str("outcome").Opt())
 
-// renewals keeps the time for the leases of tasks, on this sentinel's monotonic clock.
+// renewals records when the leases of operators' tasks were last renewed, on this sentinel's monotonic clock.
 type renewals struct {
-	// since is when the ledger was last replaced or out of a majority's reach. No holder could be heard before.
+	// since is when the ledger was last restored, or contact with a majority regained. Renewals before then may have been
+	// missed, so no lease lapses until taskTerm later.
 	since time.Time
-	last  map[string]time.Time // These are by the name of the primary.
+	// last holds the time of the last renewal, by the name of the primary.
+	last map[string]time.Time
 }
 
 func (r *renewals) note(name string, now time.Time) {
@@ -78,7 +80,7 @@ func parseTask(c *call) (ledger.Task, error) {
 	return record, clean(c, 4, "SENTINEL TASK")
 }
 
-// checkLease says why a task does not hold its lease.
+// checkLease returns nil if t.Holder holds the lease, and otherwise an error that says why not.
 func (s *Sentinel) checkLease(t ledger.Task) error {
 	switch holder := s.ledger.TaskHolder(t.Name); {
 	case holder == t.Holder:

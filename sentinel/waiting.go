@@ -6,14 +6,18 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// waiter is a client whose command is answered later: by the disk, or by the group.
+// waiter is a client whose command is answered later, after a file write or a decision of the group.
 type waiter struct {
-	client *session.Client          // It is nil when the client has gone, or has its answer.
-	verify func() error             // If set, it says why an entry that the group has applied has not had its effect.
-	write  func(*resp.Writer) error // If set, it writes the reply in the place of OK.
+	// client is nil once the client has disconnected or has been answered.
+	client *session.Client
+	// verify, if set, runs after the group has applied the command's entry, and returns an error if the entry had no
+	// effect.
+	verify func() error
+	// write, if set, writes the reply instead of OK.
+	write func(*resp.Writer) error
 }
 
-// wait makes the client wait. Its next commands wait with it.
+// wait blocks the client until resume is called. Its later commands wait too.
 func (c *call) wait() *waiter {
 	w := &waiter{client: c.Client}
 	c.Client.Block = &session.Block{Kind: session.BlockAnswer, StartedNs: c.StartNs}
@@ -21,7 +25,7 @@ func (c *call) wait() *waiter {
 	return w
 }
 
-// resume answers a client that waits.
+// resume answers a waiting client by calling write, and unblocks it. It does nothing if the client has gone.
 func (s *Sentinel) resume(wt *waiter, write func(*resp.Writer) error) {
 	cl := wt.client
 	if cl == nil {
@@ -45,7 +49,8 @@ func (s *Sentinel) stopWaiting(cl *session.Client) {
 	}
 }
 
-// ask puts an operator's wish to the monitor, and gives its answer if that comes at once.
+// ask passes an operator's request to the monitor; wish builds the event from the request number req. If the monitor
+// answers at once, ok is true and a is the answer.
 func (s *Sentinel) ask(wish func(req uint64) monitor.Event) (req uint64, a monitor.Answer, ok bool) {
 	s.requests++
 	req = s.requests
@@ -55,7 +60,7 @@ func (s *Sentinel) ask(wish func(req uint64) monitor.Event) (req uint64, a monit
 	return req, a, ok
 }
 
-// request puts a wish to the monitor that the group decides on, and answers the client when it has.
+// request passes an operator's request to the monitor, like ask, and replies once the group has decided on it.
 func (c *call) request(wish func(req uint64) monitor.Event) error {
 	req, a, ok := c.s.ask(wish)
 	if ok {
@@ -65,7 +70,7 @@ func (c *call) request(wish func(req uint64) monitor.Event) error {
 	return nil
 }
 
-// answered takes the monitor's answer to a wish.
+// answered delivers the monitor's answer to the waiting client, or stores it for the call of ask that is in progress.
 func (s *Sentinel) answered(a monitor.Answer) {
 	if w := s.wishes[a.Req]; w != nil {
 		delete(s.wishes, a.Req)
@@ -85,7 +90,7 @@ func (s *Sentinel) answered(a monitor.Answer) {
 	s.answers[a.Req] = a
 }
 
-// answer writes a plain answer: OK, or why not.
+// answer writes OK, or returns the error reply for a.Err.
 func answer(w *resp.Writer, a monitor.Answer) error {
 	if a.Err != nil {
 		return explained(refusal(a.Err), a.Why)

@@ -19,7 +19,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// clean refuses control characters from an argument on, which would tear the configuration file.
+// clean rejects control characters in c.Argv[from:], because they would corrupt the configuration file.
 func clean(c *call, from int, what string) error {
 	for i := from; i < len(c.Argv); i++ {
 		for _, b := range c.Argv[i] {
@@ -85,7 +85,7 @@ func reset(c *call) error {
 		}
 	}
 	_, a, _ := c.s.ask(func(req uint64) monitor.Event { return monitor.ResetPrimaries{Req: req, Names: names} })
-	if a.N > 0 && c.s.group != nil { // the members that nobody hears are forgotten as well
+	if a.N > 0 && c.s.group != nil { // RESET also drops silent members from the group.
 		c.s.prune()
 		c.s.pruneUntil = time.Now().Add(pruneFor)
 	}
@@ -93,8 +93,8 @@ func reset(c *call) error {
 	return nil
 }
 
-// pruneFor is how long RESET keeps looking at the members. Scripts say RESET as soon as they have replaced a
-// sentinel, and the group drops only one that it has not heard for five seconds.
+// pruneFor is how long RESET keeps dropping silent members. Scripts send RESET as soon as they have replaced a
+// sentinel, but the group drops a member only after five seconds of silence.
 const pruneFor = 7 * time.Second
 
 // prune asks the group to drop the members that are gone.
@@ -107,7 +107,7 @@ func (s *Sentinel) prune() {
 	})
 }
 
-// pruneAgain continues a RESET of a moment ago.
+// pruneAgain repeats prune if the last RESET was less than pruneFor ago.
 func (s *Sentinel) pruneAgain() {
 	s.enter()
 	defer s.leave()
@@ -119,7 +119,7 @@ func (s *Sentinel) pruneAgain() {
 var setSub = sub("set", -5, "2.8.4", "Changes settings of a primary.", set, primaryName,
 	command.Block("data", command.Str("option"), command.Str("value")).Many())
 
-// set answers SET. Options are taken from left to right; those before a wrong one stay changed.
+// set answers SET. Options apply from left to right, and those before an invalid one stay in effect.
 func set(c *call) error {
 	s, name := c.s, string(c.Argv[2])
 	if _, known := s.monitor.Address(name); !known {
@@ -143,7 +143,7 @@ func set(c *call) error {
 	return c.replySaved()
 }
 
-// parseOptions reads the options up to the first that cannot be one.
+// parseOptions parses the options of SENTINEL SET. On an error it also returns the options before the invalid one.
 func parseOptions(c *call) (out []monitor.Option, err error) {
 	for i := 3; i < len(c.Argv); i += 2 {
 		need := 1
@@ -172,10 +172,10 @@ func parseOptions(c *call) (out []monitor.Option, err error) {
 	return out, nil
 }
 
-// executable is access(2)'s question whether a file may be run.
+// executable is X_OK, the mode for access(2) that tests for execute permission.
 const executable = 1
 
-// runnable refuses a script that cannot be run.
+// runnable returns an error if o sets a script path that is not an executable file.
 func (s *Sentinel) runnable(o monitor.Option) error {
 	name, why := []byte(o.Name), error(errNotificationRun)
 	switch {
@@ -186,7 +186,7 @@ func (s *Sentinel) runnable(o monitor.Option) error {
 		return nil
 	}
 	if s.config.Sentinel.DenyScriptsReconfig || o.Value == "" {
-		return nil // the monitor's answer
+		return nil // The monitor decides these cases.
 	}
 	path := o.Value
 	if !filepath.IsAbs(path) {
@@ -198,7 +198,7 @@ func (s *Sentinel) runnable(o monitor.Option) error {
 	return nil
 }
 
-// refusedOption is the answer to a setting that cannot be.
+// refusedOption converts the monitor's rejection of a SENTINEL SET option into an error reply.
 func refusedOption(err error) error {
 	o, ok := errors.AsType[*monitor.OptionError](err)
 	switch {

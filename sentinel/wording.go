@@ -12,9 +12,10 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// What the group is and has decided, in words: ids are for programs, and sentences name addresses.
+// This file describes the group and its decisions in prose for operators, naming sentinels by address rather than by
+// id.
 
-// stateOf is a sentinel's part in the group.
+// stateOf returns the sentinel's membership state, as QUORUM STATUS shows it.
 func stateOf(st quorum.Status) string {
 	switch {
 	case st.Halted:
@@ -31,7 +32,7 @@ func stateOf(st quorum.Status) string {
 	return "waiting for others"
 }
 
-// roleIn is a sentinel's role in the group's log, as INFO has it.
+// roleIn returns the sentinel's Raft role, as INFO shows it.
 func roleIn(st quorum.Status) string {
 	switch {
 	case !st.Formed:
@@ -44,7 +45,7 @@ func roleIn(st quorum.Status) string {
 	return "learner"
 }
 
-// sayGroup says how the group is, and what to do where it could decide nothing.
+// sayGroup describes the state of the group. If the group cannot decide, the text says why and what to do.
 func (s *Sentinel) sayGroup(st quorum.Status) string {
 	if why := s.standing.Trouble(); why != "" {
 		return why
@@ -69,7 +70,7 @@ func sayVersion(v quorum.PeerVersion) string {
 	return warning.OtherVersion.With(v.Addr, v.String()).String()
 }
 
-// clause is a further sentence of a reply, or "" if there is no text.
+// clause returns lead and text as a further sentence to append to a reply, or "" if text is empty.
 func clause(lead, text string) string {
 	if text == "" {
 		return ""
@@ -77,7 +78,7 @@ func clause(lead, text string) string {
 	return ". " + lead + text
 }
 
-// sayMember says what a member does for the group.
+// sayMember describes a member's role in the group, for QUORUM MEMBERS.
 func sayMember(m quorum.Member) string {
 	text := "has no vote; gets one where the group bears more with it, or when another falls silent"
 	switch {
@@ -94,10 +95,11 @@ func sayMember(m quorum.Member) string {
 	return text
 }
 
-// silentTold is how long a member is not heard before that is said.
+// silentTold is how long a member must be silent before sayMember mentions it.
 const silentTold = 5 * time.Second
 
-// sentences say what was decided: %s is who proposed it, and the detail comes behind.
+// sentences has the HISTORY text for each kind of decision. %s stands for the proposer, and the decision's detail is
+// appended.
 var sentences = map[string]string{
 	"open":         "%s starts watching the primary at ",
 	"watch":        "%s also watches the primary at ",
@@ -129,24 +131,25 @@ var sentences = map[string]string{
 	"remark":       "%s notes: ",
 }
 
-// plainDetails pairs the stored words of a decision's detail, which are released, with what they mean.
+// plainDetails has, for each kind of decision, pairs of a stored phrase and its plainer replacement. The stored phrases
+// are part of a released format, and cannot change.
 var plainDetails = map[string][]string{
 	"failover":  {"forced", "requested by an operator", "regardless", "requested with FORCE"},
 	"candidate": {" by seize of ", ", chosen from ", " by hand-over of ", " with a hand-over, chosen from "},
 }
 
-// sentence says what a decision was, with addresses in the place of ids.
+// sentence describes a decision in prose, with addresses instead of ids.
 func (s *Sentinel) sentence(d *ledger.Decision) string {
 	var known []string
 	for id := range s.places {
 		known = append(known, id, s.placeOf(id))
 	}
-	form := cmp.Or(sentences[d.What], "%s: "+d.What+" ") // a newer version may have decided it
+	form := cmp.Or(sentences[d.What], "%s: "+d.What+" ") // The kind may come from a newer version.
 	detail := strings.NewReplacer(append(known, plainDetails[d.What]...)...).Replace(d.Detail)
 	return strings.Replace(form, "%s", s.placeOf(d.By), 1) + detail
 }
 
-// placeOf is a member's address, or its id where that is not known any more.
+// placeOf returns a member's address, or its id if the address is no longer known.
 func (s *Sentinel) placeOf(id string) string {
 	if addr := s.places[id]; addr != "" {
 		return addr
