@@ -7,48 +7,63 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// Kind is what the controller needs to know of a command.
+// Kind classifies a command by the reasons for which it may have to wait.
 type Kind uint8
 
 // The kinds of commands.
 const (
-	Other     Kind = iota
-	Write          // CLIENT PAUSE WRITE holds it
-	Address        // its reply names an address, as this sentinel knows it
-	Confirmed      // likewise, and only as the group confirms it
-	Premature      // CKQUORUM, FAILOVER, PAUSE or RESUME, for which only the group is missing: see LacksOnlyGroup
+	Other Kind = iota
+	// Write is a command that CLIENT PAUSE WRITE holds.
+	Write
+	// Address is a command whose reply names an address from this sentinel's local view.
+	Address
+	// Confirmed is an address query under consistent-reads, which the group must confirm first.
+	Confirmed
+	// Premature is a CKQUORUM, FAILOVER, PAUSE or RESUME that would fail only because the group cannot decide yet; see
+	// LacksOnlyGroup.
+	Premature
 )
 
-// Verdict is what becomes of a command.
+// Verdict is the controller's decision on a command.
 type Verdict uint8
 
 // The verdicts.
 const (
 	Pass   Verdict = iota
-	Hold           // until its client is released
-	Refuse         // the group has not confirmed it
+	Hold           // The command waits until Effects.Release names its client.
+	Refuse         // The command fails, because the group has not confirmed the read.
 )
 
-// Controller holds back the commands of clients of type C. The zero value is open. Times are those of the monitor.
+// Controller holds back the commands of clients of type C. The zero value is ready to use. All times are the monitor's:
+// durations since its start.
 type Controller[C comparable] struct {
-	formed, inContact bool          // this sentinel's place in its group
-	groupDue          time.Duration // until then a group that cannot decide is expected to recover
-	ranAt             time.Duration // the last call of Running; 0: none
-	pauseEnd          time.Duration
-	pauseAll          bool
-	catchUp           wait // for all addresses, after a start or a stall
+	// formed is set once this sentinel has belonged to a group, and inContact while it is in contact with a majority.
+	formed, inContact bool
+	// groupDue is the time until which a group that cannot decide is expected to form or recover.
+	groupDue time.Duration
+	// ranAt is the time of the last call of Running, or 0 before the first.
+	ranAt    time.Duration
+	pauseEnd time.Duration
+	pauseAll bool
+	// catchUp holds back all Address commands after a start or a stall.
+	catchUp wait
 
-	// Invariant: confirmed <= asked <= wanted.question <= asked+1.
+	// asked and confirmed are the numbers of the last question (read barrier) put to the group, and of the last one
+	// confirmed. Invariant: confirmed <= asked <= wanted.question <= asked+1.
 	asked, confirmed uint64
-	wanted           wait          // the latest question that anybody needs, and how long
-	askAt            time.Duration // no question is put before
+	// wanted is the latest question that any command needs, and until when it is needed.
+	wanted wait
+	// askAt is the earliest time for the next question. It delays the retry of a failed one.
+	askAt time.Duration
 
-	waits     map[C]wait // of the held Confirmed and Premature commands; a client has one command at a time
-	held      []C
-	releaseAt time.Duration // when a verdict on a held command may change; unused while none is held
+	// waits holds what each held Confirmed or Premature command waits for. A client has one such command at a time.
+	waits map[C]wait
+	held  []C
+	// releaseAt is the earliest time at which the verdict on a held command may change. It is unused while none is held.
+	releaseAt time.Duration
 }
 
-// wait ends when a question, or a later one, is confirmed, and at the latest at a time.
+// wait describes a command's wait. It ends when the group confirms question or a later one, or at the time until.
 type wait struct {
 	question uint64
 	until    time.Duration
@@ -56,16 +71,19 @@ type wait struct {
 
 // Effects are what the shell has to do after a step.
 type Effects[C comparable] struct {
-	Ask     uint64        // a question to put to the group, for Answered; 0: none
-	Release []C           // clients whose commands go through Admit again
-	Wake    time.Duration // when Step is due at the latest; 0: never
+	// Ask is the number of a question to put to the group, or 0 for none. The outcome goes to Answered.
+	Ask uint64
+	// Release lists the clients whose held commands must go through Admit again.
+	Release []C
+	// Wake is the latest time for the next call of Step, or 0 if none is needed.
+	Wake time.Duration
 }
 
 // Admit decides about a client's next command.
 func (c *Controller[C]) Admit(now time.Duration, client C, kind Kind) Verdict {
 	switch {
 	case c.Paused(now) && (c.pauseAll || kind == Write):
-		delete(c.waits, client) // the pause does not count against its limit
+		delete(c.waits, client) // Time in the pause does not count against the command's timeout.
 		return c.hold(client, c.pauseEnd)
 	case kind == Address && c.confirmed < c.catchUp.question && now < c.catchUp.until:
 		return c.hold(client, c.catchUp.until)
@@ -81,7 +99,8 @@ func (c *Controller[C]) Admit(now time.Duration, client C, kind Kind) Verdict {
 // Paused reports whether a CLIENT PAUSE is in force.
 func (c *Controller[C]) Paused(now time.Duration) bool { return now < c.pauseEnd }
 
-// admitConfirmed passes a read once the group has confirmed it. A lasting loss of contact is reported at once.
+// admitConfirmed passes a read once the group has confirmed it. If contact with the group is lost and not expected back
+// soon, it refuses the read at once.
 func (c *Controller[C]) admitConfirmed(now time.Duration, client C) Verdict {
 	w, waiting := c.waits[client]
 	if !waiting {
@@ -102,12 +121,13 @@ func (c *Controller[C]) admitConfirmed(now time.Duration, client C) Verdict {
 	return c.hold(client, w.until)
 }
 
-// admitPremature holds a command while a group is expected. Valkey accepts it as soon as enough sentinels answer; a
-// group takes a moment longer.
+// admitPremature holds a command while a group is expected to form. Valkey accepts the command as soon as enough
+// sentinels answer, but forming a group takes a moment longer.
 func (c *Controller[C]) admitPremature(now time.Duration, client C) Verdict {
 	w, waiting := c.waits[client]
 	if !waiting {
-		w = wait{until: now + FormingMax} // newcomers may go on moving groupDue
+		// Each command has its own limit, because new sentinels can keep extending groupDue.
+		w = wait{until: now + FormingMax}
 	}
 	if now >= w.until {
 		delete(c.waits, client)
@@ -132,13 +152,14 @@ func (c *Controller[C]) hold(client C, until time.Duration) Verdict {
 	return Hold
 }
 
-// need is a wait for the next question.
+// need requests a new question to the group, and returns a wait for it that ends at until at the latest.
 func (c *Controller[C]) need(until time.Duration) wait {
 	c.wanted = wait{question: c.asked + 1, until: max(c.wanted.until, until)}
 	return wait{question: c.wanted.question, until: until}
 }
 
-// Step says what is due. The shell calls it after any other method, or a batch of them, and at Effects.Wake.
+// Step returns the effects that are due. The shell calls it after any other method, or a batch of them, and at
+// Effects.Wake.
 func (c *Controller[C]) Step(now time.Duration) (e Effects[C]) {
 	if now >= c.releaseAt {
 		e.Release, c.held = c.held, nil
@@ -156,7 +177,7 @@ func (c *Controller[C]) Step(now time.Duration) (e Effects[C]) {
 	return e
 }
 
-// Answered takes the group's answer to a question. One that failed is put again while anybody waits.
+// Answered records the group's answer to a question. A failed question is asked again while any command waits for it.
 func (c *Controller[C]) Answered(now time.Duration, question uint64, confirmed bool) {
 	switch {
 	case confirmed:
@@ -172,7 +193,8 @@ func (c *Controller[C]) Started(now time.Duration, formed bool) {
 	c.fallBehind(now)
 }
 
-// Running notes that the process runs. A long gap means that it was stopped, starved, or paused with its machine.
+// Running is the process's heartbeat. A long gap between calls means that the process was stopped, starved of CPU, or
+// paused with its machine.
 func (c *Controller[C]) Running(now time.Duration) {
 	if c.ranAt != 0 && now-c.ranAt > StallMin {
 		c.fallBehind(now)
@@ -180,7 +202,8 @@ func (c *Controller[C]) Running(now time.Duration) {
 	c.ranAt = now
 }
 
-// fallBehind holds addresses back until this sentinel has caught up. Without a group there is nothing to miss.
+// fallBehind holds address queries back until this sentinel has caught up with the log. Without a group there is
+// nothing to miss.
 func (c *Controller[C]) fallBehind(now time.Duration) {
 	if c.formed {
 		c.catchUp = c.need(now + CatchUpMax)
@@ -188,8 +211,8 @@ func (c *Controller[C]) fallBehind(now time.Duration) {
 	}
 }
 
-// Stands takes this sentinel's place in its group. One that was removed for its silence still has a group whose entries
-// it misses, so formed stays set.
+// Stands records this sentinel's status in its group. A sentinel that was removed for being silent still misses that
+// group's entries, so formed is never cleared.
 func (c *Controller[C]) Stands(now time.Duration, s monitor.Standing) {
 	if c.inContact && !s.InContact {
 		c.groupDue = max(c.groupDue, now+ElectionMax)
@@ -197,14 +220,15 @@ func (c *Controller[C]) Stands(now time.Duration, s monitor.Standing) {
 	c.formed, c.inContact = c.formed || s.Formed, s.InContact
 }
 
-// Emitted takes an event of the monitor: after a new sentinel or primary, a group may be about to form or to learn.
+// Emitted watches the monitor's events. After a new sentinel or primary appears, a group may be about to form, or to
+// register that primary.
 func (c *Controller[C]) Emitted(now time.Duration, e monitor.Emit) {
 	if e.Name == "+sentinel" || e.Name == "+monitor" {
 		c.groupDue = max(c.groupDue, now+FormingMax)
 	}
 }
 
-// Pause is CLIENT PAUSE. Of two pauses the later end and the wider scope count.
+// Pause implements CLIENT PAUSE. If pauses overlap, the later end and the wider scope apply.
 func (c *Controller[C]) Pause(now, until time.Duration, all bool) {
 	c.pauseAll = all || c.pauseAll && now < c.pauseEnd
 	c.pauseEnd = max(c.pauseEnd, until)
@@ -223,8 +247,8 @@ func (c *Controller[C]) Forget(client C) {
 func (c *Controller[C]) Held() int { return len(c.held) }
 
 // LacksOnlyGroup reports whether enough sentinels answer for a failover, so that Valkey would accept CKQUORUM and
-// FAILOVER, and their group cannot decide yet. A lone sentinel waits for seconds before it forms one, which no command
-// should.
+// FAILOVER, but their group cannot decide yet. It is false for a lone sentinel, which takes seconds to form a group:
+// too long for a command to wait.
 func LacksOnlyGroup(q monitor.Quorum, formed bool) bool {
 	alone := q.Usable == 1 && !formed
 	return q.Quorum && q.Majority && !q.Group && !q.Paused && !alone

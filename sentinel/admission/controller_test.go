@@ -11,7 +11,7 @@ import (
 
 const ms = time.Millisecond
 
-// bench is a shell around a controller, with a group that answers when it is told to.
+// bench drives a controller in virtual time, with a fake group that answers when the test says so.
 type bench struct {
 	admission.Controller[string]
 	now      time.Duration
@@ -19,7 +19,8 @@ type bench struct {
 	kinds    map[string]admission.Kind
 	verdicts map[string]outcome
 	asked    []uint64
-	failing  bool // every question fails at once
+	// failing makes every question to the group fail at once.
+	failing bool
 }
 
 type outcome struct {
@@ -27,7 +28,7 @@ type outcome struct {
 	at      time.Duration
 }
 
-// inGroup is a bench whose sentinel has been in contact with its group for long.
+// inGroup returns a bench whose sentinel has long been in contact with its group.
 func inGroup() *bench {
 	b := &bench{now: time.Minute, kinds: map[string]admission.Kind{}, verdicts: map[string]outcome{}}
 	b.Stands(b.now, monitor.Standing{Formed: true, InContact: true})
@@ -60,7 +61,7 @@ func (b *bench) answer(question uint64, confirmed bool) {
 	b.step()
 }
 
-// run lets time pass, and wakes the controller only when it has asked for that.
+// run advances the time by d, and steps the controller only at the times that it asks for.
 func (b *bench) run(d time.Duration) {
 	end := b.now + d
 	for b.step(); b.wake != 0 && b.wake <= end; b.step() {
@@ -121,7 +122,7 @@ func TestAddressesWaitAfterAStall(t *testing.T) {
 	b.send("address", admission.Address)
 	b.send("ping", admission.Other)
 	b.want(t, "ping", admission.Pass, admission.StallMin+ms)
-	b.answer(1, true) // from before the stall
+	b.answer(1, true) // Question 1 predates the stall, so it does not count.
 	b.want(t, "address", admission.Hold, 0)
 	b.answer(2, true)
 	b.want(t, "address", admission.Pass, admission.StallMin+ms)

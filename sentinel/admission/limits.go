@@ -5,9 +5,11 @@ import "time"
 const (
 	// RunEvery is how often the shell must call [Controller.Running].
 	RunEvery = 100 * time.Millisecond
-	// StallMin is the gap between two such calls from which the process has stood still, and may have missed entries.
+	// StallMin is the gap between two calls of [Controller.Running] beyond which the process counts as stalled, and may
+	// have missed log entries.
 	StallMin = 250 * time.Millisecond
-	// CatchUpMax is how long addresses are held back after that. A sentinel in a minority then answers what it knows.
+	// CatchUpMax is the longest that address queries are held after a start or a stall. A sentinel in a minority then
+	// answers from its local state.
 	CatchUpMax = 500 * time.Millisecond
 	// ConfirmMax is how long a consistent read waits. Clients give a sentinel about a second before they ask the next.
 	ConfirmMax = 750 * time.Millisecond
@@ -16,6 +18,6 @@ const (
 	// ElectionMax is how long a group takes to replace a leader whose connections have broken.
 	ElectionMax = 500 * time.Millisecond
 
-	// retryEvery is the pause after a question that failed, and between two looks at a group that is forming.
+	// retryEvery is the delay before a failed question is asked again, and the polling interval while a group is forming.
 	retryEvery = 50 * time.Millisecond
 )

@@ -12,21 +12,26 @@ import (
 type Job struct {
 	monitor.Script
 	Running bool
-	PID     int           // 0 without a process
-	At      time.Duration // when it began, or is to begin
-	Tries   int           // begun so far
-	killed  bool
+	// PID is 0 while the script has no process.
+	PID int
+	// At is when the script started or, if it is not running, when it is due.
+	At time.Duration
+	// Tries counts the attempts started so far.
+	Tries  int
+	killed bool
 }
 
 // lane holds the scripts of one kind.
 type lane struct {
-	jobs    []*Job // oldest first
+	// jobs is ordered oldest first, and includes the running ones.
+	jobs    []*Job
 	running int
 }
 
-// Queue is the scripts of a sentinel. Times are those of the monitor.
+// Queue holds a sentinel's waiting and running scripts. All times are the monitor's: durations since its start.
 type Queue struct {
-	lanes   [2]lane // reconfigurations, notifications
+	// lanes holds the reconfigurations at index 0, and the notifications at index 1.
+	lanes   [2]lane
 	timings monitor.Timings
 	report  func(monitor.Emit)
 }
@@ -87,7 +92,7 @@ func (q *Queue) Started(j *Job, pid int) {
 	q.emit(monitor.Debug, "+script-child", "%d", pid)
 }
 
-// Postpone records that the system has no process to spare. That counts as a try.
+// Postpone records that the system lacked the resources to start the script's process. That counts as a try.
 func (q *Queue) Postpone(j *Job, now time.Duration) {
 	q.emit(monitor.Warning, "-script-error", "%s 99 0", j.Path)
 	q.release(j, j.Tries < triesMax, now+forkDelay)
@@ -105,7 +110,7 @@ func (q *Queue) Ended(j *Job, code, signal int, now time.Duration) {
 	q.release(j, retry, now+q.timings.ScriptRetryDelay<<(j.Tries-1))
 }
 
-// release frees a script's place. The script is retried at the given time, or leaves the queue.
+// release marks j as no longer running. If retry is set, j is due again at the time at; otherwise it leaves the queue.
 func (q *Queue) release(j *Job, retry bool, at time.Duration) {
 	l := q.lane(j.Script)
 	l.running--
@@ -118,7 +123,7 @@ func (q *Queue) release(j *Job, retry bool, at time.Duration) {
 	}
 }
 
-// Overdue returns the scripts that the owner must kill, each of them once.
+// Overdue returns the scripts that have run too long, which the owner must kill. Each is returned only once.
 func (q *Queue) Overdue(now time.Duration) (late []*Job) {
 	for _, l := range q.lanes {
 		for _, j := range l.jobs {
@@ -132,7 +137,8 @@ func (q *Queue) Overdue(now time.Duration) (late []*Job) {
 	return late
 }
 
-// Deadline is when a script is next due or overdue; false if only an Add or an Ended can change anything.
+// Deadline returns the next time at which a script becomes due or overdue. ok is false if nothing can happen before the
+// next Add or Ended.
 func (q *Queue) Deadline() (at time.Duration, ok bool) {
 	for _, l := range q.lanes {
 		for _, j := range l.jobs {

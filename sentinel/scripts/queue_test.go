@@ -9,7 +9,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// bench owns a queue, with a clock that it moves and processes that are only numbers.
+// bench drives a Queue with a virtual clock and fake processes.
 type bench struct {
 	*Queue
 	now    time.Duration
@@ -27,7 +27,7 @@ func newBench() *bench {
 	return b
 }
 
-// start starts all that is due.
+// start starts every script that is due.
 func (b *bench) start() {
 	for j := b.Next(b.now); j != nil; j = b.Next(b.now) {
 		b.begun = append(b.begun, j)
@@ -46,7 +46,7 @@ func (b *bench) end(i, code, signal int) {
 	b.start()
 }
 
-// wait moves the clock to the deadline and returns by how much.
+// wait advances the clock to the queue's deadline, and returns the time that passed.
 func (b *bench) wait(t *testing.T) time.Duration {
 	t.Helper()
 	at, ok := b.Deadline()
@@ -87,12 +87,12 @@ func TestDone(t *testing.T) {
 	b.expectEmpty(t)
 }
 
-// TestRetries lets a script fail until it is given up, with the delays that it waits.
+// TestRetries lets a script fail until it is given up, and checks the delays between its tries.
 func TestRetries(t *testing.T) {
 	b := newBench()
 	b.notify("/notify")
 	for try := range triesMax - 1 {
-		b.end(try, try%2, 1-try%2) // by exit code 1 and by a signal in turn
+		b.end(try, try%2, 1-try%2) // The script fails alternately by a signal and with exit code 1.
 		if got, want := b.wait(t), 30*time.Second<<try; got != want || len(b.begun) != try+1 {
 			t.Fatalf("try %d is due after %v, want %v; %d have begun", try+2, got, want, len(b.begun))
 		}
@@ -141,13 +141,13 @@ func TestFullQueue(t *testing.T) {
 	if got := b.wait(t); got != 30*time.Second {
 		t.Errorf("something is due after %v", got)
 	}
-	b.Ended(b.begun[1], 0, 0, b.now) // frees a place for a notification
+	b.Ended(b.begun[1], 0, 0, b.now) // One more notification may run now.
 	if j := b.Next(b.now); j == nil || j.Path != "retried" {
 		t.Errorf("%+v starts before the reconfiguration", j)
 	}
 }
 
-// TestNoProcess: the system cannot start a process, ten times.
+// TestNoProcess: starting the script's process fails on all ten tries.
 func TestNoProcess(t *testing.T) {
 	b := newBench()
 	b.Add(monitor.Script{Path: "/x"}, b.now)
