@@ -22,26 +22,35 @@ type conn struct {
 	links  *Links
 	target Target
 	dialer Dialer
-	ctx    context.Context // ends with the connection
+	// ctx ends with the connection.
+	ctx    context.Context
 	cancel context.CancelFunc
 
 	mu struct {
 		sync.Mutex
-		net     net.Conn  // nil before it is open
-		unsent  []byte    // what the writer has not taken
-		writing bool      // the writer runs
-		pending []pending // sends without a reply, the oldest first
-		why     error     // what ended it, if it was not the peer
+		// net is nil until the connection is open.
+		net net.Conn
+		// unsent holds the encoded commands that the writer goroutine has not taken yet.
+		unsent []byte
+		// writing is set while the writer goroutine runs.
+		writing bool
+		// pending lists the sends that await a reply, oldest first.
+		pending []pending
+		// why is the first error that ended the connection.
+		why error
 	}
 }
 
-// pending is a send whose reply is to come.
+// pending is a send (one command, or a transaction) that awaits its reply.
 type pending struct {
-	seq  uint64
-	left int  // replies until the one that counts
-	mute bool // nobody wants it
+	seq uint64
+	// left is the number of replies still expected. Only the last one is reported.
+	left int
+	// mute discards the replies, as for the setup commands.
+	mute bool
 
-	refused []string // of a transaction: what was refused before its end
+	// refused collects the errors that a transaction's commands got before EXEC.
+	refused []string
 }
 
 func newConn(l *Links, t Target) *conn {
@@ -50,13 +59,13 @@ func newConn(l *Links, t Target) *conn {
 	return c
 }
 
-// close ends the connection; nothing more is heard of it.
+// close ends the connection at the owner's request. The owner gets no further event from it.
 func (c *conn) close() {
 	c.cancel()
 	c.fail(nil)
 }
 
-// fail ends the connection, whose Down will say why.
+// fail closes the socket, and records why as the reason for the Down event.
 func (c *conn) fail(why error) {
 	c.mu.Lock()
 	if c.mu.why == nil {
@@ -65,7 +74,7 @@ func (c *conn) fail(why error) {
 	open := c.mu.net
 	c.mu.Unlock()
 	if open != nil {
-		_ = open.Close() // which ends the reads and writes there are
+		_ = open.Close() // Closing interrupts any blocked read or write.
 	}
 }
 
@@ -92,7 +101,7 @@ func (c *conn) connect() (net.Conn, error) {
 	}
 	if c.target.LogIn != nil {
 		plain := open
-		stop := context.AfterFunc(ctx, func() { _ = plain.Close() }) // which ends what waits
+		stop := context.AfterFunc(ctx, func() { _ = plain.Close() }) // Closing interrupts a blocked login.
 		open, err = c.target.LogIn(plain)
 		if !stop() || err != nil {
 			_ = plain.Close()
@@ -102,7 +111,7 @@ func (c *conn) connect() (net.Conn, error) {
 	c.mu.Lock()
 	c.mu.net = open
 	c.mu.Unlock()
-	if c.ctx.Err() != nil { // closed in between, by someone who did not see it yet
+	if c.ctx.Err() != nil { // close ran before c.mu.net was set, so it could not close the socket.
 		_ = open.Close()
 		return nil, c.ctx.Err()
 	}
@@ -112,7 +121,7 @@ func (c *conn) connect() (net.Conn, error) {
 	return open, nil
 }
 
-// emit hands an event to the owner, and waits while there are too many; a closed connection has nothing to say.
+// emit sends an event to the owner, blocking while the channel is full. It gives up when the connection is closed.
 func (c *conn) emit(e Event) {
 	e.Link = c.target.Link
 	e.Role = c.target.Role
@@ -123,7 +132,8 @@ func (c *conn) emit(e Event) {
 	}
 }
 
-// send queues commands; it reports whether the connection is open and takes them.
+// send queues commands for writing. It returns false if the connection is not open, or has hit a limit and is being
+// closed.
 func (c *conn) send(p pending, commands [][]string) bool {
 	if len(commands) == 0 {
 		return true
@@ -144,12 +154,12 @@ func (c *conn) send(p pending, commands [][]string) bool {
 	case full:
 		c.fail(errUnread)
 	case start:
-		c.links.running.Go(c.write) // until all is written, or the connection ends
+		c.links.running.Go(c.write) // The goroutine ends when all is written, or the connection ends.
 	}
 	return open && !full
 }
 
-// write sends what is there, and what is added meanwhile.
+// write is the writer goroutine. It runs until unsent is empty.
 func (c *conn) write() {
 	for {
 		c.mu.Lock()
@@ -167,11 +177,11 @@ func (c *conn) write() {
 	}
 }
 
-// read delivers what comes until the connection ends.
+// read turns incoming replies and messages into events until the connection ends.
 func (c *conn) read(open net.Conn) error {
 	in := resp.NewReaderSize(open, readerBytes)
 	in.Bound(elemsMax, map[Role]int{Commands: replyBytesMax, PubSub: messageBytesMax}[c.target.Role])
-	setup := len(c.target.Setup) // replies to it that a subscription still has to get
+	setup := len(c.target.Setup) // setup counts the setup replies that a Pub/Sub connection still expects.
 	for {
 		v, err := in.Read()
 		switch {
@@ -194,7 +204,7 @@ func (c *conn) read(open net.Conn) error {
 	}
 }
 
-// answered gives a reply to the oldest send.
+// answered matches a reply to the oldest pending send, and emits a Reply event if that completes the send.
 func (c *conn) answered(v resp.Value) error {
 	c.mu.Lock()
 	if len(c.mu.pending) == 0 {
@@ -221,7 +231,7 @@ func (c *conn) answered(v resp.Value) error {
 	return nil
 }
 
-// itemsOf gives the elements of a reply as texts.
+// itemsOf returns the elements of a reply as text.
 func itemsOf(v resp.Value) (items []string) {
 	for _, item := range v.Elems {
 		items = append(items, textOf(item))
@@ -229,7 +239,7 @@ func itemsOf(v resp.Value) (items []string) {
 	return items
 }
 
-// textOf gives a reply as text.
+// textOf returns a reply as text, with a leading "-" for an error.
 func textOf(v resp.Value) string {
 	switch {
 	case v.IsError():

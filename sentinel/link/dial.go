@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-// dialed is how a try to open a connection ended.
+// dialed is the result of one dial attempt.
 type dialed struct {
 	conn net.Conn
 	err  error
 }
 
-// insist opens a connection. The kernel sends a SYN that was lost again after a second, and then ever more rarely: too
-// late for a server that comes back and takes writes that will be lost. So another try begins every dialAgain, beside
-// the first one, which has all the time that there is.
+// insist dials with fast retries. The kernel resends a lost SYN after a second, and then ever more rarely. That is too
+// late for a former primary that comes back and accepts writes that will be lost. So a new attempt starts every
+// dialAgain, in parallel with the first, which may run until ctx ends.
 func insist(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	others, over := context.WithCancel(ctx)
 	first := make(chan dialed, 1)
-	go func() { // ends with ctx, and is waited for
+	go func() { // The goroutine ends with ctx, and insist waits for it.
 		conn, err := dial(ctx)
 		first <- dialed{conn, err}
 		over()
@@ -35,7 +35,7 @@ func insist(ctx context.Context, dial func(context.Context) (net.Conn, error)) (
 		conn, err := dial(short)
 		late := short.Err() != nil
 		end()
-		if err == nil || !late { // it is open, or refused
+		if err == nil || !late { // The attempt has connected or was refused, rather than timing out.
 			cancel()
 			if d := <-first; d.conn != nil {
 				_ = d.conn.Close()

@@ -11,8 +11,8 @@ import (
 	"valkey/sentinel/link"
 )
 
-// TestDialInsists dials over a path that is cut for a while, as a kernel does: a lost packet is sent again a second
-// later.
+// TestDialInsists dials over a network path that is cut for a while. The fake dial acts like a kernel, which resends a
+// lost SYN after a second.
 func TestDialInsists(t *testing.T) {
 	refused := errors.New("refused")
 	for _, c := range []struct {
@@ -22,7 +22,8 @@ func TestDialInsists(t *testing.T) {
 	}{
 		{0, time.Millisecond, time.Minute, nil, time.Millisecond},
 		{0, time.Millisecond, time.Minute, refused, time.Millisecond},
-		{0, 300 * time.Millisecond, time.Minute, nil, 300 * time.Millisecond}, // longer than a try but the first has
+		// Only the first attempt lasts long enough for this round trip.
+		{0, 300 * time.Millisecond, time.Minute, nil, 300 * time.Millisecond},
 		{10*time.Second + 1, time.Millisecond, time.Minute, nil, 10*time.Second + 51*time.Millisecond},
 		{10*time.Second + 1, time.Millisecond, time.Minute, refused, 10*time.Second + 51*time.Millisecond},
 		{time.Hour, time.Millisecond, time.Second, context.DeadlineExceeded, time.Second},
@@ -68,7 +69,7 @@ func wait(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// counted is a connection that counts as open until it is closed.
+// counted is a fake connection that decrements *open when it is closed.
 type counted struct{ open *int }
 
 func (c counted) Close() error { *c.open--; return nil }

@@ -5,12 +5,12 @@ import "encoding/hex"
 // Insist is exported for the tests outside of the package.
 var Insist = insist
 
-// OfDialler is the proof that a dialler gives.
+// OfDialler returns the HMAC that a dialler with password sends.
 func (p LegacyProof) OfDialler(password string) string {
 	return hex.EncodeToString(p.sum(HashOf(password), byDialler))
 }
 
-// Seals are both ends' seals of a connection that was proven with a password.
+// Seals returns the seals of both ends of a connection that was proved with password.
 func (p LegacyProof) Seals(password string) (dialler, callee *Seal) {
 	key := HashOf(password)
 	a, b := p.sum(key, fromDialler), p.sum(key, fromCallee)

@@ -18,19 +18,25 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Account is what a callee has of the passwords of the user that a dialler names. It is empty for an unknown user.
+// Account holds what the callee (the accepting sentinel) knows of the passwords of the user that the dialler names. It
+// has none for an unknown user.
 type Account struct {
-	User      string
-	Passwords []string // those that the callee knows itself
-	Hashes    []string // of the others, as HashOf gives them
+	User string
+	// Passwords are the user's passwords that the callee has in plain text.
+	Passwords []string
+	// Hashes are the user's other passwords, in the form that HashOf returns.
+	Hashes []string
 }
 
 // Guest is the callee's side of a login (login.go has the protocol).
 type Guest struct {
-	Conn    net.Conn // encrypted; closing it closes the connection beneath
+	// Conn is the encrypted connection. Closing it closes the underlying one.
+	Conn    net.Conn
 	Purpose Purpose
-	Hash    string // of the password that the dialler knows; empty if it has proved none
-	Failed  bool   // it has tried a password, and has proved none
+	// Hash is the hash of the password that the dialler has proved, or "" if it has proved none.
+	Hash string
+	// Failed is set if the dialler tried a password and proved none.
+	Failed bool
 
 	ch      *channel
 	in      *resp.Reader
@@ -39,7 +45,8 @@ type Guest struct {
 
 var errProtocol = errors.New("the peer does not follow the login protocol")
 
-// serverConfig holds a certificate of this process that certifies nothing: TLS needs one, and SCRAM authenticates.
+// serverConfig returns a TLS configuration with a throwaway self-signed certificate. TLS needs one, but SCRAM does the
+// authentication.
 var serverConfig = sync.OnceValues(func() (*tls.Config, error) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -56,15 +63,15 @@ var serverConfig = sync.OnceValues(func() (*tls.Config, error) {
 	}, nil
 })
 
-// Receive runs a login on a connection whose PROVE SCRAM was answered, up to where the dialler names its purpose. The
-// caller then calls Admit or Refuse. Failed is meaningful after an error too.
+// Receive runs the callee's side of a login, on a connection whose PROVE SCRAM has been answered, until the dialler
+// names its purpose. The caller must then call Admit or Refuse. Guest.Failed is valid even after an error.
 func Receive(conn net.Conn, account Account) (*Guest, error) {
 	g := &Guest{account: account}
 	config, err := serverConfig()
 	if err != nil {
 		return g, err
 	}
-	_ = conn.SetDeadline(time.Now().Add(dialTimeout)) // a broken connection says so at the next call
+	_ = conn.SetDeadline(time.Now().Add(dialTimeout)) // If the connection is broken, the next call fails.
 	if g.ch, err = handshake(tls.Server(conn, config)); err != nil {
 		return g, err
 	}
@@ -72,7 +79,7 @@ func Receive(conn net.Conn, account Account) (*Guest, error) {
 	g.in.Bound(2, loginBytesMax)
 
 	word, argument, err := g.next()
-	for _, step := range []string{wordPassword, wordHash, wordAuth} { // each at most once
+	for _, step := range []string{wordPassword, wordHash, wordAuth} { // Each step may occur at most once, in this order.
 		if err == nil && word == step && g.Hash == "" {
 			if err = g.try(word, argument); err == nil {
 				word, argument, err = g.next()
@@ -85,14 +92,14 @@ func Receive(conn net.Conn, account Account) (*Guest, error) {
 	return g, err
 }
 
-// Admit ends the login: Conn is the caller's from here on.
+// Admit completes the login. From then on the caller owns g.Conn.
 func (g *Guest) Admit() error { return errors.Join(g.say("+OK"), g.ch.SetDeadline(time.Time{})) }
 
 // Refuse tells the dialler why it is not admitted.
 func (g *Guest) Refuse(why resp.Error) {
 	w := resp.Writer{Proto: 2}
 	w.Error(string(why))
-	_, _ = g.ch.Write(w.Buf) // the connection ends either way
+	_, _ = g.ch.Write(w.Buf) // The connection is closed either way.
 }
 
 // try answers one attempt to log in.
@@ -125,7 +132,7 @@ const wrongPass = "-WRONGPASS invalid username-password pair or user is disabled
 // for each secret; they share salt and nonce, so that the dialler sees one challenge.
 func (g *Guest) verify(word, first string, secrets []string) (proved string, err error) {
 	if len(secrets) == 0 {
-		secrets = []string{rand.Text()} // an unknown user looks like a wrong password
+		secrets = []string{rand.Text()} // A random secret makes an unknown user look like a wrong password.
 	}
 	factors, nonce := scram.KeyFactors{Salt: rand.Text(), Iters: scramIterations}, rand.Text()
 	talks := make([]*scram.ServerConversation, len(secrets))
@@ -163,7 +170,7 @@ func (g *Guest) verify(word, first string, secrets []string) (proved string, err
 	return proved, g.say(answer)
 }
 
-// next reads a word and its argument, if it has one.
+// next reads the dialler's next login command, and its argument if it has one.
 func (g *Guest) next() (word, argument string, err error) {
 	v, err := g.in.Read()
 	switch {

@@ -11,28 +11,30 @@ import (
 	"strings"
 )
 
-// The legacy proof is all that wire version 2 knows. The one that dials begins:
+// The legacy proof is the only login that sentinels of wire version 2 support. The dialler begins:
 //
 //	SENTINEL PROVE <user> <its myid> <nonce>     +<the other's myid> <nonce>
 //	SENTINEL PROVE <HMAC>                        +<HMAC>
 //
-// Each HMAC covers who speaks, the user, both ids and both nonces. Its key is the SHA-256 of the password, so whoever
-// has seen the ACL user can pass it: it is for upgrades only, and seal.go with it.
+// Each HMAC covers the sender's side, the user, both ids and both nonces. Its key is the SHA-256 of the password, so
+// anyone who has seen the ACL user can pass the proof. It is therefore for upgrades only, as is seal.go.
 
 // nonceBytes is the length of a nonce, and of a proof.
 const nonceBytes = 32
 
-// LegacyProof is what both proofs of one connection cover.
+// LegacyProof holds the values that both HMACs of one legacy login cover.
 type LegacyProof struct {
-	User             string
-	Dialler, Callee  string // myids
-	Dialled, Replied string // nonces, as hex digits
+	User string
+	// Dialler and Callee are the myids of the two sentinels.
+	Dialler, Callee string
+	// Dialled and Replied are the dialler's and the callee's nonces, in hex.
+	Dialled, Replied string
 }
 
-// NewNonce draws a nonce.
+// NewNonce returns a random nonce in hex.
 func NewNonce() string {
 	var b [nonceBytes]byte
-	_, _ = rand.Read(b[:]) // it never fails
+	_, _ = rand.Read(b[:]) // rand.Read never fails.
 	return hex.EncodeToString(b[:])
 }
 
@@ -54,12 +56,12 @@ const (
 	fromCallee  = "callee seals"
 )
 
-// Check compares a dialler's proof with each of a user's keys. It gives the answering proof and what seals the
-// connection from then on, or false.
+// Check verifies the dialler's proof against each of keys, the user's password hashes. On a match it returns the
+// callee's answering proof, and the Seal that encrypts the connection from then on.
 func (p LegacyProof) Check(keys []string, proof string) (answer string, s *Seal, ok bool) {
 	given, err := hex.DecodeString(proof)
 	found := ""
-	for _, key := range keys { // all of them, so that the time does not tell which one
+	for _, key := range keys { // Try every key, so that the timing does not reveal which one matched.
 		if hmac.Equal(given, p.sum(key, byDialler)) {
 			found = key
 		}
@@ -72,8 +74,8 @@ func (p LegacyProof) Check(keys []string, proof string) (answer string, s *Seal,
 	}, true
 }
 
-// ProveLegacy runs the legacy proof on a connection that was dialled. wanted is the myid that the far end is to have,
-// if that is known. A refusal leaves the connection usable.
+// ProveLegacy runs the dialler's side of the legacy proof. wanted is the myid that the peer must have, or "" if
+// unknown. A refusal leaves the connection usable.
 func ProveLegacy(conn net.Conn, user, password, myid, wanted string) (*Seal, error) {
 	p := LegacyProof{User: user, Dialler: myid, Dialled: NewNonce()}
 	line, err := Ask(conn, "SENTINEL", "PROVE", p.User, p.Dialler, p.Dialled)

@@ -16,7 +16,7 @@ const (
 	there = "2222222222222222222222222222222222222222"
 )
 
-// callee answers one dialler as a sentinel that knows a password; alter may change what it says.
+// callee plays the accepting sentinel of one legacy proof. alter may tamper with its replies.
 func callee(conn net.Conn, password string, alter func(string) string) *link.Seal {
 	in := resp.NewReader(conn)
 	p := link.LegacyProof{Callee: there, Replied: link.NewNonce()}
@@ -41,12 +41,12 @@ func callee(conn net.Conn, password string, alter func(string) string) *link.Sea
 
 func same(s string) string { return s }
 
-// prove has both ends do their part.
+// prove runs both ends of the legacy proof over a pipe.
 func prove(t *testing.T, password string, alter func(string) string) (near, far net.Conn, err error) {
 	a, b := net.Pipe()
 	t.Cleanup(func() { _, _ = a.Close(), b.Close() })
 	theirs := make(chan *link.Seal, 1)
-	go func() { theirs <- callee(b, password, alter) }() // ends with the proof
+	go func() { theirs <- callee(b, password, alter) }() // The goroutine ends with the proof.
 	ours, err := link.ProveLegacy(a, "default", "secret", here, there)
 	if err != nil {
 		return nil, nil, err
@@ -71,7 +71,7 @@ func TestProofs(t *testing.T) {
 	}
 }
 
-// TestProofIsForOnePair changes everything that a proof covers: it holds for nothing else.
+// TestProofIsForOnePair checks that a proof fails if any value that it covers is changed.
 func TestProofIsForOnePair(t *testing.T) {
 	keys := []string{link.HashOf("older"), link.HashOf("secret")}
 	p := link.LegacyProof{User: "u", Dialler: here, Callee: there, Dialled: "1", Replied: "2"}
@@ -103,7 +103,7 @@ func TestSeal(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := bytes.Repeat([]byte("0123456789"), 20_000)
-	go func() { // ends with what it writes
+	go func() { // The goroutine ends after its last write.
 		for _, n := range []int{1, 100, 64 << 10, 64<<10 + 1, len(text)} {
 			_, _ = near.Write(text[:n])
 		}
@@ -116,7 +116,7 @@ func TestSeal(t *testing.T) {
 	}
 }
 
-// wire is a connection whose bytes the test carries.
+// wire is a connection backed by a buffer, whose bytes the test can tamper with.
 type wire struct {
 	net.Conn
 	bytes.Buffer
@@ -125,7 +125,7 @@ type wire struct {
 func (w *wire) Write(b []byte) (int, error) { return w.Buffer.Write(b) }
 func (w *wire) Read(b []byte) (int, error)  { return w.Buffer.Read(b) }
 
-// TestSealIsBroken changes each byte on the way, repeats a record, and leaves one out.
+// TestSealIsBroken checks that a sealed connection detects a changed byte, a repeated record and a missing record.
 func TestSealIsBroken(t *testing.T) {
 	p := link.LegacyProof{User: "u", Dialler: here, Callee: there, Dialled: "1", Replied: "2"}
 	ends := func() (near, far net.Conn, way *wire) {

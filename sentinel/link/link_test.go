@@ -67,7 +67,7 @@ func (p peer) accept() session {
 	return session{p.t, c, resp.NewReader(c)}
 }
 
-// expect reads commands.
+// expect reads commands and checks that they equal want.
 func (s session) expect(want ...string) {
 	s.t.Helper()
 	for _, want := range want {
@@ -98,7 +98,7 @@ func newLinks(t *testing.T, d link.Dialer) *link.Links {
 	return l
 }
 
-// next gives the next event of interest.
+// next returns the next event that Take accepts.
 func next(t *testing.T, l *link.Links) link.Event {
 	t.Helper()
 	for {
@@ -122,8 +122,8 @@ func expectEvent(t *testing.T, l *link.Links, kind link.Kind, seq uint64, text s
 	return e
 }
 
-// TestPipeline sends several commands before the first reply comes: all go out at once, the replies keep their numbers,
-// and those of the setup are nobody's.
+// TestPipeline sends several commands before the first reply arrives. All go out at once, the replies keep their
+// sequence numbers, and the replies to the setup commands are not reported.
 func TestPipeline(t *testing.T) {
 	p, l := newPeer(t), newLinks(t, link.Dialer{Source: "127.0.0.1"})
 	if l.Send(7, 1, [][]string{{"PING"}}) {
@@ -174,8 +174,7 @@ func TestPubSub(t *testing.T) {
 	}
 }
 
-// TestRefusedSubscription shows that a pub/sub connection ends where it may not listen; a refused AUTH alone does no
-// harm.
+// TestRefusedSubscription checks that a Pub/Sub connection ends if SUBSCRIBE is refused, but not if only AUTH is.
 func TestRefusedSubscription(t *testing.T) {
 	p, l := newPeer(t), newLinks(t, link.Dialer{})
 	setup := [][]string{{"AUTH", "p"}, {"SUBSCRIBE", "c"}}
@@ -200,7 +199,8 @@ func TestRefusedSubscription(t *testing.T) {
 	expectEvent(t, l, link.Down, 0, "refused: DENIED protected mode")
 }
 
-// TestReplaced closes a connection whose events wait already: none of them is taken for the new one's.
+// TestReplaced replaces a connection whose events are already queued. None of them may be attributed to the new
+// connection.
 func TestReplaced(t *testing.T) {
 	p, l := newPeer(t), newLinks(t, link.Dialer{})
 	l.Connect(p.target(1, link.Commands))
@@ -245,7 +245,7 @@ func TestUnread(t *testing.T) {
 	expectEvent(t, l, link.Down, 0, "does not read")
 }
 
-// TestUnanswered is the same with a peer that reads and does not answer.
+// TestUnanswered checks that a connection ends at the limit on pending replies if the peer never answers.
 func TestUnanswered(t *testing.T) {
 	p, l := newPeer(t), newLinks(t, link.Dialer{})
 	l.Connect(p.target(1, link.Commands))
@@ -261,7 +261,7 @@ func TestUnanswered(t *testing.T) {
 	expectEvent(t, l, link.Down, 0, "does not answer")
 }
 
-// TestGarbage shows that a peer that breaks the protocol, or says too much, is closed.
+// TestGarbage checks that a connection is closed if the peer breaks the protocol or sends too much.
 func TestGarbage(t *testing.T) {
 	for what, text := range map[string]string{
 		"malformed":   "HTTP/1.1 200 OK\r\n",
@@ -275,7 +275,7 @@ func TestGarbage(t *testing.T) {
 		s := p.accept()
 		s.expect("PING")
 		expectEvent(t, l, link.Up, 0, "")
-		go func() { // ends when the other side closes
+		go func() { // The goroutine ends when the other side closes.
 			_, _ = s.Write([]byte(text))
 			if text == "" {
 				_ = s.Close()
@@ -287,7 +287,7 @@ func TestGarbage(t *testing.T) {
 	}
 }
 
-// TestLongReply shows that what is too long is cut, and neither ends the connection nor is kept.
+// TestLongReply checks that an overlong reply is truncated, and that the connection stays open.
 func TestLongReply(t *testing.T) {
 	p, l := newPeer(t), newLinks(t, link.Dialer{})
 	for role, kept := range map[link.Role]int{link.Commands: 1 << 20, link.PubSub: 4<<10 - len("messagehello")} {
@@ -296,7 +296,7 @@ func TestLongReply(t *testing.T) {
 		s.expect("SUBSCRIBE hello")
 		expectEvent(t, l, link.Up, 0, "")
 		l.Send(1, 7, [][]string{{"INFO"}})
-		go func() { // ends when all is read
+		go func() { // The goroutine ends when everything has been read.
 			long := fmt.Sprintf("$%d\r\n%s\r\n", 8<<20, strings.Repeat("x", 8<<20))
 			out := "+OK\r\n" + long
 			if role == link.PubSub {
@@ -316,7 +316,7 @@ func TestLongReply(t *testing.T) {
 	}
 }
 
-// TestNoPeer tells a connection that cannot be opened, and one that is given up.
+// TestNoPeer checks that a failed dial is reported as Down, and that a dial in progress can be aborted.
 func TestNoPeer(t *testing.T) {
 	p, l := newPeer(t), newLinks(t, link.Dialer{})
 	target := p.target(1, link.Commands)
@@ -363,7 +363,8 @@ func TestTLS(t *testing.T) {
 	expectEvent(t, l, link.Up, 0, "")
 	l.SetDialer(link.Dialer{TLS: &tls.Config{ServerName: "other"}})
 	l.Connect(p.target(2, link.Commands))
-	go func() { _, _ = bufio.NewReader(p.accept()).ReadByte() }() // shakes hands, until the other side refuses
+	// The goroutine runs the TLS handshake, and ends when the dialler rejects it.
+	go func() { _, _ = bufio.NewReader(p.accept()).ReadByte() }()
 	expectEvent(t, l, link.Down, 0, "certificate")
 }
 
@@ -376,7 +377,7 @@ func BenchmarkMany(b *testing.B) {
 	defer func() { _ = ln.Close() }()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	go func() { // until the listener is closed
+	go func() { // The goroutine ends when the listener is closed.
 		for ctx.Err() == nil {
 			c, err := ln.Accept()
 			if err != nil {
@@ -403,7 +404,7 @@ func BenchmarkMany(b *testing.B) {
 	}
 }
 
-// heapAndStacks is what is in use once the collector has been round.
+// heapAndStacks returns the bytes of heap and stacks in use after a garbage collection.
 func heapAndStacks() int64 {
 	runtime.GC()
 	var m runtime.MemStats

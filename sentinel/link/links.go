@@ -24,16 +24,19 @@ const (
 
 // Target says what to connect to.
 type Target struct {
-	Link uint64 // a number of the owner's choice
+	// Link is a number that the owner chooses to identify the peer. Events carry it.
+	Link uint64
 	Role Role
-	Host string // an address, or a name that is resolved each time
+	// Host is an IP address, or a name that is resolved on each dial.
+	Host string
 	Port int
-	// Insist tries again soon where nobody answers. It is for few: a slow peer may see a connection that says nothing.
+	// Insist starts further dial attempts in quick succession while the peer does not answer. Use it sparingly: a slow
+	// peer may see extra connections that send nothing.
 	Insist bool
-	// LogIn, if set, comes before anything else is sent, and returns the connection to use from then on.
+	// LogIn, if set, runs before anything else is sent, and returns the connection to use from then on.
 	LogIn func(net.Conn) (net.Conn, error)
-	// Setup are the commands that go first: AUTH, CLIENT SETNAME, SUBSCRIBE. Nobody looks at the replies: who may not
-	// talk to an instance will see it by the answers to PING.
+	// Setup lists the commands to send first, such as AUTH, CLIENT SETNAME and SUBSCRIBE. Their replies are not reported;
+	// a failed login shows in the replies to PING.
 	Setup [][]string
 }
 
@@ -42,12 +45,18 @@ type Kind uint8
 
 // The kinds of events.
 const (
-	Up        Kind = iota // the connection is open, and Setup is on its way; Text is the local address
-	Down                  // it could not be opened, or has ended; Text is why
-	Reply                 // the answer to a Send
-	Message               // what came on a subscribed channel; Text is the message
-	Resolved              // the answer to Resolve; Text is the address, empty if there is none
-	Rehearsed             // the end of Rehearse; Text is why replies are missing, and may be empty
+	// Up means that the connection is open and Setup is being sent. Text is the local IP address.
+	Up Kind = iota
+	// Down means that the connection could not be opened, or has ended. Text is the reason.
+	Down
+	// Reply is the answer to a Send.
+	Reply
+	// Message is a message on a subscribed channel. Text is its payload.
+	Message
+	// Resolved is the answer to Resolve. Text is the IP address, or empty if there is none.
+	Resolved
+	// Rehearsed is the outcome of Rehearse. Text says why replies are missing, if any are.
+	Rehearsed
 )
 
 // Event is what happened to a connection.
@@ -55,37 +64,43 @@ type Event struct {
 	Kind Kind
 	Link uint64
 	Role Role
-	Seq  uint64 // of the Send that a Reply answers
-	// Text is as the kind says. A reply is a status, a string or a number as it is, and an error after a "-"; that of a
-	// transaction is EXEC's, with what the commands in it answered in Items; where EXEC fails, these are the errors that
-	// commands were refused with.
+	// Seq is the sequence number of the Send that a Reply answers.
+	Seq uint64
+	// Text depends on Kind. For a Reply it is the status, string or number, or an error with a leading "-", and Items has
+	// the elements of an array. For a transaction these describe the reply to EXEC; if EXEC fails, Items has the errors
+	// with which the queued commands were refused.
 	Text  string
 	Items []string
-	Host  string // that Resolve asked about
+	// Host is the name that was passed to Resolve.
+	Host string
 
-	Answers []Answer // These are the replies of a rehearsal.
+	// Answers holds the replies of a rehearsal.
+	Answers []Answer
 
 	from *conn
 }
 
-// Dialer opens connections the way the configuration says.
+// Dialer holds the settings for opening connections.
 type Dialer struct {
-	Source string      // the local address; empty leaves the choice to the system
-	TLS    *tls.Config // nil speaks plainly
-	// Unacknowledged is how long sent data may go unacknowledged before the kernel ends the connection; 0 leaves that to
-	// the system, which takes a quarter of an hour.
+	// Source is the local IP address. If it is empty, the system chooses.
+	Source string
+	// TLS is nil for plain TCP.
+	TLS *tls.Config
+	// Unacknowledged is how long sent data may go unacknowledged before the kernel ends the connection. With 0 the
+	// system's default applies, which is about 15 minutes.
 	Unacknowledged time.Duration
 }
 
-// Links is all connections of a sentinel.
+// Links is the set of a sentinel's outgoing connections.
 type Links struct {
 	dialer    Dialer
 	open      map[key]*conn
 	resolving map[string]bool
-	events    chan Event // full: whoever has more waits
-	ctx       context.Context
-	cancel    context.CancelFunc
-	running   sync.WaitGroup
+	// events queues events for the owner. Senders block while it is full.
+	events  chan Event
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
 }
 
 type key struct {
@@ -93,7 +108,7 @@ type key struct {
 	role Role
 }
 
-// New makes an owner's Links.
+// New returns a Links without connections.
 func New(dialer Dialer) *Links {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Links{dialer: dialer, open: map[key]*conn{}, resolving: map[string]bool{},
@@ -103,11 +118,11 @@ func New(dialer Dialer) *Links {
 // SetDialer changes how the next connections are opened.
 func (l *Links) SetDialer(dialer Dialer) { l.dialer = dialer }
 
-// Events gives what happens. The owner hands each event to Take before it looks at it.
+// Events returns the channel of events. The owner must pass each event to Take before acting on it.
 func (l *Links) Events() <-chan Event { return l.events }
 
-// Take reports whether an event is still of interest: nothing is heard of a connection that was closed meanwhile, even
-// if a new one has its number.
+// Take reports whether the owner should act on e. It returns false for an event from a connection that has since been
+// closed, even if a new connection has the same link number.
 func (l *Links) Take(e Event) bool {
 	if e.Kind == Resolved {
 		delete(l.resolving, e.Host)
@@ -126,15 +141,16 @@ func (l *Links) Take(e Event) bool {
 	return true
 }
 
-// Connect begins to open a connection; Up or Down will follow. One that the target has already is closed.
+// Connect starts to open a connection; an Up or Down event will follow. Any existing connection with the same link
+// number and role is closed.
 func (l *Links) Connect(t Target) {
 	l.Disconnect(t.Link, t.Role)
 	c := newConn(l, t)
 	l.open[key{t.Link, t.Role}] = c
-	l.running.Go(c.run) // until the connection ends, or is closed
+	l.running.Go(c.run) // The goroutine ends when the connection ends or is closed.
 }
 
-// Disconnect closes a connection, or gives up opening it. Nothing more is heard of it.
+// Disconnect closes a connection, or aborts its dial. Take rejects any remaining events from it.
 func (l *Links) Disconnect(link uint64, role Role) {
 	k := key{link, role}
 	if c := l.open[k]; c != nil {
@@ -143,20 +159,21 @@ func (l *Links) Disconnect(link uint64, role Role) {
 	}
 }
 
-// Send sends commands on a command connection: one, or a transaction from MULTI to EXEC. One Reply with the number
-// follows, or Down. It reports whether the connection was up to take them.
+// Send sends one command, or a transaction from MULTI to EXEC, on a command connection. One Reply event with seq
+// follows, or else Down. It returns false if the connection is not up.
 func (l *Links) Send(link, seq uint64, commands [][]string) bool {
 	c := l.open[key{link, Commands}]
 	return c != nil && c.send(pending{seq: seq, left: len(commands)}, commands)
 }
 
-// Resolve asks what a name means. A question that is being answered is not asked again.
+// Resolve looks up a host name in the background; a Resolved event follows. It does nothing if a lookup of that name is
+// already in progress.
 func (l *Links) Resolve(host string) {
 	if l.resolving[host] {
 		return
 	}
 	l.resolving[host] = true
-	l.running.Go(func() { // until the resolver answers, or Close
+	l.running.Go(func() { // The goroutine ends when the resolver answers, or with Close.
 		ctx, cancel := context.WithTimeout(l.ctx, dialTimeout)
 		defer cancel()
 		text := ""
@@ -180,7 +197,7 @@ func pick(found []net.IPAddr) string {
 	return found[0].String()
 }
 
-// Close ends everything and waits until it has ended.
+// Close closes all connections, and waits for their goroutines to end.
 func (l *Links) Close() {
 	l.cancel()
 	for k := range l.open {
@@ -189,10 +206,10 @@ func (l *Links) Close() {
 	l.running.Wait()
 }
 
-// errSource refuses a local address that is none.
+// errSource is returned if Dialer.Source is not an IP address.
 var errSource = errors.New("bind-source-addr is no address")
 
-// Dial opens a connection; Target says what Insist is.
+// Dial opens a connection, with TLS if configured. For insisting, see Target.Insist.
 func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool) (net.Conn, error) {
 	dialer := net.Dialer{Control: d.control}
 	if d.Source != "" {
@@ -205,7 +222,7 @@ func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool)
 	dial := func(ctx context.Context) (net.Conn, error) {
 		return dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 	}
-	if insisting && net.ParseIP(host) != nil { // each try would ask for a name
+	if insisting && net.ParseIP(host) != nil { // With a host name, every attempt would cost a DNS lookup.
 		once := dial
 		dial = func(ctx context.Context) (net.Conn, error) { return insist(ctx, once) }
 	}
@@ -219,7 +236,7 @@ func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool)
 	}
 	secured := tls.Client(c, d.TLS)
 	if err := secured.HandshakeContext(ctx); err != nil {
-		_ = c.Close() // the first error is the one to tell
+		_ = c.Close() // The handshake's error is the one to report.
 		return nil, err
 	}
 	return secured, nil
@@ -228,7 +245,8 @@ func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool)
 // tcpUserTimeout is TCP_USER_TIMEOUT, which package syscall lacks.
 const tcpUserTimeout = 0x12
 
-// control sets a new socket's options. A kernel that lacks one still connects.
+// control sets TCP_USER_TIMEOUT on a new socket. A failure is ignored, so that a kernel without the option still
+// connects.
 func (d Dialer) control(_, _ string, c syscall.RawConn) error {
 	return c.Control(func(fd uintptr) {
 		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpUserTimeout, int(d.Unacknowledged.Milliseconds()))

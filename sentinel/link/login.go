@@ -43,13 +43,13 @@ type Purpose string
 
 // The purposes.
 const (
-	ForLog      Purpose = "LINK"     // a link of the group's log
-	ForCommands Purpose = "COMMANDS" // what a sentinel asks as a client
+	ForLog      Purpose = "LINK"     // The connection becomes a link of the group's log.
+	ForCommands Purpose = "COMMANDS" // The connection carries the commands that a sentinel sends as a client.
 )
 
-// These errors of a login leave the connection as it was, so that the caller can try something else on it.
+// These login errors leave the connection usable, so that the caller can try another way to log in.
 var (
-	// ErrNoProof says that the peer wants a password and cannot prove that it knows it, as Valkey's sentinels.
+	// ErrNoProof says that the peer wants a password but cannot prove that it knows it, like Valkey's sentinels.
 	ErrNoProof = errors.New("the peer wants a password, and cannot prove that it knows it")
 	// ErrOpen says that the peer wants no password.
 	ErrOpen = errors.New("the peer wants no password")
@@ -57,7 +57,7 @@ var (
 	ErrLegacy = errors.New("the peer knows only the legacy proof")
 )
 
-// ErrBroken wraps the errors of a login that has started TLS, after which the connection is of no use.
+// ErrBroken wraps the errors of a login that has started TLS, after which the connection is unusable.
 var ErrBroken = errors.New("the login has failed")
 
 var (
@@ -65,13 +65,14 @@ var (
 	errDenied   = errors.New("the peer refuses the password")
 )
 
-// Login is the dialler's side.
+// Login is the dialling side of a login between sentinels.
 type Login struct {
 	User, Password string
 	Purpose        Purpose
 	// Reveal allows sending the password, inside TLS, to a peer that proves that it has the password's hash.
 	Reveal bool
-	// Optional continues without a proof if that fails: for a sentinel that requires none of its own peers.
+	// Optional continues unauthenticated if the password is refused. It is for a sentinel that requires no login of its
+	// own peers.
 	Optional bool
 }
 
@@ -152,7 +153,7 @@ func scramClient(user, word, secret string) (*scram.Client, error) {
 	return client, nil
 }
 
-// HashOf is a password in the form that an ACL user has.
+// HashOf returns the hex SHA-256 of a password, as ACL users store it.
 func HashOf(password string) string {
 	h := sha256.Sum256([]byte(password))
 	return hex.EncodeToString(h[:])
@@ -191,7 +192,7 @@ func handshake(conn *tls.Conn) (*channel, error) {
 // a truncation is noticed without it.
 func (ch *channel) Close() error { return ch.NetConn().Close() }
 
-// request returns the text of a status reply. Any other reply is an error that wraps refused.
+// request sends a command and returns the text of its status reply. Any other reply is an error that wraps refused.
 func request(conn net.Conn, refused error, words ...string) (string, error) {
 	line, err := Ask(conn, words...)
 	if err != nil {
@@ -204,7 +205,7 @@ func request(conn net.Conn, refused error, words ...string) (string, error) {
 	return text, nil
 }
 
-// Ask sends a command whose answer is one line, and reads not a byte behind that.
+// Ask sends a command and returns its one-line reply. It reads nothing past that line.
 func Ask(conn net.Conn, words ...string) (string, error) {
 	if _, err := conn.Write(resp.AppendCommand(nil, words...)); err != nil {
 		return "", err

@@ -18,11 +18,12 @@ import (
 	"valkey/internal/golden"
 )
 
-// serving answers PROVE on a new pipe, and then runs f on the far end. The channel is closed when that has returned.
+// serving answers PROVE on a new pipe, and then runs f on the far end. The returned channel is closed when f has
+// returned.
 func serving(f func(net.Conn)) (net.Conn, <-chan struct{}) {
 	near, far := net.Pipe()
 	done := make(chan struct{})
-	go func() { // ends with the pipe at the latest
+	go func() { // The goroutine ends with the pipe at the latest.
 		defer close(done)
 		defer far.Close()
 		if _, err := resp.NewReader(far).Read(); err == nil {
@@ -85,7 +86,7 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// dialTLS begins a login by hand.
+// dialTLS sends PROVE and makes the TLS handshake, leaving the rest of the login to the test.
 func dialTLS(t *testing.T, conn net.Conn) *channel {
 	t.Helper()
 	if _, err := Ask(conn, "PROVE"); err != nil {
@@ -109,14 +110,14 @@ func TestProofOfTheHashLogsNobodyIn(t *testing.T) {
 	if line, _ := Ask(ch, wordAuth, HashOf("secret")); line != wrongPass {
 		t.Errorf("AUTH with the hash: %q", line)
 	}
-	_, _ = Ask(ch, string(ForLog)) // the callee hangs up
+	_, _ = Ask(ch, string(ForLog)) // The callee hangs up, so an error is expected.
 	<-done
 	if g.Hash != "" || !g.Failed || g.Purpose != ForLog {
 		t.Errorf("%+v", g)
 	}
 }
 
-// tap keeps what passes in either direction.
+// tap is a connection that records the bytes that pass in either direction.
 type tap struct {
 	net.Conn
 	seen *bytes.Buffer
@@ -144,7 +145,7 @@ func TestNothingIsInTheClear(t *testing.T) {
 	}
 }
 
-// serveTLS is the handshake of a callee that is not genuine.
+// serveTLS makes the callee's TLS handshake, for a test that plays an impostor.
 func serveTLS(conn net.Conn) (*channel, error) {
 	config, err := serverConfig()
 	if err != nil {
@@ -153,7 +154,7 @@ func serveTLS(conn net.Conn) (*channel, error) {
 	return handshake(tls.Server(conn, config))
 }
 
-// A man in the middle ends both TLS sessions, and passes every message on unchanged.
+// A man in the middle terminates TLS toward both sides, and relays every message unchanged. The proof must fail.
 func TestRelayedProofFails(t *testing.T) {
 	g, err := meet(Login{User: "u", Password: "secret"}, Account{User: "u", Passwords: []string{"secret"}},
 		func(callee net.Conn) net.Conn {
@@ -161,7 +162,7 @@ func TestRelayedProofFails(t *testing.T) {
 			conn, _ := serving(func(conn net.Conn) {
 				defer out.Close()
 				if in, err := serveTLS(conn); err == nil {
-					go func() { _, _ = io.Copy(in, out) }() // ends with out
+					go func() { _, _ = io.Copy(in, out) }() // The goroutine ends when out is closed.
 					_, _ = io.Copy(out, in)
 				}
 			})
@@ -219,7 +220,7 @@ func TestSilentLoginEnds(t *testing.T) {
 	})
 }
 
-// FuzzReceive sends anything inside TLS: without the password nothing logs in.
+// FuzzReceive sends arbitrary bytes inside TLS. Without the password, no input may log in.
 func FuzzReceive(f *testing.F) {
 	f.Add(resp.AppendCommand(resp.AppendCommand(nil, wordPassword, "p=tls-exporter,,n=u,r=x"), wordProof, "c=,r=x,p="))
 	f.Add(resp.AppendCommand(nil, wordHash, "n,,n=u,r=x"))
@@ -231,7 +232,7 @@ func FuzzReceive(f *testing.F) {
 			g, _ = Receive(conn, Account{User: "u", Passwords: []string{"secret"}, Hashes: []string{HashOf("\x00other")}})
 		})
 		ch := dialTLS(t, conn)
-		go func() { _, _ = io.Copy(io.Discard, ch) }() // ends with the pipe
+		go func() { _, _ = io.Copy(io.Discard, ch) }() // The goroutine ends with the pipe.
 		_, _ = ch.Write(data)
 		_ = conn.Close()
 		<-done

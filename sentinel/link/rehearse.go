@@ -21,12 +21,11 @@ type Answer struct {
 	Items []string
 }
 
-// Rehearse opens a connection of its own, sends commands, and closes it. The queued ones are sent only if the last
-// reply to the opening ones shows an open transaction. One event of the kind Rehearsed follows, with the target's
-// number.
+// Rehearse opens a temporary connection, sends the commands in opening and queued, and closes it. queued is sent only
+// if the last reply to opening is QUEUED, which shows an open transaction. One Rehearsed event follows, with t.Link.
 func (l *Links) Rehearse(t Target, opening, queued [][]string) {
 	dialer := l.dialer
-	l.running.Go(func() { // It ends within the limits of converse, or with Close.
+	l.running.Go(func() { // The goroutine ends within the timeouts of converse, or with Close.
 		answers, err := dialer.converse(l.ctx, t, opening, queued)
 		e := Event{Kind: Rehearsed, Link: t.Link, Answers: answers}
 		if err != nil {
@@ -39,7 +38,7 @@ func (l *Links) Rehearse(t Target, opening, queued [][]string) {
 	})
 }
 
-// converse returns the replies that have come, and why the others have not.
+// converse runs a rehearsal's connection. It returns the replies that arrived, and an error if any are missing.
 func (d Dialer) converse(ctx context.Context, t Target, opening, queued [][]string) (answers []Answer, err error) {
 	secured := d.TLS
 	d.TLS = nil
@@ -49,12 +48,12 @@ func (d Dialer) converse(ctx context.Context, t Target, opening, queued [][]stri
 	if err != nil {
 		return nil, err
 	}
-	_ = open.SetDeadline(time.Now().Add(dialogueMax)) // It fails only on a closed connection.
+	_ = open.SetDeadline(time.Now().Add(dialogueMax)) // This fails only on a closed connection.
 	if secured != nil {
 		open = tls.Client(open, secured)
 	}
 	defer open.Close()
-	defer context.AfterFunc(ctx, func() { _ = open.Close() })() // Closing ends the read that waits.
+	defer context.AfterFunc(ctx, func() { _ = open.Close() })() // Closing interrupts a blocked read.
 	answers, err = exchange(open, opening, queued)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		err = errSilence

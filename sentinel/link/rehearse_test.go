@@ -20,7 +20,7 @@ func TestRehearsalQueuesOnlyInAnOpenTransaction(t *testing.T) {
 			t.Fatal(err)
 		}
 		received := make(chan []string, 1)
-		go func() { // It ends with the rehearsal's connection.
+		go func() { // The goroutine ends with the rehearsal's connection.
 			var names []string
 			defer func() { received <- names }()
 			conn, err := listener.Accept()

@@ -13,11 +13,11 @@ import (
 
 var errSeal = errors.New("a frame was not sealed by the peer")
 
-// Seal is what the two ends of a proven connection share: a key for each direction. A third one that only passed the
-// proofs on has neither.
+// Seal holds the encryption keys of a connection after the legacy proof, one for each direction. A man in the middle
+// that only relayed the proofs has neither.
 type Seal struct{ out, in []byte }
 
-// Conn seals a connection: nobody between its ends can read, change, repeat or leave out what goes over it.
+// Conn wraps conn with authenticated encryption, so that a third party cannot read, change, replay or drop its data.
 func (s *Seal) Conn(conn net.Conn) net.Conn {
 	return &sealed{Conn: conn, r: bufio.NewReader(conn), out: newAEAD(s.out), in: newAEAD(s.in)}
 }
@@ -25,7 +25,7 @@ func (s *Seal) Conn(conn net.Conn) net.Conn {
 func newAEAD(key []byte) cipher.AEAD {
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		panic("BUG: " + err.Error()) // an HMAC's length is a key's
+		panic("BUG: " + err.Error()) // An HMAC-SHA256 is always a valid AES key.
 	}
 	aead, err := cipher.NewGCM(block)
 	if err != nil {
@@ -34,24 +34,27 @@ func newAEAD(key []byte) cipher.AEAD {
 	return aead
 }
 
-// sealed is a connection of records: length 4 | AES-GCM. A record's nonce is its number, as no key is used twice. One
-// goroutine may write while another one reads.
+// sealed is an encrypted connection. Each record is a 4-byte length followed by AES-GCM ciphertext. A record's nonce is
+// its sequence number, which is safe because no key is used twice. One goroutine may write while another reads.
 type sealed struct {
 	net.Conn
 	out, in   cipher.AEAD
 	sent, got uint64
 
-	record []byte // what is written
+	// record is the buffer for the record being written.
+	record []byte
 	r      *bufio.Reader
-	buf    []byte // the last record that came
-	left   []byte // of it, what was not read yet
+	// buf holds the last record received.
+	buf []byte
+	// left is the plaintext in buf that has not been read yet.
+	left []byte
 }
 
 func nonceOf(number uint64) []byte {
 	return binary.LittleEndian.AppendUint64(make([]byte, 4, 12), number)
 }
 
-// Write sends all of b, or the connection is of no use any more.
+// Write sends all of b. After an error the connection is unusable.
 func (c *sealed) Write(b []byte) (n int, err error) {
 	for n < len(b) {
 		part := b[n:min(len(b), n+recordMax)]
@@ -66,7 +69,7 @@ func (c *sealed) Write(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// Read gives what is left of a record, or waits for the next one.
+// Read returns the rest of the current record, or waits for the next one.
 func (c *sealed) Read(b []byte) (int, error) {
 	for len(c.left) == 0 && len(b) > 0 {
 		if err := c.next(); err != nil {
