@@ -1,8 +1,8 @@
-// Package page is what a sentinel serves over HTTP: checks, the topology and histories as JSON, metrics, and the live
-// page in static, which is built from that JSON in the browser.
+// Package page serves a sentinel's HTTP endpoints: health checks, the topology and histories as JSON, metrics, and the
+// live page in the directory static, which the browser builds from that JSON.
 //
-// Everything comes from the views that the SENTINEL commands answer with. They are copied under the sentinel's lock,
-// in short holds, and put into shape outside it. Users' text passes web.Printable on its way out.
+// Everything comes from the same data that the SENTINEL commands reply with. It is copied under the sentinel's lock, in
+// short holds, and formatted outside the lock. User-supplied text is passed through web.Printable.
 //
 // Start reading at Mount.
 package page

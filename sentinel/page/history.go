@@ -12,9 +12,10 @@ import (
 
 // history is the reply of /history.
 type history struct {
-	TimeMs    int64      `json:"time-ms"`
-	Name      string     `json:"name"`
-	Decisions []decision `json:"decisions"` // oldest first
+	TimeMs int64  `json:"time-ms"`
+	Name   string `json:"name"`
+	// Decisions is ordered oldest first.
+	Decisions []decision `json:"decisions"`
 	Failover  *timeline  `json:"last-failover,omitempty"`
 }
 
@@ -28,12 +29,13 @@ type decision struct {
 	Detail string       `json:"detail"`
 	Text   string       `json:"text"`
 
-	// Code and Problem are those of a remark's warning. Its remedy may no longer be right.
+	// Code and Problem come from the warning in a remark. The warning's remedy is left out, since it may be outdated.
 	Code    string `json:"code,omitempty"`
 	Problem string `json:"problem,omitempty"`
 }
 
-// readHistory needs the lock. last limits the decisions unless it is 0. It returns nil for an unknown name.
+// readHistory returns the history of the named primary, or nil if the name is unknown. Unless it is 0, last limits the
+// number of decisions, keeping the newest. The caller must hold the sentinel's lock.
 func (s site) readHistory(name string, last int) *history {
 	all, known := s.Decisions(name)
 	if !known {
@@ -67,34 +69,37 @@ func (d *decision) describeWarning() {
 type timeline struct {
 	Epoch   ledger.Epoch `json:"epoch"`
 	StartMs int64        `json:"time-ms"`
-	Outcome string       `json:"outcome"` // running, completed or aborted
-	Phase   string       `json:"phase,omitempty"`
-	Steps   []step       `json:"steps"`
+	// Outcome is "running", "completed" or "aborted".
+	Outcome string `json:"outcome"`
+	Phase   string `json:"phase,omitempty"`
+	Steps   []step `json:"steps"`
 }
 
-// step is an entry of the log. The time since the step before it belongs to its phase.
+// step is one log entry of a failover. The time since the previous step counts toward its Phase.
 type step struct {
-	What    string `json:"what"`
-	By      string `json:"by"`
-	Detail  string `json:"detail"`
-	AfterMs int64  `json:"after-ms"` // since the first step
+	What   string `json:"what"`
+	By     string `json:"by"`
+	Detail string `json:"detail"`
+	// AfterMs is the time since the first step.
+	AfterMs int64  `json:"after-ms"`
 	Phase   string `json:"phase"`
 }
 
-// phases are those of a failover in order: the sentinels agree that the primary is down, choose a replica, promote it,
-// and repoint the other replicas.
+// phases lists the phases of a failover in order: the sentinels agree that the primary is down, choose a replica,
+// promote it, and repoint the other replicas.
 var phases = []string{"agree", "choose", "promote", "repoint"}
 
-// phaseAfter is the phase that an entry begins.
+// phaseAfter maps a kind of log entry to the phase that it begins.
 var phaseAfter = map[string]string{"failover": phases[1], "candidate": phases[2], "promoted": phases[3]}
 
-// outcomes are the entries that end a failover.
+// outcomes maps the kinds of log entry that end a failover to the timeline's Outcome.
 var outcomes = map[string]string{"end": "completed", "abort": "aborted"}
 
 // lastFailover finds the latest failover in a history, nil if it has none.
 func lastFailover(all []ledger.Decision) *timeline {
-	all = slices.DeleteFunc(slices.Clone(all), func(d ledger.Decision) bool { return d.Index == 0 }) // not agreed
-	// Only the log orders entries: their times are from the clocks of different sentinels.
+	// Index 0 marks a local entry, which is not in the log.
+	all = slices.DeleteFunc(slices.Clone(all), func(d ledger.Decision) bool { return d.Index == 0 })
+	// Sort by log index, because the entries' times come from the clocks of different sentinels.
 	slices.SortStableFunc(all, func(a, b ledger.Decision) int { return cmp.Compare(a.Index, b.Index) })
 	start := len(all) - 1
 	for start >= 0 && all[start].What != "failover" {
@@ -115,7 +120,8 @@ func lastFailover(all []ledger.Decision) *timeline {
 	return t
 }
 
-// evidence is the agreement that the primary is down, if it stands at the end of a history, behind its reports.
+// evidence returns the "odown" entry that is still in force at the end of all, preceded by the reports that led to it.
+// It returns nil if there is none.
 func evidence(all []ledger.Decision) []ledger.Decision {
 	var reports, agreed []ledger.Decision
 	for _, d := range all {
@@ -141,7 +147,8 @@ func (t *timeline) add(d ledger.Decision) {
 	if len(t.Steps) == 0 {
 		t.StartMs = d.At.UnixMilli()
 	} else {
-		s.AfterMs = max(d.At.UnixMilli()-t.StartMs, t.Steps[len(t.Steps)-1].AfterMs) // clocks differ
+		// Different sentinels' clocks must not make time run backwards.
+		s.AfterMs = max(d.At.UnixMilli()-t.StartMs, t.Steps[len(t.Steps)-1].AfterMs)
 	}
 	t.Steps = append(t.Steps, s)
 	if next := phaseAfter[d.What]; next != "" {
@@ -151,7 +158,7 @@ func (t *timeline) add(d ledger.Decision) {
 	}
 }
 
-// spent is the time that a phase has taken up to the last step.
+// spent returns the time spent in phase, up to the last step.
 func (t *timeline) spent(phase string) (d time.Duration) {
 	for i, s := range t.Steps[1:] {
 		if s.Phase == phase {

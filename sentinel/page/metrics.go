@@ -9,7 +9,7 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// metrics are the series of INFO, of the group, and of each primary.
+// metrics answers /metrics with the series from INFO, the group, each primary and each strict cluster.
 func (s site) metrics(r web.Request) web.Reply {
 	info, err := web.Read(r, s.Info)
 	if err != nil {
@@ -70,7 +70,7 @@ func addGroup(m *web.Metrics, g *Group) {
 	m.Gauge("sentinel_raft_learners", "Members of the group that have no vote.", float64(len(g.Members)-voters))
 }
 
-// addFleet adds the series of a primary. Those that redis_exporter has carry its labels.
+// addFleet adds the series of a primary. Series that redis_exporter also has use the same labels.
 func addFleet(m *web.Metrics, f *fleet) {
 	r, named := f.Record, []string{"master_name", f.name}
 	placed := []string{"master_name", f.name, "master_address", f.Primary.Address}
@@ -114,8 +114,8 @@ func addFleet(m *web.Metrics, f *fleet) {
 	}
 }
 
-// addCluster adds the series of a strict cluster and its shards. The label is not called cluster, since many
-// installations of Prometheus give that one to every series.
+// addCluster adds the series of a strict cluster and its shards. The label is not called "cluster", since many
+// Prometheus installations add a label of that name to every series.
 func addCluster(m *web.Metrics, c *cluster) {
 	named := []string{"shard_cluster", c.ID}
 	m.Gauge("sentinel_cluster_shards", "Shards of a strict cluster that this sentinel hears.", float64(len(c.Shards)),
@@ -135,12 +135,12 @@ func addCluster(m *web.Metrics, c *cluster) {
 	}
 }
 
-// addFailover adds the phase that a primary's failover is in, and the times of its last one, which may be nil. They
-// come from the agreed history, so every sentinel shows the same, also after a restart.
+// addFailover adds the current phase and the timings of t, the primary's last failover, which may be nil. They come
+// from the agreed history, so every sentinel shows the same values, even after a restart.
 func addFailover(m *web.Metrics, name string, t *timeline) {
 	for _, phase := range phases {
 		labels := []string{"master_name", name, "phase", phase}
-		if phase != phases[0] { // which is over before a failover is agreed
+		if phase != phases[0] { // The first phase is already over when a failover is agreed.
 			m.Flag("sentinel_failover_phase", "Whether a failover is in a phase.", t != nil && t.Phase == phase, labels...)
 		}
 		if t != nil {

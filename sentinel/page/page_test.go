@@ -13,8 +13,8 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// entries makes a history from words such as report/a/5: what, by whom, and at which millisecond by that one's clock.
-// It is in the order of those times, as HISTORY is.
+// entries builds a history from words such as report/a/5: the kind of entry, the proposer, and the millisecond on the
+// proposer's clock. Like HISTORY, the result is sorted by those times.
 func entries(text string) (all []ledger.Decision) {
 	for i, word := range strings.Fields(text) {
 		d, ms := ledger.Decision{Index: uint64(i + 1)}, int64(0)

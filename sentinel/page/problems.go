@@ -9,18 +9,19 @@ import (
 
 // problem is one kind of trouble in a fleet, with every place where it was found.
 type problem struct {
-	Code     string   `json:"code,omitempty"`
-	Blocks   bool     `json:"blocks-failover,omitempty"`
-	Summary  string   `json:"summary"` // the first clause of the first finding
+	Code   string `json:"code,omitempty"`
+	Blocks bool   `json:"blocks-failover,omitempty"`
+	// Summary is the first clause of the first finding.
+	Summary  string   `json:"summary"`
 	Findings []string `json:"findings"`
 	Remedy   string   `json:"remedy,omitempty"`
 }
 
-// problems lists what is wrong with a fleet, the obstacle to a failover first.
+// problems lists what is wrong with a fleet, starting with any obstacle to a failover.
 func (f *fleet) problems(sentinels []record) []problem {
 	list := problemList{all: []problem{}, serving: f.serving()}
 	servers, obstacle := append([]server{f.Primary}, f.Replicas...), f.Obstacle
-	for _, s := range servers { // the obstacle quotes their troubles, which are listed below
+	for _, s := range servers { // Strip the servers' troubles from the obstacle, since they are listed separately below.
 		obstacle = strings.ReplaceAll(obstacle, " ("+s.Trouble+")", "")
 	}
 	list.add("", obstacle)
@@ -46,8 +47,9 @@ func (f *fleet) serving() bool {
 
 // problemList merges warnings that have the same code and remedy.
 type problemList struct {
-	all     []problem
-	serving bool // no forced step is advised then: it could lose what the primary still holds
+	all []problem
+	// serving suppresses advice to use FORCE, which could lose writes that the working primary still holds.
+	serving bool
 }
 
 func (l *problemList) add(subject, warnings string) {

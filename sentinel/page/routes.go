@@ -12,7 +12,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// Source is a sentinel. Its methods are called under its lock.
+// Source is the sentinel whose state the endpoints show. Its methods are called under the sentinel's lock.
 type Source interface {
 	Monitor() *monitor.Monitor
 	Group() Group
@@ -28,7 +28,7 @@ type Source interface {
 //go:embed static
 var static embed.FS
 
-// files are the routes of the page's files.
+// files lists the static files of the live page, with their URL patterns and content types.
 var files = []struct{ pattern, name, kind string }{
 	{"/{$}", "index.html", "text/html; charset=utf-8"},
 	{"/page.css", "page.css", "text/css; charset=utf-8"},
@@ -37,7 +37,7 @@ var files = []struct{ pattern, name, kind string }{
 	{"/icon.svg", "icon.svg", "image/svg+xml"},
 }
 
-// site answers requests from a source.
+// site implements the HTTP handlers on top of a Source.
 type site struct{ Source }
 
 // Mount adds a sentinel's routes to a server, and returns the feed of /events.
@@ -65,12 +65,13 @@ func Mount(server *web.Server, source Source) *web.Feed {
 	return server.Stream("/events")
 }
 
-// nameOf is the primary that a request is about. The parameter is for names that a path cannot hold, such as "..".
+// nameOf returns the name of the primary that a request is about. The query parameter "name" is for names that a path
+// cannot hold, such as "..".
 func nameOf(r web.Request) string { return cmp.Or(r.PathValue("name"), r.URL.Query().Get("name")) }
 
 const unknownName = "no primary has that name"
 
-// ready passes while the sentinel can take part in a decision.
+// ready answers /ready, which passes while the sentinel can take part in a decision.
 func (s site) ready() web.Verdict {
 	switch g := s.Group(); {
 	case g.Tilted:
@@ -83,7 +84,7 @@ func (s site) ready() web.Verdict {
 	return web.Verdict{}
 }
 
-// quorum is CKQUORUM as a status code.
+// quorum answers /quorum with the result of CKQUORUM as an HTTP status.
 func (s site) quorum(r web.Request) web.Verdict {
 	name := nameOf(r)
 	return r.Judge(func() web.Verdict {
@@ -98,7 +99,7 @@ func (s site) quorum(r web.Request) web.Verdict {
 	})
 }
 
-// topology answers for all primaries, or for the one that the parameter names.
+// topology answers /topology, for all primaries or for the one in the query parameter "name".
 func (s site) topology(r web.Request) web.Reply {
 	t, err := s.readTopology(r, nameOf(r))
 	switch {
@@ -110,11 +111,11 @@ func (s site) topology(r web.Request) web.Reply {
 	return asJSON(t)
 }
 
-// history answers with a primary's decisions: all, or as many of the newest as the parameter last asks for.
+// history answers /history with a primary's decisions. The query parameter "last" limits them to the newest ones.
 func (s site) history(r web.Request) web.Reply {
 	name, last := nameOf(r), 0
 	if text := r.URL.Query().Get("last"); text != "" {
-		if last, _ = strconv.Atoi(text); last < 1 { // what is no number is 0
+		if last, _ = strconv.Atoi(text); last < 1 { // A malformed number parses as 0.
 			return web.Text(http.StatusBadRequest, "last must be a positive number")
 		}
 	}

@@ -16,9 +16,12 @@ import (
 
 // Group is the sentinels' group as one of them sees it.
 type Group struct {
-	Self      string   `json:"self"`    // its id
-	Address   string   `json:"address"` // empty until it has reached a server
-	Role      string   `json:"role"`    // leader, follower, learner or none
+	// Self is this sentinel's id.
+	Self string `json:"self"`
+	// Address is this sentinel's address. It is empty until the sentinel has reached a server, unless announce-ip is set.
+	Address string `json:"address"`
+	// Role is "leader", "follower", "learner" or "none".
+	Role      string   `json:"role"`
 	Term      uint64   `json:"term"`
 	InContact bool     `json:"in-contact"`
 	Tilted    bool     `json:"tilt"`
@@ -26,7 +29,7 @@ type Group struct {
 	Members   []Member `json:"members"`
 }
 
-// Member is one of a Group.
+// Member is one sentinel of a Group.
 type Member struct {
 	ID       string `json:"id"`
 	Address  string `json:"address"`
@@ -41,41 +44,49 @@ type topology struct {
 	Group     Group   `json:"group"`
 	Primaries []fleet `json:"primaries"`
 
-	Clusters []cluster `json:"clusters,omitempty"` // A reply about one primary has none.
+	// Clusters is omitted in a reply about a single primary.
+	Clusters []cluster `json:"clusters,omitempty"`
 }
 
 // fleet is a primary with its replicas and sentinels.
 type fleet struct {
-	Name      string     `json:"name"`
-	Key       string     `json:"key"` // the exact name, escaped for a URL's query
+	Name string `json:"name"`
+	// Key is the exact name, escaped for a URL query.
+	Key       string     `json:"key"`
 	State     string     `json:"state"`
 	Primary   server     `json:"primary"`
 	Replicas  []server   `json:"replicas"`
 	Sentinels []sentinel `json:"sentinels"`
-	Quorum    bool       `json:"quorum-ok"` // CKQUORUM passes
-	Possible  bool       `json:"failover-possible"`
-	Obstacle  string     `json:"failover-obstacle,omitempty"`
-	Problems  []problem  `json:"problems"`
-	Record    record     `json:"record"` // of SENTINEL PRIMARY
+	// Quorum is set if CKQUORUM passes.
+	Quorum   bool      `json:"quorum-ok"`
+	Possible bool      `json:"failover-possible"`
+	Obstacle string    `json:"failover-obstacle,omitempty"`
+	Problems []problem `json:"problems"`
+	// Record holds the fields of SENTINEL PRIMARY.
+	Record record `json:"record"`
 
-	name string // exact
+	// name is the exact name; Name is its printable form.
+	name string
 }
 
 type server struct {
-	Address   string `json:"address"`
-	Health    string `json:"health"`
-	Trouble   string `json:"trouble,omitempty"`
-	LagBytes  *int64 `json:"lag-bytes,omitempty"` // unless the primary's last INFO lacks the replica
-	Priority  *int64 `json:"priority,omitempty"`
-	InSync    bool   `json:"in-sync,omitempty"`
-	Candidate bool   `json:"candidate,omitempty"` // of the failover in progress
+	Address string `json:"address"`
+	Health  string `json:"health"`
+	Trouble string `json:"trouble,omitempty"`
+	// LagBytes is the replication lag. It is nil unless the replica is up and the primary's last INFO has its offset.
+	LagBytes *int64 `json:"lag-bytes,omitempty"`
+	Priority *int64 `json:"priority,omitempty"`
+	InSync   bool   `json:"in-sync,omitempty"`
+	// Candidate marks the replica that a failover in progress is promoting.
+	Candidate bool `json:"candidate,omitempty"`
 }
 
 type sentinel struct {
-	ID          string `json:"id"`
-	Address     string `json:"address"`
-	Health      string `json:"health"`
-	Role        string `json:"role"` // leader, voter, learner, or none outside the group
+	ID      string `json:"id"`
+	Address string `json:"address"`
+	Health  string `json:"health"`
+	// Role is "leader", "voter" or "learner", or "none" for a sentinel outside the group.
+	Role        string `json:"role"`
 	Self        bool   `json:"self,omitempty"`
 	ReportsDown bool   `json:"reports-down,omitempty"`
 }
@@ -83,12 +94,12 @@ type sentinel struct {
 // The health of an instance, in the words of `valkey-cli topology`.
 const (
 	up           = "up"
-	down         = "down" // agreed
+	down         = "down" // A quorum of sentinels agrees (odown).
 	notAnswering = "not answering"
 	notFollowing = "not following"
 )
 
-// record is the reply about an instance, made printable.
+// record holds the fields that SENTINEL PRIMARY, REPLICAS or SENTINELS returns for one instance, with printable values.
 type record map[string]string
 
 func newRecord(fields []monitor.Field) record {
@@ -103,7 +114,7 @@ func (r record) address() string { return net.JoinHostPort(r["ip"], r["port"]) }
 
 func (r record) has(flag string) bool { return slices.Contains(strings.Split(r["flags"], ","), flag) }
 
-// number is a field's value, 0 if it is missing.
+// number returns the named field as an integer, or 0 if it is missing.
 func (r record) number(name string) int64 {
 	n, _ := strconv.ParseInt(r[name], 10, 64)
 	return n
@@ -127,11 +138,13 @@ type views struct {
 	address             ledger.Addr
 	primary             []monitor.Field
 	replicas, sentinels [][]monitor.Field
-	info                string // the primary's last INFO
-	noQuorum            error
+	// info is the primary's last INFO reply.
+	info     string
+	noQuorum error
 }
 
-// readViews needs the lock. It returns nil for a name that is not watched.
+// readViews copies the state of the named primary, or returns nil if it is not watched. The caller must hold the
+// sentinel's lock.
 func (s site) readViews(name string) *views {
 	m, v := s.Monitor(), &views{name: name}
 	var watched bool
@@ -147,11 +160,11 @@ func (s site) readViews(name string) *views {
 	return v
 }
 
-// holdMax is the time after which a request gives the lock back, so that a failover never waits long for it. One hold
-// per primary would make a request queue hundreds of times when the sentinel is busiest.
+// holdMax is the time after which a request releases the sentinel's lock, so that a failover never waits long for it.
+// Locking once per primary instead would make a request queue hundreds of times when the sentinel is busiest.
 const holdMax = time.Millisecond
 
-// readEach reads something under the lock for each name, in as many holds as that takes.
+// readEach calls read for each name under the sentinel's lock, which it releases after every holdMax.
 func readEach[T any](r web.Request, names []string, read func(name string) T) (all []T, err error) {
 	for len(all) < len(names) {
 		left := names[len(all):]
@@ -198,7 +211,7 @@ func (s site) readTopology(r web.Request, name string) (topology, error) {
 	return t, err
 }
 
-// fleet puts the views into shape.
+// fleet converts the views into the JSON form of a fleet.
 func (v *views) fleet(g *Group) fleet {
 	r := newRecord(v.primary)
 	f := fleet{
@@ -221,8 +234,8 @@ func (v *views) fleet(g *Group) fleet {
 	return f
 }
 
-// servers are the primary that clients are told, and the rest. The driver of a failover keeps the old primary in its
-// record until the replicas follow, so the two need not be those of the records.
+// servers returns the primary whose address clients are given, and the other servers. The driver of a failover keeps
+// the old primary in its record until the replicas follow, so the roles may differ from those in the records.
 func (v *views) servers(primary record) (server, []server) {
 	members := strings.Split(primary["sync-members"], ",")
 	describe := func(r record) server {
@@ -238,7 +251,8 @@ func (v *views) servers(primary record) (server, []server) {
 		replicas[i] = describe(r)
 		replicas[i].Priority = new(r.number("slave-priority"))
 		at := slices.IndexFunc(listed, func(l web.Replica) bool { return l.Host == r["ip"] && l.Port == r["port"] })
-		if at >= 0 && listed[at].Offset > 0 && replicas[i].Health == up { // 0 until its first acknowledgement
+		// A replica's offset is 0 until its first acknowledgement.
+		if at >= 0 && listed[at].Offset > 0 && replicas[i].Health == up {
 			replicas[i].LagBytes = &listed[at].LagBytes
 		}
 	}
@@ -254,7 +268,7 @@ func (v *views) servers(primary record) (server, []server) {
 	return current, replicas
 }
 
-// watchers are this sentinel and the others that watch the primary.
+// watchers returns the sentinels that watch the primary, including this one, sorted by address.
 func (g *Group) watchers(primary record, others []record) []sentinel {
 	list := []sentinel{{ID: g.Self, Address: g.Address, Health: up, Self: true, ReportsDown: primary.has("s_down")}}
 	for _, r := range others {
@@ -281,7 +295,7 @@ func (g *Group) roleOf(id string) string {
 	return "learner"
 }
 
-// state is the worst that can be said of a fleet.
+// state returns a one-phrase summary of the fleet: the worst condition that applies.
 func (f *fleet) state() string {
 	switch {
 	case f.Record.has("failover_in_progress"):
