@@ -17,13 +17,17 @@ import (
 // incoming is a connection that a peer dialled.
 type incoming struct{ conn net.Conn }
 
-// accepted is one that is served.
+// accepted is an incoming connection that is being served.
 type accepted struct {
-	conn  net.Conn
-	id    string        // the peer's myid; empty until it has greeted
-	back  *outbox       // what is sent to the peer here, while it cannot be dialled
-	ended chan struct{} // closed when nothing more is read
-	hung  bool          // the peer closed it, or its machine did
+	conn net.Conn
+	// id is the peer's myid. It is empty until the peer has sent its greeting.
+	id string
+	// back queues messages for the peer on this connection. It is used while the peer cannot be dialled.
+	back *outbox
+	// ended is closed when reading has stopped.
+	ended chan struct{}
+	// hung is set if the peer hung up, by EOF or a reset.
+	hung bool
 }
 
 // serve starts reading a connection.
@@ -34,7 +38,8 @@ func (l *loop) serve(in incoming) {
 	}
 	l.accepted++
 	a := &accepted{conn: in.conn, back: newOutbox(), ended: make(chan struct{})}
-	l.spawn(func() { // it ends with its connection, which ended, a newer one, a timeout or the end of Run closes
+	// The goroutine ends when its connection is closed: by the peer, a newer connection, a timeout or the end of Run.
+	l.spawn(func() {
 		stop := context.AfterFunc(l.ctx, func() { a.conn.Close() })
 		err := l.read(a)
 		stop()
@@ -51,7 +56,7 @@ func (l *loop) serve(in incoming) {
 	})
 }
 
-// greeted makes a stream the one of its peer; an older one is closed.
+// greeted registers a as its peer's incoming stream, and closes any older one.
 func (l *loop) greeted(a *accepted) {
 	if old := l.incoming[a.id]; old != nil {
 		old.conn.Close()
@@ -62,7 +67,8 @@ func (l *loop) greeted(a *accepted) {
 	}
 }
 
-// ended notes that a connection is no more. Where a peer closed the one it had, it may have ended itself.
+// ended unregisters a closed connection. If the peer hung up its current stream, the node is told, since the peer's
+// process may have died.
 func (l *loop) ended(a *accepted) {
 	l.accepted--
 	if l.incoming[a.id] != a {
@@ -74,9 +80,10 @@ func (l *loop) ended(a *accepted) {
 	}
 }
 
-// read takes a peer's messages, one by one; while the loop is busy the peer's socket fills, and it has to wait.
+// read exchanges greetings on an incoming connection, and then passes the peer's messages to the loop. While the loop
+// is busy the socket fills up, which makes the peer wait.
 func (l *loop) read(a *accepted) error {
-	_ = a.conn.SetDeadline(time.Now().Add(dialTimeout)) // a broken connection says so at the next call
+	_ = a.conn.SetDeadline(time.Now().Add(dialTimeout)) // If the connection is broken, the next call fails.
 	g, err := readGreeting(a.conn)
 	tooNew := errors.Is(err, errTooNew)
 	if err != nil && !tooNew {
@@ -90,7 +97,8 @@ func (l *loop) read(a *accepted) error {
 		return err
 	}
 	if tooNew || g.to != "" && g.to != l.g.opts.ID || g.from == l.g.opts.ID {
-		return nil // it wants another member or another version; the greeting has told it who is here
+		// The peer wants another member or version, or has this member's myid. The greeting has told it who is here.
+		return nil
 	}
 	silence := idleTimeout
 	if g.keepsAlive() {
@@ -104,7 +112,7 @@ func (l *loop) read(a *accepted) error {
 	if !l.call(func() { l.greeted(a) }) {
 		return nil
 	}
-	l.spawn(func() { // it ends with the connection
+	l.spawn(func() { // The goroutine ends with the connection.
 		a.back.pump(l.ctx, conn, a.ended, g.keepsAlive())
 		conn.Close()
 	})
@@ -136,7 +144,7 @@ func (l *loop) receive(peer greeting, r io.Reader, wanted func() bool) (err erro
 			l.refused(from, err)
 			return err
 		}
-		if taken && !noted && m.Announcement != nil { // only its announcement tells version 2 from version 1
+		if taken && !noted && m.Announcement != nil { // Only an announcement distinguishes version 2 from version 1.
 			noted = true
 			l.speaks(from, max(peer.version, WireLegacy))
 		}
@@ -149,11 +157,12 @@ func (l *loop) receive(peer greeting, r io.Reader, wanted func() bool) (err erro
 	}
 }
 
-// readSnapshot takes a snapshot, one at a time: a newer one ends an older one, whose sender may have died.
+// readSnapshot receives a snapshot. Only one is received at a time: a newer transfer aborts an older one, whose sender
+// may have died.
 func (l *loop) readSnapshot(a *accepted, from string, conn net.Conn) error {
 	wanted := make(chan bool, 1)
 	if !l.call(func() { wanted <- l.receives(a, from) }) || !<-wanted {
-		return nil // nothing of it has been read: it is large, and may be anybody's
+		return nil // The snapshot is left unread: it is large, and could come from anyone.
 	}
 	defer l.call(func() {
 		if l.receiving == a {
@@ -177,7 +186,8 @@ func (l *loop) readSnapshot(a *accepted, from string, conn net.Conn) error {
 	return err
 }
 
-// receives makes a connection the one that a snapshot comes on, if its sender may have one for this member.
+// receives makes a the connection on which a snapshot is received, and closes any previous one. It returns false if
+// this member expects no snapshot from the sender.
 func (l *loop) receives(a *accepted, from string) bool {
 	if !l.g.node.Awaits(from) {
 		return false
@@ -189,7 +199,7 @@ func (l *loop) receives(a *accepted, from string) bool {
 	return true
 }
 
-// call runs f in the loop.
+// call runs f on the loop's goroutine. It returns false if Run has ended.
 func (l *loop) call(f func()) bool {
 	select {
 	case l.g.calls <- f:
@@ -199,7 +209,7 @@ func (l *loop) call(f func()) bool {
 	}
 }
 
-// refused tells of bytes that are not what members send.
+// refused reports that a peer has sent invalid data.
 func (l *loop) refused(from string, err error) {
 	text := "not a message"
 	if err != nil {

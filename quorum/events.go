@@ -6,14 +6,14 @@ import (
 	"valkey/quorum/core"
 )
 
-// The events of the links, beside those of the node.
+// Events about links, which the shell logs in addition to the node's events.
 const (
 	eventVersion  core.EventKind = "a sentinel of another version"
 	eventMismatch core.EventKind = "a sentinel of an incompatible version"
 	eventUpgraded core.EventKind = "no member speaks an older version any more"
 )
 
-// levels says how loud an event is; what is not here is information.
+// levels maps events to their log levels. Events that are not listed are logged at info level.
 var levels = map[core.EventKind]zerolog.Level{
 	core.EventWaiting:   zerolog.WarnLevel,
 	core.EventNoLeader:  zerolog.WarnLevel,
@@ -32,17 +32,17 @@ var levels = map[core.EventKind]zerolog.Level{
 	core.EventHalted:    zerolog.ErrorLevel,
 }
 
-// repeats are those that a peer can bring about as often as it likes.
+// repeats marks the events whose logging is rate-limited, because a peer can trigger them at will.
 var repeats = map[core.EventKind]bool{
 	core.EventRefused: true, core.EventNewer: true, core.EventDuplicate: true, core.EventStepDown: true,
 	eventVersion: true, eventMismatch: true,
 }
 
-// tell logs an event.
+// tell logs an event. For EventRefused it also closes the peer's incoming connection.
 func (l *loop) tell(e core.Event) {
 	now := l.g.now()
 	if a := l.incoming[e.Peer]; a != nil && e.Kind == core.EventRefused {
-		_ = a.conn.Close() // whoever sends what no member does has to dial again
+		_ = a.conn.Close() // A peer that sends invalid messages has to dial again.
 	}
 	key := string(e.Kind) + e.Peer
 	if repeats[e.Kind] {

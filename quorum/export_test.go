@@ -5,10 +5,10 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// DiskLog is a member's file, for the tests outside of the package.
+// DiskLog exposes a member's log file to tests outside of the package.
 type DiskLog struct{ *diskLog }
 
-// OpenDiskLog opens one for a member, and gives what it holds.
+// OpenDiskLog opens a member's log file, and returns the state that it holds.
 func OpenDiskLog(fsys vfs.FS, dir, myid string) (DiskLog, wire.State, error) {
 	l, _, err := openLog(fsys, dir, myid)
 	if err != nil {

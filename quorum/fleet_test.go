@@ -19,44 +19,55 @@ import (
 	"valkey/testenv/virtual"
 )
 
-// fleet is a whole group in one goroutine and virtual time: the rules as they are, the log on a file system in memory,
-// and a network that does what a test wants. It checks at every step what must always hold.
+// fleet simulates a whole group in one goroutine and in virtual time: the real rules, the log on an in-memory file
+// system, and a network that the test controls. It checks the invariants at every step.
 type fleet struct {
 	*virtual.World
 	virtual.Weather
-	t       testing.TB
-	network *virtual.World // decides the fate of messages, so that one more of them changes no other random choice
+	t testing.TB
+	// network is a separate source of randomness for message delivery, so that an extra message changes no other random
+	// choice.
+	network *virtual.World
 	nodes   []*node
 	expect  quorum.Expect
 	forget  time.Duration
 	secret  bool
-	cut     map[[2]string]bool // from, to
-	said    []string           // events, for scripts
-	forced  bool
-	entries map[string]uint64 // group and index: hash of the entry applied there
+	// cut marks the blocked directions, as {from, to}.
+	cut map[[2]string]bool
+	// said logs the events, for the output of scripts.
+	said   []string
+	forced bool
+	// entries maps a group and an index to the hash of the entry applied there.
+	entries map[string]uint64
 	formed  map[quorum.GroupID]string
-	acked   map[string]quorum.GroupID // data of proposals that were answered with a result
-	static  []quorum.Peer
+	// acked maps the data of each acknowledged proposal to its group.
+	acked  map[string]quorum.GroupID
+	static []quorum.Peer
 
-	stranded  bool                    // the majority is lost for good
-	dissolved map[quorum.GroupID]bool // another may form in the place of each
-	replaced  int                     // groups that were, and had another put in their place
+	// stranded is set while the majority is lost for good, so one new group may form.
+	stranded bool
+	// dissolved marks the retired groups. One new group may form for each.
+	dissolved map[quorum.GroupID]bool
+	// replaced counts the stranded groups that a new group has replaced.
+	replaced int
 }
 
-// node is one process, its disk, and what it was asked.
+// node is one simulated process, with its disk and its pending requests.
 type node struct {
 	virtual.Member
-	f       *fleet
-	id      string
-	addr    string
-	left    bool            // it is not to come back
-	linked  map[string]bool // whom it has a connection to
+	f    *fleet
+	id   string
+	addr string
+	// left is set once the node is gone for good.
+	left bool
+	// linked marks the peers to which the node has a connection.
+	linked  map[string]bool
 	mem     *vfs.Mem
 	disk    quorum.DiskLog
 	machine *recorder
 }
 
-// recorder is a machine that knows what it applied, and complains of what it gets twice.
+// recorder is a Machine that remembers what it applied, and fails the test if it gets an entry twice.
 type recorder struct {
 	n    *node
 	hash uint64
@@ -72,7 +83,7 @@ func (r *recorder) Apply(e quorum.Entry) any {
 		f.t.Fatalf("%v %s: entry %s differs from another member's: %.40s\n%s", f.Now, r.n.id, key, e.Data, f.describe())
 	}
 	f.entries[key] = h.Sum64()
-	name, _, _ := strings.Cut(string(e.Data), " ") // the rest is padding
+	name, _, _ := strings.Cut(string(e.Data), " ") // The rest is padding.
 	if r.have[name] {
 		f.t.Fatalf("%v %s: %q is applied twice", f.Now, r.n.id, name)
 	}
@@ -99,7 +110,7 @@ func (r *recorder) Restore(b []byte) error {
 	return nil
 }
 
-// Show and Yields are as simple as they can be: whoever has decided less gives way.
+// Show and Yields use the simplest rule: the group that has applied fewer entries gives way.
 func (r *recorder) Show() []byte { return fmt.Append(nil, len(r.have)) }
 
 func (r *recorder) Yields(shown []byte, first bool) bool {
@@ -130,7 +141,7 @@ func (f *fleet) add(id string) {
 	f.nodes = append(f.nodes, n)
 }
 
-// recreate ends a node for ever and puts one with an empty folder, and so another myid, in its place.
+// recreate stops a node for good, and replaces it with one that has an empty folder and so another myid.
 func (f *fleet) recreate(old *node, id string) *node {
 	if old.Up {
 		old.crash()
@@ -156,7 +167,7 @@ func (f *fleet) run(d time.Duration) {
 	}
 }
 
-// until lets time pass until something holds.
+// until advances time until cond holds, and fails the test after limit.
 func (f *fleet) until(limit time.Duration, what string, cond func() bool) {
 	f.t.Helper()
 	for end := f.Now + limit; !cond(); f.run(10 * time.Millisecond) {
@@ -178,7 +189,7 @@ func (f *fleet) describe() string {
 	return b.String() + strings.Join(f.said, "\n")
 }
 
-// start begins a process on the disk that there is.
+// start starts the node's process from its current disk.
 func (n *node) start() {
 	f := n.f
 	disk, state, err := quorum.OpenDiskLog(n.mem, "conf.quorum", n.id)
@@ -207,7 +218,7 @@ func (n *node) start() {
 	n.Every(100*time.Millisecond, n.dial)
 }
 
-// haunt announces more sentinels to the node than it can keep. They do not exist.
+// haunt makes discovery show the node more sentinels than it can remember. None of them exists.
 func (n *node) haunt() {
 	var ghosts []quorum.Peer
 	for i := range 300 {
@@ -216,7 +227,7 @@ func (n *node) haunt() {
 	n.Step(core.Saw{Peers: ghosts})
 }
 
-// dial opens connections to those whom the node wants to reach, and learns who answers there.
+// dial connects the node to the peers that it wants to reach, and tells it who answered.
 func (n *node) dial() {
 	f := n.f
 	for _, want := range n.Node.Links() {
@@ -233,7 +244,7 @@ func (n *node) dial() {
 	}
 }
 
-// act does what the node wants done.
+// act carries out the node's effects.
 func (n *node) act(e core.Effects) {
 	f := n.f
 	for _, s := range e.Sends {
@@ -244,7 +255,7 @@ func (n *node) act(e core.Effects) {
 	}
 	for _, ev := range e.Events {
 		f.noted(n, ev)
-		if ev.Kind == core.EventRefounded && f.stranded { // one group may take the place of the old one
+		if ev.Kind == core.EventRefounded && f.stranded { // One group may replace the stranded one.
 			f.stranded, f.formed[ev.Group] = false, n.id
 			f.replaced++
 		} else if ev.Kind == core.EventRefounded {
@@ -252,7 +263,8 @@ func (n *node) act(e core.Effects) {
 		}
 	}
 	for _, g := range n.Node.Announcement().Retired {
-		if f.formed[g] != "" && !f.dissolved[g] { // another may form, without what only the silent member had applied
+		// Once a group is dissolved, a new one may form without the entries that only the silent member had applied.
+		if f.formed[g] != "" && !f.dissolved[g] {
 			f.dissolved[g] = true
 			maps.DeleteFunc(f.acked, func(_ string, in quorum.GroupID) bool { return in == g })
 		}
@@ -293,13 +305,13 @@ func (n *node) store(b []wire.Batch) {
 	}
 }
 
-// noted looks at an event.
+// noted logs an event in f.said.
 func (f *fleet) noted(n *node, e core.Event) {
 	line := fmt.Sprintf("%7.2fs %s: %s %s %s", f.Now.Seconds(), n.id, e.Kind, e.Peer, e.Text)
 	f.said = append(f.said, strings.TrimRight(line, " "))
 }
 
-// crash takes the power from a process: what was not synced survives in part, or not at all.
+// crash simulates a power loss: unsynced data survives in part, or not at all.
 func (n *node) crash() {
 	f := n.f
 	n.Crash()
@@ -316,7 +328,7 @@ func (n *node) crash() {
 	}
 }
 
-// wall is a wall clock that nobody should trust.
+// wall returns a fake wall-clock time, on which nothing may depend.
 func (f *fleet) wall() time.Time { return time.Unix(1_700_000_000, 0).Add(f.Now) }
 
 func (n *node) propose(name string, padding int, done func(core.Answer)) {
@@ -331,7 +343,7 @@ func (n *node) propose(name string, padding int, done func(core.Answer)) {
 		})
 }
 
-// leader gives the one that leads and is in contact, if there is exactly one.
+// leader returns the node that leads and is in contact, if there is exactly one.
 func (f *fleet) leader() *node {
 	var found *node
 	for _, n := range f.nodes {
@@ -352,8 +364,8 @@ func (f *fleet) status(n *node) quorum.Status {
 	return n.Node.Status(f.Now)
 }
 
-// whole reports whether all that are wanted live and are members of one group with a leader: all with a vote, or an odd
-// number of them.
+// whole reports whether all remaining nodes are up and members of one group with a leader. Either all of them vote, or
+// an odd number does.
 func (f *fleet) whole() bool {
 	l := f.leader()
 	if l == nil {

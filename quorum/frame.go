@@ -8,22 +8,24 @@ import (
 	"io"
 )
 
-// A link carries frames: length 4 | CRC-32C of the payload 4 | payload. The first in either direction is a greeting.
-// An empty one is a keepalive; only peers after WireLegacy get any.
+// A link carries frames, with these field sizes in bytes: length 4 | CRC-32C of the payload 4 | payload. The first
+// frame in either direction is a greeting. An empty frame is a keepalive, which only peers newer than WireLegacy are
+// sent.
 
-// errFrame says that what came is not a frame: the connection cannot be read any further.
+// errFrame says that the input is not a valid frame, so the connection cannot be read any further.
 var errFrame = errors.New("damaged or oversized frame")
 
 const linkHeader = 8
 
-// appendFrame appends a frame.
+// appendFrame appends payload to the buffer to, with a frame header.
 func appendFrame(to, payload []byte) []byte {
 	to = binary.LittleEndian.AppendUint32(to, uint32(len(payload)))
 	to = binary.LittleEndian.AppendUint32(to, crc32.Checksum(payload, castagnoli))
 	return append(to, payload...)
 }
 
-// readLinkFrame reads one of at most limit bytes. Memory is taken as bytes come, not as they are announced.
+// readLinkFrame reads the payload of one frame, of at most limit bytes. The buffer grows as bytes arrive, so a false
+// length cannot force a large allocation.
 func readLinkFrame(r io.Reader, buf []byte, limit int) ([]byte, error) {
 	var head [linkHeader]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -48,17 +50,20 @@ func readLinkFrame(r io.Reader, buf []byte, limit int) ([]byte, error) {
 	return buf, nil
 }
 
-// greeting opens a link: who speaks, to whom, and what the link is for.
+// greeting is the first frame on a link: it names the sender, the intended receiver and the link's purpose.
 //
 //	form 1 | purpose 1 | length 2 | from | length 2 | to
 //
-// The purpose is 1 for a snapshot. Any other value opens a stream, and from 3 on it is the sender's wire version: that
-// is where versions 1 and 2, which send 0, tolerate it. A version that cannot work with those before it raises the
-// form and keeps the rest, so that they can say who it is.
+// The numbers are sizes in bytes. The purpose is 1 for a snapshot. Any other value opens a stream of messages, and from
+// 3 on it is also the sender's wire version: versions 1 and 2 send 0 there, and tolerate other values. A future
+// incompatible version must raise form and keep the other fields, so that older versions can log who it is.
 type greeting struct {
-	from, to string // myids; to is empty when only an address is known
-	snapshot bool   // the link carries one snapshot, and one byte comes back when it has been taken
-	version  int    // 0 for a snapshot, and up to WireLegacy
+	// from and to are myids. to is empty if only the peer's address is known.
+	from, to string
+	// snapshot means that the link carries a single snapshot, which the receiver acknowledges with one byte.
+	snapshot bool
+	// version is the sender's wire version. It is 0 on a snapshot link, and for versions up to WireLegacy.
+	version int
 }
 
 const (
@@ -84,7 +89,7 @@ func (g greeting) encode() []byte {
 	return b
 }
 
-// decodeGreeting reads one. With errTooNew, from is set if it could be read.
+// decodeGreeting parses a greeting. Even with errTooNew, g.from is set if it could be read.
 func decodeGreeting(b []byte) (g greeting, err error) {
 	if len(b) < 2 {
 		return g, errFrame
@@ -110,7 +115,7 @@ func decodeGreeting(b []byte) (g greeting, err error) {
 	return g, nil
 }
 
-// cutName takes a myid with its length off the front.
+// cutName removes a length-prefixed myid from the front of b.
 func cutName(b []byte) (name string, rest []byte, ok bool) {
 	if len(b) < 2 || int(binary.LittleEndian.Uint16(b)) > len(b)-2 {
 		return "", nil, false

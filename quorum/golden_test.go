@@ -36,7 +36,7 @@ func TestGoldenLegacyList(t *testing.T) {
 	}
 }
 
-// goldenMeta is what the sample of a log holds in its second frame.
+// goldenMeta returns the Meta in the second frame of the golden log file.
 func goldenMeta() *wire.Meta {
 	return &wire.Meta{MyID: "me", Boot: 1, Group: 5, Raft: 1<<62 | 7, Founder: "you", Retired: []wire.GroupID{3}}
 }

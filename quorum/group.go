@@ -18,50 +18,63 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// Group is this process' member of the fleet's group. Its methods may be called from any goroutine while Run runs, but
-// those that wait not from the Machine or the callbacks of Options, nor with a lock that these take.
+// Group is this process's member of the fleet's group. Its methods may be called from any goroutine while Run runs. A
+// method that blocks must not be called from the Machine or from a callback in Options, nor while holding a lock that
+// they take.
 type Group struct {
 	opts Options
-	node *core.Node // the loop's
-	disk *diskLog   // the writer's
-	boot uint64     // how often the folder was opened
-	zero time.Time  // when the monotonic clock of the node began
+	// node belongs to the loop's goroutine.
+	node *core.Node
+	// disk belongs to the writer goroutine.
+	disk *diskLog
+	// boot is the number of times that the folder has been opened.
+	boot uint64
+	// zero is the origin of the node's monotonic clock.
+	zero time.Time
 
-	inbox   chan core.Input   // messages and requests; full, it makes links and callers wait
-	calls   chan func()       // run by the loop
-	arrived chan incoming     // connections that Accept passes in; full, it closes them
-	writes  chan []wire.Batch // at most one, as the node has at most one under way
+	// inbox carries messages and requests to the loop. While it is full, links and callers block.
+	inbox chan core.Input
+	// calls carries functions for the loop to run.
+	calls chan func()
+	// arrived carries connections from Accept to the loop. While it is full, Accept closes them.
+	arrived chan incoming
+	// writes carries batches to the writer goroutine. Its capacity is 1, as the node has at most one write under way.
+	writes  chan []wire.Batch
 	written chan struct{}
-	done    chan struct{} // closed when Run has ended
+	// done is closed when Run's loop has ended.
+	done chan struct{}
 
-	legacyUnsaved chan struct{} // of one: the list of legacy members is to be written
+	// legacyUnsaved signals that the list of legacy members must be saved. Its capacity is 1.
+	legacyUnsaved chan struct{}
 
 	status   atomic.Pointer[published]
 	versions atomic.Pointer[versionReport]
 
-	// mu guards what was told and the loop has not looked at yet. Telling must not wait: the caller may hold a lock that
-	// the machine, and so the loop, waits for.
+	// mu guards the inputs that wait for the loop's next tick. They bypass inbox because their callers must not block: a
+	// caller may hold a lock that the machine, and so the loop, is waiting for.
 	mu struct {
 		sync.Mutex
 		saw    map[string]Peer
 		forgot []string
-		inputs []core.Input // at most one of each kind
+		// inputs holds at most one input of each type.
+		inputs []core.Input
 	}
 }
 
-// published is a status and when it was true.
+// published is a Status and the time at which it was taken.
 type published struct {
 	status Status
 	at     time.Time
 }
 
-// call is a request that waits for its answer; the answer's channel has room for the one that comes.
+// call is a request that awaits its answer. The channel's capacity is 1, so the loop never blocks on it.
 type call struct{ answer chan core.Answer }
 
 // errLinks says that peers dial faster than they are served.
 var errLinks = errors.New("too many links at a time")
 
-// Open reads the member's folder and prepares it; the machine gets the last snapshot. Nothing runs before Run.
+// Open reads the member's folder, creating it if needed, and restores the machine from the last snapshot. Nothing runs
+// before Run.
 func Open(o Options) (*Group, error) {
 	if o.FS == nil {
 		o.FS = vfs.OS{}
@@ -100,35 +113,35 @@ func Open(o Options) (*Group, error) {
 	return g, nil
 }
 
-// random draws from the system: identities must not repeat.
+// random returns a number from the system's secure generator, because Raft identities and group ids must not repeat.
 func random() uint64 {
 	var b [8]byte
-	_, _ = rand.Read(b[:]) // it never fails
+	_, _ = rand.Read(b[:]) // rand.Read never fails.
 	return binary.LittleEndian.Uint64(b[:])
 }
 
-// Propose wants data agreed on and applied, and gives what the machine made of it on this member. The error is
-// ErrNoQuorum, ErrUnknown, ErrTooLarge or ErrClosed; without a deadline in ctx it comes after five seconds, and a few
-// syncs more on a slow disk.
+// Propose submits data to the log, waits until it is applied on this member, and returns the machine's result. The
+// error is ErrNoQuorum, ErrUnknown, ErrTooLarge or ErrClosed. Unless ctx ends earlier, Propose gives up after five
+// seconds, plus a few fsyncs on a slow disk.
 func (g *Group) Propose(ctx context.Context, data []byte) (any, error) {
 	return g.ask(ctx, func(token any) core.Input { return core.Propose{Token: token, At: time.Now(), Data: data} })
 }
 
-// Confirm returns nil when the machine has applied all that was agreed before the call; else ErrNoQuorum or ErrClosed.
+// Confirm is a read barrier. It returns nil once the machine has applied everything that was agreed before the call,
+// and otherwise ErrNoQuorum or ErrClosed, or ErrUnknown if Run ends during the call.
 func (g *Group) Confirm(ctx context.Context) error {
 	_, err := g.ask(ctx, func(token any) core.Input { return core.Confirm{Token: token} })
 	return err
 }
 
-// Remove takes the member of a myid out of the group. It returns when that is agreed; the leader then does it. A member
-// that is removed while it runs stays out until its process starts anew.
+// Remove removes the member with the given myid from the group. It returns once the removal is agreed; the leader then
+// changes the configuration. A member that is removed while it runs stays out until its process restarts.
 func (g *Group) Remove(ctx context.Context, myid string) error {
 	_, err := g.ask(ctx, func(token any) core.Input { return core.Remove{Token: token, At: time.Now(), ID: myid} })
 	return err
 }
 
-// Prune takes the members out of the group that this one has not heard lately, as long as two voters remain. They may
-// come back.
+// Prune removes the members that this member has not heard lately, as long as two voters remain. They may rejoin.
 func (g *Group) Prune(ctx context.Context) error {
 	_, err := g.ask(ctx, func(token any) core.Input { return core.Prune{Token: token, At: time.Now()} })
 	return err
@@ -140,15 +153,15 @@ func (g *Group) TransferLeader(ctx context.Context, myid string) error {
 	return err
 }
 
-// ForceNewGroup makes a group of this member alone, from what it has applied, in place of every group that it knows of.
-// Whoever belongs to one of those and sees it leaves and joins the new one. It is for an operator, when a majority is
-// lost for good or two groups watch side by side; decisions that only the lost ones knew are lost.
+// ForceNewGroup replaces this member's group with a new one that has only this member, starting from the entries that
+// it has applied. Members of the replaced group leave it and join the new one when they see it. It is for an operator,
+// when a majority is lost for good. Decisions that only the lost members knew are lost.
 func (g *Group) ForceNewGroup(ctx context.Context) error {
 	_, err := g.ask(ctx, func(token any) core.Input { return core.Force{Token: token} })
 	return err
 }
 
-// ask puts a request to the loop and waits for its answer.
+// ask sends a request to the loop and waits for its answer.
 func (g *Group) ask(ctx context.Context, request func(token any) core.Input) (any, error) {
 	c := &call{answer: make(chan core.Answer, 1)}
 	if g.closed() {
@@ -167,7 +180,7 @@ func (g *Group) ask(ctx context.Context, request func(token any) core.Input) (an
 		case a := <-c.answer:
 			return a.Result, a.Err
 		case <-cancelled:
-			cancelled = nil // the answer to this comes at once
+			cancelled = nil // The loop answers the request as soon as it gets the Cancel.
 			select {
 			case g.inbox <- core.Cancel{Token: c}:
 			case <-g.done:
@@ -183,7 +196,8 @@ func (g *Group) ask(ctx context.Context, request func(token any) core.Input) (an
 	}
 }
 
-// Saw says what discovery shows, all of it or what is new: again and again, as long as it does. It never waits.
+// Saw reports peers that discovery shows, either all of them or only new ones. It should be repeated for as long as
+// discovery shows them. It never waits.
 func (g *Group) Saw(peers []Peer) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -194,8 +208,8 @@ func (g *Group) Saw(peers []Peer) {
 	}
 }
 
-// Forgot names peers that discovery does not show any more because an operator had it forget them: those that are gone
-// count no more for how many make a group. It never waits.
+// Forgot reports peers that an operator has made discovery forget. Those that are really gone no longer count toward
+// the size needed to form a group. It never waits.
 func (g *Group) Forgot(ids []string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -210,7 +224,7 @@ func (g *Group) Forgot(ids []string) {
 // SetAddr says that this member is reached at another address from now on. It never waits.
 func (g *Group) SetAddr(addr string) { g.tell(core.Moved{Addr: addr}) }
 
-// SetExpect says how many sentinels make a group from now on. It never waits.
+// SetExpect changes how many sentinels it takes to form a group. It never waits.
 func (g *Group) SetExpect(e Expect) { g.tell(e) }
 
 // SetSecret says whether every linked peer has proved that it knows a secret. It never waits.
@@ -224,7 +238,7 @@ func (g *Group) Hurry() {
 	}
 }
 
-// tell leaves an input for the loop, in place of an earlier one of its kind.
+// tell leaves an input for the loop's next tick, replacing any earlier input of the same type.
 func (g *Group) tell(in core.Input) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -234,7 +248,7 @@ func (g *Group) tell(in core.Input) {
 	g.mu.inputs = append(g.mu.inputs, in)
 }
 
-// told takes what was told.
+// told returns and clears the inputs left by tell, Saw and Forgot.
 func (g *Group) told() []core.Input {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -251,7 +265,7 @@ func (g *Group) told() []core.Input {
 	return out
 }
 
-// put hands the loop an input; after Run has ended there is nobody to want it.
+// put sends an input to the loop, blocking while the inbox is full. It returns false if Run has ended.
 func (g *Group) put(in core.Input) bool {
 	select {
 	case g.inbox <- in:
@@ -270,8 +284,8 @@ func (g *Group) closed() bool {
 	}
 }
 
-// Accept takes over a connection that a peer, authenticated by the caller, has turned into a link, and closes it in the
-// end. It returns at once.
+// Accept takes ownership of a connection that a peer has opened as a link. The caller must have authenticated the peer.
+// Accept returns at once, and closes the connection if it returns an error.
 func (g *Group) Accept(conn net.Conn) error {
 	if g.closed() {
 		conn.Close()
@@ -286,17 +300,17 @@ func (g *Group) Accept(conn net.Conn) error {
 	}
 }
 
-// Status gives what this member knows now. It never waits.
+// Status returns this member's current view of its group. It never waits.
 func (g *Group) Status() Status {
 	p := g.status.Load()
 	s := p.status
-	if time.Since(p.at) > core.ElectionTimeout { // the loop does not run, so nobody knows
+	if time.Since(p.at) > core.ElectionTimeout { // The loop has stalled, so the status is too old to claim contact.
 		s.InContact = false
 	}
 	return s
 }
 
-// Members lists the group as this member knows it; nil without one.
+// Members lists the group's members as this member knows them, or returns nil if it has no group.
 func (g *Group) Members() []Member {
 	out := make(chan []Member, 1)
 	select {
@@ -309,7 +323,8 @@ func (g *Group) Members() []Member {
 
 func (g *Group) now() time.Duration { return time.Since(g.zero) }
 
-// publish makes the status visible.
+// publish stores the node's status for Status to read. It calls Options.Changed if more than Commit and Applied
+// changed.
 func (g *Group) publish() {
 	next := published{g.node.Status(g.now()), time.Now()}
 	last := g.status.Swap(&next)

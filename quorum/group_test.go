@@ -25,7 +25,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// shell is a fleet of real Groups: goroutines, links and a disk, on a network and a clock of the test's.
+// shell is a fleet of real Groups, with goroutines, links and disks, on a fake network and a fake clock.
 type shell struct {
 	t     *testing.T
 	net   *memnet.Network
@@ -40,21 +40,24 @@ type proc struct {
 	g       *Group
 	machine *tape
 	stop    func()
-	static  []Peer                                  // instead of discovery
-	closed  bool                                    // its port cannot be dialled
-	wrap    func(c net.Conn, dialled bool) net.Conn // if set, it gets between the process and each connection
+	// static, if set, is used instead of discovery.
+	static []Peer
+	// closed means that the process's port cannot be dialled.
+	closed bool
+	// wrap, if set, wraps each of the process's connections.
+	wrap    func(c net.Conn, dialled bool) net.Conn
 	changed atomic.Int64
 	applied atomic.Int64
 	log     lines
 }
 
-// lines are what a process has logged.
+// lines collects a process's log lines.
 type lines struct {
 	mu   sync.Mutex
 	text []string
 }
 
-// Write takes one line.
+// Write records one log line.
 func (l *lines) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -62,7 +65,7 @@ func (l *lines) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// about gives the lines that hold a text.
+// about returns the lines that contain text.
 func (l *lines) about(text string) (out []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -74,7 +77,7 @@ func (l *lines) about(text string) (out []string) {
 	return out
 }
 
-// tape is a machine that keeps what it applied.
+// tape is a Machine that records the entries that it applied.
 type tape struct {
 	mu   sync.Mutex
 	said []string
@@ -113,7 +116,7 @@ func newShell(t *testing.T, ids ...string) *shell {
 	return s
 }
 
-// start runs a process until stop.
+// start runs the process until p.stop is called.
 func (p *proc) start() {
 	s := p.s
 	s.t.Helper()
@@ -152,7 +155,7 @@ func (p *proc) start() {
 			_ = g.Accept(c)
 		}
 	})
-	tasks.Go(func() { // discovery
+	tasks.Go(func() { // This goroutine plays discovery, and ends with ctx.
 		for ctx.Err() == nil && p.static == nil {
 			var peers []Peer
 			for id := range s.procs {
@@ -203,7 +206,7 @@ func (s *shell) stop() {
 	}
 }
 
-// wait lets time pass until something holds, and says how long it took.
+// wait advances time until cond holds, and returns how long that took.
 func (s *shell) wait(limit time.Duration, what string, cond func() bool) time.Duration {
 	s.t.Helper()
 	began := time.Now()
@@ -221,8 +224,8 @@ func (s *shell) wait(limit time.Duration, what string, cond func() bool) time.Du
 	return time.Since(began)
 }
 
-// leader gives the process that leads, if all that live agree on it. It first lets the processes come to rest, so the
-// answer holds until the test acts or lets time pass.
+// leader returns the process that leads, if all live processes agree on it. It first waits until all goroutines are
+// idle, so the answer holds until the test acts or advances time.
 func (s *shell) leader() *proc {
 	synctest.Wait()
 	name := ""
@@ -247,7 +250,7 @@ func (s *shell) formed() {
 	s.wait(electedWithin, "a leader", func() bool { return s.leader() != nil })
 }
 
-// other gives a process that does not lead.
+// other returns a running process that does not lead.
 func (s *shell) other() *proc {
 	l := s.leader()
 	for _, id := range []string{"a", "b", "c"} {
@@ -320,7 +323,8 @@ func TestGroupOutlivesItsLeader(t *testing.T) {
 	})
 }
 
-// Two of three can dial out and cannot be dialled. All three get votes, and the group survives losing one of the two.
+// Two of three members can dial out but cannot be dialled. All three get votes, and the group survives losing one of
+// the two.
 func TestGroupBehindFirewalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShell(t, "a", "b", "c")
@@ -338,8 +342,8 @@ func TestGroupBehindFirewalls(t *testing.T) {
 	})
 }
 
-// A stranger that a member has dialled answers with a card that would end the group. Only members are heard there,
-// unless the member has lost its leader and the stranger has proved the secret.
+// A member dials a stranger, which answers with an announcement that would end the group. On a dialled stream only
+// members are believed, unless the member has lost its leader and the stranger has proved the secret.
 func TestDialledStrangerIsNotHeard(t *testing.T) {
 	for name, c := range map[string]struct{ alone, secret, poses, heard bool }{
 		"with a leader":              {},
@@ -374,8 +378,8 @@ func TestDialledStrangerIsNotHeard(t *testing.T) {
 	}
 }
 
-// fenceByAnswer has a member dial a stranger, which answers under a myid with a card that replaces the group. It
-// reports whether the member has left.
+// fenceByAnswer makes member id dial a stranger, which answers under the myid as with an announcement that replaces the
+// group. It reports whether the member has left its group.
 func (s *shell) fenceByAnswer(id, as string) bool {
 	g := s.procs[id].g
 	group := g.Status().Group
@@ -447,7 +451,7 @@ func TestGroupMembership(t *testing.T) {
 		s.start()
 		defer s.stop()
 		s.formed()
-		for i := range 40 { // so that the newcomer needs a snapshot
+		for i := range 40 { // Propose enough that the newcomer needs a snapshot.
 			if _, err := s.procs["a"].g.Propose(t.Context(), []byte(fmt.Sprint(i, strings.Repeat("x", 20<<10)))); err != nil {
 				t.Fatal(err)
 			}
@@ -455,7 +459,7 @@ func TestGroupMembership(t *testing.T) {
 		s.procs["d"] = &proc{s: s, id: "d", fs: vfs.NewMem()}
 		d := s.procs["d"]
 		d.start()
-		for _, p := range s.procs { // as one alone gets no vote otherwise
+		for _, p := range s.procs { // Otherwise a single learner would get no vote.
 			p.g.SetExpect(Expect{Sentinels: 4})
 		}
 		s.wait(30*time.Second, "a fourth voter", func() bool { return d.g.Status().Voter && s.leader() != nil })
@@ -481,7 +485,7 @@ func TestGroupMembership(t *testing.T) {
 	})
 }
 
-// hung is a file system whose syncs wait while it hangs.
+// hung is a file system whose syncs can be made to block.
 type hung struct {
 	vfs.FS
 	release atomic.Pointer[chan struct{}]
@@ -583,7 +587,7 @@ func TestGarbageGetsNowhere(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			go func() { // ends with the connection
+			go func() { // The goroutine ends with the connection.
 				var b [256]byte
 				for {
 					if _, err := conn.Read(b[:]); err != nil {
@@ -599,7 +603,8 @@ func TestGarbageGetsNowhere(t *testing.T) {
 		if after := s.leader().g.Status(); after != before {
 			t.Errorf("before %+v, after %+v", before, after)
 		}
-		// Once a while: of those that gave no name, and of the one that did.
+		// The warning is rate-limited: one line for the connections without a greeting, and one for the peer that named
+		// itself.
 		told := s.procs["a"].log.about("message refused")
 		if len(told) != 2 || strings.Contains(told[0], `"peer"`) || !strings.Contains(told[1], `"peer":"evil"`) {
 			t.Errorf("logged: %q", told)
@@ -607,14 +612,14 @@ func TestGarbageGetsNowhere(t *testing.T) {
 	})
 }
 
-// A snapshot is large: it is read from a peer of the group only, and one at a time.
+// Snapshots are large, so they are accepted only from peers of the group, and only one at a time.
 func TestSnapshotsAreReadOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShell(t, "a", "b", "c")
 		s.start()
 		defer s.stop()
 		s.formed()
-		// offer begins a snapshot and tells when its connection has ended.
+		// offer starts sending a snapshot, and returns a channel that is closed when its connection has ended.
 		offer := func(from string) (ended chan struct{}) {
 			conn, err := s.net.Dial(t.Context(), from, "a")
 			if err != nil {
@@ -629,7 +634,7 @@ func TestSnapshotsAreReadOneAtATime(t *testing.T) {
 				t.Fatal(err)
 			}
 			ended = make(chan struct{})
-			go func() { // ends with the connection
+			go func() { // The goroutine ends with the connection.
 				defer close(ended)
 				_, _ = conn.Write(binary.LittleEndian.AppendUint64(nil, 1<<20))
 				var b [1]byte
@@ -659,7 +664,7 @@ func TestSnapshotsAreReadOneAtATime(t *testing.T) {
 	})
 }
 
-// A list of addresses is enough: the peers say who they are.
+// A static list of addresses is enough to form a group: the peers' greetings supply their myids.
 func TestGroupOfAStaticList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShell(t, "a", "b", "c")
@@ -771,7 +776,7 @@ func TestClosedGroupAnswers(t *testing.T) {
 	})
 }
 
-// full is a file system that has no room while it says so.
+// full is a file system that is out of space while its flag full is set.
 type full struct {
 	vfs.FS
 	full atomic.Bool

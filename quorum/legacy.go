@@ -13,9 +13,9 @@ import (
 	"valkey/internal/wake"
 )
 
-// A file beside the log lists the members that may still speak WireLegacy, so that a restart in the middle of an
-// upgrade keeps them and a restart after it does not let their version in again. It is apart from the log because the
-// earlier release, which ignores it, can then still read the folder.
+// A file beside the log lists the members that may still speak WireLegacy. With it, a restart in the middle of an
+// upgrade still accepts those members, and a restart after the upgrade does not let their version in again. The list is
+// kept outside the log so that the earlier release, which ignores the file, can still read the folder.
 //
 //	version 1 boot <Meta.Boot of the process that wrote it>
 //	"<myid>"
@@ -49,8 +49,8 @@ func decodeLegacy(b []byte) (boot uint64, ids []string, err error) {
 	return boot, ids, nil
 }
 
-// loadLegacy returns the sorted myids of the members that may speak WireLegacy. If the previous start did not write the
-// file, it was of an earlier release, and so all other members may. A file that cannot be read admits nobody.
+// loadLegacy returns the sorted myids of the members that may speak WireLegacy. If the previous run did not write the
+// file, it was an earlier release, so any other member may be one too. An unreadable file counts as an empty list.
 func (g *Group) loadLegacy() (ids []string) {
 	name := path.Join(g.opts.Dir, legacyName)
 	var boot uint64
@@ -76,7 +76,7 @@ func (g *Group) loadLegacy() (ids []string) {
 	return slices.Compact(ids)
 }
 
-// saveLegacy writes the published list. If that fails, keepLegacy tries again.
+// saveLegacy writes the current list of legacy members to its file. If that fails, keepLegacy tries again.
 func (g *Group) saveLegacy() (ok bool) {
 	name := path.Join(g.opts.Dir, legacyName)
 	err := vfs.Replace(g.opts.FS, name, encodeLegacy(g.boot, g.versions.Load().legacy), 0o600, false)
@@ -87,7 +87,7 @@ func (g *Group) saveLegacy() (ok bool) {
 	return err == nil
 }
 
-// keepLegacy writes the list after every change, off the loop, until Run ends.
+// keepLegacy saves the list of legacy members after every change, outside the loop, until Run ends.
 func (l *loop) keepLegacy() {
 	for {
 		select {

@@ -13,26 +13,31 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// A link is this member's stream to one peer: dialled here and written here. What the peer has to say comes on a stream
-// that it dials itself, and on this one only while it has none.
+// A link is this member's outgoing stream to one peer, which this member dials and writes. The peer sends its own
+// messages on a stream that it dials itself, and uses this one only while it has none.
 type link struct {
 	*outbox
-	peer   atomic.Pointer[Peer] // the address may change; ID is empty for a probe
-	up     atomic.Bool
-	place  atomic.Pointer[string] // the address that the group has agreed on for the peer; nil if that is no member
-	wake   chan struct{}          // the peer shows signs of life: dial now
+	// peer is the link's target. Its address may change. Its ID is empty for a probe, which dials an address to learn who
+	// is there.
+	peer atomic.Pointer[Peer]
+	up   atomic.Bool
+	// place is the peer's address as the group has agreed it, or nil if the peer is not a member.
+	place atomic.Pointer[string]
+	// wake triggers an immediate redial when the peer shows signs of life.
+	wake   chan struct{}
 	cancel context.CancelFunc
 }
 
-// outbox holds the payloads of the frames that wait for a connection.
+// outbox queues the payloads of frames that are waiting to be written to a connection.
 type outbox struct {
 	queue chan []byte
-	bytes atomic.Int64 // in queue
+	// bytes is the total size of the payloads in queue.
+	bytes atomic.Int64
 }
 
 func newOutbox() *outbox { return &outbox{queue: make(chan []byte, queueMax)} }
 
-// offer queues a payload and reports whether there was room. It never waits.
+// offer queues a payload, and returns false if the outbox is full or nil. It never waits.
 func (o *outbox) offer(payload []byte) bool {
 	if o == nil || o.bytes.Load() >= queueBytesMax {
 		return false
@@ -47,7 +52,7 @@ func (o *outbox) offer(payload []byte) bool {
 	}
 }
 
-// relink starts and ends links so that there is one to each peer that the node wants.
+// relink starts and stops links, so that there is exactly one to each peer that the node wants to reach.
 func (l *loop) relink() {
 	wanted := map[string]bool{}
 	addrs := map[string]bool{}
@@ -84,7 +89,7 @@ func (l *loop) relink() {
 	}
 }
 
-// dialling starts a link.
+// dialling creates a link to p, and starts the goroutine that keeps it connected.
 func (l *loop) dialling(p Peer) *link {
 	ctx, cancel := context.WithCancel(l.ctx)
 	k := &link{outbox: newOutbox(), wake: make(chan struct{}, 1), cancel: cancel}
@@ -108,8 +113,9 @@ func (l *loop) send(s core.Send) {
 	}
 }
 
-// outboxOf is the way to a peer, nil for none: its link, or else the stream that the peer has dialled. So a sentinel
-// behind a firewall or an address translation takes part, as a stock one can be elected from there.
+// outboxOf returns the outbox that reaches a peer: that of its link if it is up, or else that of the stream that the
+// peer dialled, or nil. This lets a sentinel behind a firewall or NAT take part, just as a stock one can be elected
+// from there.
 func (l *loop) outboxOf(id string) *outbox {
 	if k := l.links[id]; k != nil && k.up.Load() {
 		return k.outbox
@@ -121,7 +127,7 @@ func (l *loop) outboxOf(id string) *outbox {
 	return a.back
 }
 
-// keep dials a peer, again and again, until ctx ends.
+// keep keeps a link connected, redialling with backoff, until ctx ends.
 func (l *loop) keep(ctx context.Context, k *link) {
 	pause := redialFirst
 	for ctx.Err() == nil {
@@ -134,7 +140,7 @@ func (l *loop) keep(ctx context.Context, k *link) {
 		select {
 		case <-t.C:
 			pause = min(2*pause, redialMax)
-			if k.place.Load() != nil { // a member, whose replacement must be found soon
+			if k.place.Load() != nil { // A member is redialled sooner, so that a replacement at its address is found quickly.
 				pause = min(pause, redialMember)
 			}
 		case <-k.wake:
@@ -146,7 +152,7 @@ func (l *loop) keep(ctx context.Context, k *link) {
 	}
 }
 
-// dial opens a connection and exchanges greetings. It returns the peer's.
+// dial opens a connection and exchanges greetings. It also returns the peer's greeting.
 func (l *loop) dial(ctx context.Context, p Peer, snapshot bool) (net.Conn, greeting, error) {
 	dctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -154,14 +160,14 @@ func (l *loop) dial(ctx context.Context, p Peer, snapshot bool) (net.Conn, greet
 	if err != nil {
 		return nil, greeting{}, err
 	}
-	_ = conn.SetDeadline(time.Now().Add(dialTimeout)) // a connection that is broken already says so at the next call
+	_ = conn.SetDeadline(time.Now().Add(dialTimeout)) // If the connection is broken, the next call fails.
 	hello := greeting{from: l.g.opts.ID, to: p.ID, snapshot: snapshot, version: WireVersion}
 	var reply greeting
 	if _, err = conn.Write(appendFrame(nil, hello.encode())); err == nil {
 		reply, err = readGreeting(conn)
 	}
 	if err == nil && p.ID != "" && reply.from != p.ID {
-		l.g.Saw([]Peer{{ID: reply.from, Addr: p.Addr}}) // in the place of the one that is wanted, perhaps
+		l.g.Saw([]Peer{{ID: reply.from, Addr: p.Addr}}) // The sentinel that answered may have replaced the wanted one.
 		err = errors.New("another member answers there: " + reply.from)
 	}
 	if err != nil {
@@ -171,7 +177,7 @@ func (l *loop) dial(ctx context.Context, p Peer, snapshot bool) (net.Conn, greet
 	return conn, reply, nil
 }
 
-// stream is the life of one connection of a link.
+// stream dials the link's peer once, and serves that connection until it ends.
 func (l *loop) stream(ctx context.Context, k *link) {
 	p := *k.peer.Load()
 	conn, peer, err := l.dial(ctx, p, false)
@@ -188,12 +194,12 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	}
 	conn = guard(conn, silence)
 	defer conn.Close()
-	if p.ID == "" { // now it has a name, it gets a link of its own
+	if p.ID == "" { // The probe has learned the peer's myid, so the peer can get a regular link.
 		l.g.put(core.Saw{Peers: []Peer{{ID: id, Addr: p.Addr}}})
 		return
 	}
 	ended := make(chan struct{})
-	go func() { // owned by this call: the connection's end, which the caller brings about at the latest, ends it
+	go func() { // The goroutine ends with the connection. This function closes that at the latest, and waits for ended.
 		defer close(ended)
 		wanted := func() bool { return heeds(l.g.Status(), k.place.Load(), p.Addr) }
 		if err := l.receive(peer, bufio.NewReader(conn), wanted); errors.Is(err, errFrame) {
@@ -207,7 +213,7 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	k.up.Store(false)
 	conn.Close()
 	<-ended
-	for { // what was not written is lost, as it would be on the way
+	for { // Discard unsent messages, as if the network had lost them.
 		select {
 		case b := <-k.queue:
 			k.bytes.Add(-int64(len(b)))
@@ -217,9 +223,10 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	}
 }
 
-// heeds reports whether messages on a stream that this member dialled are accepted. A forged hello can have any
-// address dialled under any myid, and one message can end a group. So without a secret a member accepts only members at
-// their agreed addresses. With one it accepts members anywhere, and other sentinels while it has no leader.
+// heeds reports whether to accept messages on a stream that this member dialled. place is the peer's agreed address,
+// nil for a non-member. A forged hello can get any address dialled under any myid, and one message can end a group. So
+// without a secret, a member accepts only members at their agreed addresses. With a secret it accepts members anywhere,
+// and other sentinels while it has no leader.
 func heeds(st Status, place *string, addr string) bool {
 	if st.Secret {
 		return place != nil || !st.InContact
@@ -227,7 +234,7 @@ func heeds(st Status, place *string, addr string) bool {
 	return !st.Formed || place != nil && *place == addr
 }
 
-// pump writes what is queued, many frames at a time, until the connection or ctx ends.
+// pump writes queued frames to conn in batches, until the connection or ctx ends.
 func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{}, keepalive bool) {
 	w := bufio.NewWriterSize(conn, writeStep)
 	idle := time.NewTimer(keepaliveAfter)
@@ -241,7 +248,7 @@ func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{},
 		var b []byte
 		select {
 		case b = <-o.queue:
-		case <-idle.C: // the empty payload is the keepalive
+		case <-idle.C: // b stays empty, which sends a keepalive.
 		case <-ended:
 			return
 		case <-ctx.Done():
@@ -268,11 +275,13 @@ func (o *outbox) pump(ctx context.Context, conn net.Conn, ended <-chan struct{},
 	}
 }
 
-// sendSnapshot sends a snapshot on a connection of its own, and reports how that went: raft waits for it.
+// sendSnapshot sends a snapshot on a separate connection, or on the peer's own stream if the peer cannot be dialled. It
+// reports the outcome to the node, because raft waits for it.
 func (l *loop) sendSnapshot(id string, payload []byte) {
 	k := l.links[id]
 	if k != nil && !k.up.Load() && len(payload) <= wire.MessageMax && l.outboxOf(id).offer(payload) {
-		l.g.node.Step(l.g.now(), core.SnapshotSent{ID: id, OK: true}) // a follower that lacks it says so
+		// If the snapshot is lost, the follower rejects the next append.
+		l.g.node.Step(l.g.now(), core.SnapshotSent{ID: id, OK: true})
 		return
 	}
 	if k == nil || l.sending[id] || len(payload) > core.SnapshotMax {
@@ -281,7 +290,7 @@ func (l *loop) sendSnapshot(id string, payload []byte) {
 	}
 	l.sending[id] = true
 	p := *k.peer.Load()
-	l.spawn(func() { // it ends with its timeout at the latest
+	l.spawn(func() { // The goroutine ends within snapshotTimeout.
 		err := l.deliver(p, payload)
 		if err != nil {
 			l.g.opts.Log.Debug().Str("peer", id).Err(err).Msg("quorum snapshot not sent")

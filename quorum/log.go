@@ -13,10 +13,10 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// The log is one file of frames. A frame is what one sync made durable: all of it counts or nothing. The first frame of
-// a file holds a whole state, each later one changes of it; when the file has grown well beyond that state, a new one
-// takes its place. So the file stays in proportion to what it says, a start reads one file from its beginning, and a
-// write that failed, whatever it left behind, is repaired by the next new file.
+// The log is one file of frames. A frame is what one fsync made durable, and counts entirely or not at all. The first
+// frame of a file holds a whole state, and each later one holds changes to it. When the file has grown well beyond that
+// state, a new file replaces it. So the file stays in proportion to the state, startup reads a single file, and
+// whatever a failed write left behind is repaired by the next new file. The frame's fields, with sizes in bytes:
 //
 //	magic 4 | number 8 | length 4 | CRC-32C of number, length and payload 4 | payload: batches of quorum/core
 //
@@ -32,15 +32,15 @@ const (
 	lockName = "lock"
 	markName = "mark"
 
-	// sector is the unit in which a disk writes or does not.
+	// sector is the unit that a disk writes atomically.
 	sector = 512
-	// tornZerosMin is how many zeros at the end of a damaged frame show a torn write; a whole frame may end in fewer.
+	// tornZerosMin is how many trailing zero bytes mark a damaged frame as a torn write. An intact frame may end in fewer.
 	tornZerosMin = 4
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// CorruptError says that the log cannot be what was written.
+// CorruptError says that the log file is damaged, in a way that a crash cannot explain.
 type CorruptError struct {
 	File   string
 	Offset int64
@@ -65,22 +65,25 @@ func (e *NewerError) Error() string {
 		"move its folder away: this sentinel then joins its group as a new member", e.File, e.Version, wire.BatchVersion)
 }
 
-// diskLog is a member's file. One goroutine at a time uses it.
+// diskLog is a member's log file. One goroutine at a time uses it.
 type diskLog struct {
-	fsys  vfs.FS
-	dir   string
-	lock  vfs.File
-	file  vfs.File
-	mark  mark
-	state wire.State // what the file says, or will say after the next write
-	next  uint64     // number of the next frame; it grows from file to file
-	size  int64
-	whole int64 // size of the first frame
+	fsys vfs.FS
+	dir  string
+	lock vfs.File
+	file vfs.File
+	mark mark
+	// state is the state that the file holds, or will hold after the write in progress.
+	state wire.State
+	// next is the number of the next frame. Numbering continues across rewrites.
+	next uint64
+	size int64
+	// whole is the size of the file's first frame, which holds the whole state.
+	whole int64
 	buf   []byte
 }
 
-// openLog reads a folder's log, makes one if there is none, and counts the start. cut is how many bytes of a torn last
-// write were dropped.
+// openLog reads the log in dir, or creates one, and increments Meta.Boot. cut is how many bytes of a torn last write
+// were dropped.
 func openLog(fsys vfs.FS, dir, myid string) (_ *diskLog, cut int64, err error) {
 	if err := fsys.MkdirAll(dir, 0o700); err != nil {
 		return nil, 0, fmt.Errorf("make the folder: %w", err)
@@ -94,7 +97,7 @@ func openLog(fsys vfs.FS, dir, myid string) (_ *diskLog, cut int64, err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = l.close() // the first error is the one to tell
+			_ = l.close() // The earlier error is the one to report.
 		}
 	}()
 	if err := vfs.Lock(l.lock); err != nil {
@@ -135,7 +138,7 @@ func openLog(fsys vfs.FS, dir, myid string) (_ *diskLog, cut int64, err error) {
 	return l, cut, nil
 }
 
-// readLog executes the frames of a file. next is the number of the one that would follow.
+// readLog replays the frames in data. next is the number for the following frame, and cut the size of a torn last one.
 func readLog(name string, data []byte) (s wire.State, next uint64, cut int64, err error) {
 	rest := data
 	if len(data) >= frameHeader {
@@ -148,7 +151,7 @@ func readLog(name string, data []byte) (s wire.State, next uint64, cut int64, er
 	for len(rest) > 0 || len(data) == 0 {
 		offset := int64(len(data) - len(rest))
 		payload, after, ok := readFrame(rest, next)
-		if !ok && offset == 0 { // it was whole before the file got its name
+		if !ok && offset == 0 { // The first frame cannot be torn: it was synced before the file was renamed into place.
 			return s, 0, 0, &CorruptError{name, offset, "it does not begin with a state"}
 		}
 		if !ok {
@@ -174,7 +177,8 @@ func readLog(name string, data []byte) (s wire.State, next uint64, cut int64, er
 // batchVersion returns the version of the batches in a file.
 //
 // Versions 1 and 2 have the same magic. Version 1 numbers the frames of every file from 1. Version 2 does so only in a
-// folder's first file, which begins with a bare Meta: read as version 1, that leaves a byte over.
+// folder's first file, which begins with a bare Meta. Decoding that as version 1 leaves one byte over, which tells the
+// two apart.
 func batchVersion(file []byte) int {
 	if rest, ok := bytes.CutPrefix(file, []byte(frameFamily)); ok && len(rest) > 0 && '2' < rest[0] && rest[0] <= '9' {
 		return int(rest[0] - '0')
@@ -187,7 +191,7 @@ func batchVersion(file []byte) int {
 	return 2
 }
 
-// readFrame takes one frame of a number off the front.
+// readFrame removes one frame from the front of b. ok is false unless the frame is intact and has the given number.
 func readFrame(b []byte, number uint64) (payload, rest []byte, ok bool) {
 	if len(b) < frameHeader || string(b[:4]) != frameMagic {
 		return nil, nil, false
@@ -207,8 +211,9 @@ func frameSum(head, payload []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head, castagnoli), castagnoli, payload)
 }
 
-// damaged tells a write that a crash tore, which nobody was told of, from damage. Only the last frame can be torn, as
-// each is synced before the next is written; and a tear leaves the end of the file missing or zero, or zero sectors.
+// damaged returns why the invalid frame at the start of tail is corruption, or "" if it can be a write torn by a crash.
+// A torn write was never acknowledged, so it is safe to drop. Only the last frame can be torn, as each is synced before
+// the next is written. A tear leaves the end of the file missing or zeroed, or leaves zeroed sectors.
 func damaged(tail []byte, offset int64, number uint64) string {
 	for i := 1; ; i++ {
 		k := bytes.Index(tail[i:], []byte(frameMagic))
@@ -241,8 +246,8 @@ func damaged(tail []byte, offset int64, number uint64) string {
 	return "its checksum is wrong, and no crash tears a write like this"
 }
 
-// append makes batches durable. After an error nobody knows what the file's end is: rewrite has to succeed before
-// anything else.
+// append makes batches durable. After an error the end of the file is unknown, so rewrite must succeed before any
+// further append.
 func (l *diskLog) append(batches []wire.Batch) error {
 	l.buf = append(l.buf[:0], make([]byte, frameHeader)...)
 	var err error
@@ -264,7 +269,7 @@ func (l *diskLog) append(batches []wire.Batch) error {
 	return nil
 }
 
-// write completes the frame in the buffer and makes it durable.
+// write fills in the header of the frame in l.buf, writes the frame to f and syncs it.
 func (l *diskLog) write(f vfs.File) error {
 	b := l.buf
 	copy(b, frameMagic)
@@ -288,8 +293,8 @@ func (l *diskLog) write(f vfs.File) error {
 	return nil
 }
 
-// rewrite makes a new file of the whole state: file, sync, rename, sync of the folder, so that at any time the name
-// stands for all of the old or all of the new.
+// rewrite replaces the file with a new one that holds the whole state. It writes a temporary file, syncs it, renames it
+// and syncs the folder, so that a crash leaves either the old file or the new one.
 func (l *diskLog) rewrite() (err error) {
 	defer func() {
 		if err != nil {
@@ -311,18 +316,18 @@ func (l *diskLog) rewrite() (err error) {
 		}
 	}
 	if err != nil {
-		_ = f.Close() // the first error is the one to tell
+		_ = f.Close() // The earlier error is the one to report.
 		return err
 	}
 	if l.file != nil {
-		_ = l.file.Close() // nobody reads it any more
+		_ = l.file.Close() // The old file has been replaced, so an error does not matter.
 	}
 	l.file, l.whole = f, l.size
 	l.mark.set(l.next - 1)
 	return nil
 }
 
-// close lets go of the files.
+// close closes the log, its mark and the lock file.
 func (l *diskLog) close() error {
 	var err error
 	for _, f := range []vfs.File{l.file, l.mark.file, l.lock} {

@@ -17,7 +17,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// entry makes a log entry; tests of the file do not look inside.
+// entry returns a log entry. The tests of the log file treat its data as opaque.
 func entry(index, term uint64, data string) *pb.Entry {
 	return &pb.Entry{Index: new(index), Term: new(term), Data: []byte(data)}
 }
@@ -31,8 +31,8 @@ func snapshot(index, term uint64, data string) *pb.Snapshot {
 		Index: new(index), Term: new(term), ConfState: &pb.ConfState{Voters: []uint64{1<<62 | 7}, AutoLeave: new(false)}}}
 }
 
-// story is what a member writes in the order in which it does: a pledge, a group's state, entries, some of them
-// replaced by a new leader's, and a snapshot.
+// story returns a typical sequence of a member's writes: a pledge, a group's first state, entries, a new leader's
+// replacements for some of them, and a snapshot.
 func story() [][]wire.Batch {
 	return [][]wire.Batch{
 		{{Meta: &wire.Meta{MyID: "me", Group: 5, Raft: 1<<62 | 7, Founder: "you", Retired: []wire.GroupID{3}}, Fresh: true}},
@@ -45,12 +45,12 @@ func story() [][]wire.Batch {
 	}
 }
 
-// show makes states comparable; messages are not.
+// show formats a state as text, because its protobuf messages cannot be compared directly.
 func show(s wire.State) string {
 	return fmt.Sprintf("%+v | %v | %v | %v", s.Meta, s.Hard, s.Snapshot, s.Entries)
 }
 
-// states gives the state after each step of the story, for a folder that was opened boot times.
+// states returns the state after each step of story, for a folder that was opened boot times.
 func states(t *testing.T, boot uint64) []string {
 	t.Helper()
 	s := wire.State{Meta: wire.Meta{MyID: "me", Boot: boot}}
@@ -85,7 +85,7 @@ func reopen(t *testing.T, fsys vfs.FS) (string, int64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = l.close() }() // a file system in memory
+	defer func() { _ = l.close() }() // Closing an in-memory file cannot fail.
 	return show(l.state), cut
 }
 
@@ -110,7 +110,7 @@ func TestLogSurvivesACrashAtEveryStep(t *testing.T) {
 	}
 }
 
-// fix takes the count of starts out: a story that wrote its own is one start behind.
+// fix removes the Boot count from a formatted state, because reopening a log increments it.
 func fix(s string) string {
 	for _, boot := range []string{"Boot:1 ", "Boot:2 ", "Boot:3 "} {
 		s = strings.Replace(s, boot, "", 1)
@@ -118,7 +118,8 @@ func fix(s string) string {
 	return s
 }
 
-// A write that a crash tears leaves a beginning of it, or sectors of zeros; either is cut, and the rest stands.
+// A write torn by a crash leaves a prefix of the frame, or zeroed sectors. Either is cut off, and the earlier frames
+// survive.
 func TestLogCutsATornWrite(t *testing.T) {
 	for step := range story() {
 		mem := vfs.NewMem()
@@ -178,7 +179,7 @@ func TestLogRefusesDamage(t *testing.T) {
 		switch {
 		case errors.As(err, &corrupt) && strings.Contains(err.Error(), "move its folder away"):
 		case err == nil && i >= len(good)-int(lastFrame(good)) && i < len(good)-int(lastFrame(good))+frameHeader:
-			// The length of the last frame is what tells a torn one: a bit that fell over there cannot be told apart.
+			// A torn write is recognized by the last frame's length, so a flipped bit in that header can look like one.
 		default:
 			t.Fatalf("byte %d of %d: %v", i, len(good), err)
 		}
@@ -194,7 +195,7 @@ func TestLogRefusesDamage(t *testing.T) {
 	}
 }
 
-// Wherever a log is cut, it has lost writes that were durable, and is refused; so is one that is missing or older.
+// A log that is truncated at any point has lost durable writes, and is refused. So is a missing or an older log.
 func TestLogRefusesALostEnd(t *testing.T) {
 	mem := vfs.NewMem()
 	l, _, err := openLog(mem, "q", "me")
@@ -242,7 +243,7 @@ func TestLogRefusesALostEnd(t *testing.T) {
 	}
 }
 
-// The mark's file does not grow, and tells the last write also when it begins anew.
+// The mark file stays bounded, and still has the last write's number after it starts over.
 func TestMarkIsBounded(t *testing.T) {
 	mem := vfs.NewMem()
 	var m mark
@@ -261,7 +262,7 @@ func TestMarkIsBounded(t *testing.T) {
 	}
 }
 
-// A log whose checksums are right may still say what raft would take for a broken promise of its own.
+// A log with valid checksums is still refused if its state would violate raft's invariants.
 func TestLogRefusesWhatDoesNotFit(t *testing.T) {
 	for what, step := range map[string]wire.Batch{
 		"a commit before the snapshot": {Hard: hard(9, 2)},
@@ -289,7 +290,7 @@ func TestLogRefusesWhatDoesNotFit(t *testing.T) {
 	}
 }
 
-// lastFrame gives the size of the last frame.
+// lastFrame returns the size of the last frame.
 func lastFrame(data string) int64 {
 	rest, n := []byte(data), uint64(1)
 	size := 0
@@ -322,7 +323,7 @@ func TestLogOfAnother(t *testing.T) {
 	}
 }
 
-// Whatever operation fails, the story can be written to its end, and nothing that was written is missing after a crash.
+// Whichever file operation fails, all of story can still be written, and a crash loses no completed write.
 func TestLogWithEveryOperationFailing(t *testing.T) {
 	want := states(t, 1)
 	for nth := 1; ; nth++ {
@@ -354,7 +355,7 @@ func TestLogWithEveryOperationFailing(t *testing.T) {
 	}
 }
 
-// lazy is the machine's file system without the waiting for its disk.
+// lazy is the real file system without fsync.
 type lazy struct{ vfs.OS }
 
 type lazyFile struct{ vfs.File }
@@ -415,7 +416,7 @@ func TestTwoProcessesDoNotShareALog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = l.close() }() // the test is over
+	defer func() { _ = l.close() }() // The test is over, so an error does not matter.
 	if l.state.Meta.Group != 5 {
 		t.Errorf("after a restart: %+v", l.state.Meta)
 	}
@@ -424,14 +425,15 @@ func TestTwoProcessesDoNotShareALog(t *testing.T) {
 	}
 }
 
-// TestLogHasRoomAhead looks for the room that lets a group decide on disks that others have filled.
+// TestLogHasRoomAhead checks that the log preallocates space, which lets a group decide on a disk that others have
+// filled.
 func TestLogHasRoomAhead(t *testing.T) {
 	dir := t.TempDir()
 	l, _, err := openLog(vfs.OS{}, dir, "me")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = l.close() }() // the test is over
+	defer func() { _ = l.close() }() // The test is over, so an error does not matter.
 	if err := syscall.Fallocate(int(l.lock.(*os.File).Fd()), 0, 0, 1); err != nil {
 		t.Skipf("this file system reserves nothing: %v", err)
 	}
@@ -450,7 +452,7 @@ func read(t *testing.T, fsys vfs.FS) string {
 	return string(b)
 }
 
-// place puts a file in the place of the log, and takes the mark away: it says what was durable before.
+// place replaces the log file with data. It removes the mark, which still describes the old log.
 func place(t *testing.T, fsys vfs.FS, data string) {
 	t.Helper()
 	if err := fsys.Remove("q/" + markName); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -494,7 +496,7 @@ func FuzzReadLog(f *testing.F) {
 	})
 }
 
-// BenchmarkLogAppend is one entry of a usual size, durable, on the disk where temporary files are.
+// BenchmarkLogAppend measures the durable append of one typical entry, on the disk that holds temporary files.
 func BenchmarkLogAppend(b *testing.B) {
 	l, _, err := openLog(vfs.OS{}, filepath.Join(b.TempDir(), "q"), "me")
 	if err != nil {

@@ -10,24 +10,32 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// loop is what the goroutine of Run owns beside the node.
+// loop is the state that Run's goroutine owns, apart from the node.
 type loop struct {
-	g         *Group
-	ctx       context.Context // ends with Run
-	tasks     sync.WaitGroup  // every goroutine below Run
-	links     map[string]*link
-	probes    map[string]*link // by address: of peers whose myid is not known yet
-	incoming  map[string]*accepted
-	accepted  int             // connections that are served
-	sending   map[string]bool // peers that a snapshot is on its way to
-	gone      chan *accepted  // connections that ended
-	receiving *accepted       // what a snapshot comes on
+	g *Group
+	// ctx ends when Run does.
+	ctx context.Context
+	// tasks tracks every goroutine that Run has started.
+	tasks sync.WaitGroup
+	links map[string]*link
+	// probes holds the links to static peers whose myid is not known yet, by address.
+	probes   map[string]*link
+	incoming map[string]*accepted
+	// accepted counts the incoming connections that are being served.
+	accepted int
+	// sending marks the peers to which a snapshot is being sent.
+	sending map[string]bool
+	// gone reports incoming connections that have ended.
+	gone chan *accepted
+	// receiving is the connection on which a snapshot is being received, or nil.
+	receiving *accepted
 	relinked  time.Duration
-	told      map[string]time.Duration // when a repeating event was logged
-	versions  versions
+	// told is when each rate-limited event was last logged, by kind and peer.
+	told     map[string]time.Duration
+	versions versions
 }
 
-// Run is the member's life, until ctx ends. Links and files are closed when it returns. It runs once.
+// Run runs the member until ctx ends. Links and files are closed when it returns. It may be called only once.
 func (g *Group) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	l := &loop{
@@ -56,7 +64,7 @@ func (g *Group) Run(ctx context.Context) error {
 // spawn starts a goroutine that ends soon after ctx does; Run waits for it.
 func (l *loop) spawn(f func()) { l.tasks.Go(f) }
 
-// run feeds the node and does what it says, one input after the other.
+// run is the event loop: it passes inputs to the node one at a time, and carries out the node's effects.
 func (l *loop) run() {
 	g := l.g
 	ticks := g.opts.Ticks
@@ -102,7 +110,7 @@ func (l *loop) run() {
 	}
 }
 
-// drain takes what else waits, so that one write and one round of messages serve many.
+// drain passes the other queued inputs to the node, so that one write and one round of messages serve them all.
 func (l *loop) drain() {
 	for range inboxMax {
 		select {
@@ -124,21 +132,21 @@ func (l *loop) take(in core.Input) {
 	}
 }
 
-// act does what the node wants done. The write goes first, so that the disk works while messages are encoded; what must
-// not be sent before it is durable is not here yet.
+// act carries out the node's effects. The write goes first, so that the disk works while messages are encoded. That is
+// safe because the node withholds any message that depends on the write until it is durable.
 func (l *loop) act() {
 	g := l.g
 	e := g.node.Take()
 	if len(e.Write) > 0 {
-		g.writes <- e.Write // there is room: the node has one write under way
+		g.writes <- e.Write // This never blocks, as the node has at most one write under way.
 	}
 	for _, s := range e.Sends {
 		l.send(s)
 	}
 	if slices.ContainsFunc(e.Events, addsMembers) {
-		l.relink() // their answers count from now on
+		l.relink() // Messages from the new members must be accepted from now on.
 	}
-	g.publish() // before the callbacks, which may look at it
+	g.publish() // Publish before the callbacks, which may read the status.
 	if e.Applied && g.opts.Applied != nil {
 		g.opts.Applied()
 	}
@@ -150,13 +158,13 @@ func (l *loop) act() {
 	}
 }
 
-// addsMembers reports whether the group has members after an event that this one did not know before.
+// addsMembers reports whether e means that this member has learned of new members.
 func addsMembers(e core.Event) bool {
 	return e.Kind == core.EventFormed || e.Kind == core.EventJoined || e.Kind == core.EventLearner
 }
 
-// write is the goroutine that waits for the disk, so that nobody else does. A write that fails is tried again, as a new
-// file, for as long as it takes; meanwhile nothing that depends on it is said, and a leader steps down.
+// write is the writer goroutine, the only one that waits for the log's disk. It retries a failed write, as a new file,
+// for as long as it takes. Meanwhile no message that depends on the write is sent, and a leader steps down.
 func (l *loop) write() {
 	for {
 		var batches []wire.Batch
@@ -174,11 +182,11 @@ func (l *loop) write() {
 			}
 			err = l.g.disk.rewrite()
 		}
-		l.g.written <- struct{}{} // there is room: the node takes it before it begins another write
+		l.g.written <- struct{}{} // This never blocks: the loop receives it before the node begins another write.
 	}
 }
 
-// pause waits, and reports false when the time of Run is over.
+// pause sleeps for d. It returns false if Run ends first.
 func (l *loop) pause(d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()

@@ -72,7 +72,7 @@ func (h *host) keep(c net.Conn) {
 	h.conns.open = append(h.conns.open, c)
 }
 
-// kill ends everything at once, as the end of a process does.
+// kill closes the listener and all connections at once, as if the process had died.
 func (h *host) kill() {
 	h.l.Close()
 	h.conns.Lock()
@@ -84,8 +84,8 @@ func (h *host) kill() {
 	h.tasks.Wait()
 }
 
-// A leader that dies is replaced, over real sockets, with real disks, and no goroutine stays behind.
-// TestGroupOutlivesItsLeader bounds how long that takes, in virtual time.
+// A leader that dies is replaced, over real sockets and with real disks, and no goroutine leaks.
+// TestGroupOutlivesItsLeader checks how long that takes, in virtual time.
 func TestLoopback(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	const size = 3
@@ -124,7 +124,7 @@ func TestLoopback(t *testing.T) {
 	testenv.Eventually(t, testenv.Patience, "all have votes", func() bool {
 		return leader() != "" && hosts["b"].g.Status().Voters == size
 	})
-	// A stall of the machine can start an election at any moment, and a request that meets one fails.
+	// A stall of the machine can start an election at any moment, which fails a request, so retry.
 	commit := func(h *host, data []byte) {
 		testenv.Eventually(t, testenv.Patience, "an entry is committed and confirmed", func() bool {
 			_, err := h.g.Propose(t.Context(), data)

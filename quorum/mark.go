@@ -7,21 +7,22 @@ import (
 	"valkey/internal/vfs"
 )
 
-// mark says, in a file beside the log, which write was durable last. A log that ends before it has lost writes on
-// which others rely: from the log alone that looks like a torn end, or like nothing at all. It is written after the
-// log's sync and not synced itself, so it costs no time and may be late, but never says too much.
+// mark records the number of the last durable write, in a file beside the log. A log that ends before that write has
+// lost data on which others rely; from the log alone, that would look like a torn write or like no damage at all. The
+// mark is written after the log's fsync and is not synced itself. So it is cheap and may lag, but is never ahead.
 type mark struct {
 	file vfs.File
 	size int
 }
 
-// A record is the number of a write and a checksum; the highest counts. markMax bounds the file.
+// The mark file is a series of records of markRecord bytes: a write's number and a checksum. The highest number counts.
+// markMax limits the file's size.
 const (
 	markRecord = 12
 	markMax    = 4096 / markRecord * markRecord
 )
 
-// open reads the file, or makes it.
+// open opens or creates the mark file, and returns the number of the last write known to be durable, or 0.
 func (m *mark) open(fsys vfs.FS, name string) (durable uint64, err error) {
 	if m.file, err = fsys.OpenAppend(name, 0o600); err != nil {
 		return 0, err
@@ -39,7 +40,8 @@ func (m *mark) open(fsys vfs.FS, name string) (durable uint64, err error) {
 	return durable, nil
 }
 
-// set notes a write. Where that fails a loss may go unnoticed, and nothing else is wrong.
+// set records that the write with the given number is durable. Errors are ignored: at worst, a later loss of writes
+// goes unnoticed.
 func (m *mark) set(number uint64) {
 	if m.size >= markMax || m.size%markRecord != 0 {
 		if m.file.Truncate(0) != nil {

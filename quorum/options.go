@@ -12,7 +12,7 @@ import (
 	"valkey/quorum/core"
 )
 
-// The types that the log's users see are those of its rules.
+// Aliases of the types in package core that users of the log need.
 type (
 	// Machine is the state machine that the log drives.
 	Machine = core.Machine
@@ -24,9 +24,9 @@ type (
 	Peer = core.Peer
 	// Status is what a member knows of its group now.
 	Status = core.Status
-	// Member is one of the group.
+	// Member describes one member of the group.
 	Member = core.Member
-	// Expect says how many sentinels make a group.
+	// Expect says how many sentinels it takes to form a group.
 	Expect = core.Expect
 	// Disk says how the disks keep up.
 	Disk = core.Disk
@@ -60,31 +60,38 @@ const TickEvery = ticksAtOnce * core.TickEvery
 
 // Options says how a member runs.
 type Options struct {
-	FS      vfs.FS  // where Dir is; nil is the real file system
-	Dir     string  // this member's folder, made if it is missing; nobody else's
-	ID      string  // myid; a folder that was written under another one is started afresh, as a new member
-	Addr    string  // host:port at which the other members reach this one, "" if unknown; see SetAddr
-	Machine Machine // driven from the goroutine of Run, and by Open while it reads the disk
+	// FS is the file system that holds Dir; nil means the real one.
+	FS vfs.FS
+	// Dir is this member's private folder. It is created if it is missing.
+	Dir string
+	// ID is this sentinel's myid. A folder that was written under another myid is started afresh, as a new member.
+	ID string
+	// Addr is the host:port at which the other members reach this one, or "" if unknown; see SetAddr.
+	Addr string
+	// Machine is called from Run's goroutine, and by Open while it reads the disk.
+	Machine Machine
 
-	// Ticks has a value every TickEvery, from a caller whose own periodic work shares the wake-up; nil has Run keep time.
+	// Ticks delivers a value every TickEvery, so that the caller's own periodic work can share the wake-up. If it is nil,
+	// Run uses its own ticker.
 	Ticks <-chan time.Time
 
-	// Expect is how many distinct sentinels make a group. Not fewer than a majority of all that were seen is used, nor
-	// fewer than any of them expects. SetExpect changes it.
+	// Expect is how many distinct sentinels it takes to form a group. The number is raised to a majority of all sentinels
+	// seen, and to the highest number that any of them expects. SetExpect changes it.
 	Expect Expect
-	// Static lists the only peers that may belong, by address or by id, without this member; nil takes whom Saw shows.
+	// Static lists the only peers that may be members, by address or by id, excluding this member. If it is nil, any peer
+	// reported to Saw may be one.
 	Static []Peer
-	// Forget is how long a member is silent before it is removed; 0 never.
+	// Forget is how long a member may be silent before it is removed; 0 means no such limit.
 	Forget time.Duration
 
-	// Dial opens an authenticated connection to a peer that has been told to become a link (the far end calls Accept).
-	// A *VersionError is logged and shown by OtherVersions.
+	// Dial opens an authenticated connection to a peer, and asks the peer to pass it to Accept. If it returns a
+	// *VersionError, that is logged and shown by OtherVersions.
 	Dial func(ctx context.Context, p Peer) (net.Conn, error)
-	// Applied, if set, is called after a batch of entries was applied, and after a snapshot took their place, from the
-	// goroutine that applies. It must not block or call the group.
+	// Applied, if set, is called from Run's goroutine after a batch of entries was applied or a snapshot was restored. It
+	// must not block or call the group.
 	Applied func()
-	// Changed, if set, is called when Status changed in more than its counts, from the same goroutine.
+	// Changed, if set, is called from Run's goroutine when any field of Status but Commit and Applied has changed.
 	Changed func(Status)
-	// Log gets what an operator should know.
+	// Log receives the events that an operator should know about.
 	Log zerolog.Logger
 }

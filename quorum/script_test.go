@@ -15,18 +15,19 @@ import (
 	"valkey/quorum/core"
 )
 
-// TestScripts runs the scripts in testdata on fleets in virtual time. A script's output is what happened, without the
-// times and random names that say nothing.
+// TestScripts runs the scripts in testdata on fleets in virtual time. A script's output lists what happened, without
+// times and random names. The commands are:
 //
-//	fleet size=3 expect=3 [least=2] [forget=1h] [seed=1] [secret=0]   a fleet, nobody started
+//	fleet size=3 expect=3 [least=2] [forget=1h] [seed=1] [secret=0]   create a fleet, with no node started
 //	start a b …       crash a b …      wipe a (its disk is lost)      pause a …     resume a …
-//	backup a          restore a        (its disk is as it was then)
-//	cut a b           both ways        mute a b   (a's words to b)    heal        slow a 700ms  (its disk)
-//	apart             two groups may form                stranded    (one may take the place of the present one)
-//	recreate a x      a's folder is empty: x in its place             guest x     (another address)
-//	ghosts a b …      they are announced more sentinels than they can keep, which do not exist
-//	expect a 5        what makes a group, as a sees it from now on
-//	run 5s            formed           (until all that live agree on a leader)    joined a   (until it holds the state)
+//	backup a          restore a        (put the backup of its disk back)
+//	cut a b           (both ways)      mute a b   (only from a to b)  heal          slow a 700ms  (its disk)
+//	apart             allow two groups to form
+//	stranded          allow one new group to replace the current one
+//	recreate a x      replace a with x, which has an empty folder     guest x       (x at another address)
+//	ghosts a b …      show them more sentinels than they can remember, none of which exists
+//	expect a 5        set how many sentinels a expects in a new group
+//	run 5s            formed           (until all live nodes agree on a leader)     joined a   (until it has the state)
 //	propose a x       confirm a        remove a b     transfer a b    force a     prune a
 //	status            members a        machine a
 func TestScripts(t *testing.T) {
@@ -45,9 +46,11 @@ type script struct {
 	t      *testing.T
 	f      *fleet
 	backup *vfs.Mem
-	read   int // events that were shown
-	out    strings.Builder
-	name   map[string]string // of groups, in the order in which they come up
+	// read counts the events that have been shown.
+	read int
+	out  strings.Builder
+	// name maps group ids to stable names, given in order of appearance.
+	name map[string]string
 }
 
 func (s *script) do(d *datadriven.TestData) {
@@ -86,7 +89,7 @@ func (s *script) do(d *datadriven.TestData) {
 	case "mute":
 		s.f.cut[[2]string{arg(0), arg(1)}] = true
 	case "apart":
-		s.f.forced = true // two groups are what the script wants
+		s.f.forced = true // The script expects two groups.
 	case "stranded":
 		s.f.stranded = true
 	case "heal":
@@ -166,7 +169,7 @@ func (s *script) fleet(d *datadriven.TestData) {
 	s.read, s.name = 0, map[string]string{}
 }
 
-// agreed reports whether all that live and are in a formed group have the same leader.
+// agreed reports whether all live nodes in a formed group have the same leader.
 func (s *script) agreed() bool {
 	leader := ""
 	for _, n := range s.f.nodes {
@@ -187,7 +190,7 @@ func (s *script) asked(id string, in func(any) core.Input) {
 	s.answered(func(done func(core.Answer)) { n.Ask(in, done) })
 }
 
-// answered waits for an answer and writes it down.
+// answered makes a request, waits for its answer, and prints it.
 func (s *script) answered(ask func(done func(core.Answer))) {
 	began, done := s.f.Now, false
 	ask(func(a core.Answer) {
@@ -244,7 +247,7 @@ func (s *script) group(g quorum.GroupID) string {
 	return s.name[key]
 }
 
-// news shows the events since the last command. Who leads is left to status: elections are chatty.
+// news prints the events since the last command. It omits leader changes, which are noisy; status shows the leader.
 func (s *script) news() {
 	if s.f == nil {
 		return

@@ -5,16 +5,17 @@ import (
 	"time"
 )
 
-// guarded is a connection that fails when it makes no progress for a while. The limit is on silence and not on a
-// frame, so a large one may take its time on a slow network. One goroutine may read while another one writes.
+// guarded is a connection that fails when it makes no progress for a while. The timeout applies to silence, not to a
+// whole frame, so a large frame may take its time on a slow network. One goroutine may read while another writes.
 type guarded struct {
 	net.Conn
-	silence time.Duration // that a read may wait; 0 is for ever
+	// silence is how long a read may wait; 0 means for ever.
+	silence time.Duration
 }
 
-// guard puts the limits on a connection whose greetings are done.
+// guard applies the read and write timeouts to a connection whose greetings are done.
 func guard(conn net.Conn, silence time.Duration) net.Conn {
-	_ = conn.SetDeadline(time.Time{}) // a broken connection says so at the next call, here and below
+	_ = conn.SetDeadline(time.Time{}) // Here and below, a broken connection fails at the next call.
 	return guarded{conn, silence}
 }
 
@@ -35,9 +36,9 @@ func (c guarded) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// about is the whole second that is nearest to d from now. The runtime wakes up for a timer at its first deadline even
-// if that was put off since, so the timers of all streams are made to fall together.
+// about returns the whole second nearest to d from now. The Go runtime wakes up at a timer's original deadline even if
+// the timer was postponed since, so aligning the timers of all streams saves wake-ups.
 func about(d time.Duration) time.Time {
 	t := time.Now().Add(d)
-	return t.Add(t.Round(time.Second).Sub(t.Round(0))) // which keeps the monotonic reading
+	return t.Add(t.Round(time.Second).Sub(t.Round(0))) // Unlike Round, Add keeps the monotonic clock reading.
 }

@@ -12,7 +12,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// lossy is a connection whose outgoing packets a firewall can begin to drop, the one that closes it included.
+// lossy is a connection whose outgoing packets a firewall can start to drop, including the FIN.
 type lossy struct {
 	net.Conn
 	dialled         bool
@@ -34,7 +34,7 @@ func (c *lossy) Close() error {
 	return c.Conn.Close()
 }
 
-// firewall knows every connection of a fleet.
+// firewall tracks every connection of a fleet.
 type firewall struct {
 	mu    sync.Mutex
 	conns []*lossy
@@ -123,7 +123,7 @@ func TestSlowStreamIsNotSilent(t *testing.T) {
 		near, far := net.Pipe()
 		defer near.Close()
 		frame := appendFrame(nil, make([]byte, 20*writeStep))
-		go func() { _, _ = guard(near, 0).Write(frame) }() // ends with the frame
+		go func() { _, _ = guard(near, 0).Write(frame) }() // The goroutine ends once the frame is written.
 		slow := readerFunc(func(b []byte) (int, error) {
 			time.Sleep(writeTimeout / 3)
 			return guard(far, SilenceMax).Read(b)
@@ -165,7 +165,7 @@ func TestSilentSnapshotIsGivenUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer listener.Close()
-		go func() { // ends when the sender gives up
+		go func() { // The goroutine ends when the sender gives up.
 			if conn, err := listener.Accept(); err == nil {
 				_, _ = readGreeting(conn)
 				_, _ = conn.Write(appendFrame(nil, greeting{from: "x", version: wire.Version}.encode()))

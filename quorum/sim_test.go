@@ -18,9 +18,9 @@ var (
 	simSeed  = flag.Uint64("seed", 1, "the first of them")
 )
 
-// TestSim lets fleets live through faults of every kind, and checks all the time what fleet checks: equal entries at
-// equal indexes, nothing applied twice, one group only. In the end, with the faults gone, everyone must be a voter of
-// one group again, and have every entry that was ever acknowledged.
+// TestSim subjects fleets to faults of every kind, while fleet checks its invariants: equal entries at equal indexes,
+// nothing applied twice, and only one group. Once the faults end, every node must be a voter of one group again, and
+// have every entry that was ever acknowledged.
 func TestSim(t *testing.T) {
 	for seed := *simSeed; seed < *simSeed+uint64(*simSeeds); seed++ {
 		ok := t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -38,25 +38,27 @@ func TestSim(t *testing.T) {
 	}
 }
 
-// living are the nodes that were not replaced.
+// living returns the nodes that have not been replaced.
 func (s *sim) living() []*node {
 	return slices.DeleteFunc(slices.Clone(s.nodes), func(n *node) bool { return n.left })
 }
 
-// revive starts a node that is down, unless another is in its place by now.
+// revive starts a node that is down, unless it has been replaced.
 func (n *node) revive() {
 	if !n.Up && !n.left {
 		n.start()
 	}
 }
 
-// sim is a fleet and a source of misfortune.
+// sim is a fleet with random load and random faults.
 type sim struct {
 	*fleet
 	proposals int
 	padding   int
-	quiet     bool // the load is over
-	wiped     int  // lost disks since all were members again: a minority of the votes
+	// quiet stops the load.
+	quiet bool
+	// wiped counts the disks or votes lost since the fleet was last whole. It stays a minority of the votes.
+	wiped     int
 	lostAt    time.Duration
 	recreated int
 }
@@ -65,7 +67,7 @@ func newSim(t *testing.T, seed uint64) *sim {
 	s := &sim{fleet: newFleet(t, seed, 0, quorum.Expect{})}
 	size := 3 + s.Rand.IntN(3)
 	s.expect.Sentinels = size/2 + 1 + s.Rand.IntN(size-size/2)
-	if s.Rand.IntN(2) == 0 { // from a quorum, which is more than half
+	if s.Rand.IntN(2) == 0 { // Derive the expectation from a quorum of more than half, as a sentinel does.
 		s.expect = quorum.Expect{Sentinels: 2*s.expect.Sentinels - 1, Least: s.expect.Sentinels}
 	}
 	for i := range size {
@@ -75,12 +77,12 @@ func newSim(t *testing.T, seed uint64) *sim {
 	s.Delay = func() time.Duration {
 		d := time.Duration(s.Rand.Int64N(int64(worst))) + 50*time.Microsecond
 		if s.Rand.IntN(200) == 0 {
-			d *= 20 // a straggler
+			d *= 20 // A few messages are very late.
 		}
 		return d
 	}
 	if s.Rand.IntN(2) == 0 {
-		s.padding = 8 << 10 // so much that snapshots are made, and sent to those who were away
+		s.padding = 8 << 10 // Entries this large trigger snapshots, which are sent to members that were away.
 	}
 	if s.Rand.IntN(2) == 0 {
 		s.forget = 10 * time.Second
@@ -102,7 +104,7 @@ func (s *sim) live() {
 	s.recover()
 }
 
-// load proposes and reads, everywhere, all the time.
+// load keeps making proposals and confirmed reads on random nodes.
 func (s *sim) load() {
 	s.After(time.Duration(s.Rand.Int64N(int64(200*time.Millisecond))), func() {
 		if s.quiet {
@@ -139,7 +141,7 @@ func (s *sim) confirm(n *node) {
 	})
 }
 
-// misfortune does one of the first kinds of something bad, or undoes it.
+// misfortune injects or heals one random fault. It picks among the cases below whose number is less than kinds.
 func (s *sim) misfortune(kinds int) {
 	n, other := s.nodes[s.Rand.IntN(len(s.nodes))], s.nodes[s.Rand.IntN(len(s.nodes))]
 	if n.left || other.left {
@@ -179,7 +181,7 @@ func (s *sim) misfortune(kinds int) {
 			n.crash()
 			n.mem = vfs.NewMem()
 		}
-	case 14, 15: // the leader among them, as often as not
+	case 14, 15: // Recreate a node; half of the time it is the leader.
 		if l := s.leader(); l != nil && s.Rand.IntN(2) == 0 {
 			n = l
 		}
@@ -189,17 +191,18 @@ func (s *sim) misfortune(kinds int) {
 			s.After(time.Duration(s.Rand.Int64N(int64(3*time.Second))), x.revive)
 		}
 	case 13:
-		if n.Up && !n.Stopped && s.whole() && s.lose() { // a vote less, until it is back
+		if n.Up && !n.Stopped && s.whole() && s.lose() { // The removal costs a vote until the node is back.
 			n.Ask(func(token any) core.Input { return core.Remove{Token: token, At: s.wall(), ID: other.id} },
 				func(core.Answer) {})
 		}
 	}
 }
 
-// lose reports whether another disk or vote may be lost: not more than half of the votes that were there when all was
-// well, and none while votes change hands, as a majority of the old ones is needed until then.
+// lose reports whether another disk or vote may be lost, and if so counts it. Fewer than half of the votes may be lost
+// since the fleet was last whole. None may be lost during a joint configuration, which needs a majority of the old
+// voters too.
 func (s *sim) lose() bool {
-	if s.whole() && s.Now-s.lostAt > 10*time.Second { // a removal that is under way shows by then
+	if s.whole() && s.Now-s.lostAt > 10*time.Second { // After 10 s, a removal in progress would have shown.
 		s.wiped = 0
 	}
 	l := s.leader()
@@ -210,7 +213,7 @@ func (s *sim) lose() bool {
 	return true
 }
 
-// recover ends all misfortune and wants a fleet as good as new.
+// recover heals all faults, and requires the fleet to recover completely.
 func (s *sim) recover() {
 	clear(s.cut)
 	s.quiet = true
@@ -225,7 +228,7 @@ func (s *sim) recover() {
 	}
 	healed := func() bool {
 		for _, n := range s.nodes {
-			if s.status(n).Removed { // whom an operator removed comes back with a new process
+			if s.status(n).Removed { // A node that an operator removed rejoins only after a restart.
 				n.crash()
 				n.start()
 			}
@@ -255,9 +258,8 @@ func (s *sim) recover() {
 	}
 }
 
-// TestSimForming is nothing but the first seconds of fleets, where everything that can go wrong with pledges does:
-// lines are cut and repaired, messages come late, disks are slow, processes die and sleep, and names that come late are
-// lower.
+// TestSimForming simulates only the first seconds of many fleets, with every fault that can affect pledges: links are
+// cut and healed, messages are late, disks are slow, processes crash and pause, and latecomers have lower myids.
 func TestSimForming(t *testing.T) {
 	for seed := *simSeed; seed < *simSeed+2*uint64(*simSeeds); seed++ {
 		ok := t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -283,8 +285,8 @@ func TestSimForming(t *testing.T) {
 	}
 }
 
-// TestSilentLeader measures how long a leader that is silent, with its connections up, is missed: nothing is closed, so
-// only time tells.
+// TestSilentLeader measures how long it takes to replace a leader that falls silent. Its connections stay open, so only
+// a timeout can detect it.
 func TestSilentLeader(t *testing.T) {
 	var all []time.Duration
 	for seed := range uint64(100) {
@@ -308,7 +310,7 @@ func TestSilentLeader(t *testing.T) {
 	most := all[len(all)*9/10]
 	worst := all[len(all)-1]
 	t.Logf("another leader after %v (median), %v (9 of 10), %v (worst)", median, most, worst)
-	if most > time.Second || worst > 3*time.Second { // two whose clocks tick together may split the vote twice
+	if most > time.Second || worst > 3*time.Second { // Two members whose clocks tick together may split the vote twice.
 		t.Error("it took too long")
 	}
 }

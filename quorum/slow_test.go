@@ -10,16 +10,20 @@ import (
 	"valkey/quorum/core"
 )
 
-// TestSlowDisks makes disks slow, kills the leader or not, and wants decisions within a few syncs, without repeated
-// elections. A write takes between once and twice the time given.
+// TestSlowDisks slows some disks down, in some cases kills members, and expects decisions within a few syncs, without
+// repeated elections. A write takes between once and twice the given time.
 func TestSlowDisks(t *testing.T) {
 	cases := []struct {
-		name       string
-		size       int
-		slow       int  // members, counted from the leader or from the far end
-		leaderSlow bool // which of the two
-		kill       int  // members that die, counted from the leader, or behind a slow one
-		forming    bool // the disks are slow from the start
+		name string
+		size int
+		// slow is the number of members with slow disks.
+		slow int
+		// leaderSlow takes the slow members from the start of the list, which has the leader, instead of from its end.
+		leaderSlow bool
+		// kill is the number of members that crash, taken from the opposite end of the list.
+		kill int
+		// forming makes the disks slow from the start.
+		forming bool
 	}{
 		{name: "all", size: 3, slow: 3, leaderSlow: true},
 		{name: "all and the leader dies", size: 3, slow: 3, kill: 1},
@@ -68,13 +72,13 @@ func TestSlowDisks(t *testing.T) {
 // decideSlowly proposes five entries, one after the other.
 func decideSlowly(t *testing.T, f *fleet, by *node, sync time.Duration) {
 	t.Helper()
-	term, limit := f.status(by).Term, 3*time.Second+16*sync // the first may need an election
+	term, limit := f.status(by).Term, 3*time.Second+16*sync // The first proposal may need an election.
 	for i := range 5 {
 		tries := 0
 		waiting := false
 		applied := len(by.machine.have)
 		f.until(limit, "an entry is applied", func() bool {
-			if !waiting { // a proposal is given up after a while; its caller tries again
+			if !waiting { // A proposal times out after a while, so retry it.
 				waiting, tries = true, tries+1
 				by.propose(fmt.Sprint("entry", i, "-", tries), 0, func(core.Answer) { waiting = false })
 			}
@@ -86,9 +90,10 @@ func decideSlowly(t *testing.T, f *fleet, by *node, sync time.Duration) {
 	}
 }
 
-// Members whose disks hang still answer heartbeats, so the one with a sound disk is in contact and decides nothing.
+// Members whose disks hang still answer heartbeats, so the member with a working disk is in contact but nothing is
+// decided.
 func TestStatusNamesTheDisksOfOthers(t *testing.T) {
-	for sound := range 2 { // the leader, a follower
+	for sound := range 2 { // The working disk is first the leader's, then a follower's.
 		cryptotest.SetGlobalRandom(t, 1)
 		f := newFleet(t, 1, 3, quorum.Expect{Sentinels: 3})
 		for _, n := range f.nodes {
@@ -114,7 +119,7 @@ func TestStatusNamesTheDisksOfOthers(t *testing.T) {
 	}
 }
 
-// A follower whose disk hangs still hears its leader, and must not pass for one that knows the group's decisions.
+// A follower whose disk hangs still hears its leader, but must report that it is behind.
 func TestFollowerWithAHungDiskIsBehind(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	f := newFleet(t, 1, 3, quorum.Expect{Sentinels: 3})

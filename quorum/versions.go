@@ -16,9 +16,9 @@ import (
 const (
 	// WireVersion is the version that this member speaks.
 	WireVersion = wire.Version
-	// WireUnknown stands for a version whose greeting this one cannot read, so a newer one.
+	// WireUnknown stands for a newer version, whose greeting this version cannot read.
 	WireUnknown = 0
-	// WireLegacy is the last version whose greeting does not name it. It sends no keepalives.
+	// WireLegacy is the last version whose greeting carries no version number. It sends no keepalives.
 	WireLegacy = 2
 )
 
@@ -47,10 +47,11 @@ var (
 type PeerVersion struct {
 	Peer
 	Version int
-	Refused *VersionError // nil if the two work together
+	// Refused is nil if the two versions are compatible.
+	Refused *VersionError
 }
 
-// String says what is the matter with the peer, without naming it.
+// String describes the version difference, without naming the peer.
 func (v PeerVersion) String() string {
 	switch {
 	case v.Refused != nil:
@@ -64,8 +65,9 @@ func (v PeerVersion) String() string {
 
 // versions is what the loop knows of its peers' versions.
 type versions struct {
-	spoken map[string]spoken // by myid
-	// legacy has the members that may still speak WireLegacy, each with the last time at which it was a member.
+	// spoken holds each peer's last known version, by myid.
+	spoken map[string]spoken
+	// legacy holds the members that may still speak WireLegacy, each with the last time at which it was a member.
 	legacy map[string]time.Duration
 }
 
@@ -73,16 +75,18 @@ type versions struct {
 type spoken struct {
 	version int
 	refused *VersionError
-	linked  time.Duration // when it last had a connection, or tried to get one
+	// linked is when the peer last had a connection, or tried to get one.
+	linked time.Duration
 }
 
-// versionReport is what the loop publishes of its versions.
+// versionReport is the copy of versions that the loop publishes for other goroutines.
 type versionReport struct {
 	others []PeerVersion
-	legacy []string // sorted
+	// legacy lists the myids of versions.legacy, sorted.
+	legacy []string
 }
 
-// OtherVersions lists the peers that speak another version, by address. It never waits.
+// OtherVersions lists the peers that speak another version, sorted by address. It never waits.
 func (g *Group) OtherVersions() []PeerVersion { return g.versions.Load().others }
 
 // HasLegacyMember reports whether a member of the group may still speak WireLegacy. After an upgrade that holds for
@@ -92,7 +96,7 @@ func (g *Group) HasLegacyMember() bool { return len(g.versions.Load().legacy) > 
 // speaks notes a peer's version. Any goroutine may call it.
 func (l *loop) speaks(id string, version int) { l.noteVersion(id, spoken{version: version}) }
 
-// mismatch notes a peer that gets no link. Any goroutine may call it.
+// mismatch records a peer that is refused a link because of its version. Any goroutine may call it.
 func (l *loop) mismatch(id string, why *VersionError) {
 	l.noteVersion(id, spoken{version: why.Version, refused: why})
 }
@@ -115,7 +119,7 @@ func (l *loop) noteVersion(id string, s spoken) {
 	})
 }
 
-// reviewVersions drops what is out of date, and publishes the rest.
+// reviewVersions drops outdated entries from l.versions, updates the list of legacy members, and publishes the result.
 func (l *loop) reviewVersions() {
 	v, now := &l.versions, l.g.now()
 	formed := l.g.Status().Formed
@@ -127,7 +131,7 @@ func (l *loop) reviewVersions() {
 		switch {
 		case now-s.linked > versionKept:
 			delete(v.spoken, id)
-		case s.refused != nil: // it has proved nothing, so it changes nothing
+		case s.refused != nil: // A refused peer is unauthenticated, so it must not change the list.
 		case s.version > WireLegacy:
 			delete(v.legacy, id)
 		case l.g.node.IsMember(id):

@@ -47,7 +47,7 @@ func (c *unversioned) Read(b []byte) (int, error) {
 	return c.in.Read(b)
 }
 
-// runLegacy starts a process as the earlier release, which leaves the list of legacy members alone.
+// runLegacy starts the process as the earlier release, which does not touch the list of legacy members.
 func (p *proc) runLegacy() {
 	const list = "conf.quorum/" + legacyName
 	before, missing := vfs.ReadFile(p.fs, list, legacyBytesMax)
@@ -72,7 +72,7 @@ func (p *proc) restart() {
 	p.start()
 }
 
-// expectOlder waits until a process names just these peers as older ones.
+// expectOlder waits until the process reports exactly the peers in ids as running an older version.
 func (p *proc) expectOlder(ids string) {
 	p.s.t.Helper()
 	p.s.wait(5*time.Second, p.id+" names the older members "+ids, func() bool {
@@ -126,13 +126,13 @@ func TestRollingUpgrade(t *testing.T) {
 		b.restart()
 		a.expectOlder("c")
 
-		b.stop() // a rollback in the middle
+		b.stop() // Roll b back in the middle of the upgrade.
 		b.runLegacy()
 		a.expectOlder("bc")
 		b.restart()
 		a.expectOlder("c")
 
-		s.stop() // the list outlives a restart
+		s.stop() // The list of legacy members survives a restart.
 		a.start()
 		a.expectOlder("c")
 		b.start()
@@ -152,7 +152,7 @@ func TestRollingUpgrade(t *testing.T) {
 			t.Error("a restart after the upgrade lets the older version in again")
 		}
 
-		a.stop() // a rollback and a second upgrade
+		a.stop() // Roll a back, and upgrade it a second time.
 		a.runLegacy()
 		a.restart()
 		a.expectOlder("bc")
@@ -192,7 +192,7 @@ func TestIncompatiblePeerIsNamed(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer conn.Close()
-			go func() { _, _ = conn.Write(first) }() // ends with the connection
+			go func() { _, _ = conn.Write(first) }() // The goroutine ends with the connection.
 			if g, err := readGreeting(conn); err != nil || g.version != WireVersion {
 				t.Errorf("the peer is told %+v, %v", g, err)
 			}
