@@ -15,7 +15,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// services are the parts of a node that outlive its identities.
+// services are the parts of a Node that last across changes of group and Raft identity.
 type services struct {
 	table     *peers.Table
 	transport *peers.Transport
@@ -24,10 +24,10 @@ type services struct {
 	out       *Effects
 }
 
-// consensus runs raft under one identity in one group. Each transition that changes the pledge discards it.
+// consensus runs raft under one identity in one group. It is discarded whenever the sentinel's pledge changes.
 //
-// Raft is etcd's RawNode with asynchronous storage. What it must not say before a write is durable, a vote or an
-// acknowledgement, waits in the disk queue behind that write. Ticks and heartbeats never wait for the disk.
+// Raft is etcd's RawNode with asynchronous storage. A message that depends on a write, such as a vote or an
+// acknowledgement, waits in the disk queue until that write is durable. Ticks and heartbeats never wait for the disk.
 type consensus struct {
 	services
 	rn       *raft.RawNode
@@ -36,21 +36,27 @@ type consensus struct {
 	requests requests
 	ballot   ballot
 
-	// The log and the promises as they were last queued for the disk.
+	// last, term and vote are the last log index, the term and the vote, as most recently queued for the disk.
 	last, term, vote uint64
 
-	leader uint64      // 0 if unknown
-	lead   *leadership // nil unless this member leads
-	reads  uint64      // the highest read position that a heartbeat of this leadership has carried
+	// leader is the current leader's identity, or 0 if unknown.
+	leader uint64
+	// lead is nil unless this member leads.
+	lead *leadership
+	// reads is the highest ReadIndex position that this leader has sent in a heartbeat; see readPosition.
+	reads uint64
 
 	// lastLeader is the last leader that this member has known, and its term.
 	lastLeader struct{ id, term uint64 }
 
-	// progressAt is when entries were last applied, or began to wait for that, or the leader changed.
+	// progressAt is the latest of three times: when entries were last applied, when entries began to wait to be applied,
+	// and when the leader changed.
 	progressAt time.Duration
-	// doubtedSince is since when every heartbeat has counted on entries that this log lacks; 0 if the last one did not.
+	// doubtedSince is the time since which every heartbeat has had a commit index beyond the end of this log, or 0 if the
+	// last heartbeat did not; see doubt.
 	doubtedSince time.Duration
-	// campaigns is how many more times to ask for votes without a timeout, after the leader's connection broke.
+	// campaigns is how many more elections to start without waiting for a timeout, after the leader's connection broke.
+	// The next one is due at campaignAt.
 	campaigns  int
 	campaignAt time.Duration
 }
@@ -59,12 +65,13 @@ type consensus struct {
 type leadership struct {
 	planner *membership.Planner
 	race    diskRace
-	// changeAt and yieldAt are when it may next propose a change of membership, or that the group gives way.
+	// changeAt and yieldAt are the earliest times at which the leader may next propose a membership change, and that the
+	// group give way to a rival.
 	changeAt, yieldAt time.Duration
 }
 
-// newConsensus resumes raft from what is on the disk. The machine is given the snapshot, unless that was made from it
-// just now to found the group. A member that alone can lead the group asks for votes at once.
+// newConsensus resumes raft from the state on disk. It restores the machine from the snapshot, unless founded says that
+// the snapshot was just taken from that machine to found the group. A founder or a sole voter campaigns at once.
 func newConsensus(s services, machine Machine, disk wire.State, founded bool) (c *consensus, err error) {
 	meta := disk.Meta
 	c = &consensus{services: s, group: meta.Group, term: disk.Hard.GetTerm(), vote: disk.Hard.GetVote(),
@@ -100,18 +107,18 @@ func newConsensus(s services, machine Machine, disk wire.State, founded bool) (c
 	return c, err
 }
 
-// leaderCaughtUp reports whether this member leads and has applied an entry of its own term, and so all that was agreed
-// before it.
+// leaderCaughtUp reports whether this member leads and has applied an entry of its own term, and therefore everything
+// agreed in earlier terms.
 func (c *consensus) leaderCaughtUp() bool { return c.lead != nil && c.state.appliedTerm >= c.term }
 
-// mayRead reports whether raft may be asked for a read. It holds reads back until a new leader has caught up, except
-// where that leader is the only voter.
+// mayRead reports whether it is safe to ask raft for a ReadIndex. Raft itself delays reads until a new leader has
+// caught up, except when that leader is the only voter; mayRead covers that case.
 func (c *consensus) mayRead() bool {
 	return c.lead == nil || c.leaderCaughtUp() || len(c.state.roster.Conf.GetVoters()) > 1 || c.state.roster.Joint()
 }
 
-// inContact reports whether decisions can be had: the leader is active and hears this member, or this member leads and
-// a majority is active.
+// inContact reports whether this member can get decisions: the leader is active and hears this member, or this member
+// leads, a majority is active and its disk is not stuck.
 func (c *consensus) inContact() bool {
 	if c.lead != nil {
 		return c.state.roster.HasQuorum(c.table.IsActive) && c.disk.health(c.table.Now) != DiskStuck
@@ -137,7 +144,7 @@ func (c *consensus) propose(token any, at time.Time, kind byte, data []byte) {
 	r.proposals = append(r.proposals, &request{token: token, deadline: deadline, seq: r.seq, entry: e.Encode()})
 }
 
-// confirm queues a read.
+// confirm queues a confirmed read (a ReadIndex request).
 func (c *consensus) confirm(token any) {
 	if r := &c.requests; len(r.reads) < readsMax {
 		r.reads = append(r.reads, &request{token: token, deadline: c.table.Now + requestPatience, try: r.try + 1})
@@ -146,7 +153,8 @@ func (c *consensus) confirm(token any) {
 	}
 }
 
-// drain does what raft and the requests want done, until they want nothing more or this member's part has ended.
+// drain processes raft's output and sends pending requests, until neither has more work or this member has left the
+// group.
 func (c *consensus) drain() {
 	for r := &c.requests; c.state.exit == lifecycle.None; c.handle(c.rn.Ready()) {
 		if c.rn.HasReady() {
@@ -206,24 +214,24 @@ func (c *consensus) follow(leader uint64) {
 	c.out.event(EventLeader, c.group, c.table.NameOf(leader), "")
 }
 
-// deliver gives a message to raft or to the peer that it is addressed to.
+// deliver passes m to the local raft if it is addressed to this member, and otherwise sends it to the peer.
 func (c *consensus) deliver(m *pb.Message) {
 	if m.GetTo() == c.state.self {
 		c.ballot.received(m)
-		_ = c.rn.Step(m) // raft drops what it does not want; a retry is up to the sender
+		_ = c.rn.Step(m) // Raft drops messages that it does not want; retrying is up to the sender.
 		return
 	}
 	to := c.table.NameOf(m.GetTo())
 	if to != "" && to != c.table.Self.MyID && c.transport.Send(to, wire.Message{Group: c.group, Raft: m}) {
-		c.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFinish) // if it is lost, the follower rejects the next append
+		c.rn.ReportSnapshot(m.GetTo(), raft.SnapshotFinish) // If the snapshot is lost, the follower rejects the next append.
 	}
 }
 
-// persist queues what raft wants durable, and the answers that depend on it.
+// persist queues the write that raft requests in m. The responses attached to m are delivered once it is durable.
 func (c *consensus) persist(m *pb.Message) {
 	b := wire.Batch{Entries: m.GetEntries(), Snapshot: m.GetSnapshot()}
 	promises := len(b.Entries) > 0 || b.Snapshot != nil
-	if m.Term != nil { // raft sets all three fields or none
+	if m.Term != nil { // Raft sets Term, Vote and Commit together or not at all.
 		b.Hard = &pb.HardState{Term: new(m.GetTerm()), Vote: new(m.GetVote()), Commit: new(m.GetCommit())}
 		promises = promises || m.GetTerm() != c.term || m.GetVote() != c.vote
 		c.term, c.vote = m.GetTerm(), m.GetVote()
@@ -233,10 +241,11 @@ func (c *consensus) persist(m *pb.Message) {
 	}
 	if b.Snapshot != nil {
 		if err := c.state.restore(b.Snapshot, true); err != nil {
-			c.state.halt(err) // before anything is written, so the disk stays good for a version that can read it
+			// Nothing has been written yet, so the disk stays as it was for a version that can read the snapshot.
+			c.state.halt(err)
 			return
 		}
-		c.last = c.state.applied // raft applies nothing more until the snapshot is durable
+		c.last = c.state.applied // Raft applies nothing more until the snapshot is durable.
 		self := c.state.roster.Member(c.state.self)
 		// The snapshot may cover proposals of this member, but their results are not in it.
 		c.requests.fail(func(p *request) bool { return p.entry != nil && self != nil && self.Applied.Has(p.seq) })
@@ -283,7 +292,8 @@ func (c *consensus) apply(m *pb.Message) {
 	}
 }
 
-// quietLogger drops raft's log, because the events say what matters. Raft's panics are bugs of this package.
+// quietLogger discards raft's log, because this package's events report what matters. A panic in raft is a bug of this
+// package.
 type quietLogger struct{}
 
 func (quietLogger) Debug(...any)                {}

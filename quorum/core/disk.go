@@ -7,32 +7,38 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// Disk says how the disks keep up, as far as a member can tell. All but the last value are about its own.
+// Disk says how well the disks keep up, as far as a member can tell. All values but DiskOthersStuck describe the
+// member's own disk.
 type Disk uint8
 
 // The states of a disk, from good to bad.
 const (
-	DiskOK    Disk = iota
-	DiskSlow       // a sync takes more than half a second: decisions come, each later by a sync or two
-	DiskStuck      // a write has not ended for ten seconds: this member neither votes nor leads
+	DiskOK Disk = iota
+	// DiskSlow says that a sync takes more than half a second. Decisions are still made, each a sync or two later.
+	DiskSlow
+	// DiskStuck says that a write has been running for ten seconds. This member neither votes nor leads.
+	DiskStuck
 	// DiskOthersStuck says that a majority answers, but has stored no entry for ten seconds. Heartbeats need no disk.
 	DiskOthersStuck
 )
 
-// diskQueue orders a member's writes. One is under way at a time, and all that come meanwhile go into the next, so a
-// slow disk makes larger writes and no backlog.
+// diskQueue orders a member's writes. One is under way at a time, and all batches that arrive meanwhile go into the
+// next, so a slow disk causes larger writes and no backlog.
 //
-// A batch that changes only the commit index is lazy: nothing waits for it, since a leader repeats that index. It goes
-// with the next write, or alone after a tick.
+// A batch that changes only the commit index is lazy: nothing waits for it, since the leader repeats that index. It
+// goes with the next write, or alone after a tick.
 type diskQueue struct {
 	writing []write
 	waiting []write
-	since   time.Duration // when the write under way began, or the last one ended
-	took    time.Duration // by the last write, at most diskStuck
-	ticked  bool          // since the last write began
+	// since is when the current write began, or when the last one ended.
+	since time.Duration
+	// took is the duration of the last write, capped at diskStuck.
+	took time.Duration
+	// ticked is set if a tick has passed since the last write began.
+	ticked bool
 }
 
-// write is a batch and what is to be done when it is durable.
+// write is a batch, and the callbacks to run once it is durable.
 type write struct {
 	batch wire.Batch
 	then  []func()
@@ -59,8 +65,9 @@ func (q *diskQueue) afterDurable(f func()) {
 	f()
 }
 
-// next begins a write if one is due. On a slow disk a lazy batch stays out of the way of entries that may follow, and
-// an empty batch is written now and then to see whether the disk has recovered.
+// next begins a write if one is due, and returns its batches. On a slow disk a lazy batch is delayed, so that it does
+// not hold up entries that may follow. An empty batch is written now and then, to see whether a slow disk has
+// recovered.
 func (q *diskQueue) next(now time.Duration) (batches []wire.Batch) {
 	if len(q.writing) > 0 {
 		return nil
@@ -83,7 +90,8 @@ func (q *diskQueue) next(now time.Duration) (batches []wire.Batch) {
 	return batches
 }
 
-// written ends the write under way. Its duration says nothing about the disk if the process was paused meanwhile.
+// written completes the current write and runs its callbacks. If the process was paused meanwhile, the write's duration
+// says nothing about the disk and is ignored.
 func (q *diskQueue) written(now time.Duration, paused bool) {
 	q.took = min(q.age(now), diskStuck)
 	if paused {
@@ -116,16 +124,18 @@ func (q *diskQueue) health(now time.Duration) Disk {
 	return DiskOK
 }
 
-// diskRace compares a leader's disk with the group's, one entry at a time. Handing over helps only where the other
-// voters commit much sooner without this disk: on a shared slow volume it would only add elections.
+// diskRace compares a leader's disk with the group's, by timing one entry at a time. Handing leadership over helps only
+// if the other voters commit much sooner without this disk: on a shared slow volume it would only add elections.
 type diskRace struct {
-	index     uint64 // the entry being timed; 0 if there is no such entry
-	began     time.Duration
-	committed time.Duration // when the others had committed it; 0 is not yet
+	// index is the entry being timed, or 0 for none.
+	index uint64
+	began time.Duration
+	// committed is when the other voters had committed the entry, or 0 if they have not yet.
+	committed time.Duration
 }
 
-// lost takes the end of the leader's log and how much of it is durable and committed. It reports whether the others
-// are quicker by diskRatio.
+// lost updates the race from the leader's last, last durable and last committed log indexes. It reports whether the
+// other voters are more than diskRatio times as quick as this disk.
 func (r *diskRace) lost(now time.Duration, last, durable, commit uint64) bool {
 	if durable >= r.index {
 		*r = diskRace{}

@@ -21,9 +21,11 @@ var (
 	ErrTooLarge = errors.New("entry is too large")
 )
 
-// Effects is what a Node wants done. The write may take its time; the rest is done in the order of the fields.
+// Effects is the work that a Node asks its caller to do. The write may finish later; the other effects must be carried
+// out in the order of the fields.
 type Effects struct {
-	// Write is to be made durable as a whole and in order, followed by Step(Written). No other write comes before that.
+	// Write must be made durable, atomically and in order, and then be reported with Step(Written). No other Write is
+	// issued before that.
 	Write   []wire.Batch
 	Sends   []Send
 	Answers []Answer
@@ -32,7 +34,7 @@ type Effects struct {
 	Applied bool
 }
 
-// answer ends a request. The node's own requests have no token.
+// answer queues the answer to the request with token. The node's own requests have a nil token and get no answer.
 func (e *Effects) answer(token, result any, err error) {
 	if token != nil {
 		e.Answers = append(e.Answers, Answer{token, result, err})
@@ -49,14 +51,14 @@ type GroupID = wire.GroupID
 // Send is a message for a peer.
 type Send = peers.Send
 
-// Answer ends a request.
+// Answer is the outcome of a request. Token is the token that the request was made with.
 type Answer struct {
 	Token  any
 	Result any
 	Err    error
 }
 
-// EventKind is what happened.
+// EventKind identifies an event. Its value is the text for the log.
 type EventKind string
 
 // The events that an operator should know of.
@@ -84,10 +86,13 @@ const (
 	EventHalted    EventKind = "takes no part any more"
 )
 
-// Event is something that happened, for the log.
+// Event is something for the operator's log.
 type Event struct {
-	Kind  EventKind
-	Peer  string  // a myid
-	Group GroupID // the group in question
-	Text  string  // the reason
+	Kind EventKind
+	// Peer is the myid of the sentinel concerned, if any.
+	Peer string
+	// Group is the group concerned.
+	Group GroupID
+	// Text is the reason, if any.
+	Text string
 }

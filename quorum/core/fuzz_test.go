@@ -14,8 +14,8 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// dice turns fuzz input into choices. Values come from small sets round the member's own state, since raft drops most
-// others unseen.
+// dice turns fuzz input into choices. Values come from small sets near the member's own state, since raft would ignore
+// most others.
 type dice struct{ b []byte }
 
 func (d *dice) roll(n int) int {
@@ -76,7 +76,7 @@ func (d *dice) snapshot(index, term uint64) *pb.Snapshot {
 		Metadata: &pb.SnapshotMetadata{Index: new(index), Term: new(term), ConfState: conf}}
 }
 
-// message makes one from a peer to a member whose disk is in that state.
+// message generates a peer's message for a member whose state is disk.
 func (d *dice) message(disk wire.State) Received {
 	kinds := []pb.MessageType{pb.MsgApp, pb.MsgApp, pb.MsgApp, pb.MsgAppResp, pb.MsgAppResp, pb.MsgHeartbeat,
 		pb.MsgHeartbeatResp, pb.MsgHeartbeatResp, pb.MsgSnap, pb.MsgVoteResp, pb.MsgPreVoteResp, pb.MessageType(d.roll(26))}
@@ -104,7 +104,8 @@ func (d *dice) message(disk wire.State) Received {
 	return Received{From: []string{"b", "c"}[peer], Message: wire.Message{Group: 5, Raft: m}}
 }
 
-// converse lets two peers say anything to a member, between its ticks, requests and writes, and restarts it.
+// converse sends a member arbitrary messages from two peers, mixed with ticks, requests and writes, and then restarts
+// it.
 func converse(t *testing.T, script []byte) {
 	t.Helper()
 	r := &dice{script}
@@ -123,7 +124,7 @@ func converse(t *testing.T, script []byte) {
 			in = r.message(d.disk)
 		}
 		d.node.Step(d.now, in)
-		if r.roll(3) > 0 { // else the next input finds a write waiting
+		if r.roll(3) > 0 { // Otherwise the next input finds a write pending.
 			d.act()
 		}
 		d.node.Members(d.now)

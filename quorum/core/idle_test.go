@@ -8,7 +8,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// BenchmarkIdleFollower is one heartbeat's time of a follower, as the shell drives it.
+// BenchmarkIdleFollower measures a follower's work in one heartbeat interval, driven as package quorum drives it.
 func BenchmarkIdleFollower(b *testing.B) {
 	d := at(b, following)
 	beat := Received{From: "b", Message: wire.Message{Group: 5,

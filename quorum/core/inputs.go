@@ -75,7 +75,7 @@ func (n *Node) takeAnnouncement(from string, a *wire.Announcement) error {
 	return nil
 }
 
-// Saw is what discovery shows.
+// Saw reports peers that discovery shows.
 type Saw struct{ Peers []Peer }
 
 func (in Saw) happen(n *Node) {
@@ -84,7 +84,7 @@ func (in Saw) happen(n *Node) {
 	}
 }
 
-// Forgot names peers that an operator has had discovery forget. They no longer count for the size of a new group.
+// Forgot names peers that an operator has made discovery forget. They no longer count toward the size of a new group.
 type Forgot struct{ IDs []string }
 
 func (in Forgot) happen(n *Node) {
@@ -128,8 +128,8 @@ func (in LinkDown) happen(n *Node) {
 	}
 }
 
-// Hurry says that a decision is urgent, so a silent leader is replaced without the wait for an election timeout. Its
-// sender repeats it, since the other members may find that out later.
+// Hurry says that a decision is urgent, so a silent leader is replaced without waiting for an election timeout. The
+// caller repeats it, because the other members may become ready to vote only later.
 type Hurry struct{}
 
 func (Hurry) happen(n *Node) {
@@ -147,7 +147,7 @@ func (in Unreachable) happen(n *Node) {
 	}
 }
 
-// SnapshotSent says how the sending of a snapshot ended.
+// SnapshotSent reports whether a snapshot reached the peer with the myid ID.
 type SnapshotSent struct {
 	ID string
 	OK bool
@@ -167,7 +167,7 @@ func (n *Node) identitiesOf(id string) []peers.Member {
 	return slices.DeleteFunc(slices.Clone(n.table.Members), func(m peers.Member) bool { return m.ID != id })
 }
 
-// serves reports whether this node can take a request, and otherwise answers it.
+// serves reports whether this node is a member, and so can take a request. If not, it answers token with ErrNoQuorum.
 func (n *Node) serves(token any) bool {
 	if !n.life.Is(lifecycle.Member) {
 		n.out.answer(token, nil, ErrNoQuorum)
@@ -175,7 +175,7 @@ func (n *Node) serves(token any) bool {
 	return n.life.Is(lifecycle.Member)
 }
 
-// Propose wants Data agreed on and applied. It is answered with the machine's result.
+// Propose asks for Data to be agreed on and applied. It is answered with the machine's result.
 type Propose struct {
 	Token any
 	At    time.Time
@@ -192,7 +192,7 @@ func (n *Node) propose(token any, at time.Time, kind byte, data []byte) {
 	}
 }
 
-// Remove wants a member to leave. It is answered when that is agreed.
+// Remove asks for the member with the myid ID to be removed. It is answered when that is agreed.
 type Remove struct {
 	Token any
 	At    time.Time
@@ -201,8 +201,8 @@ type Remove struct {
 
 func (in Remove) happen(n *Node) { n.propose(in.Token, in.At, roster.KindRemove, []byte(in.ID)) }
 
-// Prune wants the members removed that this one has not heard lately; they may come back. The addresses of the others
-// are trusted from then on. It is answered when that is agreed.
+// Prune asks for the removal of the members that this member has not heard lately; they may rejoin. The addresses of
+// the other members are trusted from then on. It is answered when that is agreed.
 type Prune struct {
 	Token any
 	At    time.Time
@@ -228,7 +228,7 @@ func (in Prune) happen(n *Node) {
 	}
 }
 
-// Confirm is answered when everything that was agreed before it is applied.
+// Confirm is a read barrier: it is answered once everything that was agreed before it has been applied here.
 type Confirm struct{ Token any }
 
 func (in Confirm) happen(n *Node) {
@@ -237,7 +237,7 @@ func (in Confirm) happen(n *Node) {
 	}
 }
 
-// Cancel ends a Propose, Remove, Prune or Confirm early: it is answered at once.
+// Cancel aborts the Propose, Remove, Prune or Confirm with the same Token, which is answered with an error at once.
 type Cancel struct{ Token any }
 
 func (in Cancel) happen(n *Node) {
@@ -246,7 +246,7 @@ func (in Cancel) happen(n *Node) {
 	}
 }
 
-// Transfer wants another voter to lead. It is answered when the request is on its way.
+// Transfer asks for leadership to pass to the voter with the myid ID. It is answered when the request is on its way.
 type Transfer struct {
 	Token any
 	ID    string
@@ -265,7 +265,8 @@ func (in Transfer) happen(n *Node) {
 	}
 }
 
-// Force replaces this sentinel's group by a new one of itself alone, with what it has applied.
+// Force replaces this sentinel's group with a new one that has only this sentinel, starting from the entries that it
+// has applied.
 type Force struct{ Token any }
 
 func (in Force) happen(n *Node) { n.transit(lifecycle.Transition{Cause: lifecycle.Force}, in.Token) }

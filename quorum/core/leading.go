@@ -14,7 +14,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// tick advances raft's clock, except while the outcome of an election depends on a disk. Paused says that the process
+// tick advances raft's clock, except while the outcome of an election depends on a disk. paused means that the process
 // did not run for longer than an election timeout.
 func (c *consensus) tick(paused bool) {
 	now := c.table.Now
@@ -29,7 +29,8 @@ func (c *consensus) tick(paused bool) {
 		for _, m := range c.ballot.due(now) {
 			c.deliver(m)
 		}
-	case c.lead == nil && c.disk.age(now) > diskSlow: // it could not even store its own vote
+	case c.lead == nil && c.disk.age(now) > diskSlow:
+		// A follower with a stalled disk must not campaign: it could not even store its own vote.
 	default:
 		c.rn.Tick()
 		c.campaign()
@@ -44,7 +45,7 @@ func (c *consensus) outpaced() bool {
 	return age > diskStuck || lost && age > diskSlow
 }
 
-// handOver asks the active voter that has most of the log to take over, and reports whether there is one.
+// handOver transfers leadership to the active voter with the longest log, and reports whether there is such a voter.
 func (c *consensus) handOver() bool {
 	var heir, match uint64
 	c.rn.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
@@ -59,8 +60,8 @@ func (c *consensus) handOver() bool {
 	return heir != 0
 }
 
-// stepDown ends this member's leadership at once. Raft has no call for that, but a leader that checks its quorum twice
-// in a row has heard no follower in between.
+// stepDown ends this member's leadership at once. Raft has no call for that, so it runs two quorum checks in a row: the
+// second finds that no follower was heard since the first.
 func (c *consensus) stepDown(why string) {
 	c.out.event(EventStepDown, c.group, "", why)
 	for range 2 {
@@ -68,27 +69,27 @@ func (c *consensus) stepDown(why string) {
 	}
 }
 
-// linkDown shortens the wait for a new leader: a broken connection most likely means that its process has ended. Every
-// follower forgets the leader, so that it does not refuse its vote, and the lowest other voter asks for votes at once.
-// If the leader lives, PreVote protects it and its next heartbeat ends the matter.
+// linkDown speeds up the election when the leader's connection breaks, which most likely means that its process has
+// ended. Every follower forgets the leader, so that it will grant its vote, and the lowest remaining voter campaigns at
+// once. If the leader is alive, PreVote protects it, and its next heartbeat restores order.
 func (c *consensus) linkDown(id string) {
 	if c.lead != nil || !c.state.roster.Is(c.leader, id) || c.rn.ForgetLeader() != nil {
 		return
 	}
 	if c.succeeds(c.leader) {
-		c.campaigns, c.campaignAt = 3, c.table.Now // the others may notice later
+		c.campaigns, c.campaignAt = 3, c.table.Now // Campaign three times, since the other followers may notice later.
 		c.campaign()
 	}
 }
 
-// succeeds reports whether this member is the lowest voter beside a leader.
+// succeeds reports whether this member has the lowest identity among the voters other than leader.
 func (c *consensus) succeeds(leader uint64) bool {
 	first := slices.IndexFunc(c.table.Members, func(m peers.Member) bool { return m.Voter && m.Raft != leader })
 	return first >= 0 && c.table.Members[first].Raft == c.state.self
 }
 
-// hurry is linkDown for a leader that has been silent for hurryAfter. It does nothing once another term has begun, or
-// while this member's disk is slow, since it would then disturb an election that is under way.
+// hurry acts like linkDown if the leader has been silent for hurryAfter. It does nothing once another term has begun,
+// or while this member's disk is slow, since it would then disturb an election that is under way.
 func (c *consensus) hurry() {
 	last := c.lastLeader
 	silent := func(m peers.Member) bool { return m.Raft == last.id && m.Silence >= hurryAfter }
@@ -97,7 +98,7 @@ func (c *consensus) hurry() {
 		return
 	}
 	if c.succeeds(last.id) {
-		_ = c.rn.Campaign() // raft ignores a member that may not lead
+		_ = c.rn.Campaign() // Raft ignores the campaign of a member that may not lead.
 	}
 }
 
@@ -107,7 +108,7 @@ func (c *consensus) campaign() {
 	}
 	c.campaigns, c.campaignAt = c.campaigns-1, c.table.Now+2*TickEvery
 	if c.rn.BasicStatus().Lead == raft.None {
-		_ = c.rn.Campaign() // raft ignores a member that may not lead
+		_ = c.rn.Campaign() // Raft ignores the campaign of a member that may not lead.
 	}
 }
 
@@ -136,9 +137,9 @@ func (c *consensus) changeMembers() {
 	}
 }
 
-// yield proposes that the group gives way to a rival whose claims the machine accepts. Two groups can form where their
-// sentinels did not see each other at first. The one that yields does so by an entry of its own log, so it cannot have
-// decided anything afterwards.
+// yield proposes that this group give way to a rival group, if the machine accepts the rival's claims. Two groups can
+// form if their sentinels did not see each other at first. A group yields by an entry in its own log, so it cannot
+// decide anything afterwards.
 func (c *consensus) yield() {
 	for _, p := range c.table.Live {
 		if !c.table.InRivalGroup(p) || c.table.Now < c.lead.yieldAt {
@@ -154,8 +155,9 @@ func (c *consensus) yield() {
 	}
 }
 
-// answerOutsider handles a peer that announces an identity in the group which is not a member's. It is told to start
-// again if that identity has left or believes that it is a member, and reported if it is a member's twin.
+// answerOutsider handles a peer that announces this group but an identity that is not in the roster. If that identity
+// has left, or believes that it is a member, the peer is told to start over. If the peer shares its myid with an active
+// member, that is logged.
 func (c *consensus) answerOutsider(p *peers.Peer) {
 	notice := c.state.roster.Departed(p.Said.Raft)
 	switch {

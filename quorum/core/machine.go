@@ -7,26 +7,30 @@ type Machine interface {
 	// Apply executes one entry. It must depend on nothing but the machine's state and the entry, since every member
 	// does the same; the result goes to the proposer, if it still waits on this member.
 	Apply(e Entry) any
-	// Snapshot gives the whole state, from which Restore builds the same elsewhere.
+	// Snapshot returns the whole state, from which Restore can rebuild it on another member.
 	Snapshot() []byte
-	// Restore replaces the state. With an error nothing has changed; nil is the state of a machine that is new.
+	// Restore replaces the state with a snapshot; nil means the initial state. On an error the state must be unchanged.
 	Restore(data []byte) error
 }
 
-// Yielder is a Machine whose group may give way to another.
+// Yielder is a Machine whose group may dissolve in favour of another group, when two have formed for the same fleet.
 type Yielder interface {
-	// Show gives this group's claims for other groups to see, in few bytes.
+	// Show returns this group's claims, a short summary that other groups pass to their Yields.
 	Show() []byte
-	// Yields reports whether a group in this state gives way to one with those claims; first says that the other one stays
-	// if they are equal. Like Apply, it depends only on the state and its arguments. At most one of any two groups may
-	// yield to the other, and the one that stays must never change into one that would yield.
+	// Yields reports whether a group in this state gives way to the group whose claims are shown. first breaks a tie in
+	// favour of the other group. Like Apply, it must depend only on the state and its arguments. At most one of any two
+	// groups may yield to the other, and the one that stays must never change into one that would yield.
 	Yields(shown []byte, first bool) bool
 }
 
 // Entry is one agreed decision.
 type Entry struct {
-	Index uint64    // position in the log; it grows, with gaps
-	At    time.Time // the proposer's wall clock: the only clock that a machine may look at
-	By    string    // the proposer's myid
-	Data  []byte    // not to be changed, nor kept beyond the call
+	// Index is the entry's position in the log. The indexes that a machine sees increase, with gaps.
+	Index uint64
+	// At is the proposer's wall-clock time, the only clock that a machine may use.
+	At time.Time
+	// By is the proposer's myid.
+	By string
+	// Data must not be modified, or retained after Apply returns.
+	Data []byte
 }

@@ -16,10 +16,10 @@ import (
 // Peer is another sentinel as discovery shows it.
 type Peer = peers.Contact
 
-// Expect says how many sentinels form a group. As an Input it holds from then on.
+// Expect says how many sentinels it takes to form a group. As an Input it replaces the earlier value.
 type Expect lifecycle.Expect
 
-// Config is what a Node is told once.
+// Config holds the initial settings of a Node.
 type Config struct {
 	Machine Machine
 	Addr    string
@@ -29,9 +29,10 @@ type Config struct {
 	Static []Peer
 	// Secret says that every linked peer has proved that it knows a secret.
 	Secret bool
-	// Forget is how long a member is silent before it is removed; 0 never.
+	// Forget is how long a member may be silent before it is removed; 0 means no such limit.
 	Forget time.Duration
-	// Random gives random numbers. Identities are drawn from it, so it must not repeat itself in the life of a fleet.
+	// Random returns random numbers. Identities and group ids are drawn from it, so it must not repeat in the life of a
+	// fleet.
 	Random func() uint64
 }
 
@@ -41,21 +42,27 @@ type Input interface{ happen(n *Node) }
 // Node is one sentinel's part in the group. It connects the parts and holds no rules of its own. It is not safe for
 // concurrent use.
 //
-// Every step has the same order: the peers get their status, the input goes to the part that it concerns, and raft does
-// what that calls for. After a tick or an announcement the lifecycle may make one transition, and a leader one change
-// of membership. Take adds this sentinel's announcement if it has changed.
+// Every step has the same order: the peers' statuses are updated, the input goes to the part that it concerns, and raft
+// processes the result. After a tick or an announcement the lifecycle may make one transition, and a leader may propose
+// one change of membership. Take adds this sentinel's announcement if it has changed.
 type Node struct {
 	services
 	machine Machine
 	life    *lifecycle.Life
-	log     *consensus // nil unless the state is Pledged, Joining or Member
+	// log is nil unless the lifecycle's state is Pledged, Joining or Member.
+	log *consensus
 
-	applied    uint64 // by the machine in an earlier group; it counts until the present one has a state
-	knewLeader bool   // this process has known a leader
+	// applied is the last index that the machine applied in an earlier group. It is used until this sentinel has the
+	// current group's state.
+	applied uint64
+	// knewLeader is set once this process has known any leader.
+	knewLeader bool
 
-	tickAt    time.Duration
-	resumedAt time.Duration // the end of the last pause of the process; 0 if there was no pause
-	waitingAt time.Duration // when it last logged that it has no group
+	tickAt time.Duration
+	// resumedAt is when the process last resumed from a pause, or 0 if it never paused.
+	resumedAt time.Duration
+	// waitingAt is when EventWaiting was last logged.
+	waitingAt time.Duration
 }
 
 func (e Expect) happen(n *Node) {
@@ -63,7 +70,7 @@ func (e Expect) happen(n *Node) {
 	n.policy.Voters = e.Sentinels
 }
 
-// New makes a node from what its disk holds. The caller has raised Meta.Boot and made that durable.
+// New returns a node for the state on disk. The caller must have incremented Meta.Boot and made that durable.
 func New(cfg Config, disk wire.State, now time.Duration) (*Node, error) {
 	table := peers.NewTable(cfg.Addr, cfg.Static, now)
 	policy := &membership.Policy{Secret: cfg.Secret, Forget: cfg.Forget}
@@ -77,14 +84,14 @@ func New(cfg Config, disk wire.State, now time.Duration) (*Node, error) {
 	return n, nil
 }
 
-// Step tells the node what happened, at a moment of a clock that never goes back.
+// Step passes one input to the node. now must come from a monotonic clock.
 func (n *Node) Step(now time.Duration, in Input) {
 	n.observe(now)
 	in.happen(n)
 	n.finishStep()
 }
 
-// Take gives what is to be done since the last Take.
+// Take returns the effects that have accumulated since the last Take.
 func (n *Node) Take() Effects {
 	if a := n.Announcement(); !n.life.Is(lifecycle.Switching) && n.transport.Due(a) {
 		for _, p := range n.table.Links() {
@@ -97,7 +104,7 @@ func (n *Node) Take() Effects {
 	return out
 }
 
-// Announcement gives what this sentinel says about itself.
+// Announcement returns what this sentinel currently tells its peers about itself.
 func (n *Node) Announcement() wire.Announcement { return n.life.Announcement(n.logView()) }
 
 // announce sends an announcement, with the machine's claims if the peer belongs to another group.
@@ -117,8 +124,8 @@ func (n *Node) observe(now time.Duration) {
 	n.table.Observe(max(now, n.table.Now), self)
 }
 
-// paused reports whether the process has not run for longer than an election timeout. What it reads until the next
-// tick was sent long ago.
+// paused reports whether the process has gone without a tick for longer than an election timeout. Messages that it
+// reads before the next tick may be stale.
 func (n *Node) paused() bool { return n.table.Now-n.tickAt > ElectionTimeout }
 
 func (n *Node) logView() lifecycle.Log {
@@ -140,7 +147,7 @@ func (n *Node) finishStep() {
 	n.observe(n.table.Now)
 }
 
-// followLog makes the transitions that the log has brought about.
+// followLog makes the lifecycle transitions that the log has caused, such as admission and removal.
 func (n *Node) followLog(log *consensus) {
 	n.knewLeader = n.knewLeader || log.leader != 0
 	if log.state.roster != nil && !n.life.Is(lifecycle.Member) {
@@ -150,14 +157,15 @@ func (n *Node) followLog(log *consensus) {
 	switch exit := log.state.exit; {
 	case exit == lifecycle.Halt:
 		n.halt(log.state.fault)
-	case exit == lifecycle.Remove && !n.knewLeader: // this process may be the very restart that ends a removal
+	case exit == lifecycle.Remove && !n.knewLeader:
+		// The removal may predate this process. A restart ends a removal, so rejoin.
 		n.transit(lifecycle.Transition{Cause: lifecycle.Evict}, nil)
 	case exit != lifecycle.None:
 		n.transit(lifecycle.Transition{Cause: exit}, nil)
 	}
 }
 
-// decide makes the transition or the change of membership that the peers' status calls for.
+// decide makes the lifecycle transition, or proposes the change of membership, that the peers' statuses call for.
 func (n *Node) decide() {
 	n.finishStep()
 	if n.paused() {
@@ -171,7 +179,7 @@ func (n *Node) decide() {
 	}
 }
 
-// transit makes a transition that changes the pledge, and answers the token when that is durable.
+// transit makes a lifecycle transition that changes the pledge, and answers token once the change is durable.
 func (n *Node) transit(t lifecycle.Transition, token any) {
 	from := n.life.Meta.Group
 	meta, first, ok := n.life.Begin(t, n.logView().Applied)
@@ -181,7 +189,7 @@ func (n *Node) transit(t lifecycle.Transition, token any) {
 	}
 	n.leaveLog()
 	disk, reason := wire.State{Meta: meta}, lifecycle.Rules[t.Cause].Reason
-	if first != nil { // the new log begins above what the machine has applied
+	if first != nil { // The new group's log begins after the last index that the machine has applied.
 		index, term := n.applied+1, uint64(1)
 		disk.Hard = &pb.HardState{Term: &term, Vote: new(uint64(0)), Commit: &index}
 		disk.Snapshot = &pb.Snapshot{Data: first.Encode(n.machine.Snapshot()),
@@ -200,7 +208,7 @@ func (n *Node) transit(t lifecycle.Transition, token any) {
 	}}})
 }
 
-// resume starts raft if the state has a log.
+// resume starts raft if the lifecycle's state is one that follows a log.
 func (n *Node) resume(disk wire.State, founded bool) (err error) {
 	if n.life.Is(lifecycle.Pledged | lifecycle.Joining | lifecycle.Member) {
 		n.log, err = newConsensus(n.services, n.machine, disk, founded)
@@ -209,23 +217,24 @@ func (n *Node) resume(disk wire.State, founded bool) (err error) {
 	return err
 }
 
-// leaveLog discards the present identity, and fails what was asked under it.
+// leaveLog discards the raft instance of the current identity, and fails its pending requests.
 func (n *Node) leaveLog() {
 	if log := n.log; log != nil {
 		log.requests.fail(func(*request) bool { return true })
-		log.state.exit = cmp.Or(log.state.exit, lifecycle.Halt) // silences the answers that wait for the disk
+		// Setting exit suppresses the responses that still wait for the disk.
+		log.state.exit = cmp.Or(log.state.exit, lifecycle.Halt)
 		n.applied, n.log = cmp.Or(log.state.applied, n.applied), nil
 	}
 }
 
-// halt ends this sentinel's part: it cannot continue, and guessing would be worse.
+// halt stops this sentinel's participation after an error from which it cannot safely continue.
 func (n *Node) halt(err error) {
 	n.leaveLog()
 	n.life.Enter(lifecycle.Halt)
 	n.out.event(EventHalted, n.life.Meta.Group, "", err.Error())
 }
 
-// eventOf says how a transition is logged.
+// eventOf returns the kind of event with which a transition is logged.
 func eventOf(c lifecycle.Cause) EventKind {
 	return cmp.Or(map[lifecycle.Cause]EventKind{
 		lifecycle.Found: EventPledged, lifecycle.Pledge: EventPledged, lifecycle.Join: EventPledged,

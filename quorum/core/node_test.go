@@ -17,11 +17,12 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// counter is a machine that counts, and refuses a snapshot that it cannot read.
+// counter is a Machine that counts entries, and refuses a snapshot that it cannot read.
 type counter struct {
 	n    int
 	last string
-	by   string // who proposed that
+	// by is the proposer of the last entry.
+	by string
 }
 
 func (c *counter) Apply(e Entry) any {
@@ -39,20 +40,21 @@ func (c *counter) Restore(b []byte) error {
 	return nil
 }
 
-// desk is one node and a disk that is as quick as it gets.
+// desk drives a single node, with a disk that completes every write at once.
 type desk struct {
 	t       testing.TB
 	node    *Node
 	machine *counter
 	disk    wire.State
 	now     time.Duration
-	got     Effects // all since the last look, but for writes
+	// got collects the node's effects, except writes, until a test resets it.
+	got Effects
 }
 
-// The identities of a, b and c: what a member draws is of this kind.
+// The Raft identities of a, b and c. They are in the range that wire.Identity produces.
 const idA, idB, idC = uint64(1<<62 + 1), idA + 1, idA + 2
 
-// rosterOf is group 5, in which the sentinels have the identities from idA on.
+// rosterOf returns the roster of group 5, whose members have the given myids and consecutive identities from idA.
 func rosterOf(ids ...string) *roster.Roster {
 	var members []*roster.Member
 	for i, id := range ids {
@@ -61,7 +63,7 @@ func rosterOf(ids ...string) *roster.Roster {
 	return roster.New(5, members...)
 }
 
-// stateOf is a disk on which a, b and c are a group with some entries; the node is a.
+// stateOf returns the disk state of node a, in a group of a, b and c with the given entries.
 func stateOf(t testing.TB, entries ...*pb.Entry) wire.State {
 	t.Helper()
 	r := rosterOf("a", "b", "c")
@@ -142,7 +144,7 @@ func (d *desk) raft(m *pb.Message) {
 	d.step(Received{From: "b", Message: wire.Message{Group: 5, Raft: m}})
 }
 
-// A hundred thousand entries leave a disk and a memory as small as a few thousand do.
+// After a hundred thousand entries, disk and memory use are as small as after a few thousand.
 func TestLogStaysSmall(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}})
@@ -184,7 +186,7 @@ func TestEntryOfANewerVersionChangesNothing(t *testing.T) {
 	}
 }
 
-// A snapshot that this version cannot read ends its part, and its disk stays as it is.
+// A member halts on a snapshot that its version cannot read, and its disk stays unchanged.
 func TestSnapshotOfANewerVersionHalts(t *testing.T) {
 	for name, data := range map[string]string{"machine": "not a number", "roster": ""} {
 		t.Run(name, func(t *testing.T) {
@@ -216,7 +218,8 @@ func TestSnapshotOfANewerVersionHalts(t *testing.T) {
 }
 
 func TestOnlyVoterConfirmsWhenItKnowsAll(t *testing.T) {
-	s := stateOf(t, &pb.Entry{Index: new(uint64(2)), Term: new(uint64(1))}) // that it was agreed is not on the disk
+	// Entry 2 was committed, but the disk does not say so.
+	s := stateOf(t, &pb.Entry{Index: new(uint64(2)), Term: new(uint64(1))})
 	s.Snapshot.Metadata.ConfState.Voters = []uint64{idA}
 	n, err := New(Config{Machine: &counter{}, Addr: "a", Random: func() uint64 { return idC + 1 }}, s, 0)
 	if err != nil {
@@ -244,7 +247,7 @@ func TestOnlyVoterConfirmsWhenItKnowsAll(t *testing.T) {
 
 func TestProposalsAreBounded(t *testing.T) {
 	d := newDesk(t, stateOf(t))
-	// A leader that never agrees takes what it is sent.
+	// The leader b receives the proposals but never commits them.
 	d.raft(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(idB), To: new(idA), Term: new(uint64(1))})
 	for i := range roster.WindowSize {
 		d.step(Propose{Token: i})
@@ -272,7 +275,7 @@ func TestProposalsAreBounded(t *testing.T) {
 	}
 }
 
-// A leader that has been replaced and does not know it yet cannot tell a newer member that it is none.
+// A removal notice from a deposed leader is ignored: that leader may not know that the member has joined.
 func TestNoticeOfAnOldLeader(t *testing.T) {
 	s := stateOf(t)
 	s.Hard.Term = new(uint64(4))
@@ -295,7 +298,7 @@ func TestNoticeOfAnOldLeader(t *testing.T) {
 	}
 }
 
-// Who is not on the list is met, and has no part in forming a group.
+// Peers that are not on the static list get links, but take no part in forming a group.
 func TestStaticPeers(t *testing.T) {
 	d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}}, Peer{ID: "b"}, Peer{Addr: "host:3"})
 	d.step(Saw{Peers: []Peer{{ID: "b", Addr: "host:2"}, {ID: "c", Addr: "host:3"}, {ID: "d", Addr: "host:4"}}})
@@ -317,7 +320,7 @@ func TestStaticPeers(t *testing.T) {
 	if !slices.Equal(names, []string{"b", "c", "d", "e"}) {
 		t.Errorf("links to %v", names)
 	}
-	d.step(Saw{Peers: []Peer{{ID: "e", Addr: "host:3"}}}) // who answers at an address of the list is on it
+	d.step(Saw{Peers: []Peer{{ID: "e", Addr: "host:3"}}}) // A peer that answers at a listed address counts as listed.
 	d.hear("e", wire.Announcement{ID: "e", Addr: "e", Group: 9, Raft: idC, Formed: true})
 	d.ticks(20)
 	if d.disk.Meta.Group != 9 {
@@ -325,8 +328,8 @@ func TestStaticPeers(t *testing.T) {
 	}
 }
 
-// Another group is known also where lists keep its members apart. Only one that an operator put in the place of this
-// one ends it, and a new group by force is in the place of this one alone.
+// A member sees another group even if a static list excludes that group's members. Only a group that has replaced this
+// one ends it, and a forced new group replaces only its founder's own group.
 func TestAnotherGroup(t *testing.T) {
 	for _, static := range [][]Peer{nil, {{Addr: "b"}, {Addr: "c"}}} {
 		d := newDesk(t, stateOf(t), static...)
@@ -368,7 +371,7 @@ func TestAnotherGroup(t *testing.T) {
 	}
 }
 
-// A peer that was forgotten has no link, and its announcements are not taken, until discovery shows it again.
+// A forgotten peer gets no link, and its announcements are ignored, until discovery shows it again.
 func TestForgottenPeersAreStrangers(t *testing.T) {
 	d := newDesk(t, stateOf(t))
 	show := func() int {
@@ -390,8 +393,8 @@ func TestForgottenPeersAreStrangers(t *testing.T) {
 	}
 }
 
-// One that pledged itself to a group that was there, and is there no more before it let it in, is free again; one that
-// pledged itself to a group that may be formed with that pledge is not.
+// A sentinel that pledged itself to a formed group is released if that group vanishes before admitting it. A sentinel
+// that pledged itself to an unformed group stays bound, since the group may form with its pledge.
 func TestLatePledge(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for _, formed := range []bool{true, false} {
@@ -411,7 +414,7 @@ func TestLatePledge(t *testing.T) {
 	}
 }
 
-// at makes a member that has come so far.
+// at returns a desk whose node has reached the given stage.
 func at(t testing.TB, where stage) *desk {
 	t.Helper()
 	switch where {
@@ -449,7 +452,7 @@ func at(t testing.TB, where stage) *desk {
 	return d
 }
 
-// A new leader answers what followers ask it at once, as soon as it knows that it may.
+// A new leader keeps a follower's ReadIndex request, and answers it as soon as it has committed an entry of its term.
 func TestNewLeaderKeepsQuestions(t *testing.T) {
 	d := at(t, leading)
 	asked := []byte("a name of a try.")
@@ -466,8 +469,8 @@ func TestNewLeaderKeepsQuestions(t *testing.T) {
 	t.Fatal("b has no answer")
 }
 
-// A member whose messages do not reach the leader is told as soon as the leader misses them, not a second later: until
-// then none of its answers gets through.
+// When a member's messages stop reaching the leader, the leader announces that at once and not a second later. The
+// member uses no relay until it knows, so none of its answers gets through.
 func TestSilenceIsToldAtOnce(t *testing.T) {
 	d := at(t, leading)
 	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true})
@@ -498,8 +501,7 @@ func TestSilenceIsToldAtOnce(t *testing.T) {
 	}
 }
 
-// A member that has slept reads what the others said long ago. It must not say that one may be replaced, as a voter may
-// have died meanwhile.
+// A member that was paused reads stale announcements. It must not report Steady, as a voter may have died meanwhile.
 func TestWokenMemberIsNotSteady(t *testing.T) {
 	d := at(t, following)
 	announcements := func() {
@@ -526,7 +528,7 @@ func TestWokenMemberIsNotSteady(t *testing.T) {
 	}
 }
 
-// Whatever an operator does after a removal: the machine goes on from where it is.
+// When an operator forces a new group after a removal, the machine continues from its current state.
 func TestForceAfterARemoval(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	removed := wire.Notice{Group: 5, Raft: idA, Final: true, Term: math.MaxUint64}
@@ -560,8 +562,8 @@ func TestForceAfterARemoval(t *testing.T) {
 	}
 }
 
-// A member that was away while all whom it knew were replaced has nobody to tell it. It comes back as a new one, unless
-// the strangers still name one whom it knows.
+// If all members that a sentinel knew were replaced while it was away, none that it trusts can tell it so. It rejoins
+// as a new member, unless the strangers still name a member that it knows.
 func TestAllWereReplaced(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for _, named := range []bool{true, false} {
@@ -580,12 +582,13 @@ func TestAllWereReplaced(t *testing.T) {
 	}
 }
 
-// Who was seen once counts for how many make a group, until an operator has discovery forget it and it is gone.
+// A peer that was seen once counts toward the size of a new group, until an operator makes discovery forget it and it
+// is really gone.
 func TestForgottenPeersCountNoMore(t *testing.T) {
 	d := newDesk(t, wire.State{Meta: wire.Meta{MyID: "a", Boot: 1}})
 	d.step(Expect{Sentinels: 2})
 	b := Peer{ID: "b", Addr: "b:1"}
-	for range 100 { // the others are lines of a file
+	for range 100 { // x, y and z are only listed in a file, and never answer.
 		d.step(Saw{Peers: []Peer{b, {ID: "x", Addr: "x:1"}, {ID: "y", Addr: "y:1"}, {ID: "z", Addr: "z:1"}}})
 		d.hear("b", wire.Announcement{ID: "b", Addr: "b:1", Need: 2})
 		d.ticks(20)
@@ -602,7 +605,7 @@ func TestForgottenPeersCountNoMore(t *testing.T) {
 		t.Error("who is not seen for a while counts no more")
 	}
 	d.step(Forgot{IDs: []string{"b", "x", "y", "z"}})
-	d.step(Saw{Peers: []Peer{b, {ID: "x", Addr: "x:1"}}}) // x is back
+	d.step(Saw{Peers: []Peer{b, {ID: "x", Addr: "x:1"}}}) // Discovery shows x again.
 	d.hear("b", wire.Announcement{ID: "b", Addr: "b:1", Need: 2})
 	d.ticks(100)
 	if s := d.node.Status(d.now); s.Need != 2 || s.Known != 3 || s.Group == 0 {
@@ -610,7 +613,8 @@ func TestForgottenPeersCountNoMore(t *testing.T) {
 	}
 }
 
-// A drawer that starts again, and has not reached yet what it watches, expects nobody: it forms no group alone.
+// A founder that restarts expects no sentinels until it has reached a watched server. Meanwhile it must not form a
+// group alone.
 func TestWhoExpectsNobodyFormsNoGroup(t *testing.T) {
 	meta := wire.Meta{MyID: "a", Boot: 2, Group: 5, Raft: idA, Founder: "a", IsFounder: true}
 	d := newDesk(t, wire.State{Meta: meta})

@@ -8,10 +8,11 @@ import (
 // Owner is the member that a disk belongs to, as of the disk's last snapshot.
 type Owner struct {
 	Peer
-	Members int // of its group, itself included
+	// Members is the size of the owner's group, including the owner.
+	Members int
 }
 
-// OwnerOf finds the owner in a disk's state; ok is false unless that holds a group's state.
+// OwnerOf returns the owner of a disk. ok is false unless the disk has a snapshot that lists the owner as a member.
 func OwnerOf(disk wire.State) (o Owner, ok bool) {
 	if disk.Snapshot == nil {
 		return o, false

@@ -11,16 +11,17 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// errOutsider says that a sender may not speak under the identity that it uses.
+// errOutsider says that a sender is not entitled to the Raft identity that its message uses.
 var errOutsider = errors.New("it does not belong to the group")
 
-// receive takes a peer's raft message or notice. An error says that no sound member sends that; it changes nothing.
+// receive handles a peer's raft message or removal notice. It returns an error, and ignores the message, if no correct
+// member could have sent it.
 func (c *consensus) receive(from string, m wire.Message) error {
 	if m.Notice != nil {
 		return c.receiveNotice(from, m.Notice)
 	}
 	if m.Group != c.group || m.Raft.GetTo() != c.state.self {
-		return nil // it is for an earlier identity, or for another member that had this address
+		return nil // The message is for an earlier identity, or for another member that had this address.
 	}
 	if err := c.receiveRaft(from, m.Raft); err != nil {
 		return fmt.Errorf("%s: %w", m.Raft.GetType(), err)
@@ -31,13 +32,13 @@ func (c *consensus) receive(from string, m wire.Message) error {
 func (c *consensus) receiveRaft(from string, m *pb.Message) error {
 	r := c.state.roster
 	switch notice := r.Departed(m.GetFrom()); {
-	case m.GetType() == pb.MsgTransferLeader && r.Has(from): // raft names the heir as the sender
+	case m.GetType() == pb.MsgTransferLeader && r.Has(from): // In this message, raft puts the new leader in From.
 		if c.lead != nil {
 			c.rn.TransferLeader(m.GetFrom())
 		}
 		return nil
 	case isRequest(m) && m.GetTerm() == 0 && r.Has(from) && !r.Is(m.GetFrom(), from):
-		return nil // a former leader of an earlier release forwards it; its author sends it again
+		return nil // A former leader of an earlier release has forwarded the request. Its author will resend it.
 	case notice != nil:
 		c.transport.Send(from, wire.Message{Notice: notice})
 		return nil
@@ -55,15 +56,16 @@ func (c *consensus) receiveRaft(from string, m *pb.Message) error {
 		c.doubtedSince = 0
 	}
 	c.table.Heard(from, m.GetFrom())
-	// Only a leader takes requests. Their authors send them again when they learn of a new one.
+	// Only a leader accepts requests. Their authors resend them when they learn of a new leader.
 	if !isRequest(m) || c.lead != nil && (m.GetType() == pb.MsgProp || c.mayRead()) {
 		c.deliver(m)
 	}
 	return nil
 }
 
-// doubt notes a heartbeat that counts on missing entries. A leader never sends acknowledged entries again, so a member
-// that gets no other heartbeats has lost its promises. A single forged one is outweighed by the leader's next.
+// doubt handles a heartbeat whose commit index is beyond the end of this log. A leader never resends acknowledged
+// entries, so if all heartbeats are like that for rolledBackAfter, this member has lost durable state and must leave. A
+// single forged heartbeat is cancelled by the leader's next one.
 func (c *consensus) doubt() {
 	c.doubtedSince = cmp.Or(c.doubtedSince, c.table.Now)
 	if c.table.Now-c.doubtedSince >= rolledBackAfter {
@@ -71,7 +73,7 @@ func (c *consensus) doubt() {
 	}
 }
 
-// receiveNotice learns that this member was removed while it was not listening.
+// receiveNotice handles a notice that this member was removed while it was not listening.
 func (c *consensus) receiveNotice(from string, n *wire.Notice) error {
 	if n.Group != c.group || n.Raft != c.state.self || n.Term < c.term {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// unsound are messages that would make raft panic.
+// unsound returns messages that would make raft panic.
 func unsound() map[string]*pb.Message {
 	entry := func(index, term uint64) *pb.Entry {
 		return &pb.Entry{Index: new(index), Term: new(term), Data: []byte("x")}
@@ -54,8 +54,8 @@ func TestUnsoundMessagesAreRefused(t *testing.T) {
 	}
 }
 
-// A stranger's words do not reach raft, nor does a member speak for another. One that joined after the last change that
-// was applied here is in the announcements of those who know it.
+// A stranger's messages do not reach raft, and no member may speak for another. A member that joined after the last
+// configuration change applied here is recognized from the announcements of known members.
 func TestOnlyMembersSpeak(t *testing.T) {
 	const idX = idC + 1
 	kinds := []pb.MessageType{pb.MsgHeartbeat, pb.MsgApp, pb.MsgVote, pb.MsgPreVote, pb.MsgVoteResp, pb.MsgAppResp,
@@ -71,7 +71,7 @@ func TestOnlyMembersSpeak(t *testing.T) {
 				raft uint64
 			}{{"x", idX}, {"x", idB}, {"b", idC}} {
 				if kind == pb.MsgTransferLeader && by.from == "b" {
-					continue // any member may ask for any other to lead
+					continue // Any member may ask for any other to lead.
 				}
 				d := at(t, where)
 				d.hear("x", wire.Announcement{ID: "x", Addr: "x", Group: 5, Raft: idX, Formed: true,
@@ -110,7 +110,7 @@ func TestStrangerRemovesNobody(t *testing.T) {
 	}
 }
 
-// Raft panics where a follower is to pass on what a peer sent with a term.
+// A follower must not forward requests: raft panics when it forwards a message that has a term.
 func TestFollowerPassesNothingOn(t *testing.T) {
 	for _, kind := range []pb.MessageType{pb.MsgProp, pb.MsgReadIndex, pb.MsgTransferLeader} {
 		d := at(t, following)
@@ -125,7 +125,8 @@ func TestFollowerPassesNothingOn(t *testing.T) {
 	}
 }
 
-// A former leader of release 5c2ac6d forwards proposals and reads under their author's identity. That is no offence.
+// A former leader of an earlier release (5c2ac6d) forwards proposals and reads under their author's identity. They are
+// dropped, but not reported as invalid.
 func TestForwardedRequestsAreDropped(t *testing.T) {
 	for _, where := range []stage{following, leading} {
 		for _, kind := range []pb.MessageType{pb.MsgProp, pb.MsgReadIndex} {
@@ -143,7 +144,7 @@ func TestForwardedRequestsAreDropped(t *testing.T) {
 	}
 }
 
-// forged are announcements and notices that no member can have sent.
+// forged returns announcements and raft messages that no member can have sent.
 func forged() map[string]wire.Message {
 	says := func(a wire.Announcement) wire.Message {
 		a.ID = "b"
@@ -164,7 +165,7 @@ func forged() map[string]wire.Message {
 	}
 }
 
-// What raft would take for its own is refused, wherever this member stands, and its disk can be read ever after.
+// Reserved identities and the member's own are refused at every stage, and the member's disk stays readable.
 func TestForgedIdentitiesAreRefused(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for name, m := range forged() {
@@ -185,7 +186,7 @@ func TestForgedIdentitiesAreRefused(t *testing.T) {
 	}
 }
 
-// stage is how far a member has come when something reaches it.
+// stage is how far a node has come in its lifecycle when a test's message reaches it.
 type stage string
 
 const (
@@ -198,7 +199,7 @@ const (
 
 var stages = []stage{waiting, forming, following, leading}
 
-// readdress gives a message that was made for the group of stateOf and its member a as one for another.
+// readdress adapts a message that was made for member a of stateOf's group to the member described by to.
 func readdress(m wire.Message, to wire.Meta) wire.Message {
 	b, err := m.Encode()
 	if err != nil {
@@ -224,7 +225,7 @@ func readdress(m wire.Message, to wire.Meta) wire.Message {
 	return m
 }
 
-// Whatever comes from a peer, a member goes on, and its disk can be read ever after.
+// Whatever a peer sends, a member keeps running, and its disk stays readable.
 func FuzzReceive(f *testing.F) {
 	add := func(m wire.Message) {
 		b, err := m.Encode()

@@ -12,37 +12,42 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// replicated is the state that the log's entries change: the roster and the machine. It is also raft's storage, so
-// that a snapshot for a follower is made when it is wanted, and has that follower in it.
+// replicated is the state that the log's entries change: the roster and the machine. It also implements raft.Storage,
+// so that a snapshot for a follower is taken on demand, and lists that follower as a member.
 type replicated struct {
-	*raft.MemoryStorage // the durable part of the log
+	// MemoryStorage holds the durable part of the log.
+	*raft.MemoryStorage
 
 	machine Machine
 	out     *Effects
 	self    uint64
-	roster  *roster.Roster // nil until the first snapshot
+	// roster is nil until the first snapshot.
+	roster *roster.Roster
 
 	applied, appliedTerm uint64
-	snapshotAt           uint64 // index of the last snapshot
-	snapshotSize         int
-	sinceSnapshot        int // bytes of log
+	// snapshotAt is the index of the last snapshot.
+	snapshotAt   uint64
+	snapshotSize int
+	// sinceSnapshot counts the bytes of entries applied since the last snapshot.
+	sinceSnapshot int
 
-	// exit is set when this member's part in the group has ended, and fault says why if the cause is Halt. The node
-	// makes that transition; until then nothing more is applied.
+	// exit is the transition by which this member leaves the group, once one is due. If it is Halt, fault is the error.
+	// The Node makes the transition; until then nothing more is applied.
 	exit  lifecycle.Cause
 	fault error
 }
 
 func (s *replicated) halt(err error) { s.exit, s.fault = lifecycle.Halt, err }
 
-// restore replaces the state by a snapshot's. With an error nothing has changed.
+// restore replaces the roster, and the machine's state if machineToo is set, with those in snap. On an error nothing
+// has changed.
 func (s *replicated) restore(snap *pb.Snapshot, machineToo bool) error {
 	at := snap.GetMetadata()
 	r, machine, err := roster.Decode(snap)
 	if err == nil && machineToo {
 		err = s.machine.Restore(machine)
 	}
-	if err != nil { // of a newer version, perhaps
+	if err != nil { // The snapshot may be from a newer version.
 		return fmt.Errorf("the snapshot at %d cannot be read: %w", at.GetIndex(), err)
 	}
 	s.roster = r
@@ -55,7 +60,8 @@ func (s *replicated) restore(snap *pb.Snapshot, machineToo bool) error {
 	return nil
 }
 
-// store shows raft a batch that is durable. MemoryStorage fails only for what is older than its snapshot.
+// store adds a durable batch to raft's storage. The errors can be ignored: MemoryStorage rejects only data that is
+// older than its snapshot.
 func (s *replicated) store(b wire.Batch) {
 	if b.Snapshot != nil {
 		_ = s.ApplySnapshot(b.Snapshot)
@@ -66,28 +72,29 @@ func (s *replicated) store(b wire.Batch) {
 	_ = s.Append(b.Entries)
 }
 
-// Snapshot gives the state as it is applied now. It never fails.
+// Snapshot implements raft.Storage with a snapshot of the currently applied state. It never fails.
 func (s *replicated) Snapshot() (*pb.Snapshot, error) {
-	_, _ = s.CreateSnapshot(s.applied, s.roster.Conf, s.roster.Encode(s.machine.Snapshot())) // unless it has that one
+	// CreateSnapshot fails only if there is a snapshot at this index already.
+	_, _ = s.CreateSnapshot(s.applied, s.roster.Conf, s.roster.Encode(s.machine.Snapshot()))
 	return s.MemoryStorage.Snapshot()
 }
 
-// compact gives a snapshot to write in the place of the log when one is due, or nil. The entries since the snapshot
-// before stay in memory, for followers that are a little behind.
+// compact returns a snapshot to replace the log on disk if one is due, and otherwise nil. The entries since the
+// previous snapshot stay in memory, for followers that are a little behind.
 func (s *replicated) compact() *pb.Snapshot {
 	if s.sinceSnapshot < max(snapshotBytes, s.snapshotSize) {
 		return nil
 	}
 	snap, _ := s.Snapshot()
-	_ = s.Compact(s.snapshotAt) // unless the log begins there
+	_ = s.Compact(s.snapshotAt) // This fails only if the log already begins there.
 	s.snapshotAt = s.applied
 	s.snapshotSize = len(snap.GetData())
 	s.sinceSnapshot = 0
 	return snap
 }
 
-// apply executes one committed entry, and calls done if it is a proposal of this member. An entry that this version
-// cannot read is skipped, by all of its members alike.
+// apply executes one committed entry, and calls done if this member proposed it. An entry that this version cannot read
+// is skipped, as it is on every member of this version.
 func (s *replicated) apply(rn *raft.RawNode, e *pb.Entry, done func(seq uint64, result any, err error)) {
 	var err error
 	switch {
@@ -96,7 +103,7 @@ func (s *replicated) apply(rn *raft.RawNode, e *pb.Entry, done func(seq uint64, 
 		if cc, err = s.roster.DecodeChange(e); err == nil {
 			s.roster.ApplyChange(cc, rn.ApplyConfChange(cc), s.memberChanged)
 		}
-	case len(e.GetData()) > 0: // a leader's first entry is empty
+	case len(e.GetData()) > 0: // A new leader's first entry is empty, and is skipped.
 		var p roster.Entry
 		if p, err = roster.DecodeEntry(e.GetData()); err == nil {
 			s.applyProposal(e.GetIndex(), p, done)
@@ -112,7 +119,7 @@ func (s *replicated) apply(rn *raft.RawNode, e *pb.Entry, done func(seq uint64, 
 func (s *replicated) applyProposal(index uint64, p roster.Entry, done func(seq uint64, result any, err error)) {
 	by := s.roster.Member(p.Raft)
 	if by == nil || !by.Applied.Take(p.Seq) {
-		return // its proposer has been removed since, or this is a second copy
+		return // The proposer has been removed since, or the entry is a duplicate.
 	}
 	var result any
 	var err error
@@ -125,7 +132,7 @@ func (s *replicated) applyProposal(index uint64, p roster.Entry, done func(seq u
 	case roster.KindPrune:
 		s.roster.Prune(p.Data)
 	case roster.KindYield:
-		if s.yields(p.Data) { // asked again, because the machine may have changed since the proposal
+		if s.yields(p.Data) { // Check again, because the machine may have changed since the proposal.
 			s.exit = lifecycle.Yield
 		}
 	}
@@ -144,7 +151,7 @@ func (s *replicated) memberChanged(change pb.ConfChangeType, m *roster.Member) {
 	}
 }
 
-// removal is the transition of a member that is taken out of its group.
+// removal returns the lifecycle transition for a member that has been removed from its group.
 func removal(byOperator bool) lifecycle.Cause {
 	if byOperator {
 		return lifecycle.Remove
@@ -152,7 +159,7 @@ func removal(byOperator bool) lifecycle.Cause {
 	return lifecycle.Evict
 }
 
-// yields reports whether the group gives way to the one in the data of an entry of KindYield.
+// yields reports whether this group gives way to the rival described by data, the payload of a KindYield entry.
 func (s *replicated) yields(data []byte) bool {
 	var other wire.GroupID
 	c := wire.Reader(data)
@@ -161,7 +168,7 @@ func (s *replicated) yields(data []byte) bool {
 	return ok && c.Err == nil && other != s.roster.Group && y.Yields(c.Buf, other < s.roster.Group)
 }
 
-// claims is what the machine shows to other groups.
+// claims returns the machine's claims for other groups to see, or "" if it has none or they are too long.
 func (s *replicated) claims() string {
 	if y, ok := s.machine.(Yielder); ok {
 		if b := y.Show(); len(b) <= wire.ClaimsMax {

@@ -15,29 +15,36 @@ type request struct {
 	token    any
 	deadline time.Duration
 
-	// Of a proposal. Once raft has accepted it, it may be applied whatever happens here.
+	// seq, entry, retryAt and accepted are for proposals. Once raft has accepted a proposal, it may be applied even if
+	// this member gives it up.
 	seq      uint64
 	entry    []byte
 	retryAt  time.Duration
 	accepted bool
 
-	// Of a read: the first try that began after it came, and the commit index that the leader has confirmed, or 0.
+	// try and index are for reads. try numbers the first ReadIndex round that starts after the read arrived. index is the
+	// commit index that the leader has confirmed, or 0 until then.
 	try, index uint64
 }
 
-// requests are this member's requests that are under way, oldest first.
+// requests holds this member's pending proposals and reads, oldest first.
 //
-// A proposal is sent again when the leader changes and after a while without an answer. That is safe because it carries
-// its number, and the roster remembers which numbers have been applied.
+// A proposal is resent when the leader changes, and after a while without an answer. That is safe because it carries a
+// sequence number, and the roster remembers which numbers have been applied.
 //
-// A read is raft's ReadIndex. One try is under way at a time, and its answer serves all reads that came before it.
+// A read uses raft's ReadIndex. One round, called a try, is under way at a time, and its answer serves all reads that
+// arrived before it began.
 type requests struct {
 	out       *Effects
 	proposals []*request
 	reads     []*request
-	seq       uint64        // of the last proposal
-	try       uint64        // of the last try; each has a new number, so that an old answer serves no new read
-	tryAgain  time.Duration // when the try under way is given up; 0 without one
+	// seq is the sequence number of the last proposal.
+	seq uint64
+	// try is the number of the last ReadIndex round. Each round has a new number, so that an old answer cannot serve a new
+	// read.
+	try uint64
+	// tryAgain is when the current round times out, or 0 if there is none.
+	tryAgain time.Duration
 }
 
 // full reports whether the next proposal would push the oldest out of the window that the roster remembers.
@@ -45,7 +52,8 @@ func (r *requests) full() bool {
 	return len(r.proposals) > 0 && r.seq+1-r.proposals[0].seq >= roster.WindowSize
 }
 
-// sendProposals gives raft the proposals that are due. A leader's own log loses nothing, so it proposes each once.
+// sendProposals passes the proposals that are due to raft. A leader proposes each only once, since nothing is lost on
+// the way to its own log.
 func (r *requests) sendProposals(rn *raft.RawNode, now, retry time.Duration, leading bool) {
 	for _, p := range r.proposals {
 		if due := p.retryAt == 0 || now >= p.retryAt && !(leading && p.accepted); !due {
@@ -58,7 +66,8 @@ func (r *requests) sendProposals(rn *raft.RawNode, now, retry time.Duration, lea
 	}
 }
 
-// sendReads begins a try if a read needs one. Its name is this member's identity and the try's number.
+// sendReads starts a ReadIndex round if a read needs one. The request's context is this member's identity and the
+// round's number.
 func (r *requests) sendReads(rn *raft.RawNode, now time.Duration, self uint64) {
 	if now >= r.tryAgain && slices.ContainsFunc(r.reads, func(read *request) bool { return read.index == 0 }) {
 		r.try, r.tryAgain = r.try+1, now+readRetry
@@ -66,7 +75,7 @@ func (r *requests) sendReads(rn *raft.RawNode, now time.Duration, self uint64) {
 	}
 }
 
-// resend makes every request due: there is a new leader.
+// resend makes every request due at once, after a change of leader.
 func (r *requests) resend() {
 	r.tryAgain = 0
 	for _, p := range r.proposals {
@@ -74,7 +83,7 @@ func (r *requests) resend() {
 	}
 }
 
-// confirmed takes the leader's answer to a try.
+// confirmed records the leader's answer to a ReadIndex round in the reads that it serves.
 func (r *requests) confirmed(answer raft.ReadState) {
 	if len(answer.RequestCtx) != 16 {
 		return
@@ -98,7 +107,7 @@ func (r *requests) end(list *[]*request, match func(*request) bool, result any, 
 	})
 }
 
-// fail gives up the requests that match.
+// fail gives up the matching requests, with ErrUnknown for a proposal that raft has accepted and ErrNoQuorum otherwise.
 func (r *requests) fail(match func(*request) bool) {
 	r.end(&r.proposals, func(p *request) bool { return p.accepted && match(p) }, nil, ErrUnknown)
 	r.end(&r.proposals, match, nil, ErrNoQuorum)

@@ -12,19 +12,22 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// errRolledBack says that the leader counts on entries that this member has acknowledged and does not have.
+// errRolledBack says that the leader relies on entries that this member once acknowledged and no longer has.
 var errRolledBack = errors.New("has its folder been restored from a copy?")
 
-// screen is what a message of a peer is checked against before raft sees it. Raft trusts its peers and panics on a
-// message that breaks its invariants. Members are trusted to follow the protocol too, but a restored disk or damaged
-// bytes must not end the process.
+// screen is the state against which a peer's message is validated before raft sees it. Raft trusts its peers, and
+// panics on a message that breaks its invariants. Members are trusted to follow the protocol too, but a restored disk
+// or damaged bytes must not crash the process.
 type screen struct {
-	group  wire.GroupID
-	self   uint64
-	term   uint64
-	leader uint64 // of that term; 0 if unknown
-	last   uint64 // the end of the log, durable or not
-	reads  uint64 // as leader: the highest read position that a heartbeat of this term has carried
+	group wire.GroupID
+	self  uint64
+	term  uint64
+	// leader is the leader of term, or 0 if unknown.
+	leader uint64
+	// last is the last index of the log, durable or not.
+	last uint64
+	// reads is, on a leader, the highest ReadIndex position that a heartbeat of this term has carried.
+	reads uint64
 }
 
 // isRequest reports whether a message is a follower's proposal or read. These alone have no term.
@@ -32,10 +35,10 @@ func isRequest(m *pb.Message) bool {
 	return m.GetType() == pb.MsgProp || m.GetType() == pb.MsgReadIndex
 }
 
-// check says what is wrong with a message.
+// check returns an error if m is unsafe to pass to raft.
 func (s screen) check(m *pb.Message) error {
 	if isRequest(m) != (m.GetTerm() == 0) {
-		return fmt.Errorf("term %d", m.GetTerm()) // raft takes a message without a term for its own
+		return fmt.Errorf("term %d", m.GetTerm()) // Raft would treat a message without a term as a local one.
 	}
 	if m.GetTerm() > min(s.term+termStep, counterMax) {
 		return fmt.Errorf("term %d, and the group is at %d", m.GetTerm(), s.term)
@@ -56,7 +59,7 @@ func (s screen) check(m *pb.Message) error {
 
 func (s screen) checkResponse(m *pb.Message) error {
 	if m.GetTerm() != s.term || s.leader != s.self {
-		return nil // raft drops it
+		return nil // Raft drops such a response.
 	}
 	if m.GetIndex() > s.last && !m.GetReject() {
 		return fmt.Errorf("it has entries up to %d, and this log ends at %d", m.GetIndex(), s.last)
@@ -89,7 +92,7 @@ func checkRequest(m *pb.Message) error {
 func (s screen) checkFromLeader(m *pb.Message) error {
 	switch {
 	case m.GetTerm() < s.term:
-		return nil // raft takes nothing from a deposed leader, and tells it so
+		return nil // Raft accepts nothing from a deposed leader, and tells it the new term.
 	case m.GetTerm() == s.term && s.leader != 0 && s.leader != m.GetFrom():
 		return fmt.Errorf("%x leads in term %d", s.leader, s.term)
 	case m.GetType() == pb.MsgHeartbeat && m.GetCommit() > s.last:
@@ -102,7 +105,8 @@ func (s screen) checkFromLeader(m *pb.Message) error {
 	return nil
 }
 
-// checkEntries checks that entries follow each other. Every log begins with a snapshot, so none follows index 0.
+// checkEntries checks that the entries of m have consecutive indexes and ordered terms. Every log begins with a
+// snapshot, so no entry follows index 0.
 func checkEntries(m *pb.Message) error {
 	index, term := m.GetIndex(), m.GetLogTerm()
 	if index == 0 || index > counterMax {

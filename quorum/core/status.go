@@ -13,47 +13,74 @@ import (
 
 // Status is what a member knows of its group now.
 type Status struct {
-	Group   GroupID
-	Pledged bool // it is bound to Group, and does not hold its state yet
-	Formed  bool // it holds the group's state
-	Removed bool // an operator has removed it; it joins again when its process restarts
-	Halted  bool // its log holds what this version cannot read, so it takes no part
-	Need    int  // how many pledges a new group would need at least
-	Known   int  // how many sentinels it has seen that may belong, itself included
-	Disk    Disk // how the disks keep up
+	Group GroupID
+	// Pledged is set while this sentinel is bound to Group but does not have its state yet.
+	Pledged bool
+	// Formed is set once this sentinel is a member, and has the group's state.
+	Formed bool
+	// Removed is set if an operator has removed this sentinel. It rejoins when its process restarts.
+	Removed bool
+	// Halted is set if the log holds data that this version cannot read, so this sentinel takes no part.
+	Halted bool
+	// Need is the minimum number of pledges that a new group would need.
+	Need int
+	// Known counts the sentinels seen that could be members, including this one.
+	Known int
+	// Disk says how well the disks keep up.
+	Disk Disk
 
 	Term, Commit, Applied uint64
 
-	// The rest is set only if Formed.
+	// Leader and all later fields are set only if Formed is.
 	Leader           string // the leader's myid, "" if unknown
 	Voters, Learners int
-	Leading          bool    // this member is the leader
-	InContact        bool    // the leader, or as leader a majority, was heard lately, and the disk is not stuck
-	Behind           bool    // its disk keeps it from applying what the group agrees
-	Voter            bool    // this member's vote counts
-	Needed           bool    // the group has no majority without it
-	Changing         bool    // votes are changing hands, so a majority of the old voters is needed too
-	Steady           bool    // all voters are present and no vote changes hands, so one may be replaced
-	Secret           bool    // every linked peer has proved that it knows a secret
-	Unwelcome        bool    // learners get no votes, because untrusted addresses would have a majority
-	Successor        bool    // Group has replaced another, and has several votes
-	Refounded        bool    // this process has formed Group in the place of one that lost its quorum
-	Foreign          GroupID // another formed group that this member sees; 0 if it sees no other
+	// Leading is set if this member is the leader.
+	Leading bool
+	// InContact is set if this member has lately heard the leader (or, as leader, a majority), and its disk is not stuck.
+	InContact bool
+	// Behind is set if this member's disk keeps it from applying what the group agrees.
+	Behind bool
+	// Voter is set if this member has a vote.
+	Voter bool
+	// Needed is set if the group has no majority without this member.
+	Needed bool
+	// Changing is set during a joint configuration, when decisions need a majority of the old voters too.
+	Changing bool
+	// Steady is set if all voters are present and the configuration is not changing, so that it is safe to replace one.
+	Steady bool
+	// Secret is set if every linked peer has proved that it knows a secret.
+	Secret bool
+	// Unwelcome is set if learners are denied votes because untrusted addresses would then have a majority.
+	Unwelcome bool
+	// Successor is set if Group has replaced another group, and has more than one voter.
+	Successor bool
+	// Refounded is set if this process formed Group to replace a group that had lost its quorum.
+	Refounded bool
+	// Foreign is another formed group that this member sees, or 0 if there is none.
+	Foreign GroupID
 }
 
-// Member is one of the group.
+// Member describes one member of the group.
 type Member struct {
-	ID      string        // its myid
-	Raft    uint64        // its identity in the log: random, and never used again once it is gone
-	Addr    string        // as agreed
-	Voter   bool          // or a learner, which follows and has no vote
-	Leading bool          // it is the leader
-	Leaving bool          // its removal is agreed and under way
-	Match   uint64        // up to where it has the log, as the leader knows; 0 elsewhere
-	Silent  time.Duration // since it was last heard by this member; 0 for itself
+	// ID is the member's myid.
+	ID string
+	// Raft is the member's identity, its Raft node id. It is random, and never reused.
+	Raft uint64
+	// Addr is the member's address as the group has agreed it.
+	Addr string
+	// Voter is false for a learner, which follows the log but has no vote.
+	Voter bool
+	// Leading is set for the leader.
+	Leading bool
+	// Leaving is set while the member's agreed removal is under way.
+	Leaving bool
+	// Match is the last log index that the member is known to have. Only the leader knows it; elsewhere it is 0.
+	Match uint64
+	// Silent is the time since the member was last heard here. It is 0 for the local member.
+	Silent time.Duration
 }
 
-// Status gives what this member knows at a moment.
+// Status returns this member's view of its group at the time now.
 func (n *Node) Status(now time.Duration) Status {
 	n.observe(now)
 	life, log := n.life, n.logView()
@@ -69,7 +96,7 @@ func (n *Node) Status(now time.Duration) Status {
 	s.Applied = log.Applied
 	s.Leader = n.table.NameOf(n.log.leader)
 	s.Leading = log.Leading
-	s.InContact = log.InContact && s.Disk != DiskStuck // Heartbeats need no disk, but they bring no decision.
+	s.InContact = log.InContact && s.Disk != DiskStuck // Heartbeats need no disk, but without one no decision is applied.
 	s.Behind = s.Disk == DiskStuck || s.Applied < s.Commit && n.table.Now-n.log.progressAt > diskSlow
 	s.Voters = len(r.Conf.GetVoters())
 	s.Learners = len(r.Conf.GetLearners())
@@ -87,7 +114,7 @@ func (n *Node) Status(now time.Duration) Status {
 	return s
 }
 
-// Members lists the group as this member knows it, by myid.
+// Members lists the group's members as this member knows them, sorted by myid.
 func (n *Node) Members(now time.Duration) (out []Member) {
 	n.observe(now)
 	if !n.life.Is(lifecycle.Member) {
@@ -102,7 +129,7 @@ func (n *Node) Members(now time.Duration) (out []Member) {
 	return out
 }
 
-// Group is the group that this sentinel belongs or is pledged to; 0 if it has no pledge.
+// Group returns the group that this sentinel belongs or is pledged to, or 0 if there is none.
 func (n *Node) Group() GroupID { return n.life.Meta.Group }
 
 // IsMember reports whether a peer belongs to this member's group.
@@ -111,7 +138,7 @@ func (n *Node) IsMember(id string) bool { return n.table.Self.Roster.Has(id) }
 // Links lists the peers that this member wants a link to.
 func (n *Node) Links() []Peer { return n.table.Links() }
 
-// Awaits reports whether a peer may have a snapshot for this member, because it announces the same group.
+// Awaits reports whether to accept a snapshot from the peer from, which it does if the peer announces the same group.
 func (n *Node) Awaits(from string) bool {
 	p := n.table.Get(from)
 	return n.log != nil && p != nil && n.table.InGroup(p)

@@ -12,20 +12,22 @@ import (
 )
 
 const (
-	// settleMin is how long the live peers must stay the same before a sentinel joins a group, or founds one without
-	// some that it knows. It is also how long live peers have to pledge themselves before the group forms without them.
+	// settleMin is how long the set of live peers must be stable before a sentinel joins a group, or founds one while some
+	// known peers are missing. It is also how long live peers have to pledge themselves before the group forms without
+	// them.
 	settleMin = time.Second
-	// settleFew is how long no new sentinel must have appeared before Expect.Least are enough.
+	// settleFew is how long no new sentinel must have appeared before Expect.Least sentinels are enough to form a group.
 	settleFew = 5 * time.Second
 	// settleAlone is how long a sentinel waits before it forms a group by itself: several rounds of discovery.
 	settleAlone = 7 * time.Second
 )
 
-// Expect says how many sentinels form a group. Sentinels do at once, and Least do when no new one has appeared for a
-// while. With 0 Sentinels no group is founded yet. Least 0 means the same as Sentinels.
+// Expect says how many sentinels it takes to form a group. With Sentinels of them a group forms at once, and with Least
+// once no new sentinel has appeared for settleFew. If Sentinels is 0, no group is founded yet. If Least is 0, it equals
+// Sentinels.
 type Expect struct{ Sentinels, Least int }
 
-// String says it to an operator.
+// String describes e for an operator.
 func (e Expect) String() string {
 	if e.Least < e.Sentinels {
 		return fmt.Sprintf("%d sentinels, or %d when no new one was seen for %v", e.Sentinels, e.Least, settleFew)
@@ -51,14 +53,14 @@ type bootstrap struct {
 	table  *peers.Table
 	expect Expect
 
-	// While Pledged: when the founder could last have formed the group, and its address, which outlives its entry in
-	// the table.
+	// founderSeen and founderAddr are used while Pledged. They are the last time at which the founder could still have
+	// formed the group, and its address, which is kept even after the peer table drops the founder.
 	founderSeen time.Duration
 	founderAddr string
 }
 
-// ownNeed is what this sentinel announces that a group needs: what the operator expects, and at least a majority of
-// all that it has ever seen.
+// ownNeed returns the group size that this sentinel announces as necessary: the configured expectation, raised to a
+// majority of all sentinels that it has ever seen.
 func (b *bootstrap) ownNeed() Expect {
 	e := b.expect
 	if e.Sentinels <= 0 {
@@ -68,7 +70,8 @@ func (b *bootstrap) ownNeed() Expect {
 	return Expect{max(e.Sentinels, majority), max(min(cmp.Or(e.Least, e.Sentinels), e.Sentinels), majority)}
 }
 
-// need is the highest need among this sentinel and the live ones that have no group either.
+// need returns the group size required to form a group: the highest that this sentinel or any live peer without a group
+// announces.
 func (b *bootstrap) need() Expect {
 	need := b.ownNeed()
 	for _, p := range b.table.Live {
@@ -95,8 +98,8 @@ func outranks(a, b *wire.Announcement) bool {
 	return cmp.Or(cmp.Compare(b.Applied, a.Applied), cmp.Compare(a.ID, b.ID)) < 0
 }
 
-// whileUnbound joins a formed group. Failing that it pledges itself to the first in rank, or founds a group if it is
-// the first itself.
+// whileUnbound returns the next transition for an Unbound sentinel. It joins a formed group if there is one. Otherwise
+// it pledges itself to the highest-ranking founder, or founds a group if it ranks first itself.
 func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 	t := b.table
 	switch best, undecided := b.groupToJoin(); {
@@ -111,7 +114,7 @@ func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 	}
 	for _, p := range t.Live {
 		a := &p.Said
-		hearsNobody := len(a.Peers) == 0 && b.stableFor(peers.PresentFor) // so it will never found a group
+		hearsNobody := len(a.Peers) == 0 && b.stableFor(peers.PresentFor) // Such a peer will never found a group.
 		mayFound := a.Group == 0 && a.Need > 0 && !hearsNobody
 		if (mayFound || a.IsFounder && !a.Formed) && (first == nil || outranks(a, first)) {
 			first = a
@@ -132,11 +135,12 @@ func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 	return Transition{}
 }
 
-// groupToJoin picks among the formed groups that live peers announce, or gives nil.
+// groupToJoin picks one of the formed groups that live peers announce, or returns nil.
 //
 // A sentinel that starts at a reused address gets announcements from a fleet that is not its own. So it joins only a
-// group of which discovery has shown it a member, and is undecided about others until discovery has had its time. The
-// exception is a sentinel that has reached no server and knows no peer: it takes the seat that a group has for it.
+// group of which discovery has shown it a member, and is undecided about others until discovery has had time. The
+// exception is a sentinel that has reached no server and knows no peer: it joins a group that has a member at its
+// address.
 func (b *bootstrap) groupToJoin() (best *wire.Announcement, undecided bool) {
 	t := b.table
 	var formed []*wire.Announcement
@@ -165,14 +169,14 @@ func (b *bootstrap) groupToJoin() (best *wire.Announcement, undecided bool) {
 	if len(formed) == 0 {
 		return nil, len(seen) > 0 && !b.noNewcomers()
 	}
-	// The group of which most is seen wins, then one that waits for newcomers, then the lowest id.
+	// The group with the most live members wins, then one that is waiting for newcomers, then the lowest id.
 	return slices.MaxFunc(formed, func(x, y *wire.Announcement) int {
 		return cmp.Or(seen[x.Group]-seen[y.Group], waits[x.Group]-waits[y.Group], cmp.Compare(y.Group, x.Group))
 	}), false
 }
 
-// hasEnded reports whether this sentinel or a live peer knows that a group is retired or replaced. The last
-// announcement of one of its members may still count.
+// hasEnded reports whether this sentinel or a live peer knows that group g is retired or replaced. The check is needed
+// because a stale announcement from one of its members may still count as live.
 func (b *bootstrap) hasEnded(g wire.GroupID) bool {
 	knows := func(p *peers.Peer) bool {
 		return slices.Contains(p.Said.Retired, g) || slices.Contains(p.Said.Replaces, g)
@@ -180,14 +184,15 @@ func (b *bootstrap) hasEnded(g wire.GroupID) bool {
 	return slices.Contains(b.table.Self.Retired, g) || slices.ContainsFunc(b.table.Live, knows)
 }
 
-// whileFounding forms the group when enough have pledged themselves, or abandons it for a founder of higher rank.
+// whileFounding returns the next transition for a founder. It forms the group once enough sentinels have pledged
+// themselves, and abandons it for a formed group or a founder of higher rank.
 func (b *bootstrap) whileFounding(own *wire.Announcement) Transition {
 	t := b.table
 	formed, undecided := b.groupToJoin()
 	if formed != nil {
 		return Transition{Cause: Abandon, Peer: formed.ID}
 	}
-	awaited := false // a peer that pledges itself before the group forms votes at once
+	awaited := false // Waiting is worthwhile: a peer that pledges itself before the group forms is a voter at once.
 	for _, p := range t.Live {
 		if p.Said.IsFounder && !p.Said.Formed && outranks(&p.Said, own) {
 			return Transition{Cause: Abandon, Peer: p.ID}
@@ -200,7 +205,7 @@ func (b *bootstrap) whileFounding(own *wire.Announcement) Transition {
 	return Transition{Cause: Form}
 }
 
-// pledgers are this sentinel and the live ones that are pledged to its group.
+// pledgers returns this sentinel and the live peers that are pledged to its group.
 func (b *bootstrap) pledgers() []*roster.Member {
 	t := b.table
 	members := []*roster.Member{{Raft: t.Self.Raft, ID: t.Self.MyID, Addr: t.Addr}}
@@ -213,7 +218,8 @@ func (b *bootstrap) pledgers() []*roster.Member {
 	return members
 }
 
-// whileWaiting takes back the pledge of a sentinel that is Pledged or Joining when it can lead to nothing.
+// whileWaiting returns the transition that withdraws the pledge of a Pledged or Joining sentinel, once that pledge can
+// no longer lead to membership.
 func (b *bootstrap) whileWaiting() Transition {
 	t := b.table
 	elsewhere := 0
@@ -227,8 +233,8 @@ func (b *bootstrap) whileWaiting() Transition {
 			elsewhere++
 		}
 	}
-	// A founder that is merely silent may have formed the group with others. It cannot any more once it, or another
-	// sentinel at its address, announces that it does not know the group.
+	// A founder that is merely silent may have formed the group with others. That is ruled out only once the founder, or
+	// another sentinel at its address, announces that it does not know the group.
 	founder := t.Get(t.Self.Founder)
 	if founder != nil {
 		b.founderAddr = founder.Addr
@@ -255,7 +261,7 @@ func (b *bootstrap) seesMember() bool {
 	return slices.ContainsFunc(b.table.Live, func(p *peers.Peer) bool { return p.Said.Formed && b.table.InGroup(p) })
 }
 
-// waitingFor says why there is no group yet, and what an operator can do where time does not help.
+// waitingFor explains why there is no group yet, and what an operator can do if waiting will not help.
 func (b *bootstrap) waitingFor() (peer, reason string) {
 	t := b.table
 	switch founder := t.Get(t.Self.Founder); {

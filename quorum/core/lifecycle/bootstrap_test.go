@@ -8,7 +8,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// firstTransition repeats announcements once a second, and gives the first transition within 15 s and its time.
+// firstTransition repeats the announcements once a second, and returns the first transition within 15 s and its time.
 func firstTransition(l *Life, said ...wire.Announcement) (Transition, time.Duration) {
 	for now := time.Duration(0); now <= 15*time.Second; now += time.Second {
 		l.table.Observe(now, l.table.Self)

@@ -8,12 +8,14 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// Life is the state machine. A transition that changes the pledge has two steps: [Life.Begin] gives what must be
-// written and enters Switching, and [Life.Commit] enters the new state once that is durable.
+// Life is a sentinel's lifecycle state machine. A transition that changes the pledge has two steps: [Life.Begin]
+// returns what must be written and enters Switching, and [Life.Commit] enters the new state once that is durable.
 type Life struct {
-	State  State
-	Target State     // State, or while Switching the state that follows
-	Meta   wire.Meta // as it is on the disk
+	State State
+	// Target equals State, except while Switching, when it is the state that follows.
+	Target State
+	// Meta is the pledge as it is on disk.
+	Meta wire.Meta
 
 	table     *peers.Table
 	random    func() uint64
@@ -21,7 +23,7 @@ type Life struct {
 	recovery  recovery
 }
 
-// New resumes the life that a disk describes.
+// New returns a Life in the state that disk describes.
 func New(disk wire.State, table *peers.Table, random func() uint64) *Life {
 	state := Pledged
 	switch m := disk.Meta; {
@@ -38,10 +40,10 @@ func New(disk wire.State, table *peers.Table, random func() uint64) *Life {
 		bootstrap: bootstrap{table: table}, recovery: recovery{table: table}}
 }
 
-// Is reports whether the state is one of a set.
+// Is reports whether the current state is in set, a union of State bits.
 func (l *Life) Is(set State) bool { return l.State&set != 0 }
 
-// Next names the transition that the peers' announcements call for now, if any.
+// Next returns the transition that the peers' announcements call for now, or the zero Transition.
 func (l *Life) Next(log Log) Transition {
 	own := &wire.Announcement{ID: l.Meta.MyID, Applied: log.Applied}
 	switch l.State {
@@ -58,14 +60,14 @@ func (l *Life) Next(log Log) Transition {
 	}
 }
 
-// Enter makes a transition that leaves the pledge as it is, Admit or Halt, if the table allows it.
+// Enter makes a transition that needs no write, Admit or Halt, if [Rules] allows it.
 func (l *Life) Enter(c Cause) {
 	if l.Is(Rules[c].From) {
 		l.State, l.Target = Rules[c].To, Rules[c].To
 	}
 }
 
-// Begin starts a transition, if the table allows it. It gives the Meta to write and, if this sentinel forms a group,
+// Begin starts a transition, if [Rules] allows it. It returns the Meta to write and, if this sentinel forms a group,
 // that group's first roster.
 func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roster.Roster, ok bool) {
 	rule, old := Rules[t.Cause], l.Meta
@@ -78,7 +80,9 @@ func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roste
 		meta.Retired = slices.Concat(old.Retired[max(0, len(old.Retired)+1-wire.HistoryMax):], []wire.GroupID{old.Group})
 	case t.Cause == Form:
 		meta, first = old, roster.New(old.Group, l.bootstrap.pledgers()...)
-		if applied > 0 { // this ends a dissolved group for its silent voter too, which may trust none of the others
+		// A group founded on earlier state replaces the retired groups. That ends a dissolved group for its silent voter too,
+		// which may trust none of the other members.
+		if applied > 0 {
 			first.Replaces = old.Retired
 		}
 	case rule.To == Pledged || rule.To == Joining:
@@ -102,7 +106,8 @@ func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roste
 	return meta, first, true
 }
 
-// successor is a group of this sentinel alone, in the place of the one that it belongs or is pledged to.
+// successor returns the roster of a group with only this sentinel, which replaces the group that it belongs or is
+// pledged to.
 func (l *Life) successor(meta wire.Meta) *roster.Roster {
 	t := l.table
 	r := roster.New(meta.Group, &roster.Member{Raft: meta.Raft, ID: meta.MyID, Addr: t.Addr})
@@ -113,7 +118,7 @@ func (l *Life) successor(meta wire.Meta) *roster.Roster {
 	if l.Meta.Group != 0 {
 		r.Replaces = []wire.GroupID{l.Meta.Group}
 	}
-	for _, p := range t.Live { // no earlier roster says whom to trust
+	for _, p := range t.Live { // Without an earlier roster to inherit trust from, trust the live peers.
 		r.Trust(p.Addr)
 	}
 	return r
@@ -123,12 +128,12 @@ func (l *Life) successor(meta wire.Meta) *roster.Roster {
 func (l *Life) Commit(meta wire.Meta) {
 	l.Meta, l.State = meta, l.Target
 	l.bootstrap.founderSeen, l.bootstrap.founderAddr = l.table.Now, ""
-	if l.State == Founding { // the others' time to pledge themselves begins now
+	if l.State == Founding { // The peers' time to pledge themselves starts now.
 		l.table.ChangedAt = l.table.Now
 	}
 }
 
-// SetExpect says how many sentinels form a group from now on.
+// SetExpect changes how many sentinels it takes to form a group.
 func (l *Life) SetExpect(e Expect) {
 	if l.bootstrap.expect != e {
 		l.bootstrap.expect = e
@@ -140,18 +145,18 @@ func (l *Life) SetExpect(e Expect) {
 // Need is how many pledges a group would need now.
 func (l *Life) Need() Expect { return l.bootstrap.need() }
 
-// Recovered reports whether this process has formed the present group by Recover.
+// Recovered reports whether this process formed the current group by the transition Recover.
 func (l *Life) Recovered() bool { return l.Is(Member) && l.recovery.recovered == l.Meta.Group }
 
-// Waiting reports whether this sentinel tries to become a member.
+// Waiting reports whether this sentinel is trying to become a member.
 func (l *Life) Waiting() bool {
 	return l.Is(Founding|Pledged|Joining) || l.Is(Unbound) && l.bootstrap.expect.Sentinels > 0
 }
 
-// WaitingFor says why it is not a member yet, and which peer that is about.
+// WaitingFor returns why this sentinel is not a member yet, and the myid of the peer concerned, if any.
 func (l *Life) WaitingFor() (peer, reason string) { return l.bootstrap.waitingFor() }
 
-// Announcement gives what this sentinel says about itself.
+// Announcement returns what this sentinel currently tells its peers about itself.
 func (l *Life) Announcement(log Log) wire.Announcement {
 	m, need := l.Meta, l.bootstrap.ownNeed()
 	a := wire.Announcement{ID: m.MyID, Addr: l.table.Addr, Retired: m.Retired, Peers: l.table.Neighbors(),

@@ -9,30 +9,34 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// recovery gets a member out of a group that will never decide again, in the cases where stock Sentinel would carry
-// on without an operator.
+// recovery gets a member out of a group that will never decide again, in the cases where stock Sentinel would carry on
+// without an operator.
 //
-// A group has lost its quorum when the voters that are not [peers.Lost] are no majority. A member that finds this
-// announces how much it has applied. The survivor that has applied most forms a new group in the place of the old one,
-// as FORCE-NEW-GROUP would, and the others join it.
+// A group has lost its quorum when the voters that are not [peers.Lost] are no majority. A member that detects this
+// announces how much of the log it has applied. The survivor that has applied most forms a new group to replace the old
+// one, as FORCE-NEW-GROUP would, and the others join it.
 //
-// The old group decides nothing more, because each of its majorities needs a lost vote. Two survivors do not both
+// The old group decides nothing more, because each of its majorities needs a lost vote. Two survivors cannot both
 // recover: each needs the other's announcement and must be ahead of it, and without a leader neither applies more.
 //
 // A member that is merely silent may know more, so the others wait for it, but only for [peers.GiveUpAfter]. From then
-// on it counts like a lost one, provided that such voters are a minority: they cannot decide without the survivors.
+// on it counts as lost, provided that such voters are a minority: they cannot decide without the survivors.
 //
-// A group of one or two votes tolerates no failure, however many sentinels belong to it. It is dissolved when the vote
-// that it needs is silent and most sentinels are present. They then bootstrap again, which takes a majority's pledges.
+// A group of one or two voters tolerates no failure, however many learners it has. It is dissolved when a voter is
+// silent and most sentinels are present. They then bootstrap again, which takes a majority's pledges.
 type recovery struct {
 	table *peers.Table
 
-	rank      uint64         // what this member has applied, while it finds the quorum lost; otherwise 0
-	recovered wire.GroupID   // the last group that this process has formed by recovery
-	replaced  *roster.Roster // the group that was lost then
+	// rank is this member's applied index while it finds the quorum lost, and otherwise 0. The highest rank recovers.
+	rank uint64
+	// recovered is the last group that this process formed by recovery.
+	recovered wire.GroupID
+	// replaced is the roster of the group whose quorum was lost in that recovery.
+	replaced *roster.Roster
 }
 
-// whileMember looks for a reason to leave or replace the group. Least is how many sentinels a new group would need.
+// whileMember returns the transition, if any, by which a member should leave or replace its group. least is how many
+// sentinels a new group would need.
 func (r *recovery) whileMember(log Log, least int) Transition {
 	if next := r.leftBehind(log); next.Cause != None {
 		return next
@@ -55,7 +59,7 @@ func (r *recovery) whileMember(log Log, least int) Transition {
 	return Transition{}
 }
 
-// leftBehind finds out from announcements that the group has moved on without this member.
+// leftBehind returns a transition if the peers' announcements show that the group has moved on without this member.
 func (r *recovery) leftBehind(log Log) Transition {
 	t, self := r.table, r.table.Self
 	familiar, unfamiliar := false, false
@@ -73,7 +77,7 @@ func (r *recovery) leftBehind(log Log) Transition {
 			unfamiliar = true
 		}
 	}
-	// All the members that this one knows were replaced while it was away, so it believes none that could tell it.
+	// All members that this one knows were replaced while it was away, so no peer that it trusts can tell it so.
 	if unfamiliar && !familiar && !log.Leading && t.Now-t.Started >= peers.RecentFor {
 		return Transition{Cause: Estranged}
 	}
@@ -99,8 +103,8 @@ func (r *recovery) quorumLost(voters []uint64) bool {
 	return len(lost) > 0 && len(voters)-len(lost)-givenUp <= len(voters)/2
 }
 
-// givenUp reports whether recovery no longer waits for a silent member. No sentinel in reach may hear it, and the
-// voters that answer, or in whose place a newcomer does, have to be a majority.
+// givenUp reports whether recovery no longer waits for the silent member m. That requires that no reachable sentinel
+// hears m, and that a majority of the voters either answers or has been replaced by newcomers.
 func (r *recovery) givenUp(m peers.Member) bool {
 	t := r.table
 	hearsIt := func(p *peers.Peer) bool {
@@ -116,8 +120,8 @@ func (r *recovery) givenUp(m peers.Member) bool {
 	return silent && !slices.ContainsFunc(t.Live, hearsIt) && t.Self.Roster.HasQuorum(seatTaken)
 }
 
-// overtaken reports whether a sentinel at a member's address belongs to a working other group. That group was formed
-// while no survivor was there, or while the survivor stood still before it had given out votes.
+// overtaken reports whether a sentinel at the address of a member of old belongs to another group that has a leader.
+// That group was formed while no survivor was there, or while the survivor was paused before it had added any voter.
 func (r *recovery) overtaken(old *roster.Roster) bool {
 	return slices.ContainsFunc(r.table.Live, func(p *peers.Peer) bool {
 		inItsPlace := func(m *roster.Member) bool { return p.At(m.Addr) }
@@ -125,8 +129,8 @@ func (r *recovery) overtaken(old *roster.Roster) bool {
 	})
 }
 
-// firstSurvivor reports whether recovery falls to this member: every other member is lost, given up or present, and
-// all that hold the group's state find the quorum lost too, know this member, and rank behind it.
+// firstSurvivor reports whether this member is the one to recover the group. Every other member must be lost, given up
+// or present. Every present one must also find the quorum lost, know this member, and rank below it.
 func (r *recovery) firstSurvivor() bool {
 	t := r.table
 	here := func(p *peers.Peer) bool { return p != nil && p.Status == peers.Present && t.InGroup(p) }
@@ -162,7 +166,7 @@ func (r *recovery) dissolve(least int) Transition {
 			present[p.Addr] = true
 		}
 	}
-	delete(present, gone.Addr) // a newcomer there makes the voter Lost, which is a matter for Recover
+	delete(present, gone.Addr) // A newcomer at that address makes the voter Lost, which Recover handles.
 	if len(present) > len(all)/2 && len(present) >= least {
 		return Transition{Cause: Dissolve, Peer: gone.ID}
 	}

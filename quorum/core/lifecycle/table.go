@@ -1,14 +1,17 @@
-// Package lifecycle is a member's life as one state machine: how it comes to belong to a group, and every way in which
-// that ends.
+// Package lifecycle is the state machine by which a sentinel comes to belong to a group, with every way in which that
+// ends.
 //
-// [Rules] is the transition table. [Life] holds the state, and is the only code that changes the durable pledge in
-// [wire.Meta]. Two parts watch the peers and name the next transition: bootstrap while the sentinel has no group, and
-// recovery while it is a member. The others come from the log or from an operator.
+// A sentinel binds itself to one group at a time by a pledge: the group's id and a fresh Raft identity, stored durably
+// in [wire.Meta]. The founder is the sentinel that drew the group's id, and forms the group once it has enough pledges.
+//
+// [Rules] is the transition table. [Life] holds the state, and is the only code that changes the pledge. Two parts
+// watch the peers and pick the next transition: bootstrap while the sentinel has no group, and recovery while it is a
+// member. The other transitions come from the log or from an operator.
 package lifecycle
 
 import "valkey/quorum/core/wire"
 
-// State is where a sentinel stands. Each value is one bit, so that a rule can name several.
+// State is a sentinel's stage in the lifecycle. Each value is one bit, so that a rule can name several.
 type State uint8
 
 const (
@@ -16,7 +19,7 @@ const (
 	Unbound State = 1 << iota
 	// Founding has drawn a group's id and collects pledges. It alone can form that group.
 	Founding
-	// Pledged has promised its vote to a founder. The pledge may be counted at any time, so it binds.
+	// Pledged has promised its vote to a founder. The founder may count the pledge at any time, so it is binding.
 	Pledged
 	// Joining has pledged itself to a group that was already formed, and waits to be admitted.
 	Joining
@@ -33,7 +36,7 @@ const (
 // Cause names a transition.
 type Cause uint8
 
-// The transitions. Their conditions are with [Rules].
+// The transitions. [Rules] has their source and target states, and DESIGN.md their conditions.
 const (
 	None Cause = iota
 	Found
@@ -66,10 +69,11 @@ type Rule struct {
 	// Retires says that the group which the sentinel leaves has ended, or will never be formed. The sentinel remembers
 	// and announces that, which frees the others.
 	Retires bool
-	Reason  string // for the log
+	// Reason explains the transition in the operator's log.
+	Reason string
 }
 
-// bound are the states in which a sentinel follows the log of a group.
+// bound is the set of states in which a sentinel follows the log of a group.
 const bound = Pledged | Joining | Member
 
 // Rules is the transition table. DESIGN.md shows it with the conditions, and a test keeps the two equal.
@@ -104,17 +108,20 @@ var Rules = [...]Rule{
 // Transition is a cause and its particulars. The zero value means that nothing is to be done.
 type Transition struct {
 	Cause Cause
-	Peer  string // the myid that the log should name
+	// Peer is the myid of the sentinel to name in the logged event.
+	Peer string
 	// Group and Founder say which group to pledge to, where the rule leads to Pledged or Joining.
 	Group   wire.GroupID
 	Founder string
 }
 
-// Log is what a member knows from its own log and clock.
+// Log summarizes what a member knows from its own Raft log and clock.
 type Log struct {
 	// Applied is the last index that the machine applied: in this group, or else in the one before.
-	Applied   uint64
-	Leading   bool
-	InContact bool // with a leader that a majority answers
-	Awake     bool // the process has run without a pause for long enough to know who is present
+	Applied uint64
+	Leading bool
+	// InContact is set while the member is in contact with a leader that a majority answers.
+	InContact bool
+	// Awake is set once the process has run without a pause for long enough to know which peers are present.
+	Awake bool
 }

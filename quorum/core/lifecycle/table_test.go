@@ -55,7 +55,7 @@ func TestDesignShowsTheRules(t *testing.T) {
 	}
 }
 
-// lifeIn gives the life of sentinel b, in group 5 unless the state has no group.
+// lifeIn returns the Life of sentinel b in the given state, in group 5 unless that state has no group.
 func lifeIn(state State) *Life {
 	self := peers.Self{Meta: wire.Meta{MyID: "b", Boot: 3}}
 	if state&(Unbound|Removed) == 0 {
@@ -77,8 +77,8 @@ func lifeIn(state State) *Life {
 	return l
 }
 
-// What a transition writes must bring a restarted process into the same state, or a crash would be a transition that
-// the table does not have.
+// What a transition writes must bring a restarted process into the same state. Otherwise a crash would act as a
+// transition that Rules does not have.
 func TestEveryTransitionSurvivesARestart(t *testing.T) {
 	for name, cause := range causeNames {
 		for from := State(1); from != 0 && cause != Admit && cause != Halt; from <<= 1 {

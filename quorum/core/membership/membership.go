@@ -18,37 +18,44 @@ import (
 )
 
 const (
-	// succeedAfter is how long a voter is silent before the learner in its place gets its vote. A new leader waits as
-	// long before it judges silence at all: as a follower it heard the others only once a second.
+	// succeedAfter is how long a voter must be silent before the learner that has replaced it gets its vote. A new leader
+	// waits as long before it judges silence at all: as a follower it heard the others only once a second.
 	succeedAfter = time.Second
-	// stableAfter is how long any other learner must keep up before it may get a vote alone, and how long a member must
-	// keep a new address before the roster records it.
+	// stableAfter is how long a learner that replaces no voter must keep up before it may get a vote on its own. It is
+	// also how long a member must keep a new address before the roster records it.
 	stableAfter = 10 * time.Second
-	// A voter's silence counts after silentVoter, or after silentEven in an even number of votes, which tolerates no
-	// more failures than the odd number below it. A learner is dropped after silentLearner.
+	// silentVoter is how long a voter may be silent before it can lose its vote. silentEven applies instead if the number
+	// of voters is even, since that tolerates no more failures than one voter fewer. A learner is dropped after
+	// silentLearner.
 	silentEven    = 2 * time.Second
 	silentVoter   = 5 * time.Second
 	silentLearner = time.Minute
-	// votersMin is the size below which silence removes no voter.
+	// votersMin is the number of voters below which silence never shrinks the group.
 	votersMin = 3
 )
 
 // Policy is what the operator has set.
 type Policy struct {
-	Voters int           // how many votes the quorum asks for
-	Secret bool          // every peer has proved that it knows the password
-	Forget time.Duration // how long a member is silent before it is removed; 0 is never
+	// Voters is the number of voters that the configured quorum calls for.
+	Voters int
+	// Secret is set if every peer has proved that it knows the password.
+	Secret bool
+	// Forget is how long a member may be silent before it is removed; 0 means no such limit.
+	Forget time.Duration
 }
 
-// Planner plans the changes of one leader, one at a time.
+// Planner plans the membership changes of one leader, one at a time.
 //
 // A sentinel that has pledged itself to the group is admitted as a learner. [Planner.Voters] then says who should vote,
-// and the difference to the present voters is proposed as one change, joint where it has several parts.
+// and the difference from the current voters is proposed as one change, through a joint configuration if it has several
+// parts.
 type Planner struct {
-	table    *peers.Table
-	policy   *Policy
-	since    time.Duration            // when this leadership began
-	caughtUp map[uint64]time.Duration // learners that keep up with the log, and since when
+	table  *peers.Table
+	policy *Policy
+	// since is when this member became leader.
+	since time.Duration
+	// caughtUp maps each learner that keeps up with the log to the time since which it has.
+	caughtUp map[uint64]time.Duration
 }
 
 // NewPlanner makes the planner of a leadership that begins now.
@@ -56,7 +63,7 @@ func NewPlanner(table *peers.Table, policy *Policy) *Planner {
 	return &Planner{table, policy, table.Now, map[uint64]time.Duration{}}
 }
 
-// Track notes whether a member has nearly all of the log.
+// Track records whether the member with the identity raft keeps up, that is, has nearly all of the log.
 func (p *Planner) Track(raft uint64, keepsUp bool) {
 	if !keepsUp || !p.table.IsActive(raft) || p.table.Self.Roster.Votes(raft) {
 		delete(p.caughtUp, raft)
@@ -65,7 +72,7 @@ func (p *Planner) Track(raft uint64, keepsUp bool) {
 	}
 }
 
-// Next gives the next change to propose, or nil. The roster must not be in a joint configuration.
+// Next returns the next change to propose, or nil. The roster must not be in a joint configuration.
 func (p *Planner) Next() pb.ConfChangeI {
 	t, r := p.table, p.table.Self.Roster
 	for _, peer := range t.Live {
@@ -84,7 +91,7 @@ func (p *Planner) Next() pb.ConfChangeI {
 		addr, since := m.Addr, t.Now
 		if m.Raft == t.Self.Raft {
 			addr, since = t.Addr, t.MovedAt
-		} else if m.Peer != nil && m.Peer.Status == peers.Present { // hellos alone move no member
+		} else if m.Peer != nil && m.Peer.Status == peers.Present { // Hellos alone never change a member's address.
 			addr, since = m.Peer.Addr, m.Peer.MovedAt
 		}
 		if addr != "" && addr != m.Addr && t.Now-since >= stableAfter {
@@ -100,7 +107,8 @@ func (p *Planner) HasTwin(peer *peers.Peer) bool {
 	return slices.ContainsFunc(p.table.Members, twin)
 }
 
-// difference is the change from one set of voters to another. A voter that is dropped leaves the group.
+// difference returns the configuration change that turns the voter set have into want. A dropped voter leaves the
+// group.
 func difference(have, want []uint64) *pb.ConfChangeV2 {
 	cc := &pb.ConfChangeV2{}
 	add := func(kind pb.ConfChangeType, in, notIn []uint64) {
@@ -117,17 +125,17 @@ func without(list []uint64, drop ...uint64) []uint64 {
 	return slices.DeleteFunc(slices.Clone(list), func(raft uint64) bool { return slices.Contains(drop, raft) })
 }
 
-// Voters computes the wanted set of voters. The first rule that applies decides, so the set differs from the present
+// Voters computes the wanted set of voters. The first rule that applies decides, so the set differs from the current
 // one by one step:
 //
 //  1. A voter that an operator removed goes, if the active ones remain a majority.
 //  2. While all voters are active, learners get votes at once if the group then tolerates one more failure.
 //  3. A learner takes the vote of its silent predecessor.
 //  4. A stable learner takes the vote of the voter that has been silent longest.
-//  5. A single stable learner gets an extra vote while there are fewer than the quorum asks for.
+//  5. A single stable learner gets an extra vote while there are fewer voters than Policy.Voters.
 //  6. A silent voter goes if the group has votes to spare.
 //
-// Rules 2, 4 and 5 apply only if [Planner.permits] the result.
+// A learner is stable once it has kept up for stableAfter. Rules 2, 4 and 5 apply only if [Planner.permits] the result.
 func (p *Planner) Voters() []uint64 {
 	t, r := p.table, p.table.Self.Roster
 	voters := r.Conf.GetVoters()
@@ -160,7 +168,7 @@ func (p *Planner) Voters() []uint64 {
 		if quietest.Silence >= silentVoter && p.permits(others, stable[:1]) {
 			return append(others, stable[0])
 		}
-		alone := len(p.caughtUp) == 1 // two learners get their votes together, by rule 2
+		alone := len(p.caughtUp) == 1 // Two learners get their votes together, by rule 2.
 		if alone && quietest.Silence < succeedAfter && len(voters) < p.policy.Voters && p.permits(voters, stable[:1]) {
 			return slices.Concat(voters, stable[:1])
 		}
@@ -181,13 +189,14 @@ func (p *Planner) Voters() []uint64 {
 // nextOdd is how many more votes it takes to tolerate one more failure.
 func nextOdd(voters []uint64) int { return 1 + len(voters)%2 }
 
-// patience shortens a limit on silence to the operator's.
+// patience returns the silence timeout limit, lowered to Policy.Forget if that is shorter, but at least
+// peers.ActiveFor.
 func (p *Planner) patience(limit time.Duration) time.Duration {
 	return max(peers.ActiveFor, min(limit, cmp.Or(p.policy.Forget, limit)))
 }
 
-// learners lists the staying learners that match. Those at trusted addresses come first: the others may have to wait
-// for them.
+// learners lists the matching learners that are not leaving. Those at trusted addresses come first, because untrusted
+// ones may be allowed a vote only after them.
 func (p *Planner) learners(match func(peers.Member) bool) []uint64 {
 	var trusted, untrusted []uint64
 	for _, m := range p.table.Members {
@@ -202,8 +211,8 @@ func (p *Planner) learners(match func(peers.Member) bool) []uint64 {
 	return append(trusted, untrusted...)
 }
 
-// predecessor is the voter in whose place a learner is: one with the same myid, whose disk was lost, or else the only
-// one at the address where the leader reached the learner. It is the zero Member if there is no such voter.
+// predecessor returns the voter that learner has replaced: one with the same myid, whose disk was lost, or else the
+// only one at the address where the leader reached the learner. It returns the zero Member if there is no such voter.
 func (p *Planner) predecessor(learner *roster.Member) peers.Member {
 	var sameAddr []peers.Member
 	peer := p.table.Get(learner.ID)
@@ -228,8 +237,8 @@ func (p *Planner) quietest() peers.Member {
 	return slices.MaxFunc(voters, func(a, b peers.Member) int { return cmp.Compare(a.Silence, b.Silence) })
 }
 
-// permits reports whether learners may vote beside some voters. Without a password anyone can join, so members at
-// untrusted addresses are never given a majority. A learner at a trusted address is always welcome.
+// permits reports whether learners may become voters alongside voters. Without a password anyone can join, so members
+// at untrusted addresses are never given a majority. A learner at a trusted address is always permitted.
 func (p *Planner) permits(voters, learners []uint64) bool {
 	r := p.table.Self.Roster
 	untrusted := func(raft uint64) bool { return !r.Trusts(r.Member(raft).Addr) }
@@ -237,7 +246,8 @@ func (p *Planner) permits(voters, learners []uint64) bool {
 	return p.policy.Secret || !takeover
 }
 
-// Blocked reports whether learners lack votes only because they are untrusted. Any member can tell.
+// Blocked reports whether learners lack votes only because they are untrusted. It works on any member, not just the
+// leader.
 func Blocked(table *peers.Table, policy *Policy) bool {
 	p := Planner{table: table, policy: policy}
 	learners := p.learners(func(m peers.Member) bool { return m.Silence < silentVoter })

@@ -11,19 +11,20 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// group describes what leader a has seen for a while. Sentinels are letters.
+// group describes a test's group as its leader a has seen it for a while. Each letter in a string is one sentinel.
 type group struct {
 	voters, learners string
 	silent, leaving  string
 	untrusted        string
-	moved            map[rune]string // learners at another's address
-	policy           Policy
-	since            time.Duration
+	// moved maps a learner to the other member's address at which it was reached.
+	moved  map[rune]string
+	policy Policy
+	since  time.Duration
 }
 
 func identity(name rune) uint64 { return wire.Identity(2 * uint64(name)) }
 
-// wanted gives the wanted voters' names in order.
+// wanted returns the sorted names of the voters that the planner wants.
 func (g group) wanted() string {
 	var members []*roster.Member
 	for _, name := range g.voters + g.learners {

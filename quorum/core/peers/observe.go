@@ -8,8 +8,8 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// Observe advances the clock and gives every peer and member its status. It is the only place where the time since a
-// message becomes a judgement. Call it again after the table or Self has changed.
+// Observe advances the clock and recomputes the Status of every peer and member. It is the only place that turns the
+// time since a message into a verdict. Call it again after the table or Self has changed.
 func (t *Table) Observe(now time.Duration, self Self) {
 	if self.Raft != t.Self.Raft {
 		clear(t.identities)
@@ -71,8 +71,9 @@ func (t *Table) member(listed *roster.Member) Member {
 	return m
 }
 
-// displaced reports whether another sentinel has had a member's address or myid for LostAfter: this one itself, or one
-// that answered a dial and either waits to join this group or belongs to a working other one.
+// displaced reports whether another sentinel has taken over m's address or myid. That is either the local sentinel, or
+// a peer that has been there for LostAfter, has answered a dial, and either waits to join this group or belongs to
+// another group that has a leader.
 func (t *Table) displaced(m *roster.Member) bool {
 	for _, p := range t.Live {
 		succeeds := p.At(m.Addr) || p.ID == m.ID && p.At(p.Addr)
@@ -83,8 +84,8 @@ func (t *Table) displaced(m *roster.Member) bool {
 	return m.Addr == t.Addr
 }
 
-// IsActive reports whether an identity is Active. It need not be in the roster: the leader may have joined after the
-// last change that was applied here, and an outgoing voter has left it.
+// IsActive reports whether the identity raft is Active. It need not be in the roster: the leader may have joined after
+// the last configuration change applied here, and an outgoing voter has already left the roster.
 func (t *Table) IsActive(raft uint64) bool {
 	id := t.identities[raft]
 	return raft == t.Self.Raft || id.heard && t.Now-id.heardAt < ActiveFor
@@ -103,7 +104,8 @@ func (t *Table) foreign(g wire.GroupID) bool {
 // foreignFor is how long another group is reported after it was last seen.
 const foreignFor = 30 * time.Second
 
-// Foreign gives another formed group that a member sees, also behind a static list; 0 if it sees no other.
+// Foreign returns another formed group that this member sees, even among peers that a static list excludes, or 0 if
+// there is none.
 func (t *Table) Foreign() wire.GroupID {
 	for _, p := range t.known {
 		group, formed := p.Said.Group, p.Said.Formed
@@ -117,17 +119,17 @@ func (t *Table) Foreign() wire.GroupID {
 	return 0
 }
 
-// Vouches reports whether an announcement names one of the other members that this one knows. Its sender is then in
-// the same line of the group's history, even if it joined after the last change that was applied here.
+// Vouches reports whether an announcement names one of the other members in the local roster. Its sender then shares
+// this group's history, even if it joined after the last configuration change applied here.
 func (t *Table) Vouches(a *wire.Announcement) bool {
 	return slices.ContainsFunc(a.Peers, func(n wire.Neighbor) bool {
 		return n.Raft != t.Self.Raft && t.Self.Roster.Is(n.Raft, n.ID)
 	})
 }
 
-// Owns reports whether a peer may speak under an identity in the group. The roster decides. For an identity that is
-// not in it yet, the word of a member does. A sentinel that has no roster believes its founder, and all that hold the
-// group's state.
+// Owns reports whether the peer with the myid id may use the identity raft in this group. The roster decides. For an
+// identity that is not in it yet, a member's announcement does. A sentinel without a roster believes its founder, and
+// any peer that has the group's state.
 func (t *Table) Owns(id string, raft uint64) bool {
 	r := t.Self.Roster
 	if m := r.Member(raft); m != nil {

@@ -2,7 +2,8 @@ package peers
 
 import "time"
 
-// Status says how alive a sentinel is. The values are ordered: an Active member is Present and Recent too.
+// Status says how recently a sentinel was heard. The values are ordered, so an Active member is also at least Present
+// and Recent.
 type Status uint8
 
 const (
@@ -22,15 +23,17 @@ const (
 const (
 	// AnnounceEvery is how often an unchanged announcement is repeated.
 	AnnounceEvery = time.Second
-	// ActiveFor is the election timeout.
+	// ActiveFor is how long an identity stays Active after a raft message. It is also the election timeout.
 	ActiveFor = 500 * time.Millisecond
 	// PresentFor is how long a sentinel stays Present.
 	PresentFor = 5 * AnnounceEvery / 2
 	// RecentFor is how long a sentinel stays Recent.
 	RecentFor = 10 * time.Second
-	// LostAfter covers two elections, in which any leader would have admitted the sentinel at a member's address.
+	// LostAfter is how long a displaced member must be silent to be Lost. It covers two elections, during which any leader
+	// would have admitted the newcomer at the member's address.
 	LostAfter = 4 * ActiveFor
-	// GiveUpAfter is how long a group that has lost other voters waits for a silent member, which covers a slow restart.
+	// GiveUpAfter is how long a group that has lost other voters waits for a silent member. It is long enough for a slow
+	// restart.
 	GiveUpAfter = 15 * time.Second
 	// relayAfter is how long a link that carries heartbeats may be silent before relays are used. It is shorter than an
 	// election timeout, so a follower that is cut off from the leader alone never asks for votes.

@@ -1,10 +1,10 @@
-// Package peers is a member's transport and failure detector: which other sentinels exist, how alive each one is, and
-// by which way a message reaches it.
+// Package peers is a member's transport and failure detector. It tracks which other sentinels exist, how recently each
+// was heard, and by which path a message reaches it.
 //
-// [Table] holds what discovery and the peers themselves have said. [Table.Observe] turns that into one [Status] for
-// each peer and each member of the group; the rules above this package read the status and keep no timers for peers.
-// [Transport] routes messages, through a third sentinel where needed. Nothing here is durable, and nothing that is
-// agreed rests on it alone.
+// [Table] holds what discovery and the peers' own announcements have said. [Table.Observe] turns that into one [Status]
+// for each peer and each member of the group; the packages above read the status and keep no timers for peers.
+// [Transport] routes messages, through a third sentinel (a relay) where needed. Nothing here is durable, and no
+// agreement depends on it alone.
 package peers
 
 import (
@@ -18,56 +18,74 @@ import (
 )
 
 const (
-	// knownMax is how many peers a member remembers, and excludedMax how many more that a static list excludes.
+	// knownMax is how many peers a member remembers. excludedMax is how many it remembers in addition among those that a
+	// static list excludes.
 	knownMax    = 256
 	excludedMax = 64
-	// identitiesMax bounds the identities that a member keeps a name and a time for.
+	// identitiesMax limits the size of Table.identities.
 	identitiesMax = 4 * wire.MembersMax
 )
 
 // Contact is another sentinel as discovery shows it.
 type Contact struct {
-	ID    string       // its myid; empty in a static list that knows addresses only
-	Addr  string       // host:port of its own port, as announced
-	Group wire.GroupID // the group that it says it belongs to, 0 if it says nothing
+	// ID is the sentinel's myid. It is empty for a static peer that is listed by address only.
+	ID string
+	// Addr is the host:port that the sentinel announces.
+	Addr string
+	// Group is the group that the sentinel says it belongs to, or 0 if it names none.
+	Group wire.GroupID
 }
 
-// Self is this member's own place, as far as it is durable.
+// Self is the local member's own pledge, roster and leader.
 type Self struct {
 	wire.Meta
-	Roster *roster.Roster // nil until it holds the group's state
-	Leader uint64         // 0 if unknown
+	// Roster is nil until this sentinel has the group's state.
+	Roster *roster.Roster
+	// Leader is the leader's identity, or 0 if unknown.
+	Leader uint64
 }
 
 // Peer is another sentinel, whether a member or not.
 type Peer struct {
 	Contact
-	Said wire.Announcement // its last announcement; zero before the first
+	// Said is the peer's last announcement, or zero before the first.
+	Said wire.Announcement
 
-	// Observe sets these three.
-	Status  Status // Absent, Recent or Present, by its announcements
-	Direct  bool   // it is heard without a relay
-	Settled bool   // it has been Present under the same identity for LostAfter
+	// Status, Direct and Settled are computed by Observe.
+	Status  Status // Absent, Recent or Present, by the age of its last announcement
+	Direct  bool   // The peer is heard without a relay.
+	Settled bool   // The peer has been Present under the same identity for LostAfter.
 
-	// Discovered says that discovery or the static list has shown it. Otherwise it has only introduced itself, or was
-	// introduced by a peer.
+	// Discovered says that discovery or the static list has shown the peer. Otherwise it has only introduced itself, or
+	// was introduced by another peer.
 	Discovered bool
-	// Reached is the address at which it answered when this member dialled. Unlike Addr, a peer cannot just announce it.
+	// Reached is the address at which the peer answered when this member dialled. Unlike Addr, a peer cannot just announce
+	// it.
 	Reached string
 
-	SaidAt  time.Duration // when Said came
-	MovedAt time.Duration // when Addr changed
+	// SaidAt is when Said arrived.
+	SaidAt time.Duration
+	// MovedAt is when Addr last changed.
+	MovedAt time.Duration
 
-	excluded  bool          // by the static list: it is only shown announcements, so that two groups know of each other
-	since     time.Duration // when it began to announce its present identity without a break
-	seenAt    time.Duration // by discovery or by an announcement
-	directAt  time.Duration // of its last message that was not relayed; 0 is never
-	deafSince time.Duration // since when it says that it does not hear this member; 0 if it does
-	via       string        // the relay whose messages from it are accepted
-	viaAt     time.Duration // when the last of them came
+	// excluded is set if the static list excludes the peer. It is still sent announcements, so that two groups know of
+	// each other.
+	excluded bool
+	// since is when the peer began to announce its current identity without a break.
+	since time.Duration
+	// seenAt is when discovery or an announcement last showed the peer.
+	seenAt time.Duration
+	// directAt is when the peer's last unrelayed message arrived, or 0 if none has.
+	directAt time.Duration
+	// deafSince is when the peer began to announce that it does not hear this member, or 0 if it does hear it.
+	deafSince time.Duration
+	// via is the myid of the relay through which the peer's messages are currently accepted.
+	via string
+	// viaAt is when the last message through via arrived.
+	viaAt time.Duration
 }
 
-// At reports whether the peer has an address and was reached there.
+// At reports whether the peer announces addr and was also reached there.
 func (p *Peer) At(addr string) bool { return p.Addr == addr && p.Reached == addr }
 
 func (p *Peer) move(addr string, now time.Duration) {
@@ -76,29 +94,35 @@ func (p *Peer) move(addr string, now time.Duration) {
 	}
 }
 
-// Member is a member of the group with what this one has heard from it.
+// Member is a member from the roster, together with what the local member has heard from it.
 type Member struct {
 	*roster.Member
-	Voter   bool
-	Status  Status
-	Silence time.Duration // since anything came from this identity by any way, or since this process started
-	Peer    *Peer         // nil unless its sentinel announces this identity
+	Voter  bool
+	Status Status
+	// Silence is the time since anything arrived from this identity by any path, or since this process started.
+	Silence time.Duration
+	// Peer is nil unless the sentinel with this myid currently announces this identity.
+	Peer *Peer
 }
 
 // identity is what messages have shown about one raft identity.
 type identity struct {
-	name    string
-	heardAt time.Duration // of its last raft message
+	name string
+	// heardAt is when the identity's last raft message arrived.
+	heardAt time.Duration
 	heard   bool
 }
 
 // Table is the set of known sentinels. A sentinel that was seen once stays, and counts towards the majority that a new
-// group needs, until an operator has it forgotten or it is gone and another has its address.
+// group needs, until an operator makes the table forget it, or it is gone and another has its address.
 type Table struct {
-	Self    Self
-	Addr    string        // where this member is reached
-	MovedAt time.Duration // when that changed
-	Now     time.Duration // of the last Observe
+	Self Self
+	// Addr is the address at which this member is reached.
+	Addr string
+	// MovedAt is when Addr last changed.
+	MovedAt time.Duration
+	// Now is the time of the last Observe.
+	Now     time.Duration
 	Started time.Duration
 
 	// Live are the peers that are at least Recent, in the order of their myids. Members are those of Self.Roster, in
@@ -106,14 +130,18 @@ type Table struct {
 	Live    []*Peer
 	Members []Member
 
-	// ChangedAt is when the number of live peers or what one of them needs last changed. NewsAt is when this member or
-	// a peer without a group last saw a new sentinel. Bootstrap waits for both to lie in the past.
+	// ChangedAt is when the number of live peers, or the group size that one of them requires, last changed. NewsAt is
+	// when this member or a peer without a group last saw a new sentinel. Bootstrap waits until both are old enough.
 	ChangedAt time.Duration
 	NewsAt    time.Duration
 
-	static     []Contact         // nil allows all
-	known      []*Peer           // in the order of their myids, so that every run is the same
-	forgotten  map[string]string // to Peer.Reached: a link that stays up does not greet again
+	// static lists the only peers that may be members; nil allows all.
+	static []Contact
+	// known is sorted by myid, so that every run is deterministic.
+	known []*Peer
+	// forgotten maps the myid of each forgotten peer to its Peer.Reached. That has to be kept, because a link that stays
+	// up does not report it again.
+	forgotten  map[string]string
 	identities map[uint64]identity
 }
 
@@ -123,7 +151,7 @@ func NewTable(addr string, static []Contact, now time.Duration) *Table {
 		forgotten: map[string]string{}, identities: map[uint64]identity{}}
 }
 
-// Get looks a peer up; nil if it is unknown.
+// Get returns the peer with the given myid, or nil if it is unknown.
 func (t *Table) Get(id string) *Peer {
 	if i, found := t.search(id); found {
 		return t.known[i]
@@ -143,7 +171,8 @@ func (t *Table) Here() int {
 	return 1 + t.count(func(p *Peer) bool { return t.inFleet(p) && p.Status >= Recent })
 }
 
-// inFleet leaves out a member of another group that discovery has never shown: it belongs to another fleet.
+// inFleet reports whether p could be a member. A member of another group that discovery has never shown belongs to
+// another fleet.
 func (t *Table) inFleet(p *Peer) bool {
 	return !p.excluded && (p.Discovered || !p.Said.Formed || t.InGroup(p))
 }
@@ -157,8 +186,9 @@ func (t *Table) count(match func(*Peer) bool) (n int) {
 	return n
 }
 
-// add gives a peer, and makes it if it is welcome and there is room. A peer that speaks for itself may take the room
-// of one that never answered. A hello may not: hellos repeat, so they would push each other out for ever.
+// add returns the peer with the given myid, and creates it if it is acceptable and the table has space. If speaks is
+// set (the peer sent an announcement), it may evict a peer that never answered. A peer from discovery may not: hellos
+// repeat, so such peers would evict each other for ever.
 func (t *Table) add(id, addr string, speaks bool) *Peer {
 	listed := slices.ContainsFunc(t.static, func(c Contact) bool { return c.ID == id || c.ID == "" && c.Addr == addr })
 	excluded := t.static != nil && !listed
@@ -167,7 +197,7 @@ func (t *Table) add(id, addr string, speaks bool) *Peer {
 		return p
 	}
 	_, forgotten := t.forgotten[id]
-	forgotten = forgotten && !t.Self.Roster.Has(id) // an earlier pledge may have made it a member
+	forgotten = forgotten && !t.Self.Roster.Has(id) // An earlier pledge may have made the peer a member.
 	badName := id == "" || id == t.Self.MyID || max(len(id), len(addr)) > wire.NameMax
 	alike := t.count(func(p *Peer) bool { return p.excluded == excluded })
 	if forgotten || badName || excluded && alike >= excludedMax {
@@ -191,7 +221,7 @@ func (t *Table) add(id, addr string, speaks bool) *Peer {
 	return p
 }
 
-// Discover notes what discovery shows.
+// Discover records a peer that discovery shows.
 func (t *Table) Discover(c Contact) {
 	reached := t.forgotten[c.ID]
 	delete(t.forgotten, c.ID)
@@ -219,13 +249,13 @@ func (t *Table) Forget(id string) {
 	}
 }
 
-// DropSilent drops the peers that are not members and were not seen for that long.
+// DropSilent drops the peers that are not members and have not been seen for limit.
 func (t *Table) DropSilent(limit time.Duration) {
 	t.known = slices.DeleteFunc(t.known, func(p *Peer) bool { return t.Now-p.seenAt >= limit && !t.Self.Roster.Has(p.ID) })
 }
 
-// Sweep drops the peers that are gone and whose address another has, so that a sentinel that comes back with an empty
-// folder counts once.
+// Sweep drops the peers that are gone and whose address another sentinel has taken, so that a sentinel that comes back
+// with an empty folder counts once.
 func (t *Table) Sweep() {
 	gone := func(p *Peer) bool { return t.Now-p.seenAt > RecentFor }
 	taken := map[string]bool{t.Addr: true}
@@ -235,8 +265,8 @@ func (t *Table) Sweep() {
 	t.known = slices.DeleteFunc(t.known, func(p *Peer) bool { return p.Addr != "" && taken[p.Addr] && gone(p) })
 }
 
-// Announced notes a peer's valid announcement, and meets the sentinels that it hears. It gives nil for a peer that
-// the table does not take.
+// Announced records a peer's valid announcement, and adds the sentinels that the peer hears. It returns the peer, or
+// nil if the table does not accept it.
 func (t *Table) Announced(a *wire.Announcement) *Peer {
 	p := t.add(a.ID, a.Addr, true)
 	if p == nil {
@@ -270,10 +300,11 @@ func (t *Table) Announced(a *wire.Announcement) *Peer {
 	return p
 }
 
-// Heard notes a sound raft message.
+// Heard records a valid raft message from the peer id under the identity raft.
 func (t *Table) Heard(id string, raft uint64) { t.note(raft, identity{id, t.Now, true}) }
 
-// note keeps the members' entries when the map is full; the others come again with their next message.
+// note stores what is known of an identity. If the map is full it first drops all non-members, which return with their
+// next message.
 func (t *Table) note(raft uint64, who identity) {
 	if len(t.identities) >= identitiesMax {
 		maps.DeleteFunc(t.identities, func(raft uint64, _ identity) bool { return t.Self.Roster.Member(raft) == nil })
@@ -281,7 +312,7 @@ func (t *Table) note(raft uint64, who identity) {
 	t.identities[raft] = who
 }
 
-// NameOf gives the myid behind an identity in the group, or "".
+// NameOf returns the myid of an identity in the group, or "".
 func (t *Table) NameOf(raft uint64) string {
 	if m := t.Self.Roster.Member(raft); m != nil {
 		return m.ID
@@ -292,12 +323,13 @@ func (t *Table) NameOf(raft uint64) string {
 // InGroup reports whether a peer belongs or is pledged to this member's group.
 func (t *Table) InGroup(p *Peer) bool { return p.Said.Group != 0 && p.Said.Group == t.Self.Group }
 
-// related reports whether a peer has to do with the same group, or may yet: neither of the two holds a group's state.
+// related reports whether p announces the same group as this member, or may yet end up in it because neither of the two
+// is a member of any group.
 func (t *Table) related(p *Peer) bool {
 	return p.Said.Group == t.Self.Group || !p.Said.Formed && t.Self.Roster == nil
 }
 
-// Links lists the peers to keep a link to, in order: all known ones, and the members of the group.
+// Links lists the peers to keep a link to, sorted by myid: all known ones, and the members of the group.
 func (t *Table) Links() (out []Contact) {
 	for _, p := range t.known {
 		if p.Addr != "" {
@@ -313,7 +345,7 @@ func (t *Table) Links() (out []Contact) {
 	return slices.CompactFunc(out, func(a, b Contact) bool { return a.ID == b.ID })
 }
 
-// Neighbors gives what this member's announcement says about others.
+// Neighbors returns the list of other sentinels for this member's announcement.
 func (t *Table) Neighbors() []wire.Neighbor {
 	out := make([]wire.Neighbor, 0, len(t.Live))
 	for _, m := range t.Members {

@@ -11,7 +11,7 @@ import (
 
 const idA, idB = 1<<62 + 1, 1<<62 + 2
 
-// tableOfA is the table of member a of a group with b.
+// tableOfA returns the table of member a, in a group with b.
 func tableOfA(static ...Contact) *Table {
 	t := NewTable("a", static, 0)
 	r := roster.New(5, &roster.Member{Raft: idA, ID: "a", Addr: "a"}, &roster.Member{Raft: idB, ID: "b", Addr: "b"})
@@ -68,7 +68,7 @@ func TestTableIsBounded(t *testing.T) {
 	}
 }
 
-// A sentinel that was forgotten while its pledge was on its way is a member all the same.
+// A sentinel that was forgotten while its pledge was on its way still becomes a member, and must be heard.
 func TestForgottenMemberIsHeard(t *testing.T) {
 	table := NewTable("a", nil, 0)
 	table.Forget("b")

@@ -11,7 +11,7 @@ import (
 const (
 	// relaysMax is how many relays carry a message at a time.
 	relaysMax = 2
-	// relaySnapshotMax is the largest snapshot that is relayed, as a message among others.
+	// relaySnapshotMax is the largest snapshot that can be relayed, since it then travels as an ordinary message.
 	relaySnapshotMax = wire.MessageMax - 64<<10
 	// deafAfter is how long a peer must say that it does not hear this member before that is believed.
 	deafAfter = 3 * AnnounceEvery / 2
@@ -27,19 +27,23 @@ type Send struct {
 //
 // Two sentinels that do not hear each other may both hear a third. Announcements say whom their sender hears directly,
 // so each side knows when a link is down in either direction. A message for such a peer also goes to up to relaysMax
-// sentinels that hear it. They pass it on at once, keep nothing, and never pass on what was relayed already.
+// sentinels that hear it. These relays forward it at once, keep nothing, and never forward a message a second hop.
 //
-// The receiver accepts a peer's messages by one way at a time. Raft tolerates duplicates, but it answers each, and each
-// answer may bring the next append, so duplicates in both directions would double with every round.
+// The receiver accepts a peer's messages over one path at a time. Raft tolerates duplicates, but it answers each, and
+// each answer may trigger the next append, so duplicates in both directions would double with every round.
 type Transport struct {
-	Table  *Table
-	Outbox []Send // the owner empties it
+	Table *Table
+	// Outbox collects the messages to send. The owner empties it.
+	Outbox []Send
 
-	announced, current wire.Announcement // both here, so that comparing them allocates nothing
+	// announced is the last announcement sent, and current the one being compared with it. Both are fields so that the
+	// comparison does not allocate.
+	announced, current wire.Announcement
 	announcedAt        time.Duration
 }
 
-// Send queues a message. It reports true for a snapshot that goes through relays only: its fate is not reported.
+// Send queues a message. It returns true for a snapshot that goes through relays only, for which no SnapshotSent will
+// follow.
 func (tr *Transport) Send(to string, m wire.Message) (unreported bool) {
 	t := tr.Table
 	p := t.Get(to)
@@ -56,14 +60,16 @@ func (tr *Transport) Send(to string, m wire.Message) (unreported bool) {
 	return unreported
 }
 
-// relays picks sentinels that hear a peer and that this member hears. Those that the peer does not hear come last.
+// relays picks up to relaysMax sentinels that hear the peer to and that this member hears. Those that the peer does not
+// hear come last.
 func (tr *Transport) relays(to string) []*Peer {
 	t := tr.Table
 	var best, oneWay []*Peer
 	target := t.Get(to)
 	for _, p := range t.Live {
 		n, _ := p.Said.Neighbor(to)
-		// A message that it has just passed on is newer evidence than its announcement, which may have been lost.
+		// A message that p has just relayed from the target is newer evidence than p's announcement, which may have been
+		// lost.
 		justRelayed := target != nil && target.via == p.ID && t.Now-target.viaAt < relayAfter
 		switch {
 		case p.ID == to || !t.related(p) || !p.Direct || !n.Heard && !justRelayed:
@@ -78,7 +84,8 @@ func (tr *Transport) relays(to string) []*Peer {
 }
 
 // Unreachable reports whether a peer keeps saying that it does not hear this member, and no relay helps. Behind a
-// one-way firewall a follower hears its leader, but learns of no decision, because those wait for its answers.
+// one-way firewall a follower hears its leader but learns of no decision, because the leader waits for its answers
+// before it sends more.
 func (tr *Transport) Unreachable(id string) bool {
 	p := tr.Table.Get(id)
 	if p == nil || p.deafSince == 0 || tr.Table.Now-p.deafSince < deafAfter {
@@ -88,7 +95,8 @@ func (tr *Transport) Unreachable(id string) bool {
 	return !slices.ContainsFunc(tr.relays(id), helps)
 }
 
-// Receive takes what came on a peer's link. It calls deliver if the message is for this member, with its author.
+// Receive handles a message from the link of the peer whose myid is link. If the message is for this member, it calls
+// deliver with the original sender. If it is to be relayed, it forwards it.
 func (tr *Transport) Receive(link string, m wire.Message, deliver func(from string, m wire.Message)) {
 	t := tr.Table
 	usable := func(p *Peer) bool { return p != nil && p.Status >= Recent && t.related(p) }
@@ -103,13 +111,15 @@ func (tr *Transport) Receive(link string, m wire.Message, deliver func(from stri
 	case r.From == link && usable(t.Get(r.To)):
 		tr.Outbox = append(tr.Outbox, Send{r.To, m})
 	}
-	if p := t.Get(link); p != nil { // only now: an announcement may have introduced it
+	// This comes last, because the message may be the announcement that introduces the peer.
+	if p := t.Get(link); p != nil {
 		p.directAt = t.Now
 	}
 }
 
-// accept reports whether a peer's message counts that came through a relay. A member trusts members only, including
-// one that it does not know yet: the message may hold the very entry by which the relay joined.
+// accept reports whether to accept a message that the peer from sent through the relay via. A member trusts only
+// members as relays, including one that is not in its roster yet: the message may hold the very entry by which the
+// relay joined.
 func (tr *Transport) accept(from string, via *Peer) bool {
 	t := tr.Table
 	if r := t.Self.Roster; r != nil && !r.Is(via.Said.Raft, via.ID) && !t.Vouches(&via.Said) {

@@ -8,7 +8,8 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// The announcement in which b says that it hears c may be lost. What b passes on from c shows as much, for a while.
+// The announcement in which b says that it hears c may be lost. A message from c that b relays proves the same, for a
+// while.
 func TestReplyTakesTheRelayThatBroughtTheMessage(t *testing.T) {
 	table := tableOfA()
 	tr := &Transport{Table: table}

@@ -11,8 +11,8 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// Change is the change of configuration that admits, moves or removes one member. Its context carries the myid and
-// the address, which raft does not know.
+// Change returns the configuration change that admits one member, changes its address or removes it. Its context
+// carries the myid and the address, which raft does not know.
 func Change(kind pb.ConfChangeType, raft uint64, id, addr string) *pb.ConfChange {
 	var c wire.Codec
 	c.Name(&id)
@@ -20,7 +20,7 @@ func Change(kind pb.ConfChangeType, raft uint64, id, addr string) *pb.ConfChange
 	return &pb.ConfChange{Type: kind.Enum(), NodeId: new(raft), Context: c.Buf}
 }
 
-// CheckConf reports a configuration that raft would panic on, or that names others than the members.
+// CheckConf returns an error if raft would panic on r.Conf, or if r.Conf names an identity that is not a member.
 func (r *Roster) CheckConf() error {
 	listed := slices.Concat(r.Conf.GetVoters(), r.Conf.GetLearners(), r.Conf.GetLearnersNext())
 	unknown := slices.ContainsFunc(listed, func(raft uint64) bool { return r.Member(raft) == nil })
@@ -34,7 +34,7 @@ func (r *Roster) CheckConf() error {
 
 func notIdentity(raft uint64) bool { return !wire.IsIdentity(raft) }
 
-// changer loads a copy of the configuration as raft does, but with an error where raft panics.
+// changer loads a copy of the configuration as raft does, but returns an error where raft would panic.
 func (r *Roster) changer() (c confchange.Changer, err error) {
 	c.Tracker = tracker.MakeProgressTracker(1, 0)
 	if c.Tracker.Config, c.Tracker.Progress, err = confchange.Restore(c, r.Conf); err != nil {
@@ -43,8 +43,8 @@ func (r *Roster) changer() (c confchange.Changer, err error) {
 	return c, r.Conf.Equivalent(c.Tracker.ConfState())
 }
 
-// DecodeChange reads a change of configuration from the log and tries it on a copy, because raft panics on one that
-// does not fit.
+// DecodeChange decodes a configuration change from the log and tries it on a copy, because raft panics on an invalid
+// one.
 func (r *Roster) DecodeChange(e *pb.Entry) (*pb.ConfChangeV2, error) {
 	var either interface {
 		pb.ConfChangeI
@@ -72,14 +72,15 @@ func (r *Roster) DecodeChange(e *pb.Entry) (*pb.ConfChangeV2, error) {
 	return cc, err
 }
 
-// ApplyChange follows a change that gave raft the configuration conf. It calls report for each member that joins, gets
-// a vote or leaves. Trust follows a sentinel to its new address, and to the identity that takes over its vote.
+// ApplyChange updates the roster for the change cc, which gave raft the configuration conf. It calls report for each
+// member that joins, gets a vote or leaves. Trust follows a sentinel to its new address, and to the identity that takes
+// over its vote.
 func (r *Roster) ApplyChange(cc *pb.ConfChangeV2, conf *pb.ConfState, report func(pb.ConfChangeType, *Member)) {
 	var id, addr string
 	context := wire.Reader(cc.GetContext())
 	context.Name(&id)
 	context.Name(&addr)
-	var promoted []*Member // a leader lists promotions before the removal
+	var promoted []*Member // A leader lists promotions before the removal.
 	for _, change := range cc.GetChanges() {
 		raft, kind := change.GetNodeId(), change.GetType()
 		switch m := r.Member(raft); {

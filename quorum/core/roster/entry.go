@@ -6,38 +6,46 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// The kinds of entries. Every member skips an entry of an unknown kind alike.
+// The kinds of entries. An entry of an unknown kind is skipped, in the same way on every member.
 const (
-	KindData   = 1 // for the machine
-	KindRemove = 2 // an operator removes the member whose myid is the data
-	KindPrune  = 3 // an operator removes the members whose identities are the data, and trusts the rest
-	KindYield  = 4 // the group gives way to another; the data are that group's id and claims
+	// KindData carries data for the machine.
+	KindData = 1
+	// KindRemove is an operator's removal of the member whose myid is the data.
+	KindRemove = 2
+	// KindPrune is an operator's removal of the members whose identities are the data. The other members' addresses become
+	// trusted.
+	KindPrune = 3
+	// KindYield makes the group give way to another. The data is that group's id and claims.
+	KindYield = 4
 )
 
-// BootShift splits a proposal's number into the count of process starts and a counter, so that it grows over restarts.
+// BootShift is the number of low bits that a proposal's sequence number uses as a counter. The bits above hold the
+// count of process starts, so the number keeps growing across restarts.
 const BootShift = 40
 
 // WindowSize is how many proposals of one member may be under way at a time.
 const WindowSize = 2048
 
-// Entry is a proposal as it stands in the log. Raft and Seq identify it, so it may be proposed any number of times and
-// is applied once.
+// Entry is a proposal as it is stored in the log. Raft and Seq identify it, so it may be proposed any number of times
+// and is applied once.
 type Entry struct {
 	Kind byte
-	Raft uint64 // the proposer's identity
+	// Raft is the proposer's identity.
+	Raft uint64
 	Seq  uint64
-	At   uint64 // the proposer's wall clock, in nanoseconds since 1970
+	// At is the proposer's wall-clock time, in nanoseconds since 1970.
+	At   uint64
 	Data []byte
 }
 
-// Encode gives the entry's form in the log.
+// Encode returns the entry's encoding for the log.
 func (e Entry) Encode() []byte {
 	var c wire.Codec
 	e.code(&c)
 	return c.Buf
 }
 
-// DecodeEntry reads one.
+// DecodeEntry parses the result of Encode. An unknown kind is an error.
 func DecodeEntry(b []byte) (e Entry, err error) {
 	c := wire.Reader(b)
 	e.code(c)
@@ -57,14 +65,16 @@ func (e *Entry) code(c *wire.Codec) {
 
 // Window remembers which of a member's last WindowSize proposals have been applied.
 type Window struct {
-	top  uint64                  // the highest applied number
-	bits [WindowSize / 64]uint64 // bit seq%WindowSize, for the numbers up to top
+	// top is the highest sequence number applied.
+	top uint64
+	// bits has bit seq%WindowSize set if seq was applied, for the WindowSize numbers up to top.
+	bits [WindowSize / 64]uint64
 }
 
 // Take marks a proposal as applied. It reports false if the proposal was applied before, or is too old to tell.
 func (w *Window) Take(seq uint64) bool {
 	if seq > w.top {
-		for i := range min(seq-w.top, WindowSize) { // the bits of the numbers that leave the window
+		for i := range min(seq-w.top, WindowSize) { // Clear the bits of the numbers that leave the window.
 			w.bits[(seq-i)%WindowSize/64] &^= 1 << ((seq - i) % 64)
 		}
 		w.top = seq

@@ -27,7 +27,7 @@ func TestGoldenRoster(t *testing.T) {
 	}
 }
 
-// Entries change the roster, so they share its version.
+// Entries change the roster, so they share its version number.
 func TestGoldenEntries(t *testing.T) {
 	names := map[byte]string{KindData: "data", KindRemove: "remove", KindPrune: "prune", KindYield: "close"}
 	for kind := range 256 {

@@ -22,7 +22,7 @@ const (
 	Version = 2
 	// trustedMax is how many addresses a group remembers.
 	trustedMax = 4 * wire.MembersMax
-	// votersAfterPrune is the number of votes below which RESET removes no voter.
+	// votersAfterPrune is the number of voters below which RESET never shrinks the group.
 	votersAfterPrune = 2
 )
 
@@ -35,21 +35,26 @@ var (
 
 // Roster is the agreed membership of one group. The methods that only look up a member accept a nil Roster.
 type Roster struct {
-	Group    wire.GroupID
-	Replaces []wire.GroupID // groups whose place this one has taken
-	Members  []*Member      // in the order of their identities
+	Group wire.GroupID
+	// Replaces lists the earlier groups that this group has replaced.
+	Replaces []wire.GroupID
+	// Members is sorted by identity.
+	Members []*Member
 	// Conf is raft's view of the same members, and is stored by raft. A voter that a joint change removes is not in
 	// Members any more, but its vote counts among Conf.VotersOutgoing until the change is complete.
 	Conf *pb.ConfState
 
-	trusted  []string // addresses of the first voters, of their successors, and of members that RESET found alive
+	// trusted lists the addresses that may get votes without a password: those of the first voters, of their successors,
+	// and of members that RESET found alive.
+	trusted  []string
 	departed []departed
 }
 
-// Member is one identity in the group. A sentinel that lost its disk may briefly have two.
+// Member is one Raft identity in the group. A sentinel that lost its disk may briefly have two.
 type Member struct {
-	Raft    uint64
-	ID      string // myid
+	Raft uint64
+	// ID is the sentinel's myid.
+	ID      string
 	Addr    string
 	Leaving Leaving
 	Applied Window
@@ -61,17 +66,17 @@ type Leaving byte
 // The reasons to leave.
 const (
 	Staying Leaving = iota
-	Removed         // by name: it stays out until its process restarts
-	Pruned          // by RESET, because it was silent: it may come back at once
+	Removed         // An operator removed the member by myid. It stays out until its process restarts.
+	Pruned          // RESET removed the member because it was silent. It may rejoin at once.
 )
 
-// departed is an identity that has left. It is remembered so that its owner can be told.
+// departed is an identity that has left the group. It is remembered so that its sentinel can be sent a notice.
 type departed struct {
 	raft  uint64
 	final bool
 }
 
-// New gives a group's first roster, in which all members vote and all their addresses are trusted.
+// New returns a group's first roster, in which all members vote and all their addresses are trusted.
 func New(group wire.GroupID, members ...*Member) *Roster {
 	r := &Roster{Group: group, Conf: &pb.ConfState{AutoLeave: new(false)}}
 	for _, m := range members {
@@ -84,7 +89,7 @@ func New(group wire.GroupID, members ...*Member) *Roster {
 	return r
 }
 
-// Member looks an identity up; nil if it is not a member.
+// Member returns the member with the identity raft, or nil if there is none.
 func (r *Roster) Member(raft uint64) *Member {
 	for i := 0; r != nil && i < len(r.Members); i++ {
 		if r.Members[i].Raft == raft {
@@ -106,13 +111,13 @@ func (r *Roster) Has(id string) bool {
 	return r != nil && slices.ContainsFunc(r.Members, func(m *Member) bool { return m.ID == id })
 }
 
-// Is reports whether an identity is a member and belongs to that sentinel.
+// Is reports whether the identity raft is a member and belongs to the sentinel with the myid id.
 func (r *Roster) Is(raft uint64, id string) bool {
 	m := r.Member(raft)
 	return m != nil && m.ID == id
 }
 
-// Departed gives the notice for an identity that has left, or nil.
+// Departed returns the removal notice for an identity that has left, or nil.
 func (r *Roster) Departed(raft uint64) *wire.Notice {
 	if r == nil || r.Member(raft) != nil {
 		return nil
@@ -126,15 +131,17 @@ func (r *Roster) Departed(raft uint64) *wire.Notice {
 // Votes reports whether an identity is a voter.
 func (r *Roster) Votes(raft uint64) bool { return slices.Contains(r.Conf.GetVoters(), raft) }
 
-// Joint reports whether votes are changing hands, so that decisions need the outgoing voters too.
+// Joint reports whether the group is in a joint configuration, in which decisions also need a majority of the outgoing
+// voters.
 func (r *Roster) Joint() bool { return len(r.Conf.GetVotersOutgoing()) > 0 }
 
-// HasQuorum reports whether the voters that count could decide.
+// HasQuorum reports whether the voters for which counts returns true are enough to decide. In a joint configuration
+// that takes a majority of both sets.
 func (r *Roster) HasQuorum(counts func(raft uint64) bool) bool {
 	return Majority(r.Conf.GetVoters(), counts) && (!r.Joint() || Majority(r.Conf.GetVotersOutgoing(), counts))
 }
 
-// Majority reports whether more than half of the voters count.
+// Majority reports whether counts returns true for more than half of the voters.
 func Majority(voters []uint64, counts func(raft uint64) bool) bool {
 	counted := 0
 	for _, raft := range voters {
@@ -145,7 +152,8 @@ func Majority(voters []uint64, counts func(raft uint64) bool) bool {
 	return counted > len(voters)/2
 }
 
-// Trusts reports whether a member at that address may have a vote without a password.
+// Trusts reports whether addr is trusted. Without a password, members at untrusted addresses are never given a
+// majority.
 func (r *Roster) Trusts(addr string) bool { return slices.Contains(r.trusted, addr) }
 
 // Trust adds a trusted address.
@@ -156,7 +164,8 @@ func (r *Roster) Trust(addr string) {
 	}
 }
 
-// Succeed makes a new group the successor of an old one: it takes over its trust and the groups that it had replaced.
+// Succeed makes r the successor of the group old. It inherits old's trusted addresses, and the list of groups that old
+// had replaced.
 func (r *Roster) Succeed(old *Roster) {
 	for _, addr := range old.trusted {
 		r.Trust(addr)
@@ -164,7 +173,7 @@ func (r *Roster) Succeed(old *Roster) {
 	r.Replaces = append([]wire.GroupID{old.Group}, old.Replaces[:min(len(old.Replaces), wire.HistoryMax-1)]...)
 }
 
-// stayingVoters counts the voters that are not about to leave, without those of one sentinel.
+// stayingVoters counts the voters that are not about to leave, excluding any with the myid except.
 func (r *Roster) stayingVoters(except string) (n int) {
 	for _, m := range r.Members {
 		if r.Votes(m.Raft) && m.Leaving == Staying && m.ID != except {
@@ -190,8 +199,8 @@ func (r *Roster) Remove(id string) error {
 	return nil
 }
 
-// Prune applies an entry of KindPrune. It marks the named members as long as enough votes remain, and trusts the
-// addresses of the others.
+// Prune applies an entry of KindPrune. It marks the named members as Pruned, as long as enough voters remain, and
+// trusts the addresses of the others.
 func (r *Roster) Prune(data []byte) {
 	named := map[uint64]bool{}
 	for c := wire.Reader(data); len(c.Buf) > 0; {
@@ -210,7 +219,7 @@ func (r *Roster) Prune(data []byte) {
 	}
 }
 
-// Encode gives the data of a group's snapshot: the roster, then the machine's state.
+// Encode returns the data of a group's snapshot: the roster, then the machine's state.
 func (r *Roster) Encode(machine []byte) []byte {
 	c := wire.Codec{Buf: []byte{Version}}
 	r.code(&c, Version)

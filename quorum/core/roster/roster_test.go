@@ -44,7 +44,7 @@ func FuzzDecodeEntry(f *testing.F) {
 	})
 }
 
-// A window agrees with a set of all numbers that were taken, as far as it reaches.
+// A Window must agree with a plain set of all numbers taken, for the numbers that it still covers.
 func TestWindow(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 200 {

@@ -1,7 +1,7 @@
 // Package wire defines what a member stores ([State], [Batch]) and what members send each other ([Message]).
 //
-// All of these formats are released. A change needs a new [BatchVersion] or [Version], and the golden tests fail
-// without one. Each format is one function over a [Codec], which both writes and reads it.
+// All of these formats have been released. A change needs a new [BatchVersion] or [Version], and the golden tests fail
+// without one. Each format is defined by one function over a [Codec], which serves for both encoding and decoding.
 package wire
 
 import (
@@ -16,7 +16,7 @@ import (
 const (
 	// NameMax is the longest myid or address.
 	NameMax = 300
-	// MembersMax is the largest group.
+	// MembersMax is the most members that a group may have.
 	MembersMax = 64
 	// HistoryMax bounds the lists of earlier groups and of removed members.
 	HistoryMax = 64
@@ -30,13 +30,13 @@ const (
 	ClaimsMax = 256 << 10
 )
 
-// ErrMalformed says that bytes from a disk or a peer do not hold what they announce.
+// ErrMalformed says that bytes from a disk or a peer are truncated or invalid.
 var ErrMalformed = errors.New("record is cut short or malformed")
 
 // GroupID names a group. Its founder draws it at random; 0 is no group.
 type GroupID uint64
 
-// String gives the form that operators and hellos show: 16 hexadecimal digits, or nothing for no group.
+// String returns the form that operators see and hellos carry: 16 hexadecimal digits, or "" for no group.
 func (g GroupID) String() string {
 	if g == 0 {
 		return ""
@@ -44,25 +44,27 @@ func (g GroupID) String() string {
 	return fmt.Sprintf("%016x", uint64(g))
 }
 
-// Identity makes a raft identity from a random number. Identities lie in the middle of the range, because raft
-// reserves its ends.
+// Identity turns a random number into an identity, a Raft node id. Identities lie in the middle of the uint64 range,
+// because raft reserves its ends.
 func Identity(random uint64) uint64 { return random>>1 | 1<<62 }
 
 // IsIdentity reports whether a number can be the result of [Identity].
 func IsIdentity(id uint64) bool { return id>>62 == 1 }
 
-// Codec writes the fields that it is shown to Buf, or reads them from it. A writer never changes a field. After its
-// first error a reader reads nothing more, so the caller checks Err once.
+// Codec encodes or decodes a record, field by field. Each method takes a pointer to a field: a writer appends the field
+// to Buf and never changes it, and a reader (Reading is set) fills it from Buf. After its first error a reader reads
+// nothing more, so the caller checks Err once.
 type Codec struct {
-	Buf     []byte // written so far, or still to read
+	// Buf holds a writer's output so far, or a reader's remaining input.
+	Buf     []byte
 	Reading bool
 	Err     error
 }
 
-// Reader gives a Codec that reads b.
+// Reader returns a Codec that reads b.
 func Reader(b []byte) *Codec { return &Codec{Buf: b, Reading: true} }
 
-// Require makes a reader fail unless what it has read is valid.
+// Require makes a reader fail with ErrMalformed unless valid is true. It does nothing on a writer.
 func (c *Codec) Require(valid bool) {
 	if c.Reading && !valid {
 		c.Buf, c.Err = nil, ErrMalformed
@@ -79,7 +81,7 @@ func (c *Codec) take(n uint64) (b []byte, ok bool) {
 	return b, true
 }
 
-// Byte codes one byte.
+// Byte writes or reads one byte.
 func (c *Codec) Byte(v *byte) {
 	if !c.Reading {
 		c.Buf = append(c.Buf, *v)
@@ -88,7 +90,7 @@ func (c *Codec) Byte(v *byte) {
 	}
 }
 
-// Bool codes a truth value as one byte.
+// Bool writes or reads a bool as one byte.
 func (c *Codec) Bool(v *bool) {
 	var b byte
 	if *v {
@@ -100,7 +102,7 @@ func (c *Codec) Bool(v *bool) {
 	}
 }
 
-// Uint codes a number as a varint.
+// Uint writes or reads a number as a varint.
 func (c *Codec) Uint(v *uint64) {
 	if !c.Reading {
 		c.Buf = binary.AppendUvarint(c.Buf, *v)
@@ -113,7 +115,7 @@ func (c *Codec) Uint(v *uint64) {
 	}
 }
 
-// Fixed codes a number as eight bytes.
+// Fixed writes or reads a number as eight little-endian bytes.
 func (c *Codec) Fixed(v *uint64) {
 	if !c.Reading {
 		c.Buf = binary.LittleEndian.AppendUint64(c.Buf, *v)
@@ -122,10 +124,10 @@ func (c *Codec) Fixed(v *uint64) {
 	}
 }
 
-// Group codes a group's id.
+// Group writes or reads a group's id.
 func (c *Codec) Group(v *GroupID) { c.Fixed((*uint64)(v)) }
 
-// Rest codes bytes that reach to the end of the record. A reader gives a part of its input, not a copy.
+// Rest writes or reads the bytes up to the end of the record. A reader sets *v to a slice of its input, not a copy.
 func (c *Codec) Rest(v *[]byte) {
 	if c.Reading {
 		*v, c.Buf = c.Buf, nil
@@ -134,7 +136,7 @@ func (c *Codec) Rest(v *[]byte) {
 	}
 }
 
-// bytes writes b after its length, or gives what it reads in that form.
+// bytes writes b with a length prefix. A reader ignores b, and returns the length-prefixed bytes that it reads.
 func (c *Codec) bytes(b []byte) []byte {
 	size := uint64(len(b))
 	c.Uint(&size)
@@ -146,7 +148,7 @@ func (c *Codec) bytes(b []byte) []byte {
 	return b
 }
 
-// text codes a string of at most limit bytes after its length.
+// text writes or reads a length-prefixed string of at most limit bytes.
 func (c *Codec) text(v *string, limit int) {
 	b := c.bytes([]byte(*v))
 	if c.Reading {
@@ -155,10 +157,10 @@ func (c *Codec) text(v *string, limit int) {
 	}
 }
 
-// Name codes a myid or an address.
+// Name writes or reads a myid or an address.
 func (c *Codec) Name(v *string) { c.text(v, NameMax) }
 
-// proto codes a message of raft after its length.
+// proto writes or reads a length-prefixed protobuf message.
 func (c *Codec) proto(m proto.Message) {
 	if c.Reading {
 		c.Require(proto.Unmarshal(c.bytes(nil), m) == nil)
@@ -169,8 +171,8 @@ func (c *Codec) proto(m proto.Message) {
 	c.Err = errors.Join(c.Err, err)
 }
 
-// List codes a count and that many elements. A reader refuses more than limit, and allocates only for elements that
-// are really there.
+// List writes or reads a count and that many elements. A reader refuses more than limit, and allocates only for
+// elements that are really there.
 func List[T any](c *Codec, list *[]T, limit uint64, element func(*T)) {
 	count := uint64(len(*list))
 	c.Uint(&count)
@@ -183,7 +185,7 @@ func List[T any](c *Codec, list *[]T, limit uint64, element func(*T)) {
 	}
 }
 
-// Ensure gives the part of a record that a pointer stands for, and allocates it for a reader.
+// Ensure returns *p, and first allocates it if it is nil, as it is for a reader.
 func Ensure[T any](p **T) *T {
 	if *p == nil {
 		*p = new(T)

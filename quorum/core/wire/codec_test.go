@@ -44,7 +44,7 @@ func TestMessagesComeBack(t *testing.T) {
 			t.Errorf("%+v came back as %+v, %v", m, got, err)
 		}
 		if m.Raft != nil {
-			continue // a prefix of a protobuf message may be one
+			continue // A prefix of a protobuf message may be a valid message.
 		}
 		for n := range b {
 			if _, err := DecodeMessage(b[:n]); err == nil {
@@ -126,6 +126,6 @@ func FuzzDecodeBatch(f *testing.F) {
 			t.Errorf("%x became %x, %v", again, third, err)
 		}
 		var s State
-		_ = s.Apply(b) // an error is fine; it must not panic
+		_ = s.Apply(b) // An error is fine, but Apply must not panic.
 	})
 }

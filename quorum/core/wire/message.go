@@ -9,22 +9,23 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Version is the version of all that members send each other. This one works with version 2 and later.
+// Version is the version of the protocol between members. It is compatible with version 2 and later.
 //
 //	1  the first form of the announcement
-//	2  the present announcement, and relays
+//	2  the current announcement, and relays
 //	3  the greeting names the version, and idle links carry keepalives
 const Version = 3
 
 var (
 	// ErrUnknownKind says that a message is of a newer version.
 	ErrUnknownKind = errors.New("message of unknown kind")
-	// ErrVersion1 says that an announcement is of version 1, which a greeting does not tell from version 2.
+	// ErrVersion1 says that an announcement is of version 1. The greeting alone cannot distinguish versions 1 and 2.
 	ErrVersion1 = errors.New("announcement of wire version 1")
 )
 
 // Announcement is what a sentinel tells every peer about itself, once a second and on every change. Forming, joining
-// and ending a group need no other message. The fields that [Meta] has too are announced only once they are durable.
+// and ending a group need no other message. The fields that it shares with [Meta] are announced only once they are
+// durable.
 type Announcement struct {
 	ID   string
 	Addr string
@@ -35,29 +36,36 @@ type Announcement struct {
 	IsFounder bool
 	Retired   []GroupID
 
-	// Need is how many pledges form a group at once, by the sender's own count; 0 if it expects no group yet. Least is
-	// how many do once no new sentinel has appeared for a while. Known counts the sentinels it has seen, and itself.
+	// Need is how many pledges the sender requires to form a group at once, or 0 if it expects no group yet. Least is how
+	// many suffice once no new sentinel has appeared for a while. Known counts the sentinels that the sender has seen,
+	// including itself.
 	Need, Least, Known uint64
 	// Applied ranks the sentinels that could found a group. It is the last index that the sender applied in a group
 	// that it has left or, if Formed, in one whose quorum it finds lost. Otherwise it is 0.
 	Applied uint64
-	// Peers are the other members of its group, and the sentinels that it hears and that may become members.
+	// Peers lists the other members of the sender's group, and the sentinels that it hears and that may become members.
 	Peers []Neighbor
 
-	// Formed says that the sender holds Group's state; without it, Group is only a pledge. The rest is set only then.
-	Formed    bool
-	Leading   bool
-	InContact bool      // with a leader that a majority answers
-	Replaces  []GroupID // groups whose place Group has taken
-	Claims    string    // for members of other groups only: what the machine shows
+	// Formed says that the sender has Group's state; otherwise it is only pledged to Group. The fields below are set only
+	// if Formed is.
+	Formed  bool
+	Leading bool
+	// InContact says that the sender is in contact with a leader that a majority answers.
+	InContact bool
+	// Replaces lists the earlier groups that Group has replaced.
+	Replaces []GroupID
+	// Claims is the output of the machine's Show. It is sent only to members of other groups.
+	Claims string
 }
 
 // Neighbor is what an announcement says about another sentinel.
 type Neighbor struct {
-	ID    string
-	Addr  string
-	Raft  uint64 // its identity in the announced group; 0 if it is not a member
-	Heard bool   // the sender hears it directly
+	ID   string
+	Addr string
+	// Raft is the neighbor's identity in the announced group, or 0 if it is not a member.
+	Raft uint64
+	// Heard says that the sender hears the neighbor directly, without a relay.
+	Heard bool
 }
 
 // Neighbor finds what the announcement says about a sentinel.
@@ -75,7 +83,7 @@ func (a *Announcement) DeafTo(id string) bool {
 	return listed && !n.Heard
 }
 
-// Valid reports whether a member can have said this: it has both a group and an identity, or neither.
+// Valid reports whether the announcement is consistent: it has both a group and an identity, or neither.
 func (a *Announcement) Valid() bool {
 	if a.Group == 0 {
 		return a.Raft == 0 && !a.Formed && !a.IsFounder
@@ -95,7 +103,7 @@ func (a *Announcement) code(c *Codec) {
 	c.Uint(&a.Need)
 	List(c, &a.Retired, HistoryMax, c.Group)
 	List(c, &a.Replaces, HistoryMax, c.Group)
-	mayBeVersion1 := len(c.Buf) == 8 // which ends with one group id here
+	mayBeVersion1 := len(c.Buf) == 8 // A version 1 announcement has only one group id left at this point.
 	c.Bool(&a.InContact)
 	c.text(&a.Claims, ClaimsMax)
 	c.Uint(&a.Least)
@@ -106,7 +114,7 @@ func (a *Announcement) code(c *Codec) {
 		c.Fixed(&n.Raft)
 		c.Bool(&n.Heard)
 	})
-	if a.Applied != 0 || c.Reading && len(c.Buf) > 0 { // 0 is left out
+	if a.Applied != 0 || c.Reading && len(c.Buf) > 0 { // Applied is omitted when it is 0.
 		c.Uint(&a.Applied)
 		c.Require(a.Applied != 0 && len(c.Buf) == 0)
 	}
@@ -119,25 +127,29 @@ func (a *Announcement) code(c *Codec) {
 type Notice struct {
 	Group GroupID
 	Raft  uint64
-	Final bool // an operator removed it; otherwise it may come back under a new identity
-	// Term is that of the leader that says so: a deposed leader may not know yet that the receiver has joined. For an
-	// identity that is known to have left it is the highest number, as any member may say that.
+	// Final says that an operator removed the sentinel. Otherwise it may rejoin under a new identity.
+	Final bool
+	// Term is the term of the leader that sends the notice, so that the receiver can ignore a deposed leader, which may
+	// not know that it has joined. For an identity that is known to have left, Term is the maximum value, as any member
+	// may say so.
 	Term uint64
 }
 
 // Relay is a message on its way through a third sentinel. It takes one hop, never two.
 type Relay struct {
-	From, To string // myids
+	// From and To are the myids of the original sender and the final receiver.
+	From, To string
 	Message  Message
 }
 
 // Message is what members send each other. Exactly one of its pointers is set.
 type Message struct {
 	Announcement *Announcement
-	Raft         *pb.Message // from and to identities in Group
-	Group        GroupID
-	Notice       *Notice
-	Relay        *Relay
+	// Raft is a raft message. Its From and To are identities in Group.
+	Raft   *pb.Message
+	Group  GroupID
+	Notice *Notice
+	Relay  *Relay
 }
 
 // The first byte of a message.
@@ -148,17 +160,17 @@ const (
 	kindRelay
 )
 
-// IsSnapshot reports whether a message carries a snapshot, which travels apart from the others.
+// IsSnapshot reports whether a message carries a snapshot, which is normally sent on a separate connection.
 func (m Message) IsSnapshot() bool { return m.Raft.GetType() == pb.MsgSnap }
 
-// Encode gives the message's form on the wire.
+// Encode returns the message's encoding for the wire.
 func (m Message) Encode() ([]byte, error) {
 	var c Codec
 	m.code(&c)
 	return c.Buf, c.Err
 }
 
-// DecodeMessage reads one.
+// DecodeMessage parses the result of Encode.
 func DecodeMessage(b []byte) (m Message, err error) {
 	c := Reader(b)
 	m.code(c)

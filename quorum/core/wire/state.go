@@ -8,20 +8,23 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 )
 
-// Meta holds the promises that must outlive a crash and that raft does not know about. Package lifecycle decides every
-// change of it.
+// Meta holds the durable state that raft does not know about, mainly the sentinel's pledge to a group. Package
+// lifecycle decides every change of it.
 type Meta struct {
 	MyID string
-	Boot uint64 // how often the folder was opened; it keeps proposal numbers unique over restarts
+	// Boot counts how often the folder was opened. It keeps proposal numbers unique across restarts.
+	Boot uint64
 
 	// Group is the one group that this sentinel is pledged to or belongs to; 0 is no group. The next four fields are
 	// set together with it.
 	Group GroupID
-	// Raft is its identity in Group. An identity is drawn with the pledge and never used again.
+	// Raft is this sentinel's identity (its Raft node id) in Group. An identity is drawn with the pledge and never used
+	// again.
 	Raft uint64
 	// Founder is the myid of the sentinel that drew Group's id.
 	Founder string
-	// IsFounder says that Group was drawn on this disk. A founder that lost its disk keeps its myid, but not this.
+	// IsFounder says that Group's id was drawn with this disk. A founder that lost its disk keeps its myid, but not this
+	// flag.
 	IsFounder bool
 	// Late says that Group was already formed at the time of the pledge, so the pledge did not count for forming it.
 	Late bool
@@ -32,23 +35,28 @@ type Meta struct {
 
 // State is all that a member has on its disk.
 type State struct {
-	Meta     Meta
-	Hard     *pb.HardState
-	Snapshot *pb.Snapshot // nil until the member holds the group's state
-	Entries  []*pb.Entry  // what follows the snapshot, without gaps
+	Meta Meta
+	Hard *pb.HardState
+	// Snapshot is nil until the member has the group's state.
+	Snapshot *pb.Snapshot
+	// Entries are the log entries after the snapshot, without gaps.
+	Entries []*pb.Entry
 }
 
-// Batch is one change of a State; what is nil stays as it is.
+// Batch is one change to a State. A nil field leaves that part of the state unchanged.
 type Batch struct {
-	Meta     *Meta
-	Fresh    bool // forget everything but Meta first: the member has left a group, or enters another
-	Hard     *pb.HardState
-	Snapshot *pb.Snapshot // replaces what it covers; all entries if the one at its index has another term
-	Entries  []*pb.Entry  // replace those from the index of the first of them on
+	Meta *Meta
+	// Fresh first discards everything but Meta, because the member has left a group or is entering another.
+	Fresh bool
+	Hard  *pb.HardState
+	// Snapshot replaces the entries that it covers. It replaces all entries unless the one at its index has its term.
+	Snapshot *pb.Snapshot
+	// Entries replace the existing entries from the index of Entries[0] on.
+	Entries []*pb.Entry
 }
 
-// Apply makes the change. A batch that does not fit is an error and leaves the state as it was: on a disk it means
-// that a record is missing.
+// Apply applies the batch to s. A batch whose entries leave a gap is an error, and leaves s unchanged; on a disk it
+// means that a record is missing.
 func (s *State) Apply(b Batch) error {
 	next := *s
 	if b.Fresh {
@@ -77,7 +85,7 @@ func (s *State) Apply(b Batch) error {
 			return fmt.Errorf("entry %d does not follow entry %d", b.Entries[i].GetIndex(), base+have)
 		}
 		if keep < have {
-			next.Entries = next.Entries[:keep:keep] // raft may still hold what stood there
+			next.Entries = next.Entries[:keep:keep] // Cap the slice, because raft may still refer to the replaced entries.
 		}
 		next.Entries = append(next.Entries, b.Entries[i:]...)
 	}
@@ -85,7 +93,7 @@ func (s *State) Apply(b Batch) error {
 	return nil
 }
 
-// Check reports a whole state that raft would panic on.
+// Check returns an error if raft would panic on this state.
 func (s *State) Check() error {
 	if (s.Meta.Group != 0) != IsIdentity(s.Meta.Raft) {
 		return fmt.Errorf("the identity %x in group %s", s.Meta.Raft, s.Meta.Group)
@@ -97,13 +105,13 @@ func (s *State) Check() error {
 	return nil
 }
 
-// Whole is the batch that makes an empty state equal to s.
+// Whole returns the batch that turns an empty state into s.
 func (s *State) Whole() Batch {
 	return Batch{Meta: &s.Meta, Fresh: true, Hard: s.Hard, Snapshot: s.Snapshot, Entries: s.Entries}
 }
 
-// BatchVersion is the form in which batches are written. Version 1 lacks Meta.Late. A batch does not carry its version:
-// the file that holds it does.
+// BatchVersion is the format version in which batches are written. Version 1 lacks Meta.Late. A batch does not carry
+// its version: the file that holds it does.
 const BatchVersion = 2
 
 // A batch begins with a mask of the parts that follow, in this order.
@@ -115,14 +123,14 @@ const (
 	hasEntries
 )
 
-// AppendBatch appends a batch's form on disk.
+// AppendBatch appends the on-disk encoding of b.
 func AppendBatch(to []byte, b Batch) ([]byte, error) {
 	c := Codec{Buf: to}
 	b.code(&c, BatchVersion)
 	return c.Buf, c.Err
 }
 
-// DecodeBatch reads one batch of a version up to BatchVersion, and gives what follows it.
+// DecodeBatch reads one batch of a version up to BatchVersion, and also returns the bytes that follow it.
 func DecodeBatch(from []byte, version int) (b Batch, rest []byte, err error) {
 	c := Reader(from)
 	b.code(c, version)
