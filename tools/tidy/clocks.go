@@ -67,3 +67,14 @@ func checkClocks(t *tree) (out []finding) {
 	}
 	return out
 }
+
+// lastName returns c for the expressions c and a.b.c.
+func lastName(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.Ident:
+		return e.Name
+	case *ast.SelectorExpr:
+		return e.Sel.Name
+	}
+	return ""
+}

@@ -2,14 +2,30 @@ package tidy
 
 import (
 	"go/ast"
+	"go/types"
 	"slices"
-	"strings"
 )
 
 // discardGate is the file that decides whether a data set may be given up for another.
 const discardGate = "server/persist/discard.go"
 
-// orderedDiscards are the functions outside the gate that drop whole databases or slots. None does it for a copy.
+// discarders are the methods that drop or exchange whole databases or slots, or overwrite the data file.
+var discarders = []member{
+	{"server/engine/keyspace", "Keyspace", "FlushAll"},
+	{"server/engine/keyspace", "Keyspace", "Flush"},
+	{"server/engine/keyspace", "Keyspace", "FlushSlot"},
+	{"server/engine/keyspace", "Keyspace", "DropSlots"},
+	{"server/engine/keyspace", "Keyspace", "Exchange"},
+	{"server/persist", "copyFile", "install"},
+	{"store", "Aside", "Swap"},
+	{"store", "DB", "Flush"},
+	{"store", "DB", "FlushSlot"},
+}
+
+// permitServer is the field that makes a permit valid.
+var permitServer = member{"server/persist", "permit", "s"}
+
+// orderedDiscards are the functions outside the gate that may call a discarder. None does so for a full sync.
 var orderedDiscards = []string{
 	// A client or a module has asked for it.
 	"server/commands/keys.flushAll", "server/commands/keys.flushDB", "server/engine.FlushSlot",
@@ -18,55 +34,53 @@ var orderedDiscards = []string{
 	"server/modhost.announced",
 	// A load drops what it has loaded itself.
 	"server/persist.runEmbedded", "server/persist.dropTail",
+	// These empty a private database that holds no data of clients.
+	"server/snapshot.build", "server/engine/watching.Clear",
 	// An operator has reset the node, or another node owns the slots.
 	"server/cluster.enact", "server/cluster/routing.DropSlots",
 }
 
 // checkDiscards finds code that gives data up without a permit of the gate, or makes its own permit.
-func checkDiscards(t *tree) (out []finding) {
+func checkDiscards(untyped *tree) (out []finding) {
+	t, err := untyped.typed()
+	if err != nil {
+		return []finding{{path: discardGate, text: err.Error()}}
+	}
 	for _, f := range t.files {
-		if f.test || !strings.HasPrefix(f.path, "server/") || f.path == discardGate {
+		implementsDiscarders := f.dir == "server/engine/keyspace"
+		if f.test || !under(f.dir, "server") || f.path == discardGate || implementsDiscarders {
 			continue
 		}
 		for _, decl := range f.ast.Decls {
 			if fn, ok := decl.(*ast.FuncDecl); ok && slices.Contains(orderedDiscards, f.dir+"."+fn.Name.Name) {
 				continue
 			}
-			ast.Inspect(decl, func(n ast.Node) bool {
-				if what := discarding(n, f.dir == "server/persist"); what != "" {
+			for n := range ast.Preorder(decl) {
+				if what := t.discarding(f, n); what != "" {
 					out = append(out, t.at(f, n.Pos(), "%s gives data up past %s", what, discardGate))
 				}
-				return true
-			})
+			}
 		}
 	}
 	return out
 }
 
-// discarding names what a node does that is reserved for the gate, or is empty.
-func discarding(n ast.Node, inPersist bool) string {
+// discarding names what n does that is reserved for the gate. It returns "" for any other node.
+func (t *typedTree) discarding(f *file, n ast.Node) string {
+	mayNamePermit := f.dir == permitServer.dir
 	switch n := n.(type) {
 	case *ast.CompositeLit:
-		if inPersist && lastName(n.Type) == "permit" {
+		named, ok := types.Unalias(t.info.TypeOf(n)).(*types.Named)
+		if ok && mayNamePermit && named.Obj().Name() == permitServer.owner {
 			return "a permit"
 		}
 	case *ast.SelectorExpr:
-		method, receiver := n.Sel.Name, strings.ToLower(lastName(n.X))
-		drops := slices.Contains([]string{"FlushAll", "Flush", "FlushSlot", "DropSlots", "Exchange"}, method)
-		if drops && receiver == "keyspace" || inPersist && (method == "install" || method == "Swap" && receiver == "aside") {
-			return method
+		if mayNamePermit && t.selects(n, permitServer) {
+			return "a permit"
 		}
-	}
-	return ""
-}
-
-// lastName returns c for the expressions c and a.b.c.
-func lastName(e ast.Expr) string {
-	switch e := e.(type) {
-	case *ast.Ident:
-		return e.Name
-	case *ast.SelectorExpr:
-		return e.Sel.Name
+		if slices.ContainsFunc(discarders, func(m member) bool { return t.selects(n, m) }) {
+			return n.Sel.Name
+		}
 	}
 	return ""
 }

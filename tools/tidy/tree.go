@@ -21,6 +21,7 @@ type tree struct {
 	texts map[string]string // by slash path from the root: *.go, *.md, Makefile, scripts and the like
 	paths map[string]bool   // every file and folder, fixtures too
 	files []*file           // Go files, by path
+	types *typedTree        // nil until a rule has called typed
 }
 
 // file is one parsed Go file.
