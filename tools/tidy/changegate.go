@@ -2,28 +2,155 @@ package tidy
 
 import (
 	"go/ast"
+	"go/types"
 	"slices"
+	"strings"
 )
 
-// closingStates are the states that forbid changes, each with the packages that may name it beside the change gate: the
-// one that sets it, and for StreamBlocked the one that drops messages meanwhile.
-var closingStates = map[string][]string{
-	"StreamBlocked": {"server/strict/barrier", "server/engine/effects"},
-	"Congested":     {"server/strict/barrier"},
-	"Restoring":     {"server/persist"},
+const (
+	changeGateDir = "server/engine/change"
+	statesDir     = "server/engine/state"
+)
+
+// pauseQueries are the methods that tell whether a pause is in force. A call counts as a use of state.Paused.
+var pauseQueries = []member{
+	{"server/engine/waiting", "Pauses", "Has"},
+	{"server/engine/waiting", "Pauses", "Holds"},
+	{"server/engine/waiting", "Pauses", "HoldsAnySlot"},
+	{"server/engine/waiting", "Pauses", "HoldsCommand"},
+	{"server/engine/waiting", "Pauses", "HoldsSlot"},
+	{"server/engine/waiting", "Pauses", "HoldsWriters"},
 }
 
-// checkChangeGate keeps code from deciding by itself whether the data may change, which would miss the next such state.
-func checkChangeGate(t *tree) (out []finding) {
-	for _, f := range t.files {
-		if f.test || f.dir == "server/engine/change" {
-			continue
+// stateUsers lists, for each state that closes the change gate, the other files below server that may name it. Add a
+// file only if it needs the state for something other than deciding whether the data may change: that is a question
+// for change.Gate.
+var stateUsers = map[string][]string{
+	"StreamBlocked": {
+		"strict/barrier/barrier.go", // sets it
+		"engine/effects/log.go",     // drops messages meanwhile
+	},
+	"Restoring": {"persist/upload.go", "persist/uploadstaged.go"}, // These set it.
+	"Congested": {"strict/barrier/throttle.go"},                   // This sets it.
+	"Paused": {
+		// These keep the pauses, and the commands that wait for them.
+		"engine/waiting/pauses.go", "engine/waiting/postponed.go",
+		// These are rows of the admission table.
+		"aclsync/sync.go", "cluster/routing/router.go", "engine/checks.go", "engine/stream.go",
+		// MIGRATE asks the gate, and then whether its own slot is among the paused ones.
+		"engine/migrate.go",
+		// A hand-over or a slot move does not begin during another one's pause.
+		"cluster/slotmove/mover.go", "succession.go",
+	},
+	"Loading": {
+		// These set it, or act on its change.
+		"engine/engine.go", "persist/loading.go", "persist/replaying.go",
+		// These admit commands.
+		"commands/admin/config.go", "cluster/routing/strict.go", "engine/checks.go",
+		// These run replayed commands exactly as they were recorded.
+		"aclsync/sync.go", "cluster/shard/records.go", "engine/changing.go", "engine/nested.go", "engine/read.go",
+		// These put off work that needs the whole data set.
+		"cluster/shard/shard.go", "cluster/slotmove/host.go", "cluster/slotmove/mover.go", "commands/search/rounds.go",
+		"persist/deciding.go", "search/step.go",
+		// These run no callback of a module during a load, as in Valkey.
+		"modhost/eventsources.go", "modhost/notifications.go", "modhost/threads.go", "modhost/timers.go",
+		// These report it.
+		"checks.go", "modhost/state.go",
+	},
+	"AsyncLoading": {
+		"engine/engine.go", "persist/loading.go", // These set it, or act on its change.
+		"commands/admin/config.go", "engine/checks.go", // These admit commands.
+		"persist/deciding.go", // starts no save meanwhile
+		"modhost/state.go",    // reports it
+	},
+	"Replica": {
+		// This sets it.
+		"replica/replica.go",
+		// These admit or route commands.
+		"aclsync/sync.go", "cluster/routing/strict.go", "cluster/shard/records.go", "commands/scripting/run.go",
+		"engine/checks.go", "sessions/departure.go", "strict/barrier/barrier.go",
+		// These do work that belongs to one role.
+		"commands/pubsub/publish.go", "commands/search/rounds.go", "engine/effects/log.go", "engine/replicating/state.go",
+		"persist/meaning.go", "persist/server.go", "primary/primary.go", "sessions/coverage.go", "sessions/keeper.go",
+		// These apply a replica's own rules for expiry times and for maxmemory.
+		"engine/parallelrules.go", "engine/read.go", "engine/reclaim/evict.go", "engine/reclaim/replicaexpiry.go",
+		"engine/write.go",
+		// These refuse a module's late work, which the gate alone would let a writable replica do.
+		"modhost/changes.go", "modhost/notifications.go", "modhost/task.go",
+		// These report it.
+		"engine/clients.go", "modhost/state.go",
+	},
+}
+
+// checkChangeGate keeps code from deciding by itself whether the data may change, which would miss the next state that
+// forbids it. The guarded states are those of change.Closing, so a new one is guarded from the start.
+func checkChangeGate(users map[string][]string) func(*tree) []finding {
+	return func(untyped *tree) (out []finding) {
+		t, err := untyped.typed()
+		if err != nil {
+			return []finding{{path: changeGateDir, text: err.Error()}}
 		}
-		f.uses(module+"/server/engine/state", func(sel *ast.SelectorExpr) {
-			if owners, closes := closingStates[sel.Sel.Name]; closes && !slices.Contains(owners, f.dir) {
-				out = append(out, t.at(f, sel.Pos(), "state.%s is read past the change gate", sel.Sel.Name))
+		closing := t.closingStates()
+		if len(closing) == 0 {
+			return []finding{{path: changeGateDir, text: "Closing names no state"}}
+		}
+		for _, f := range t.files {
+			if under(f.dir, "server") && !f.test && f.dir != changeGateDir {
+				out = append(out, t.checkStatesOf(f, closing, users)...)
 			}
-		})
+		}
+		return out
+	}
+}
+
+// checkStatesOf reports the closing states that f names without being listed, and those that it is listed for in vain.
+func (t *typedTree) checkStatesOf(f *file, closing []string, users map[string][]string) (out []finding) {
+	isListed := func(state string) bool { return slices.Contains(users[state], strings.TrimPrefix(f.path, "server/")) }
+	named := map[string]bool{}
+	for n := range ast.Preorder(f.ast) {
+		state := t.stateNamed(n)
+		named[state] = true
+		if slices.Contains(closing, state) && !isListed(state) {
+			out = append(out, t.at(f, n.Pos(), "state.%s is read past the change gate", state))
+		}
+	}
+	for _, state := range closing {
+		if isListed(state) && !named[state] {
+			out = append(out, finding{path: f.path, text: "is listed for state." + state + ", which it does not use"})
+		}
 	}
 	return out
+}
+
+// closingStates returns the names of the states that the constant change.Closing is made of.
+func (t *typedTree) closingStates() (names []string) {
+	for _, f := range t.sources[changeGateDir] {
+		for decl := range ast.Preorder(f.ast) {
+			spec, ok := decl.(*ast.ValueSpec)
+			if !ok || spec.Names[0].Name != "Closing" {
+				continue
+			}
+			for n := range ast.Preorder(spec) {
+				if state := t.stateNamed(n); state != "" {
+					names = append(names, state)
+				}
+			}
+		}
+	}
+	return names
+}
+
+// stateNamed returns the name of the state that n reads, or "".
+func (t *typedTree) stateNamed(n ast.Node) string {
+	sel, ok := n.(*ast.SelectorExpr)
+	if !ok {
+		return ""
+	}
+	if c, ok := t.info.Uses[sel.Sel].(*types.Const); ok && c.Pkg().Path() == module+"/"+statesDir {
+		return c.Name()
+	}
+	if slices.ContainsFunc(pauseQueries, func(m member) bool { return t.selects(sel, m) }) {
+		return "Paused"
+	}
+	return ""
 }

@@ -13,7 +13,7 @@ var rules = []struct {
 	name  string
 	check func(*tree) []finding
 }{
-	{"changegate", checkChangeGate},
+	{"changegate", checkChangeGate(stateUsers)},
 	{"clocks", checkClocks},
 	{"commands", checkCommands},
 	{"directives", checkDirectives},
@@ -44,6 +44,17 @@ func TestRepository(t *testing.T) {
 	for _, f := range broken {
 		t.Error(f)
 	}
+	t.Run("guarded members exist", func(t *testing.T) {
+		typed, err := tr.typed()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range slices.Concat(discarders, pauseQueries, []member{permitServer}) {
+			if _, declared := typed.lookUp(m); declared == nil {
+				t.Errorf("%s has no %s.%s, so its rule guards nothing", m.dir, m.owner, m.name)
+			}
+		}
+	})
 	for _, r := range rules {
 		t.Run(r.name, func(t *testing.T) {
 			for _, f := range r.check(tr) {
