@@ -1,5 +1,9 @@
 // Package change answers one question for all who could change the data or add to the replication stream: may that
-// happen now? The states that forbid it are set elsewhere, and are read only here, which tools/tidy enforces.
+// happen now? The states that forbid it are set elsewhere. Some are also read for other ends, such as reporting the
+// role; tools/tidy lists those readers, and refuses any other.
+//
+// A client's own write does not ask the gate, because it can still wait: each obstacle has a row in the admission table
+// that delays or refuses it. TestClientWriteMeetsEveryObstacle in package engine holds the two together.
 package change
 
 import (
