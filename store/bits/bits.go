@@ -1,8 +1,8 @@
-// Package bits is the loops over the bytes of long strings: counting, combining and finding bits, and the registers of
-// HyperLogLogs, whose two forms are read and written here, byte for byte as Valkey's.
+// Package bits has the inner loops for bitmaps (counting, combining and finding bits) and for HyperLogLogs, whose
+// sparse and dense encodings it reads and writes byte for byte as Valkey does.
 //
-// On amd64 with AVX2 counting and merging are assembly; elsewhere, and where the processor lacks it, Go. A fuzz test
-// holds both to the same results. Everything is a function of bytes. A reader starts with bits.go, then hll.go.
+// Counting and merging use assembly on amd64 with AVX2, and Go otherwise; a fuzz test checks that both give the same
+// results. All functions work on plain byte slices. Start with bits.go, then hll.go.
 package bits
 
 import (
@@ -41,7 +41,7 @@ func countGo(b []byte) (n int) {
 	return n
 }
 
-// And leaves in dst the bits that both have; what src lacks in length is zero.
+// And sets dst to dst AND src. A shorter src is treated as padded with zeros.
 func And(dst, src []byte) {
 	n := min(len(dst), len(src))
 	clear(dst[n:])
@@ -58,7 +58,7 @@ func And(dst, src []byte) {
 	}
 }
 
-// Or adds to dst the bits of src, which is not longer.
+// Or sets dst to dst OR src; src must not be longer than dst.
 func Or(dst, src []byte) {
 	d, s := dst[:len(src)], src
 	for len(d) >= 32 && len(s) >= 32 {
@@ -73,7 +73,7 @@ func Or(dst, src []byte) {
 	}
 }
 
-// Xor turns over in dst the bits of src, which is not longer.
+// Xor sets dst to dst XOR src; src must not be longer than dst.
 func Xor(dst, src []byte) {
 	d, s := dst[:len(src)], src
 	for len(d) >= 32 && len(s) >= 32 {
@@ -88,7 +88,7 @@ func Xor(dst, src []byte) {
 	}
 }
 
-// Not turns all bits over.
+// Not inverts all bits of b.
 func Not(b []byte) {
 	for len(b) >= 32 {
 		put(b, ^word(b))
@@ -113,15 +113,15 @@ var (
 	ones   = bytes.Repeat([]byte{0xff}, page)
 )
 
-// Find returns the place of the first bit that is set, or, with set false, that is not; bits count from the highest of
-// the first byte. It is −1 when there is none.
+// Find returns the index of the first 1 bit (or 0 bit, if set is false), or -1 if there is none. Bit 0 is the most
+// significant bit of the first byte.
 func Find(b []byte, set bool) int {
 	skip, without := byte(0xff), ones
 	if set {
 		skip, without = 0, zeroes
 	}
 	at := 0
-	for len(b)-at >= page && bytes.Equal(b[at:at+page], without) { // the runtime's vector loop
+	for len(b)-at >= page && bytes.Equal(b[at:at+page], without) { // bytes.Equal is vectorized.
 		at += page
 	}
 	skips := uint64(skip) * 0x0101010101010101

@@ -18,7 +18,7 @@ func randomBytes(rng *rand.Rand, n int) []byte {
 	return b
 }
 
-// TestLoops holds every loop to the plainest way, at all lengths and places round their steps.
+// TestLoops compares every loop with a naive implementation, at lengths and alignments around its step size.
 func TestLoops(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	a, b := randomBytes(rng, 12_000), randomBytes(rng, 12_000)
@@ -80,14 +80,14 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// mergePlain is the plainest way to merge.
+// mergePlain is the naive reference for Merge.
 func mergePlain(raw *Raw, dense []byte) {
 	for i := range raw {
 		raw[i] = max(raw[i], denseGet(dense, i))
 	}
 }
 
-// FuzzTwins holds assembly, Go and the plainest way to the same results.
+// FuzzTwins checks that the assembly, the Go version and the naive reference give the same results.
 func FuzzTwins(f *testing.F) {
 	f.Add(uint64(1), []byte("0123456789"))
 	f.Add(uint64(2), bytes.Repeat([]byte{0xff, 0, 0x80}, 300))
@@ -132,7 +132,7 @@ func FuzzTwins(f *testing.F) {
 	})
 }
 
-// TestTwins runs what FuzzTwins does without a fuzzer, on more than its seeds.
+// TestTwins runs the checks of FuzzTwins in an ordinary test run, on more inputs than its seed corpus.
 func TestTwins(t *testing.T) {
 	if !hasAVX2 {
 		t.Log("no AVX2 here: the loops in Go only")
@@ -170,14 +170,14 @@ func rawOf(t *testing.T, b HLL) (raw Raw) {
 	return raw
 }
 
-// TestHLLModel: random registers are set in a HyperLogLog, which changes its form, and in an array.
+// TestHLLModel sets random registers in a HyperLogLog, which may turn dense on the way, and compares it with an array.
 func TestHLLModel(t *testing.T) {
 	for seed := range uint64(40) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		b := NewHLL(nil)
 		var want Raw
 		sparseMax := []int{0, 18, 100, 3000, 20_000}[seed%5]
-		span := []int{50, 2000, Registers}[seed%3] // near each other, so that runs are joined and split
+		span := []int{50, 2000, Registers}[seed%3] // A small span makes runs join and split.
 		for i := range 1500 {
 			register, n := rng.IntN(span), byte(rng.IntN(4)+1)
 			if rng.IntN(200) == 0 {
@@ -209,7 +209,8 @@ func TestHLLModel(t *testing.T) {
 	}
 }
 
-// TestHLLBytes: the string after so many elements is that of Valkey 9.1.2, of which the digests and counts are.
+// TestHLLBytes checks that the string is the same as in Valkey 9.1.2 after given numbers of elements. The expected
+// digests and counts come from that server.
 func TestHLLBytes(t *testing.T) {
 	want := map[int]struct {
 		digest uint32

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// A HyperLogLog is a string: "HYLL", its form, three bytes that are not used, the cardinality when it was last counted
-// (8 bytes; the highest bit says that it is out of date), and the registers.
+// A HyperLogLog is stored as a string: "HYLL", an encoding byte, three unused bytes, the cached cardinality (8 bytes,
+// whose highest bit marks it as stale), and the registers.
 const (
 	hllMagic = "HYLL"
 	hllForm  = 4
@@ -24,7 +24,7 @@ const (
 	HLLDenseSize = hllHead + DenseBytes
 )
 
-// Sparse registers are runs:
+// The sparse encoding stores the registers as runs:
 //
 //	00nnnnnn           n+1 zeroes
 //	01nnnnnn nnnnnnnn  n+1 zeroes
@@ -37,14 +37,14 @@ const (
 	valueRunMax = 4
 	valueMax    = 32
 
-	joinedRuns = 5 // runs that are looked at to be joined after a change
+	joinedRuns = 5 // how many runs join examines after a change
 )
 
 // HLL is a string that IsHLL has accepted.
 type HLL []byte
 
-// IsHLL reports whether a string looks like a HyperLogLog. Its registers may be damaged nevertheless: functions that
-// read them say so.
+// IsHLL reports whether b has the header and length of a HyperLogLog. Its registers may still be corrupt; the methods
+// that read them report that through their ok result.
 func IsHLL(b []byte) bool {
 	if len(b) < hllHead || string(b[:len(hllMagic)]) != hllMagic || b[hllForm] > hllSparse {
 		return false
@@ -62,25 +62,26 @@ func NewHLL(dst []byte) HLL {
 // Dense reports whether the registers are dense.
 func (b HLL) Dense() bool { return b[hllForm] == hllDense }
 
-// Cached returns the cardinality when it was last counted, and whether it is up to date.
+// Cached returns the cached cardinality, and whether it is up to date.
 func (b HLL) Cached() (n uint64, ok bool) {
 	return binary.LittleEndian.Uint64(b[hllCard:]), b[staleAt]&staleBit == 0
 }
 
-// SetCached keeps a cardinality.
+// SetCached stores n as the cached cardinality and marks it as up to date.
 func (b HLL) SetCached(n uint64) { binary.LittleEndian.PutUint64(b[hllCard:], n) }
 
-// Stale says that the cardinality has to be counted again.
+// Stale marks the cached cardinality as out of date.
 func (b HLL) Stale() { b[staleAt] |= staleBit }
 
-// run is a run of sparse registers: n registers of value v, in size bytes; of size 0 if it is cut off.
+// run is a decoded run of sparse registers: n registers of value v, encoded in size bytes. A size of 0 means that the
+// input was truncated.
 type run struct {
 	n, size int
 	v       byte
 }
 
-// shortRuns are the runs of one byte; the others have an n of 0. A lookup is quicker than telling zeroes from values,
-// which take turns by chance.
+// shortRuns decodes the one-byte runs; n is 0 for the first byte of a two-byte run. A table lookup is faster than
+// branching on zeroes versus values, which alternate unpredictably.
 var shortRuns = func() (table [1 << 8]struct{ n, v byte }) {
 	for c := range byte(runLong) {
 		table[c].n = c + 1
@@ -118,7 +119,8 @@ func appendValues(dst []byte, v byte, n int) []byte {
 	return append(dst, runValue|(v-1)<<2|byte(n-1))
 }
 
-// Runs yields the runs of sparse registers: how many have a value. It reports whether they are whole.
+// Runs calls yield with the length and value of each run of a sparse HyperLogLog. It returns false if the runs are
+// corrupt.
 func (b HLL) Runs(yield func(n int, value byte)) (ok bool) {
 	at := 0
 	for p := b[hllHead:]; len(p) > 0; {
@@ -133,8 +135,8 @@ func (b HLL) Runs(yield func(n int, value byte)) (ok bool) {
 	return at == Registers
 }
 
-// MergeInto takes into raw what is greater of a HyperLogLog's registers. It reports whether they are whole; raw is
-// undefined if not.
+// MergeInto raises each register of raw to that of b, where b's is greater. It returns false, leaving raw undefined, if
+// b is corrupt.
 func (b HLL) MergeInto(raw *Raw) (ok bool) {
 	if b.Dense() {
 		raw.Merge(b[hllHead:])
@@ -149,7 +151,7 @@ func (b HLL) MergeInto(raw *Raw) (ok bool) {
 	})
 }
 
-// MergeInGo is MergeInto without the processor's vectors, for tests beside it. HasSIMD tells whether there are any.
+// MergeInGo is MergeInto without SIMD, so that tests can compare the two. See HasSIMD.
 func (b HLL) MergeInGo(raw *Raw) (ok bool) {
 	if b.Dense() {
 		mergeGo(raw, b[hllHead:HLLDenseSize], 0)
@@ -158,11 +160,11 @@ func (b HLL) MergeInGo(raw *Raw) (ok bool) {
 	return b.MergeInto(raw)
 }
 
-// HasSIMD reports whether registers are merged by the processor's vectors.
+// HasSIMD reports whether MergeInto uses SIMD instructions on this CPU.
 func HasSIMD() bool { return hasAVX2 }
 
-// ToDense returns the HyperLogLog with dense registers, as append does: in the same memory if there is room. It reports
-// whether its registers are whole; if not, nothing has changed.
+// ToDense converts b to the dense encoding, reusing its memory if the capacity allows, like append. If b is corrupt, it
+// returns false and changes nothing.
 func (b HLL) ToDense() (dense HLL, ok bool) {
 	if b.Dense() {
 		return b, true
@@ -174,7 +176,7 @@ func (b HLL) ToDense() (dense HLL, ok bool) {
 	return raw.Dense(b), true
 }
 
-// Dense writes the registers into a HyperLogLog, which becomes dense and keeps nothing but its head.
+// Dense replaces the registers of b with raw, in the dense encoding, and returns the result. Only b's header is kept.
 func (raw *Raw) Dense(b HLL) HLL {
 	b = slices.Grow(b, max(0, HLLDenseSize-len(b)))[:HLLDenseSize]
 	b[hllForm] = hllDense
@@ -182,20 +184,21 @@ func (raw *Raw) Dense(b HLL) HLL {
 	return b
 }
 
-// Has reports whether adding an element would change nothing. It is for dense registers.
+// Has reports whether adding element would change nothing. b must be dense.
 func (b HLL) Has(element []byte) bool {
 	register, n := place(element)
 	return denseGet(b[hllHead:], register) >= n
 }
 
-// Add adds an element and returns the HyperLogLog, as append does. It becomes dense when it would be longer than
-// sparseMax or a register does not fit. It reports whether a register has changed, and whether they are whole.
+// Add adds an element and returns the updated HyperLogLog, like append. A sparse one becomes dense if it would exceed
+// sparseMax bytes or a register's value is too large for a run. changed says whether a register changed; ok is false if
+// b is corrupt.
 func (b HLL) Add(element []byte, sparseMax int) (grown HLL, changed, ok bool) {
 	register, n := place(element)
 	return b.Set(register, n, sparseMax)
 }
 
-// AddAll is Add of each element, and returns how many have changed a register.
+// AddAll calls Add for each element, and also returns how many of them changed a register.
 func (b HLL) AddAll(elements [][]byte, sparseMax int) (grown HLL, changes int, ok bool) {
 	from := runPosition{at: hllHead}
 	for _, element := range elements {
@@ -217,12 +220,12 @@ func (b HLL) AddAll(elements [][]byte, sparseMax int) (grown HLL, changes int, o
 	return b, changes, true
 }
 
-// Set is Add for a register and the run that it is to hold at least; no run is 0.
+// Set is like Add, but raises the given register to at least n instead of hashing an element. n must not be 0.
 func (b HLL) Set(register int, n byte, sparseMax int) (grown HLL, changed, ok bool) {
 	return b.set(&runPosition{at: hllHead}, register, n, sparseMax)
 }
 
-// SetAll is Set of each raw register that is not zero, for a HyperLogLog whose registers are whole.
+// SetAll calls Set for each non-zero register of raw. b must not be corrupt.
 func (b HLL) SetAll(raw *Raw, sparseMax int) HLL {
 	from := runPosition{at: hllHead}
 	for i := 0; i < Registers; i += registerWord {
@@ -235,10 +238,11 @@ func (b HLL) SetAll(raw *Raw, sparseMax int) HLL {
 	return b
 }
 
-// runPosition is where a run is, and its first register.
+// runPosition locates a sparse run: its byte offset and the index of its first register.
 type runPosition struct{ at, first int }
 
-// set looks for the register from a run on, and leaves there one from which to look for a later register.
+// set implements Set. It searches the runs starting at *from, and advances *from to a run at which the search for a
+// later register can start.
 func (b HLL) set(from *runPosition, register int, n byte, sparseMax int) (grown HLL, changed, ok bool) {
 	if b.Dense() {
 		if denseGet(b[hllHead:], register) >= n {
@@ -255,11 +259,11 @@ func (b HLL) set(from *runPosition, register int, n byte, sparseMax int) (grown 
 	if r.size == 0 {
 		return b, false, false
 	}
-	if at == before && at > hllHead { // the run before it is needed too
+	if at == before && at > hllHead { // join also needs the preceding run, so search again from the start.
 		at, before, first, r = b.locate(runPosition{at: hllHead}, register)
 	}
 	if before < at {
-		*from = runPosition{before, first - firstRun(b[before:]).n} // no change begins earlier
+		*from = runPosition{before, first - firstRun(b[before:]).n} // The change cannot affect earlier runs.
 	}
 	if r.v >= n {
 		return b, false, true
@@ -281,14 +285,15 @@ func (b HLL) set(from *runPosition, register int, n byte, sparseMax int) (grown 
 	return b, true, true
 }
 
-// locate returns the run that has a register: where it is, where the one before it is, if there is one, and its first
-// register. A run of size 0 says that there is none.
+// locate finds the run r that contains register, starting at from. It returns r's byte offset, the offset of the
+// preceding run (equal to at if none was passed) and r's first register. r.size is 0 if the runs are corrupt.
 func (b HLL) locate(from runPosition, register int) (at, before, first int, r run) {
 	at = from.at
 	before = from.at
 	first = from.first
 	for at < len(b) {
-		if n := int(shortRuns[b[at]].n); n != 0 && register >= first+n { // the next place does not wait for the lookup
+		// Fast path: the next offset does not depend on the table lookup, so the CPU can run ahead.
+		if n := int(shortRuns[b[at]].n); n != 0 && register >= first+n {
 			before = at
 			at++
 			first += n
@@ -304,7 +309,7 @@ func (b HLL) locate(from runPosition, register int) (at, before, first int, r ru
 	return at, before, first, run{}
 }
 
-// join joins runs of the same value, from one on.
+// join merges adjacent runs of equal value, examining up to joinedRuns runs from the byte offset at.
 func (b HLL) join(at int) HLL {
 	for left := joinedRuns; at < len(b) && left > 0; left-- {
 		r := firstRun(b[at:])
@@ -323,7 +328,7 @@ func (b HLL) join(at int) HLL {
 	return b
 }
 
-// promote makes the registers dense and gives one, which has less, a value.
+// promote converts b to the dense encoding and sets register, which must be lower, to n.
 func (b HLL) promote(register int, n byte) (grown HLL, changed, ok bool) {
 	dense, ok := b.ToDense()
 	if !ok {
@@ -334,7 +339,7 @@ func (b HLL) promote(register int, n byte) (grown HLL, changed, ok bool) {
 	return dense, true, true
 }
 
-// Count estimates how many different elements were added, and reports whether the registers are whole.
+// Count estimates the number of distinct elements added. ok is false if b is corrupt.
 func (b HLL) Count() (n uint64, ok bool) {
 	if b.Dense() {
 		var raw Raw
@@ -342,7 +347,8 @@ func (b HLL) Count() (n uint64, ok bool) {
 		return raw.Count(), true
 	}
 	var h [RegisterMax + 1]int
-	zeros, p := 0, b[hllHead:] // apart from h, or every other run would wait for the one before
+	// Zeros are summed outside h, or every other run would stall on the previous update of h[0].
+	zeros, p := 0, b[hllHead:]
 	for at := 0; at < len(p); at++ {
 		switch c := p[at]; {
 		case c >= runValue:
@@ -375,7 +381,8 @@ func (raw *Raw) Count() uint64 {
 }
 
 // estimate is the improved raw estimator of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog
-// sketches", arXiv:1702.01284. Products are converted, lest they are fused with a sum and give other digits elsewhere.
+// sketches", arXiv:1702.01284. The float64 conversions prevent fused multiply-add, which would make the result depend
+// on the architecture.
 func estimate(h *[RegisterMax + 1]int) uint64 {
 	const m, alpha = Registers, 0.721347520444481703680 // 1 / (2 ln 2)
 	z := m * tau(float64(m-h[runMax])/m)

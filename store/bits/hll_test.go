@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestManyAtOnceGiveTheBytesOfOneByOne matters since clients can read those bytes.
+// TestManyAtOnceGiveTheBytesOfOneByOne checks that bulk updates produce the same string as single ones, which matters
+// because clients can GET it.
 func TestManyAtOnceGiveTheBytesOfOneByOne(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for round := range 200 {

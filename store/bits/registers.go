@@ -2,29 +2,30 @@ package bits
 
 import "math/bits"
 
-// A HyperLogLog has 16,384 registers of 6 bits. Raw ones have a byte each; dense ones are packed, the first in the
-// lowest bits.
+// A HyperLogLog has 16,384 registers of 6 bits. The raw layout uses a byte for each; the dense layout packs them,
+// starting at the lowest bits.
 const (
 	registerBits = 14
-	// Registers is how many a HyperLogLog has.
+	// Registers is the number of registers in a HyperLogLog.
 	Registers = 1 << registerBits
-	// DenseBytes is the length of dense registers.
+	// DenseBytes is the size of the registers in the dense layout.
 	DenseBytes = Registers * 6 / 8
 
-	// RegisterMax is the most that a register can hold; counting makes none above runMax.
+	// RegisterMax is the largest value that a register can hold. Adding elements never produces more than runMax.
 	RegisterMax = 63
 	runMax      = 64 - registerBits + 1
 
-	countStep    = 256
-	mergeGroup   = 32
-	mergeGroups  = Registers/mergeGroup - 1 // the last may not read or write behind its end
+	countStep  = 256
+	mergeGroup = 32
+	// The last group is left to Go, since the assembly accesses bytes past its end.
+	mergeGroups  = Registers/mergeGroup - 1
 	registerWord = 8
 )
 
-// Raw is registers of a byte each.
+// Raw holds the registers of a HyperLogLog unpacked, one byte each.
 type Raw [Registers]byte
 
-// Merge takes into raw what is greater of dense registers, of which there are DenseBytes.
+// Merge raises each register of raw to the one in dense, where that is greater. dense must have DenseBytes bytes.
 func (raw *Raw) Merge(dense []byte) {
 	dense = dense[:DenseBytes]
 	from := 0
@@ -35,7 +36,7 @@ func (raw *Raw) Merge(dense []byte) {
 	mergeGo(raw, dense, from)
 }
 
-// mergeGo merges the registers from one on, a multiple of eight.
+// mergeGo is Merge in pure Go, starting at register from, a multiple of eight.
 func mergeGo(raw *Raw, dense []byte, from int) {
 	for i := from; i < Registers; i += registerWord {
 		var x uint64
@@ -49,30 +50,30 @@ func mergeGo(raw *Raw, dense []byte, from int) {
 	}
 }
 
-// apart puts eight registers of six bits into eight bytes.
+// apart unpacks eight 6-bit registers into eight bytes.
 func apart(x uint64) uint64 {
 	x = x&0xffffff | x&0xffffff000000<<8
 	x = x&0x00000fff00000fff | x&0x00fff00000fff000<<4
 	return x&0x003f003f003f003f | x&0x0fc00fc00fc00fc0<<2
 }
 
-// together is the way back.
+// together is the inverse of apart: it packs eight bytes into eight 6-bit registers.
 func together(x uint64) uint64 {
 	x = x&0x003f003f003f003f | x&0x3f003f003f003f00>>2
 	x = x&0x00000fff00000fff | x&0x0fff00000fff0000>>4
 	return x&0xffffff | x&0xffffff00000000>>8
 }
 
-// greater returns the greater of each byte; none is above 127.
+// greater returns the bytewise maximum of a and b. No byte may exceed 127.
 func greater(a, b uint64) uint64 {
 	const high = 0x8080808080808080
 	m := (a | high) - b&^uint64(high)
-	m &= high // where a ≥ b
+	m &= high // The high bit is set in each byte where a ≥ b.
 	m = m - m>>7 | m
 	return a&m | b&^m
 }
 
-// Pack writes raw registers to dense ones.
+// Pack writes the registers to dense, in the dense layout.
 func (raw *Raw) Pack(dense []byte) {
 	dense = dense[:DenseBytes]
 	from := 0
@@ -83,12 +84,12 @@ func (raw *Raw) Pack(dense []byte) {
 	packGo(raw, dense, from)
 }
 
-// packGo packs the registers from one on, a multiple of eight.
+// packGo is Pack in pure Go, starting at register from, a multiple of eight.
 func packGo(raw *Raw, dense []byte, from int) {
 	for i := from; i < Registers; i += registerWord {
 		x, at := together(word(raw[i:])), i*6/8
 		if at+8 <= len(dense) {
-			put(dense[at:], x) // two bytes too many, which the next word writes again
+			put(dense[at:], x) // The two extra bytes are overwritten by the next iteration.
 			continue
 		}
 		d := dense[at : at+6]
@@ -101,13 +102,13 @@ func packGo(raw *Raw, dense []byte, from int) {
 	}
 }
 
-// Histogram counts registers by what they hold.
+// Histogram adds to h[v] the number of registers that have the value v.
 func (raw *Raw) Histogram(h *[RegisterMax + 1]int) {
-	var part [4][RegisterMax + 1]uint32 // so that equal neighbours do not wait for each other
+	var part [4][RegisterMax + 1]uint32 // Four partial histograms keep equal neighbours from stalling on one counter.
 	zeros := 0
 	for i := 0; i < Registers; i += registerWord {
 		x := word(raw[i:])
-		if x == 0 { // as nearly all are of few elements
+		if x == 0 { // Nearly all words are zero while the cardinality is low.
 			zeros += registerWord
 			continue
 		}
@@ -126,7 +127,7 @@ func (raw *Raw) Histogram(h *[RegisterMax + 1]int) {
 	}
 }
 
-// denseGet returns a register.
+// denseGet returns register i of the dense layout.
 func denseGet(dense []byte, i int) byte {
 	at, shift := i*6/8, uint(i*6%8)
 	x := uint16(dense[at])
@@ -136,7 +137,7 @@ func denseGet(dense []byte, i int) byte {
 	return byte(x>>shift) & RegisterMax
 }
 
-// denseSet gives a register another value.
+// denseSet sets register i of the dense layout to v.
 func denseSet(dense []byte, i int, v byte) {
 	at, shift := i*6/8, uint(i*6%8)
 	dense[at] = dense[at]&^byte(RegisterMax<<shift) | v<<shift
@@ -147,7 +148,8 @@ func denseSet(dense []byte, i int, v byte) {
 
 const hashSeed = 0xadc83b19
 
-// place returns the register that an element belongs to, and the run that it makes there.
+// place hashes an element to its register and to the value for that register: 1 plus the number of trailing zeros in
+// the rest of the hash.
 func place(element []byte) (register int, run byte) {
 	h := murmur64(element, hashSeed)
 	return int(h & (Registers - 1)), byte(1 + bits.TrailingZeros64(h>>registerBits|1<<(64-registerBits)))
