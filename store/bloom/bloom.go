@@ -1,9 +1,9 @@
-// Package bloom is the Bloom filter type: a chain of filters of which the last takes new items, and which grows by a
-// larger, stricter filter when that one is full. Sizes, hashes and bit order are those of valkey-bloom, so that a
-// value has the same bits here, on a replica and there.
+// Package bloom implements the Bloom filter type. A value is a chain of filters: new items go into the last one, and
+// when that is full, a larger filter with a lower false positive rate is appended. Sizes, hashes and bit order match
+// valkey-bloom, so a value has the same bits here, on a replica and in that module.
 //
-// A value's body is the reference of one block, which holds a header and a descriptor for each filter. A filter's
-// bits lie in pages of 64 KiB, so that it is saved, copied and freed page by page.
+// A value's body is a reference to one arena block, which holds a header and a descriptor for each filter. A filter's
+// bits are stored in pages of 64 KiB, so that it can be saved, copied and freed page by page.
 package bloom
 
 import (
@@ -25,15 +25,16 @@ var FixedSeed = Seed{
 
 // Settings are what all filters of a value share.
 type Settings struct {
-	// Rate is the false positive rate of the first filter. Each further one has Tightening times that of the one before.
+	// Rate is the false positive rate of the first filter. Each later filter's rate is the previous one's times
+	// Tightening.
 	Rate, Tightening float64
-	// Expansion is how many times larger the capacity of each further filter is; 0 allows only one.
+	// Expansion is the factor by which each filter's capacity exceeds the previous one's; 0 allows only one filter.
 	Expansion  uint32
 	RandomSeed bool
 	Seed       Seed
 }
 
-// Why a filter cannot be added.
+// Reasons why a filter cannot be added to a value.
 var (
 	ErrFull     = errors.New("the filter is full and does not scale")
 	ErrRateZero = errors.New("the false positive rate of the next filter would be 0")
@@ -42,13 +43,13 @@ var (
 	ErrSize     = errors.New("the value would exceed its limit")
 )
 
-// Item is the two hashes from which all bits of an item follow, in every filter of a value.
+// Item is the pair of hashes from which an item's bit positions are derived, in every filter of a value.
 type Item struct{ first, second uint64 }
 
-// largestPrime is the largest prime of 64 bits.
+// largestPrime is the largest prime that fits in 64 bits.
 const largestPrime = 0xffffffffffffffc5
 
-// bit returns the item's bit number i in a filter of so many bits.
+// bit returns the position that the item's hash function i selects in a filter of the given number of bits.
 func (it Item) bit(i uint32, bits uint64) uint64 {
 	switch i {
 	case 0:
@@ -72,7 +73,7 @@ func (b Bloom) Hash(item []byte) Item {
 
 // Has reports whether the item may have been added.
 func (b Bloom) Has(it Item) bool {
-	for i := b.head().filters - 1; i >= 0; i-- { // the last filters have the most items
+	for i := b.head().filters - 1; i >= 0; i-- { // Later filters hold the most items, so they are checked first.
 		if b.filterHas(b.filter(i), it) {
 			return true
 		}
@@ -96,7 +97,7 @@ func (b Bloom) Full() bool {
 	return f.Items >= f.Capacity
 }
 
-// Next returns the filter that the value grows by.
+// Next returns the shape of the filter that would be appended next, or the reason why the value cannot grow.
 func (b Bloom) Next() (Shape, error) {
 	h := b.head()
 	return h.next(h.filters, b.last().Capacity, h.capacity)
@@ -117,10 +118,10 @@ func (b Bloom) Capacity() int64 { return b.head().capacity }
 // FirstCapacity returns the capacity that the value began with.
 func (b Bloom) FirstCapacity() int64 { return b.filter(0).Capacity }
 
-// Size returns the bytes that BF.INFO reports and that the limit applies to.
+// Size returns the size in bytes that BF.INFO reports and that the memory limit of a value applies to.
 func (b Bloom) Size() int64 { return Size(b.head().filters, b.head().bytes) }
 
-// Create makes an empty body a value with one filter.
+// Create initializes an empty body as a value with one filter.
 func Create(ed *store.Edit, s Settings, first Shape) {
 	begin(ed, s)
 	Grow(ed, first)
@@ -134,7 +135,7 @@ func Grow(ed *store.Edit, shape Shape) {
 	}
 }
 
-// Insert adds an item that the value does not have to the last filter, which is not full.
+// Insert adds an item to the last filter. The value must not have the item, and that filter must not be full.
 func Insert(ed *store.Edit, it Item) {
 	v := ed.Value()
 	b := At(v)

@@ -39,7 +39,7 @@ func TestLayout(t *testing.T) {
 	}
 }
 
-// TestSizes has figures that valkey-bloom documents.
+// TestSizes checks the figures that valkey-bloom documents.
 func TestSizes(t *testing.T) {
 	for _, c := range []struct {
 		rate float64
@@ -125,7 +125,8 @@ func dumpOf(e store.Entry) []byte {
 	return appendDump(nil, elements)
 }
 
-// TestFormats holds both formats to their bytes. The bitmaps are those that the Rust crate bloomfilter 3.0.1 makes.
+// TestFormats checks the exact bytes of the RDB and BF.LOAD formats. The expected bitmaps come from the Rust crate
+// bloomfilter 3.0.1.
 func TestFormats(t *testing.T) {
 	const (
 		seed       = "590ff522ea7811daa714d8093b3e7bd91d898a733e988887307f97cd28073383"
@@ -149,7 +150,8 @@ func TestFormats(t *testing.T) {
 	}
 }
 
-// TestLargeBitmap has the SHA-256 of the bitmap that the same crate makes of items of many lengths.
+// TestLargeBitmap adds items of many lengths, and compares the bitmap's SHA-256 with that from the Rust crate
+// bloomfilter.
 func TestLargeBitmap(t *testing.T) {
 	ed := made(newStore(t), "k")
 	Create(&ed, scaling, ShapeOf(100_000, 0.001))
@@ -163,7 +165,7 @@ func TestLargeBitmap(t *testing.T) {
 	}
 }
 
-// TestDumpsThatAreRefused changes one field of a sound dump at a time.
+// TestDumpsThatAreRefused corrupts one field of a valid dump at a time.
 func TestDumpsThatAreRefused(t *testing.T) {
 	sound := dumpOf(twoFilters(newStore(t)))
 	const bitmap, counts = 38, 38 + 47
@@ -188,7 +190,7 @@ func TestDumpsThatAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzParseDump: what is accepted is a sound value that takes items and gives the same dump again.
+// FuzzParseDump checks that any accepted dump loads as a valid value that takes items and produces the same dump again.
 func FuzzParseDump(f *testing.F) {
 	st := newStore(f)
 	f.Add(dumpOf(twoFilters(st)))
@@ -201,7 +203,7 @@ func FuzzParseDump(f *testing.F) {
 		ed := made(st, "k")
 		dump.Load(&ed)
 		again, b := dumpOf(ed.Entry()), At(ed.Value())
-		again[settingsBytes] = p[settingsBytes] // any other flag than 1 means a fixed seed
+		again[settingsBytes] = p[settingsBytes] // Any flag other than 1 means a fixed seed.
 		if !bytes.HasPrefix(p, again) || b.Size() != dump.Size {
 			t.Errorf("%x of size %d became %x of size %d", p, dump.Size, again, b.Size())
 		}

@@ -2,27 +2,31 @@ package bloom
 
 import "valkey/store"
 
-// cuts follows cuts through a value. Bits are only ever set, and only in the last filter. So a cut needs no copy of a
-// page that changes ahead of its walk: it notes the bits that were set since its beginning, and clears them in what it
-// emits. That takes 4 bytes for each such bit.
+// cuts tracks the snapshot cuts that are emitting a value. Bits are only ever set, and only in the last filter, so a
+// cut needs no copy of a page that changes ahead of its walk: it records the bits set since it began, at 4 bytes each,
+// and clears them in the pages that it emits.
 type cuts struct {
 	save func(cut int, e *store.Element)
 	each [store.CutsMax]cut
 
-	key, page []byte // kept for reuse
+	// key and page are reusable buffers for the element being emitted.
+	key, page []byte
 }
 
 type cut struct {
 	running bool
-	at      uint64 // of Bloom.walk
+	// at is the cursor for Bloom.walk.
+	at uint64
 
-	// The value at the cut's beginning. Begin is not given the value, so they are noted at the first walk or write; until
-	// then filters is 0.
+	// filters and lastItems are the number of filters, and of items in the last one, when the cut began. Begin is not
+	// given the value, so fix records them at the first walk or write; until then filters is 0.
 	filters   int
 	lastItems int64
 
-	setSince  map[int][]uint32 // bits of the last of those filters, by page
-	bitsNoted int              // in setSince
+	// setSince lists, by page, the bits set since the cut began in what was then the last filter.
+	setSince map[int][]uint32
+	// bitsNoted is the total number of bits in setSince.
+	bitsNoted int
 }
 
 // Follow implements store.Piecewise.
@@ -47,7 +51,7 @@ func (cs *cuts) Copied() (n int) {
 // Abort implements store.Cuts.
 func (cs *cuts) Abort(i int) { cs.each[i] = cut{} }
 
-// fix notes the state of the value for the cuts that have begun since it last changed.
+// fix records the value's filter and item counts for each running cut that does not have them yet.
 func (cs *cuts) fix(b Bloom) {
 	for i := range cs.each {
 		if c := &cs.each[i]; c.running && c.filters == 0 {
@@ -56,7 +60,7 @@ func (cs *cuts) fix(b Bloom) {
 	}
 }
 
-// setting notes a bit that is about to be set.
+// setting records a bit that is about to be set, for each cut that has yet to emit its page.
 func (cs *cuts) setting(filter int, bit uint64) {
 	page := int(bit / 8 >> pageShift)
 	for i := range cs.each {
@@ -96,7 +100,7 @@ func (cs *cuts) Walk(v store.Value, i, n int) (more bool) {
 	return c.running
 }
 
-// without returns a page with some bits cleared.
+// without returns page with the given bits cleared, in a copy if there are any.
 func (cs *cuts) without(page []byte, bits []uint32) []byte {
 	if len(bits) == 0 {
 		return page

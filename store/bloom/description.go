@@ -7,15 +7,15 @@ import (
 	"valkey/store"
 )
 
-// description is all that there is to know of a filter beside its bits.
+// description is everything about a filter except its bits.
 type description struct {
 	Settings
 	Shape
 	items int64
 }
 
-// The encodings of BF.LOAD, of which the RDB form shares the bitmap. An element's Key is settings, a bitmap's header
-// and counts.
+// Sizes of the parts of BF.LOAD's format; the RDB form uses the same bitmap header. An element's Key consists of the
+// settings, the bitmap header and the counts (items and capacity).
 const (
 	settingsBytes     = 4 + 8 + 8 + 1
 	bitmapHeaderBytes = 1 + 8 + 4 + len(Seed{})
@@ -25,7 +25,7 @@ const (
 	bitmapVersion = 1
 )
 
-// Why a file or payload holds no value.
+// Errors for an invalid value in a file or payload.
 var (
 	// ErrRate means a false positive rate or a tightening ratio that is not between 0 and 1.
 	ErrRate = errors.New("a rate is not between 0 and 1")
@@ -78,7 +78,7 @@ func (d *description) setCounts(b []byte) {
 	d.items, d.Capacity = int64(le.Uint64(b)), int64(le.Uint64(b[8:]))
 }
 
-// element returns the element of a page. Its Key uses room.
+// element returns the store.Element for one page of the filter. Its Key is built in the buffer room.
 func (d *description) element(room []byte, page int, bits []byte, isLast bool) store.Element {
 	key := d.appendCounts(appendBitmapHeader(appendSettings(room[:0], &d.Settings), d.Shape, &d.Seed))
 	e := store.Element{Key: key, Value: bits, Num: int64(page)}
@@ -95,7 +95,8 @@ func describedBy(e store.Element) (d description) {
 	return d
 }
 
-// check refuses what no command could have made, and what would make one divide by zero or loop for long.
+// check rejects a filter that no command could have created, or that would make a command divide by zero or loop for
+// long.
 func (d description) check(isLast bool) error {
 	switch {
 	case !IsRate(d.Rate) || !IsRate(d.Tightening):
@@ -112,12 +113,15 @@ func (d description) check(isLast bool) error {
 	return nil
 }
 
-// decoder turns the filters of a file or payload into elements. It checks each filter, and all against each other.
+// decoder turns the filters of a file or payload into elements. It validates each filter, and checks that they are
+// consistent with each other.
 type decoder struct {
-	description     // of the filter that comes next
-	left        int // filters, that one included
-	capacity    int64
-	add         func(store.Element) error
+	// description describes the filter being decoded.
+	description
+	// left is the number of filters not yet accepted.
+	left     int
+	capacity int64
+	add      func(store.Element) error
 }
 
 var errFilterCount = errors.New("the number of filters is out of range")
@@ -129,7 +133,7 @@ func newDecoder(s Settings, filters uint64, add func(store.Element) error) (*dec
 	return &decoder{description: description{Settings: s}, left: int(filters), add: add}, nil
 }
 
-// accept checks the next filter, whose counts are set.
+// accept validates the next filter, given its bitmap. The caller must have set its items and Capacity.
 func (d *decoder) accept(bitmap []byte) error {
 	if len(bitmap) < bitmapHeaderBytes || bitmap[0] != bitmapVersion {
 		return errBitmap
@@ -149,7 +153,7 @@ func (d *decoder) accept(bitmap []byte) error {
 	return d.check(d.left == 0)
 }
 
-// emit passes on the pages of the filter that was accepted.
+// emit calls add for each page of the filter just accepted.
 func (d *decoder) emit(bitmap []byte) error {
 	e, bits := d.element(nil, 0, nil, d.left == 0), bitmap[bitmapHeaderBytes:]
 	for page := range d.pages() {

@@ -20,7 +20,7 @@ var (
 	errShort = errors.New("the dump ends too early")
 )
 
-// appendDump appends the dump of a value's elements.
+// appendDump appends the BF.LOAD argument for the value that consists of elements.
 func appendDump(b []byte, elements []store.Element) []byte {
 	b = append(append(b, dumpVersion), elements[0].Key[:settingsBytes]...)
 	countAt, filters := len(b), uint64(0)
@@ -41,13 +41,14 @@ func appendDump(b []byte, elements []store.Element) []byte {
 	return b
 }
 
-// Dump is an argument of BF.LOAD that was found sound. It refers to that argument.
+// Dump is a validated BF.LOAD argument. It points into the argument's memory.
 type Dump struct {
 	elements []store.Element
-	Size     int64 // as Bloom.Size
+	// Size is what Bloom.Size returns for the loaded value.
+	Size int64
 }
 
-// ParseDump checks an argument of BF.LOAD. Bytes behind the last filter are ignored, as valkey-bloom does.
+// ParseDump validates an argument of BF.LOAD. Bytes after the last filter are ignored, as in valkey-bloom.
 func ParseDump(p []byte) (dump Dump, err error) {
 	if len(p) > 0 && p[0] != dumpVersion {
 		return dump, ErrVersion
@@ -73,15 +74,15 @@ func ParseDump(p []byte) (dump Dump, err error) {
 		if err := d.accept(bitmap); err != nil {
 			return dump, err
 		}
-		_ = d.emit(bitmap) // add does not fail
+		_ = d.emit(bitmap) // The callback above never fails.
 	}
 	dump.Size = Size(int(filters), bytes)
 	return dump, nil
 }
 
-// Load makes an empty body the value of the dump.
+// Load builds the dumped value in an empty body.
 func (d Dump) Load(ed *store.Edit) {
 	for _, e := range d.elements {
-		_ = Kind{}.Add(ed, e) // which refuses nothing
+		_ = Kind{}.Add(ed, e) // Add never fails.
 	}
 }

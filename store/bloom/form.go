@@ -6,8 +6,9 @@ import (
 	"valkey/store"
 )
 
-// The RDB form, bloomfltr version 1: the number of filters, expansion, rate, tightening and whether the seed is random;
-// then each filter's bitmap as a string, and its capacity. The items of the last filter end it; the others are full.
+// form is the RDB form, bloomfltr version 1: the number of filters, expansion, rate, tightening and whether the seed is
+// random; then each filter's bitmap as a string, and its capacity. It ends with the item count of the last filter; the
+// other filters are full.
 var form = store.Form{
 	Code: store.ModuleCode, Module: store.NewModuleID(store.Bloom.String(), 1),
 	Write: writeValue, Read: readValue, Head: writeHead, Part: writePage,

@@ -40,7 +40,7 @@ func (Kind) Outside(v store.Value) int {
 	return At(v).head().outside
 }
 
-// Free frees pages from the last on. The filters keep their descriptors, as the block's size follows from their number.
+// Free frees up to n pages, last first. The descriptors stay, because the block's size is computed from their number.
 func (Kind) Free(v store.Value, n int) (more bool) {
 	if len(v.Body) == 0 {
 		return false
@@ -72,7 +72,7 @@ func (Kind) Free(v store.Value, n int) (more bool) {
 	return false
 }
 
-// lastFilled returns the last filter that has pages. Those with pages come first.
+// lastFilled returns the index of the last filter that still has pages. Such filters precede all those without.
 func (b Bloom) lastFilled() int {
 	return sort.Search(b.Filters(), func(i int) bool { return b.filter(i).filled == 0 }) - 1
 }
@@ -101,7 +101,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) (nex
 	})
 }
 
-// Add appends the next page. The readers of files and payloads have checked the elements against each other.
+// Add appends the next page. It validates nothing, since the decoder has already checked the elements.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
 	if e.Num == 0 {
 		d := describedBy(e)
@@ -115,7 +115,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	return nil
 }
 
-// Digest mixes in what valkey-bloom does, in its order.
+// Digest mixes in the same fields as valkey-bloom, in the same order.
 func (Kind) Digest(v store.Value, into *store.Digest) {
 	var d, sequence store.Digest
 	number := func(n int64) { d.Mix(strconv.AppendInt(nil, n, 10)) }
@@ -139,7 +139,7 @@ func (Kind) Digest(v store.Value, into *store.Digest) {
 	into.XorDigest(&sequence)
 }
 
-// Commands gives one BF.LOAD.
+// Commands emits a single BF.LOAD.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	emit([]byte("BF.LOAD"), key, appendDump(nil, batch))
 }
@@ -169,7 +169,7 @@ func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	})
 }
 
-// Check compares the header with what the filters add up to.
+// Check validates each filter, and compares the header's totals with the sums over the filters.
 func (Kind) Check(v store.Value) error {
 	b := At(v)
 	h := b.head()

@@ -45,8 +45,8 @@ func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element 
 	return want
 }
 
-// TestCutsOfManyPages: two cuts that began at different times each give the value of their beginning, while items are
-// added ahead of and behind their walks and the value grows.
+// TestCutsOfManyPages checks that two cuts begun at different times each emit the value as it was at their start, while
+// items are added ahead of and behind their walks and the value grows.
 func TestCutsOfManyPages(t *testing.T) {
 	st, err := store.New(store.Options{Databases: 1, Kinds: []store.Kind{bloom.Kind{}}, ReserveBytes: 1 << 30})
 	if err != nil {

@@ -10,26 +10,30 @@ const (
 	pageBytes = 1 << pageShift
 
 	refBytes    = 8
-	headerBytes = 104 // of a header
-	filterBytes = 48  // of a filter
+	headerBytes = 104 // size of the header struct
+	filterBytes = 48  // size of the filter struct
 )
 
-// header begins the block of a value. The block has room for ceilPower(filters) filters behind it.
+// header is the start of a value's arena block. It is followed by space for ceilPower(filters) filter descriptors.
 type header struct {
 	Settings
 	filters         int
 	pages           int
 	items, capacity int64
-	bytes           int64 // of all bits
-	outside         int   // allocated bytes, this block included
+	// bytes is the total size of the filters' bitmaps.
+	bytes int64
+	// outside is the arena memory allocated for the value, including this block.
+	outside int
 }
 
-// filter describes one filter. Only the last of a value may lack pages, while it is loaded, copied or freed.
+// filter describes one filter. Only a value's last filter may lack pages, while the value is loaded, copied or freed.
 type filter struct {
 	Shape
-	Items  int64
-	ref    mem.Ref // of the only page, or of a table of the pages' references
-	filled int     // pages that are allocated
+	Items int64
+	// ref refers to the filter's only page or, if it has several, to a table of page references.
+	ref mem.Ref
+	// filled is the number of pages allocated so far.
+	filled int
 }
 
 func (s Shape) pages() int { return int((s.Bytes + pageBytes - 1) >> pageShift) }
@@ -38,7 +42,7 @@ func (s Shape) pageLen(page int) int { return int(min(pageBytes, s.Bytes-int64(p
 
 func (s Shape) hasTable() bool { return s.Bytes > pageBytes }
 
-// Bloom is a value. It is good until a filter is added.
+// Bloom is a view of a stored value. It is valid until a filter is added.
 type Bloom struct {
 	env   *store.Env
 	block mem.Ref
@@ -55,7 +59,7 @@ func (b Bloom) filter(i int) *filter {
 
 func (b Bloom) last() *filter { return b.filter(b.head().filters - 1) }
 
-// pageRef returns where the reference of a page is kept.
+// pageRef returns a pointer to the stored reference of the given page of f.
 func (b Bloom) pageRef(f *filter, page int) *mem.Ref {
 	if !f.hasTable() {
 		return &f.ref
@@ -74,7 +78,7 @@ func (b Bloom) byteAt(f *filter, offset uint64) *byte {
 
 func blockBytes(filters int) int { return headerBytes + ceilPower(max(filters, 1))*filterBytes }
 
-// begin gives an empty body a block without filters.
+// begin initializes an empty body with a block that has no filters yet.
 func begin(ed *store.Edit, s Settings) {
 	v := ed.Resize(store.Raw, refBytes)
 	le.PutUint64(v.Body, uint64(v.Arena.Alloc(blockBytes(0))))
@@ -113,7 +117,7 @@ func appendFilter(ed *store.Edit, shape Shape, items int64) Bloom {
 	return b
 }
 
-// appendPage gives a filter its next page: a copy of bits, or zeros for nil.
+// appendPage allocates the next page of f and fills it with a copy of bits, or with zeros if bits is nil.
 func (b Bloom) appendPage(f *filter, bits []byte) {
 	n := f.pageLen(f.filled)
 	if bits == nil {
@@ -127,7 +131,7 @@ func (b Bloom) appendPage(f *filter, bits []byte) {
 	b.head().outside += mem.Cap(n)
 }
 
-// tally adds the value to the counts of INFO, or takes it out with the sign -1.
+// tally adds the value to the totals that INFO reports, or subtracts it if sign is -1.
 func (b Bloom) tally(sign int64) {
 	t, h := b.env.Tally(store.Bloom), b.head()
 	t.Values += sign
@@ -137,24 +141,25 @@ func (b Bloom) tally(sign int64) {
 	t.Capacity += sign * h.capacity
 }
 
-// pageCursor is a page of a filter, as a walk returns it.
+// pageCursor is a decoded walk cursor: the index of a filter, and of a page within it.
 type pageCursor struct{ filter, page int }
 
-const filterShift = 40 // FiltersMax fits above it, and the pages of bytesMax below
+// A cursor has the filter index above this bit and the page below; FiltersMax and bytesMax make both fit.
+const filterShift = 40
 
 func decodeCursor(at uint64) pageCursor {
 	return pageCursor{int(at >> filterShift), int(at % (1 << filterShift))}
 }
 
-// walk visits the pages of some filters from a place on, at the cost of about n small elements, and returns the place
-// that continues; 0 is the beginning and the end.
+// walk visits the pages of the first `filters` filters, starting at cursor at, for about the cost of n small elements.
+// It returns the next cursor; 0 is both the start and the end.
 func (b Bloom) walk(at uint64, filters, n int, visit func(f *filter, p pageCursor)) (next uint64) {
 	p := decodeCursor(at)
 	for p.filter < filters && n > 0 {
 		f := b.filter(p.filter)
 		if p.page < f.filled {
 			visit(f, p)
-			n -= 1 + f.pageLen(p.page)>>10 // an element is worth a KiB
+			n -= 1 + f.pageLen(p.page)>>10 // Each KiB costs as much as one element.
 		}
 		p.page++
 		if p.page >= f.filled {

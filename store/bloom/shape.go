@@ -10,7 +10,7 @@ import (
 const (
 	// FiltersMax bounds the filters of one value. Each lookup visits all of them.
 	FiltersMax = 1 << 20
-	// hashesMax is above what the smallest positive rate needs, which is 1,075 and some rounding.
+	// hashesMax bounds Shape.Hashes. The smallest positive rate needs 1,075 hash functions, plus some for rounding.
 	hashesMax = 1 << 11
 	// bytesMax keeps sums of sizes from overflowing. No machine has that much memory.
 	bytesMax = 1 << 50
@@ -20,20 +20,23 @@ const (
 
 // Shape is the size of one filter.
 type Shape struct {
-	Capacity int64 // items
+	// Capacity is the number of items that the filter is sized for.
+	Capacity int64
 	Bytes    int64
-	Hashes   uint32 // bits for each item
+	// Hashes is the number of bits that each item sets.
+	Hashes uint32
 }
 
-// ShapeOf returns the smallest filter that holds a number of items at a false positive rate, 0 < rate < 1.
+// ShapeOf returns the smallest filter that holds capacity items at the given false positive rate, 0 < rate < 1.
 func ShapeOf(capacity int64, rate float64) Shape {
-	ln2 := float64(math.Ln2) // a variable, so that the products round as valkey-bloom's do
+	ln2 := float64(math.Ln2) // A variable rather than a constant, so that the products round as in valkey-bloom.
 	n := float64(capacity)
 	bytes := min(math.Ceil(n*crmath.Log(rate)/(-8*(ln2*ln2))), bytesMax)
 	return Shape{Capacity: capacity, Bytes: int64(bytes), Hashes: max(1, uint32(math.Round(bytes*8/n*ln2)))}
 }
 
-// next returns the filter that follows some, of which the last has a capacity and all together have a total.
+// next returns the shape of the filter to append to a value that has the given number of filters. capacity is that of
+// the last filter, and total that of all of them.
 func (s *Settings) next(filters int, capacity, total int64) (Shape, error) {
 	if s.Expansion == 0 {
 		return Shape{}, ErrFull
@@ -51,7 +54,8 @@ func (s *Settings) next(filters int, capacity, total int64) (Shape, error) {
 	return ShapeOf(capacity*int64(s.Expansion), rate), nil
 }
 
-// power multiplies by squaring. math.Pow rounds differently, and might size a filter otherwise than valkey-bloom.
+// power computes x to the n by repeated squaring. math.Pow rounds differently, and might give a filter a different size
+// than valkey-bloom does.
 func power(x float64, n int) float64 {
 	product := 1.0
 	for ; n > 0; n >>= 1 {
@@ -63,14 +67,15 @@ func power(x float64, n int) float64 {
 	return product
 }
 
-// What valkey-bloom counts beside the bits. The same figures make a limit refuse the same commands.
+// The overheads in bytes that valkey-bloom adds to the size of the bitmaps. Using the same figures makes the size limit
+// refuse the same commands.
 const (
 	valueOverhead  = 48
 	filterOverhead = 208
 	slotBytes      = 8
 )
 
-// Size returns the size of a value with so many filters and bytes of bits.
+// Size returns the size that valkey-bloom reports for a value with the given number of filters and total bitmap bytes.
 func Size(filters int, bytes int64) int64 {
 	slots := 1
 	if filters > 1 {
@@ -81,11 +86,11 @@ func Size(filters int, bytes int64) int64 {
 
 func ceilPower(n int) int { return 1 << bits.Len(uint(n-1)) }
 
-// SizeWith returns the size that counts against the limit before a filter is added.
+// SizeWith returns the size to check against the limit before the filter next is added.
 func (b Bloom) SizeWith(next Shape) int64 { return b.Size() + filterOverhead + next.Bytes }
 
-// Reach returns the capacity that a value grows to from a first one, until it has at least a goal or cannot grow any
-// more within a limit of its size. The error says why it stays below the goal.
+// Reach simulates the growth of a value whose first filter has capacity first, and returns the total capacity reached.
+// It stops at goal, or when the value cannot grow or would exceed limit bytes; err then says why it fell short.
 func (s *Settings) Reach(first, goal, limit int64) (total int64, err error) {
 	var bytes int64
 	for shape, filters := ShapeOf(first, s.Rate), 1; ; filters++ {
