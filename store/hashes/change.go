@@ -6,14 +6,15 @@ import (
 	"valkey/store/ptable"
 )
 
-// Up to here a hash that is a hashtable in Valkey's eyes is one block: a table would cost more than its fields.
+// Up to these limits, a hash stays a single block even if its reported encoding is hashtable, because a table would
+// take more memory than the fields.
 const (
 	blockFields = 32
 	blockBytes  = 2048
 )
 
-// Expect prepares a hash for so many fields that a command brings, which may be there already: too many for a listpack
-// make it a hashtable at once, as in Valkey.
+// Expect prepares a hash for a command that sets the given number of fields, new or not. If that number exceeds the
+// listpack limit, the hash becomes a hashtable at once, as in Valkey.
 func Expect(ed *store.Edit, fields int) {
 	ed.Batch(fields)
 	h := Of(ed.Value())
@@ -25,8 +26,8 @@ func Expect(ed *store.Edit, fields int) {
 // Missing is what Set returns for a field that was not there.
 const Missing = ptable.Missing
 
-// Set gives a field a value and a deadline, or NoDeadline. It returns the deadline that the field had before, or
-// Missing.
+// Set sets a field's value and deadline, which may be NoDeadline. It returns the field's previous deadline, or Missing
+// if the field is new.
 func Set(ed *store.Edit, name, value []byte, deadline int64) (was int64) {
 	h := Of(ed.Value())
 	return set(ed, &h, name, value, deadline, h.Limits.Hash)
@@ -77,7 +78,7 @@ func set(ed *store.Edit, h *Hash, name, value []byte, deadline int64, limit stor
 	return was
 }
 
-// storable returns the nearest deadline that a field can have. 0 is not one: in a store.Element it means none.
+// storable clamps a deadline to what a field can hold. 0 becomes 1, because 0 means no deadline in a store.Element.
 func storable(deadline int64) int64 {
 	if deadline == 0 {
 		return 1
@@ -85,7 +86,7 @@ func storable(deadline int64) int64 {
 	return min(deadline, DeadlineMax)
 }
 
-// Expire gives a field that is there a deadline, or takes it away.
+// Expire sets the deadline of an existing field, or removes it if deadline is NoDeadline.
 func Expire(ed *store.Edit, name []byte, deadline int64) {
 	h := Of(ed.Value())
 	hash := h.Hash.Sum64(name)
@@ -129,7 +130,7 @@ func Delete(ed *store.Edit, name []byte) bool {
 	return true
 }
 
-// DeleteEach is Delete of each name, and returns how many fields there were.
+// DeleteEach deletes the named fields, and returns how many of them existed.
 func DeleteEach(ed *store.Edit, names [][]byte) (deleted int) {
 	if t, big := (&Hash{ed.Value()}).table(); big && len(names) > 1 {
 		return t.DeleteAll(names)
@@ -143,7 +144,7 @@ func DeleteEach(ed *store.Edit, names [][]byte) (deleted int) {
 	return deleted
 }
 
-// apply makes a change of a block, which lies in body, and gives the value its encoding.
+// apply carries out the planned edit e of the block in body, resizing the body to fit, and sets the encoding to enc.
 func apply(ed *store.Edit, e *block.Edit, enc store.Encoding, body []byte) {
 	need := e.Need()
 	if need > len(body) {
@@ -158,7 +159,8 @@ func apply(ed *store.Edit, e *block.Edit, enc store.Encoding, body []byte) {
 	ed.Resize(enc, need)
 }
 
-// spell turns a dense block into one that takes any field, and returns it. Fields keep their places.
+// spell converts a dense block (integers in binary) to a text block, which can hold any field, and returns it. Fields
+// keep their indexes.
 func spell(ed *store.Edit, h *Hash) block.Block {
 	var room [blockBytes]byte
 	k := h.block()
@@ -168,7 +170,7 @@ func spell(ed *store.Edit, h *Hash) block.Block {
 	return h.block()
 }
 
-// become makes a block a table with room for so many fields.
+// become converts a single-block hash to a table with capacity for the given number of fields.
 func become(ed *store.Edit, h *Hash, fields int) ptable.Table {
 	k := h.block()
 	t := ptable.At(h.Arena, &h.Hash, ptable.New(h.Arena, block.Pairs))

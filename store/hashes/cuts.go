@@ -6,10 +6,10 @@ import (
 	"valkey/store/ptable"
 )
 
-// cuts go through the table of a big hash.
+// cuts tracks the snapshot cuts that are walking the table of a big hash.
 type cuts struct{ ptable.Cuts }
 
-// Follow follows the table of a big hash.
+// Follow implements store.Piecewise. It returns nil for a single-block hash, which is emitted whole.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	h := Of(v)
 	if _, big := h.table(); !big {

@@ -9,12 +9,12 @@ import (
 	"valkey/store/packed"
 )
 
-// How files begin a hash: the codes of the RDB format.
+// The RDB type bytes of hashes.
 const (
 	codeFields   = 4  // fields and values
-	codeZipmap   = 9  // until 2.4
-	codeZiplist  = 13 // until 6.2
-	codeListpack = 16 // since 7.0
+	codeZipmap   = 9  // a zipmap, written until Redis 2.4
+	codeZiplist  = 13 // a ziplist, written until Redis 6.2
+	codeListpack = 16 // a listpack, written since Redis 7.0
 	codeTimed    = 22 // fields, values and deadlines: since Valkey 9.0
 )
 
@@ -28,7 +28,7 @@ var (
 	}
 )
 
-// Forms are those of every version.
+// Forms returns the hash forms of all RDB versions.
 func (Kind) Forms() []store.Form {
 	return append([]store.Form{
 		formListpack, formFields, formTimed,
@@ -37,7 +37,7 @@ func (Kind) Forms() []store.Form {
 	}, redisForms...)
 }
 
-// Form is the one that Valkey writes.
+// Form returns the form in which Valkey would write v.
 func (Kind) Form(v store.Value, _ int) store.Form {
 	h := Of(v)
 	switch {
@@ -83,7 +83,7 @@ func writeTimedField(w store.PartWriter, e *store.Element) {
 	w.Word(uint64(deadlineOf(e)))
 }
 
-// readListpack emits an ordinary listpack as one element.
+// readListpack reads a listpack of fields and values. If packed.Plain accepts it, it is emitted as a single element.
 func readListpack(r store.PartReader, add func(store.Element) error) error {
 	b, err := r.Text()
 	if err != nil {
@@ -95,10 +95,11 @@ func readListpack(r store.PartReader, add func(store.Element) error) error {
 	return addPacked(r, b, packed.WalkListpack, tagPacked, add)
 }
 
-// walker takes a packed string apart, and returns what is wrong with it.
+// walker calls a function for each element of a listpack, ziplist or zipmap. It returns why the data is corrupt, or "".
 type walker func([]byte, func(packed.Element)) string
 
-// readPacked reads one string of fields and values in turn; the elements get a tag.
+// readPacked returns a Form.Read for one packed string of alternating fields and values. Its elements get the given
+// tag.
 func readPacked(walk walker, tag uint8) func(store.PartReader, func(store.Element) error) error {
 	return func(r store.PartReader, add func(store.Element) error) error {
 		b, err := r.Text()
@@ -109,7 +110,7 @@ func readPacked(walk walker, tag uint8) func(store.PartReader, func(store.Elemen
 	}
 }
 
-// addPacked emits the fields of such a string.
+// addPacked calls add for each field in b, a packed string of alternating fields and values.
 func addPacked(r store.PartReader, b []byte, walk walker, tag uint8, add func(store.Element) error) (err error) {
 	field, odd := store.Element{Tag: tag}, false
 	why := walk(b, func(e packed.Element) {
@@ -131,7 +132,7 @@ func addPacked(r store.PartReader, b []byte, walk walker, tag uint8, add func(st
 	return err
 }
 
-// unpack returns the fields of a whole hash.
+// unpack splits a tagWhole element into one element per field.
 func unpack(whole store.Element) []store.Element {
 	fields := make([]store.Element, whole.Total)
 	run := packed.Run(whole.Value)
@@ -164,7 +165,7 @@ func readTimed(r store.PartReader, add func(store.Element) error) error {
 	})
 }
 
-// readEach reads a count and so many fields with their values.
+// readEach reads a count, and then that many fields with their values.
 func readEach(r store.PartReader, each func(store.Element) error) error {
 	n, err := r.Count()
 	for e := announced(n); n > 0 && err == nil; n-- {
@@ -175,7 +176,7 @@ func readEach(r store.PartReader, each func(store.Element) error) error {
 	return err
 }
 
-// announced is an element of a hash that is said to have n.
+// announced returns an empty element whose Total hints that the hash has n fields.
 func announced(n int) store.Element { return store.Element{Total: int32(min(n, math.MaxInt32))} }
 
 func readField(r store.PartReader, e *store.Element) (err error) {

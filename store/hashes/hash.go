@@ -1,12 +1,13 @@
-// Package hashes is the type hash: fields with values, some of which have a deadline.
+// Package hashes implements the hash type: fields with values, each with an optional deadline (expiry time).
 //
-// A small hash is a tagged block in the value's body, in order of insertion, a big one a packed table whose root the
-// body refers to. OBJECT ENCODING does not depend on that: a listpack in Valkey's eyes is always a block here, so that
-// clients see its order, and a hashtable is one while it has few fields. A block is dense, with integers in binary,
-// until it gets a deadline or a long field or value.
+// A small hash is one block (package block) in the value's body, in insertion order. A big one is a hash table of
+// blocks (package ptable), whose root the body refers to. OBJECT ENCODING is tracked separately: a hash reported as a
+// listpack is always a block, so that clients see insertion order, and one reported as a hashtable is also a block
+// while it has few fields. A block is dense, with integers stored in binary, until it gets a deadline or a long field
+// or value.
 //
-// Deadlines are data here: a field whose time has passed is found like any other until somebody removes it. A reader
-// starts with hash.go, then change.go; kind.go is what the store asks for.
+// This package does not hide expired fields: they are found like any others until the caller removes them. Start with
+// hash.go, then change.go; kind.go implements store.Kind.
 package hashes
 
 import (
@@ -21,14 +22,14 @@ import (
 const (
 	// NoDeadline is the deadline of a field that has none.
 	NoDeadline = block.NoDeadline
-	// DeadlineMax is the latest one, in the year 10889: what is given a later one gets this.
+	// DeadlineMax is the latest deadline that a field can have, in the year 10889. Later ones are clamped to it.
 	DeadlineMax = block.DeadlineMax
 )
 
 // rootBytes is the length of a body that refers to a table. No block is as short as that.
 const rootBytes = 5
 
-// Hash is a view of a value, good until its next change, as is every slice taken from it.
+// Hash is a view of a value. The view, and every slice taken from it, is valid until the value next changes.
 type Hash struct{ store.Value }
 
 // Of returns the view of a value.
@@ -58,7 +59,8 @@ func (h *Hash) setRoot(r mem.Ref) {
 // block returns the block of a small hash.
 func (h *Hash) block() block.Block { return block.At(h.Arena, h.Body, block.Pairs) }
 
-// Dense returns the block of a hash, if it is a dense one. A cursor reads that without allocating, unlike Each.
+// Dense returns the hash's block, if it is a single dense block. The caller can read that with a cursor, which unlike
+// Each does not allocate.
 func (h Hash) Dense() (k block.Block, ok bool) {
 	if len(h.Body) <= rootBytes {
 		return k, false
@@ -67,7 +69,7 @@ func (h Hash) Dense() (k block.Block, ok bool) {
 	return k, k.Dense()
 }
 
-// Lasting returns the block of a hash, if it is one and no field has a deadline.
+// Lasting returns the hash's block, if it is a single block in which no field has a deadline.
 func (h Hash) Lasting() (k block.Block, ok bool) {
 	if len(h.Body) <= rootBytes {
 		return k, false
@@ -85,16 +87,17 @@ func (h Hash) Len() int {
 	return k.Len()
 }
 
-// Field is a field that was found.
+// Field is the value and deadline of a field, as returned by Find.
 type Field struct {
-	Value    []byte
-	Deadline int64 // in milliseconds, or NoDeadline
+	Value []byte
+	// Deadline is the expiry time in Unix milliseconds, or NoDeadline.
+	Deadline int64
 }
 
-// Past reports whether the field's time has passed.
+// Past reports whether the field has expired at now.
 func (f *Field) Past(now int64) bool { return f.Deadline != NoDeadline && f.Deadline < now }
 
-// Find returns a field, if there is one of that name. A value that is stored as a number is written to room.
+// Find looks up a field by name. A value that is stored as a number is formatted into the buffer room.
 func (h Hash) Find(name []byte, room *block.Digits) (f Field, ok bool) {
 	hash := h.Hash.Sum64(name)
 	if t, big := h.table(); big {
@@ -112,7 +115,7 @@ func (h Hash) Find(name []byte, room *block.Digits) (f Field, ok bool) {
 	return Field{k.ValueIn(i, room), k.Deadline(i)}, true
 }
 
-// Each yields all fields, those of a small hash in order of insertion. Unless the hash is Volatile, a field is good
+// Each yields all fields, in insertion order for a small hash. Unless the hash is Volatile, a field's slices are valid
 // only until yield returns.
 func (h Hash) Each(yield func(block.Element) bool) {
 	t, big := h.table()
@@ -130,9 +133,8 @@ func (h Hash) Each(yield func(block.Element) bool) {
 	}
 }
 
-// Scan emits some fields from a cursor on and returns the cursor that continues, 0 at the end: all of a small
-// hash, a bucket of a big one. A field that is there from the first call to the last is emitted at least once,
-// whatever is written between them.
+// Scan emits the block at cursor (all of a small hash, or one bucket of a big one) and returns the next cursor, 0 at
+// the end. A field that exists throughout the scan is emitted at least once, whatever is written between the calls.
 func (h Hash) Scan(cursor uint64, emit func(block.Block)) (next uint64) {
 	if t, big := h.table(); big {
 		return t.Scan(cursor, emit)
@@ -143,8 +145,8 @@ func (h Hash) Scan(cursor uint64, emit func(block.Block)) (next uint64) {
 	return 0
 }
 
-// Random returns a field, each with the same probability; there must be one. rng is a random number.
-// What is stored as a number is written to room.
+// Random returns a uniformly chosen field, given the random number rng. The hash must not be empty. A name or value
+// that is stored as a number is formatted into room.
 func (h Hash) Random(rng uint64, room *[2]block.Digits) (e block.Element) {
 	if t, big := h.table(); big {
 		it := t.Random(rng)
@@ -166,8 +168,8 @@ func (h Hash) Earliest() int64 {
 	return k.Earliest()
 }
 
-// Survivor returns the deadline of some field whose time has not passed, so the hash has a field at least until then.
-// It reports false if there is none.
+// Survivor returns the deadline of some unexpired field, so the hash is non-empty at least until then. It returns false
+// if all fields have expired.
 func (h Hash) Survivor(now int64) (deadline int64, ok bool) {
 	if !h.Volatile() {
 		return NoDeadline, true

@@ -11,13 +11,14 @@ import (
 	"valkey/store/packed"
 )
 
-// Kind is the type for the store. An Element is a field: Key and Value, and Num is its deadline, 0 without one.
+// Kind is the store.Kind of hashes. An Element is a field: Key is its name, Value its value, and Num its deadline or 0.
 type Kind struct{}
 
 var errTwice = errors.New("a field that is there twice")
 
-// The tags of elements that decide the encoding, as in Valkey: those of a packed string, unless it is a zipmap, stay a
-// listpack however long they are, those of a form with deadlines become a hashtable.
+// Element tags. The first two decide the encoding of a loaded hash, as in Valkey: fields from a listpack or ziplist
+// (tagPacked) stay in a listpack however long they are, and those from a form with deadlines (tagTable) make a
+// hashtable.
 const (
 	tagPacked = 1 + iota
 	tagTable
@@ -28,13 +29,13 @@ const (
 // Type is store.Hash.
 func (Kind) Type() store.Type { return store.Hash }
 
-// DropsEmpty is true: a hash without a field is none.
+// DropsEmpty is true: a hash without fields is deleted.
 func (Kind) DropsEmpty() bool { return true }
 
 // Len returns how many fields there are.
 func (Kind) Len(v store.Value) int { return Of(v).Len() }
 
-// Outside counts the bytes of the table, or of long fields and values.
+// Outside returns the arena bytes of the table, or of a small hash's long fields and values.
 func (Kind) Outside(v store.Value) int {
 	h := Of(v)
 	if t, big := h.table(); big {
@@ -44,14 +45,14 @@ func (Kind) Outside(v store.Value) int {
 	return k.OuterBytes()
 }
 
-// Fetch asks for a bucket of a table, and for its block.
+// Fetch prefetches a table's bucket for hash or, if found is set, the block that the bucket refers to.
 func (Kind) Fetch(v store.Value, hash uint64, found bool) {
 	if t, big := (&Hash{v}).table(); big {
 		t.Prefetch(hash, found)
 	}
 }
 
-// Free frees a table in slices.
+// Free frees a table incrementally, and a small hash at once.
 func (Kind) Free(v store.Value, n int) (more bool) {
 	h := Of(v)
 	if t, big := h.table(); big {
@@ -62,7 +63,7 @@ func (Kind) Free(v store.Value, n int) (more bool) {
 	return false
 }
 
-// Copy copies the table, or long fields and values.
+// Copy duplicates the table, or a small hash's long fields and values.
 func (Kind) Copy(v store.Value) {
 	h := Of(v)
 	if t, big := h.table(); big {
@@ -73,7 +74,7 @@ func (Kind) Copy(v store.Value) {
 	k.Clone()
 }
 
-// Walk goes through the table in the order of a scan, or along the block.
+// Walk emits the fields of a table in scan order, and those of a small hash in insertion order.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) (next uint64) {
 	h := Of(v)
 	t, big := h.table()
@@ -102,7 +103,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) (nex
 	}
 }
 
-// WalkNodes is Walk for a copy: of a table without deadlines it emits whole buckets.
+// WalkNodes is Walk for copying a value: it emits whole buckets if the hash is a table without deadlines.
 func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) (next uint64) {
 	t, big := (&Hash{v}).table()
 	if !big || t.Volatile() {
@@ -168,7 +169,8 @@ func addBucket(ed *store.Edit, memory []byte) {
 	t.Adopt(memory)
 }
 
-// addWhole makes a new hash in one step, if the limits let it stay small.
+// addWhole builds a new hash from a tagWhole element: in one step if it is within the listpack limit, and otherwise
+// field by field.
 func addWhole(ed *store.Edit, whole store.Element) error {
 	if v, n := ed.Value(), int(whole.Total); n <= v.Limits.Hash.Entries {
 		v.Scratch = block.DenseFromRun(v.Scratch, &v.Hash, packed.Run(whole.Value), n)
@@ -183,7 +185,7 @@ func addWhole(ed *store.Edit, whole store.Element) error {
 	return nil
 }
 
-// Digest has no order, and no field whose time has passed.
+// Digest mixes in the fields regardless of their order, and skips expired ones.
 func (Kind) Digest(v store.Value, d *store.Digest) {
 	for e := range Of(v).Each {
 		if f := (Field{Deadline: e.Deadline}); f.Past(v.Now) {
@@ -202,7 +204,7 @@ var (
 	wordOne               = []byte("1")
 )
 
-// Commands is HSETEX for each field with a deadline, then HMSET.
+// Commands emits an HSETEX for each field with a deadline, then one HMSET for the other fields.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	if batch[0].Tag == tagWhole {
 		batch = unpack(batch[0])

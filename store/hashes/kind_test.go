@@ -71,11 +71,11 @@ func TestKind(t *testing.T) {
 			return store.Element{Key: fmt.Appendf(nil, "field:%d", i), Value: fmt.Appendf(nil, "%d", i)}
 		},
 		Samples: []kindtest.Sample{
-			{ // Redis 2.4: two fields, and a byte to spare behind the first value
+			{ // Redis 2.4 zipmap: two fields, with one free byte after the first value
 				Payload:  []byte("\x09\x0d\x02\x01a\x01\x011\x00\x01b\x01\x002\xff"),
 				Elements: []store.Element{pair("a", "1"), pair("b", "2")},
 			},
-			{ // Redis 2.6 to 6.2
+			{ // Redis 2.6 to 6.2 ziplist
 				Payload: []byte("\x0d\x15\x15\x00\x00\x00\x12\x00\x00\x00\x04\x00" +
 					"\x00\x01a\x03\xf2\x02\x01b\x03\xf3\xff"),
 				Elements: []store.Element{pair("a", "1"), pair("b", "2")},

@@ -15,7 +15,8 @@ import (
 	"valkey/store/packed"
 )
 
-// edgeTexts returns the integers around each power of two, and texts that resemble integers or are just short enough.
+// edgeTexts returns the integers around each power of two, and strings that resemble integers or are just short enough
+// for a dense block.
 func edgeTexts() []string {
 	texts := []string{"", "-", "-0", "007", "+1", "1.5", "9223372036854775808", "\x80", strings.Repeat("x", 126)}
 	for shift := range 64 {
@@ -27,7 +28,7 @@ func edgeTexts() []string {
 	return texts
 }
 
-// newHash begins a hash that stays a listpack at any size.
+// newHash creates a hash that stays a listpack at any size.
 func newHash(t *testing.T) *store.Edit {
 	t.Helper()
 	st, err := store.New(store.Options{Databases: 1, Kinds: []store.Kind{hashes.Kind{}}, ReserveBytes: 1 << 30})
@@ -41,7 +42,8 @@ func newHash(t *testing.T) *store.Edit {
 	return &ed
 }
 
-// checkFields reads a small hash in every way, and returns the run that a listpack of its fields has.
+// checkFields reads a small hash in every way and compares it with want. It returns the fields encoded as listpack
+// elements.
 func checkFields(t *testing.T, v store.Value, want []store.Element) (run []byte) {
 	t.Helper()
 	h := hashes.Of(v)
@@ -123,7 +125,7 @@ func TestNumbersSurviveLongValuesAndDeadlines(t *testing.T) {
 		change func(*store.Edit, *store.Element)
 	}{
 		{20, lengthen},
-		{4100, lengthen}, // the head is wide
+		{4100, lengthen}, // enough fields for the block to need its wide header
 		{20, func(ed *store.Edit, e *store.Element) {
 			e.Num = 1000
 			hashes.Expire(ed, e.Key, e.Num)

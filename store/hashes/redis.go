@@ -7,15 +7,15 @@ import (
 	"valkey/store/packed"
 )
 
-// How Redis begins a hash whose fields have deadlines, from 7.4 on. The release candidates of 7.4 wrote the first two,
-// which lack the earliest deadline in front.
+// The RDB type bytes that Redis 7.4 and later use for hashes with field deadlines. The first two, written by the
+// release candidates of 7.4, lack the leading earliest deadline.
 const (
 	codeRedisFieldsRC   = 22
 	codeRedisListpackRC = 23
 	codeRedisFields     = 24
 	codeRedisListpack   = 25
 
-	// redisDeadlineMax is the latest deadline that Redis holds, Unix ms.
+	// redisDeadlineMax is the latest field deadline that Redis can store, in Unix milliseconds.
 	redisDeadlineMax = 1<<48 - 1
 
 	badDeadline = "a field with a deadline that cannot be"
@@ -43,8 +43,8 @@ var redisForms = []store.Form{
 	}},
 }
 
-// readRedisFields reads fields that each begin with a number: 0 for no deadline, 1 for the earliest one, and so on in
-// milliseconds.
+// readRedisFields reads fields that are each preceded by a number n: 0 means no deadline, and otherwise the deadline is
+// earliest+n-1, in milliseconds.
 func readRedisFields(r store.PartReader, earliest uint64, add adder) error {
 	n, err := r.Count()
 	for e := announced(n); n > 0 && err == nil; n-- {
@@ -66,7 +66,7 @@ func readRedisFields(r store.PartReader, earliest uint64, add adder) error {
 	return err
 }
 
-// readRedisListpack reads a listpack of field, value and deadline in turn; a deadline of 0 is none.
+// readRedisListpack reads a listpack of (field, value, deadline) triples; a deadline of 0 means none.
 func readRedisListpack(r store.PartReader, add adder) error {
 	b, err := r.Text()
 	if err != nil {

@@ -10,7 +10,7 @@ var _ store.Timed = Kind{}
 // Volatile reports whether any field has a deadline.
 func (Kind) Volatile(v store.Value) bool { return Of(v).Volatile() }
 
-// Due reports whether some field's deadline may lie before now: that of a big hash is known to the second.
+// Due reports whether some field's deadline may be earlier than now. A big hash knows its earliest only to the second.
 func (Kind) Due(v store.Value, now int64) bool {
 	at := Of(v).Earliest()
 	return at != NoDeadline && at < now
@@ -18,7 +18,7 @@ func (Kind) Due(v store.Value, now int64) bool {
 
 // Sweep removes up to n fields whose deadline lies before now.
 func (Kind) Sweep(ed *store.Edit, now int64, n int, gone func(name []byte)) (more bool) {
-	// Their names are noted first, as a field is good only until the next change.
+	// The names are copied first, because a deletion invalidates the slices of all fields.
 	env := ed.Value().Env
 	names, ends := env.Scratch[:0], make([]int, 0, min(n, 128))
 	note := func(e block.Element) {
