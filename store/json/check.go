@@ -9,7 +9,7 @@ import (
 	"valkey/store/mem"
 )
 
-// Check verifies the layout, every sum and every index.
+// Check verifies the document's layout, the totals in every tree node, and every name index.
 func (Kind) Check(v store.Value) error {
 	if len(v.Body) == 0 {
 		return nil
@@ -40,7 +40,8 @@ func (t trees) check(v []byte) error {
 	return index.Check()
 }
 
-// checkPacked reads the text of a value back. The result may differ in numbers: arithmetic leaves a Number "3".
+// checkPacked prints a packed value, parses the text again and compares the sizes. The bytes are not compared, because
+// arithmetic can leave a Number such as "3", which parses as an Integer.
 func checkPacked(v []byte) error {
 	if oversized(v) {
 		return fmt.Errorf("json: a packed value of %d bytes", len(v))
@@ -57,11 +58,12 @@ func checkPacked(v []byte) error {
 	return nil
 }
 
-// checking goes through one tree.
+// checking is the state of a check of one tree.
 type checking struct {
 	trees
 	handle []byte
-	serial int // the next member must have a higher one
+	// serial is the serial number that the object's next member must exceed.
+	serial int
 }
 
 func (c *checking) node(typ Type, r mem.Ref, height int) error {

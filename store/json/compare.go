@@ -5,7 +5,7 @@ import (
 	"cmp"
 )
 
-// Compare orders two scalars. ok is false if they are of different types, or containers; all numbers are of one type.
+// Compare orders two scalars. ok is false if they are containers or of different types; all numbers count as one type.
 func Compare(a, b Value) (order int, ok bool) {
 	switch ta, tb := a.Type(), b.Type(); {
 	case ta == Integer && tb == Integer:
@@ -18,11 +18,11 @@ func Compare(a, b Value) (order int, ok bool) {
 		var x, y []byte
 		return bytes.Compare(a.Text(&x), b.Text(&y)), true
 	default:
-		return cmp.Compare(a.b[0], b.b[0]), true // false is before true
+		return cmp.Compare(a.b[0], b.b[0]), true // false sorts before true
 	}
 }
 
-// Equal reports whether a value equals one from a Parser. The order of members does not matter.
+// Equal reports whether v equals parsed, which must come from a Parser. The order of members does not matter.
 func Equal(v, parsed Value) bool {
 	typ := v.Type()
 	switch {

@@ -7,21 +7,26 @@ import (
 	"valkey/store/mem"
 )
 
-// cuts write a large document as the text that it was when each began. A file needs the text in order, so a change
-// cannot emit anything early: it leaves a copy of each node that it touches, which the cut reads instead. What is
-// taken out of the document stays in the arena until the cuts have ended (store.Edit.Drop).
+// cuts tracks the snapshot cuts that are emitting a large document, each as the text that it had when the cut began. A
+// file needs the text in order, so a write cannot emit anything early; instead it saves a copy of each node that it
+// touches, which the cut reads in place of the node. Removed subtrees stay in the arena until the cuts have ended
+// (store.Edit.Drop).
 type cuts struct {
-	root [handleBytes]byte // the body now, if it is a handle
+	// root is a copy of the document's current body, if that is a tree handle.
+	root [handleBytes]byte
 	save func(cut int, e *store.Element)
 	each [store.CutsMax]cut
 }
 
 type cut struct {
 	root [handleBytes]byte
-	// kept has the nodes that have changed, and nil for those that were made since. It is nil unless the cut runs.
-	kept   map[mem.Ref]*keptNode
-	at     int // the next element
-	copied int // bytes in kept
+	// kept maps each node changed since the cut began to its old content, and each node created since then to nil. The map
+	// is nil unless the cut is running.
+	kept map[mem.Ref]*keptNode
+	// at is the walk cursor: the index of the next element.
+	at int
+	// copied is the memory that kept takes, in bytes.
+	copied int
 	printer
 }
 
@@ -33,10 +38,10 @@ type keptNode struct {
 // valuesPerElement is how many values are printed in the time that other kinds take for an element.
 const valuesPerElement = 4
 
-// keptOverhead is about what an entry of cut.kept takes beside the items.
+// keptOverhead is the approximate size of an entry of cut.kept, excluding the node's items.
 const keptOverhead = 64
 
-// Follow follows a document that is a tree.
+// Follow implements store.Piecewise. It returns nil for a document that is not a tree, which is emitted whole.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !hasTree(v) {
 		return nil
@@ -75,7 +80,7 @@ func (c *cuts) Walk(v store.Value, i, n int) (more bool) {
 	return c.Running(i)
 }
 
-// keep is told of a node that is about to be changed or freed.
+// keep saves a copy of a node that is about to be changed or freed, for each running cut that needs it.
 func (c *cuts) keep(r mem.Ref, n *node, items []byte) {
 	var old *keptNode
 	for i := range c.each {
@@ -89,7 +94,7 @@ func (c *cuts) keep(r mem.Ref, n *node, items []byte) {
 	}
 }
 
-// made is told of a new node, which no running cut needs.
+// made records that r is a new node, so that keep does not copy it for the running cuts.
 func (c *cuts) made(r mem.Ref) {
 	for i := range c.each {
 		if _, known := c.each[i].kept[r]; c.Running(i) && !known {

@@ -9,7 +9,7 @@ import (
 	"valkey/store/ptable"
 )
 
-// Step leads from a container to a value in it: to an element, or to a member if Index is ByName.
+// Step selects a value within a container: the array element at Index, or the member Name if Index is ByName.
 type Step struct {
 	Name  []byte
 	Index int
@@ -18,10 +18,10 @@ type Step struct {
 // ByName is the Index of a Step to a member.
 const ByName = -1
 
-// Trail leads from the root of a document to a value. Unlike a Value, it is still good after a change.
+// Trail is the path from the root of a document to a value. Unlike a Value, it stays usable after a change.
 type Trail []Step
 
-// At follows a trail.
+// At returns the value that trail leads to from v.
 func (v Value) At(trail Trail) (found Value, ok bool) {
 	for _, s := range trail {
 		switch {
@@ -39,27 +39,30 @@ func (v Value) At(trail Trail) (found Value, ok bool) {
 	return v, true
 }
 
-// Editor changes documents. It keeps only buffers between its calls; the zero value is ready.
+// Editor changes documents. It keeps only buffers between calls; the zero value is ready to use.
 //
-// Each method makes one change, at the end of a trail, and reports whether the trail led to something that it applies
-// to. The values that it is given must not be stored ones.
+// Each method makes one change to the value that its trail leads to, and reports whether there was such a value of a
+// suitable type. Values passed as arguments must not point into a stored document.
 type Editor struct {
 	trees
 	ed   *store.Edit
 	cuts *cuts
 
-	// buf is a stack of the bytes that one change makes. A slice of it stays good when it grows.
+	// buf is a scratch stack for the bytes that one change produces. Earlier slices of it stay valid when it grows.
 	buf []byte
-	// heads are the packed containers around a change.
+	// heads lists the headers of the packed containers that enclose a change.
 	heads []head
 }
 
-// change is what happens to a string, array or object.
+// change describes one modification of a string, array or object.
 type change struct {
-	typ      Type
-	name     []byte // of the member that is put, or deleted if there is no data
-	from, to int    // the elements that are replaced; both may be end
-	data     []byte // a packed member, packed elements, or bytes to append to a string
+	typ Type
+	// name is the object member to set, or to delete if data is nil.
+	name []byte
+	// from and to are the range of array elements to replace; both may be the constant end.
+	from, to int
+	// data is the member's packed value, the new packed elements, or the bytes to append to a string.
+	data []byte
 }
 
 // Set replaces a value, or adds it as a new member.
@@ -87,22 +90,23 @@ func changeAt(s Step, data []byte) change {
 	return change{typ: Array, from: s.Index, to: s.Index + 1, data: data}
 }
 
-// Insert puts the elements of one array into another, before the element at an index or at the end.
+// Insert inserts the contents of the array elements into the array at trail, before the given index or at the end.
 func (e *Editor) Insert(ed *store.Edit, trail Trail, index int, elements Value) bool {
 	return e.change(ed, trail, change{typ: Array, from: index, to: index, data: contentOf(elements.b)})
 }
 
-// Remove takes the elements from..to out of an array.
+// Remove deletes the elements in [from, to) from the array at trail.
 func (e *Editor) Remove(ed *store.Edit, trail Trail, from, to int) bool {
 	return e.change(ed, trail, change{typ: Array, from: from, to: to})
 }
 
-// Extend appends one string to another.
+// Extend appends text to the string at trail.
 func (e *Editor) Extend(ed *store.Edit, trail Trail, text Value) bool {
 	return e.change(ed, trail, change{typ: String, data: contentOf(text.b)})
 }
 
-// Merge applies a merge patch (RFC 7396) to a value, which may be a missing member. It appends to the trail.
+// Merge applies a merge patch (RFC 7396) to the value at trail, which may be a missing member. It appends to trail, and
+// so may overwrite its spare capacity.
 func (e *Editor) Merge(ed *store.Edit, trail Trail, patch Value) bool {
 	switch {
 	case patch.Type() == Null && len(trail) > 0:
@@ -132,7 +136,7 @@ func (e *Editor) change(ed *store.Edit, trail Trail, c change) bool {
 	return now != nil
 }
 
-// begin returns the body of the document.
+// begin starts a change: it removes the document from the INFO totals until finish, and returns its body.
 func (e *Editor) begin(ed *store.Edit) []byte {
 	v := ed.Value()
 	e.ed, e.env = ed, v.Env
@@ -141,7 +145,7 @@ func (e *Editor) begin(ed *store.Edit) []byte {
 	return v.Body
 }
 
-// finish stores the new root, if there is one.
+// finish ends a change: it stores root as the new body, unless root is nil, and adds the document to the totals again.
 func (e *Editor) finish(body, root []byte) {
 	if root != nil {
 		root = e.storedForm(root)
@@ -159,7 +163,7 @@ func (e *Editor) finish(body, root []byte) {
 	e.buf = reuse(e.buf)
 }
 
-// reuse empties a buffer, and lets go of it if it is large.
+// reuse empties a buffer for reuse, or returns nil if it is too large to keep.
 func reuse[T any](buf []T) []T {
 	if cap(buf) > scratchBytesMax {
 		return nil
@@ -167,8 +171,8 @@ func reuse[T any](buf []T) []T {
 	return buf[:0]
 }
 
-// apply makes a change within a value and returns the value that takes its place, or nil if nothing has changed.
-// What it returns may be oversized.
+// apply makes the change c at trail within v, and returns v's replacement, or nil if nothing changed. The result may be
+// too large to stay packed; see storedForm.
 func (e *Editor) apply(v []byte, trail Trail, c *change) []byte {
 	typ := typeOf(v)
 	switch {
@@ -199,7 +203,7 @@ func (e *Editor) apply(v []byte, trail Trail, c *change) []byte {
 	}
 	_, items := e.read(p.leaf)
 	old := items[p.from:p.to]
-	gone := e.sum(typ, 0, old) // before a nested tree changes
+	gone := e.sum(typ, 0, old) // Take the totals before apply changes a nested tree in place.
 	now := e.apply(child, trail[1:], c)
 	if now == nil {
 		return nil
@@ -208,7 +212,7 @@ func (e *Editor) apply(v []byte, trail Trail, c *change) []byte {
 	return e.indexed(e.handle(typ, e.replace(&p, typ, gone, now), indexOf(v)))
 }
 
-// putMember sets a member of a tree, or deletes it if there is no value.
+// putMember sets a member of an object that is a tree, or deletes it if value is nil.
 func (e *Editor) putMember(handle, name, value []byte) []byte {
 	var p itemPath
 	old := e.findMember(&p, handle, name)
@@ -236,7 +240,7 @@ func (e *Editor) putMember(handle, name, value []byte) []byte {
 	return e.indexed(e.handle(Object, e.replace(&p, Object, gone, now), indexOf(handle)))
 }
 
-// splice changes the elements of a tree. A range of several is only removed.
+// splice replaces elements of an array that is a tree. A range of several elements can only be removed, not replaced.
 func (e *Editor) splice(handle []byte, c *change) []byte {
 	root, _ := e.read(rootOf(handle))
 	if c.to != end && c.to > root.count {
@@ -258,7 +262,7 @@ func (e *Editor) splice(handle []byte, c *change) []byte {
 	return e.handle(Array, e.replace(&p, Array, gone, e.itemsOf(Array, c.data)), 0)
 }
 
-// storedForm returns a value as it is stored: an oversized one is made a tree.
+// storedForm returns v as it is to be stored: unchanged or, if it is oversized, as the handle of a new tree.
 func (e *Editor) storedForm(v []byte) []byte {
 	if !oversized(v) {
 		return v
@@ -285,7 +289,7 @@ func (e *Editor) itemsOf(typ Type, content []byte) []byte {
 			v, content = split(content)
 		}
 		if oversized(v) {
-			e.storedForm(v) // leaves the handle on the stack, and nothing else
+			e.storedForm(v) // This appends only the tree's handle to e.buf.
 		} else {
 			e.buf = append(e.buf, v...)
 		}
@@ -293,7 +297,7 @@ func (e *Editor) itemsOf(typ Type, content []byte) []byte {
 	return e.buf[start:]
 }
 
-// indexed gives an object its index once it has more than one leaf.
+// indexed builds an object's name index, if it has none and has grown to more than one leaf. It returns handle.
 func (e *Editor) indexed(handle []byte) []byte {
 	if root, _ := e.read(rootOf(handle)); typeOf(handle) != Object || indexOf(handle) != 0 || root.height == 0 {
 		return handle
@@ -315,7 +319,7 @@ func addToIndex(index *ptable.Table, name []byte, serial int) {
 	index.Put(index.Hash(name), name, binary.AppendUvarint(room[:0], uint64(serial)), block.NoDeadline)
 }
 
-// drop frees a value that leaves the document: a large one in slices, and once no cut needs it.
+// drop frees the tree of a value removed from the document. A large tree is freed incrementally, once no cut needs it.
 func (e *Editor) drop(v []byte) {
 	if isTree(v) {
 		e.ed.Drop(partEncoding, v)

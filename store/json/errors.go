@@ -2,7 +2,7 @@ package json
 
 import "errors"
 
-// Why a text is refused.
+// Errors for text that the Parser rejects.
 var (
 	ErrSyntax   = errors.New("the text is not JSON")
 	ErrEncoding = errors.New("a string is not UTF-8")

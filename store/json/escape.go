@@ -12,7 +12,7 @@ func plainLen(s []byte) (n int, ascii bool) {
 	for ; n+8 <= len(s); n += 8 {
 		w := binary.LittleEndian.Uint64(s[n:])
 		seen |= w
-		// A difference has its high bit set at the first byte that is below a space, a quote or a backslash.
+		// One of the three subtractions sets the high bit of the first control character, quote or backslash.
 		if special := ((w - ones*' ') | ((w ^ ones*'"') - ones) | ((w ^ ones*'\\') - ones)) &^ w & highs; special != 0 {
 			return n + bits.TrailingZeros64(special)/8, seen&highs == 0
 		}
@@ -28,7 +28,7 @@ func needsEscapes(s []byte) bool {
 	return n < len(s)
 }
 
-// escapes has the letter of each byte that is written as a backslash and one letter.
+// escapes maps each byte that has a two-character escape to the character after the backslash.
 var escapes = [256]byte{'"': '"', '\\': '\\', '\b': 'b', '\f': 'f', '\n': 'n', '\r': 'r', '\t': 't'}
 
 func appendEscaped(b, s []byte) []byte {

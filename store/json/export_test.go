@@ -9,7 +9,7 @@ import (
 
 // ChangeAtRandom is kindtest.Subject.Change.
 func ChangeAtRandom(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element {
-	if len(want) > 0 && r.IntN(4) > 0 { // the test's time goes with the number of changes
+	if len(want) > 0 && r.IntN(4) > 0 { // Skip most changes, since the test's time grows with their number.
 		return want
 	}
 	m := &model{typ: Array + Type(r.IntN(2))}

@@ -23,7 +23,8 @@ var textForm = store.Form{
 	},
 }
 
-// indexedForm is what the previews of RedisJSON 2 write: the text, a flag, and with it the names of a search index.
+// indexedForm is what the previews of RedisJSON 2 write: the text, a flag and, if that is set, two strings that name a
+// search index.
 var indexedForm = store.Form{
 	Code: store.ModuleCode, Module: store.NewModuleID(store.JSON.String(), 2),
 	Read: func(from store.PartReader, add func(store.Element) error) error {
@@ -36,7 +37,7 @@ var indexedForm = store.Form{
 	},
 }
 
-// nodesForm is what RedisJSON 1 writes: each value as a code and its parts.
+// nodesForm is what RedisJSON 1 writes: each value as a type code followed by its content.
 var nodesForm = store.Form{
 	Code: store.ModuleCode, Module: store.NewModuleID(store.JSON.String(), 0),
 	Read: func(from store.PartReader, add func(store.Element) error) error {
@@ -45,13 +46,14 @@ var nodesForm = store.Form{
 	},
 }
 
-// Forms are the encoding versions 3, 2 and 0.
+// Forms returns the module's encoding versions 3, 2 and 0.
 func (Kind) Forms() []store.Form { return []store.Form{textForm, indexedForm, nodesForm} }
 
-// Form is version 3.
+// Form returns encoding version 3, the only one that is written.
 func (Kind) Form(store.Value, int) store.Form { return textForm }
 
-// readText emits the document that has been read. The configured limits do not apply to what was stored once.
+// readText parses text read from r and emits the document's elements. The configured limits are not applied, since the
+// document has been stored before.
 func readText(r *store.ModuleReader, text []byte, add func(store.Element) error) error {
 	if r.Err != nil {
 		return r.Err
@@ -64,19 +66,20 @@ func readText(r *store.ModuleReader, text []byte, add func(store.Element) error)
 	return eachPart(store.Element{Tag: elementRoot}, doc.b, 0, add)
 }
 
-// The codes of nodesForm.
+// The type codes of nodesForm.
 const (
 	codeNull = 1 << iota
 	codeString
 	codeDouble
 	codeInteger
 	codeBool   // the string "0" or "1"
-	codeObject // a count, and so many pairs
-	codeArray  // a count, and so many values
+	codeObject // a count, then that many pairs
+	codeArray  // a count, then that many values
 	codePair   // a name and a value
 )
 
-// appendNode reads a value of nodesForm as text. It allocates by what it has read, never by a count.
+// appendNode reads a value in nodesForm and appends it as JSON text. It allocates only for data actually read, never
+// for an announced count.
 func appendNode(b []byte, r *store.ModuleReader, depth int) []byte {
 	switch code := r.Unsigned(); code {
 	case codeNull:
@@ -124,7 +127,7 @@ func expect(r *store.ModuleReader, ok bool, reason string) {
 	}
 }
 
-// Commands is one JSON.SET.
+// Commands emits a single JSON.SET.
 func (Kind) Commands(key []byte, all []store.Element, emit func(argv ...[]byte)) {
 	var p printer
 	for _, e := range all {

@@ -8,16 +8,17 @@ import (
 	"valkey/store/mem"
 )
 
-// Kind is the type ReJSON-RL. The body of a document is its root: a packed value, or a handle.
+// Kind is the store.Kind of JSON documents (ReJSON-RL). A document's body is its root: a packed value, or a tree
+// handle.
 type Kind struct{}
 
-// partEncoding marks what was taken out of a document and waits to be freed. Documents are store.Raw.
+// partEncoding marks a subtree that was removed from a document and waits to be freed. Documents are store.Raw.
 const partEncoding = store.Quicklist
 
 // Type is store.JSON.
 func (Kind) Type() store.Type { return store.JSON }
 
-// count adds a document to the tally, or with the sign -1 takes it out.
+// count adds a document to the totals that INFO reports, or subtracts it if sign is -1.
 func count(env *store.Env, body []byte, sign int64) {
 	if len(body) > 0 {
 		t := env.Tally(store.JSON)
@@ -29,7 +30,7 @@ func count(env *store.Env, body []byte, sign int64) {
 // DropsEmpty is false: an empty array is a document.
 func (Kind) DropsEmpty() bool { return false }
 
-// Len counts the elements of a walk.
+// Len returns the number of elements that Walk emits.
 func (Kind) Len(v store.Value) int {
 	if len(v.Body) == 0 {
 		return 0
@@ -37,10 +38,10 @@ func (Kind) Len(v store.Value) int {
 	return trees{env: v.Env}.elements(v.Body)
 }
 
-// hasTree reports whether a body refers to memory; one that is being freed has no root at the end.
+// hasTree reports whether the body is the handle of a tree. The root reference is 0 once the tree has been freed.
 func hasTree(v store.Value) bool { return len(v.Body) > 0 && isTree(v.Body) && rootOf(v.Body) != 0 }
 
-// Outside is what the trees take.
+// Outside returns the arena bytes of the document's trees.
 func (Kind) Outside(v store.Value) int {
 	if !hasTree(v) {
 		return 0
@@ -48,7 +49,7 @@ func (Kind) Outside(v store.Value) int {
 	return trees{env: v.Env}.weigh(v.Body).bytes
 }
 
-// eachTree calls f with each handle among the items of a leaf, until it returns false.
+// eachTree calls f with each tree handle among the items of the leaf n, until f returns false.
 func eachTree(typ Type, n *node, items []byte, f func(handle []byte) bool) bool {
 	for it := (item{}); n.bytes > allocated(n.size) && len(items) > 0; {
 		items = it.next(typ, items)
@@ -59,13 +60,13 @@ func eachTree(typ Type, n *node, items []byte, f func(handle []byte) bool) bool 
 	return true
 }
 
-// nodeCost is how many elements a node counts for when it is freed or moved.
+// nodeCost is the cost of freeing or moving one node, in elements of a step's budget.
 const nodeCost = 16
 
-// dying is the count of a root whose tree is being freed.
+// dying replaces a root node's count once Free has begun on its tree, so that the totals are adjusted only once.
 const dying = -1
 
-// Free frees some nodes.
+// Free frees tree nodes up to a budget of about n elements.
 func (Kind) Free(v store.Value, n int) (more bool) {
 	if !hasTree(v) {
 		count(v.Env, v.Body, -1)
@@ -84,11 +85,12 @@ func (Kind) Free(v store.Value, n int) (more bool) {
 	if f.tree(v.Body) {
 		return false
 	}
-	root.bytes -= used - v.Arena.Used() // the other sums are not read again
+	root.bytes -= used - v.Arena.Used() // The root's other totals are never read again.
 	return true
 }
 
-// freeing frees within a budget. Its methods report whether all is freed, and zero the references to what is.
+// freeing frees trees until its budget runs out. Each method reports whether its argument is completely freed, and
+// zeroes the references to freed parts so that the next call can resume.
 type freeing struct {
 	trees
 	budget int
@@ -162,8 +164,8 @@ func (t trees) copyNode(typ Type, r mem.Ref) mem.Ref {
 	return r
 }
 
-// Compact moves nodes; indexes stay. The place is a number of bytes, in the order in which the nodes are reached.
-// Nothing moves under a cut, which knows nodes by their addresses.
+// Compact moves tree nodes, but not name indexes. The cursor counts the bytes of the nodes passed, in traversal order.
+// Nothing moves while a cut is running, because cuts identify nodes by address.
 func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	if !hasTree(v) || v.Cuts != nil {
 		return 0
@@ -175,7 +177,7 @@ func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	return uint64(c.at)
 }
 
-// compacting moves within a budget. Its methods report whether they have come to the end.
+// compacting moves nodes until its budget runs out. Each method reports whether it finished its argument.
 type compacting struct {
 	trees
 	from, at, budget int
@@ -219,14 +221,16 @@ func (c *compacting) node(typ Type, r mem.Ref) (to mem.Ref, done bool) {
 	return r, done
 }
 
-// Digest mixes the document as valkey-json does: each value ends a sequence, and the order of sequences is lost.
+// Digest mixes in the document as valkey-json does: each value is hashed with its member name, if any, and the hashes
+// are XORed, so their order does not matter.
 func (Kind) Digest(v store.Value, d *store.Digest) {
 	var all store.Digest
 	digestValue(&all, store.Digest{}, Of(v))
 	d.XorDigest(&all)
 }
 
-// digestValue adds a value to all; sequence has its name, if it is a member.
+// digestValue XORs the hashes of v and its descendants into all. If v is a member, its name is already mixed into
+// sequence.
 func digestValue(all *store.Digest, sequence store.Digest, v Value) {
 	var text []byte
 	switch v.Type() {

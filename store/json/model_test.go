@@ -13,9 +13,11 @@ import (
 
 // model is a JSON value as a plain tree.
 type model struct {
-	typ      Type
-	text     string // the bytes of a string; the JSON of another scalar
-	name     string // as a member
+	typ Type
+	// text is the bytes of a string, or the JSON text of another scalar.
+	text string
+	// name is set if the value is an object member.
+	name     string
 	children []*model
 }
 
@@ -55,7 +57,7 @@ func mustParse(text string) Value {
 
 func (m *model) value() Value { return mustParse(m.String()) }
 
-// generate makes a value of about so many others.
+// generate makes a random value that contains about size values.
 func generate(r *rand.Rand, size int) *model {
 	if size > 1 {
 		m := &model{typ: Array + Type(r.IntN(2))}
@@ -89,7 +91,7 @@ func generateText(r *rand.Rand) string {
 	return strings.Repeat(unit, r.IntN([]int{4, 4, 4, 4, 4, 4, 80, 400}[r.IntN(8)]))
 }
 
-// pick goes down to a random value.
+// pick descends to a random value, and returns it with its parent and its trail.
 func (m *model) pick(r *rand.Rand) (parent, at *model, trail Trail) {
 	for at = m; len(at.children) > 0 && r.IntN(3) > 0; {
 		i := r.IntN(len(at.children))
@@ -103,7 +105,7 @@ func (m *model) pick(r *rand.Rand) (parent, at *model, trail Trail) {
 	return parent, at, trail
 }
 
-// change makes the same random change of a document and of its model, with values of up to a size.
+// change applies the same random change to a document and to its model. New values contain up to size values.
 func (m *model) change(e *Editor, ed *store.Edit, r *rand.Rand, size int) {
 	parent, at, trail := m.pick(r)
 	fresh := generate(r, 1+r.IntN(2)*r.IntN(2)*r.IntN(size))
@@ -142,7 +144,7 @@ func (m *model) change(e *Editor, ed *store.Edit, r *rand.Rand, size int) {
 	}
 }
 
-// elements appends what a walk must emit; e says where the value belongs.
+// elements appends the elements that a walk must emit for m. e has the Tag, Key and Num for the first one.
 func (m *model) elements(list []store.Element, e store.Element, depth int64) []store.Element {
 	long := m.typ == String && len(m.text) > packedMax
 	switch {

@@ -2,10 +2,10 @@ package json
 
 import "valkey/store/mem"
 
-// This file changes trees. A node is exactly as large as its items, so most changes of a leaf move it. Nodes split when
-// they overflow and go when they are empty; they never merge, as a sparse leaf wastes only its header.
+// This file modifies trees. A node is exactly as large as its items, so most changes to a leaf reallocate it. Nodes
+// split when they overflow and are freed when empty; they never merge, since a sparse leaf wastes only its header.
 
-// alloc makes a node.
+// alloc allocates a node with the header n. It returns the node and the space for its items, which the caller fills.
 func (e *Editor) alloc(n node) (mem.Ref, []byte) {
 	a := e.env.Arena
 	r := a.Alloc(nodeBytes + n.size)
@@ -17,7 +17,7 @@ func (e *Editor) alloc(n node) (mem.Ref, []byte) {
 	return r, a.Bytes(r, nodeBytes+n.size)[nodeBytes:]
 }
 
-// open returns a node that is about to change.
+// open returns a node for modification, first saving a copy for the running cuts.
 func (e *Editor) open(r mem.Ref) (*node, []byte) {
 	n, items := e.read(r)
 	if e.cuts != nil {
@@ -32,7 +32,8 @@ func (e *Editor) free(r mem.Ref) {
 	e.env.Arena.Free(r, nodeBytes+n.size)
 }
 
-// replace puts items at a place, instead of what is there, and returns the root. gone is the sum of what was there.
+// replace replaces the leaf bytes that p selects with items, and returns the tree's root. gone holds the totals of the
+// replaced items.
 func (e *Editor) replace(p *itemPath, typ Type, gone node, items []byte) mem.Ref {
 	come := e.sum(typ, 0, items)
 	leaf, old := e.open(p.leaf)
@@ -71,7 +72,7 @@ func (e *Editor) replace(p *itemPath, typ Type, gone node, items []byte) mem.Ref
 	return ref
 }
 
-// rebuild is replace for a leaf that splits or goes: each node on the way to the root is made anew.
+// rebuild is replace for a leaf that must split or becomes empty: it reallocates every node on the way to the root.
 func (e *Editor) rebuild(p *itemPath, typ Type, items []byte) mem.Ref {
 	ref := p.leaf
 	from := p.from
@@ -93,8 +94,8 @@ func (e *Editor) rebuild(p *itemPath, typ Type, items []byte) mem.Ref {
 	}
 }
 
-// pack puts items into new nodes and returns those as children. Nodes that are filled from the left are left full;
-// others get room, or each further insertion would split off one item.
+// pack distributes items over new nodes and returns child entries for them. With full, as when appending, it fills each
+// node completely; otherwise a split leaves free space, or each later insertion would split off one item.
 func (e *Editor) pack(typ Type, height int, items []byte, full bool) (children []byte) {
 	start, eighths := len(e.buf), 8
 	if !full && fitting(typ, height, items, eighths) < len(items) {
@@ -117,7 +118,7 @@ func (e *Editor) pack(typ Type, height int, items []byte, full bool) (children [
 	return e.buf[start:]
 }
 
-// fitting returns how many bytes of items fill so many eighths of a node; that is one item at least.
+// fitting returns how many leading bytes of items fill a node to eighths/8 of its capacity. It takes at least one item.
 func fitting(typ Type, height int, items []byte, eighths int) (size int) {
 	bytesMax := leafBytesMax * eighths / 8
 	switch {
@@ -137,7 +138,8 @@ func fitting(typ Type, height int, items []byte, eighths int) (size int) {
 	return size
 }
 
-// crown returns the root of a tree whose top nodes, of a height, are children.
+// crown builds the upper levels over children, which are nodes of the given height, and returns the root. It collapses
+// a root that has only one child.
 func (e *Editor) crown(typ Type, height int, children []byte) (root mem.Ref) {
 	if len(children) == 0 {
 		root, _ = e.alloc(node{})
@@ -156,8 +158,8 @@ func (e *Editor) crown(typ Type, height int, children []byte) (root mem.Ref) {
 	return root
 }
 
-// removeRange takes the elements from..to out of an array's node, and returns what is left of it as children. Nodes
-// that lie within the range are dropped whole.
+// removeRange removes the elements in [from, to) from the array subtree r, and returns child entries for what remains.
+// Nodes that lie entirely within the range are dropped without being visited.
 func (e *Editor) removeRange(r mem.Ref, from, to int) (children []byte) {
 	n, items := e.read(r)
 	height := n.height

@@ -8,18 +8,18 @@ import (
 	"valkey/store/mem"
 )
 
-// A packed value begins with a tag, which tells its type and how to find its end.
+// A packed value begins with a tag byte (in hex below), which gives its type and how to find its end.
 //
-//	00..3f  a string of that many bytes, none of which is escaped in text
+//	00..3f  a string of 0 to 63 bytes, none of which needs an escape in JSON text
 //	40..7f  the integers 0 to 63
 //	80..9f  a number, as text of 1 to 31 bytes
-//	a0..a7  an integer in 1 to 8 bytes, the lowest first
+//	a0..a7  an integer in 1 to 8 bytes, little-endian
 //	a8..aa  null, false, true
-//	b0..b2  a handle: the root of a tree in 5 bytes, and an object's index in 5 more
-//	c0..c9  a length in 1 byte, or in 5 if the tag is odd, and so many bytes of content
+//	b0..b2  a handle: references to the root of a tree and to an object's name index, 5 bytes each
+//	c0..c9  a length in 1 byte, or in 5 if the tag is odd, followed by the content
 //
-// The content of an array is its elements; that of an object is a string and a value for each member. Neither contains
-// a handle: whatever encloses a tree is a tree.
+// An array's content is its elements; an object's is a name and a value for each member. Neither contains a handle: any
+// container that encloses a tree is itself a tree.
 const (
 	tagShortString = 0x00
 	tagSmallInt    = 0x40
@@ -32,7 +32,7 @@ const (
 	tagArrayTree   = 0xb1
 	tagObjectTree  = 0xb2
 	tagString      = 0xc0
-	tagEscaped     = 0xc2 // a string with bytes that are escaped in text
+	tagEscaped     = 0xc2 // a string with bytes that need escapes in JSON text
 	tagNumber      = 0xc4
 	tagArray       = 0xc6
 	tagObject      = 0xc8
@@ -48,7 +48,7 @@ const (
 	handleBytes     = 11
 )
 
-// tagInfo is what a tag says; size is 0 where a length follows.
+// tagInfo is the type and total size in bytes that a tag implies. size is 0 if a length follows the tag.
 type tagInfo struct {
 	typ  Type
 	size uint8
@@ -119,7 +119,7 @@ func headSize(n int) int {
 	return wideHeadBytes
 }
 
-// appendHead appends a tag from tagString on, and a length.
+// appendHead appends a value's header: a tag, which must be tagString or above, and the content length n.
 func appendHead(b []byte, tag byte, n int) []byte {
 	if n <= narrowMax {
 		return append(b, tag, byte(n))
@@ -127,10 +127,11 @@ func appendHead(b []byte, tag byte, n int) []byte {
 	return append40(append(b, tag|wide), uint64(n))
 }
 
-// openHead leaves room for a head whose length is not known yet.
+// openHead reserves space for a header whose content length is not known yet; closeHead fills it in.
 func openHead(b []byte) []byte { return slices.Grow(b, wideHeadBytes)[:len(b)+wideHeadBytes] }
 
-// closeHead writes the head that was opened at an offset. Only short content has to move for it.
+// closeHead writes the header that openHead reserved at offset at. Content moves only if it is short enough for the
+// narrow header.
 func closeHead(b []byte, at int, tag byte) []byte {
 	content := b[at+wideHeadBytes:]
 	head := appendHead(b[:at], tag, len(content))
@@ -166,7 +167,7 @@ func appendInt(b []byte, n int64) []byte {
 	if uint64(n) <= smallIntMax {
 		return append(b, tagSmallInt+byte(n))
 	}
-	size := bits.Len64(uint64(n^n>>63))/8 + 1 // with a bit for the sign
+	size := bits.Len64(uint64(n^n>>63))/8 + 1 // bytes needed, including a sign bit
 	b = binary.LittleEndian.AppendUint64(append(b, tagInt+byte(size-1)), uint64(n))
 	return b[:len(b)-8+size]
 }

@@ -10,16 +10,18 @@ import (
 	"unicode/utf8"
 )
 
-// Parser turns JSON text (RFC 8259) into values, which are good until its Reset. The zero value is ready.
+// Parser turns JSON text (RFC 8259) into values, which are valid until Reset. The zero value is ready to use.
 //
-// Of two members with one name, the last value stays, in the place of the first. A byte order mark is skipped.
+// If two members have the same name, the last value is kept, at the position of the first. A byte order mark is
+// skipped.
 type Parser struct {
-	// Lenient takes what other servers may have stored: strings that are not UTF-8, and numbers too large for a double.
+	// Lenient accepts what other servers may have stored: strings that are not UTF-8, and numbers too large for a double.
 	Lenient bool
 
-	text     []byte
-	out      []byte
-	names    []uint64 // hashes of the names in the objects that are open
+	text []byte
+	out  []byte
+	// names is a stack of the hashes of the member names in the objects being parsed, to detect duplicates.
+	names    []uint64
 	depthMax int
 	deepest  int
 	err      error
@@ -27,17 +29,17 @@ type Parser struct {
 
 var byteOrderMark = []byte("\xef\xbb\xbf")
 
-// Reset ends the life of all values.
+// Reset invalidates all values returned so far, so that their memory can be reused.
 func (p *Parser) Reset() {
 	p.out = reuse(p.out)
 	p.names = reuse(p.names)
 	p.deepest = 0
 }
 
-// Depth returns how deeply containers are nested in the texts since Reset: 0 for scalars.
+// Depth returns the deepest nesting of containers in the texts parsed since Reset; it is 0 for scalars.
 func (p *Parser) Depth() int { return p.deepest }
 
-// Parse reads a text in which at most depthMax containers enclose each other.
+// Parse parses one JSON text, whose containers may be nested at most depthMax deep.
 func (p *Parser) Parse(text []byte, depthMax int) (Value, error) {
 	start := len(p.out)
 	p.text = bytes.TrimPrefix(text, byteOrderMark)
@@ -54,7 +56,7 @@ func (p *Parser) Parse(text []byte, depthMax int) (Value, error) {
 	return Value{b: p.out[start:]}, nil
 }
 
-// ParseAll reads texts as the elements of an array, which does not count for their depth.
+// ParseAll parses texts as the elements of one array. That array does not count toward depthMax.
 func (p *Parser) ParseAll(texts [][]byte, depthMax int) (Value, error) {
 	start := len(p.out)
 	p.out = openHead(p.out)
@@ -67,7 +69,7 @@ func (p *Parser) ParseAll(texts [][]byte, depthMax int) (Value, error) {
 	return Value{b: p.out[start:]}, nil
 }
 
-// Int returns an Integer.
+// Int returns n as a Value of type Integer.
 func (p *Parser) Int(n int64) Value {
 	start := len(p.out)
 	p.out = appendInt(p.out, n)
@@ -82,9 +84,9 @@ func (p *Parser) Float(f float64) Value {
 	return Value{b: p.out[start:]}
 }
 
-// The methods below read from an offset of the text, append to out, and return the offset behind what they have read.
+// The methods below parse from offset i of p.text, append to p.out, and return the offset after what they consumed.
 
-// failed is the offset that they return for p.err.
+// failed is returned in place of an offset when parsing fails; p.err has the reason.
 const failed = -1
 
 func (p *Parser) fail(err error) int {
@@ -101,7 +103,7 @@ func (p *Parser) skipSpace(i int) int {
 	return i
 }
 
-// at returns the byte at an offset, 0 at the end.
+// at returns the byte at offset i, or 0 past the end of the text.
 func (p *Parser) at(i int) byte {
 	if uint(i) < uint(len(p.text)) {
 		return p.text[i]
@@ -187,7 +189,7 @@ func (p *Parser) name(i int) int {
 	return i + 1
 }
 
-// hashName need not be good: names that collide only cost a call of dropRepeated.
+// hashName is a cheap, weak hash: a collision only costs a needless call of dropRepeated.
 func hashName(name []byte) (h uint64) {
 	for ; len(name) >= 8; name = name[8:] {
 		h = (h ^ binary.LittleEndian.Uint64(name)) * 0x9e3779b97f4a7c15
@@ -199,7 +201,7 @@ func hashName(name []byte) (h uint64) {
 	return h
 }
 
-// pairwiseMax is up to how many names are compared each with each.
+// pairwiseMax is the most hashes that repeats compares pairwise; it sorts longer lists.
 const pairwiseMax = 24
 
 // repeats reports whether a hash occurs twice. It may reorder them.
@@ -216,7 +218,7 @@ func repeats(hashes []uint64) bool {
 	return false
 }
 
-// dropRepeated leaves one member of each name among those from an offset of out on.
+// dropRepeated removes duplicate members from p.out[start:], keeping each name's last value at its first position.
 func (p *Parser) dropRepeated(start int) {
 	var members [][]byte
 	places, size := map[string]int{}, 0
@@ -236,7 +238,7 @@ func (p *Parser) dropRepeated(start int) {
 	}
 }
 
-// string reads from behind the opening quote.
+// string parses a string; i is the offset after its opening quote.
 func (p *Parser) string(i int) int {
 	run, ok := p.plain(i)
 	if !ok {
@@ -263,7 +265,8 @@ func (p *Parser) string(i int) int {
 	return i + 1
 }
 
-// plain returns the bytes from an offset on that stand for themselves in a string.
+// plain returns the string bytes from offset i up to the next quote, backslash or control character. ok is false if
+// they are not UTF-8, unless the Parser is Lenient.
 func (p *Parser) plain(i int) (run []byte, ok bool) {
 	n, ascii := plainLen(p.text[i:])
 	if run = p.text[i : i+n]; !ascii && !p.Lenient && !utf8.Valid(run) {
@@ -302,7 +305,7 @@ func (p *Parser) codeUnit(i int) (r rune, ok bool) {
 	return rune(n), err == nil
 }
 
-// digits returns the offset behind a run of digits and their value, which wraps around.
+// digits parses the digits at offset i. It returns the offset after them and their value, which wraps on overflow.
 func (p *Parser) digits(i int) (next int, n uint64) {
 	for ; i < len(p.text) && p.text[i]-'0' <= 9; i++ {
 		n = n*10 + uint64(p.text[i]-'0')
@@ -311,8 +314,8 @@ func (p *Parser) digits(i int) (next int, n uint64) {
 }
 
 const (
-	intDigitsMax = 19  // of an int64; a uint64 holds any so many
-	exponentMax  = 308 // of a double
+	intDigitsMax = 19  // digits of the largest int64; any number of that length fits a uint64
+	exponentMax  = 308 // largest decimal exponent of a double
 )
 
 func (p *Parser) number(start int) int {
@@ -355,13 +358,13 @@ func (p *Parser) number(start int) int {
 	return i
 }
 
-// inRange reports whether a number is a finite double, and has an exponent that valkey-json reads: it refuses 0e400.
+// inRange reports whether a number is a finite double with an exponent that valkey-json accepts; that refuses 0e400.
 func inRange(text []byte) bool {
 	f, err := strconv.ParseFloat(string(text), 64)
 	at := bytes.IndexAny(text, "eE")
 	if err != nil || f != 0 || at < 0 {
 		return err == nil
 	}
-	exponent, _ := strconv.Atoi(string(text[at+1:])) // the nearest, if it is out of range
+	exponent, _ := strconv.Atoi(string(text[at+1:])) // On overflow, Atoi returns the nearest int.
 	return exponent <= exponentMax
 }

@@ -45,7 +45,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-// FuzzParse holds the parser and the printer to package encoding/json.
+// FuzzParse compares the parser and the printer with package encoding/json.
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(`{"a":[1,-2.5e3,true,null],"b":"\u00e9\n0123456789","a":{}}`))
 	f.Fuzz(func(t *testing.T, text []byte) {

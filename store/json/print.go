@@ -64,27 +64,31 @@ func appendPacked(b, v []byte) []byte {
 	}
 }
 
-// Format is the white space in a text.
+// Format specifies the white space of printed JSON, and limits the memory that printing may take.
 type Format struct {
-	Indent  []byte // for each level
-	Newline []byte // before each element and member, and behind the last
-	Space   []byte // behind each colon
+	// Indent is written once per nesting level at the start of a line.
+	Indent []byte
+	// Newline is written before each element and member, and after the last.
+	Newline []byte
+	// Space is written after each colon.
+	Space []byte
 
-	// BytesMax bounds the white space of all texts that are written with this Format. Beyond it none is written.
+	// BytesMax limits the total white space of all texts written with this Format. Beyond it, white space is omitted.
 	BytesMax int
 	spent    int
 
-	// HasRoom, unless nil, is asked before a long text grows. Once it has refused, the text is dropped.
+	// HasRoom, if not nil, is asked before a long text's buffer grows to n bytes. Once it refuses, the text is discarded.
 	HasRoom func(n int) bool
 	starved bool
 }
 
-// Starved reports whether text was left out because of HasRoom.
+// Starved reports whether text was discarded because HasRoom refused.
 func (f *Format) Starved() bool { return f.starved }
 
-// reserve makes room for n more bytes, and reports whether they should be written.
+// reserve grows b for n more bytes if HasRoom allows it, and reports whether the caller should write them.
 func (f *Format) reserve(b []byte, n int) ([]byte, bool) {
-	const long, brackets = 256 << 10, 32 << 10 // what closes a text is appended without asking
+	// brackets is slack for closing brackets, which are appended without a call of reserve.
+	const long, brackets = 256 << 10, 32 << 10
 	if f.starved {
 		return b[:0], false
 	}
@@ -100,9 +104,10 @@ func (f *Format) reserve(b []byte, n int) ([]byte, bool) {
 	return append(make([]byte, 0, size), b...), true
 }
 
-// textMax bounds the length of the value's text without white space, and takes no walk.
+// textMax returns an upper bound on the length of the value's text without white space, in constant time.
 func (v Value) textMax() int {
-	const expansion = 6 // a control character becomes \u0000, and a tag of one byte "false,"
+	// In the worst case one byte becomes six: a control character becomes \u0000, and a one-byte tag "false,".
+	const expansion = 6
 	if isTree(v.b) {
 		return v.TextLen()
 	}
@@ -112,7 +117,7 @@ func (v Value) textMax() int {
 // Exceeded reports whether white space was left out because of BytesMax.
 func (f *Format) Exceeded() bool { return f.spent > f.BytesMax }
 
-// Append appends a value that stands at a level of indentation.
+// Append appends v as text, at the given level of indentation.
 func (f *Format) Append(b []byte, v Value, level int) []byte {
 	b, ok := f.reserve(b, v.textMax())
 	typ, empty := v.Type(), true
@@ -146,7 +151,7 @@ func (f *Format) Append(b []byte, v Value, level int) []byte {
 
 func closerOf(typ Type) byte { return `"]}`[typ-String] }
 
-// AppendSeparator appends what stands before an element or member.
+// AppendSeparator appends what precedes an element or member: a comma, unless it is the first, and a line break.
 func (f *Format) AppendSeparator(b []byte, first bool, level int) []byte {
 	if !first && !f.starved {
 		b = append(b, ',')
@@ -154,7 +159,7 @@ func (f *Format) AppendSeparator(b []byte, first bool, level int) []byte {
 	return f.AppendBreak(b, level)
 }
 
-// AppendBreak begins a line.
+// AppendBreak appends Newline and the indentation for level.
 func (f *Format) AppendBreak(b []byte, level int) []byte {
 	n := len(f.Newline) + level*len(f.Indent)
 	f.spent += n
@@ -172,7 +177,7 @@ func (f *Format) AppendBreak(b []byte, level int) []byte {
 	return b
 }
 
-// AppendName appends what stands before the value of a member.
+// AppendName appends a member's quoted name, a colon and Space.
 func (f *Format) AppendName(b, name []byte) []byte {
 	b, ok := f.reserve(b, len(name)+len(f.Space))
 	if !ok {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestLongTextGrowsOnlyWithRoom puts brackets between the values, as JSON.MGET does. Equal values fill a doubled buffer
-// to its last bytes.
+// TestLongTextGrowsOnlyWithRoom checks that the buffer never outgrows what HasRoom granted, even if the caller appends
+// brackets between the values, as JSON.MGET does. Values of equal size fill a doubled buffer to its last bytes.
 func TestLongTextGrowsOnlyWithRoom(t *testing.T) {
 	st := newStore(t)
 	put(st, `"`+strings.Repeat("x", 1_000_000)+`"`)

@@ -2,16 +2,19 @@ package json
 
 import "slices"
 
-// head is the tag and length of a packed container.
+// head locates the header (tag and length) of a packed container.
 type head struct {
-	at, size int // where it lies
-	content  int // the length that it gives
+	// at and size are the header's offset and length in bytes.
+	at, size int
+	// content is the length in bytes of the container's content.
+	content int
 }
 
-// applyPacked is apply for a packed value, which is copied once, with new lengths around the change.
+// applyPacked is apply for a packed value. It copies the value once, updating the lengths of the containers that
+// enclose the change.
 func (e *Editor) applyPacked(v []byte, trail Trail, c *change) []byte {
 	e.heads = e.heads[:0]
-	from, to := 0, len(v) // the value that the trail has led to
+	from, to := 0, len(v) // v[from:to] is the value that the trail has reached.
 	for _, s := range trail {
 		typ := typeOf(v[from:])
 		if !typ.Container() {
@@ -29,7 +32,7 @@ func (e *Editor) applyPacked(v []byte, trail Trail, c *change) []byte {
 		return nil
 	}
 	start := len(e.buf)
-	if c.typ == String { // its head is replaced too
+	if c.typ == String { // The string's header is replaced too.
 		old := contentOf(target)
 		e.buf = appendStringHead(e.buf, len(old)+len(c.data), isEscaped(target) || needsEscapes(c.data))
 		e.buf = append(e.buf, old...)
@@ -46,14 +49,14 @@ func (e *Editor) applyPacked(v []byte, trail Trail, c *change) []byte {
 	return e.repack(v, to-len(content)+a, to-len(content)+b, e.buf[start:], c.data)
 }
 
-// enter notes the head of the container v[from:to], and returns its content.
+// enter records the header of the container v[from:to] in e.heads, and returns the container's content.
 func (e *Editor) enter(v []byte, from, to int) []byte {
 	content := contentOf(v[from:to])
 	e.heads = append(e.heads, head{from, to - from - len(content), len(content)})
 	return content
 }
 
-// childIn returns where a step leads to within the content of a container; from equals to if it leads nowhere.
+// childIn returns the byte range in a container's content of the value that s selects; it is empty if there is none.
 func childIn(typ Type, content []byte, s Step) (from, to int) {
 	switch {
 	case s.Index == last:
@@ -68,7 +71,8 @@ func childIn(typ Type, content []byte, s Step) (from, to int) {
 	return from, to
 }
 
-// within returns the bytes that a change replaces in the content of a container.
+// within returns the byte range of a container's content that the change replaces. ok is false if its target is
+// missing.
 func (c *change) within(content []byte) (from, to int, ok bool) {
 	if c.typ == Object {
 		start, from, to := memberIn(content, c.name)
@@ -92,7 +96,8 @@ func (c *change) within(content []byte) (from, to int, ok bool) {
 	return from, to, true
 }
 
-// repack returns v with a and b in place of v[from:to], which lies within all of e.heads.
+// repack returns a copy of v with v[from:to] replaced by a and b. It rewrites the headers in e.heads, all of whose
+// containers enclose that range.
 func (e *Editor) repack(v []byte, from, to int, a, b []byte) []byte {
 	growth := len(a) + len(b) - (to - from)
 	for i := range slices.Backward(e.heads) {

@@ -10,38 +10,45 @@ import (
 	"valkey/store/ptable"
 )
 
-// A large string, array or object is a B+ tree. Each node is one allocation: a header, then items.
+// node is the header of a node of the B+ tree that stores a large string, array or object. Each node is one allocation:
+// this header, then items.
 //
 //	leaf of a string   its bytes
 //	leaf of an array   elements: packed values or handles
 //	leaf of an object  members: a serial number (uvarint), the name, a packed value or handle
 //	inner node         children: a reference and a mark, 8 bytes each
 //
-// A mark is how many bytes or elements the child has. In an object it is the least serial number that the child may
-// have: serial numbers rise in the order of members, and the object's index maps names to them. No leaf is empty,
-// except the root of an empty container.
+// In a string or array, a child's mark is its number of bytes or elements. In an object it is the lowest serial number
+// that the child may contain: serial numbers rise in member order, and the object's index maps names to them. No leaf
+// is empty, except the root of an empty container.
 type node struct {
 	weight
-	count  int // bytes, elements or members in the leaves
-	size   int // bytes of items
-	height int // 0 for a leaf
+	// count is the number of string bytes, elements or members in this subtree's leaves.
+	count int
+	// size is the length in bytes of this node's items.
+	size int
+	// height is 0 for a leaf.
+	height int
 }
 
 const (
 	nodeBytes  = 48
 	childBytes = 16
 
-	// last stands for the place of the last item.
+	// last is a special index that selects the last item.
 	last = math.MaxInt - 1
-	// end stands for the place behind it.
+	// end is a special index that selects the position after the last item.
 	end = math.MaxInt
 )
 
-// weight is what a node or value sums up of all that is within it, nested trees included.
+// weight holds the totals of a node or value over everything within it, including nested trees.
 type weight struct {
-	elements int // that a walk emits
-	text     int // bytes as JSON; a node counts a comma for each element or member
-	bytes    int // of the arena
+	// elements is the number of elements that Walk emits.
+	elements int
+	// text is the length as JSON text; a node counts one comma for each element or member.
+	text int
+	// bytes is the arena memory used.
+	bytes int
 }
 
 func (w weight) plus(o weight) weight {
@@ -72,11 +79,12 @@ func splitSerial(b []byte) (serial int, rest []byte) {
 
 // item is an element or member in a leaf.
 type item struct {
-	serial      int
-	name, value []byte // packed
+	serial int
+	// name and value are packed, with their tags; value may be a handle.
+	name, value []byte
 }
 
-// next reads the item that a leaf's run begins with, and returns what follows it.
+// next decodes the first item of run, a part of a leaf, and returns the bytes that follow it.
 func (it *item) next(typ Type, run []byte) (rest []byte) {
 	if typ == Object {
 		it.serial, run = splitSerial(run)
@@ -86,7 +94,7 @@ func (it *item) next(typ Type, run []byte) (rest []byte) {
 	return run
 }
 
-// trees reads the trees of a document: as they are, or as they were when a cut began.
+// trees reads the trees of a document: as they are now or, if kept is set, as they were when a cut began.
 type trees struct {
 	env  *store.Env
 	kept map[mem.Ref]*keptNode
@@ -102,7 +110,7 @@ func (t trees) read(r mem.Ref) (*node, []byte) {
 	return n, t.env.Arena.Bytes(r, nodeBytes+n.size)[nodeBytes:]
 }
 
-// leaves yields the items of each leaf, and reports whether it came to the end.
+// leaves yields the items of each leaf under r, in order. It returns false if yield stopped it.
 func (t trees) leaves(r mem.Ref, yield func([]byte) bool) bool {
 	n, items := t.read(r)
 	if n.height == 0 {
@@ -120,19 +128,23 @@ func (t trees) index(handle []byte) ptable.Table {
 	return ptable.At(t.env.Arena, &t.env.Hash, indexOf(handle))
 }
 
-// itemPath is where an item is, or would be.
+// itemPath is the path from a tree's root to an item, or to where the item would be inserted.
 type itemPath struct {
-	above [heightMax]struct { // from the root down
+	// above[:depth] are the inner nodes passed, from the root down, each with the slot of the child taken.
+	above [heightMax]struct {
 		ref  mem.Ref
 		slot int
 	}
-	depth    int
-	leaf     mem.Ref
-	from, to int // among the leaf's items
-	serial   int // of the member, or the next one to give
+	depth int
+	leaf  mem.Ref
+	// from and to are the item's byte range within the leaf's items.
+	from, to int
+	// serial is the member's serial number or, if it is missing, the number for a new member.
+	serial int
 }
 
-// descend finds the leaf for a position, or for a serial number in an object, and returns the key within that leaf.
+// descend records in p the path to the leaf that holds key: an index, or a serial number in an object. It returns the
+// leaf's items, and key relative to that leaf.
 func (t trees) descend(p *itemPath, typ Type, r mem.Ref, key int) (items []byte, rest int) {
 	n, items := t.read(r)
 	for p.depth = 0; n.height > 0; p.depth++ {
@@ -160,8 +172,8 @@ func (t trees) descend(p *itemPath, typ Type, r mem.Ref, key int) (items []byte,
 	return items, key
 }
 
-// find finds an element by its position or a member by its serial number, and returns its value. If there is none, the
-// place is the end of the tree.
+// find looks up an element by its index or a member by its serial number, points p at it and returns its value. If
+// there is none, p points at the end of the tree.
 func (t trees) find(p *itemPath, typ Type, root mem.Ref, key int) (value []byte) {
 	items, key := t.descend(p, typ, root, key)
 	if typ == Array && key != last {
@@ -179,7 +191,7 @@ func (t trees) find(p *itemPath, typ Type, root mem.Ref, key int) (value []byte)
 
 // findMember is find by name.
 func (t trees) findMember(p *itemPath, handle, name []byte) (value []byte) {
-	if indexOf(handle) == 0 { // there is one leaf
+	if indexOf(handle) == 0 { // An object without an index has only one leaf.
 		items, _ := t.descend(p, Object, rootOf(handle), end)
 		return p.scan(Object, items, func(it item, _ bool) bool { return bytes.Equal(contentOf(it.name), name) })
 	}
@@ -190,7 +202,8 @@ func (t trees) findMember(p *itemPath, handle, name []byte) (value []byte) {
 	return t.find(p, Object, rootOf(handle), serial)
 }
 
-// scan moves the place to the first item of its leaf that is wanted, or else to the end.
+// scan points p at the first of the leaf's items that wanted accepts, and returns its value. If there is none, it
+// points p at the end of the leaf and returns nil.
 func (p *itemPath) scan(typ Type, items []byte, wanted func(it item, isLast bool) bool) (value []byte) {
 	it := item{serial: -1}
 	for rest := items; len(rest) > 0; {

@@ -48,7 +48,7 @@ func put(st *store.Store, text string) {
 
 func entry(st *store.Store) store.Entry { return st.DB(0).Find(key, st.Hash(key)) }
 
-// nodes is a payload of encoding version 0, without its footer.
+// nodes builds a payload of encoding version 0 from parts, without its footer.
 func nodes(parts ...any) []byte {
 	b := binary.BigEndian.AppendUint64([]byte{store.ModuleCode, 0x81}, uint64(nodesForm.Module))
 	for _, part := range parts {
@@ -70,7 +70,7 @@ type textSink struct{ text []byte }
 func (s *textSink) Element(e *store.Element) { s.text = append(s.text, e.Value...) }
 func (s *textSink) End()                     {}
 
-// shapes are documents whose trees have several levels.
+// shapes returns documents whose trees have several levels.
 func shapes(r *rand.Rand) map[string]*model {
 	array := &model{typ: Array}
 	object := &model{typ: Object}
@@ -89,7 +89,7 @@ func shapes(r *rand.Rand) map[string]*model {
 	}
 }
 
-// Large documents of each shape are changed beside a cut, then copied element by element and through a file.
+// Large documents of each shape are changed while a cut runs, then copied element by element and through a file.
 func TestLargeDocuments(t *testing.T) {
 	for name, m := range shapes(rand.New(rand.NewPCG(1, 0))) {
 		t.Run(name, func(t *testing.T) {
@@ -154,7 +154,7 @@ func expectCopies(t *testing.T, en store.Entry, want string) {
 	}
 }
 
-// What a cut has to keep is what an edit has rewritten.
+// A cut keeps a copy of each node that an edit rewrites, so the size of those copies measures the edit.
 func TestAnEditRewritesLittle(t *testing.T) {
 	for name, m := range shapes(rand.New(rand.NewPCG(1, 0))) {
 		st, r := newStore(t), rand.New(rand.NewPCG(3, 0))

@@ -33,10 +33,12 @@ func (t Type) Numeric() bool { return t == Integer || t == Number }
 // Container reports whether the type is Array or Object.
 func (t Type) Container() bool { return t >= Array }
 
-// Value is a view of a JSON value. One that is stored is good until the next write to the store.
+// Value is a view of a JSON value. A view of a stored value is valid until the next write to the store.
 type Value struct {
-	env *store.Env // nil unless it is stored
-	b   []byte     // exactly the packed value or handle
+	// env is nil unless the value is stored.
+	env *store.Env
+	// b is the packed value or tree handle, with no trailing bytes.
+	b []byte
 }
 
 // Of returns the document that a key holds.
@@ -52,7 +54,7 @@ var (
 	}
 )
 
-// Zero returns the value of a type that is false, zero or empty.
+// Zero returns the null, false, zero or empty value of type t.
 func Zero(t Type) Value { return Value{b: packedZeros[t]} }
 
 // Boolean returns true or false.
@@ -66,7 +68,7 @@ func Boolean(b bool) Value {
 // Type returns the type.
 func (v Value) Type() Type { return typeOf(v.b) }
 
-// ID tells the values of a document apart, however they were reached.
+// ID identifies a value within a document, whichever path led to it.
 type ID *byte
 
 // ID returns the identity of the value.
@@ -75,19 +77,20 @@ func (v Value) ID() ID { return &v.b[0] }
 // Bool reports whether the value is true.
 func (v Value) Bool() bool { return v.b[0] == tagTrue }
 
-// Int returns an Integer.
+// Int returns the value of an Integer.
 func (v Value) Int() int64 { return intOf(v.b) }
 
-// Float returns an Integer or a Number. It is infinite for a number that only a lenient Parser takes.
+// Float returns an Integer or a Number as a float64. It is infinite for a number so large that only a Lenient Parser
+// accepts it.
 func (v Value) Float() float64 {
 	if v.Type() == Integer {
 		return float64(v.Int())
 	}
-	f, _ := strconv.ParseFloat(string(contentOf(v.b)), 64) // fails only by range
+	f, _ := strconv.ParseFloat(string(contentOf(v.b)), 64) // The only possible error is a range error.
 	return f
 }
 
-// Text returns the bytes of a String, without escapes. A long one is put together in scratch.
+// Text returns the unescaped bytes of a String. A string that is stored as a tree is assembled in scratch.
 func (v Value) Text(scratch *[]byte) []byte {
 	if !isTree(v.b) {
 		return contentOf(v.b)
@@ -100,7 +103,7 @@ func (v Value) Text(scratch *[]byte) []byte {
 	return *scratch
 }
 
-// Len returns the bytes of a String, the elements of an Array or the members of an Object.
+// Len returns the number of bytes in a String, elements in an Array or members in an Object.
 func (v Value) Len() (n int) {
 	if isTree(v.b) {
 		root, _ := v.trees().read(rootOf(v.b))
@@ -158,7 +161,7 @@ func (v Value) Member(name []byte) (member Value, ok bool) {
 	return member, len(member.b) > 0
 }
 
-// elementIn returns where an element lies among packed ones: nowhere, at their end, if there are not so many.
+// elementIn returns the byte range of element i in packed content, or an empty range at the end if there is none.
 func elementIn(content []byte, i int) (from, to int) {
 	for ; from < len(content); i-- {
 		to = from + sizeOf(content[from:])
@@ -170,7 +173,8 @@ func elementIn(content []byte, i int) (from, to int) {
 	return from, from
 }
 
-// memberIn returns where a packed member begins and where its value lies: at the end, if there is none of that name.
+// memberIn returns the offset of the named member in packed content, and the byte range of its value. If there is no
+// such member, all three are len(content).
 func memberIn(content, name []byte) (start, from, to int) {
 	for start < len(content) {
 		from = start + sizeOf(content[start:])
@@ -215,7 +219,7 @@ func (v Value) Members(yield func(name []byte, member Value) bool) {
 	})
 }
 
-// runs yields the content of a value: all of a packed one, or leaf by leaf.
+// runs yields the content of a value in pieces: all at once if it is packed, and leaf by leaf if it is a tree.
 func (v Value) runs(yield func([]byte) bool) {
 	if isTree(v.b) {
 		v.trees().leaves(rootOf(v.b), yield)

@@ -8,24 +8,26 @@ import (
 	"valkey/store/mem"
 )
 
-// The elements of a document build it from left to right. Each but the root adds to the string or container that is
-// reached by going Num times to the last item, so the document is sound after each.
+// The tags of a document's store.Elements, which build it from left to right. Each element except the root is appended
+// to the string or container that is reached from the root by descending into the last item Num times, so the document
+// is valid after every element.
 const (
-	elementRoot   = iota // Value is packed
-	elementItems         // Value is packed elements
-	elementMember        // Key is the name, Value is packed
-	elementBytes         // Value continues a string
-	elementText          // from a cut: Value continues the text
+	elementRoot   = iota // Value is the packed root value.
+	elementItems         // Value is packed array elements.
+	elementMember        // Key is a member's name, and Value its packed value.
+	elementBytes         // Value is more bytes of a string.
+	elementText          // Value is the next piece of the document's JSON text; only cuts emit this tag.
 )
 
-// pieceBytes is how much of a long string one element has; pieceCost is how many others it counts for.
+// pieceBytes is how many bytes of a long string go into one element, and pieceCost is what that element costs in a
+// walk's budget.
 const (
 	pieceBytes = 1024
 	pieceCost  = 8
 )
 
-// Walk emits one element for each value, in the order of the text; a container is empty in it. A long string is
-// empty too, and followed by its pieces. The place is the number of an element.
+// Walk emits one element for each value, in text order. A container is emitted empty, followed by its items; a long
+// string is emitted empty, followed by its pieces. The cursor is the index of an element.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	return uint64(trees{env: v.Env}.walk(v.Body, int(at), n, each))
 }
@@ -44,13 +46,14 @@ func (t trees) walk(root []byte, at, n int, each func(store.Element)) (next int)
 
 type walker struct {
 	trees
-	skip   int // elements before the place
+	// skip is the number of elements still to pass over before the cursor is reached.
+	skip   int
 	budget int
 	handed int
 	each   func(store.Element)
 }
 
-// skips passes over so many elements if they all lie before the place.
+// skips passes over the next n elements if they all lie before the cursor, and reports whether it did.
 func (w *walker) skips(n int) bool {
 	if n > w.skip {
 		return false
@@ -65,7 +68,7 @@ func (w *walker) hand(e store.Element, cost int) {
 	w.budget -= cost
 }
 
-// value walks a value at a depth; e says where it belongs.
+// value walks v, which is nested at the given depth. e has the Tag, Key and Num for v's element.
 func (w *walker) value(e store.Element, v []byte, depth int) {
 	if w.skip > 0 && w.skips(w.elements(v)) {
 		return
@@ -133,7 +136,8 @@ func (w *walker) pieces(root mem.Ref, depth int) {
 	}
 }
 
-// eachPart emits a packed value of any size as few elements, none of them oversized; e says where it belongs.
+// eachPart emits a packed value of any size as a few elements, none of them oversized. e has the Tag, Key and Num for
+// the first one.
 func eachPart(e store.Element, v []byte, depth int, add func(store.Element) error) error {
 	e.Value = v
 	if !oversized(v) {
@@ -170,7 +174,7 @@ func eachPart(e store.Element, v []byte, depth int, add func(store.Element) erro
 var (
 	errMisplaced = errors.New("a part of a JSON document belongs nowhere")
 
-	// lastSteps is the trail of most elements.
+	// lastSteps is a ready-made trail of steps to the last item, long enough for the depth of most elements.
 	lastSteps = slices.Repeat(Trail{{Index: last}}, 128)
 )
 
@@ -204,9 +208,11 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 
 // printer turns elements into text.
 type printer struct {
-	text    []byte
-	closers []byte // of the string and the containers that are open
-	fresh   bool   // the innermost has nothing in it yet
+	text []byte
+	// closers is the stack of closing characters for the open containers and any open string.
+	closers []byte
+	// fresh says that the innermost open container is still empty, so its first item needs no comma.
+	fresh bool
 }
 
 func (p *printer) add(e store.Element) {
@@ -225,14 +231,15 @@ func (p *printer) add(e store.Element) {
 		var v []byte
 		v, rest = split(rest)
 		p.text = appendPacked(p.text, v)
-		if p.fresh = typeOf(v) >= String && len(contentOf(v)) == 0; p.fresh { // further elements may fill it
+		// Leave an empty string or container open, since later elements may fill it.
+		if p.fresh = typeOf(v) >= String && len(contentOf(v)) == 0; p.fresh {
 			closer := len(p.text) - 1
 			p.closers, p.text = append(p.closers, p.text[closer]), p.text[:closer]
 		}
 	}
 }
 
-// closeTo closes all but so many.
+// closeTo closes the innermost open string or containers until only n remain open.
 func (p *printer) closeTo(n int) {
 	for i := len(p.closers) - 1; i >= n; i-- {
 		p.text = append(p.text, p.closers[i])

@@ -2,7 +2,7 @@ package json
 
 import "valkey/store/mem"
 
-// weigh returns the weight of a value: at once for a tree, and by reading it for a packed one.
+// weigh returns the totals of a value: from the root node for a tree, and by scanning it for a packed value.
 func (t trees) weigh(v []byte) weight {
 	if !isTree(v) {
 		return weighPacked(v)
@@ -19,7 +19,7 @@ func (t trees) weigh(v []byte) weight {
 	return w
 }
 
-// elements is weigh for that one sum. It does not need the index, which cuts do not keep.
+// elements returns weigh(v).elements without reading the name index, of which cuts keep no old copy.
 func (t trees) elements(v []byte) int {
 	if !isTree(v) {
 		return weighPacked(v).elements
@@ -46,7 +46,7 @@ func weighPacked(v []byte) weight {
 			w.text = len(`""`) + escapedLen(contentOf(v))
 		}
 	case Array, Object:
-		n := 0 // values, and names too; a comma, colon or bracket follows each
+		n := 0 // n counts values and names; a comma, colon or bracket follows each.
 		for rest := contentOf(v); len(rest) > 0; n++ {
 			v, rest = split(rest)
 			w = w.plus(weighPacked(v))
@@ -69,7 +69,7 @@ func intTextLen(n int64) (digits int) {
 	return digits
 }
 
-// sum returns the header of a node with these items, without the bytes of the node itself.
+// sum computes the header of a node that has the given items. Its bytes total excludes the node's own allocation.
 func (t trees) sum(typ Type, height int, items []byte) node {
 	n := node{size: len(items), height: height}
 	switch {
@@ -94,5 +94,5 @@ func (t trees) sum(typ Type, height int, items []byte) node {
 	return n
 }
 
-// allocated returns what a node with so many bytes of items takes.
+// allocated returns the arena memory taken by a node with size bytes of items.
 func allocated(size int) int { return mem.Cap(nodeBytes + size) }

@@ -10,10 +10,11 @@ import (
 	"valkey/store/json"
 )
 
-// compiler reads a text from left to right. Its methods add steps to the path.
+// compiler parses a path's text from left to right. Its methods add steps to the Path.
 type compiler struct {
 	*Path
-	text []byte // what is left
+	// text is the input not yet consumed.
+	text []byte
 }
 
 func (c *compiler) add(s step) { c.steps = append(c.steps, s) }
@@ -44,7 +45,7 @@ func (c *compiler) skipSpaces() {
 	}
 }
 
-// takeSpaced is take of a token that may stand between spaces.
+// takeSpaced is like take, but also skips spaces before and after the token.
 func (c *compiler) takeSpaced(token string) bool {
 	c.skipSpaces()
 	ok := c.take(token)
@@ -59,7 +60,7 @@ func (c *compiler) expect(token string) error {
 	return nil
 }
 
-// takeWhile returns the bytes up to the first that is not wanted.
+// takeWhile consumes and returns the leading bytes that wanted accepts.
 func (c *compiler) takeWhile(wanted func(byte) bool) (run []byte) {
 	n := 0
 	for n < len(c.text) && wanted(c.text[n]) {
@@ -69,7 +70,7 @@ func (c *compiler) takeWhile(wanted func(byte) bool) (run []byte) {
 	return run
 }
 
-// takeDot takes a dot that is not the first of two.
+// takeDot consumes a single dot, but not the start of "..".
 func (c *compiler) takeDot() bool { return !c.sees("..") && c.take(".") }
 
 func (c *compiler) path() (err error) {
@@ -86,7 +87,7 @@ func (c *compiler) path() (err error) {
 		if err != nil {
 			break
 		}
-		// Each branch of a search reads the rest as a path of its own, which may begin with a dollar sign or a dot.
+		// After a step that can branch, the rest is parsed as a path of its own, so it may begin with "$" or ".".
 		if op := c.steps[len(c.steps)-1].op; op == opMember || op == opIndex {
 			continue
 		}
@@ -119,7 +120,7 @@ func (c *compiler) selector() error {
 		return c.bareMember()
 	}
 	c.takeDot()
-	if c.take("[?") { // the wildcard adds nothing to a filter
+	if c.take("[?") { // A wildcard before a filter adds no step, apart from requiring an array.
 		c.add(step{op: opArray, err: ErrSyntax})
 		return c.filter()
 	}
@@ -150,7 +151,7 @@ func (c *compiler) bareName() ([]byte, error) {
 	return nil, errName
 }
 
-// bracket reads from behind the opening bracket.
+// bracket parses a bracketed selector, after its opening bracket.
 func (c *compiler) bracket() error {
 	c.skipSpaces()
 	switch {
@@ -212,7 +213,8 @@ func mostEqual[T any](list []T, compare func(a, b T) int) (most int) {
 	return most
 }
 
-// quoted returns a string with its quotes. The closing one is the first that follows no backslash; it may be missing.
+// quoted consumes a string and returns it with its quotes. It ends at the first unescaped matching quote; closed is
+// false if there is none.
 func (c *compiler) quoted() (text []byte, closed bool) {
 	n := 1
 	for ; n < len(c.text) && !closed; n++ {
@@ -253,7 +255,7 @@ func (c *compiler) quotedName() ([]byte, error) {
 	return unescapeName(text[1 : len(text)-1]), nil
 }
 
-// nameEscapes may follow a backslash between single quotes.
+// nameEscapes lists the characters that may follow a backslash in a single-quoted name.
 const nameEscapes = `\tbfnr'`
 
 func hasUnknownEscape(text []byte) bool {
@@ -269,7 +271,7 @@ func hasUnknownEscape(text []byte) bool {
 	return false
 }
 
-// unescapeName reads what stood between single quotes. A backslash that begins no escape stands for itself.
+// unescapeName decodes the content of a single-quoted name. A backslash that begins no known escape is kept.
 func unescapeName(text []byte) []byte {
 	if bytes.IndexByte(text, '\\') < 0 {
 		return text
@@ -287,7 +289,7 @@ func unescapeName(text []byte) []byte {
 	return name
 }
 
-// indexMax is beyond any array, and leaves room for sums.
+// indexMax caps parsed indexes. It exceeds any array's length, yet is small enough that sums do not overflow.
 const indexMax = math.MaxInt / 16
 
 func (c *compiler) index() (n int, err error) {
@@ -331,7 +333,7 @@ func (c *compiler) elements() (err error) {
 	return nil
 }
 
-// slice reads from behind the first colon.
+// slice parses a slice, after its first colon.
 func (c *compiler) slice(from int) (err error) {
 	s := step{op: opSlice, from: from, to: indexMax, stride: 1}
 	if !c.sees("]") && !c.sees(":") {
@@ -347,7 +349,8 @@ func (c *compiler) slice(from int) (err error) {
 		return ErrSyntax
 	case s.stride == 0:
 		return errStride
-	case s.stride < 0 && c.reading == AsRedis && (s.from == 0 || s.to == indexMax): // It would find nothing.
+	case s.stride < 0 && c.reading == AsRedis && (s.from == 0 || s.to == indexMax):
+		// A backward slice with a default bound would find nothing.
 		return ErrSyntax
 	}
 	c.add(s)
@@ -374,7 +377,7 @@ func (c *compiler) union(first int) error {
 	list := c.indexes[s.from:]
 	c.repeats *= mostEqual(list, cmp.Compare[int])
 	if slices.Min(list) < 0 && slices.Max(list) >= 0 {
-		c.repeats *= 2 // an element has an index from each end
+		c.repeats *= 2 // A negative and a non-negative index can select the same element.
 	}
 	if c.repeats > repeatsMax {
 		return errRepeats

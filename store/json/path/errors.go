@@ -2,17 +2,17 @@ package path
 
 import "fmt"
 
-// Error is why a search has ended. Its text is valkey-json's reply.
+// Error is the reason why a search failed. Its text is valkey-json's error reply.
 type Error struct {
 	text string
-	// Fatal errors end the whole search. Others end only one branch of a wildcard, slice, filter or recursive descent,
-	// and commands that read ignore them in a JSONPath.
+	// Fatal says that the error ends the whole search. Other errors end only one branch of a wildcard, slice, filter or
+	// recursive descent, and read commands ignore them if the path is a JSONPath.
 	Fatal bool
 }
 
 func (e *Error) Error() string { return e.text }
 
-// IsFatal reports whether an error of this package is fatal; nil is not.
+// IsFatal reports whether err is a fatal Error. It returns false for nil.
 func IsFatal(err error) bool {
 	e, ok := err.(*Error) //nolint:errorlint // never wrapped, and asked for each branch of a search
 	return ok && e.Fatal

@@ -7,16 +7,18 @@ import (
 	"valkey/store/json"
 )
 
-// test is a node of a filter's expression. Tests are numbered in the order of the text.
+// test is a node of a filter's expression in valkey-json's reading. Path.tests holds them in text order.
 type test struct {
-	kind        testKind
-	first, next int // the first part of this test, and the next part of the one above; none if there is none
+	kind testKind
+	// first and next are the indexes in Path.tests of this node's first child and next sibling, or none.
+	first, next int
 
 	name    []byte
 	index   int
 	accepts orders
 	literal json.Value
-	operand int // in Path.operands, or none for the literal
+	// operand is the index in Path.operands of the path to compare with, or none to compare with literal.
+	operand int
 }
 
 const none = -1
@@ -33,7 +35,7 @@ const (
 	testContains                 // @.name[?(@ < 1)]
 )
 
-// orders is a comparison operator, as the set of orders that it accepts.
+// orders represents a comparison operator as the set of outcomes (less, equal, greater) that satisfy it.
 type orders uint8
 
 const (
@@ -44,7 +46,7 @@ const (
 
 func (o orders) swapped() orders { return o&equal | o&less<<2 | o&greater>>2 }
 
-// filter reads from behind the question mark.
+// filter parses a filter, after its question mark.
 func (c *compiler) filter() error {
 	if !c.take("(") {
 		return ErrSyntax
@@ -60,7 +62,7 @@ func (c *compiler) filter() error {
 	return nil
 }
 
-// list reads alternatives, or the conditions of one alternative, and returns their test.
+// list parses operands joined by || (testAny) or && (testAll), and returns the index of the resulting test.
 func (c *compiler) list(kind testKind, depth int) (at int, err error) {
 	at = len(c.tests)
 	c.tests = append(c.tests, test{kind: kind, first: at + 1, next: none, operand: none})
@@ -104,7 +106,7 @@ func (c *compiler) condition(depth int) (at int, err error) {
 	return len(c.tests) - 1, err
 }
 
-// subjectFirst reads a condition from behind its @.
+// subjectFirst parses a condition that begins with @, after the @.
 func (c *compiler) subjectFirst(t *test) (err error) {
 	if !c.sees(".") && !c.sees("[") {
 		return c.comparison(t)
@@ -168,7 +170,7 @@ func (c *compiler) subjectIndex(t *test) (err error) {
 	return c.expect("]")
 }
 
-// contains reads from behind the question mark of a filter within a filter.
+// contains parses a filter nested in a filter, after its question mark.
 func (c *compiler) contains(t *test) (err error) {
 	t.kind = testContains
 	switch {
@@ -251,7 +253,7 @@ func (c *compiler) scalar() (json.Value, error) {
 	return c.literal(text)
 }
 
-// doubleQuoted turns a string in single quotes into JSON.
+// doubleQuoted converts a single-quoted string to a JSON string.
 func doubleQuoted(text []byte, closed bool) []byte {
 	text = text[1:]
 	if closed {
@@ -261,7 +263,8 @@ func doubleQuoted(text []byte, closed bool) []byte {
 	return append(append([]byte{'"'}, text...), '"')
 }
 
-// operandPath reads a path from the root to a scalar. Its brackets hold only indexes and names.
+// operandPath parses a comparison operand that is a path from the root to a scalar. Its brackets may hold only indexes
+// and names.
 func (c *compiler) operandPath(t *test) error {
 	start := c.text
 	for {
@@ -282,9 +285,9 @@ func (c *compiler) operandPath(t *test) error {
 	return nil
 }
 
-// rank returns the number of the condition that has let a value pass a test, or none. valkey-json gives the elements
-// that pass the first alternative before those that pass only the second, which is the order of ranks. inArray says
-// that the value is an element of the one that is filtered, and not that one itself.
+// rank evaluates the test at index at for v. It returns the index of the condition that let v pass, or none.
+// valkey-json returns the elements that pass the first alternative before those that pass only the second; sorting by
+// rank gives that order. inArray says that v is an element of the filtered value, rather than that value itself.
 func (f *Finder) rank(at int, v json.Value, inArray bool) int {
 	t := &f.path.tests[at]
 	if t.first == none {
@@ -341,12 +344,12 @@ func (f *Finder) accepts(t *test, v json.Value) bool {
 	}
 	order, ok := json.Compare(v, operand)
 	if v.Type() == json.Null {
-		return ok && t.accepts == equal // null is not even <= null
+		return ok && t.accepts == equal // null equals null, but is not <= null.
 	}
 	return ok && t.accepts&(less<<(order+1)) != 0
 }
 
-// applicable returns why a test cannot be applied to a value.
+// applicable returns an error if the test at index at cannot be applied to v.
 func (f *Finder) applicable(at int, v json.Value) error {
 	t := &f.path.tests[at]
 	switch {

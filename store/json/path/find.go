@@ -10,47 +10,53 @@ import (
 // Purpose is what a search is for.
 type Purpose uint8
 
-// The purposes. All but ToRead note the trail of each hit.
+// The purposes. With all but ToRead, the search records the trail of each hit.
 const (
 	ToRead   Purpose = iota
-	ToChange         // what is found, and each value once
-	ToDelete         // as ToChange, but it is an error to look for a member in what is no object
-	ToSet            // as ToDelete, and a missing member at the end of the path is an addition
+	ToChange         // the hits will be modified, so each value is found only once
+	ToDelete         // like ToChange, but looking for a member in a non-object is an error
+	ToSet            // like ToDelete, but a missing member at the end of the path is recorded in Additions
 )
 
-// Finder searches documents. What it returns is good until its next search. The zero value is ready.
+// Finder searches documents. Its results are valid until its next search. The zero value is ready to use.
 type Finder struct {
-	// HasRoom, unless nil, is asked before a long list of hits grows.
+	// HasRoom, if not nil, is asked for n more bytes before a long list of hits grows. A refusal fails the search.
 	HasRoom func(n int) bool
 
 	path     *Path
 	document json.Value
 	scope
 
-	hits      []json.Value
-	trails    []json.Trail // of the hits
+	hits []json.Value
+	// trails[i] leads to hits[i].
+	trails    []json.Trail
 	additions []json.Trail
 
-	depth    int
-	trail    json.Trail // to the value that is being visited, unless the purpose is ToRead
+	depth int
+	// trail leads to the value being visited. It is not maintained for ToRead.
+	trail    json.Trail
 	steps    []json.Step
 	names    []byte
 	passed   []candidate
 	operands []operand
-	yielded  []json.Value // These are the values of the terms that are being compared, as a stack.
-	work     int          // See affords.
-	repeated bool         // The search has come to a value again, and passed over it.
+	// yielded is a stack of the values of the filter terms being compared.
+	yielded []json.Value
+	// work counts steps and comparisons, for the limit that affords enforces.
+	work int
+	// repeated says that the search reached some value a second time and skipped it.
+	repeated bool
 }
 
-// scope is the state that the path of a term has for itself.
+// scope is the part of a Finder's state that is replaced while the path of a filter's term is evaluated.
 type scope struct {
 	root    json.Value
 	purpose Purpose
 	deepest int
-	seen    map[visit]struct{} // It is nil unless the path can reach a value twice, and must not.
+	// seen records visits, to skip duplicates. It is nil unless duplicates are possible and must be skipped.
+	seen map[visit]struct{}
 }
 
-// visit is a value at a step of the path.
+// visit identifies a value together with the step of the path at which it was reached.
 type visit struct {
 	id   json.ID
 	step int
@@ -66,12 +72,12 @@ type operand struct {
 	err   error
 }
 
-// Find returns the values that a path selects. With an error that is not fatal come those that were found before it.
+// Find returns the values that p selects in doc. With a non-fatal error, it also returns the values found before it.
 func (f *Finder) Find(p *Path, doc json.Value) ([]json.Value, error) {
 	return f.FindFor(ToRead, p, doc)
 }
 
-// FindFor is Find for a purpose.
+// FindFor is like Find, but takes the purpose of the search.
 func (f *Finder) FindFor(purpose Purpose, p *Path, doc json.Value) ([]json.Value, error) {
 	if max(cap(f.hits), cap(f.steps), cap(f.passed), cap(f.yielded)) > scratchMax || cap(f.names) > BytesMax {
 		*f = Finder{HasRoom: f.HasRoom}
@@ -87,7 +93,7 @@ func (f *Finder) FindFor(purpose Purpose, p *Path, doc json.Value) ([]json.Value
 		}
 		f.operands = append(f.operands, o)
 	}
-	if p.reading == AsRedis && purpose == ToSet && !p.IsStatic() { // Only a static path adds a member there.
+	if p.reading == AsRedis && purpose == ToSet && !p.IsStatic() { // In RedisJSON, only a static path can add a member.
 		purpose = ToChange
 	}
 	err := f.search(purpose, p)
@@ -100,10 +106,10 @@ func (f *Finder) FindFor(purpose Purpose, p *Path, doc json.Value) ([]json.Value
 // Trails returns the trail of each hit. Unlike the hits, they outlive changes of the document.
 func (f *Finder) Trails() []json.Trail { return f.trails }
 
-// Additions returns the trails of the members that a search ToSet has missed.
+// Additions returns the trails of the missing members that a ToSet search would create.
 func (f *Finder) Additions() []json.Trail { return f.additions }
 
-// SelectsTwice reports whether a search ToRead would have found a value several times that this one has found once.
+// SelectsTwice reports whether the last search dropped duplicate hits that a ToRead search would have returned.
 func (f *Finder) SelectsTwice() bool {
 	if !f.repeated {
 		return false
@@ -127,7 +133,8 @@ func (f *Finder) search(purpose Purpose, p *Path) error {
 	f.names = f.names[:0]
 	// After a recursive descent, a filter finds an object both as an element and as itself.
 	mayRepeat := p.descents > 1 || p.repeats > 1 || p.descents > 0 && len(p.tests) > 0
-	mayRepeat = mayRepeat || p.reading == AsRedis && len(p.indexes) > 0 // Many indexes stand for the first element.
+	// Negative indexes that are out of range all select the first element.
+	mayRepeat = mayRepeat || p.reading == AsRedis && len(p.indexes) > 0
 	if mayRepeat && (p.descents > 0 && p.reading == AsValkey || purpose != ToRead) {
 		f.seen = map[visit]struct{}{}
 	}
@@ -136,8 +143,8 @@ func (f *Finder) search(purpose Purpose, p *Path) error {
 	return err
 }
 
-// again reports whether a value has been at a step before. That also keeps several recursive descents from taking
-// exponential time.
+// again records that v has reached step at, and reports whether it had before. Skipping such repeats also keeps several
+// recursive descents from taking exponential time.
 func (f *Finder) again(v json.Value, at int) bool {
 	if f.seen == nil {
 		return false
@@ -148,7 +155,7 @@ func (f *Finder) again(v json.Value, at int) bool {
 	return len(f.seen) == n
 }
 
-// visit applies the steps from one on to a value.
+// visit applies the path's steps from index at onward to v.
 func (f *Finder) visit(v json.Value, at int) error {
 	if f.path.reading == AsRedis && !f.affords(1) {
 		return errWork
@@ -200,7 +207,7 @@ func (f *Finder) visit(v json.Value, at int) error {
 	return f.visit(v, at+1)
 }
 
-// enter visits a member or element.
+// enter descends by s to the member or element v, and visits it from step at.
 func (f *Finder) enter(s json.Step, v json.Value, at int) error {
 	f.depth++
 	f.deepest = max(f.deepest, f.depth)
@@ -212,7 +219,7 @@ func (f *Finder) enter(s json.Step, v json.Value, at int) error {
 	return err
 }
 
-// keepTrail copies the present trail with its names, which lie in the document.
+// keepTrail returns a copy of the current trail. It copies the names too, since they point into the document.
 func (f *Finder) keepTrail() json.Trail {
 	start := len(f.steps)
 	for _, s := range f.trail[:f.depth] {
@@ -276,7 +283,7 @@ func fromEnd(i int, array json.Value) int {
 	return i
 }
 
-// position resolves the index of an element.
+// position resolves a possibly negative array index. RedisJSON's reading clamps it to the first element.
 func (f *Finder) position(i int, array json.Value) int {
 	if f.path.reading == AsRedis {
 		return max(fromEnd(i, array), 0)
@@ -296,7 +303,8 @@ func (f *Finder) element(v json.Value, i, at int) error {
 	return f.enter(json.Step{Index: i}, element, at+1)
 }
 
-// elements is the one fork that any error ends in valkey-json. It skips a missing element, unless the array is empty.
+// elements visits a union of indexes, the only branching step that valkey-json ends on any error. A missing element is
+// skipped, unless the array is empty.
 func (f *Finder) elements(v json.Value, indexes []int, at int) error {
 	for _, i := range indexes {
 		i = f.position(i, v)
@@ -315,7 +323,7 @@ func (f *Finder) elements(v json.Value, indexes []int, at int) error {
 func (f *Finder) slice(v json.Value, s *step, at int) error {
 	n := v.Len()
 	from, to := min(max(fromEnd(s.from, v), 0), n), min(max(fromEnd(s.to, v), 0), n)
-	if s.stride < 0 && f.path.reading == AsRedis { // RedisJSON has no such slice, so RFC 9535 decides.
+	if s.stride < 0 && f.path.reading == AsRedis { // RedisJSON has no negative strides, so this follows RFC 9535.
 		from = min(fromEnd(s.from, v), n-1)
 		to = max(fromEnd(s.to, v), -1)
 	}
@@ -339,7 +347,7 @@ func (f *Finder) all(v json.Value, at int) error {
 	return errWildcard
 }
 
-// children applies the steps from one on to each member or element.
+// children applies the steps from index at onward to each member or element of v.
 func (f *Finder) children(v json.Value, at int) error {
 	if v.Type() == json.Object {
 		for name, member := range v.Members {
@@ -399,9 +407,10 @@ func (f *Finder) filter(v json.Value, test, at int) error {
 	return fatal
 }
 
-// roomIn reports whether there is memory for another hit: unions can select each value a thousand times.
+// roomIn reports whether there is memory for another hit. The list can be huge, since unions can select each value a
+// thousand times.
 func (f *Finder) roomIn(hits []json.Value) bool {
-	const hitBytes = 256 // with its trail, and what a command keeps for it
+	const hitBytes = 256 // memory per hit, including its trail and what a command keeps for it
 	n := len(hits)
 	return n < cap(hits) || n < scratchMax || f.HasRoom == nil || f.HasRoom(n/4*hitBytes)
 }

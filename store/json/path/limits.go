@@ -1,21 +1,22 @@
 package path
 
 const (
-	// BytesMax is the length of a path.
+	// BytesMax is the maximum length of a path's text.
 	BytesMax = 128 << 10
-	// descentsMax is how many recursive descents a path has.
+	// descentsMax limits the recursive descents ("..") in a path.
 	descentsMax = 20
-	// parenthesesMax is how deeply they are nested within a filter.
+	// parenthesesMax limits the nesting of parentheses within a filter.
 	parenthesesMax = 65
 	// repeatsMax is how often the unions of a path may select one value: each [0,0] doubles that.
 	repeatsMax = 1024
-	// patternClassesMax is how many of \d, \s, \w and their opposites a regular expression has. Each takes up to 16 KB.
+	// patternClassesMax limits the uses of \d, \s, \w and their negations in one regular expression. Each takes up to 16
+	// KB.
 	patternClassesMax = 256
 	// A search in RedisJSON's reading may take workFree steps and comparisons, or workPerByte for each byte of the
 	// document if that is more.
 	workFree    = 1 << 24
 	workPerByte = 256
 
-	// scratchMax is for how many hits or steps a Finder keeps memory.
+	// scratchMax is the largest capacity, in hits or steps, that a Finder keeps between searches.
 	scratchMax = 1 << 14
 )

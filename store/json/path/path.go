@@ -24,37 +24,43 @@ type Path struct {
 	steps   []step
 	reading Reading
 	legacy  bool
-	unusual bool // The text has a spelling that valkey-json refuses or reads otherwise.
+	// unusual says that the text has a spelling which valkey-json refuses or interprets differently.
+	unusual bool
 	err     error
 
-	descents int // steps that are recursive
-	repeats  int // how often unions may find one value
+	// descents is the number of recursive descents ("..").
+	descents int
+	// repeats is an upper bound on how often the path's unions select the same value.
+	repeats int
 
-	// What steps refer to, by ranges.
+	// The lists that steps refer to, by the indexes step.from and step.to.
 	names      [][]byte
 	indexes    []int
 	tests      []test
 	predicates []predicate
-	operands   []*Path // that filters compare with
-	literals   json.Parser
+	// operands are the paths from the root that filters compare with.
+	operands []*Path
+	literals json.Parser
 }
 
 type operation uint8
 
 const (
-	opMember  operation = iota // names[from]
-	opMembers                  // names[from:to]
-	opIndex                    // from
-	opIndexes                  // indexes[from:to]
-	opSlice                    // from:to:stride
+	opMember  operation = iota // selects the member names[from]
+	opMembers                  // selects the members names[from:to]
+	opIndex                    // selects the element at index from
+	opIndexes                  // selects the elements at indexes[from:to]
+	opSlice                    // selects the slice from:to:stride
 	opAll
 	opDescend
-	opFilter // tests[from]
-	opArray  // passes only an array; err is for anything else
-	opRoot   // passes only the root
-	opFail   // err
-	opSelect // predicates[from], whose own paths follow this step; the rest begins at steps[to]
-	opYield  // ends the path of a term
+	opFilter // filters by tests[from], in valkey-json's reading
+	opArray  // fails with err unless the value is an array
+	opRoot   // fails unless the value is the root
+	opFail   // fails with err
+	// opSelect filters by predicates[from], in RedisJSON's reading. The steps of its terms follow it, and the path
+	// continues at steps[to].
+	opSelect
+	opYield // ends the path of a filter's term, and collects the value
 )
 
 type step struct {
@@ -63,7 +69,7 @@ type step struct {
 	err              error
 }
 
-// Reading says whose meaning a path has.
+// Reading selects how a path is interpreted: as valkey-json or as RedisJSON does.
 type Reading uint8
 
 // The readings.
@@ -79,7 +85,7 @@ func Compile(text []byte, r Reading) *Path {
 	return p
 }
 
-// Reset compiles another path into the same memory. The path refers to the text.
+// Reset compiles another path into p, reusing its memory. Unlike Compile, it keeps references into text.
 func (p *Path) Reset(text []byte, r Reading) {
 	p.literals.Reset()
 	clear(p.names)
@@ -109,7 +115,7 @@ func (p *Path) Reset(text []byte, r Reading) {
 	}
 }
 
-// Err returns what is wrong with the path. A search reports it only if it gets that far.
+// Err returns the path's compile error, or nil. A search reports that error only if it reaches the faulty step.
 func (p *Path) Err() error { return p.err }
 
 // Legacy reports whether the path is of the legacy dialect.
@@ -131,12 +137,12 @@ func (p *Path) IsStatic() bool {
 	return !slices.ContainsFunc(p.steps, func(s step) bool { return s.op != opMember && s.op != opIndex })
 }
 
-// IsPlain reports whether the path leads to the same place in both readings, whatever the document.
+// IsPlain reports whether the path selects the same value in both readings, whatever the document.
 func (p *Path) IsPlain() bool {
 	return !p.unusual && p.IsStatic() && !slices.ContainsFunc(p.steps, func(s step) bool { return s.from < 0 })
 }
 
-// AppendTrail appends the plain path of a trail.
+// AppendTrail appends trail as a path of bracketed names and indexes, which means the same in both readings.
 func AppendTrail(b []byte, trail json.Trail) []byte {
 	b = append(b, '$')
 	for _, s := range trail {
@@ -151,5 +157,5 @@ func AppendTrail(b []byte, trail json.Trail) []byte {
 	return b
 }
 
-// IsRoot reports whether a text is one of the two paths that commands take for the key itself.
+// IsRoot reports whether text is "$" or ".", which commands take to mean the key itself.
 func IsRoot(text []byte) bool { return len(text) == 1 && (text[0] == '$' || text[0] == '.') }

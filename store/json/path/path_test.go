@@ -25,7 +25,8 @@ func TestLimits(t *testing.T) {
 		err   error
 	}{
 		{func(n int) string { return "$." + strings.Repeat("a", n-2) }, BytesMax, ErrLong},
-		{func(n int) string { return "$" + strings.Repeat("..[0]", n) }, descentsMax, errDescents}, // 10²⁰ ways there
+		// 10²⁰ routes to the value
+		{func(n int) string { return "$" + strings.Repeat("..[0]", n) }, descentsMax, errDescents},
 		{func(n int) string { return "$[0" + strings.Repeat(",0", n-1) + "]" }, repeatsMax, errRepeats},
 		{func(n int) string {
 			return "$[?(" + strings.Repeat("(", n) + "@>1" + strings.Repeat(")", n) + ")]"
@@ -39,7 +40,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// FuzzFind checks that each trail leads to its hit, and that a change is given each value once.
+// FuzzFind checks that each trail leads to its hit, and that a search for a change finds each value only once.
 func FuzzFind(f *testing.F) {
 	for _, text := range []string{
 		`$..a[0,-1]['a',"b"]`, `a[1:-1:2].*`, `$.a[?(@.a<$.b[0]||('x'==@['b'][0]&&@.a[?(@>=1)]))]..*`, `.*[?(@.a)]$a`,

@@ -9,28 +9,29 @@ import (
 	"unicode"
 )
 
-// pattern is a regular expression as RedisJSON reads it. There \d, \s and \w know every alphabet, whereas Go's are
-// ASCII, so they are spelled out. What Go would read otherwise, and cannot spell, is refused.
+// pattern is a regular expression with RedisJSON's meaning. There \d, \s and \w cover all of Unicode, whereas Go's are
+// ASCII only, so they are expanded. Syntax that Go interprets differently and that cannot be translated is refused.
 type pattern struct {
 	*regexp.Regexp
 	hasBoundary bool
 }
 
-// wordCharacters are those of Unicode's regular expressions: letters, also in circles and squares, marks, digits,
-// connectors and joiners.
+// wordCharacters is \w as Unicode defines it: letters (including circled and squared ones), marks, digits, connectors
+// and joiners.
 const wordCharacters = `\pL\p{Nl}\pM\p{Nd}\p{Pc}\x{200c}\x{200d}\x{24b6}-\x{24e9}` +
 	`\x{1f130}-\x{1f149}\x{1f150}-\x{1f169}\x{1f170}-\x{1f189}`
 
-// classes maps the letter of each class to what stands for it between brackets. A capital is its opposite.
+// classes maps the letters of \d, \s and \w to their expansions for use inside brackets. A capital letter negates the
+// class.
 var classes = map[rune]string{'d': `\p{Nd}`, 's': `\t-\r\x{85}\pZ`, 'w': wordCharacters}
 
-// isWordBeyondASCII is true for those of wordCharacters that Go's \w lacks.
+// isWordBeyondASCII reports whether r is one of the wordCharacters that Go's \w lacks.
 func isWordBeyondASCII(r rune) bool {
 	return r > unicode.MaxASCII && unicode.In(r, unicode.L, unicode.Nl, unicode.M, unicode.Nd, unicode.Pc,
 		unicode.Join_Control, unicode.Other_Alphabetic)
 }
 
-// complement returns what stands for the opposite of a class between brackets.
+// complement returns the ranges that match everything outside class, for use inside brackets.
 func complement(class string) string {
 	parsed, err := syntax.Parse("[^"+class+"]", syntax.Perl)
 	if err != nil {
@@ -43,7 +44,7 @@ func complement(class string) string {
 	return b.String()
 }
 
-// compilePattern returns a fatal error for what it refuses, and another for what is no regular expression.
+// compilePattern compiles source. The error is fatal for unsupported syntax, and non-fatal for an invalid expression.
 func compilePattern(source string) (*pattern, error) {
 	var t translation
 	for t.rest = source; t.rest != ""; {
@@ -58,7 +59,8 @@ func compilePattern(source string) (*pattern, error) {
 	return &pattern{compiled, t.hasBoundary}, nil
 }
 
-// matches fails where Go's \b, which knows only ASCII, could see the ends of words in other places.
+// matches reports whether text matches. It fails if the pattern has \b or \B and text has non-ASCII word characters,
+// since Go's ASCII-only \b could find other word boundaries than RedisJSON.
 func (p *pattern) matches(text []byte) (bool, error) {
 	if p.hasBoundary && bytes.ContainsFunc(text, isWordBeyondASCII) {
 		return false, errBoundary
@@ -66,7 +68,7 @@ func (p *pattern) matches(text []byte) (bool, error) {
 	return p.Match(text), nil
 }
 
-// translation rewrites a pattern for Go.
+// translation is the state of rewriting a RedisJSON pattern into Go's syntax.
 type translation struct {
 	rest    string
 	spelled []byte
@@ -76,11 +78,11 @@ type translation struct {
 }
 
 var (
-	// namedClass is a class such as [:alpha:], which is ASCII in both readings.
+	// namedClass matches a class such as [:alpha:], which is ASCII only in both RedisJSON and Go.
 	namedClass = regexp.MustCompile(`^\[:\^?[a-z]+:]`)
-	// opening takes in a bracket that follows at once, which is a member.
+	// opening matches the start of a bracket expression, including an immediate "]", which is a literal there.
 	opening = regexp.MustCompile(`^\[\^?]?`)
-	// setOperator combines classes in RedisJSON, and is a list of members to Go.
+	// setOperator matches syntax that combines classes in RedisJSON, but that Go would take as literal characters.
 	setOperator = regexp.MustCompile(`^(\[|&&|--[^\]]|~~)`)
 )
 
@@ -130,7 +132,7 @@ func (t *translation) escape(letter byte) error {
 	return nil
 }
 
-// put writes a text in the place of the next bytes.
+// put consumes length bytes of the source, and writes text to the output in their place.
 func (t *translation) put(text string, length int) {
 	t.spelled = append(t.spelled, text...)
 	t.rest = t.rest[length:]

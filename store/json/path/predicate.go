@@ -6,12 +6,14 @@ import "valkey/store/json"
 type predicate struct {
 	kind    predicateKind
 	negated bool
-	// A junction's parts are a list that begins at first, and continues by each part's next up to none.
+	// first and next are the indexes in Path.predicates of the first child (for anyOf and allOf) and of the next sibling,
+	// or none.
 	first, next int
 
 	left, right term
 	accepts     orders
-	pattern     *pattern // It is nil unless the right term is a literal string.
+	// pattern is the precompiled operand of =~. It is nil unless the right term is a literal string.
+	pattern *pattern
 }
 
 type predicateKind uint8
@@ -25,9 +27,11 @@ const (
 	matches
 )
 
-// term stands for a list of values: a literal, or all that a path finds. A relation holds if it does for any pair.
+// term is an operand of a predicate. It stands for a list of values: one literal, or all that a path finds. A relation
+// between two terms holds if it holds for any pair of their values.
 type term struct {
-	start    int // The path begins at this step. It is none for a literal.
+	// start is the index of the first step of the term's path, or none for a literal.
+	start    int
 	fromRoot bool
 	literal  json.Value
 }
@@ -97,7 +101,7 @@ func (f *Finder) relationHolds(p *predicate, v json.Value) (bool, error) {
 	return false, nil
 }
 
-// evaluate appends a term's values to f.yielded, and returns them. Its path leaves no trace in the search around it.
+// evaluate appends a term's values to f.yielded, and returns them. It leaves the enclosing search's scope unchanged.
 func (f *Finder) evaluate(t *term, v json.Value) ([]json.Value, error) {
 	start := len(f.yielded)
 	if t.start == none {
@@ -125,8 +129,8 @@ func (f *Finder) yield(v json.Value) error {
 	return nil
 }
 
-// affords counts work against the limit of RedisJSON's reading. That reading visits a value as often as the path leads
-// to it, so nested filters and descents could take exponential time.
+// affords adds work to the search's total, and reports whether that is within the limit for RedisJSON's reading. That
+// reading visits a value as often as the path leads to it, so nested filters and descents could take exponential time.
 func (f *Finder) affords(work int) bool {
 	f.work += work
 	return f.work <= workFree || f.work <= workPerByte*f.document.Bytes()
@@ -154,7 +158,7 @@ func (p *predicate) relates(a, b json.Value) (bool, error) {
 	return stored.matches(a.Text(new([]byte)))
 }
 
-// sameValue is json.Equal for two values that may both lie in a document.
+// sameValue is like json.Equal, but both values may be stored in a document.
 func sameValue(a, b json.Value) bool {
 	switch {
 	case !a.Type().Container():

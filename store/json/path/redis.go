@@ -7,15 +7,17 @@ import (
 	"valkey/store/json"
 )
 
-// RedisJSON's reading is close to RFC 9535. It differs from valkey-json's in these points:
+// This file compiles paths in RedisJSON's reading, which is close to RFC 9535. It differs from valkey-json's as
+// follows:
 //
 //   - A filter tests the members of an object as it does the elements of an array, and keeps their order.
 //   - A filter compares whole paths, and != holds wherever == does not, as for a missing member.
 //   - A wildcard in front of a filter is a step of its own.
-//   - A step that does not fit a value finds nothing there, and is no error. An index before the first is the first.
+//   - A step that does not apply to a value finds nothing, without an error.
+//   - A negative index that reaches before the first element selects the first.
 //   - A syntax error is reported whatever the document.
 //
-// Names, indexes and slices are compiled alike, which admits a few spellings that RedisJSON refuses.
+// Both readings share the code for names, indexes and slices, so a few spellings that RedisJSON refuses are accepted.
 
 func (c *compiler) redisPath() error {
 	length := len(c.text)
@@ -35,7 +37,7 @@ func (c *compiler) redisPath() error {
 	return errUnsupported(length - len(c.text))
 }
 
-// redisStart reads what stands before the first dot or bracket.
+// redisStart parses what precedes the first dot or bracket: "$", or the first name of a legacy path.
 func (c *compiler) redisStart() error {
 	switch {
 	case !c.legacy, IsRoot(c.text):
@@ -46,7 +48,7 @@ func (c *compiler) redisStart() error {
 	return nil
 }
 
-// segments reads steps as long as there are any. depth counts the filters and parentheses around them.
+// segments parses steps until none follows. depth is the number of enclosing filters and parentheses.
 func (c *compiler) segments(depth int) (err error) {
 	for err == nil {
 		c.unusual = c.unusual || c.sees(" ")
@@ -73,7 +75,7 @@ func (c *compiler) redisSelector(depth int) error {
 	case !c.take("["):
 		err := c.bareMember()
 		if err == nil && depth > 0 && bytes.ContainsAny(c.names[len(c.names)-1], ",*\t\r\n") {
-			return errName // RedisJSON refuses these, and to RFC 9535 they are not part of a name.
+			return errName // RedisJSON refuses these characters in a filter, and RFC 9535 does not allow them in a name.
 		}
 		return err
 	case c.takeSpaced("*"):
@@ -85,7 +87,7 @@ func (c *compiler) redisSelector(depth int) error {
 	return c.bracket()
 }
 
-// selection reads a filter from behind its question mark.
+// selection parses a filter, after its question mark.
 func (c *compiler) selection(depth int) error {
 	at := len(c.steps)
 	c.add(step{})
@@ -103,7 +105,7 @@ func (c *compiler) addPredicate(p predicate) int {
 	return len(c.predicates) - 1
 }
 
-// junction reads alternatives, or the conditions of one alternative.
+// junction parses predicates joined by || (anyOf) or && (allOf), and returns the index of the result.
 func (c *compiler) junction(kind predicateKind, depth int) (at int, err error) {
 	first := none
 	for previous, more := none, true; more; previous = at {
@@ -131,7 +133,7 @@ func (c *compiler) junction(kind predicateKind, depth int) (at int, err error) {
 
 func (c *compiler) predicate(depth int) (at int, err error) {
 	switch {
-	case depth > parenthesesMax+1: // The outermost pair is customary, and does not count.
+	case depth > parenthesesMax+1: // The customary parentheses around a whole filter do not count.
 		return 0, errParentheses
 	case c.takeSpaced("!"):
 		if at, err = c.predicate(depth + 1); err == nil {
@@ -148,7 +150,7 @@ func (c *compiler) predicate(depth int) (at int, err error) {
 	return c.addPredicate(p), err
 }
 
-// relation reads a term, and any operator and second term.
+// relation parses a term, optionally followed by an operator and a second term.
 func (c *compiler) relation(depth int) (p predicate, err error) {
 	if p.left, err = c.term(depth); err != nil {
 		return p, err
