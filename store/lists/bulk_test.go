@@ -12,7 +12,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// payload shows the elements of a list and where its nodes end.
+// payload returns the list's DUMP payload, which shows both its elements and its node boundaries.
 func payload(ed *store.Edit) []byte { return rdb.DumpPayload(ed.Entry(), false) }
 
 func TestPushAllAndCopyKeepTheNodes(t *testing.T) {
@@ -58,7 +58,7 @@ func TestPushAllAndCopyKeepTheNodes(t *testing.T) {
 }
 
 func TestBatchLeavesTheSameValue(t *testing.T) {
-	for n := 0; n < 120; n += 7 { // up to a list that is too long for its body
+	for n := 0; n < 120; n += 7 { // The largest list is too long to be stored in its body.
 		plain, batch := newList(t, store.DefaultLimits), newList(t, store.DefaultLimits)
 		batch.Batch(n)
 		for range n + 1 {

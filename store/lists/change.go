@@ -8,11 +8,11 @@ import (
 	"valkey/store/spine"
 )
 
-// What follows is to change lists as Valkey's commands do, whose steps decide where nodes are cut: Grow before elements
-// are added, Shrink after some were taken away.
+// The functions in this file change lists in the same steps as Valkey's commands, because those steps decide where
+// nodes are split. Call Grow before adding elements, and Shrink after removing some.
 
-// Grow says that n elements, of so many bytes together, are about to be added. A listpack that would be too large for
-// them becomes a quicklist.
+// Grow prepares for n new elements of the given total size. It converts a listpack that would become too large to a
+// quicklist.
 func Grow(ed *store.Edit, bytes, n int) {
 	v := ed.Value()
 	if v.Encoding == store.Quicklist {
@@ -24,7 +24,7 @@ func Grow(ed *store.Edit, bytes, n int) {
 	}
 }
 
-// exceeds reports whether a listpack is beyond the limit that is set now.
+// exceeds reports whether a listpack of size bytes and count elements exceeds the current list-max-listpack-size.
 func exceeds(v store.Value, size, count int) bool {
 	l := spine.List{Fill: fill(v)}
 	return l.Exceeds(size, count)
@@ -32,7 +32,7 @@ func exceeds(v store.Value, size, count int) bool {
 
 func fill(v store.Value) int { return min(max(v.Limits.ListNode, fillMin), fillMax) }
 
-// Shrink makes a listpack of a quicklist that has become small: of one node, at half the limit.
+// Shrink converts a quicklist back to a listpack if it has one node and is within half the listpack limit.
 func Shrink(ed *store.Edit) {
 	if v := ed.Value(); v.Encoding == store.Quicklist {
 		l := spineOf(v)
@@ -51,7 +51,7 @@ func shrink(ed *store.Edit, l *spine.List, fill int) {
 	}
 }
 
-// becomeQuicklist gives a list that encoding, with the settings of now.
+// becomeQuicklist converts a list to the quicklist encoding, recording the current fill and depth settings in its body.
 func becomeQuicklist(ed *store.Edit) {
 	lengthen(ed)
 	v := ed.Resize(store.Quicklist, longBytes)
@@ -59,7 +59,7 @@ func becomeQuicklist(ed *store.Edit) {
 	binary.LittleEndian.PutUint16(v.Body[depthAt:], uint16(min(v.Limits.ListDepth, depthMax)))
 }
 
-// lengthen moves the run of a short list into a spine.
+// lengthen moves the elements of a short list from its body into a new spine. It does nothing to a long list.
 func lengthen(ed *store.Edit) {
 	v := ed.Value()
 	if isLong(v) {
@@ -75,7 +75,8 @@ func lengthen(ed *store.Edit) {
 	setRoot(v, root)
 }
 
-// shorten moves the only run of a spine into the body if it has become short enough to stay there for a while.
+// shorten moves a one-node list from its spine back into the body once it is down to half of shortMax. The margin keeps
+// it from switching back and forth.
 func shorten(ed *store.Edit) {
 	v := ed.Value()
 	if !isLong(v) {
@@ -94,8 +95,8 @@ func shorten(ed *store.Edit) {
 	l.Drain(1)
 }
 
-// open replaces the bytes from one place of a listpack's run to another by so many others, which the caller writes, and
-// adds to its count.
+// open replaces the bytes [from, to) of a listpack-encoded list's run with a gap of `by` bytes, which it returns for
+// the caller to fill. It adds count to the number of elements.
 func open(ed *store.Edit, from, to, by, count int) []byte {
 	v := ed.Value()
 	run, had := shortOf(v)
@@ -123,7 +124,7 @@ func open(ed *store.Edit, from, to, by, count int) []byte {
 	return v.Body[countBytes+from : countBytes+from+by]
 }
 
-// listpack returns the run of a list of that encoding.
+// listpack returns the packed elements of a listpack-encoded list, and their number.
 func listpack(v store.Value) (run []byte, count int) {
 	if isLong(v) {
 		l := spineOf(v)
@@ -136,7 +137,7 @@ func put(ed *store.Edit, from, to int, text []byte, count int) {
 	packed.Append(open(ed, from, to, packed.SizeOf(text), count)[:0], text)
 }
 
-// PushHead adds an element in front of all others, PushTail behind them.
+// PushHead adds an element at the head of the list.
 func PushHead(ed *store.Edit, text []byte) {
 	if v := ed.Value(); v.Encoding == store.Quicklist {
 		l := spineOf(v)
@@ -146,7 +147,7 @@ func PushHead(ed *store.Edit, text []byte) {
 	put(ed, 0, 0, text, 1)
 }
 
-// PushTail adds an element behind all others.
+// PushTail adds an element at the tail of the list.
 func PushTail(ed *store.Edit, text []byte) {
 	v := ed.Value()
 	if v.Encoding == store.Quicklist {
@@ -177,7 +178,7 @@ func PushAll(ed *store.Edit, texts [][]byte, tail bool) {
 	packed.Fill(open(ed, at, at, bytes, len(texts)), texts, !tail)
 }
 
-// Insert adds an element before element i, or behind it.
+// Insert adds an element before element i, or after it if behind is set.
 func Insert(ed *store.Edit, i int, behind bool, text []byte) {
 	v := ed.Value()
 	if v.Encoding == store.Quicklist {
@@ -197,7 +198,7 @@ func Insert(ed *store.Edit, i int, behind bool, text []byte) {
 	put(ed, at, at, text, 1)
 }
 
-// Set gives element i another text.
+// Set replaces element i with text.
 func Set(ed *store.Edit, i int, text []byte) {
 	v := ed.Value()
 	if v.Encoding == store.Quicklist {
@@ -210,7 +211,7 @@ func Set(ed *store.Edit, i int, text []byte) {
 	put(ed, at, at+packed.Size(run[at:]), text, 0)
 }
 
-// Delete removes n elements from i on, which there must be.
+// Delete removes the n elements starting at index i, all of which must exist.
 func Delete(ed *store.Edit, i, n int) {
 	if n == 0 {
 		return
@@ -227,7 +228,7 @@ func Delete(ed *store.Edit, i, n int) {
 	shorten(ed)
 }
 
-// Pop removes the last element, or the first, after emit has had it, and does what Shrink does. There must be one.
+// Pop passes the first or last element to emit, removes it, and then acts as Shrink. The list must not be empty.
 func Pop(ed *store.Edit, last bool, emit func(packed.Element)) {
 	v := ed.Value()
 	if v.Encoding == store.Quicklist {
@@ -247,8 +248,8 @@ func Pop(ed *store.Edit, last bool, emit func(packed.Element)) {
 	shorten(ed)
 }
 
-// Remove removes up to n elements that equal a text, of which i is the first, on from there or back towards the head.
-// It returns how many it removed.
+// Remove removes up to n elements equal to text, starting with the match at index i and moving toward the tail, or
+// toward the head if back is set. It returns how many it removed.
 func Remove(ed *store.Edit, i int, text []byte, n int, back bool) (removed int) {
 	v, want := ed.Value(), packed.Wanted(text)
 	if v.Encoding == store.Quicklist {
@@ -260,7 +261,7 @@ func Remove(ed *store.Edit, i int, text []byte, n int, back bool) (removed int) 
 	if !ok {
 		return 0
 	}
-	open(ed, 0, 0, 0, 0) // the run may be written to from here on
+	open(ed, 0, 0, 0, 0) // This empty change saves the run for running cuts and makes it writable.
 	run, _ = listpack(ed.Value())
 	from, to, removed := want.Squeeze(run, first, n, back)
 	open(ed, from, to, 0, -removed)

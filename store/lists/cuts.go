@@ -8,32 +8,36 @@ import (
 	"valkey/store/spine"
 )
 
-// cuts go through the spine of a long list, node by node. Files have nodes in order, but a write emits its node at
-// once: such nodes are kept until the walk comes to their numbers. There are at most as many as the cut has.
+// cuts tracks the snapshot cuts that are walking a long list's spine, node by node. A file needs the nodes in order,
+// but a write emits its node at once, so such nodes are copied and kept until the walk reaches them. A cut keeps at
+// most as many nodes as the list had when it began.
 type cuts struct {
 	spine.Cuts
 	save   func(cut int, e *store.Element)
 	orders [store.CutsMax]order
 }
 
-// order is how far a cut has come.
+// order is one cut's state for emitting the nodes in order.
 type order struct {
-	next   int                   // the number of the next node
-	kept   map[int]store.Element // nodes by their numbers, from next on
-	copied int                   // bytes in kept
+	// next is the number of the next node to emit.
+	next int
+	// kept holds copies of the nodes that arrived ahead of their turn, by node number.
+	kept map[int]store.Element
+	// copied is the total size in bytes of the nodes in kept.
+	copied int
 }
 
-// walkNodes is how many elements a node counts for: copying it takes as long.
+// walkNodes is the cost of copying one node, in elements of a walk's budget.
 const walkNodes = 32
 
-// A cut is finished in the middle of a change once its copies exceed one part in copiedParts of the list, and copiedMin
+// catchUp finishes a cut in the middle of a change once its copies exceed both 1/copiedParts of the list and copiedMin
 // bytes.
 const (
 	copiedParts = 16
 	copiedMin   = 2 << 20
 )
 
-// Follow follows the spine of a long list.
+// Follow implements store.Piecewise. It returns nil for a short list, which is emitted whole.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !isLong(v) {
 		return nil
@@ -43,7 +47,7 @@ func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cu
 	return c
 }
 
-// take emits a node if it is the next, and else keeps it.
+// take emits a node if it is the next in order, and otherwise keeps a copy for later.
 func (c *cuts) take(cut int, p spine.Piece) {
 	o := &c.orders[cut]
 	if p.Number != o.next {
@@ -76,7 +80,7 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	return c.Running(cut)
 }
 
-// catchUp keeps a single LTRIM or LREM from copying the whole list.
+// catchUp finishes the cuts that have copied too much, so that a single LTRIM or LREM does not copy the whole list.
 func (c *cuts) catchUp(s spine.Spine) {
 	for cut := range c.orders {
 		if n := c.orders[cut].copied; n > copiedMin && n > s.Bytes()/copiedParts {
@@ -98,7 +102,7 @@ func (c *cuts) walk(s *spine.Spine, cut, nodes int) {
 	}
 }
 
-// Abort stops the output.
+// Abort stops emitting for the cut, and drops its copies.
 func (c *cuts) Abort(cut int) {
 	c.Cuts.Abort(cut)
 	clear(c.orders[cut].kept)

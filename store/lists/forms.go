@@ -5,7 +5,8 @@ import (
 	"valkey/store/packed"
 )
 
-// The forms of files: elements one by one, a ziplist, nodes of ziplists, and nodes of either container.
+// The RDB type bytes of lists: single elements, one ziplist, ziplist nodes, and nodes that each begin with a container
+// code (one plain element, or a listpack).
 const (
 	codeElements   = 1
 	codeZiplist    = 10
@@ -27,10 +28,10 @@ var forms = []store.Form{
 	}, Flat: true, Head: writeCount, Part: writeNode},
 }
 
-// Forms are those that there ever were.
+// Forms returns the list forms of all RDB versions.
 func (Kind) Forms() []store.Form { return forms }
 
-// Form is the latest, which Redis 7 reads too.
+// Form returns the latest form, which Redis 7 reads too.
 func (Kind) Form(store.Value, int) store.Form { return forms[len(forms)-1] }
 
 func write(w store.PartWriter, v store.Value) {
@@ -87,7 +88,7 @@ func readElements(r store.PartReader, add func(store.Element) error) error {
 	})
 }
 
-// readZiplist makes a node of a ziplist. An empty one is none.
+// readZiplist converts a ziplist to one node. An empty ziplist is skipped.
 func readZiplist(r store.PartReader, add func(store.Element) error) error {
 	ziplist, err := r.Text()
 	if err != nil {

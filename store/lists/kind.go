@@ -8,11 +8,11 @@ import (
 	"valkey/store/spine"
 )
 
-// Kind is the type list.
+// Kind is the store.Kind of lists.
 type Kind struct{}
 
-// The tags of elements: one of its own, as walks give them, and, as files have them, the run of a node with the number
-// of its elements, and one large element that is a node.
+// Element tags, which say what Key holds: one list element, as Walk emits it (tagElement); a node's run of Num packed
+// elements (tagRun); or one large element that has a node to itself (tagPlain).
 const (
 	tagElement = iota
 	tagRun
@@ -35,7 +35,7 @@ func (Kind) Len(v store.Value) int {
 	return count
 }
 
-// Outside is what the spine takes.
+// Outside returns the arena bytes of a long list's spine and nodes.
 func (Kind) Outside(v store.Value) int {
 	if !isLong(v) {
 		return 0
@@ -44,7 +44,7 @@ func (Kind) Outside(v store.Value) int {
 	return l.Bytes()
 }
 
-// Free frees nodes of about n elements, from the tail.
+// Free frees nodes that hold about n elements in total, starting at the tail.
 func (Kind) Free(v store.Value, n int) bool {
 	if !isLong(v) {
 		return false
@@ -61,7 +61,7 @@ func (Kind) Copy(v store.Value) {
 	}
 }
 
-// Walk goes from an index on.
+// Walk emits up to n elements; the cursor is an index.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	l := Of(v)
 	var text [packed.IntTextMax]byte
@@ -76,7 +76,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	return at
 }
 
-// WalkNodes goes from the node of a number on.
+// WalkNodes is like Walk, but emits whole nodes of a quicklist; the cursor is then a node number.
 func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	if v.Encoding != store.Quicklist {
 		return k.Walk(v, at, n, each)
@@ -99,8 +99,8 @@ func nodeElement(run []byte, count int, plain bool) store.Element {
 	return store.Element{Tag: tagRun, Key: run, Num: int64(count)}
 }
 
-// Add appends an element or a node. A list that is read has the nodes that it was written with; it is a listpack when
-// one is enough.
+// Add appends an element or a node. A loaded list keeps the node boundaries that it was written with, and is a listpack
+// if it has one node within the limit.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
 	v := ed.Value()
 	if e.Tag == tagElement {
@@ -122,7 +122,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	return nil
 }
 
-// takes reports whether a listpack that is read takes one more element.
+// takes reports whether a list that is being loaded can take text and stay a listpack.
 func takes(v store.Value, text []byte) bool {
 	l := spine.List{Fill: fill(v), Large: v.Limits.ListLarge}
 	run, count := listpack(v)
@@ -142,7 +142,7 @@ const commandElements = 64
 
 var wordRPush = []byte("RPUSH")
 
-// Commands is RPUSH.
+// Commands emits RPUSH commands of up to commandElements elements each.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	argv := [][]byte{wordRPush, key}
 	add := func(text []byte) {

@@ -1,15 +1,16 @@
-// Package lists is the type list: a store.Kind, and the functions that read and change its values.
+// Package lists implements the list type: a store.Kind, and the functions that read and change its values.
 //
-// To clients a list has one of two encodings, with Valkey's limits to the byte, as OBJECT ENCODING, DUMP and replicas
-// show them: `listpack`, one run of packed elements whatever their size, and `quicklist`, nodes of such runs that are
-// cut as package spine says. In memory, a short run lies in the body of the value; everything else is a spine, whose
-// root the body names.
+// Clients see one of two encodings, which follow Valkey's limits to the byte because OBJECT ENCODING, DUMP and replicas
+// expose them: `listpack`, a single run (a sequence of packed elements) of any size, and `quicklist`, nodes of such
+// runs, split as package spine describes. In memory, a short run is stored in the value's body. Every other list is
+// "long": its nodes are in a spine (a directory of nodes), whose root the body refers to.
 //
 //	body of a short list   count 16 bits │ run
 //	body of a long one     ffff │ root 40 bits │ 0 │ fill 16 │ depth 16
 //
-// Fill and depth are list-max-listpack-size and list-compress-depth of the moment at which the list became a quicklist:
-// it keeps them. A reader starts with this file; change.go has what commands do, kind.go what the store asks of a type.
+// Fill and depth are the values of list-max-listpack-size and list-compress-depth when the list became a quicklist;
+// later changes do not affect it. Start with this file; change.go has the changes that commands make, and kind.go
+// implements store.Kind.
 package lists
 
 import (
@@ -23,7 +24,8 @@ import (
 )
 
 const (
-	// shortMax is how many bytes of elements lie in the body: up to there a change moves them as cheaply as it finds them.
+	// shortMax is the longest run, in bytes, that is stored in the body. Up to this size, moving the elements costs a
+	// change no more than finding them.
 	shortMax = 500
 
 	countBytes = 2
@@ -32,20 +34,22 @@ const (
 	fillAt     = 8
 	depthAt    = 10
 
-	// Limits of what a quicklist of Valkey's can keep.
+	// The ranges of fill and depth that a quicklist in Valkey can store.
 	fillMin, fillMax = -5, 1<<15 - 1
 	depthMax         = 1<<16 - 1
 )
 
-// List is a list to be read, for as long as nothing changes it.
+// List is a read-only view of a list, valid until the list changes.
 type List struct {
-	long  bool
-	spine spine.List // of a long one
-	run   []byte     // of a short one
+	long bool
+	// spine is used if long is set.
+	spine spine.List
+	// run holds the packed elements of a short list.
+	run   []byte
 	count int
 }
 
-// Of returns the list that a value is.
+// Of returns a view of the list in v.
 func Of(v store.Value) List {
 	if isLong(v) {
 		return List{long: true, spine: spineOf(v)}
@@ -70,7 +74,8 @@ func rootOf(v store.Value) mem.Ref {
 }
 
 func spineOf(v store.Value) (l spine.List) {
-	l.Bind(v.Arena, rootOf(v)) // in place: the copy of a List that was just written stalls (see store.Value)
+	// Initialize l in place: copying a List that was just written stalls the CPU (see store.Value).
+	l.Bind(v.Arena, rootOf(v))
 	l.Fill = int(int16(binary.LittleEndian.Uint16(v.Body[fillAt:])))
 	l.Large, l.Depth = v.Limits.ListLarge, int(binary.LittleEndian.Uint16(v.Body[depthAt:]))
 	if c, ok := v.Cuts.(*cuts); ok {
@@ -91,7 +96,7 @@ func (l *List) Len() int {
 	return l.count
 }
 
-// Get returns element i, which there must be.
+// Get returns element i, which must exist.
 func (l *List) Get(i int) packed.Element {
 	if l.long {
 		return l.spine.Get(i)
@@ -100,7 +105,7 @@ func (l *List) Get(i int) packed.Element {
 	return e
 }
 
-// Each visits up to n elements from i on, until emit returns false.
+// Each visits up to n elements starting at index i, until emit returns false.
 func (l *List) Each(i, n int, emit func(packed.Element) bool) {
 	if l.long {
 		l.spine.Each(i, n, emit)
@@ -109,7 +114,7 @@ func (l *List) Each(i, n int, emit func(packed.Element) bool) {
 	}
 }
 
-// EachBack visits up to n elements from i on towards the head, until emit returns false.
+// EachBack visits up to n elements starting at index i and moving toward the head, until emit returns false.
 func (l *List) EachBack(i, n int, emit func(packed.Element) bool) {
 	if l.long {
 		l.spine.EachBack(i, n, emit)
@@ -118,8 +123,8 @@ func (l *List) EachBack(i, n int, emit func(packed.Element) bool) {
 	}
 }
 
-// Search hands the index of each element that equals a text to found, until that returns false. It looks at up to limit
-// elements from the head, or from the tail.
+// Search calls found with the index of each element equal to text, until found returns false. It examines up to limit
+// elements from the head, or from the tail if back is set.
 func (l *List) Search(text []byte, limit int, back bool, found func(i int) bool) {
 	want, last := packed.Wanted(text), l.Len()-1
 	fromHead := func(i int) bool {
@@ -135,7 +140,7 @@ func (l *List) Search(text []byte, limit int, back bool, found func(i int) bool)
 	}
 }
 
-// Find finds the first element that equals a text, or the last; -1 if there is none.
+// Find returns the index of the first element equal to text (or of the last, if last is set), or -1 if there is none.
 func (l *List) Find(text []byte, last bool) int {
 	at := -1
 	l.Search(text, l.Len(), last, func(i int) bool {

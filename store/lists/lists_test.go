@@ -23,7 +23,7 @@ func elements(texts ...string) (all []store.Element) {
 	return all
 }
 
-// text is an element of any kind and size: numbers, short, long, and larger than a node.
+// text returns a random element: a number, or a string that is short, long or larger than a node.
 func text(r *rand.Rand) []byte {
 	switch r.IntN(12) {
 	case 0, 1, 2:
@@ -37,7 +37,7 @@ func text(r *rand.Rand) []byte {
 	}
 }
 
-// change makes one change of those that commands make, of the value and of what it is to hold.
+// change applies one random change, of the sorts that commands make, to both the list and the model want.
 func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element {
 	e, at := store.Element{Key: text(r)}, r.IntN(len(want)+1)
 	switch op := r.IntN(12); {
@@ -84,7 +84,7 @@ func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element 
 	}
 }
 
-// remove removes some elements that are equal.
+// remove removes a few occurrences of a random element from both the list and the model want.
 func remove(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element {
 	l := lists.Of(ed.Value())
 	text := bytes.Clone(want[r.IntN(len(want))].Key)
@@ -118,7 +118,7 @@ func remove(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element 
 }
 
 func TestKind(t *testing.T) {
-	const ziplist = "\x10\x10\x00\x00\x00\x0d\x00\x00\x00\x02\x00\x00\x01a\x03\xf8\xff" // with its length in front
+	const ziplist = "\x10\x10\x00\x00\x00\x0d\x00\x00\x00\x02\x00\x00\x01a\x03\xf8\xff" // preceded by its length
 	kindtest.Run(t, kindtest.Subject{
 		Kind: lists.Kind{}, Change: change,
 		Big: func(i int) store.Element { return element(fmt.Sprintf("element %d", i)) },
@@ -134,7 +134,7 @@ func TestKind(t *testing.T) {
 	})
 }
 
-// newList makes a list without an element in a store of its own.
+// newList creates an empty list in a new store.
 func newList(t testing.TB, limits store.Limits) *store.Edit {
 	t.Helper()
 	st, err := store.New(store.Options{Databases: 1, ReserveBytes: 1 << 30, Kinds: []store.Kind{lists.Kind{}}})
@@ -152,12 +152,16 @@ func newList(t testing.TB, limits store.Limits) *store.Edit {
 	return &ed
 }
 
-// TestEncoding grows and shrinks lists round the limits; the places are those at which Valkey 9.1.2 changes.
+// TestEncoding grows and shrinks lists across the limits. The expected lengths are those at which Valkey 9.1.2 changes
+// the encoding.
 func TestEncoding(t *testing.T) {
 	for _, c := range []struct {
-		fill, size int // of elements
-		last       int // elements of the largest listpack
-		head, tail int // of that to which it goes back when elements are taken from there; 0 is never
+		// fill is list-max-listpack-size, and size the length of each element.
+		fill, size int
+		// last is the greatest length at which the growing list is still a listpack.
+		last int
+		// head and tail are the lengths at which it is a listpack again, when shrunk from that end; 0 means never.
+		head, tail int
 	}{
 		{-2, 100, 79, 1, 39}, {-1, 100, 39, 1, 19}, {4, 10, 4, 1, 2}, {1, 10, 1, 0, 0}, {0, 10, 1, 0, 0},
 		{1000, 100, 79, 1, 79},
@@ -176,7 +180,7 @@ func TestEncoding(t *testing.T) {
 	}
 }
 
-// round pushes elements until the list is a quicklist, and takes them away until it is a listpack.
+// round pushes elements until the list is a quicklist, then removes them until it is a listpack again.
 func round(t *testing.T, fill, size int, tail bool) (grown, shrunk int) {
 	limits := store.DefaultLimits
 	limits.ListNode = fill
@@ -201,7 +205,7 @@ func round(t *testing.T, fill, size int, tail bool) (grown, shrunk int) {
 	return grown, n
 }
 
-// TestNoAllocation: neither changing a list nor reading it takes memory of Go's.
+// TestNoAllocation checks that neither changing nor reading a list allocates on the Go heap.
 func TestNoAllocation(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("assertions allocate")
