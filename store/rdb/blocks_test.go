@@ -12,7 +12,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// bigFile has small values and large ones, with digits and compressed strings, in many blocks.
+// bigFile returns a file of many blocks, with small and large values, integer-encoded and compressed strings.
 func bigFile(t *testing.T, s *store.Store) *bytes.Buffer {
 	t.Helper()
 	var d rdb.Draft
@@ -51,7 +51,7 @@ func TestOnlyReleasedItemsGiveUpTheirMemory(t *testing.T) {
 	file := bigFile(t, s).Bytes()
 	read := func(release bool) (all, allocated uint64) {
 		var r *rdb.Reader
-		var held *rdb.Item // is released when the next one has been read
+		var held *rdb.Item // held is released only after the next item has been read.
 		var heldSum uint64
 		var before, after runtime.MemStats
 		room := new(rdb.Item)

@@ -7,16 +7,16 @@ import (
 	"valkey/internal/integer"
 )
 
-// A forkless full sync of Valkey 9.2 sends the writes to keys that it has sent already as commands between the keys,
-// and the replica keeps that snapshot as its data file.
+// In a forkless full sync, Valkey 9.2 sends writes to already transferred keys as commands between the keys, and the
+// replica keeps that snapshot as its data file. This file reads those commands.
 
 // MayHoldCommands reports whether a file of the version can have an ItemCommand.
 func (v Version) MayHoldCommands() bool { return v > V80 }
 
-// pathHashWrites are the commands that make or change a path hash.
+// pathHashWrites are the commands that create or change a path hash, a type of Valkey 9.2 that this server lacks.
 var pathHashWrites = []string{"PHSET", "PHMSET", "PHDEL", "PHPATHDEL"}
 
-// command reads a command in the form of the protocol.
+// command reads a RESP-encoded command into it.Argv.
 func (r *Reader) command(it *Item) error {
 	it.Kind = ItemCommand
 	n, err := r.in.respLength('*')
@@ -39,14 +39,14 @@ func (r *Reader) command(it *Item) error {
 	return nil
 }
 
-// ErrCommands refuses a snapshot with commands where they cannot run.
+// ErrCommands is returned for a snapshot that contains commands, if the caller cannot run them (ReadOptions.Commands).
 var ErrCommands = &ForeignError{Reason: "the snapshot has commands between its keys (forkless sync of Valkey 9.2), " +
 	"which can run only while a server starts from it: do that, run SAVE, and use the new file"}
 
-// respLineMax is the length of the longest line with a number.
+// respLineMax is the maximum length of a RESP header line, such as "$5\r\n".
 const respLineMax = 24
 
-// respLength reads a line of a marker and a length.
+// respLength reads a RESP header line that begins with marker, and returns the length in it.
 func (in *input) respLength(marker byte) (uint64, error) {
 	line := make([]byte, 0, respLineMax)
 	for len(line) < respLineMax && !bytes.HasSuffix(line, []byte("\r\n")) {

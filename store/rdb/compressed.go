@@ -8,12 +8,13 @@ import (
 	"valkey/store/envelope"
 )
 
-// IsSnapshot reports whether a file that begins with these bytes, six or more, is a snapshot or starts with one.
+// IsSnapshot reports whether head, the first six or more bytes of a file, begins an RDB snapshot, compressed or not.
 func IsSnapshot(head []byte) bool {
 	return bytes.HasPrefix(head, []byte(magicRedis)) || bytes.HasPrefix(head, []byte(magicValkey)) || envelope.Begins(head)
 }
 
-// header reads the header of the snapshot. From then on offsets count the bytes as they were before any compression.
+// header reads the snapshot's header. If the file is compressed as a whole, it switches the input to the decompressed
+// stream, to which all later offsets refer.
 func (r *Reader) header() ([]byte, error) {
 	h, err := r.in.take(headerBytes)
 	if err != nil || !envelope.Begins(h) {
@@ -27,7 +28,7 @@ func (r *Reader) header() ([]byte, error) {
 	return r.in.take(headerBytes)
 }
 
-// Codec returns what the file is compressed with as a whole, after Begin or the first Next.
+// Codec returns the codec that the whole file is compressed with. It is valid after Begin or the first Next.
 func (r *Reader) Codec() envelope.Codec {
 	if r.envelope == nil {
 		return envelope.None
@@ -35,7 +36,7 @@ func (r *Reader) Codec() envelope.Codec {
 	return r.envelope.Codec()
 }
 
-// Consumed returns how many bytes of the file are used. It is Offset unless the file is compressed as a whole.
+// Consumed returns how many bytes of the file have been consumed. It equals Offset unless the whole file is compressed.
 func (r *Reader) Consumed() int64 {
 	if r.envelope == nil {
 		return r.Offset()
@@ -43,8 +44,8 @@ func (r *Reader) Consumed() int64 {
 	return r.envelope.Consumed()
 }
 
-// endEnvelope reads a compressed file to its end. Valkey leaves the snapshot's own checksum out of such a file, so only
-// that of the frame tells whether it is sound.
+// endEnvelope reads a compressed file to its end, to verify the frame's checksum. That is the only integrity check,
+// since Valkey omits the snapshot's own checksum from such a file.
 func (r *Reader) endEnvelope() error {
 	if r.envelope == nil {
 		return nil
@@ -59,7 +60,8 @@ func (r *Reader) endEnvelope() error {
 	return nil
 }
 
-// envelopeError is the error of this package for one of a compressed file, or nil for any other.
+// envelopeError converts an error of package envelope to this package's error types. It returns nil for any other
+// error.
 func envelopeError(err error, at int64) error {
 	switch {
 	case errors.Is(err, envelope.ErrUnknown):

@@ -5,11 +5,11 @@ import (
 	"hash/crc64"
 )
 
-// polynomial is that of Jones, reflected: the highest bit stands for x⁰.
+// polynomial is the CRC-64 Jones polynomial, reflected: the highest bit stands for x⁰.
 const polynomial = 0x95ac9329ac4bc9b5
 
-// jones has the tables for taking eight bytes at a time: jones[i] is for a byte that i more follow. The standard
-// library would build them again in each call, as it keeps tables only for the ISO and ECMA polynomials.
+// jones has the slicing-by-8 tables: jones[i] is for a byte that i more bytes follow. The standard library would
+// rebuild them on each call, since it caches tables only for the ISO and ECMA polynomials.
 var jones = func() (tables [8]crc64.Table) {
 	tables[0] = *crc64.MakeTable(polynomial)
 	for i := 1; i < len(tables); i++ {
@@ -20,7 +20,7 @@ var jones = func() (tables [8]crc64.Table) {
 	return tables
 }()
 
-// Checksum continues the format's CRC over p. It begins with 0 and inverts nothing, unlike the standard library's.
+// Checksum updates the format's CRC-64 sum with p. Start with 0; unlike the standard library's CRC, it inverts nothing.
 func Checksum(sum uint64, p []byte) uint64 {
 	if !canFold || len(p) < 2*foldBytes {
 		return byTables(sum, p)
@@ -36,14 +36,15 @@ func Checksum(sum uint64, p []byte) uint64 {
 }
 
 const (
-	// foldBytes are moved on at once by carry-less multiplication: Gopal et al., "Fast CRC Computation for Generic
-	// Polynomials Using PCLMULQDQ Instruction", 2009.
+	// foldBytes is how many bytes are folded at once by carry-less multiplication; see Gopal et al., "Fast CRC Computation
+	// for Generic Polynomials Using PCLMULQDQ Instruction", 2009.
 	foldBytes = 64
-	// foldStepMax bounds a call of fold, which cannot be preempted.
+	// foldStepMax limits the bytes for one call of fold, because assembly cannot be preempted.
 	foldStepMax = 256 << 10
 )
 
-// foldFactors move the first and the second word of 16 bytes. A product of reflected words brings one more x.
+// foldFactors are the multipliers that advance the first and second word of a 16-byte lane by foldBytes. The exponents
+// are one lower because a product of reflected words gains a factor x.
 var foldFactors = [2]uint64{power(8*foldBytes + 64 - 1), power(8*foldBytes - 1)}
 
 // power returns xⁿ modulo the polynomial.

@@ -4,8 +4,8 @@ import "golang.org/x/sys/cpu"
 
 var canFold = cpu.X86.HasPCLMULQDQ
 
-// fold replaces rest by bytes that have the checksum of rest followed by p, whose length is a multiple of foldBytes and
-// not zero.
+// fold replaces rest with bytes that have the same checksum as rest followed by p. The length of p must be a non-zero
+// multiple of foldBytes.
 //
 //go:noescape
 func fold(rest *[foldBytes]byte, p []byte, factors *[2]uint64)

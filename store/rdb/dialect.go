@@ -8,10 +8,12 @@ import (
 // Redis and Valkey share the format up to version 11 and type 21. Above those each has its own numbers, so the version
 // in a file's header, or in a payload's footer, decides what a type or opcode means.
 
-// meaning is what a number above the shared ones stands for.
+// meaning describes what a type byte stands for in a particular RDB version.
 type meaning struct {
-	name    string // as valkey-check-rdb prints it
-	feature string // what this server cannot represent; empty for a type that it reads
+	// name is the type's name, as valkey-check-rdb prints it.
+	name string
+	// feature describes the type for an UnsupportedError. It is empty for a type that this server can read.
+	feature string
 }
 
 // Redis's types that this server lacks.
@@ -23,14 +25,14 @@ const (
 	typeRateLimiter      Type = 36
 )
 
-// Valkey's.
+// typePathHash is a type of Valkey 9.2 that this server lacks.
 const typePathHash Type = 23
 
-// The opcodes that only one of the two has.
+// The opcodes that exist only in Redis or only in Valkey.
 const (
-	opUnevictable Type = 241 // of Redis; it stands before a key
-	opTemplate    Type = 242 // of Redis
-	opCommand     Type = 242 // of Valkey
+	opUnevictable Type = 241 // Redis; precedes a key
+	opTemplate    Type = 242 // Redis
+	opCommand     Type = 242 // Valkey
 )
 
 const (
@@ -61,7 +63,7 @@ var valkeyMeanings = map[Type]meaning{
 	typePathHash: {name: "path-hash", feature: aPathHash},
 }
 
-// meaningOf returns what the number of a type means in this one.
+// meaningOf returns what the type byte t means in version v; ok is false if it has no meaning there.
 func (v Version) meaningOf(t Type) (m meaning, ok bool) {
 	switch {
 	case t < sharedTypeEnd || t == TypeHash2 && v > foreignMax:
@@ -82,7 +84,7 @@ func (v Version) TypeName(t Type) string {
 	return fmt.Sprintf("type %d", int(t))
 }
 
-// unknown is the error for a number that has no meaning in the input's version.
+// unknown returns the error for a type or opcode that has no meaning in the input's version.
 func (in *input) unknown(t Type) error {
 	var format string
 	switch v := in.version; {
@@ -98,7 +100,7 @@ func (in *input) unknown(t Type) error {
 	return &ForeignError{Offset: in.offset(), Reason: fmt.Sprintf(format, int(t), in.version), Code: int(t)}
 }
 
-// unsupported passes over a value that no kind reads, if its layout is known, and says what it is.
+// unsupported returns the UnsupportedError for a value that no kind reads, after skipping it if its layout is known.
 func (in *input) unsupported(t Type, m meaning) (err error) {
 	refusal := &UnsupportedError{Feature: cmp.Or(m.feature, "a value of type "+m.name)}
 	if refusal.Passed, err = in.skip(t); err != nil {
@@ -107,7 +109,8 @@ func (in *input) unsupported(t Type, m meaning) (err error) {
 	return refusal
 }
 
-// keyOrOpcode reads what begins with a number below the shared opcodes, and reports whether that makes an item.
+// keyOrOpcode reads what follows a byte t below the shared opcodes: a key, or an opcode of only Redis or only Valkey.
+// done says whether that completes an item.
 func (r *Reader) keyOrOpcode(it *Item, t Type) (done bool, err error) {
 	switch v := r.in.version; {
 	case t == opUnevictable && v.Foreign():

@@ -24,7 +24,7 @@ func number(n uint64) string { return string(binary.BigEndian.AppendUint64([]byt
 
 func text(s string) string { return value(func(b *builder) { b.text(s) }) }
 
-// triples is a listpack of the fields a, b and c.
+// triples is a listpack of (field, value, deadline) triples for the fields a, b and c.
 var triples = text(listpackOf(
 	"\x81a", "\x81x", "\xf4"+millis(deadline), "\x81b", "\x07", "\xf4"+millis(deadline+7), "\x81c", "\x81z", "\x00"))
 
@@ -46,13 +46,13 @@ var redisForms = []struct {
 }
 
 const (
-	optionalMeta = "\xf3\x01\x01\x83\x10\x00\x02\x07\x00" // of the class ABCD
+	optionalMeta = "\xf3\x01\x01\x83\x10\x00\x02\x07\x00" // key metadata of the class ABCD
 	requiredMeta = "\xf3\x01\x00\x83\x10\x00\x02\x07\x00"
 	vectorSetID  = "\x81\xbd\xe7\x2d\xa2\xbb\x1e\xb4\x00"
 	pathHash     = "\x17\x04path\x01\x02/a\x01\x01f\x01v"
 )
 
-// restored stores a payload of a version.
+// restored stores the value in body, read as a payload of the given version.
 func restored(t *testing.T, body string, version uint16) (store.Entry, error) {
 	t.Helper()
 	st, err := everyKind()
@@ -137,7 +137,8 @@ func TestAnExpiredFieldTwiceIsRefused(t *testing.T) {
 	}
 }
 
-// TestALibraryOfOver4GiBIsNotCutShort declares lengths whose lowest 32 bits are those of the bytes that follow.
+// TestALibraryOfOver4GiBIsNotCutShort declares lengths above 4 GiB whose low 32 bits match the bytes that follow, so
+// that truncating a length would make the payload seem valid.
 func TestALibraryOfOver4GiBIsNotCutShort(t *testing.T) {
 	footer := string(make([]byte, 10))
 	for _, body := range []string{"\xf5" + number(1<<32+4) + "code", "\xf5\xc3\x05" + number(1<<32+4) + "\x03code"} {
@@ -147,7 +148,7 @@ func TestALibraryOfOver4GiBIsNotCutShort(t *testing.T) {
 	}
 }
 
-// told reads a file and lists its keys, what is skipped and what is refused.
+// told reads a file and returns a listing of its keys, and of what was skipped or refused.
 func told(t *testing.T, file []byte) string {
 	t.Helper()
 	st, err := everyKind()

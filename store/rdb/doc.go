@@ -1,13 +1,15 @@
-// Package rdb is the file format: a data set as bytes, to disk and to replicas, and a single value as DUMP shows it.
+// Package rdb reads and writes the RDB format: whole data sets, for the disk and for replicas, and single values, as
+// the payloads of DUMP and RESTORE.
 //
-// Writing has two halves, because only the first may hold the engine's lock. A Draft notes what is to be written, with
-// nothing dearer than copying bytes. A Sealer turns drafts into the format later: lengths, numbers, compression,
-// checksum. A Reader takes a stream apart into Items, and an Item puts its key into a database.
+// Writing has two phases, so that little is done under the engine lock. With the lock held, a Draft records what is to
+// be written, at no more than the cost of copying bytes. Later, without the lock, a Sealer encodes ("seals") the
+// drafts: lengths, numbers, compression and checksum. A Reader parses a stream into Items, and an Item puts its key
+// into a database.
 //
-// Nothing that is read is believed: a length never decides an allocation before as many bytes have come, and what is
-// wrong is a *CorruptError with its offset. The package is pure: it writes to an io.Writer and reads from an io.Reader
-// that it is given, and starts nothing.
+// Input is never trusted: no length causes an allocation before that many bytes have arrived, and invalid data yields a
+// *CorruptError with its offset. The package is pure: it uses only the io.Writer or io.Reader that it is given, and
+// starts no goroutine.
 //
-// Start with format.go (the words of the format), draft.go and sealer.go (writing), reader.go (reading), and value.go,
-// the one place where a type of value adds its form. DESIGN.md says why.
+// Start with format.go (the format's constants), draft.go and sealer.go (writing), reader.go (reading), and value.go,
+// the only place that calls on the types' forms (store.Form). DESIGN.md gives the reasons.
 package rdb

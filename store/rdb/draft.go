@@ -6,68 +6,73 @@ import (
 	"valkey/store"
 )
 
-// Aging says what a key's entry tells of its use.
+// Aging selects which eviction metadata is written with each key.
 type Aging uint8
 
-// What is written before a key: nothing, the seconds that it was idle, or its counter of uses.
+// The choices: none, the key's idle time in seconds (LRU), or its access counter (LFU).
 const (
 	AgingNone Aging = iota
 	AgingIdle
 	AgingFreq
 )
 
-// Draft is a piece of a file yet to be sealed: a sequence of parts, each a varint and, mostly, bytes. The varint's
-// lowest two bits are the part's kind, the others a number.
+// Draft is a piece of an RDB file in an intermediate form that is cheap to record under the engine lock; a Sealer
+// encodes it later. It is a sequence of parts, each a varint that is usually followed by bytes. The varint's lowest two
+// bits are the part's kind, and the other bits a number.
 type Draft struct {
-	// Version is the version of the format; 0 is V80.
+	// Version is the RDB version to write; 0 means V80.
 	Version Version
-	// Changing is what large values are pinned with, see store.Pin.
+	// Changing is the callback with which large strings are pinned; see store.Pin.
 	Changing store.Changing
-	// Rewrites has libraries write commands in place of their values, for Value.OpaqueCommands.
+	// Rewrites makes module libraries write commands in place of their values, for Value.OpaqueCommands.
 	Rewrites bool
 
 	buf  []byte
 	pins []*store.Pinned
-	held int // bytes in pins
+	// held is the total size in bytes of the pinned values.
+	held int
 
-	db       int // that SelectDB has named, if selected
+	// db is the database last passed to SelectDB; it is valid if selected is set.
+	db       int
 	selected bool
-	opaque   int // bytes in buf that libraries have written
-	err      error
+	// opaque is how many bytes of buf were written by module libraries.
+	opaque int
+	err    error
 
-	copies bool // no value is pinned: the draft is sealed at once
+	// copies disables pinning, for a draft that is sealed at once.
+	copies bool
 }
 
-// The kinds of parts.
+// The kinds of parts, each with the meaning of its number.
 const (
-	partRaw  = iota // the number of bytes; they go to the file as they are
-	partText        // the number of bytes; they become a string, in whichever form is shortest
-	partLen         // a length
-	partMore        // one of the following
+	partRaw  = iota // a byte count; the bytes go to the file unchanged
+	partText        // a byte count; the bytes become a string in its shortest encoding
+	partLen         // a length to encode; no bytes follow
+	partMore        // moreInt or morePin
 	partKinds
 )
 
 const (
-	moreInt = iota // 8 bytes: a string that spells a number
-	morePin        // the next pinned value, a string
+	moreInt = iota // an integer in the next 8 bytes, to be written as a string
+	morePin        // the next value in pins, to be written as a string
 )
 
 // Len returns about how many bytes the draft will be in the file, pinned values included.
 func (d *Draft) Len() int { return len(d.buf) + d.held }
 
-// Copied returns how many of those bytes are in the draft itself.
+// Copied returns the bytes held in the draft's buffer: Len without the pinned values.
 func (d *Draft) Copied() int { return len(d.buf) }
 
-// Cap returns how many it has room for.
+// Cap returns the capacity of the draft's buffer in bytes.
 func (d *Draft) Cap() int { return cap(d.buf) }
 
-// Pins returns the values that are not in the draft itself. Whoever seals or drops it has to unpin them.
+// Pins returns the pinned values that the draft refers to. The caller must unpin them after sealing or dropping it.
 func (d *Draft) Pins() []*store.Pinned { return d.pins }
 
-// Grow makes room for n more bytes, so that the draft is not copied while it fills.
+// Grow ensures capacity for n more bytes, so that the draft is not reallocated while it fills.
 func (d *Draft) Grow(n int) {
 	if cap(d.buf)-len(d.buf) < n {
-		d.buf = append(make([]byte, 0, len(d.buf)+n), d.buf...) // slices.Grow would touch every page now
+		d.buf = append(make([]byte, 0, len(d.buf)+n), d.buf...) // slices.Grow would touch every new page at once.
 	}
 }
 
@@ -79,41 +84,41 @@ func (d *Draft) Reset() {
 	}
 }
 
-// Aux notes a field that tells of the file or the server.
+// Aux records an auxiliary field: metadata about the file or the server.
 func (d *Draft) Aux(name, value string) {
 	d.op(opAux)
 	d.text([]byte(name))
 	d.text([]byte(value))
 }
 
-// Function notes the code of a library of functions.
+// Function records the source code of a function library.
 func (d *Draft) Function(code []byte) {
 	d.op(opFunction)
 	d.text(code)
 }
 
-// SelectDB says which database the keys that follow belong to.
+// SelectDB records which database the following keys belong to.
 func (d *Draft) SelectDB(db int) {
 	d.db, d.selected = db, true
 	d.op(opSelectDB)
 	d.len(db)
 }
 
-// ResizeDB says how many keys follow in the database, and how many of them have deadlines.
+// ResizeDB records how many keys the database has, and how many of them have deadlines.
 func (d *Draft) ResizeDB(keys, volatile int) {
 	d.op(opResizeDB)
 	d.len(keys)
 	d.len(volatile)
 }
 
-// Entry notes a key with its value and deadline.
+// Entry records a key with its value and deadline.
 func (d *Draft) Entry(e store.Entry, aging Aging) {
 	d.key(e, aging)
 	d.value(e)
 }
 
-// Open notes a key whose value comes in pieces, by Element: in this draft and in those that are sealed right behind it.
-// Close ends it.
+// Open records a key whose value follows in pieces, and returns the form to pass to Element and Close. The pieces may
+// continue in other drafts, which must be sealed directly after d.
 func (d *Draft) Open(e store.Entry, aging Aging) store.Form {
 	d.key(e, aging)
 	f := d.kindForm(e)
@@ -122,14 +127,14 @@ func (d *Draft) Open(e store.Entry, aging Aging) store.Form {
 	return f
 }
 
-// Element notes a piece of a value in the form that Open has returned.
+// Element records a piece of a value; f is the form that Open returned.
 func (d *Draft) Element(f store.Form, e *store.Element) { f.Part((*partWriter)(d), e) }
 
 func (d *Draft) key(e store.Entry, aging Aging) {
 	if e.Type() == store.Stream {
 		d.extra(e)
 	}
-	// Up to 17 raw bytes stand before the key: one part for all of them.
+	// The key's deadline, age and type take up to 17 raw bytes, which share one part. Its tag is filled in below.
 	head := len(d.buf)
 	d.buf = append(d.buf, 0)
 	if at := e.ExpireAt(); at != store.NoExpire {
@@ -149,7 +154,7 @@ func (d *Draft) key(e store.Entry, aging Aging) {
 	d.text(e.Key())
 }
 
-// extra notes what the form of a value has no place for, in front of its key.
+// extra records the value's store.Form.Extra, if any, as an auxiliary field before its key.
 func (d *Draft) extra(e store.Entry) {
 	if f := d.kindForm(e); f.Extra != nil {
 		if extra := f.Extra(e.Value()); extra != nil {
@@ -158,7 +163,7 @@ func (d *Draft) extra(e store.Entry) {
 	}
 }
 
-// tag is what a part begins with.
+// tag returns the number that begins a part of the given kind.
 func tag(kind int, n uint64) uint64 { return n<<2 | uint64(kind) }
 
 func (d *Draft) op(code byte) { d.buf = append(d.buf, byte(tag(partRaw, 1)), code) }
@@ -172,11 +177,11 @@ func (d *Draft) text(p []byte) {
 	d.buf = append(d.buf, p...)
 }
 
-// pinMin is the length from which a string is pinned: pieces of it may have to be copied under a lock when it is
-// written to.
+// pinMin is the length from which a string is pinned rather than copied. Pinning has its own cost: if the string is
+// written to meanwhile, pieces of it may have to be copied under a lock.
 const pinMin = 64 << 10
 
-// pin notes a string value without copying it, if it is one that is worth it.
+// pin records a long string by pinning it instead of copying it, and reports whether it did.
 func (d *Draft) pin(e store.Entry) bool {
 	if d.copies || e.Type() != store.String || e.Len() < pinMin {
 		return false

@@ -6,20 +6,21 @@ import (
 	"strings"
 )
 
-// CorruptError says that bytes are not what the format promises.
+// CorruptError reports input that violates the format.
 type CorruptError struct {
-	Offset int64 // from the beginning of the stream
+	// Offset is the position in bytes from the start of the stream.
+	Offset int64
 	Reason string
 	Kind   CorruptKind
 }
 
-// CorruptKind tells corruptions apart that a log names in words that operators look for.
+// CorruptKind distinguishes the corruptions for which the log has a specific wording that operators search for.
 type CorruptKind uint8
 
 // The kinds of corruption.
 const (
 	CorruptContent CorruptKind = iota
-	CorruptType                // a type or opcode that nobody has
+	CorruptType                // a type or opcode that neither Redis nor Valkey has
 	CorruptChecksum
 )
 
@@ -28,10 +29,10 @@ func (e *CorruptError) Error() string {
 	return fmt.Sprintf("Internal error in RDB reading offset %d: %s", e.Offset, e.Reason)
 }
 
-// damaged is what operators look for in a log when a value was refused.
+// damaged is the phrase that operators search a log for when a value was refused.
 const damaged = "integrity check failed: "
 
-// damage says why a value of the type is refused.
+// damage returns the message for a corrupt value of type t, ending with the reason why.
 func (t Type) damage(v Version, why string) string {
 	switch t {
 	case TypeHashZipmap:
@@ -43,13 +44,15 @@ func (t Type) damage(v Version, why string) string {
 	return strings.ToUpper(name[:1]) + name[1:] + " " + damaged + why
 }
 
-// ForeignError says that the bytes may be sound, but are not for this server: another program's file, or a version,
-// type or opcode that it does not know.
+// ForeignError reports input that may be valid, but not for this server: another program's file, or an unknown version,
+// type or opcode.
 type ForeignError struct {
 	Offset int64
 	Reason string
-	Header bool // the file's first bytes told; nothing of it was taken
-	Code   int  // the type or opcode that is not known, if it is that
+	// Header says that the file was refused for its first bytes, before any content was read.
+	Header bool
+	// Code is the unknown type or opcode, if that is the reason.
+	Code int
 }
 
 // Error returns the reason.
@@ -57,13 +60,19 @@ func (e *ForeignError) Error() string { return e.Reason }
 
 // UnsupportedError says that a file or a payload holds something known that this server cannot represent.
 type UnsupportedError struct {
-	Feature string // such as: a path hash (Valkey 9.2)
-	Key     []byte // nil in a payload, and for what belongs to no key
-	DB      int
-	Module  string // that would represent it, if it were on
-	Library bool   // a library would, if it were loaded
-	Type    string // This is the name of a module's type, or empty.
-	Passed  bool   // the Reader stands behind it, and may continue
+	// Feature describes what was found, such as "a path hash (Valkey 9.2)".
+	Feature string
+	// Key is the key that holds the feature. It is nil in a payload, and for data that belongs to no key.
+	Key []byte
+	DB  int
+	// Module is the built-in module that would support the feature if it were enabled, or empty.
+	Module string
+	// Library says that a module library would support the feature if it were loaded.
+	Library bool
+	// Type is the name of the module type concerned, or empty.
+	Type string
+	// Passed says that the Reader has skipped the unsupported data, and can continue.
+	Passed bool
 }
 
 // Error names the key and the feature.
@@ -86,8 +95,8 @@ func (e *UnsupportedError) Error() string {
 	return fmt.Sprintf("%s holds %s, which this server cannot represent", holder, e.Feature)
 }
 
-// Advice says how the keys of a type of Redis's modules get here. It is empty for a type whose library only has to be
-// named.
+// Advice returns a clause for error messages that tells how to load keys of a type from one of Redis's modules. It is
+// empty for a type that needs no more than 'loadmodule' with its library.
 func Advice(moduleType string) string {
 	switch moduleType {
 	case "ReJSON-RL":
@@ -108,7 +117,7 @@ func Advice(moduleType string) string {
 	return ""
 }
 
-// Refused reports whether an error came of a file's header, before anything of its content was taken.
+// Refused reports whether err was caused by a file's header, before any of its content was read.
 func Refused(err error) bool {
 	var f *ForeignError
 	return errors.As(err, &f) && f.Header

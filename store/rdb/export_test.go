@@ -8,11 +8,11 @@ func (z *compressor) Compress(dst, src []byte, limit int) ([]byte, bool) {
 	return z.compress(dst, src, limit)
 }
 
-// SetBase brings the compressor near the place where it begins anew.
+// SetBase sets the compressor's base, to bring it near the point at which it clears its table.
 func (z *compressor) SetBase(base uint32) { z.base = base }
 
 // Decompress fills dst from src.
 func Decompress(dst, src []byte) bool { return decompress(dst, src) }
 
-// The bound of what compressed bytes can become.
+// RatioMax is the most output bytes that one compressed byte can produce.
 const RatioMax = lzfRatioMax

@@ -11,7 +11,7 @@ const (
 	V80 Version = 80 // Valkey 9: magic VALKEY
 )
 
-// What lies between is used by Redis since it left the common format, with other meanings: see dialect.go.
+// The range of versions that Redis has used since it diverged from the common format; see dialect.go.
 const (
 	foreignMin Version = 12
 	foreignMax Version = 79
@@ -28,7 +28,7 @@ const (
 	magicValkey = "VALKEY"
 
 	headerBytes = 9 // magic and three digits
-	tailBytes   = 8 // the checksum, behind opEOF
+	tailBytes   = 8 // the checksum, after opEOF
 
 	checksumSince Version = 5
 )
@@ -45,8 +45,8 @@ func (v Version) header() string {
 	return fmt.Sprintf("%s%03d", magic, int(v))
 }
 
-// Accepted reports whether a version without a magic, as in a DUMP payload, is to be tried. relaxed also tries those of
-// the future, as rdb-version-check says.
+// Accepted reports whether this server tries to read version v, judging by the number alone, as for a DUMP payload.
+// relaxed (rdb-version-check relaxed) also accepts future versions.
 func (v Version) Accepted(relaxed bool) bool {
 	return v >= 1 && (relaxed || v <= redisLatest || v >= V80 && v <= valkeyLatest)
 }
@@ -57,10 +57,10 @@ func (v Version) Native() bool { return v <= V11 || v == V80 }
 // Summed reports whether files of the version end with a checksum.
 func (v Version) Summed() bool { return v >= checksumSince }
 
-// Opcodes: what stands where a value's type is expected.
+// Opcodes, which take the place of a value's type byte.
 const (
-	opSlotImport    = 243 // of Valkey
-	opKeyMeta       = 243 // of Redis
+	opSlotImport    = 243 // Valkey only
+	opKeyMeta       = 243 // Redis only
 	opSlotInfo      = 244
 	opFunction      = 245
 	opFunctionPreGA = 246
@@ -75,7 +75,7 @@ const (
 	opEOF           = 255
 )
 
-// Type is how a value is written: a store.Type has several.
+// Type is the RDB type byte, which says how a value is serialized. One store.Type may have several.
 type Type byte
 
 // The types of values from Redis 2.6 to Valkey 9.1.
@@ -118,15 +118,15 @@ var typeNames = [typeEnd]string{
 	TypeSetListpack: "set-listpack", TypeStreamListpacks3: "stream-v3", TypeHash2: "hash-hashtable-v2",
 }
 
-// known reports whether there is such a type at all.
+// known reports whether t is one of the types in typeNames.
 func (t Type) known() bool { return t < typeEnd && typeNames[t] != "" }
 
-// String returns the type's name in the version that is written.
+// String returns the type's name in version V80.
 func (t Type) String() string { return V80.TypeName(t) }
 
-// The forms of lengths and strings.
+// The encodings of lengths and strings.
 const (
-	form6bit  = 0 // in the top two bits of the first byte
+	form6bit  = 0 // The top two bits of the first byte hold these forms.
 	form14bit = 1
 	formCoded = 3
 
@@ -139,12 +139,12 @@ const (
 	codeLZF   = 3
 )
 
-// AuxIndexes names the field of a file's head that defines its search indexes, as the commands that create them, in
-// wire form. Valkey passes over fields that it does not know, with or without its own search module.
+// AuxIndexes names the auxiliary field at the start of a file that defines its search indexes, as the RESP-encoded
+// commands that create them. Valkey skips unknown fields, with or without its own search module.
 const AuxIndexes = "search-indexes"
 
-// AuxSlotMap names the field that has the map of a strict cluster's shard, as package slotmap writes it.
+// AuxSlotMap names the auxiliary field that holds the slot map of a strict cluster's shard, encoded by package slotmap.
 const AuxSlotMap = "slot-map"
 
-// auxExtra names a field between keys, which has the store.Form.Extra of the next one.
+// auxExtra names an auxiliary field between keys, which holds the store.Form.Extra of the next key.
 const auxExtra = "stream-producers"

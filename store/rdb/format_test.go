@@ -24,7 +24,7 @@ func newStore(t testing.TB) *store.Store {
 	return s
 }
 
-// fill puts keys of every form that a string has into two databases.
+// fill puts n string keys, covering every string encoding, into two databases.
 func fill(s *store.Store, r *rand.Rand, n int) {
 	s.SetClock(clock.At(1_700_000_000_000, 1_700_000_000_000))
 	for i := range n {
@@ -173,7 +173,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 			o.Version, aging = rdb.V80, rdb.AgingFreq
 		}
 		file := save(t, a, o, aging)
-		// What comes behind the file is not the Reader's.
+		// Bytes after the end of the file must not count as consumed.
 		rd, others, err := load(io.MultiReader(bytes.NewReader(file), strings.NewReader("tail")), b, rdb.ReadOptions{})
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
@@ -196,7 +196,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	}
 }
 
-// oneByte brings a byte at a time.
+// oneByte is a reader that returns one byte at a time.
 type oneByte struct{ r io.Reader }
 
 func (o oneByte) Read(p []byte) (int, error) { return o.r.Read(p[:min(1, len(p))]) }

@@ -15,7 +15,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// builder writes values in every form that they ever had.
+// builder hand-encodes values in any of the RDB forms, old or current.
 type builder struct{ bytes.Buffer }
 
 func (b *builder) len(n int) *builder {
@@ -80,7 +80,7 @@ func listpack(elements ...string) string {
 	return string(out) + body + "\xff"
 }
 
-// ziplist returns a ziplist of elements that are given with their heads.
+// ziplist returns a ziplist of elements that already include their encoding bytes.
 func ziplist(elements ...string) string {
 	body := ""
 	last := 10
@@ -152,7 +152,7 @@ var forms = []struct {
 	{rdb.TypeSetListpack, value(func(b *builder) { b.text(listpack("text", "more")) }), 2},
 }
 
-// fileOf returns a file, without a checksum, of keys with values of forms.
+// fileOf returns a file without a checksum, made of header and the already encoded parts.
 func fileOf(header string, parts ...string) []byte {
 	return []byte(header + strings.Join(parts, "") + "\xff" + strings.Repeat("\x00", 8))
 }
@@ -213,7 +213,7 @@ func TestEveryFormIsRead(t *testing.T) {
 	}
 }
 
-// damage cuts a sound file short, and flips its bits: that makes an error of a known kind or another value.
+// damage truncates a valid file and flips its bits. Each result must be an error of a known kind, or a valid value.
 func damage(t *testing.T, file []byte) {
 	t.Helper()
 	for n := 9; n < len(file)-8; n += 1 + n/500 {
@@ -236,7 +236,7 @@ func expected(err error) bool {
 		errors.As(err, new(*rdb.ForeignError)) || errors.As(err, new(*rdb.UnsupportedError))
 }
 
-// checkError holds that a file is sound, or refused with one of the errors that there are.
+// checkError checks that a file is either valid or refused with one of the documented errors.
 func checkError(t *testing.T, file []byte) {
 	t.Helper()
 	_, err := walk(t, file)
@@ -297,10 +297,12 @@ func TestOpcodesBesideKeys(t *testing.T) {
 	parts := []string{
 		"\xf4\x01\x02\x03",                // slot info
 		"\xf3\x28" + job + "\x01\x05\x09", // slot import
-		"\xf5\x04code", "\xfa\x01n\x01v",  // function, field
-		"\xfe\x02\xfb\x05\x01",                                                   // database, sizes
-		"\xfd\x10\x00\x00\x00\xf9\x07\x00\x01a\x01b",                             // seconds, uses
-		"\xfc\x10\x00\x00\x00\x00\x00\x00\x00\xf8\x09" + "\x00\x01c\xc1\x00\x01", // milliseconds, idle
+		"\xf5\x04code", "\xfa\x01n\x01v",  // function, auxiliary field
+		"\xfe\x02\xfb\x05\x01", // database number, table sizes
+		// a key with a deadline in seconds and an access counter
+		"\xfd\x10\x00\x00\x00\xf9\x07\x00\x01a\x01b",
+		// a key with a deadline in milliseconds and an idle time
+		"\xfc\x10\x00\x00\x00\x00\x00\x00\x00\xf8\x09" + "\x00\x01c\xc1\x00\x01",
 	}
 	rd := rdb.NewReader(bytes.NewReader(fileOf("VALKEY080", parts...)), rdb.ReadOptions{})
 	var got []string
@@ -391,7 +393,7 @@ func TestNumbersBecomeText(t *testing.T) {
 	}
 }
 
-// listpackOf is listpack for short elements that are given with their heads.
+// listpackOf is like listpack, for short elements that already include their encoding bytes.
 func listpackOf(elements ...string) string {
 	body := ""
 	for _, e := range elements {

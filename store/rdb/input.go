@@ -12,39 +12,50 @@ import (
 	"valkey/store/packed"
 )
 
-// input is a stream that is read in blocks. Slices of a block are handed out, and stay as they are unless the
-// caller releases them.
+// input reads a stream in blocks. The slices that it returns point into a block, and stay valid until the caller
+// releases them (Reader.Release).
 type input struct {
-	r        io.Reader
-	version  Version
-	buf      []byte // the block; unread is buf[pos:end]
+	r       io.Reader
+	version Version
+	// buf is the current block; buf[pos:end] is unread.
+	buf      []byte
 	pos, end int
-	base     int64 // offset of the block in the stream
+	// base is the stream offset of buf[0].
+	base int64
 
 	checksum bool
-	sum      uint64 // over everything before summed
-	summed   int
+	// sum is the checksum of the stream up to buf[summed].
+	sum    uint64
+	summed int
 
-	spare  []byte // for what does not lie in the stream as it is: digits, decompressed strings; free behind its length
+	// spare provides memory, after its length, for strings that are not in the stream verbatim: formatted integers and
+	// decompressed strings.
+	spare  []byte
 	blocks blocks
 	room   Room
 
-	reusable [][]store.Element // empty, and nobody's
+	// reusable holds empty element slices that are free for reuse.
+	reusable [][]store.Element
 	gathered *gathering
 
-	opaque func(store.ModuleID) bool // see ReadOptions
-	parts  []byte                    // in which a library's value is gathered
+	// opaque is ReadOptions.Opaque.
+	opaque func(store.ModuleID) bool
+	// parts is a reusable buffer in which a module library's value is collected.
+	parts []byte
 
-	templates map[uint64][][]byte // the names of fields, by id: see template.go
+	// templates maps the id of each hash template to its field names; see template.go.
+	templates map[uint64][][]byte
 
-	tape  []byte // while it is not nil, what is taken is copied to it
-	taped int    // in buf, up to where that has happened
+	// tape, unless nil, receives a copy of the consumed bytes, for valueWithPayload.
+	tape []byte
+	// taped is the index in buf up to which bytes have been copied to tape.
+	taped int
 
 	// extra is the store.Form.Extra of the next value, or nil.
 	extra []byte
 }
 
-// offset returns how many bytes have been taken.
+// offset returns how many bytes of the stream have been consumed.
 func (in *input) offset() int64 { return in.base + int64(in.pos) }
 
 func (in *input) corrupt(format string, args ...any) error {
@@ -78,8 +89,8 @@ func (in *input) byte() (byte, error) {
 	return b, nil
 }
 
-// fill reads until n bytes are there. The block grows as they come: a length that lies costs no more than the bytes
-// that follow it.
+// fill reads until n unread bytes are buffered. The block grows only as they arrive, so a false length costs no more
+// memory than the bytes that really follow it.
 func (in *input) fill(n uint64) error {
 	if n > math.MaxInt64/4 {
 		return in.corrupt("a length of %d bytes", n)
@@ -110,7 +121,7 @@ func (in *input) fill(n uint64) error {
 	return nil
 }
 
-// short makes an error of a stream that ended or broke.
+// short wraps err, from a stream that ended early or failed, with the current offset.
 func (in *input) short(err error) error {
 	at := in.base + int64(in.end)
 	if known := envelopeError(err, at); known != nil {
@@ -122,7 +133,7 @@ func (in *input) short(err error) error {
 	return fmt.Errorf("Internal error in RDB reading offset %d: %w", at, err) //nolint:staticcheck // Valkey's words
 }
 
-// turn begins a new block with what is unread.
+// turn starts a new block, on the way to n unread bytes, and copies the unread bytes into it.
 func (in *input) turn(n int) error {
 	in.sumUp()
 	if in.tape != nil {
@@ -144,7 +155,7 @@ func (in *input) turn(n int) error {
 	return nil
 }
 
-// sumUp brings the checksum up to what was taken.
+// sumUp extends the checksum over all consumed bytes, and returns it.
 func (in *input) sumUp() uint64 {
 	if in.checksum {
 		in.sum = Checksum(in.sum, in.buf[in.summed:in.pos])
@@ -153,7 +164,7 @@ func (in *input) sumUp() uint64 {
 	return in.sum
 }
 
-// carve returns room for n bytes that nobody else has.
+// carve returns n bytes for the caller's exclusive use, cut from in.spare unless n is large.
 func (in *input) carve(n int) []byte {
 	if n > cap(in.spare)-len(in.spare) {
 		if n > blockBytes/8 {
@@ -178,7 +189,7 @@ func (in *input) elements(n int) []store.Element {
 	return list
 }
 
-// length reads a length, or, if coded, the code of a string's form.
+// length reads a length. If coded is true, n is instead the code of a special string encoding (integer or LZF).
 func (in *input) length() (n uint64, coded bool, err error) {
 	first, err := in.byte()
 	if err != nil {
@@ -210,7 +221,7 @@ func (in *input) length() (n uint64, coded bool, err error) {
 	return 0, false, in.corrupt("no length begins with 0x%02x", first)
 }
 
-// count reads a length that must be one.
+// count reads a plain length, and rejects the code of a special string encoding.
 func (in *input) count() (uint64, error) {
 	n, coded, err := in.length()
 	if err == nil && coded {
@@ -219,7 +230,7 @@ func (in *input) count() (uint64, error) {
 	return n, err
 }
 
-// counts skips lengths.
+// counts skips n lengths.
 func (in *input) counts(n int) (err error) {
 	for ; n > 0 && err == nil; n-- {
 		_, err = in.count()
@@ -227,7 +238,7 @@ func (in *input) counts(n int) (err error) {
 	return err
 }
 
-// number reads the number that a code announces.
+// number reads an integer-encoded string, whose width is given by code.
 func (in *input) number(code uint64) (int64, error) {
 	switch code {
 	case codeInt8:
@@ -278,7 +289,7 @@ func (in *input) lzf() ([]byte, error) {
 
 // text reads a string in any form.
 func (in *input) text() ([]byte, error) {
-	if at := in.pos; at < in.end && in.buf[at]>>6 == form6bit { // short, and usually all there
+	if at := in.pos; at < in.end && in.buf[at]>>6 == form6bit { // Fast path for a short string that is fully buffered.
 		if end := at + 1 + int(in.buf[at]); end <= in.end {
 			in.pos = end
 			return in.buf[at+1 : end : end], nil

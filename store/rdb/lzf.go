@@ -5,33 +5,33 @@ import (
 	"math/bits"
 )
 
-// LZF is a sequence of two kinds of pieces. A byte below 32 is followed by one literal more than it says. Any other
-// byte has in its upper three bits a length less 2 (7: another byte is to be added), and in its lower five, with the
-// byte that ends the piece, how far back the copy begins, less 1.
+// LZF data is a sequence of literal runs and matches ("pieces"). A byte c below 32 is followed by c+1 literal bytes.
+// Any other byte starts a match: its upper three bits are the length minus 2 (if 7, the next byte is added), and its
+// lower five bits, with the match's last byte, are the distance back minus 1.
 
 const (
 	lzfLiteralMax  = 32
 	lzfMatchMin    = 3
 	lzfMatchMax    = 264
 	lzfDistanceMax = 1 << 13
-	lzfRatioMax    = lzfMatchMax / 3 // bytes that one byte can become
+	lzfRatioMax    = lzfMatchMax / 3 // most output bytes per compressed byte
 
 	lzfTableBits = 12
 
-	// After every so many places without a match the search takes larger steps: what cannot be compressed costs little.
+	// After every 2^lzfPatienceBits misses in a row, the search step grows by one, so incompressible data costs little.
 	lzfPatienceBits = 3
 	lzfStepMax      = 64
 )
 
-// compressor remembers where three bytes were seen last. Places count from base, that of the bytes at hand, which
-// moves beyond everything that was noted before, so that the table need not be cleared between values.
+// compressor is a hash table of where each three-byte sequence was last seen. Positions are stored with base added;
+// base advances past all earlier positions after each value, so the table need not be cleared between values.
 type compressor struct {
 	table [1 << lzfTableBits]uint32
 	base  uint32
 }
 
-// compress appends the compressed form of src to dst, at most limit bytes. It reports false if that is not enough; what
-// is behind dst is of no use then.
+// compress appends the compressed form of src to dst. If that needs more than limit bytes, it returns false, and the
+// bytes appended are garbage.
 func (z *compressor) compress(dst, src []byte, limit int) ([]byte, bool) {
 	if !z.begin(len(src)) {
 		return dst, false
@@ -41,7 +41,7 @@ func (z *compressor) compress(dst, src []byte, limit int) ([]byte, bool) {
 	return dst, ok
 }
 
-// begin makes the table fit for a value of so many bytes. It reports false for one that is too long.
+// begin prepares the table for a value of size bytes. It returns false if the value is too long to compress.
 func (z *compressor) begin(size int) bool {
 	if size > 1<<31-1 {
 		return false
@@ -53,8 +53,8 @@ func (z *compressor) begin(size int) bool {
 	return true
 }
 
-// more goes on with src, whose first bytes it had before, until dst is longer than the limit. The place of src is base,
-// which the caller moves on.
+// more compresses src[had:], with src[:had] as history for matches. It returns false once dst would be longer than
+// limit. z.base must be the position of src[0]; the caller advances it.
 func (z *compressor) more(dst, src []byte, had, limit int) ([]byte, bool) {
 	base := z.base
 	literal, misses := had, 0
@@ -64,7 +64,7 @@ func (z *compressor) more(dst, src []byte, had, limit int) ([]byte, bool) {
 		was := z.table[slot]
 		z.table[slot] = base + uint32(i)
 		from := int(was) - int(base)
-		// Whether a slot is stale is a matter of chance, so the bytes are compared first: at 0 if from is negative.
+		// Whether a slot is stale is unpredictable, so compare the bytes first, at index 0 if from is negative.
 		at := from &^ (from >> 63)
 		if binary.LittleEndian.Uint32(src[at:at+4:at+4])<<8 != seen || from < 0 || i-from > lzfDistanceMax {
 			misses++
@@ -73,7 +73,8 @@ func (z *compressor) more(dst, src []byte, had, limit int) ([]byte, bool) {
 		}
 		misses = 0
 		n := lzfMatchMin
-		if src[from+n] == src[i+n] { // a branch that is guessed right lets the search go on before these loads end
+		// When this branch is predicted correctly, the search continues before the loads complete.
+		if src[from+n] == src[i+n] {
 			n = matchLen(src, from, i)
 		}
 		if count := i - literal; count <= lzfShort && cap(dst)-len(dst) > lzfShort && len(src)-literal >= lzfShort {
@@ -95,7 +96,8 @@ func (z *compressor) more(dst, src []byte, had, limit int) ([]byte, bool) {
 	return appendLiterals(dst, rest), true
 }
 
-// matchLen returns how long the bytes at i are those at from, up to the format's limit. Three are known to be.
+// matchLen returns the length of the match between src[from:] and src[i:], up to the format's limit. The first three
+// bytes are known to match.
 func matchLen(src []byte, from, i int) int {
 	end := min(len(src)-i, lzfMatchMax)
 	n := lzfMatchMin
@@ -110,7 +112,7 @@ func matchLen(src []byte, from, i int) int {
 	return n
 }
 
-// word gives both ends of its slice, which spares the compiler's care for an empty one.
+// word loads eight bytes. The full slice expression saves the compiler's extra code for a possibly empty slice.
 func word(p []byte, at int) uint64 { return binary.LittleEndian.Uint64(p[at : at+8 : at+8]) }
 
 func appendLiterals(dst, p []byte) []byte {
@@ -123,7 +125,8 @@ func appendLiterals(dst, p []byte) []byte {
 	return dst
 }
 
-// appendFewLiterals appends n literals without a call or a branch. p has lzfShort bytes, and dst room for one more.
+// appendFewLiterals appends the first n bytes of p as literals, without a call or a branch. p must have lzfShort bytes,
+// and dst must have spare capacity for lzfShort+1.
 func appendFewLiterals(dst, p []byte, n int) []byte {
 	room := dst[len(dst):][:1+lzfShort]
 	room[0], *(*[lzfShort]byte)(room[1:]) = byte(n-1), [lzfShort]byte(p)
@@ -138,21 +141,21 @@ func appendMatch(dst []byte, back, n int) []byte {
 	return append(dst, byte(7<<5|back>>8), byte(n-7), byte(back))
 }
 
-// CompressLZF is for others than files: it appends the compressed form of src to dst, at most limit bytes, and reports
-// false if that is not enough.
+// CompressLZF appends the compressed form of src to dst, for users other than RDB files. It returns false if that needs
+// more than limit bytes.
 func CompressLZF(dst, src []byte, limit int) ([]byte, bool) {
 	var z compressor
 	return z.compress(dst, src, limit)
 }
 
-// DecompressLZF fills dst exactly from src, and reports whether that is what src says.
+// DecompressLZF decompresses src into dst, and reports whether src was valid and filled dst exactly.
 func DecompressLZF(dst, src []byte) bool { return decompress(dst, src) }
 
-// lzfShort is how many bytes one instruction copies. Most literals and matches are no longer, and are copied without a
-// call. What follows overwrites the surplus.
+// lzfShort is how many bytes one instruction copies. Most literal runs and matches fit, so they are copied as lzfShort
+// bytes without a call; the next piece overwrites the excess.
 const lzfShort = 16
 
-// decompress fills dst exactly from src, and reports whether that is what src says.
+// decompress decompresses src into dst, and reports whether src was valid and filled dst exactly.
 func decompress(dst, src []byte) bool {
 	at, in := 0, 0
 	for {
@@ -165,8 +168,8 @@ func decompress(dst, src []byte) bool {
 	}
 }
 
-// shortPieces decodes from src[in] to dst[at] as long as pieces are short, sound and far from both ends. It calls
-// nothing, and so keeps its state in registers.
+// shortPieces decodes from src[in] to dst[at] as long as the pieces are short, valid and far from the ends of both
+// buffers, and returns the new at and in. It makes no calls, so its state stays in registers.
 func shortPieces(dst, src []byte, at, in int) (int, int) {
 	for at+lzfShort <= len(dst) && in+1+lzfShort <= len(src) {
 		to, piece := (*[lzfShort]byte)(dst[at:at+lzfShort]), (*[1 + lzfShort]byte)(src[in:in+1+lzfShort])
@@ -194,7 +197,7 @@ func shortPieces(dst, src []byte, at, in int) (int, int) {
 	return at, in
 }
 
-// anyPiece decodes one piece. The place in src that it returns is negative if the piece is wrong.
+// anyPiece decodes one piece and returns the new at and in. The latter is negative if the piece is invalid.
 func anyPiece(dst, src []byte, at, in int) (int, int) {
 	c, rest := int(src[in]), src[in+1:]
 	if c < lzfLiteralMax {
@@ -215,7 +218,7 @@ func anyPiece(dst, src []byte, at, in int) (int, int) {
 	if from < 0 || end > len(dst) {
 		return at, -1
 	}
-	for at < end { // a copy that feeds on itself doubles with each turn
+	for at < end { // An overlapping match doubles the length copied in each iteration.
 		at += copy(dst[at:end], dst[from:at])
 	}
 	return at, len(src) - len(rest) + 1

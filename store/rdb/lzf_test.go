@@ -10,7 +10,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// texts are values of different worth to a compressor.
+// texts returns values of varying compressibility.
 func texts(r *rand.Rand) [][]byte {
 	noise := make([]byte, 1+r.IntN(5000))
 	for i := range noise {
@@ -72,7 +72,8 @@ func TestWhatRepeatsGetsSmall(t *testing.T) {
 	var z rdb.Compressor
 	for _, c := range []struct {
 		text string
-		at   int // most bytes
+		// at is the maximum compressed size in bytes.
+		at int
 	}{
 		{strings.Repeat("a", 1000), 20},
 		{strings.Repeat("key:value,", 100), 40},
@@ -109,7 +110,7 @@ func FuzzDecompress(f *testing.F) {
 	})
 }
 
-// expand decodes LZF byte by byte.
+// expand is a naive LZF decoder that works byte by byte.
 func expand(packed []byte) (text []byte, ok bool) {
 	ok = true
 	next := func() (c int) {

@@ -8,22 +8,23 @@ import (
 	"valkey/store"
 )
 
-// begin notes what stands before the parts of a value: the id, if it is a module's.
+// begin records the module id that precedes the parts of a module's value. It does nothing for other forms.
 func (d *Draft) begin(f store.Form) {
 	if f.Code == store.ModuleCode {
 		(*partWriter)(d).Number(uint64(f.Module))
 	}
 }
 
-// Close notes what follows the last part of a value: the end mark, if it is a module's.
+// Close ends a value in the form f, recording the end mark if it is a module's value.
 func (d *Draft) Close(f store.Form) {
 	if f.Code == store.ModuleCode {
 		d.len(store.ModuleEnd)
 	}
 }
 
-// moduleForm reads the id of a module's value, and finds what reads the rest: a form without Read stands for a
-// library. Otherwise it passes over the value.
+// moduleForm reads the id of a module's value, and returns the kind and form that read the rest. A form without Read
+// means that a loaded library takes the value. If nothing can read it, moduleForm skips it and returns an
+// UnsupportedError.
 func (in *input) moduleForm(kinds *store.Kinds) (store.Kind, store.Form, error) {
 	n, err := in.count()
 	if err != nil {
@@ -59,9 +60,9 @@ func (in *input) moduleEnd() error {
 	return err
 }
 
-// moduleAux reads a module's own data, and reports whether that makes an item. It takes that of a loaded library,
-// and of valkey-search's the definitions of indexes. That of a library which the head lists is refused, as it would be
-// lost; all else is skipped.
+// moduleAux reads a module's auxiliary data, which belongs to no key, and reports whether that yields an item. A loaded
+// library's data becomes an ItemOpaqueAux, and valkey-search's index definitions an ItemAux. Data of a library that is
+// listed in AuxOpaqueTypes but not loaded is refused, since it would be lost; all other data is skipped.
 func (r *Reader) moduleAux(it *Item) (done bool, err error) {
 	n, err := r.in.count()
 	if err != nil {
@@ -94,8 +95,8 @@ func (r *Reader) moduleAux(it *Item) (done bool, err error) {
 	return false, err
 }
 
-// keyMeta skips what modules of Redis have attached to a key. It returns the name of the last class that may be
-// dropped, and of the last that its module insists on.
+// keyMeta skips the metadata that Redis modules have attached to a key. It returns the names of the last class that may
+// be dropped and of the last class that is required, if any.
 func (in *input) keyMeta() (optional, required string, err error) {
 	classes, err := in.count()
 	for ; classes > 0 && err == nil; classes-- {
@@ -105,7 +106,7 @@ func (in *input) keyMeta() (optional, required string, err error) {
 		}
 		class := binary.LittleEndian.Uint32(b)
 		name := className(class >> 8)
-		if class&classOptional != 0 { // flags and a version are lowest
+		if class&classOptional != 0 { // The low byte holds flags and a version.
 			optional = name
 		} else {
 			required = name
@@ -117,10 +118,10 @@ func (in *input) keyMeta() (optional, required string, err error) {
 
 func requiredMeta(class string) string { return fmt.Sprintf("metadata of the module class %q", class) }
 
-// moduleParts skips parts up to the end mark.
+// moduleParts skips the parts of a module's value or data, up to and including the end mark.
 func (in *input) moduleParts() error { return in.moduleTexts(func([]byte) {}) }
 
-// moduleTexts is moduleParts that emits the strings among them.
+// moduleTexts is like moduleParts, but calls take for each string part.
 func (in *input) moduleTexts(take func(text []byte)) error {
 	for {
 		part, err := in.count()
@@ -155,7 +156,7 @@ const (
 	classOptional = 1
 )
 
-// className returns the four letters that a number spells, in six bits each.
+// className decodes the four-letter name of a key metadata class from id, at six bits per letter.
 func className(id uint32) string {
 	var name [4]byte
 	for i := len(name) - 1; i >= 0; i-- {

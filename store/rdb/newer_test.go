@@ -76,7 +76,7 @@ func TestTemplatesThatCannotBe(t *testing.T) {
 	}
 }
 
-// Compressed, such listpacks take a few kilobytes.
+// A listpack that repeats one element many times compresses to a few kilobytes, and must not cost much memory to read.
 func TestRepetitionsInTemplatesTakeNoMemory(t *testing.T) {
 	const elements = 1 << 18
 	pack := binary.LittleEndian.AppendUint32(nil, 2*elements+7)
@@ -122,7 +122,7 @@ func TestOnlyNewerRedisMayLeaveAPayloadUnsummed(t *testing.T) {
 
 func rawID(ms uint64) string { return string(binary.BigEndian.AppendUint64(nil, ms)) + millis(0) }
 
-// releasing is a stream of Redis 8.8 whose group has 1-0, 2-0 and 3-0 pending. Its consumer has the first.
+// releasing returns a Redis 8.8 stream whose group has 1-0, 2-0 and 3-0 pending. Its consumer owns the first.
 func releasing(consumer string, released ...uint64) string {
 	s := strings.TrimSuffix(emptyStream, "\x00") + "\x01\x01g\x03\x00\x03" + "\x03"
 	for ms := range uint64(3) {

@@ -11,20 +11,21 @@ import (
 	"valkey/store"
 )
 
-// The values and the own data of loaded libraries. A library runs only under the engine lock, and a file is read
-// outside it. So the reader takes the parts as they are, whole, and the library gets them when the value is stored.
+// This file handles the values and auxiliary data of loaded module libraries. A library runs only under the engine
+// lock, but a file is read outside it, so the reader collects a value's parts uninterpreted, and the library gets them
+// when the value is stored.
 
-// AuxOpaqueTypes names the field of a file's head that lists the types of the libraries that its writer had loaded,
-// with spaces between them. Valkey passes over it.
+// AuxOpaqueTypes names the auxiliary field at the start of a file that lists, separated by spaces, the module types of
+// the libraries that the writer had loaded. Valkey skips it.
 const AuxOpaqueTypes = "module-types"
 
-// commandsID is no library's: its parts are the commands that make a value, each a count and that many strings. It
-// stands only in the snapshot that a log is rewritten from.
+// commandsID is a pseudo module id, which no library has. Its parts are the commands that recreate a value, each a
+// count and that many strings. It occurs only in the snapshot from which an AOF is rewritten.
 const commandsID store.ModuleID = 0
 
 func anyOpaque(store.ModuleID) bool { return true }
 
-// OpaqueOf returns the ReadOptions.Opaque for the types that a store has now.
+// OpaqueOf returns a ReadOptions.Opaque that accepts the library types currently registered in s.
 func OpaqueOf(s *store.Store) func(store.ModuleID) bool {
 	var ids []store.ModuleID
 	for t := range s.OpaqueTypes {
@@ -33,7 +34,7 @@ func OpaqueOf(s *store.Store) func(store.ModuleID) bool {
 	return func(id store.ModuleID) bool { return slices.ContainsFunc(ids, id.SameType) }
 }
 
-// OpaqueTypes notes the field AuxOpaqueTypes, if the store has any.
+// OpaqueTypes records the field AuxOpaqueTypes, if s has any library types.
 func (d *Draft) OpaqueTypes(s *store.Store) {
 	var names []string
 	for t := range s.OpaqueTypes {
@@ -44,7 +45,7 @@ func (d *Draft) OpaqueTypes(s *store.Store) {
 	}
 }
 
-// OpaqueAux notes the libraries' own data for a place in the file.
+// OpaqueAux records the libraries' auxiliary data for the section of the file given by when (before or after the keys).
 func (d *Draft) OpaqueAux(s *store.Store, when store.AuxSection) {
 	w := store.ModuleWriter{To: (*partWriter)(d)}
 	for t := range s.OpaqueTypes {
@@ -61,10 +62,10 @@ func (d *Draft) OpaqueAux(s *store.Store, when store.AuxSection) {
 	}
 }
 
-// OpaqueLen returns how much of Len libraries have written.
+// OpaqueLen returns how many of the draft's bytes were written by libraries.
 func (d *Draft) OpaqueLen() int { return d.opaque }
 
-// Err returns why a library could not save a value that the draft has.
+// Err returns the error of a library that failed to save one of the draft's values, or nil.
 func (d *Draft) Err() error { return d.err }
 
 func (d *Draft) opaqueValue(e store.Entry) {
@@ -91,15 +92,16 @@ func (d *Draft) opaqueValue(e store.Entry) {
 	d.opaque += len(d.buf) - start
 }
 
-// OpaqueParts is a store.PartWriter for a library's value that fills several drafts, which are sealed one behind the
-// other. It needs no lock.
+// OpaqueParts is a store.PartWriter for a library's value that spans several drafts, which must be sealed
+// consecutively. It needs no lock.
 type OpaqueParts struct {
 	*partWriter
 	bytes int
 	next  func(full *Draft) *Draft
 }
 
-// OpenOpaque notes the key of a library's value. When a draft has so many bytes, next exchanges it for an empty one.
+// OpenOpaque records the key of a library's value, and returns the writer for the value. Whenever a draft has reached
+// the given size in bytes, next is called to exchange it for an empty one.
 func (d *Draft) OpenOpaque(e store.Entry, aging Aging, bytes int, next func(full *Draft) *Draft) *OpaqueParts {
 	d.key(e, aging)
 	p := &OpaqueParts{partWriter: (*partWriter)(d), bytes: bytes, next: next}
@@ -107,7 +109,7 @@ func (d *Draft) OpenOpaque(e store.Entry, aging Aging, bytes int, next func(full
 	return p
 }
 
-// Count notes the tag with which each part begins.
+// Count records the tag that begins each part, first switching to a new draft if the current one is full.
 func (p *OpaqueParts) Count(n int) {
 	if len(p.buf) >= p.bytes {
 		p.partWriter = (*partWriter)(p.next(p.draft()))
@@ -115,7 +117,7 @@ func (p *OpaqueParts) Count(n int) {
 	p.partWriter.Count(n)
 }
 
-// Close notes the end of the value, and returns the last draft.
+// Close records the end of the value, and returns the last draft.
 func (p *OpaqueParts) Close() *Draft {
 	p.partWriter.Count(store.ModuleEnd)
 	return p.draft()
@@ -136,7 +138,7 @@ func writeCommands(w store.ModuleWriter, commands [][][]byte) {
 	}
 }
 
-// opaqueValue reads parts up to their end mark. The Value has them in the same form, with no string compressed.
+// opaqueValue reads a library's parts up to their end mark. The Value holds them in RDB encoding, but uncompressed.
 func (in *input) opaqueValue(kinds *store.Kinds, id store.ModuleID) (Value, error) {
 	v, parts := Value{kind: kinds.Of(store.Opaque), num: int64(id), offset: in.offset()}, in.parts[:0]
 	for tag := uint64(store.ModuleString); tag != store.ModuleEnd; {
@@ -155,7 +157,7 @@ func (in *input) opaqueValue(kinds *store.Kinds, id store.ModuleID) (Value, erro
 	return v, nil
 }
 
-// appendPart appends what follows the tag of a part.
+// appendPart reads the content of a part whose tag has been read, and appends it to parts.
 func (in *input) appendPart(parts []byte, tag uint64) (_ []byte, err error) {
 	var b []byte
 	switch tag {
@@ -182,12 +184,12 @@ func (in *input) appendPart(parts []byte, tag uint64) (_ []byte, err error) {
 	return append(parts, b...), nil
 }
 
-// Opaque returns the type and encoding version of a library's value, and whether it is one.
+// Opaque returns the module id (type and encoding version) of a library's value, and false for any other value.
 func (v *Value) Opaque() (store.ModuleID, bool) {
 	return store.ModuleID(v.num), v.kind != nil && v.kind.Type() == store.Opaque
 }
 
-// Loadable returns an *UnsupportedError for the value of a library that the store lacks.
+// Loadable returns an *UnsupportedError if v belongs to a library that s has not loaded, and otherwise nil.
 func (v *Value) Loadable(s *store.Store) error {
 	if id, ok := v.Opaque(); ok && s.OpaqueType(id) == nil {
 		return notLoaded("a value", id)
@@ -195,7 +197,7 @@ func (v *Value) Loadable(s *store.Store) error {
 	return nil
 }
 
-// notLoaded refuses what belongs to a type that no module here has.
+// notLoaded returns the error for a value or data (as named by what) of a module type that this server has not loaded.
 func notLoaded(what string, id store.ModuleID) *UnsupportedError {
 	refusal := &UnsupportedError{Feature: fmt.Sprintf("%s of the module type %q", what, id.Name()), Passed: true}
 	for t := range store.Types {
@@ -208,7 +210,8 @@ func notLoaded(what string, id store.ModuleID) *UnsupportedError {
 	return refusal
 }
 
-// LoadOpaque has a library make its value, for a key that it is about to get. The caller stores or frees it.
+// LoadOpaque makes the library deserialize its value, which is destined for the key at. The caller must store or free
+// it.
 func (v *Value) LoadOpaque(s *store.Store, at store.KeyRef) (store.OpaqueValue, error) {
 	if err := v.Loadable(s); err != nil {
 		return store.OpaqueValue{}, err
@@ -227,7 +230,8 @@ func (v *Value) LoadOpaque(s *store.Store, at store.KeyRef) (store.OpaqueValue, 
 	return store.OpaqueValue{Type: t, Pointer: p}, nil
 }
 
-// LoadAux gives a library the Value of an ItemOpaqueAux. beside says that the data set is not the live one.
+// LoadAux passes the Value of an ItemOpaqueAux to its library. beside says that the load goes into a second set of
+// databases while the live one still exists.
 func (v *Value) LoadAux(s *store.Store, beside bool) error {
 	id, _ := v.Opaque()
 	t, r := s.OpaqueType(id), PartsReader(v.text)
@@ -261,21 +265,21 @@ func endOfParts(r *store.ModuleReader) error {
 func (v *Value) refusedBy(id store.ModuleID, what string, err error) error {
 	why := err.Error()
 	if corrupt, ok := errors.AsType[*CorruptError](err); ok {
-		why = corrupt.Reason // its offset is not the file's
+		why = corrupt.Reason // The inner error's offset is relative to the parts, not to the file.
 	}
 	return &CorruptError{Offset: v.offset, Reason: fmt.Sprintf("the module of the type %q cannot load its %s in "+
 		"encoding version %d: %s", id.Name(), what, id.Version(), why)}
 }
 
-// OpaqueCommands emits the commands that make a library's value: the library's own, if the snapshot was drafted with
-// Rewrites and has them. Otherwise it returns a payload for RESTORE.
+// OpaqueCommands emits the library's commands that recreate its value, if the snapshot was drafted with Rewrites and
+// has them. Otherwise it emits nothing, and returns a payload for RESTORE.
 func (v *Value) OpaqueCommands(emit func(argv ...[]byte)) (payload []byte) {
 	id, _ := v.Opaque()
 	if id != commandsID {
 		return appendFooter(append(appendLength([]byte{byte(TypeModule2)}, uint64(id)), v.text...), 0, V80)
 	}
 	r := PartsReader(v.text)
-	for n := r.Unsigned(); r.Err == nil; n = r.Unsigned() { // the end mark is no number
+	for n := r.Unsigned(); r.Err == nil; n = r.Unsigned() { // Unsigned fails at the end mark, which ends the loop.
 		argv := make([][]byte, n)
 		for i := range argv {
 			argv[i] = r.String()
@@ -290,7 +294,7 @@ func PartsReader(parts []byte) *store.ModuleReader {
 	return &store.ModuleReader{From: &partReader{buf: parts, end: len(parts), version: V80}}
 }
 
-// PartsOf returns the parts that a function writes, without an id and an end mark.
+// PartsOf returns the serialized parts that write produces, without a module id or an end mark.
 func PartsOf(compress bool, write func(store.ModuleWriter)) []byte {
 	d, s := Draft{copies: true}, Sealer{encoder: encoder{compress: compress}}
 	write(store.ModuleWriter{To: (*partWriter)(&d)})

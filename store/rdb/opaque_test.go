@@ -11,7 +11,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// FuzzOpaquePayload holds that a payload is refused or makes a value that survives a DUMP, and that none is leaked.
+// FuzzOpaquePayload checks that a payload is either refused or yields a value that survives a DUMP, and that no value
+// is leaked.
 func FuzzOpaquePayload(f *testing.F) {
 	s := newStore(f)
 	library, err := kindtest.NewLibrary(s, "text-type")

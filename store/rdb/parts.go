@@ -8,8 +8,8 @@ import (
 	"valkey/store/packed"
 )
 
-// PayloadParts is a store.Sink that builds the payload of a value from its elements. The payload is in parts, too, so
-// that a long one is never copied as a whole.
+// PayloadParts is a store.Sink that builds the DUMP payload of a value from its elements. The payload is kept as a list
+// of chunks, so that a long one is never copied as a whole.
 type PayloadParts struct {
 	Payload
 	sealer sealingWriter
@@ -28,9 +28,9 @@ func newPayloadParts(compress bool, room Room) *PayloadParts {
 	return p
 }
 
-// WholePayloadParts makes the payload of a large value at once. The value is not a library's.
+// WholePayloadParts builds the chunked payload of a large value in one step. The value must not belong to a library.
 func WholePayloadParts(s *store.Store, e store.Entry, compress bool, room Room) ([][]byte, error) {
-	const compressorCopies = 3 // of its output, while that grows and is passed on
+	const compressorCopies = 3 // copies of the compressor's output that exist while it grows and is passed on
 	size := e.MemoryUsage()
 	p := newPayloadParts(compress, room)
 	if e.Type() == store.String {
@@ -52,7 +52,7 @@ func WholePayloadParts(s *store.Store, e store.Entry, compress bool, room Room) 
 	return p.Parts(), p.Err()
 }
 
-// NewPayloadParts begins the payload of an entry's value as it is now.
+// NewPayloadParts begins the payload of e's current value; Element and End complete it.
 func NewPayloadParts(e store.Entry, compress bool, room Room) *PayloadParts {
 	p := newPayloadParts(compress, room)
 	p.Open(e)
@@ -70,7 +70,7 @@ func (p *PayloadParts) End() {
 	p.seal()
 }
 
-// Err is store.ErrNoMemory if the payload had no room, and is incomplete.
+// Err returns store.ErrNoMemory if Room refused memory, in which case the payload is incomplete.
 func (p *PayloadParts) Err() error { return p.sealer.err }
 
 func (p *PayloadParts) seal() {
@@ -81,7 +81,7 @@ func (p *PayloadParts) seal() {
 	p.ended = true
 }
 
-// Write adds a part: io.Writer, for the sealer.
+// Write adds a copy of b as the next chunk. It implements io.Writer for the sealer.
 func (p *PayloadParts) Write(b []byte) (int, error) {
 	if err := p.sealer.room.claim(len(b)); err != nil {
 		return 0, err
@@ -90,7 +90,7 @@ func (p *PayloadParts) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Parts returns the payload, nil before its End. None of its parts is empty.
+// Parts returns the payload's chunks, none of them empty, or nil before End.
 func (p *PayloadParts) Parts() [][]byte {
 	if !p.ended {
 		return nil
@@ -98,17 +98,17 @@ func (p *PayloadParts) Parts() [][]byte {
 	return p.parts
 }
 
-// sealingWriter is a store.PartWriter that needs no draft: it seals each part at once.
+// sealingWriter is a store.PartWriter that encodes each part at once, without a Draft.
 type sealingWriter struct {
 	Sealer
 	listpack []byte
 	room     Room
 }
 
-// fits passes a full part on, and reports whether n more bytes may be written.
+// fits flushes the output if it fills a chunk, and reports whether n more bytes may be written.
 func (w *sealingWriter) fits(n int) bool {
 	if len(w.out) >= partBytes {
-		_ = w.Flush() // which keeps its error
+		_ = w.Flush() // Flush stores its error in w.err.
 	}
 	if w.err == nil && n > partBytes {
 		w.err = w.room.claim(n + 2*min(n, compressedMax))

@@ -12,20 +12,21 @@ import (
 // footerBytes is what follows the value in a payload: two bytes of version, eight of checksum.
 const footerBytes = 2 + tailBytes
 
-// Payload is a value on its way into the form that DUMP replies: type, value, and a footer with version and checksum.
+// Payload builds a value's DUMP payload: the type, the value, and a footer with the version and checksum.
 type Payload struct {
 	draft Draft
-	full  []Draft // stand before it: a single long draft would be copied as it grows
-	form  store.Form
+	// full holds the filled drafts that precede draft. A single long draft would be copied each time it grew.
+	full []Draft
+	form store.Form
 }
 
-// Note takes an entry's value, as Draft.Entry does: quickly, large ones pinned.
+// Note records an entry's value as Draft.Entry does: without encoding it, and pinning a long string.
 func (p *Payload) Note(e store.Entry) {
 	p.draft.op(byte(p.draft.formOf(e)))
 	p.draft.value(e)
 }
 
-// Open is Note of a value whose elements come one by one: the Payload is the store.Sink of a cut.
+// Open is like Note for a value whose elements arrive one by one; the Payload then serves as a cut's store.Sink.
 func (p *Payload) Open(e store.Entry) {
 	p.draft.op(byte(p.draft.formOf(e)))
 	p.form = p.draft.kindForm(e)
@@ -54,13 +55,13 @@ func (p *Payload) Len() int {
 	return n
 }
 
-// Pins returns what has to be unpinned when the payload is made.
+// Pins returns the pinned values, which the caller must unpin once the payload is built.
 func (p *Payload) Pins() []*store.Pinned { return p.draft.pins }
 
-// Append makes the payload of what was noted, behind dst.
+// Append encodes the recorded value and appends the complete payload to dst.
 func (p *Payload) Append(dst []byte, compress bool) []byte {
 	start := len(dst)
-	if n := p.Len(); n > partBytes { // growing step by step would leave several times as much garbage
+	if n := p.Len(); n > partBytes { // Growing step by step would leave garbage of several times the payload's size.
 		dst = append(make([]byte, 0, start+n+n/64), dst...)
 	}
 	s := Sealer{o: SealOptions{Read: readInPlace}, out: dst, encoder: encoder{compress: compress}}
@@ -71,8 +72,8 @@ func (p *Payload) Append(dst []byte, compress bool) []byte {
 	return appendFooter(s.out, start, V80)
 }
 
-// PayloadOf makes a payload of what a function writes: the code of a form of V11, and the value. Valkey 7.2 and Redis
-// 7.2 accept it too.
+// PayloadOf builds a payload from the output of write, which must be a type byte of version V11 followed by the value.
+// Valkey 7.2 and Redis 7.2 accept such a payload too.
 func PayloadOf(write func(store.PartWriter)) []byte {
 	d, s := Draft{copies: true}, Sealer{o: SealOptions{Read: readInPlace}}
 	write((*partWriter)(&d))
@@ -80,13 +81,13 @@ func PayloadOf(write func(store.PartWriter)) []byte {
 	return appendFooter(s.out, 0, V11)
 }
 
-// appendFooter ends the payload that begins at start.
+// appendFooter appends the version and checksum to the payload that begins at out[start].
 func appendFooter(out []byte, start int, v Version) []byte {
 	out = binary.LittleEndian.AppendUint16(out, uint16(v))
 	return binary.LittleEndian.AppendUint64(out, Checksum(0, out[start:]))
 }
 
-// valueWithPayload reads a value of a file of V80, and makes a payload of the bytes that it has read.
+// valueWithPayload reads a value from a V80 file, and also returns the bytes read as a DUMP payload.
 func (in *input) valueWithPayload(t Type, kinds *store.Kinds) (Value, []byte, error) {
 	in.tape, in.taped = []byte{byte(t)}, in.pos
 	v, err := in.value(t, kinds, nil)
@@ -95,13 +96,13 @@ func (in *input) valueWithPayload(t Type, kinds *store.Kinds) (Value, []byte, er
 	return v, appendFooter(payload, 0, V80), err
 }
 
-// Dumper makes payloads, and keeps its memory for the next. The zero Dumper is ready.
+// Dumper builds payloads, reusing its memory from one to the next. The zero value is ready to use.
 type Dumper struct {
 	payload Payload
 	sealer  Sealer
 }
 
-// Payload returns the payload of an entry's value, good until the next call.
+// Payload returns the payload of an entry's value, valid until the next call.
 func (d *Dumper) Payload(e store.Entry, compress bool) []byte {
 	draft, s := &d.payload.draft, &d.sealer
 	draft.copies, s.encoder.compress = true, compress
@@ -131,12 +132,12 @@ func Extra(e store.Entry) []byte {
 // SerializedLen returns the length of an entry's value in a file without compression.
 func SerializedLen(e store.Entry) int { return len(DumpPayload(e, false)) - 1 - footerBytes }
 
-// ErrPayloadSum means that a payload is not what its checksum says.
+// ErrPayloadSum means that a payload does not match its checksum.
 var ErrPayloadSum = errors.New("the checksum of a payload is wrong")
 
-// PayloadPieces reads a payload in small pieces. It yields an empty Value for each piece that was
-// added to the checksum, unless that is ignored, and then the elements of the value, each piece good until the
-// next. An error is the last it yields.
+// PayloadPieces reads a payload in small steps. It first verifies the checksum, unless ignoreChecksum is set, and
+// yields an empty Value after each chunk so that the caller can pause. Then it yields the value's elements in pieces,
+// each valid until the next. An error ends the sequence.
 func PayloadPieces(p []byte, kinds *store.Kinds, ignoreChecksum bool, room Room) iter.Seq2[Value, error] {
 	return func(yield func(Value, error) bool) {
 		if !ignoreChecksum && !unsummed(p) {
@@ -173,13 +174,13 @@ var errStopped = errors.New("the caller has stopped reading")
 func payloadInput(p []byte) input {
 	body := p[:max(0, len(p)-footerBytes)]
 	in := input{buf: body, end: len(body), version: PayloadVersion(p), opaque: anyOpaque}
-	if in.version.Native() { // Valkey takes its own types under any of these versions
+	if in.version.Native() { // Valkey accepts all of its types in a payload of any of these versions.
 		in.version = V80
 	}
 	return in
 }
 
-// payloadValue reads the type and the value of a payload. What may follow is ignored, as Valkey does.
+// payloadValue reads the type and the value of a payload. Trailing bytes are ignored, as in Valkey.
 func (in *input) payloadValue(kinds *store.Kinds, to *Reader) (Value, error) {
 	t, err := in.byte()
 	if err == nil && t == opKeyMeta && in.version.Foreign() {
@@ -197,7 +198,7 @@ func (in *input) payloadValue(kinds *store.Kinds, to *Reader) (Value, error) {
 	return in.value(Type(t), kinds, to)
 }
 
-// PayloadVersion returns the version that the footer of a payload tells, 0 if there is no room for a footer.
+// PayloadVersion returns the version in a payload's footer, or 0 if p is too short to have one.
 func PayloadVersion(p []byte) Version {
 	if len(p) < footerBytes {
 		return 0
@@ -214,7 +215,8 @@ func PayloadFooter(p []byte) (v Version, sound bool) {
 	return PayloadVersion(p), unsummed(p) || Checksum(0, p[:end]) == binary.LittleEndian.Uint64(p[end:])
 }
 
-// unsummedSince is the version of Redis 8.10, which replicates HIMPORT as a RESTORE whose checksum is left zero.
+// unsummedSince is the first RDB version whose payloads may have a zero checksum. It is that of Redis 8.10, which
+// replicates HIMPORT as such a RESTORE.
 const unsummedSince Version = 15
 
 func unsummed(p []byte) bool {
@@ -222,24 +224,24 @@ func unsummed(p []byte) bool {
 	return v.Foreign() && v >= unsummedSince && binary.LittleEndian.Uint64(p[len(p)-tailBytes:]) == 0
 }
 
-// PayloadType returns the form of a payload's value.
+// PayloadType returns the type byte of a payload's value.
 func PayloadType(p []byte) Type { return Type(p[0]) }
 
-// ReadPayload reads the value, a string or one of some kinds, of a payload whose footer was found sound. It takes that
-// of any library: see Value.Loadable.
+// ReadPayload reads the value in a payload whose footer has been verified: a string, or a value of one of kinds. It
+// also accepts a value of any library, loaded or not; see Value.Loadable.
 func ReadPayload(p []byte, kinds *store.Kinds) (Value, error) {
 	in := payloadInput(p)
 	return in.payloadValue(kinds, nil)
 }
 
-// PayloadReader is ReadPayload that keeps its memory for the next short payload. The zero PayloadReader is ready.
+// PayloadReader is like ReadPayload, but reuses its memory for short payloads. The zero value is ready to use.
 type PayloadReader struct {
 	in       input
 	spare    []byte
 	reusable [1][]store.Element
 }
 
-// Read returns the value of a payload, good until the next call.
+// Read returns the value of a payload, valid until the next call.
 func (r *PayloadReader) Read(p []byte, kinds *store.Kinds, room Room) (Value, error) {
 	if len(p) > blockBytes {
 		in := payloadInput(p)
@@ -265,7 +267,7 @@ func (r *PayloadReader) Read(p []byte, kinds *store.Kinds, room Room) (Value, er
 	return v, err
 }
 
-// DumpFunctions returns the payload of the code of libraries of functions, as FUNCTION DUMP replies it.
+// DumpFunctions returns the FUNCTION DUMP payload for the given source code of function libraries.
 func DumpFunctions(libraries [][]byte) []byte {
 	p := Payload{draft: Draft{copies: true}}
 	for _, code := range libraries {
@@ -274,7 +276,7 @@ func DumpFunctions(libraries [][]byte) []byte {
 	return p.Append(nil, false)
 }
 
-// ReadFunctions reads such a payload, whose footer was found sound.
+// ReadFunctions returns the libraries' source code from a FUNCTION DUMP payload whose footer has been verified.
 func ReadFunctions(p []byte) (libraries [][]byte, err error) {
 	in := payloadInput(p)
 	for in.pos < in.end {

@@ -18,7 +18,7 @@ func TestAPayloadComesBack(t *testing.T) {
 		for db := range a.Each {
 			for e := range entries(db) {
 				p := rdb.DumpPayload(e, compress)
-				// The same in two steps, behind something else; large values are pinned between them.
+				// Build the same payload in two steps, appended to a prefix. Large values are pinned between the steps.
 				var late rdb.Payload
 				late.Note(e)
 				if got := late.Append([]byte("head"), compress); string(got) != "head"+string(p) || late.Len() < len(p)/90 {

@@ -13,33 +13,35 @@ import (
 	"valkey/store/envelope"
 )
 
-// ReadOptions say what is accepted; the zero value is the strictest.
+// ReadOptions say what a Reader accepts and how it delivers it. The zero value is the strictest.
 type ReadOptions struct {
-	Relaxed        bool // try versions of the future, as rdb-version-check relaxed
+	// Relaxed tries to read future versions, as with rdb-version-check relaxed.
+	Relaxed        bool
 	IgnoreChecksum bool
-	// Kinds are the kinds of values that are made, beside strings.
+	// Kinds are the kinds of values that can be read, besides strings.
 	Kinds *store.Kinds
-	// Opaque, if any, tells the types of libraries whose values and data are taken. It needs Kinds.
+	// Opaque, if set, reports whether the values and auxiliary data of a library's type are accepted. It requires Kinds.
 	Opaque func(store.ModuleID) bool
-	// AnyOpaque takes those of every library in its place, but for data that a server without it would skip.
+	// AnyOpaque overrides Opaque and accepts every library's types, except for auxiliary data that a server without the
+	// library would skip.
 	AnyOpaque bool
-	// Pieces, if any, takes what has been read of a value that has many elements or bytes, and may end the reading by an
-	// error. The item that Next returns has the rest.
+	// Pieces, if set, receives a value with many elements or bytes piece by piece as it is read; an error from it ends the
+	// reading. The item that Next returns has the last piece.
 	Pieces func(it Item) error
-	// LongString, if any, says where the bytes go of a key's string that is longer than a block and not compressed. The
-	// item that Next returns is then Begun, and has none of them.
+	// LongString, if set, returns the destination for a string value that is uncompressed and longer than a block. The
+	// item that Next returns then has Begun set, and none of the bytes.
 	LongString func(it Item, size uint64) io.Writer
-	// Skipped, if any, is told what is passed over: data of a module that is no key's value, in a few words.
+	// Skipped, if set, is called with a short description of any module data that is skipped; that is never a key's value.
 	Skipped func(what string)
-	// Importing, if any, is told of each import of slots that was under way.
+	// Importing, if set, is called for each slot import that was in progress when the file was written.
 	Importing func(SlotImport)
-	// Payloads has each value of a module come whole, and also as Item.Payload.
+	// Payloads delivers each module value whole, not through Pieces, and also as Item.Payload.
 	Payloads bool
-	// WholeModules has them come whole without that.
+	// WholeModules delivers each module value whole, but without Item.Payload.
 	WholeModules bool
-	// Commands says that the caller takes an ItemCommand. Otherwise one is ErrCommands.
+	// Commands says that the caller handles ItemCommand. Otherwise a command in the file causes ErrCommands.
 	Commands bool
-	// Room, if any, bounds the memory of the reading.
+	// Room, if set, limits the memory that reading may allocate.
 	Room Room
 }
 
@@ -53,40 +55,54 @@ const (
 	ItemResizeDB
 	ItemFunction
 	ItemKey
-	ItemOpaqueAux // a library's own data, in Value
-	ItemCommand   // to be run in DB, on the keys that have come so far
+	ItemOpaqueAux // a module library's auxiliary data, in Value
+	ItemCommand   // a command to run in DB, on the keys read so far
 )
 
-// Item is a piece of a file. Its slices are the caller's until Release; they hold on to the block that they lie in.
+// Item is one record of a file. Its slices point into the Reader's blocks, keep them alive, and are valid until
+// Release.
 type Item struct {
 	Kind ItemKind
-	DB   int   // the database that is selected
-	End  int64 // for Release: no later item refers to what lies before this offset
+	// DB is the currently selected database.
+	DB int
+	// End is the offset to pass to Release: no later item refers to bytes before it.
+	End int64
 
-	Name, Text     []byte   // ItemAux: a field and its value; ItemFunction: Text is the code
-	Keys, Volatile uint64   // ItemResizeDB: what the writer had; only a hint
-	Argv           [][]byte // ItemCommand
+	// Name and Text are the name and value of an ItemAux. For an ItemFunction, Text is the source code.
+	Name, Text []byte
+	// Keys and Volatile are an ItemResizeDB's counts of keys and of keys with a deadline. They are only hints.
+	Keys, Volatile uint64
+	// Argv is the command of an ItemCommand.
+	Argv [][]byte
 
-	Key      []byte // ItemKey
-	Form     Type   // how the value is written
-	ExpireAt int64  // Unix ms, or store.NoExpire
-	Idle     int64  // seconds, or -1
-	Freq     int    // counter of uses, or -1
-	Value    Value
-	Payload  []byte // ItemKey: the value as DUMP gives it; see ReadOptions.Payloads
-	Begun    bool   // ItemKey: Pieces or LongString has had the beginning of the value
-	More     bool   // ItemKey, of Pieces: more of the value follows, from the next ItemKey on
+	// Key and the fields below it belong to an ItemKey; an ItemOpaqueAux also uses Value.
+	Key []byte
+	// Form is the value's type byte.
+	Form Type
+	// ExpireAt is the deadline in Unix milliseconds, or store.NoExpire.
+	ExpireAt int64
+	// Idle is the key's idle time in seconds, or -1 if the file has none.
+	Idle int64
+	// Freq is the key's LFU access counter, or -1 if the file has none.
+	Freq  int
+	Value Value
+	// Payload is the value as a DUMP payload; see ReadOptions.Payloads.
+	Payload []byte
+	// Begun says that the beginning of the value has already gone to ReadOptions.Pieces or LongString.
+	Begun bool
+	// More says that this is a piece for ReadOptions.Pieces, and that the value continues in the next ItemKey.
+	More bool
 }
 
-// Put stores the key of an ItemKey in a database, with deadline and age. A key that is there already stays as it is,
-// and the Entry returned is none.
+// Put stores an ItemKey in db, with its deadline and eviction metadata. If the key already exists, Put leaves it
+// unchanged and returns the zero Entry.
 func (it *Item) Put(db *store.DB, hash uint64) (store.Entry, error) {
 	if db.Find(it.Key, hash).Exists() {
 		return store.Entry{}, nil
 	}
 	at := it.ExpireAt
 	if it.More {
-		at = store.NoExpire // lest it expire half read
+		at = store.NoExpire // Extend sets the deadline at the end, so the key cannot expire half loaded.
 	}
 	e, err := it.Value.Put(db, it.Key, hash, at)
 	if err == nil && !it.More {
@@ -95,7 +111,8 @@ func (it *Item) Put(db *store.DB, hash uint64) (store.Entry, error) {
 	return e, err
 }
 
-// Extend adds to a key that Put has made what more there is of its value. It returns none if the key has gone.
+// Extend adds a further piece of the value to the key that Put has created. It returns the zero Entry if the key is
+// gone.
 func (it *Item) Extend(db *store.DB, hash uint64) (store.Entry, error) {
 	e := db.Find(it.Key, hash)
 	if !e.Exists() || e.Type() != it.Value.kind.Type() {
@@ -118,19 +135,23 @@ func (it *Item) age(e store.Entry) {
 	}
 }
 
-// Reader takes a file apart, item by item, also one that is compressed as a whole. It reads ahead, also beyond the end
-// of the file.
+// Reader parses an RDB file item by item, decompressing it if it is compressed as a whole. It reads ahead, possibly
+// past the end of the RDB data.
 type Reader struct {
-	in      input
-	o       ReadOptions
-	lacking string // a feature that the next key cannot do without, and this server lacks
+	in input
+	o  ReadOptions
+	// lacking is an unsupported feature that the next key requires, or empty.
+	lacking string
 	db      int
 	stage   stage
 	zeroSum bool
-	large   Item // the head of the value that is being read, for its pieces
+	// large is the key and metadata of the value being read; each piece starts as a copy of it.
+	large Item
 
-	opaqueTypes []string         // that the head lists
-	envelope    *envelope.Reader // what in reads from, if the file is compressed as a whole
+	// opaqueTypes lists the type names from the file's AuxOpaqueTypes field.
+	opaqueTypes []string
+	// envelope is the decompressor that feeds r.in if the whole file is compressed, and otherwise nil.
+	envelope *envelope.Reader
 }
 
 // stage is how far a Reader has come.
@@ -150,7 +171,7 @@ func NewReader(r io.Reader, o ReadOptions) *Reader {
 	return &Reader{in: input{r: r, checksum: !o.IgnoreChecksum, opaque: o.Opaque, room: o.Room}, o: o}
 }
 
-// Begin reads the header. Next does it if nobody else has.
+// Begin reads the header, unless it has been read. Next calls it implicitly.
 func (r *Reader) Begin() error {
 	if r.stage != stageHeader {
 		return nil
@@ -183,10 +204,10 @@ func (r *Reader) Begin() error {
 	return nil
 }
 
-// Version returns the version that the header tells, after Begin or the first Next.
+// Version returns the version in the header. It is valid after Begin or the first Next.
 func (r *Reader) Version() Version { return r.in.version }
 
-// Offset returns how many bytes of the stream are used.
+// Offset returns how many bytes of the uncompressed stream have been consumed.
 func (r *Reader) Offset() int64 { return r.in.offset() }
 
 // Ended reports whether the end of the data was seen, though the checksum may be missing or wrong.
@@ -195,8 +216,9 @@ func (r *Reader) Ended() bool { return r.stage == stageEnd }
 // Unsummed reports, after the end, that the file was written without a checksum.
 func (r *Reader) Unsummed() bool { return r.zeroSum }
 
-// Next returns the next item, or io.EOF behind the last when the checksum is right. Other errors are a *CorruptError,
-// a *ForeignError, an *UnsupportedError, or those of the stream; one that ends too early wraps io.ErrUnexpectedEOF.
+// Next returns the next item, or io.EOF after the last one if the checksum is right. Any other error is a
+// *CorruptError, a *ForeignError, an *UnsupportedError, or an error of the stream. A truncated stream wraps
+// io.ErrUnexpectedEOF.
 func (r *Reader) Next() (Item, error) {
 	it := Item{Kind: ItemKey, ExpireAt: store.NoExpire, Idle: -1, Freq: -1}
 	if err := r.Begin(); err != nil {
@@ -221,13 +243,13 @@ func (r *Reader) Next() (Item, error) {
 	return it, io.EOF
 }
 
-// piece gives away what has been read of a value, if somebody takes it. end is its Item.End.
+// piece passes the elements read so far to ReadOptions.Pieces, if set, and empties v. end becomes the piece's Item.End.
 func (r *Reader) piece(v *Value, end int64) error {
 	if r == nil || r.o.Pieces == nil {
 		return nil
 	}
 	if !r.large.Begun {
-		r.large.Key = bytes.Clone(r.large.Key) // it outlasts its block
+		r.large.Key = bytes.Clone(r.large.Key) // The key must outlive its block, which may be reused.
 	}
 	it := r.large
 	it.Value, it.End = *v, end
@@ -238,7 +260,7 @@ func (r *Reader) piece(v *Value, end int64) error {
 	return err
 }
 
-// Reuse takes back the elements of a value that is no longer needed, for a later one.
+// Reuse takes back the element slice of a value that is no longer needed, to use it for a later value.
 func (r *Reader) Reuse(v *Value) {
 	if v.elements != nil {
 		clear(v.elements)
@@ -306,7 +328,7 @@ func (r *Reader) stringValue(it *Item) error {
 	return err
 }
 
-// aux reads a field, and reports whether that makes an item.
+// aux reads an auxiliary field, and reports whether that yields an item.
 func (r *Reader) aux(it *Item) (done bool, err error) {
 	var text []byte
 	name, err := r.in.text()
@@ -315,7 +337,7 @@ func (r *Reader) aux(it *Item) (done bool, err error) {
 	}
 	switch string(name) {
 	case auxExtra:
-		r.in.extra = bytes.Clone(text) // it outlasts its block
+		r.in.extra = bytes.Clone(text) // The text must outlive its block, which may be reused.
 		return false, err
 	case AuxOpaqueTypes:
 		r.opaqueTypes = strings.Fields(string(text))
@@ -325,7 +347,7 @@ func (r *Reader) aux(it *Item) (done bool, err error) {
 	return true, err
 }
 
-// op reads what follows an opcode, and reports whether that makes an item.
+// op reads what follows an opcode, and reports whether that yields an item.
 func (r *Reader) op(it *Item, code byte) (done bool, err error) {
 	in := &r.in
 	switch code {
@@ -351,8 +373,8 @@ func (r *Reader) op(it *Item, code byte) (done bool, err error) {
 	case opModuleAux:
 		return r.moduleAux(it)
 	case opSlotInfo:
-		return false, in.counts(3) // slot, keys, keys with a deadline: hints
-	case opSlotImport: // and opKeyMeta
+		return false, in.counts(3) // The slot and its counts of keys and of keys with a deadline are only hints.
+	case opSlotImport: // Redis's opKeyMeta has the same number.
 		switch {
 		case in.version.Foreign():
 			return false, r.keyMeta()
@@ -381,7 +403,7 @@ func (r *Reader) keyMeta() error {
 	return err
 }
 
-// prefix reads what stands before a key.
+// prefix reads a deadline, idle time or access counter that precedes a key.
 func (r *Reader) prefix(it *Item, code byte) error {
 	switch code {
 	case opExpire:
@@ -412,7 +434,7 @@ func (r *Reader) prefix(it *Item, code byte) error {
 	return nil
 }
 
-// databaseMax bounds the number of a database to what CONFIG allows to have.
+// databaseMax is the highest database number accepted; the configuration cannot allow more.
 const databaseMax = 1<<31 - 1
 
 func (r *Reader) selectDB() error {
@@ -424,7 +446,7 @@ func (r *Reader) selectDB() error {
 	return err
 }
 
-// end checks the checksum.
+// end finishes the file after opEOF, and verifies its checksum.
 func (r *Reader) end() error {
 	r.stage = stageEnd
 	if !r.in.version.Summed() {

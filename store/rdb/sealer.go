@@ -14,15 +14,19 @@ import (
 
 // SealOptions say how a file is written.
 type SealOptions struct {
-	Version  Version
-	Compress bool           // each string by itself
-	Codec    envelope.Codec // compresses the file as a whole
-	Checksum bool           // otherwise the file ends with a zero, which readers take for "none"
-	// Frugal compresses a long string twice, first only for its length, and so never has all of it in memory.
+	Version Version
+	// Compress compresses individual strings with LZF.
+	Compress bool
+	// Codec compresses the file as a whole.
+	Codec envelope.Codec
+	// Checksum ends the file with its checksum. Otherwise it ends with zero, which readers take to mean "no checksum".
+	Checksum bool
+	// Frugal saves memory by compressing a long string twice, first only to learn its compressed length, so that the
+	// result is never held whole.
 	Frugal bool
 
-	// Read appends n bytes of a pinned value, from one on, as they were when it was pinned. Without it the value is read
-	// where it is: nobody may write to it.
+	// Read appends n bytes of the pinned value p, starting at offset from, as they were when it was pinned. If Read is
+	// nil, the value is read in place and must not be written to meanwhile.
 	Read func(dst []byte, p *store.Pinned, from, n int) []byte
 }
 
@@ -30,17 +34,19 @@ func readInPlace(dst []byte, p *store.Pinned, from, n int) []byte {
 	return append(dst, p.Bytes()[from:from+n]...)
 }
 
-// Sealer writes drafts in the format. It belongs to one goroutine.
+// Sealer encodes drafts in the RDB format and writes them out. It belongs to one goroutine.
 type Sealer struct {
 	w       io.Writer
 	o       SealOptions
 	out     []byte
 	written int64
 	sum     uint64
-	err     error // of the writer; nothing is written after it
+	// err is the first error in writing; nothing is written after it.
+	err     error
 	encoder encoder
 
-	envelope *envelope.Writer // is w, if there is a codec
+	// envelope is the compressor for the whole file, and the same as w. It is nil without a codec.
+	envelope *envelope.Writer
 }
 
 // encoder turns strings into their shortest form.
@@ -48,10 +54,11 @@ type encoder struct {
 	compress bool
 	lzf      compressor
 	scratch  []byte
-	piece    []byte // of a long string, behind what a match may refer to
+	// piece holds the current piece of a long string, preceded by the history that matches may refer to.
+	piece []byte
 }
 
-// NewSealer makes a Sealer that writes to w, in pieces of sealFlushBytes and more.
+// NewSealer returns a Sealer that writes to w, in chunks of at least sealFlushBytes.
 func NewSealer(w io.Writer, o SealOptions) *Sealer {
 	if o.Read == nil {
 		o.Read = readInPlace
@@ -70,7 +77,7 @@ func (s *Sealer) Begin() error {
 	return nil
 }
 
-// Seal writes a draft, which stays as it is.
+// Seal encodes and writes a draft, without modifying it.
 func (s *Sealer) Seal(d *Draft) error {
 	if len(d.buf) >= sealRoomFrom && cap(s.out) < sealRoom {
 		s.out = append(make([]byte, 0, sealRoom), s.out...)
@@ -79,7 +86,7 @@ func (s *Sealer) Seal(d *Draft) error {
 	return s.err
 }
 
-// draft seals, and writes whenever so many bytes are there.
+// draft encodes d into s.out, flushing whenever that holds at least flush bytes.
 func (s *Sealer) draft(d *Draft, flush int) {
 	buf, pins := d.buf, d.pins
 	for len(buf) > 0 {
@@ -115,7 +122,7 @@ func (s *Sealer) draft(d *Draft, flush int) {
 	}
 }
 
-// reader appends n bytes of a long string, from one on.
+// reader appends n bytes of a long string, starting at offset from, to dst.
 type reader func(dst []byte, from, n int) []byte
 
 func (s *Sealer) text(p []byte, flush int) error {
@@ -130,7 +137,7 @@ func (s *Sealer) pinned(p *store.Pinned, flush int) error {
 	return s.long(len(p.Bytes()), func(dst []byte, from, n int) []byte { return s.o.Read(dst, p, from, n) }, flush)
 }
 
-// long writes a string piece by piece, so that a huge one takes little memory beside itself.
+// long writes a string piece by piece, so that a huge one needs little extra memory.
 func (s *Sealer) long(size int, read reader, flush int) error {
 	if s.compressLong(size, read, flush) {
 		return s.err
@@ -145,7 +152,8 @@ func (s *Sealer) long(size int, read reader, flush int) error {
 	return nil
 }
 
-// compressLong writes a long string if it can be compressed.
+// compressLong writes a long string compressed. If compression is off or gains too little, it writes nothing and
+// returns false.
 func (s *Sealer) compressLong(size int, read reader, flush int) bool {
 	whole := true
 	packed, length, ok := s.encoder.pack(size, read, func(packed []byte) (taken bool) {
@@ -165,7 +173,7 @@ func (s *Sealer) compressLong(size int, read reader, flush int) bool {
 			s.out = append(s.out, packed...)
 		}
 		if len(s.out) >= flush {
-			_ = s.Flush() // which keeps its error
+			_ = s.Flush() // Flush stores its error in s.err.
 		}
 		return true
 	})
@@ -177,13 +185,13 @@ func (s *Sealer) compressLong(size int, read reader, flush int) bool {
 
 var errUnsteady = errors.New("a value has changed while it was written")
 
-// End writes the end and the checksum, and all that is still in the buffer.
+// End writes the EOF opcode and the checksum, and flushes the buffer.
 func (s *Sealer) End() error {
 	s.out = append(s.out, opEOF)
 	if s.o.Checksum {
 		s.sum = Checksum(s.sum, s.out)
 	}
-	// The checksum is not part of what it is computed of.
+	// The checksum does not cover its own bytes.
 	sum := s.sum
 	s.o.Checksum = false
 	s.out = binary.LittleEndian.AppendUint64(s.out, sum)
@@ -236,8 +244,8 @@ func (z *encoder) appendText(dst, p []byte) []byte {
 	return appendPlain(dst, p)
 }
 
-// pack compresses a long string, and returns the length that it then has. After each piece, take is offered the output
-// that it has not taken yet; rest is what it has left.
+// pack compresses a long string piece by piece, and returns the total compressed length. After each piece, take is
+// offered the output so far, which is discarded if take returns true; rest is the output that was not taken.
 func (z *encoder) pack(size int, read reader, take func(packed []byte) bool) (rest []byte, length int, ok bool) {
 	if !z.compress || !z.lzf.begin(size) {
 		return nil, 0, false
@@ -292,7 +300,7 @@ func appendLength(dst []byte, n uint64) []byte {
 	}
 }
 
-// appendInt appends a string that spells a number.
+// appendInt appends n as an RDB string: integer-encoded if it fits 32 bits, and otherwise as decimal text.
 func appendInt(dst []byte, n int64) []byte {
 	switch {
 	case n == int64(int8(n)):
@@ -307,13 +315,13 @@ func appendInt(dst []byte, n int64) []byte {
 	}
 }
 
-// smallInt returns the number that a text spells, if it does so as formatting would and fits into 32 bits.
+// smallInt parses p if it is the canonical decimal form of an integer that fits 32 bits.
 func smallInt(p []byte) (int64, bool) {
 	n, ok := integer.Parse(p)
 	return n, ok && n == int64(int32(n))
 }
 
-// Raw writes what another Sealer has made of drafts, without Begin and End.
+// Raw writes drafts that another Sealer has already encoded; p must not include that Sealer's Begin or End.
 func (s *Sealer) Raw(p []byte) error {
 	s.out = append(s.out, p...)
 	if len(s.out) < sealFlushBytes {

@@ -8,14 +8,16 @@ import (
 	"strconv"
 )
 
-// searchSections reads the definitions of indexes out of valkey-search's data, and writes them as AuxIndexes has them.
+// searchSections extracts index definitions from valkey-search's auxiliary data, and converts them to the commands that
+// AuxIndexes holds.
 //
-// The strings of that data are Protocol Buffers messages. A section says how many supplements follow it, and one kind
-// of section is an index's schema. A supplement is a header and chunks, up to an empty string. Supplements are the
-// contents of an index, which a backfill makes again.
+// The strings of that data are Protocol Buffers messages. Each section says how many supplements follow it, and one
+// kind of section is an index's schema. A supplement is a header followed by chunks, ended by an empty string.
+// Supplements hold an index's contents and are skipped, since a backfill rebuilds those.
 type searchSections struct {
-	commands    []byte
-	supplements uint64 // that are left of the present section
+	commands []byte
+	// supplements is the number of supplements left in the current section.
+	supplements uint64
 	inChunks    bool
 	garbled     bool
 }
@@ -67,17 +69,18 @@ const (
 	elementsFloat32                                                                        = 1
 )
 
-// stemSizeDefault stands for a size that a file does not have.
+// stemSizeDefault is the MINSTEMSIZE for a schema that specifies none.
 const stemSizeDefault = 4
 
-// create returns the FT.CREATE of a schema. What has no word here gets one that FT.CREATE refuses.
+// create returns the FT.CREATE command for a schema. Anything unsupported is given an argument that FT.CREATE refuses.
 func (s *searchSections) create(schema message) []string {
 	words := schema.flag([]string{"FT.CREATE", schema.text(schemaName)}, schemaSkip, "SKIPINITIALSCAN")
 	if schema.number(schemaKeyType) == keyTypeJSON {
 		words = append(words, "ON", "JSON")
 	}
 	words = schema.list(words, schemaPrefixes, "PREFIX")
-	if punctuation := schema.text(schemaPunctuation); punctuation != "" { // version 1.0 has no text
+	// valkey-search 1.0 has no text fields, and so no punctuation.
+	if punctuation := schema.text(schemaPunctuation); punctuation != "" {
 		stemSize := strconv.FormatUint(cmp.Or(schema.number(schemaStemSize), stemSizeDefault), 10)
 		words = append(words, "PUNCTUATION", punctuation, "MINSTEMSIZE", stemSize, "NOOFFSETS")
 		words = schema.list(schema.flag(words, schemaOffsets, "WITHOFFSETS"), schemaStopWords, "STOPWORDS")
@@ -165,7 +168,7 @@ func (s *searchSections) parse(b []byte) message {
 	return m
 }
 
-// part returns a field that is a message, if it is set.
+// part parses a field of m that holds a nested message, and reports whether the field is set.
 func (s *searchSections) part(m message, field uint64) (message, bool) {
 	return s.parse(m.last(field).bytes), len(m[field]) > 0
 }
@@ -189,7 +192,7 @@ func (m message) flag(words []string, field uint64, word string) []string {
 	return words
 }
 
-// factor appends a word and the value of a float or a double, unless that is missing or 1.
+// factor appends word and the value of a float or double field, unless the field is missing or 1.
 func (m message) factor(words []string, field uint64, word string) []string {
 	value, b := 1.0, m.last(field).bytes
 	switch len(b) {
@@ -204,7 +207,7 @@ func (m message) factor(words []string, field uint64, word string) []string {
 	return append(words, word, strconv.FormatFloat(value, 'f', -1, 8*len(b)))
 }
 
-// list appends a word, the number of a field's strings, and those.
+// list appends word, the number of strings in a repeated field, and the strings.
 func (m message) list(words []string, field uint64, word string) []string {
 	words = append(words, word, strconv.Itoa(len(m[field])))
 	for _, v := range m[field] {

@@ -22,8 +22,8 @@ func protoBytes(field uint64, parts ...string) string {
 	return string(binary.AppendUvarint(binary.AppendUvarint(nil, field<<3|2), uint64(len(all)))) + all
 }
 
-// readSearchAux reads a file whose only content is valkey-search's data with some strings. It returns the words of the
-// definitions, and whether the data was skipped instead.
+// readSearchAux reads a file whose only content is valkey-search's auxiliary data, made of texts. It returns the words
+// of the resulting commands, and whether the data was skipped instead.
 func readSearchAux(t *testing.T, texts ...string) (words string, skipped bool) {
 	t.Helper()
 	file := []byte("VALKEY080\xf7\x81\x56\x4f\x92\x79\xaa\xdc\x84\x01\x02\x02\x02\x01\x02\x02")
@@ -75,7 +75,7 @@ func TestDefinitionsOfValkeySearch(t *testing.T) {
 	if got, skipped := readSearchAux(t, texts[:3]...); got != "" || !skipped {
 		t.Errorf("data that ends within a supplement gave %q", got)
 	}
-	for n := range len(documents) { // damage never fails the load, and is never passed over in silence
+	for n := range len(documents) { // Damaged data must never fail the load, and never be skipped without a report.
 		for _, damaged := range []string{documents[:n], documents[:n] + "\xff" + documents[n+1:]} {
 			if got, skipped := readSearchAux(t, damaged, "header", "", "header", ""); skipped == (got != "") {
 				t.Fatalf("damage at %d gave %q, skipped: %v", n, got, skipped)

@@ -1,12 +1,12 @@
 package rdb
 
-// The layouts of values that this server cannot represent. They are read only to find the next key, so that
-// valkey-check-rdb can name every key that is in the way.
+// This file skips values that this server cannot represent. They are parsed only to find the next key, so that
+// valkey-check-rdb can name every key that prevents loading.
 
 // bitmapSince is the first version in which type 33 is a bitmap.
 const bitmapSince Version = 16
 
-// skip passes over a value, and reports whether its layout is known.
+// skip skips a value of type t. If its layout is not known, skip reads nothing and returns false.
 func (in *input) skip(t Type) (known bool, err error) {
 	switch redis := in.version.Foreign(); {
 	case !redis && t == typePathHash:
@@ -31,7 +31,7 @@ func (in *input) skip(t Type) (known bool, err error) {
 	return true, err
 }
 
-// repeat reads a count, and calls a function so many times.
+// repeat reads a count, and calls each that many times.
 func (in *input) repeat(each func() error) error {
 	n, err := in.count()
 	for ; n > 0 && err == nil; n-- {
@@ -52,7 +52,7 @@ func (in *input) skipNumberAndText() error {
 	return in.skipText()
 }
 
-// skipPath skips a path with its fields and values.
+// skipPath skips one path of a path hash, with its fields and values.
 func (in *input) skipPath() error {
 	if err := in.skipText(); err != nil {
 		return err
@@ -65,7 +65,7 @@ func (in *input) skipPath() error {
 	})
 }
 
-// skipArray skips the number of elements, the place of the next insertion if there is one, and the elements.
+// skipArray skips an array: the number of elements, the optional index of the next insertion, and the elements.
 func (in *input) skipArray() error {
 	n, err := in.count()
 	if err != nil {
@@ -89,7 +89,7 @@ const (
 	arrayShortString
 )
 
-// skipArrayElement skips an index, a tag and what that announces.
+// skipArrayElement skips an element's index, tag and value.
 func (in *input) skipArrayElement() error {
 	if err := in.counts(1); err != nil {
 		return err

@@ -2,15 +2,17 @@ package rdb
 
 import "valkey/internal/slot"
 
-// SlotImport is an atomic migration whose keys the file holds, and which had not ended when the file was written.
+// SlotImport describes an incoming atomic slot migration that was still in progress when the file was written. The file
+// holds the keys imported so far.
 type SlotImport struct {
-	Name   string // slotJobNameBytes long
+	// Name is the migration job's name, slotJobNameBytes long.
+	Name   string
 	Ranges []slot.Range
 }
 
 const slotJobNameBytes = 40
 
-// SlotImport notes one. The version must be V80.
+// SlotImport records a slot import that is in progress. The draft's version must be V80.
 func (d *Draft) SlotImport(job SlotImport) {
 	d.op(opSlotImport)
 	d.text([]byte(job.Name))

@@ -12,12 +12,12 @@ import (
 // template once, and its hashes refer to it by an id. A payload has the names in front of the values. All of them
 // become plain hashes here.
 const (
-	typeNamedListpack    Type = 29 // the names; a listpack of an id that means nothing, and the values
-	typeTemplateListpack Type = 30 // a listpack of the id and the values
-	typeNamedStrings     Type = 31 // the names; a string for each
-	typeTemplateStrings  Type = 32 // the id; a string for each name
+	typeNamedListpack    Type = 29 // the names, then a listpack of an unused id and the values
+	typeTemplateListpack Type = 30 // a listpack of the template's id and the values
+	typeNamedStrings     Type = 31 // the names, then a string for each value
+	typeTemplateStrings  Type = 32 // the template's id, then a string for each value
 
-	namesInListpack = 0 // the number before the names
+	namesInListpack = 0 // The number that precedes the names gives their layout.
 	namesAsStrings  = 1
 )
 
@@ -43,23 +43,23 @@ func (in *input) defineTemplate() error {
 		in.templates = map[uint64][][]byte{}
 	}
 	for i := range names {
-		names[i] = bytes.Clone(names[i]) // it outlasts its block
+		names[i] = bytes.Clone(names[i]) // The name must outlive its block, which may be reused.
 	}
 	in.templates[id] = slices.Clip(names)
 	return nil
 }
 
-// nameList collects the names of a template. It refuses a repetition at once: compressed, a few kilobytes hold millions
-// of those, and the list would take gigabytes before a hash could refuse them.
+// nameList collects the field names of a template. It rejects a duplicate at once: a few compressed kilobytes can hold
+// millions of duplicates, and the list would take gigabytes before the hash could reject them.
 type nameList struct {
 	names [][]byte
 	seen  map[string]struct{}
 }
 
-// nameBytes is what the lists of a template take for a name, beside two copies of its text.
+// nameBytes is the memory that a template needs for each name, in addition to two copies of its text.
 const nameBytes = 256
 
-// add keeps a name that has come from an input.
+// add appends a name read from in, after checking that it is new and that in.room allows the memory.
 func (l *nameList) add(in *input, name []byte) error {
 	if _, repeated := l.seen[string(name)]; repeated {
 		return in.corrupt("a hash template has a field twice")
@@ -67,7 +67,7 @@ func (l *nameList) add(in *input, name []byte) error {
 	if err := in.room.claim(2*len(name) + nameBytes); err != nil {
 		return err
 	}
-	if len(l.names) == cap(l.names) { // the lists grow in one piece
+	if len(l.names) == cap(l.names) { // Growing the slice and the map allocates much at once.
 		if err := in.room.claim(len(l.names) * nameBytes / 2); err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func (l *nameList) add(in *input, name []byte) error {
 	return nil
 }
 
-// stringNames reads a count and so many names.
+// stringNames reads a count, and then that many names.
 func (in *input) stringNames() ([][]byte, error) {
 	var list nameList
 	n, err := in.count()
@@ -118,7 +118,7 @@ func textOf(e packed.Element) []byte {
 	return e.Text
 }
 
-// templateForm is a form of hashes with a template, given the form of plain ones.
+// templateForm returns the form that reads the templated hash type t by way of plain, the form of ordinary hashes.
 func (in *input) templateForm(t Type, plain store.Form) store.Form {
 	return store.Form{Code: byte(t), Redis: true, Read: func(_ store.PartReader, add func(store.Element) error) error {
 		h := templatedHash{partReader: (*partReader)(in)}
@@ -129,16 +129,18 @@ func (in *input) templateForm(t Type, plain store.Form) store.Form {
 	}}
 }
 
-// templatedHash is a store.PartReader that shows a hash with a template as a plain one: a count, then names and values
-// in turn.
+// templatedHash is a store.PartReader that presents a templated hash as a plain one: a count, then alternating names
+// and values.
 type templatedHash struct {
 	*partReader
-	names  [][]byte
-	packed []packed.Element // the values, if they came in a listpack
-	given  int              // names and values
+	names [][]byte
+	// packed holds the values, if they came in a listpack.
+	packed []packed.Element
+	// given is how many names and values Text has returned.
+	given int
 }
 
-// begin reads all but the values that are strings.
+// begin reads the hash's names, and its values if they are in a listpack. Separate strings are left for Text to read.
 func (h *templatedHash) begin(in *input, t Type) (err error) {
 	switch t {
 	case typeTemplateListpack:
@@ -182,8 +184,8 @@ func (in *input) fieldNames() ([][]byte, error) {
 	return in.packedNames()
 }
 
-// readPacked reads a listpack of a template's id and the values. The id tells the names, unless they are known. Values
-// beyond the last name are only counted.
+// readPacked reads a listpack of a template id and the values. The id selects the names, unless they have been read
+// already. Surplus values are only counted, for the error message.
 func (h *templatedHash) readPacked(in *input) error {
 	b, err := in.text()
 	if err != nil {

@@ -26,7 +26,7 @@ func (d *Draft) kindForm(e store.Entry) store.Form {
 	return e.Kind().Form(e.Value(), int(v))
 }
 
-// value notes the value of an entry.
+// value records the value of an entry.
 func (d *Draft) value(e store.Entry) {
 	if e.Type() == store.String {
 		d.stringValue(e)
@@ -42,36 +42,36 @@ func (d *Draft) value(e store.Entry) {
 	d.Close(f)
 }
 
-// partWriter is a Draft as the form of a kind sees it.
+// partWriter adapts a Draft to store.PartWriter, through which a kind's form writes a value.
 type partWriter Draft
 
-// Count notes a length.
+// Count records a length.
 func (w *partWriter) Count(n int) { (*Draft)(w).len(n) }
 
-// lengthMax is how long a length can be.
+// lengthMax is the maximum size in bytes of an encoded length.
 const lengthMax = 9
 
-// Number notes a number that may need all of 64 bits.
+// Number records a number that may need all 64 bits.
 func (w *partWriter) Number(n uint64) {
 	var room [lengthMax]byte
 	w.Raw(appendLength(room[:0], n))
 }
 
-// Text notes a string.
+// Text records a string.
 func (w *partWriter) Text(p []byte) { (*Draft)(w).text(p) }
 
-// Listpack notes a run as a listpack.
+// Listpack records a run of count packed elements as a listpack.
 func (w *partWriter) Listpack(run []byte, count int) {
 	(*Draft)(w).part(partText, uint64(len(run)+packed.ListpackExtra))
 	w.buf = packed.AppendListpack(w.buf, run, count)
 }
 
-// Word notes eight bytes.
+// Word records n as eight little-endian bytes.
 func (w *partWriter) Word(n uint64) {
 	w.buf = binary.LittleEndian.AppendUint64(append(w.buf, byte(tag(partRaw, 8))), n)
 }
 
-// Raw notes bytes as they are.
+// Raw records bytes to be written unchanged.
 func (w *partWriter) Raw(p []byte) {
 	d := (*Draft)(w)
 	d.part(partRaw, uint64(len(p)))
@@ -91,28 +91,33 @@ func (d *Draft) stringValue(e store.Entry) {
 	d.text(e.Bytes(&scratch))
 }
 
-// Value is a value that was read, on its way into a database.
+// Value is a value that has been read from a file or payload, but not yet stored in a database.
 type Value struct {
-	text []byte // of a string, unless it is a number; the parts of a library's value
-	num  int64  // that number; the store.ModuleID of those parts
-	int  bool
+	// text is a string's bytes, unless it is integer-encoded, or the serialized parts of a library's value.
+	text []byte
+	// num is an integer-encoded string (if int is set), or the store.ModuleID of a library's value.
+	num int64
+	int bool
 
-	kind     store.Kind // nil for a string
+	// kind is nil for a string.
+	kind     store.Kind
 	elements []store.Element
-	offset   int64     // in the stream, where they begin
-	built    *store.DB // has the value already, under the key that Put is given
+	// offset is where the elements begin in the stream, for error messages.
+	offset int64
+	// built, if set, is a database that already holds the value, under the key that Put will be given.
+	built *store.DB
 }
 
-// Built returns a value that has been put into another database. Put moves it from there, and needs the same key.
+// Built returns a Value for one that is already stored in db. Put moves it from there, and must be given the same key.
 func Built(k store.Kind, db *store.DB) Value { return Value{kind: k, built: db} }
 
 // Kind returns the kind of the value, nil for a string.
 func (v *Value) Kind() store.Kind { return v.kind }
 
-// Elements returns the elements of a value that is no string.
+// Elements returns the elements of a non-string value.
 func (v *Value) Elements() []store.Element { return v.elements }
 
-// Empty reports whether it is a value that there cannot be, as it has no elements.
+// Empty reports whether the value has no elements although its kind does not allow empty values.
 func (v *Value) Empty() bool {
 	return v.kind != nil && v.built == nil && len(v.elements) == 0 && v.kind.DropsEmpty()
 }
@@ -128,13 +133,13 @@ func (v *Value) AppendText(b []byte) []byte {
 	return append(b, v.text...)
 }
 
-// elementBytes is about what an element takes beside its text.
+// elementBytes is the approximate overhead of an element, in addition to its text.
 const elementBytes = 64
 
 // Demand returns about how many bytes it takes to store the value.
 func (v *Value) Demand() int {
 	if _, ok := v.Opaque(); ok {
-		return 0 // the library's memory is not the store's
+		return 0 // A library's value takes no memory from the store's arena.
 	}
 	n := len(v.text)
 	for i := range v.elements {
@@ -143,8 +148,8 @@ func (v *Value) Demand() int {
 	return n
 }
 
-// Put stores the value under a key that does not exist yet, with a deadline in milliseconds or store.NoExpire. It
-// fails, and stores nothing, if the elements do not make a value, or with store.ErrNoMemory.
+// Put stores the value under key, which must not exist yet; at is a deadline in Unix milliseconds or store.NoExpire. It
+// stores nothing and fails if the elements are invalid, or with store.ErrNoMemory.
 func (v *Value) Put(db *store.DB, key []byte, hash uint64, at int64) (store.Entry, error) {
 	if err := db.Ensure(len(key) + v.Demand()); err != nil {
 		return store.Entry{}, err
@@ -167,7 +172,7 @@ func (v *Value) Put(db *store.DB, key []byte, hash uint64, at int64) (store.Entr
 	}
 }
 
-// Extend adds a further piece of the value that Put has stored the first piece of. If it fails, the key is removed.
+// Extend adds a further piece to e, whose first piece Put has stored. If that fails, the key is removed.
 func (v *Value) Extend(db *store.DB, e store.Entry) (store.Entry, error) {
 	if err := db.Ensure(v.Demand()); err != nil {
 		db.Remove(e)
@@ -176,7 +181,7 @@ func (v *Value) Extend(db *store.DB, e store.Entry) (store.Entry, error) {
 	return v.add(db, db.Edit(e))
 }
 
-// add adds the elements and ends the change.
+// add adds v's elements through ed and ends the edit. If they are invalid, it removes the key.
 func (v *Value) add(db *store.DB, ed store.Edit) (store.Entry, error) {
 	if err := ed.AddAll(v.elements); err != nil {
 		db.Remove(ed.End())
@@ -185,7 +190,7 @@ func (v *Value) add(db *store.DB, ed store.Edit) (store.Entry, error) {
 	return ed.End(), nil
 }
 
-// value reads a value of a form, or says why not. to, if any, gets what has been read whenever that is much.
+// value reads a value of type t. If to is not nil, a large value is delivered in pieces through to.piece.
 func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 	if t == TypeString {
 		return in.stringValue()
@@ -220,13 +225,19 @@ func (in *input) value(t Type, kinds *store.Kinds, to *Reader) (Value, error) {
 
 // gathering collects the elements of the value that is being read.
 type gathering struct {
-	in      *input
-	add     func(store.Element) error // made once, so that a value allocates nothing
-	value   Value
-	to      *Reader // takes pieces; may be nil
-	held    int64   // bytes of the piece's elements, which may be cut from a string that was read earlier
-	flat    bool    // as the store.Form is
-	lastEnd int64   // in a flat form, the offset behind the last element
+	in *input
+	// add calls element. The closure is created once, so that reading a value does not allocate it.
+	add   func(store.Element) error
+	value Value
+	// to receives the pieces of a large value; it may be nil.
+	to *Reader
+	// held is the size in bytes of the current piece's elements. Stream offsets would not show it for elements that are
+	// sliced from a string read earlier.
+	held int64
+	// flat is the form's store.Form.Flat.
+	flat bool
+	// lastEnd is the stream offset after the last element. It is tracked only for a flat form.
+	lastEnd int64
 }
 
 func (in *input) gathering() *gathering {
@@ -249,12 +260,13 @@ func (g *gathering) element(e *store.Element) error {
 	if v.elements == nil {
 		v.elements = g.in.elements(1)
 	}
-	if n := len(v.elements); n > pieceElements && n == cap(v.elements) { // nobody takes pieces
+	// The slice gets this long only if pieces are not being delivered.
+	if n := len(v.elements); n > pieceElements && n == cap(v.elements) {
 		if err := g.in.room.claim(2 * n * elementBytes); err != nil {
 			return err
 		}
 	}
-	// A copy of the whole element would wait for the narrow stores that have just built it.
+	// Copy field by field: a copy of the whole struct would stall on the narrow stores that have just built it.
 	v.elements = append(v.elements, store.Element{})
 	last := &v.elements[len(v.elements)-1]
 	last.Tag, last.Total = e.Tag, e.Total
@@ -267,7 +279,8 @@ func (g *gathering) element(e *store.Element) error {
 	return nil
 }
 
-// form finds what reads the value that follows. A value that nothing reads is refused, and passed over if possible.
+// form returns the kind and form that read a value of type t. If there is none, it returns an error, after skipping the
+// value if possible.
 func (in *input) form(t Type, kinds *store.Kinds) (store.Kind, store.Form, error) {
 	m, ok := in.version.meaningOf(t)
 	switch {
@@ -287,7 +300,7 @@ func (in *input) form(t Type, kinds *store.Kinds) (store.Kind, store.Form, error
 	return nil, store.Form{}, in.unsupported(t, m)
 }
 
-// partReader is an input as the form of a kind sees it.
+// partReader adapts an input to store.PartReader, through which a kind's form reads a value.
 type partReader input
 
 // Count reads a length.
@@ -309,7 +322,7 @@ func (r *partReader) Text() ([]byte, error) { return (*input)(r).text() }
 // Raw reads bytes as they are.
 func (r *partReader) Raw(n int) ([]byte, error) { return (*input)(r).take(uint64(n)) }
 
-// Corrupt is the error for what cannot be.
+// Corrupt returns a *CorruptError with the current offset.
 func (r *partReader) Corrupt(reason string) error { return (*input)(r).corrupt("%s", reason) }
 
 func (in *input) stringValue() (Value, error) {

@@ -1,8 +1,8 @@
-// Package rdbcheck looks through a data file, as valkey-check-rdb does, and tells what it finds. It loads one value
-// at a time with the server's own code, so it accepts the values that the server does.
+// Package rdbcheck implements valkey-check-rdb: it checks a data file and reports what it finds. It loads one value at
+// a time with the server's code, so it accepts the same values as the server.
 //
-// It is pure: the file, the time and the place for its words are arguments. Lines and field names are those of Valkey's
-// own program where scripts look for them.
+// The package is pure: the file, the time and the output are arguments. Lines and field names that scripts look for
+// match those of Valkey's program.
 package rdbcheck
 
 import (
@@ -18,22 +18,29 @@ import (
 	"valkey/store/rdb"
 )
 
-// Options say what is checked and told.
+// Options configure a check.
 type Options struct {
-	Name  string // of the file, for the first line
-	NowMs int64  // what counts as expired
-	Stats bool   // gather what Print prints
+	// Name is the file's name, printed in the first line.
+	Name string
+	// NowMs is the time, in Unix milliseconds, against which keys count as expired.
+	NowMs int64
+	// Stats collects the statistics for Report.Print.
+	Stats bool
 }
 
 // Report is what was found.
 type Report struct {
-	Sound   bool
-	Bytes   int64 // of the snapshot, up to its end or to what is wrong with it
-	Relaxed bool  // sound, but only rdb-version-check relaxed loads it
-	// Obstacles counts the keys and other parts that the server cannot represent, and refuses the file for.
+	Sound bool
+	// Bytes is the size of the snapshot, up to its end or to the first corruption.
+	Bytes int64
+	// Relaxed says that the file's version loads only with rdb-version-check relaxed.
+	Relaxed bool
+	// Obstacles counts the keys and other items that the server cannot represent. Any obstacle makes it refuse the file.
 	Obstacles int
-	Databases int // that the file needs
-	Commands  int // between its keys; they are not run
+	// Databases is the number of databases that the file needs.
+	Databases int
+	// Commands counts the commands between the keys. The check does not run them.
+	Commands int
 
 	keys, expires, expired, functions, scripts uint64
 	stats                                      *stats
@@ -51,17 +58,20 @@ func (r *Report) Functions() uint64 { return r.functions }
 // checker is a check under way.
 type checker struct {
 	Report
-	o     Options
-	r     *rdb.Reader
-	out   io.Writer
-	db    *store.DB // has the value that is being read, under an empty key
-	hash  uint64    // of that key
+	o   Options
+	r   *rdb.Reader
+	out io.Writer
+	// db holds the value being checked, under the empty key.
+	db *store.DB
+	// hash is the hash of the empty key.
+	hash  uint64
 	value store.Entry
 
-	told map[string]bool // what once has reported
+	// told records what the method once has already printed.
+	told map[string]bool
 }
 
-// Check reads a file to its end and writes what it sees on the way, and the verdict.
+// Check reads a file to its end, and writes its findings and the verdict to out.
 func Check(file io.Reader, o Options, out io.Writer) *Report {
 	c := &checker{o: o, out: out, told: map[string]bool{}}
 	st, err := store.New(store.Options{Databases: 1, Kinds: kinds.All()})
@@ -69,7 +79,7 @@ func Check(file io.Reader, o Options, out io.Writer) *Report {
 		put(out, "Cannot check %s: %v\n", o.Name, err)
 		return &c.Report
 	}
-	defer func() { _ = st.Close() }() // nothing depends on it
+	defer func() { _ = st.Close() }() // The result does not depend on closing the scratch store.
 	if o.Stats {
 		c.stats = newStats()
 	}
@@ -103,7 +113,7 @@ func Check(file io.Reader, o Options, out io.Writer) *Report {
 	return &c.Report
 }
 
-// put writes. What a writer cannot take it has to remember itself, as a bufio.Writer does.
+// put prints to w and ignores errors. A writer must remember them itself, as a bufio.Writer does.
 func put(w io.Writer, format string, args ...any) { _, _ = fmt.Fprintf(w, format, args...) }
 
 func (c *checker) say(format string, args ...any) {
@@ -136,7 +146,8 @@ func (c *checker) once(format, what string) {
 	}
 }
 
-// obstacle reports an error that is one, and returns nil if the check can continue behind it.
+// obstacle counts and prints an UnsupportedError, and returns nil if the check can continue after it. Other errors are
+// returned unchanged.
 func (c *checker) obstacle(err error) error {
 	refusal, ok := errors.AsType[*rdb.UnsupportedError](err)
 	if !ok {
@@ -150,8 +161,8 @@ func (c *checker) obstacle(err error) error {
 	return err
 }
 
-// load stores a value, or a piece of one. Strings have nothing in them to check, and only its library could check
-// an opaque one.
+// load validates a value, or a piece of one, by storing it. Strings need no check, and only its library could check an
+// opaque value.
 func (c *checker) load(it *rdb.Item) (err error) {
 	switch id, opaque := it.Value.Opaque(); {
 	case opaque && rdb.Advice(id.Name()) != "":
@@ -227,7 +238,7 @@ func one(b bool) uint64 {
 // defaultDatabases is how many databases a server has unless it is told otherwise.
 const defaultDatabases = 16
 
-// verdict writes how it ended.
+// verdict prints the result of the check; err is the error that ended the reading.
 func (c *checker) verdict(it *rdb.Item, err error) {
 	_, stopped := errors.AsType[*rdb.UnsupportedError](err)
 	switch {
@@ -279,7 +290,7 @@ func (c *checker) checksum() {
 	}
 }
 
-// doing names what was being read when it went wrong.
+// doing names what was being read when the error occurred.
 func (c *checker) doing(it *rdb.Item) string {
 	switch {
 	case c.r.Version() == 0:
@@ -300,7 +311,7 @@ func (c *checker) doing(it *rdb.Item) string {
 	return "read-type"
 }
 
-// reason is an error in the words that follow an offset.
+// reason returns an error's text without its offset, which say adds.
 func reason(err error) string {
 	var corrupt *rdb.CorruptError
 	var foreign *rdb.ForeignError

@@ -46,7 +46,7 @@ func file(t *testing.T, o rdb.SealOptions) []byte {
 	return out.Bytes()
 }
 
-// check returns what is told of a file, and its statistics.
+// check returns the output of checking the file p, its statistics and its report.
 func check(p []byte, f rdbcheck.Format) (told, stats string, r *rdbcheck.Report) {
 	var out, more strings.Builder
 	r = rdbcheck.Check(bytes.NewReader(p), rdbcheck.Options{Name: "x.rdb", NowMs: 2000, Stats: true}, &out)
@@ -86,7 +86,7 @@ func TestASoundFile(t *testing.T) {
 }
 
 func TestStatisticsOfTypes(t *testing.T) {
-	list := "\x01\x01l\x40\xc8" + strings.Repeat("\x03abc", 200) // comes in pieces
+	list := "\x01\x01l\x40\xc8" + strings.Repeat("\x03abc", 200) // long enough to be read in pieces
 	const zset, hash = "\x03\x01z\x01\x01m\x031.5", "\x04\x01h\x01\x01f\x02vv"
 	const module = "\x07\x01m\x01\x05\x04data\x00"
 	told, stats, r := check([]byte("VALKEY080"+list+zset+hash+module+"\xff"+string(make([]byte, 8))), rdbcheck.CSV)

@@ -25,10 +25,10 @@ const (
 // Formats are the names of the formats.
 var Formats = map[string]Format{"table": Table, "csv": CSV, "info": Info}
 
-// columns are the types as the statistics call them, by store.Type.
+// columns has the statistics' name for each store.Type.
 var columns = [...]string{"string", "list", "set", "zset", "hash", "module", "stream"}
 
-// profile is what is known of the values of a type in a database.
+// profile holds the statistics for the values of one type in one database.
 type profile struct {
 	keys, expires, expired, keyBytes uint64
 
@@ -52,7 +52,7 @@ func (p *profile) measure(en store.Entry) {
 	})
 }
 
-// stats are the profiles of the databases that have keys, and of the first.
+// stats holds the profiles of database 0 and of each database that has keys.
 type stats struct {
 	databases map[int]*[len(columns)]profile
 }
@@ -68,7 +68,7 @@ func (s *stats) of(db int, t store.Type) *profile {
 	return &p[t]
 }
 
-// rows are the statistics of a profile: a number, or one with two decimals.
+// rows lists the statistics printed for each profile. Each is an integer, or a float that is printed with two decimals.
 var rows = []struct {
 	name string
 	of   func(p *profile) any
@@ -145,7 +145,7 @@ func row(w io.Writer, f Format, name string, column func(i int) string) {
 	put(w, "\n")
 }
 
-// histogram counts numbers. Beyond 2048 only their upper bits tell them apart, one in a thousand.
+// histogram counts values. From 2048 on it keeps only their top histogramBits bits, for a precision of about 0.1%.
 type histogram struct {
 	counts   map[uint64]uint64
 	n        uint64
@@ -165,7 +165,7 @@ func (h *histogram) add(v uint64) {
 	h.max = max(h.max, v)
 }
 
-// percentile returns the least number that so many of a hundred do not exceed.
+// percentile returns the smallest value that p percent of the counted values do not exceed.
 func (h *histogram) percentile(p uint64) float64 {
 	left := (h.n*p + 99) / 100
 	for _, v := range slices.Sorted(maps.Keys(h.counts)) {
