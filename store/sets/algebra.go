@@ -12,16 +12,17 @@ import (
 	"valkey/store/ptable"
 )
 
-// sieve keeps the members that all of some sets have, or with in false those that none of them has.
+// sieve is a filter for members. If its field in is true, it keeps those that are in all of sets (intersection);
+// otherwise, those that are in none of them (difference).
 type sieve struct {
 	sets []Set
 	in   bool
 }
 
-// siftUsual is how many members of a block are sifted without asking the Go heap for memory.
+// siftUsual is how many members can be filtered at a time without a heap allocation.
 const siftUsual = 128
 
-// block returns a flag for each member of a block: whether it is kept. The result reuses keep.
+// block returns, for each member of b, whether the sieve keeps it. The result reuses the memory of keep.
 func (f *sieve) block(at ptable.Bucket, b block.Block, keep []bool) []bool {
 	keep = keep[:0]
 	for range b.Len() {
@@ -48,7 +49,7 @@ func (f *sieve) keeps(m packed.Element) bool {
 	return !slices.ContainsFunc(f.sets, func(s Set) bool { return s.Contains(m) != f.in })
 }
 
-// numbers yields the numbers of an intset that are kept.
+// numbers yields the members of an intset that the sieve keeps.
 func (f *sieve) numbers(ints packed.Intset, yield func(int64) bool) {
 	var room [siftUsual]int64
 	for from := 0; from < ints.Len(); from += len(room) {
@@ -73,7 +74,7 @@ func (f *sieve) numbers(ints packed.Intset, yield func(int64) bool) {
 	}
 }
 
-// Sift yields the members that all other sets have, or with in false those that none of them has.
+// Sift yields the members of s that are in all of others or, if the argument in is false, in none of them.
 func (s Set) Sift(others []Set, in bool) iter.Seq[packed.Element] {
 	return func(yield func(packed.Element) bool) {
 		f := sieve{sets: others, in: in}
@@ -99,8 +100,8 @@ func (s Set) Sift(others []Set, in bool) iter.Seq[packed.Element] {
 	}
 }
 
-// AddSifted adds to a set without members what Sift yields. Of a table it copies the blocks, if the result can only be
-// one too.
+// AddSifted fills an empty set with the members that s.Sift yields. If s is large, it copies the table block by block
+// instead of adding members one by one.
 func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 	if s.Ints() && s.Len() <= intsLimit(s.v) && ed.Value().Encoding != store.Listpack {
 		numbers := make([]int64, 0, intsUsual)
@@ -126,7 +127,8 @@ func AddSifted(ed *store.Edit, s Set, others []Set, in bool) {
 	adopt(ed, Set{s.v.Loose(store.Hashtable, binary.LittleEndian.AppendUint64(nil, uint64(r)))})
 }
 
-// adopt gives a set without members those of a loose table, in the form that adding them would give it.
+// adopt moves the members of table, which belongs to no key, into an empty set. The set gets the encoding that adding
+// them one by one would give it.
 func adopt(ed *store.Edit, table Set) {
 	var numbers []int64
 	if ed.Value().Encoding != store.Listpack {
@@ -146,8 +148,8 @@ func adopt(ed *store.Edit, table Set) {
 	release(table.v)
 }
 
-// copySifted is AddSifted of a block in one step. It does nothing and reports false if the result might have another
-// form than listpack.
+// copySifted is AddSifted for a listpack-encoded source, in one step. It does nothing and returns false if the result
+// might need an encoding other than listpack.
 func copySifted(ed *store.Edit, b block.Block, f sieve) bool {
 	v := ed.Value()
 	keep := f.block(ptable.Bucket{}, b, make([]bool, 0, siftUsual))
@@ -170,12 +172,12 @@ func copySifted(ed *store.Edit, b block.Block, f sieve) bool {
 	return true
 }
 
-// large reports whether the set has so many members that it can only be a table.
+// large reports whether the set has too many members for the intset and listpack encodings.
 func (s Set) large() bool {
 	return s.v.Encoding == store.Hashtable && s.Len() > max(s.v.Limits.Intset, s.v.Limits.Set.Entries)
 }
 
-// AddAll adds to a set without members those of several sets.
+// AddAll fills an empty set with the union of the sets in all.
 func AddAll(ed *store.Edit, all []Set) {
 	first := 0
 	for i, s := range all {

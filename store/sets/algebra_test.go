@@ -12,8 +12,8 @@ import (
 	"valkey/store/sets"
 )
 
-// TestAlgebra combines sets of all forms and of sizes around the limits and the splits of tables, and compares with
-// maps.
+// TestAlgebra combines sets of all encodings, with sizes around the encoding limits and the points at which tables
+// split, and compares the results with maps.
 func TestAlgebra(t *testing.T) {
 	st, err := store.New(store.Options{Databases: 1, ReserveBytes: 1 << 28, Kinds: []store.Kind{sets.Kind{}}})
 	if err != nil {
@@ -43,7 +43,7 @@ func TestAlgebra(t *testing.T) {
 	}{
 		{0, 0, "%d"}, {5, 20, "%d"}, {10, 100, "m%d"}, {0, 600, "%d"}, {0, 1000, "m%d"}, {500, 1040, "m%d"},
 		{300, 4000, "m%d"}, {2000, 9000, "m%d"}, {0, 700, "m%d" + strings.Repeat("long", 50)},
-		{0, 30, "%02d"}, {5, 100, "%x"}, // These mix integers with texts.
+		{0, 30, "%02d"}, {5, 100, "%x"}, // These formats mix integers with other strings.
 	} {
 		m := made{name: fmt.Sprintf("%d from %d of %.9q", c.n, c.from, c.form), want: map[string]bool{}}
 		m.entry = create(m.name, func(ed *store.Edit) {

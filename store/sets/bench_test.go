@@ -12,8 +12,8 @@ import (
 	"valkey/store/sets"
 )
 
-// BenchmarkAlgebra combines two sets of which half of the members are in both. cpu-ns/member is the thread's own time:
-// a busy machine changes it least.
+// BenchmarkAlgebra combines two sets that share half of their members. cpu-ns/member is the thread's CPU time, the
+// metric least affected by a busy machine.
 func BenchmarkAlgebra(b *testing.B) {
 	const members = 1_000_000
 	st, err := store.New(store.Options{Databases: 1, Kinds: []store.Kind{sets.Kind{}}})

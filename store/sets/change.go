@@ -11,13 +11,13 @@ import (
 	"valkey/store/ptable"
 )
 
-// intsMax bounds set-max-intset-entries: more would not fit into the form that files have.
+// intsMax caps set-max-intset-entries, since a larger intset would not fit the RDB format.
 const intsMax = 1 << 30
 
 func intsLimit(v store.Value) int { return min(v.Limits.Intset, intsMax) }
 
-// Expect readies a set for n members that a command is about to add, of which first is one. A new set gets its form
-// here, and a small one becomes a table at once if it might have to, as in Valkey.
+// Expect prepares a set for a command that adds n members, starting with first. As in Valkey, a new set gets its
+// encoding here, and a small one becomes a table at once if n alone exceeds its limit.
 func Expect(ed *store.Edit, first []byte, n int) {
 	ed.Batch(n)
 	v := ed.Value()
@@ -34,7 +34,7 @@ func Expect(ed *store.Edit, first []byte, n int) {
 	}
 }
 
-// Begin gives a new set its form: that of numbers alone, or the one for texts.
+// Begin gives a new set the intset encoding if ints is true, and otherwise listpack.
 func Begin(ed *store.Edit, ints bool) {
 	if ints {
 		ed.Resize(store.Intset, 0)
@@ -71,7 +71,7 @@ func Add(ed *store.Edit, text []byte) bool {
 	return Add(ed, text)
 }
 
-// AddEach is Add of each text, and returns how many are new.
+// AddEach adds each of texts, and returns how many were new.
 func AddEach(ed *store.Edit, texts [][]byte) (added int) {
 	for i, text := range texts {
 		if s := (Set{ed.Value()}); len(texts)-i > 1 && s.v.Encoding == store.Hashtable {
@@ -90,7 +90,7 @@ func putAll(s Set, n int, member func(i int) []byte) (added int) {
 	return t.PutAll(n, func(i int) ([]byte, []byte, int64) { return member(i), nil, block.NoDeadline })
 }
 
-// RemoveEach is Remove of each text, and returns how many there were.
+// RemoveEach removes each of texts, and returns how many were members.
 func RemoveEach(ed *store.Edit, texts [][]byte) (removed int) {
 	if s := (Set{ed.Value()}); len(texts) > 1 && s.v.Encoding == store.Hashtable {
 		t := s.table()
@@ -105,7 +105,7 @@ func RemoveEach(ed *store.Edit, texts [][]byte) (removed int) {
 	return removed
 }
 
-// AddMember adds what is a member of another set.
+// AddMember is Add for a member taken from another set, which may be stored as a number.
 func AddMember(ed *store.Edit, m packed.Element) bool {
 	if m.IsNum && ed.Value().Encoding == store.Intset {
 		return addInt(ed, m.Num)
@@ -114,19 +114,20 @@ func AddMember(ed *store.Edit, m packed.Element) bool {
 	return Add(ed, m.Bytes(&room))
 }
 
-// RemoveMember removes what is a member of another set.
+// RemoveMember is Remove for a member taken from another set, which may be stored as a number.
 func RemoveMember(ed *store.Edit, m packed.Element) bool {
 	var room [packed.IntTextMax]byte
 	return Remove(ed, m.Bytes(&room))
 }
 
-// fits reports whether a set of some members may have the form listpack with one more.
+// fits reports whether a set with the given number of members and size in bytes can be a listpack after one more member
+// is added. longest is the greatest member length to check against the limit.
 func fits(v store.Value, members, longest, bytes int) bool {
 	l := v.Limits.Set
 	return members < l.Entries && longest <= l.Value && bytes+longest <= store.PackedBytesMax
 }
 
-// longest returns the length of the longest text of some numbers.
+// longest returns the length of the longest decimal form among the numbers in s.
 func longest(s packed.Intset) int {
 	n := s.Len()
 	if n == 0 {
@@ -151,7 +152,7 @@ func addInt(ed *store.Edit, n int64) bool {
 	return true
 }
 
-// addPacked adds a member to a set of the form listpack, whatever its limits.
+// addPacked adds a member to a listpack-encoded set, without checking the encoding's limits.
 func addPacked(ed *store.Edit, text []byte) bool {
 	s := Set{ed.Value()}
 	k, tag := s.block(), block.TagOf(s.v.Hash.Sum64(text))
@@ -202,7 +203,7 @@ func Remove(ed *store.Edit, text []byte) bool {
 	return false
 }
 
-// removeAt removes a member of a small set by its place.
+// removeAt removes the member with index at from an intset or listpack.
 func removeAt(ed *store.Edit, s Set, at int) {
 	if s.v.Encoding == store.Intset {
 		ed.Resize(store.Intset, len(s.ints().Delete(at)))
@@ -218,13 +219,13 @@ func removeAt(ed *store.Edit, s Set, at int) {
 	ed.Resize(store.Listpack, need)
 }
 
-// Clear removes all members; the set is as one that has just been made.
+// Clear removes all members, leaving the set as if newly created, with no encoding yet.
 func Clear(ed *store.Edit) {
 	release(ed.Value())
 	ed.Resize(store.Raw, 0)
 }
 
-// release frees what a body refers to, when cuts have got what they have yet to take.
+// release frees the memory that a body refers to, after emitting the members that running cuts still need.
 func release(v store.Value) {
 	v.Finish()
 	for (Kind{}).Free(v, 1<<20) {
@@ -232,7 +233,7 @@ func release(v store.Value) {
 	}
 }
 
-// Compact gives a set the form of numbers alone if it may have it.
+// Compact converts a set to an intset if all its members are integers and their number is within the limit.
 func Compact(ed *store.Edit) {
 	s := Set{ed.Value()}
 	if s.Ints() {
@@ -245,7 +246,7 @@ func Compact(ed *store.Edit) {
 	}
 }
 
-// asInts appends the members of a set of texts as rising numbers. It reports false if they would not make an intset.
+// asInts appends the set's members to numbers, in ascending order. It returns false if they cannot form an intset.
 func (s Set) asInts(numbers []int64) (_ []int64, ok bool) {
 	if s.Len() > intsLimit(s.v) {
 		return nil, false
@@ -264,15 +265,15 @@ func (s Set) asInts(numbers []int64) (_ []int64, ok bool) {
 	return numbers, true
 }
 
-// intsUsual is how many numbers are gathered without asking the Go heap for memory: the most of an intset by default.
+// intsUsual is how many numbers can be collected without a heap allocation: the default of set-max-intset-entries.
 const intsUsual = 512
 
-// setInts makes a set without members one of some rising numbers.
+// setInts turns an empty set into an intset of numbers, which must be in ascending order.
 func setInts(ed *store.Edit, numbers []int64) {
 	packed.WriteIntset(ed.Resize(store.Intset, packed.IntsetSize(numbers)).Body, numbers)
 }
 
-// becomePacked gives a set of numbers the form listpack.
+// becomePacked converts an intset to the listpack encoding.
 func becomePacked(ed *store.Edit) {
 	ints := append(packed.Intset(nil), ed.Value().Body...)
 	ed.Resize(store.Listpack, 0)
@@ -282,7 +283,7 @@ func becomePacked(ed *store.Edit) {
 	}
 }
 
-// becomeTable makes a set a table with room for n members.
+// becomeTable converts a set to a table with capacity for n members.
 func becomeTable(ed *store.Edit, n int) {
 	s := Set{ed.Value()}
 	r := ptable.New(s.v.Arena, block.Keys)

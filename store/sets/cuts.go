@@ -6,10 +6,10 @@ import (
 	"valkey/store/ptable"
 )
 
-// cuts go through the table of a set.
+// cuts tracks the snapshot cuts that are walking the table of a set.
 type cuts struct{ ptable.Cuts }
 
-// Follow follows a set that is a table.
+// Follow implements store.Piecewise. It returns nil for a set that is not a table, which is emitted whole.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if v.Encoding != store.Hashtable {
 		return nil

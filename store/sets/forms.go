@@ -9,22 +9,22 @@ import (
 	"valkey/store/packed"
 )
 
-// The forms in which files have sets: the codes are those of Valkey.
+// The RDB type bytes of sets.
 const (
 	codeMembers  = 2  // members one by one
-	codeIntset   = 11 // the numbers, in one of three widths
+	codeIntset   = 11 // an intset: the numbers, in one of three widths
 	codeListpack = 20
 )
 
 // The tags of elements that are read.
 const (
-	// fromListpack is a member from a listpack. Such a set stays one as long as its number of members permits, however
-	// long they are.
+	// fromListpack marks a member that was read from a listpack. Such a set stays a listpack as long as its number of
+	// members permits, however long they are.
 	fromListpack = 1 + iota
-	// wholeIntset and wholeListpack have all of a small set in their Value, as the file has it.
+	// wholeIntset and wholeListpack mark an element whose Value is an entire small set, as stored in the file.
 	wholeIntset
 	wholeListpack
-	// wholeBucket has a bucket of a table in its Value: see WalkNodes.
+	// wholeBucket marks an element whose Value is one bucket of a table; see WalkNodes.
 	wholeBucket
 )
 
@@ -39,7 +39,7 @@ var forms = []store.Form{
 // Forms are the three forms of a set.
 func (Kind) Forms() []store.Form { return forms }
 
-// Form follows the encoding; old versions of the format have no listpacks of sets.
+// Form returns the form that matches the encoding. Only old RDB versions, which are never written, lack set listpacks.
 func (Kind) Form(v store.Value, _ int) store.Form {
 	switch v.Encoding {
 	case store.Intset:
@@ -119,7 +119,7 @@ func readListpack(r store.PartReader, add func(store.Element) error) error {
 	return unpack(whole, add)
 }
 
-// unpack emits the members of a whole set one by one.
+// unpack calls add for each member of a wholeIntset or wholeListpack element.
 func unpack(whole store.Element, add func(store.Element) error) (err error) {
 	walk, member := packed.WalkIntset, store.Element{Total: whole.Total}
 	if whole.Tag == wholeListpack {
@@ -137,7 +137,7 @@ func unpack(whole store.Element, add func(store.Element) error) (err error) {
 	return err
 }
 
-// Add adds a member that was read or walked over, or all members of a small set.
+// Add adds an element from a file or a walk: one member, one bucket, or an entire small set.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
 	if e.Tag == wholeIntset || e.Tag == wholeListpack {
 		return addWhole(ed, e)
@@ -184,7 +184,8 @@ func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error)
 	return true, nil
 }
 
-// addWhole makes a new set in one step, if the limits let it stay small.
+// addWhole builds a new set from an element that holds all members: in one step if they are within the limit of their
+// encoding, and otherwise one by one.
 func addWhole(ed *store.Edit, whole store.Element) error {
 	switch v, n := ed.Value(), int(whole.Total); {
 	case whole.Tag == wholeIntset && n <= intsLimit(v):

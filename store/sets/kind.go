@@ -11,7 +11,7 @@ import (
 	"valkey/store/packed"
 )
 
-// Kind is the kind of sets.
+// Kind is the store.Kind of sets.
 type Kind struct{}
 
 // Type is store.Set.
@@ -23,7 +23,7 @@ func (Kind) DropsEmpty() bool { return true }
 // Len counts the members.
 func (Kind) Len(v store.Value) int { return Set{v}.Len() }
 
-// Outside counts the bytes of a table, or of the long members of a block.
+// Outside returns the arena bytes of a table, or of a listpack's long members, which are stored outside its block.
 func (Kind) Outside(v store.Value) int {
 	switch s := (Set{v}); v.Encoding {
 	case store.Listpack:
@@ -36,7 +36,7 @@ func (Kind) Outside(v store.Value) int {
 	return 0
 }
 
-// Fetch asks for a bucket of a table, and for its block.
+// Fetch prefetches a table's bucket for hash or, if found is set, the block that the bucket refers to.
 func (Kind) Fetch(v store.Value, hash uint64, found bool) {
 	if v.Encoding == store.Hashtable {
 		t := Set{v}.table()
@@ -44,7 +44,7 @@ func (Kind) Fetch(v store.Value, hash uint64, found bool) {
 	}
 }
 
-// Free drains a table.
+// Free frees a table incrementally, and a small set at once.
 func (Kind) Free(v store.Value, n int) (more bool) {
 	switch s := (Set{v}); v.Encoding {
 	case store.Listpack:
@@ -97,7 +97,7 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	}
 }
 
-// WalkNodes is Walk for a copy: of a table it emits whole buckets.
+// WalkNodes is Walk for copying a value: it emits whole buckets if the set is a table.
 func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	if v.Encoding != store.Hashtable {
 		return k.Walk(v, at, n, each)
@@ -106,7 +106,7 @@ func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element
 	return t.Buckets(at, n, func(memory []byte) { each(store.Element{Tag: wholeBucket, Value: memory}) })
 }
 
-// Digest takes the members in whatever order.
+// Digest mixes in the members regardless of their order.
 func (Kind) Digest(v store.Value, d *store.Digest) {
 	var room []byte
 	for m := range (Set{v}).Each {
@@ -115,7 +115,7 @@ func (Kind) Digest(v store.Value, d *store.Digest) {
 	}
 }
 
-// Commands is SADD.
+// Commands emits one SADD for the batch.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	argv := make([][]byte, 0, 2+len(batch))
 	argv = append(argv, []byte("SADD"), key)
@@ -133,7 +133,7 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 	emit(argv...)
 }
 
-// Check verifies a set of whatever form.
+// Check verifies a set of any encoding.
 func (Kind) Check(v store.Value) error {
 	switch s := (Set{v}); v.Encoding {
 	case store.Listpack:

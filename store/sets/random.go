@@ -10,7 +10,7 @@ import (
 	"valkey/store/sample"
 )
 
-// Random returns a member of a set that has some, each with the same probability.
+// Random returns a uniformly chosen member. The set must not be empty.
 func (s Set) Random(r *rand.Rand) packed.Element {
 	switch s.v.Encoding {
 	case store.Intset:
@@ -24,7 +24,7 @@ func (s Set) Random(r *rand.Rand) packed.Element {
 	return packed.Element{Text: it.Key()}
 }
 
-// Draws yields members of a set that has some, each drawn from all, n times.
+// Draws yields n random members, drawn with replacement. The set must not be empty.
 func (s Set) Draws(n int64, r *rand.Rand) iter.Seq[packed.Element] {
 	return func(yield func(packed.Element) bool) {
 		if s.v.Encoding != store.Listpack {
@@ -44,7 +44,7 @@ func (s Set) Draws(n int64, r *rand.Rand) iter.Seq[packed.Element] {
 	}
 }
 
-// Pop removes a random member of a set that has some, and returns its text behind dst.
+// Pop removes a random member and appends its text to dst. The set must not be empty.
 func Pop(ed *store.Edit, r *rand.Rand, dst []byte) []byte {
 	s := Set{ed.Value()}
 	switch s.v.Encoding {
@@ -66,8 +66,8 @@ func Pop(ed *store.Edit, r *rand.Rand, dst []byte) []byte {
 	return dst
 }
 
-// PopPacked removes n random members in one pass from a set of the form listpack that has more. take gets each of them,
-// valid until it returns.
+// PopPacked removes n random members in one pass from a listpack-encoded set of more than n. It calls take with each;
+// the member is valid only during that call.
 func PopPacked(ed *store.Edit, n int, r *rand.Rand, take func(packed.Element)) {
 	s := Set{ed.Value()}
 	k := s.block()
@@ -81,11 +81,12 @@ func PopPacked(ed *store.Edit, n int, r *rand.Rand, take func(packed.Element)) {
 	ed.Resize(store.Listpack, k.DeleteMembers(places))
 }
 
-// walkShare is how many members a walk passes in the time in which one is drawn: to draw more than this share of a big
-// set, walking over all of it costs less.
+// walkShare is how many members a walk visits in the time of one random draw. To sample more than 1/walkShare of a
+// table, walking all of it is cheaper.
 const walkShare = 12
 
-// Sample yields n different members, any n with the same probability, in no random order. The set must have as many.
+// Sample yields n distinct members. Every subset is equally likely, but the order is not random. The set must have at
+// least n members.
 func (s Set) Sample(n int, r *rand.Rand) iter.Seq[packed.Element] {
 	return func(yield func(packed.Element) bool) {
 		switch {
@@ -101,7 +102,7 @@ func (s Set) Sample(n int, r *rand.Rand) iter.Seq[packed.Element] {
 	}
 }
 
-// pick takes members of a small set by their places.
+// pick samples a small set by drawing n distinct indexes.
 func (s Set) pick(n int, r *rand.Rand, yield func(packed.Element) bool) {
 	if s.Ints() {
 		ints := s.ints()
@@ -122,7 +123,7 @@ func (s Set) pick(n int, r *rand.Rand, yield func(packed.Element) bool) {
 	}
 }
 
-// sift walks through a table by Knuth's algorithm S: each member is taken with the chance that it needs.
+// sift samples a table in one pass with Knuth's Algorithm S: each member is taken with probability needed/remaining.
 func (s Set) sift(n int, r *rand.Rand, yield func(packed.Element) bool) {
 	left := s.Len()
 	for m := range s.Each {
@@ -136,7 +137,7 @@ func (s Set) sift(n int, r *rand.Rand, yield func(packed.Element) bool) {
 	}
 }
 
-// draw draws members of a table until it has enough. The place of a member says whether it was drawn before.
+// draw samples a table by drawing random members until it has n. It detects repeats by their position in the table.
 func (s Set) draw(n int, r *rand.Rand, yield func(packed.Element) bool) {
 	type memberSlot struct {
 		bucket uint64

@@ -1,12 +1,12 @@
-// Package sets is the kind of sets. A set has one of three forms, and passes from one to the next where Valkey's does,
-// as OBJECT ENCODING shows them:
+// Package sets implements the set type. A set has one of three encodings, and changes between them at the same points
+// as in Valkey, since OBJECT ENCODING shows them:
 //
-//	intset      numbers in rising order, in the body of the entry
-//	listpack    a tagged block in the body, in order of insertion; dense from its first integer on
-//	hashtable   a packed table, of which the body has the reference
+//	intset      numbers in ascending order, in the value's body
+//	listpack    a block (package block) in the body, in insertion order; dense (binary integers) once it has an integer
+//	hashtable   a hash table of blocks (package ptable), which the body refers to
 //
-// A Set is a view for reading; functions that take an Edit change one. What a member is lies in the memory of the set,
-// or is a number where the form has numbers: packed.Element says which. A reader starts here, then change.go.
+// A Set is a read-only view; the functions that take an Edit change a set. Members are returned as a packed.Element:
+// either a slice of the set's memory or, where the encoding stores numbers, a number. Start here, then read change.go.
 package sets
 
 import (
@@ -20,13 +20,13 @@ import (
 	"valkey/store/ptable"
 )
 
-// rootBytes is the body of a table: where it is.
+// rootBytes is the length of a hashtable's body, which is the reference to its table.
 const rootBytes = 8
 
-// Set is a view of a set, good until the next change of the store.
+// Set is a read-only view of a set, valid until the next write to the store.
 type Set struct{ v store.Value }
 
-// Of returns the set of an entry, which may be missing.
+// Of returns the set in e, or an empty set if e does not exist.
 func Of(e store.Entry) Set {
 	if !e.Exists() {
 		return Set{store.NoValue}
@@ -38,8 +38,8 @@ func (s Set) ints() packed.Intset { return packed.Intset(s.v.Body) }
 
 func (s Set) block() block.Block { return block.At(s.v.Arena, s.v.Body, block.Keys) }
 
-// dense reports whether the set is a block that stores integers in binary. Any other block of a small set has no
-// integer, or is special.
+// dense reports whether the set is a block that stores integers in binary. Any other small set's block either has no
+// integer members or is block.Block.Special.
 func (s Set) dense() bool {
 	if s.v.Encoding != store.Listpack {
 		return false
@@ -71,7 +71,7 @@ func (s Set) Len() int {
 	return 0
 }
 
-// Ints reports whether the set has the form of numbers alone, whose members come in rising order.
+// Ints reports whether the set is an intset, whose members are yielded in ascending order.
 func (s Set) Ints() bool { return s.v.Encoding == store.Intset }
 
 // Has reports whether a text is a member.
@@ -93,7 +93,7 @@ func (s Set) Has(text []byte) bool {
 	return false
 }
 
-// Contains reports whether a member of another set is one of this.
+// Contains is Has for a member taken from another set, which may be stored as a number.
 func (s Set) Contains(m packed.Element) bool {
 	if !m.IsNum {
 		return s.Has(m.Text)
@@ -130,7 +130,7 @@ func (s Set) Each(yield func(packed.Element) bool) {
 	}
 }
 
-// blocks yields the blocks of a set of texts, which is not dense.
+// blocks yields the blocks of a set whose members are stored as text: a table, or a listpack that is not dense.
 func (s Set) blocks(yield func(ptable.Bucket, block.Block) bool) {
 	switch s.v.Encoding {
 	case store.Listpack:
@@ -141,8 +141,8 @@ func (s Set) blocks(yield func(ptable.Bucket, block.Block) bool) {
 	}
 }
 
-// Scan emits some members and returns the cursor for the next, 0 after the last; a scan begins with 0. A small set
-// comes whole, a table by buckets: who is a member from the first call to the last comes at least once. A member is
+// Scan emits some members and returns the next cursor; 0 is both the start and the end. A small set is emitted whole, a
+// table bucket by bucket. A member that is present throughout the scan is emitted at least once. A member's slice is
 // valid only until each returns.
 func (s Set) Scan(cursor uint64, each func(member []byte)) (next uint64) {
 	switch s.v.Encoding {

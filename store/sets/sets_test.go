@@ -17,7 +17,7 @@ import (
 
 func element(text string) store.Element { return store.Element{Key: []byte(text)} }
 
-// someMember is a member out of few, now a number, now a text, now a long one.
+// someMember returns a random member from a small pool of numbers, short strings and long strings.
 func someMember(r *rand.Rand) string {
 	switch n := r.IntN(300); r.IntN(8) {
 	case 0:
@@ -129,7 +129,8 @@ func TestKind(t *testing.T) {
 	})
 }
 
-// FuzzForms feeds the three forms with anything: what they accept is a sound value that is written and read again.
+// FuzzForms feeds arbitrary bytes to the three RDB forms. Whatever they accept must be a valid value that can be
+// written and read again.
 func FuzzForms(f *testing.F) {
 	codes := [...]byte{2, 11, 20}
 	f.Add(uint8(0), []byte("\x02\x01a\x015"))
@@ -173,7 +174,7 @@ func FuzzForms(f *testing.F) {
 	})
 }
 
-// TestEncodings follows a set from form to form.
+// TestEncodings checks the transitions between encodings.
 func TestEncodings(t *testing.T) {
 	st, err := store.New(store.Options{Databases: 1, ReserveBytes: 1 << 28, Kinds: []store.Kind{sets.Kind{}}})
 	if err != nil {
@@ -198,8 +199,9 @@ func TestEncodings(t *testing.T) {
 	}
 	long, many := strings.Repeat("x", 65), slices.Repeat([]string{"a"}, 129)
 	for _, c := range []struct {
-		name  string
-		calls [][]string // members that a command adds each
+		name string
+		// calls lists the members that each command adds.
+		calls [][]string
 		want  store.Encoding
 	}{
 		{"numbers", [][]string{numbers(0, 512)}, store.Intset},
@@ -227,7 +229,7 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// TestRandomIsFair draws from each form and holds the counts to a chi-squared distribution.
+// TestRandomIsFair draws from a set of each encoding, and applies a chi-squared test to the counts.
 func TestRandomIsFair(t *testing.T) {
 	const perMember = 200
 	for _, c := range []struct {
@@ -240,7 +242,7 @@ func TestRandomIsFair(t *testing.T) {
 			t.Fatal(err)
 		}
 		ed := st.DB(0).Make([]byte("k"), st.Hash([]byte("k")), sets.Kind{}, store.NoExpire)
-		for i := range 3 * c.n { // two thirds of the members go again
+		for i := range 3 * c.n { // Two thirds of the members are removed again.
 			sets.Add(&ed, fmt.Appendf(nil, c.form, i))
 		}
 		for i := range 2 * c.n {
@@ -282,7 +284,7 @@ func TestRandomIsFair(t *testing.T) {
 			for _, n := range counts {
 				chi += float64((n-perMember)*(n-perMember)) / perMember
 			}
-			// The mean is n, the deviation sqrt(2n): five of them are never passed by chance.
+			// Chi squared has the mean n and the standard deviation sqrt(2n); chance does not exceed five deviations.
 			if dev := (chi - float64(c.n)) / float64(c.n); len(counts) != c.n || dev > 0.5 && c.n > 500 || dev > 0.8 {
 				t.Errorf("%s, %s: %d of %d members, chi squared %.0f", c.name, how.name, len(counts), c.n, chi)
 			}
