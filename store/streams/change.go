@@ -6,7 +6,7 @@ import (
 	"valkey/store/spine"
 )
 
-// EntryMax is how many bytes the fields and values of an entry may have in all; a node has no more either.
+// EntryMax is the maximum total size in bytes of an entry's fields and values. It also caps the size of a node.
 const EntryMax = 1 << 30
 
 // Size returns the bytes of fields and values together.
@@ -17,7 +17,7 @@ func Size(pairs [][]byte) (n int) {
 	return n
 }
 
-// full reports whether the last node takes no entry of so many bytes more.
+// full reports whether the last node, given by run and h, is too full to take an entry of size bytes.
 func full(l *store.Limits, run []byte, h head, size int) bool {
 	most := l.StreamBytes
 	if most <= 0 || most > EntryMax {
@@ -26,7 +26,8 @@ func full(l *store.Limits, run []byte, h head, size int) bool {
 	return len(run)+packed.ListpackExtra+size >= most || l.StreamEntries > 0 && h.live+h.dead >= l.StreamEntries
 }
 
-// Add adds an entry of fields and values in turn, whose ID must be above the last one and whose Size at most EntryMax.
+// Add appends an entry; pairs holds alternating fields and values. id must be greater than LastID, and Size(pairs) at
+// most EntryMax.
 func (s Stream) Add(id ID, pairs [][]byte) {
 	defer s.measure(s.a.Used())
 	sp, r := s.spine(), s.root()
@@ -58,7 +59,8 @@ func (s Stream) Add(id ID, pairs [][]byte) {
 	}
 }
 
-// addNode adds a node for an entry that is to come.
+// addNode appends a node whose head has the field names in pairs. The head already counts the entry, which the caller
+// must add next.
 func addNode(sp *spine.Spine, id ID, pairs [][]byte) spine.Node {
 	fields := int64(len(pairs) / 2)
 	size := packed.SizeOfInt(1) + packed.SizeOfInt(0) + packed.SizeOfInt(fields) + packed.SizeOfInt(0)
@@ -116,14 +118,14 @@ func addEntry(sp *spine.Spine, n spine.Node, ms, seq int64, same bool, pairs [][
 	packed.AppendInt(b, int64(elements))
 }
 
-// setInt writes a number in place of the element at a place of a node, and returns by how much what follows has moved.
+// setInt replaces the element at byte offset at in a node with num, and returns the change in the node's size.
 func setInt(sp *spine.Spine, n spine.Node, at int, num int64) int {
 	old, size := packed.Size(sp.Run(n)[at:]), packed.SizeOfInt(num)
 	packed.AppendInt(sp.Open(n, at, at+old, size, 0)[:0], num)
 	return size - old
 }
 
-// bury makes tombstones of entries of a node that were counted as such, in its head.
+// bury updates a node's head after the given number of its entries were flagged as tombstones.
 func bury(sp *spine.Spine, n spine.Node, h head, entries int) {
 	second := packed.Size(sp.Run(n))
 	setInt(sp, n, second, int64(h.dead+entries))
@@ -140,7 +142,8 @@ func (s Stream) Delete(id ID) bool {
 	return found
 }
 
-// DeleteAt deletes the entry that a range stands at. The range may be from before the stream was opened for a change.
+// DeleteAt deletes the entry, with the given id, at which r is positioned. r may have been created before the stream
+// was opened for editing.
 func (s Stream) DeleteAt(r *Range, id ID) {
 	defer s.measure(s.a.Used())
 	rt := s.root()

@@ -9,7 +9,7 @@ import (
 	"valkey/store/packed"
 )
 
-// checker is a cursor over a run that nobody vouches for, but whose elements are sound each.
+// checker is a cursor over an untrusted run, whose individual elements are well formed but whose structure may not be.
 type checker struct {
 	cursor
 	bad bool
@@ -28,7 +28,7 @@ func (c *checker) int() int64 {
 	return c.cursor.int()
 }
 
-// skip skips elements; fewer than none are as bad as too many.
+// skip skips n elements. It sets c.bad if n is negative or the run ends first.
 func (c *checker) skip(n int64) {
 	for c.bad = c.bad || n < 0; n > 0 && !c.bad; n-- {
 		if c.bad = c.at == len(c.run); !c.bad {
@@ -37,7 +37,7 @@ func (c *checker) skip(n int64) {
 	}
 }
 
-// sound reports whether a run is a node.
+// sound reports whether a run is a valid stream node.
 func sound(run []byte) bool {
 	c := checker{cursor: cursor{run: run}}
 	live := c.int()
@@ -51,7 +51,7 @@ func sound(run []byte) bool {
 		flags := c.int()
 		own := fields
 		elements := fields + entryFixed
-		_, _ = c.int(), c.int() // the ID
+		_, _ = c.int(), c.int() // Skip the two parts of the ID.
 		if flags&flagSame == 0 {
 			own = c.int()
 			c.skip(own)
@@ -68,7 +68,7 @@ func sound(run []byte) bool {
 	return !c.bad && live == 0 && dead == 0
 }
 
-// Check verifies nodes, groups and what is recorded of them.
+// Check verifies the nodes and groups, and the totals recorded in the root.
 func (Kind) Check(v store.Value) error {
 	if len(v.Body) == 0 {
 		return nil

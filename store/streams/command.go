@@ -7,7 +7,8 @@ import (
 	"valkey/store/packed"
 )
 
-// Commands adds entry by entry, then sets what is known of the stream. Groups are in the skeleton.
+// Commands emits an XADD for each entry, then an XSETID for the stream's metadata. Groups are restored with the
+// skeleton instead; see InSkeleton.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	for i := range batch {
 		switch e := &batch[i]; e.Tag {
@@ -32,7 +33,7 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 	}
 }
 
-// eachEntry visits the entries of a node that are not deleted; pairs is good until emit returns.
+// eachEntry visits the entries of a node that are not deleted; pairs is valid only until emit returns.
 func eachEntry(base ID, run []byte, emit func(id ID, pairs [][]byte)) {
 	h := readHead(run)
 	var pairs [][]byte
@@ -64,7 +65,7 @@ func text(e packed.Element) []byte {
 	return e.Text
 }
 
-// words writes a command of texts, IDs and numbers.
+// words builds a command's arguments from strings, byte slices, IDs and numbers.
 func words(list ...any) [][]byte {
 	argv := make([][]byte, len(list))
 	for i, w := range list {

@@ -12,33 +12,39 @@ import (
 	"valkey/store/spine"
 )
 
-// cuts follow cuts through a stream: through its nodes, then through the queues of its groups and consumers. Nodes are
-// emitted in order, because a reader of the file may turn them into XADD. The order within a queue is free. Names,
-// counts and IDs are noted when a cut begins.
+// cuts tracks the snapshot cuts that are walking a stream: first its nodes, then the pending queues of its groups and
+// consumers. Nodes are emitted in order, because a reader of the file may turn them into XADD commands; a queue's
+// entries may come in any order. Names, counts and IDs are recorded when a cut begins.
 type cuts struct {
-	nodes  spine.Cuts
-	queues map[mem.Ref]*queueCuts // by the root of the queue
+	nodes spine.Cuts
+	// queues has the tracker of each pending queue, by the queue's root.
+	queues map[mem.Ref]*queueCuts
 	rest   [store.CutsMax][]*section
 	s      Stream
 	save   func(cut int, e *store.Element)
 	orders [store.CutsMax]order
-	copied [store.CutsMax]int // bytes in the cut's order and sections
+	// copied is, for each cut, the bytes held in its order and its sections.
+	copied [store.CutsMax]int
 }
 
-// order holds the nodes that a cut has taken until their turn: a write takes its node ahead of the walk.
+// order buffers a cut's nodes until they can be emitted in ID order, since a write saves its node ahead of the walk.
 type order struct {
-	kept  []store.Element // by ID
-	due   int             // how many of them no other node can precede any more
+	// kept holds the saved nodes, sorted by ID.
+	kept []store.Element
+	// due is how many leading nodes of kept can be emitted, because no unsaved node precedes them.
+	due   int
 	spare []byte
 }
 
-// section is a part of what follows the nodes in a file, up to the end of a queue.
+// section is one stretch of the data that follows the nodes in a file: some metadata, then one pending queue.
 type section struct {
-	noted []recorder // what precedes the queue, then runs that wait for the section's turn
-	queue *queueCuts // nil in the last section
+	// noted is the output that awaits the section's turn: the metadata before the queue, then the queue's saved runs.
+	noted []recorder
+	// queue is nil in the last section.
+	queue *queueCuts
 }
 
-// queueCuts follow cuts through a queue.
+// queueCuts tracks the cuts that are walking one pending queue.
 type queueCuts struct {
 	spine.Cuts
 	of *cuts
@@ -46,7 +52,7 @@ type queueCuts struct {
 	to [store.CutsMax]*section
 }
 
-// Follow follows every stream that is worth it.
+// Follow implements store.Piecewise. Any stream can be emitted in pieces, so it never returns nil.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	c := &cuts{s: Of(v), save: save, queues: map[mem.Ref]*queueCuts{}}
 	c.nodes = spine.Cuts{Save: c.saveNode, Unnumbered: true}
@@ -63,12 +69,12 @@ func (c *cuts) saveNode(cut int, p spine.Piece) {
 	if p.Next {
 		o.due = at + 1
 	}
-	if p.Next && at == 0 { // so that trimming the head copies nothing
+	if p.Next && at == 0 { // Emit at once, so that trimming the head of the stream accumulates no copies.
 		c.emitDue(cut)
 	}
 }
 
-// emitDue emits the first node that is kept.
+// emitDue emits the first node in the cut's order.kept.
 func (c *cuts) emitDue(cut int) {
 	o := &c.orders[cut]
 	c.save(cut, &o.kept[0])
@@ -125,7 +131,7 @@ func (c *cuts) follow(q queue) *queueCuts {
 // Running reports whether a cut has more to walk.
 func (c *cuts) Running(cut int) bool { return len(c.rest[cut]) > 0 }
 
-// Walk takes a cut some nodes or runs further.
+// Walk advances a cut by about n/walkNodes nodes or queue runs.
 func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	for sp := Of(v).spine(); c.nextNode(&sp, cut); {
 		n -= walkNodes
@@ -148,7 +154,7 @@ func (c *cuts) Walk(v store.Value, cut, n int) (more bool) {
 	return c.Running(cut)
 }
 
-// walkNodes is how many elements a node counts for: copying it takes as long.
+// walkNodes is the cost of copying one node, in elements of a walk's budget.
 const walkNodes = 16
 
 // Copied implements store.Copying.
@@ -159,7 +165,7 @@ func (c *cuts) Copied() (n int) {
 	return n
 }
 
-// Abort stops the output.
+// Abort stops emitting for the cut, and drops its copies.
 func (c *cuts) Abort(cut int) {
 	c.nodes.Abort(cut)
 	c.orders[cut], c.copied[cut] = order{}, 0
@@ -171,7 +177,7 @@ func (c *cuts) Abort(cut int) {
 	}
 }
 
-// queue returns the queue with a root, with the cuts that go through it.
+// queue returns the pending queue with the given root, attached to any cuts that are walking it.
 func (s Stream) queue(root mem.Ref, ofConsumer bool) queue {
 	if s.cuts != nil {
 		if qc := s.cuts.queues[root]; qc != nil {
@@ -181,7 +187,7 @@ func (s Stream) queue(root mem.Ref, ofConsumer bool) queue {
 	return queue{spine.At(s.a, root), ofConsumer}
 }
 
-// finish gives the cuts what they lack of a queue that is about to be freed, in one step.
+// finish saves, in one step, all that running cuts still need of q. Call it before freeing the queue.
 func (s Stream) finish(q queue) {
 	if q.Cuts == nil {
 		return
@@ -192,10 +198,10 @@ func (s Stream) finish(q queue) {
 	delete(s.cuts.queues, q.Ref())
 }
 
-// recorder is a store.PartWriter that notes the parts of a value, to be written later.
+// recorder is a store.PartWriter that records the parts of a value, for replay to write later.
 type recorder []byte
 
-// What a part is.
+// The kinds of recorded parts.
 const (
 	partCount = iota
 	partNumber
@@ -207,25 +213,25 @@ func (r *recorder) part(kind byte, n uint64, p []byte) {
 	*r = append(binary.AppendUvarint(append(*r, kind), n), p...)
 }
 
-// Count notes a length.
+// Count records a length.
 func (r *recorder) Count(n int) { r.part(partCount, uint64(n), nil) }
 
-// Number notes a number.
+// Number records a number.
 func (r *recorder) Number(n uint64) { r.part(partNumber, n, nil) }
 
-// Text notes a string.
+// Text records a string.
 func (r *recorder) Text(p []byte) { r.part(partText, uint64(len(p)), p) }
 
-// Raw notes bytes.
+// Raw records unencoded bytes.
 func (r *recorder) Raw(p []byte) { r.part(partRaw, uint64(len(p)), p) }
 
-// Word notes eight bytes.
+// Word records n as eight little-endian bytes.
 func (r *recorder) Word(n uint64) { r.Raw(binary.LittleEndian.AppendUint64(make([]byte, 0, 8), n)) }
 
-// Listpack notes a run as a listpack.
+// Listpack records a run as a listpack.
 func (r *recorder) Listpack(run []byte, count int) { r.Text(packed.AppendListpack(nil, run, count)) }
 
-// replay writes the parts that a recorder has noted.
+// replay writes the parts recorded in b, a recorder's content, to w.
 func replay(b []byte, w store.PartWriter) {
 	for len(b) > 0 {
 		kind := b[0]

@@ -10,8 +10,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// TestPendingInPieces: a cut takes long queues in small steps, and gets them as they were, although entries are
-// claimed and acknowledged, and consumers and groups deleted meanwhile.
+// TestPendingInPieces checks that a cut emits long pending queues in small steps, as they were when it began, while
+// entries are claimed and acknowledged and consumers and groups are deleted.
 func TestPendingInPieces(t *testing.T) {
 	const entries, stepBytesMax = 5000, 16 << 10
 	for seed := range uint64(8) {

@@ -7,31 +7,34 @@ import (
 	"valkey/store/mem"
 )
 
-// Window says for how long, and for how many of each producer's latest messages, a stream recognizes a repetition.
+// Window limits how far back a stream detects a producer's duplicate messages: by age in Seconds, and by the number of
+// the producer's latest Messages.
 type Window struct{ Seconds, Messages int64 }
 
-// The windows that Redis has by default, and allows at most.
+// The default window and the largest allowed one, as in Redis.
 var (
 	DefaultWindow = Window{Seconds: 100, Messages: 100}
 	WindowMax     = Window{Seconds: 86_400, Messages: 10_000}
 )
 
-// dedup is what a stream remembers of the messages of idempotent producers (XADD IDMP), in the arena. note.go has
-// how it reaches files and replicas.
+// dedup is a stream's record, in the arena, of the recent messages of idempotent producers (XADD IDMP). note.go
+// explains how it reaches files and replicas.
 type dedup struct {
 	window    Window
 	producers directory[producer]
-	swept     int // the producer whose old messages are forgotten next
+	// swept is the index of the producer that Remember checks next for expired messages.
+	swept int
 }
 
-// producer has its messages by name, and chained from the oldest to the newest.
+// producer holds one producer's messages, indexed by name and linked from oldest to newest.
 type producer struct {
 	messages       directory[message]
 	oldest, newest mem.Ref
 }
 
 type message struct {
-	id   ID // of its entry
+	// id is the ID of the entry that the message was added as.
+	id   ID
 	next mem.Ref
 }
 
@@ -39,7 +42,7 @@ const dedupBytes = int(unsafe.Sizeof(dedup{}))
 
 func (w Window) covers(id ID, now int64) bool { return id.Ms > uint64(max(now-w.Seconds*1000, 0)) }
 
-// dedup returns the stream's, which it makes if there is none.
+// dedup returns the stream's dedup record, creating it if necessary.
 func (s Stream) dedup() *dedup {
 	r := s.root()
 	if r.dedup == 0 {
@@ -49,7 +52,7 @@ func (s Stream) dedup() *dedup {
 	return mem.At[dedup](s.a, r.dedup)
 }
 
-// Window returns the stream's.
+// Window returns the stream's deduplication window.
 func (s Stream) Window() Window {
 	if s.root().dedup == 0 {
 		return DefaultWindow
@@ -57,7 +60,7 @@ func (s Stream) Window() Window {
 	return s.dedup().window
 }
 
-// SetWindow changes it. A change forgets all messages.
+// SetWindow sets the deduplication window. If it differs from the current one, all messages are forgotten.
 func (s Stream) SetWindow(w Window) {
 	if w == s.Window() {
 		return
@@ -68,7 +71,7 @@ func (s Stream) SetWindow(w Window) {
 	s.dedup().window = w
 }
 
-// Recall returns the ID of the entry that a producer's message was added as, if the window still covers that.
+// Recall returns the ID of the entry that a producer's message was added as, if that is still within the window.
 func (s Stream) Recall(producerName, messageName []byte, now int64) (ID, bool) {
 	if s.root().dedup == 0 {
 		return ID{}, false
@@ -85,8 +88,8 @@ func (s Stream) Recall(producerName, messageName []byte, now int64) (ID, bool) {
 	return id, d.window.covers(id, now)
 }
 
-// Remember notes that a producer's message was added as an entry. It also forgets the old messages of some producers
-// in turn, so that those who have gone take no memory for long.
+// Remember records that a producer's message was added as the entry id. It also drops the expired messages of a few
+// producers, round-robin, so that departed producers do not hold memory for long.
 func (s Stream) Remember(producerName, messageName []byte, id ID, now int64) {
 	defer s.measure(s.a.Used())
 	d := s.dedup()
@@ -101,10 +104,10 @@ func (s Stream) Remember(producerName, messageName []byte, id ID, now int64) {
 	}
 }
 
-// sweptAtOnce is how many producers each message has looked at: enough to outrun a new producer for each.
+// sweptAtOnce is how many producers each Remember checks: enough to keep up even if every message has a new producer.
 const sweptAtOnce = 4
 
-// add notes a message and returns its producer.
+// add records a message and returns its producer.
 func (d *dedup) add(a *mem.Arena, producerName, messageName []byte, id ID) mem.Ref {
 	ref, ok := d.producers.find(a, producerName)
 	if !ok {
@@ -126,7 +129,8 @@ func (d *dedup) add(a *mem.Arena, producerName, messageName []byte, id ID) mem.R
 	return ref
 }
 
-// forget removes a producer's messages that are out of the window, and the producer with the last of them.
+// forget removes the producer's messages that are outside the window. If none remain, it removes the producer too and
+// returns false.
 func (d *dedup) forget(a *mem.Arena, ref mem.Ref, now int64) (stays bool) {
 	p := mem.At[producer](a, ref)
 	for p.oldest != 0 {
@@ -141,7 +145,7 @@ func (d *dedup) forget(a *mem.Arena, ref mem.Ref, now int64) (stays bool) {
 	return false
 }
 
-// copyDedup gives a stream without one what another remembers.
+// copyDedup copies the dedup record of from into s, which must not have one.
 func (s Stream) copyDedup(from Stream) {
 	if from.root().dedup == 0 {
 		return
@@ -156,7 +160,7 @@ func (s Stream) copyDedup(from Stream) {
 	})
 }
 
-// drainDedup frees about a budget of messages, at last the dedup itself, and reports whether there is more.
+// drainDedup frees about *budget messages, and finally the dedup record itself. It reports whether there is more.
 func (s Stream) drainDedup(budget *int) (more bool) {
 	r := s.root()
 	if r.dedup == 0 {
@@ -172,7 +176,7 @@ func (s Stream) drainDedup(budget *int) (more bool) {
 	return more
 }
 
-// dedupMemory returns the bytes that it takes.
+// dedupMemory returns the arena bytes of the stream's dedup record.
 func (s Stream) dedupMemory() int {
 	if s.root().dedup == 0 {
 		return 0

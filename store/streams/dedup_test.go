@@ -39,7 +39,7 @@ func TestProducersThatHaveGoneAreForgotten(t *testing.T) {
 	}
 }
 
-// noParts reads nothing, and only makes errors.
+// noParts is a store.PartReader that implements only Corrupt.
 type noParts struct{ store.PartReader }
 
 func (noParts) Corrupt(reason string) error { return errors.New(reason) }

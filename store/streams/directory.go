@@ -8,12 +8,13 @@ import (
 	"valkey/store/tree"
 )
 
-// directory holds records of type T in the order of their names. It lies in the arena, and its zero value is empty.
+// directory is an ordered map from names to records of type T. It is stored in the arena, and its zero value is empty.
 //
-// A record is one allocation: the T, whose size is a multiple of 8, then the entry of a tree, which has the name.
+// A record is one allocation: the T, whose size must be a multiple of 8, followed by an entry of package tree, which
+// holds the name.
 type directory[T any] struct{ tree mem.Ref }
 
-// entryAt is where a record's entry begins, in units of the arena.
+// entryAt returns the offset of a record's tree entry, in the arena's units of 8 bytes.
 func entryAt[T any]() mem.Ref {
 	var record T
 	return mem.Ref(unsafe.Sizeof(record) / 8)
@@ -23,7 +24,7 @@ func nameOf[T any](a *mem.Arena, record mem.Ref) []byte { return tree.Member(a, 
 
 func recordBytes[T any](name []byte) int { return int(entryAt[T]())*8 + tree.EntrySize(len(name)) }
 
-// scoreOf orders names by their first six bytes, which spares a search most looks at the records.
+// scoreOf returns a name's first six bytes as a tree score, so that most comparisons need not read the record.
 func scoreOf(name []byte) float64 {
 	var prefix [8]byte
 	copy(prefix[2:], name)
@@ -85,7 +86,7 @@ func (d *directory[T]) remove(a *mem.Arena, record mem.Ref) {
 	a.Free(record, recordBytes[T](nameOf[T](a, record)))
 }
 
-// link takes over a record that is in no directory.
+// link inserts an existing record that is in no directory.
 func (d *directory[T]) link(a *mem.Arena, record mem.Ref) {
 	if d.tree == 0 {
 		d.tree = tree.New(a)
@@ -104,8 +105,8 @@ func (d *directory[T]) unlink(a *mem.Arena, record mem.Ref) {
 	}
 }
 
-// drain frees records from the end until the budget is spent, and reports whether any are left. empty, if any, frees
-// what a record refers to, at the cost of the budget, and reports whether there is more of that.
+// drain frees records, last first, until *budget is spent, and reports whether any are left. empty, if not nil, is
+// called first to free what a record refers to, from the same budget; it reports whether more of that remains.
 func (d *directory[T]) drain(a *mem.Arena, budget *int, empty func(mem.Ref) bool) (more bool) {
 	for ; d.tree != 0; *budget-- {
 		last := d.at(a, d.len(a)-1)
@@ -117,7 +118,8 @@ func (d *directory[T]) drain(a *mem.Arena, budget *int, empty func(mem.Ref) bool
 	return false
 }
 
-// bytes returns the memory of the directory and its records, with what outside, if any, says that each refers to.
+// bytes returns the memory of the directory and its records, plus outside(record) for each record if outside is not
+// nil.
 func (d *directory[T]) bytes(a *mem.Arena, outside func(mem.Ref) int) int {
 	if d.tree == 0 {
 		return 0

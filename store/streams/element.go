@@ -10,24 +10,26 @@ import (
 	"valkey/store/spine"
 )
 
-// What a store.Element of a stream is, by its Tag. They come in this order; the consumers of a group follow it.
+// The tags of a stream's store.Elements. Elements come in this order, except that each group is followed by its
+// consumers.
 const (
-	// tagNode is a node: Key is its ID, Value its listpack, Total the elements of that or 0.
+	// tagNode is a node: Key is its ID, Value its listpack, and Total the listpack's element count, or 0 if unknown.
 	tagNode = iota
-	// tagState is what is known of the stream itself: Value is its length, added entries, last, first and highest
-	// deleted ID. Num is 1 if the file does not know what it was added, nor the first ID.
+	// tagState is the stream's metadata: Value holds its length, the number of entries ever added, and the last, first and
+	// highest deleted IDs. Num is numUnknown if the file's format lacks the added count and the first ID.
 	tagState
-	// tagGroup is a group: Key is its name, Value its last ID and the entries read; Num is 1 if the file does not know
-	// those.
+	// tagGroup is a consumer group: Key is its name, and Value its last ID and its count of entries read. Num is
+	// numUnknown if the file's format lacks that count.
 	tagGroup
-	// tagConsumer is a consumer with some of its pending entries: Key is its name, Value when it was seen and active,
-	// the length of the group's name, that name, and the entries. Num is how many came before.
+	// tagConsumer is a consumer with some of its pending entries: Key is its name; Value holds its seen and active times,
+	// the length of the group's name, that name, and the entries. Num is how many of its entries were in earlier elements.
 	tagConsumer
-	// tagRest is some of what follows the nodes in a file, for a cut that takes the stream in pieces: Value is the parts,
-	// as a recorder has noted them.
+	// tagRest is a piece of the data that follows the nodes in a file, emitted only by cuts: Value is a recorder's
+	// content.
 	tagRest
-	// tagWindow is the Window: Value is its numbers as an ID. tagMessage is a message of the producer Key: Value is
-	// the ID of its entry, then its name. Both come from files and notes, and Walk leaves them out.
+	// tagWindow is the deduplication Window: Value has its two numbers, encoded like an ID. tagMessage is a message of the
+	// producer named Key: Value is the ID of its entry, then its name. Both come only from files and notes (note.go),
+	// never from Walk.
 	tagWindow
 	tagMessage
 )
@@ -37,9 +39,9 @@ const (
 	groupTail     = idBytes + 8
 	consumerHead  = 8 + 8 + 4
 	pendingBytes  = idBytes + 8 + 8
-	pendingOfOne  = 64 // entries of an element
+	pendingOfOne  = 64 // most pending entries in one tagConsumer element
 	numUnknown    = 1
-	nodeEntriesUp = 1 // an empty node counts as one entry where a walk is measured
+	nodeEntriesUp = 1 // least cost of a node in a walk's budget, even if it is empty
 )
 
 var (
@@ -68,8 +70,8 @@ func groupElement(name []byte, last ID, read int64) store.Element {
 	return store.Element{Tag: tagGroup, Key: name, Value: binary.BigEndian.AppendUint64(b, uint64(read))}
 }
 
-// consumerElement is an element of tagConsumer to which entries are yet to be appended: before of the consumer's total
-// are in earlier elements.
+// consumerElement returns a tagConsumer element to which the caller appends pending entries. The consumer has total
+// entries, and earlier elements held the first `before` of them.
 func consumerElement(group, name []byte, seen, active int64, before, total int) store.Element {
 	b := make([]byte, 0, consumerHead+len(group)+min(total-before, pendingOfOne)*pendingBytes)
 	b = binary.BigEndian.AppendUint64(b, uint64(seen))
@@ -83,7 +85,7 @@ func appendPending(b []byte, p *Pending) []byte {
 	return binary.BigEndian.AppendUint64(b, uint64(p.Count))
 }
 
-// readConsumer takes the Value of an element apart.
+// readConsumer decodes the Value of a tagConsumer element.
 func readConsumer(b []byte) (seen, active int64, group, pending []byte) {
 	seen, active = int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[8:]))
 	b, n := b[consumerHead:], binary.BigEndian.Uint32(b[16:])
@@ -96,8 +98,8 @@ func readPending(b []byte) Pending {
 	}
 }
 
-// Walk emits nodes, the state, and each group with its consumers. A place is how many elements came before,
-// up to the first group; see walkGroups for the others.
+// Walk emits the nodes, the state, and each group with its consumers. Up to the first group, the cursor is the number
+// of elements emitted; see walkGroups for later cursors.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	s, place := Of(v), int(at)
 	nodes := s.Nodes()
@@ -121,8 +123,9 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	return uint64(nodes + 1 + next)
 }
 
-// walkGroups emits groups and consumers from a place on, until they count for n. A place has three digits in a
-// mixed radix, so that a step finds it without counting: the group, 0 or 1 + its consumer, and that consumer's element.
+// walkGroups emits groups and consumers starting at cursor from, until the budget n is spent. So that a call can resume
+// without counting, the cursor is a mixed-radix number of three digits: the group; 0 for the group itself, or 1 + the
+// consumer's index; and the index of the element within that consumer.
 func (s Stream) walkGroups(from, n int, each func(store.Element)) (next int, more bool) {
 	groups := s.Groups()
 	if groups == 0 {
@@ -154,11 +157,11 @@ func (s Stream) walkGroups(from, n int, each func(store.Element)) (next int, mor
 	return 0, false
 }
 
-// walkNodes emits nodes from one number on until they have n entries. It returns how many nodes those were, and
+// walkNodes emits nodes starting at index from, until they total n entries. It returns how many nodes it emitted, and
 // what is left of n.
 func (s Stream) walkNodes(from, n int, env *store.Env, each func(store.Element)) (moved, left int) {
 	sp, b := s.spine(), env.Scratch
-	env.Scratch = nil // each may use it too
+	env.Scratch = nil // The callback each may use Scratch too.
 	defer func() { env.Scratch = b }()
 	for at, ok := sp.Nth(from), true; ok && n > 0; at, ok = sp.Next(at) {
 		run := sp.Run(at)
@@ -171,7 +174,7 @@ func (s Stream) walkNodes(from, n int, env *store.Env, each func(store.Element))
 	return moved, n
 }
 
-// element returns the consumer with its pending entries from one on.
+// element returns a tagConsumer element with up to pendingOfOne of c's pending entries, starting at index from.
 func (c Consumer) element(from int) store.Element {
 	e := consumerElement(c.g.Name(), c.Name(), c.Seen(), c.Active(), from, c.Pending())
 	own, left := c.queue(), pendingOfOne
@@ -183,7 +186,8 @@ func (c Consumer) element(from int) store.Element {
 	return e
 }
 
-// Add adds an element that was read: its own structure is sound, but it may contradict others.
+// Add adds an element that was read. Its structure has been validated, but Add fails if it contradicts earlier
+// elements.
 func (Kind) Add(ed *store.Edit, e store.Element) error {
 	s := Open(ed)
 	switch e.Tag {
@@ -210,7 +214,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	return s.addConsumer(e)
 }
 
-// addNode adds a node that was read; usually they come in order.
+// addNode inserts a node that was read at its position by ID, which is usually the end.
 func (s Stream) addNode(id ID, listpack []byte, count int) error {
 	defer s.measure(s.a.Used())
 	sp, run := s.spine(), packed.Run(listpack)
@@ -235,7 +239,7 @@ func (s Stream) addNode(id ID, listpack []byte, count int) error {
 	return nil
 }
 
-// elements counts those of a run.
+// elements counts the packed elements in run.
 func elements(run []byte) (n int) {
 	for ; len(run) > 0; run = run[packed.Size(run):] {
 		n++

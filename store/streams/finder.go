@@ -1,19 +1,21 @@
 package streams
 
-// Finder looks entries up by ID. Where the IDs grow, as those of pending entries do, it continues from the last one
-// instead of reading the node from its beginning. The entries of the stream must not change meanwhile.
+// Finder looks up entries by ID. While the IDs ascend, as those of pending entries do, it continues from the previous
+// position instead of rereading the node. The stream's entries must not change while it is in use.
 type Finder struct {
-	Range // stands at the entry after a Find that succeeded
+	// Range is positioned at the entry after a successful Find.
+	Range
 
 	stream Stream
 	sought ID
-	on     bool // Range stands at the first entry from sought on
+	// on says that Range is positioned at the first entry whose ID is at least sought.
+	on bool
 }
 
-// Finder returns one for the stream.
+// Finder returns a new Finder for the stream.
 func (s Stream) Finder() Finder { return Finder{stream: s} }
 
-// Find goes to the entry with an ID, and reports whether there is one.
+// Find moves to the entry with the given ID, and reports whether there is one.
 func (f *Finder) Find(id ID) bool {
 	if !f.on || id.Compare(f.sought) <= 0 || f.beyondNode(id) {
 		f.Range = f.stream.Range(id, MaxID, false)

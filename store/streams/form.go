@@ -8,8 +8,8 @@ import (
 	"valkey/store/packed"
 )
 
-// The forms of streams in files: of Redis 5, of Redis 7.0, of Redis 7.2 and Valkey, which is written, and of Redis 8.6
-// and 8.8.
+// The RDB type bytes of streams, named after the Redis version that introduced each. Only form72, which Valkey also
+// uses, is written.
 const (
 	form5  = 15
 	form70 = 19
@@ -27,14 +27,14 @@ var forms = []store.Form{
 	{Code: form88, Redis: true, Read: reader(form88)},
 }
 
-// Forms has one that is written, and those that are only read.
+// Forms returns the form that is written, followed by those that are only read.
 func (Kind) Forms() []store.Form { return forms }
 
 func reader(form byte) func(store.PartReader, func(store.Element) error) error {
 	return func(r store.PartReader, add func(store.Element) error) error { return read(r, form, add) }
 }
 
-// Form is the one that is written.
+// Form returns form72, for every value and version.
 func (Kind) Form(store.Value, int) store.Form { return forms[0] }
 
 func write(w store.PartWriter, v store.Value) {
@@ -65,7 +65,8 @@ func writePart(w store.PartWriter, e *store.Element) {
 	w.Text(e.Value)
 }
 
-// writeRest writes what follows the nodes. It leaves the entries of each queue that has any to a function.
+// writeRest writes all that follows the nodes: the metadata and the groups. It calls entries to write the content of
+// each non-empty pending queue.
 func (s Stream) writeRest(w store.PartWriter, entries func(queue)) {
 	r := s.root()
 	w.Count(int(r.length))
@@ -101,7 +102,7 @@ func (g Group) write(w store.PartWriter, entries func(queue)) {
 	}
 }
 
-// writeRun writes the entries of a run: of a consumer's, the IDs alone.
+// writeRun writes the pending entries of a run; for a consumer's queue, only their IDs.
 func (q *queue) writeRun(w store.PartWriter, base ID, run []byte) {
 	b := make([]byte, 0, idBytes+8)
 	for len(run) > 0 {
@@ -256,17 +257,19 @@ func readGroup(r store.PartReader, form byte, add func(store.Element) error) err
 	return err
 }
 
-// pendings is what is pending in a group, on its way to the consumers.
+// pendings holds a group's pending entries during loading, while its consumers are read and claim them.
 type pendings struct {
-	all   []Pending // in order; consumer is one of the marks below
+	// all is sorted by ID. Each entry's consumer field holds unowned, ofConsumer or ofReleased.
+	all   []Pending
 	owned int
 
-	// In form88 the consumer ReleasedName is emitted last, when the released entries are known.
+	// hasReleased and the two times record the consumer ReleasedName, which form88 emits last, once the released entries
+	// are known.
 	hasReleased                  bool
 	releasedSeen, releasedActive int64
 }
 
-// Who has an entry that is being read.
+// The ownership marks of a pending entry during loading.
 const (
 	unowned = iota
 	ofConsumer
@@ -284,7 +287,7 @@ func readPendings(r store.PartReader) (l pendings, err error) {
 		var count uint64
 		count, err = r.Number()
 		p.Count = int64(count)
-		if len(l.all) == cap(l.all) { // the count is believed as far as entries have come
+		if len(l.all) == cap(l.all) { // The count is untrusted, so the slice at most doubles at a time.
 			l.all = slices.Grow(l.all, min(n, max(len(l.all), pendingOfOne)))
 		}
 		l.all = append(l.all, p)
@@ -319,7 +322,8 @@ func (l *pendings) readConsumer(r store.PartReader, form byte, group []byte, add
 		return err
 	}
 	seen := int64(binary.LittleEndian.Uint64(b))
-	active := int64(binary.LittleEndian.Uint64(b[times-8:])) // what an older file knows best is when it was seen
+	// Older forms have no active time, so the seen time stands in for it.
+	active := int64(binary.LittleEndian.Uint64(b[times-8:]))
 	if form == form88 && string(name) == ReleasedName {
 		l.hasReleased = true
 		l.releasedSeen = seen
@@ -333,7 +337,7 @@ func (l *pendings) readConsumer(r store.PartReader, form byte, group []byte, add
 	return emitConsumer(group, name, seen, active, n, func() (*Pending, error) { return l.claim(r, ofConsumer) }, add)
 }
 
-// emitConsumer emits a consumer with the n entries that next gives, some at a time.
+// emitConsumer emits a consumer with the n entries that next returns, up to pendingOfOne per element.
 func emitConsumer(
 	group, name []byte, seen, active int64, n int, next func() (*Pending, error), add func(store.Element) error,
 ) error {
@@ -354,7 +358,7 @@ func emitConsumer(
 	return add(e)
 }
 
-// claim reads the ID of a pending entry, and marks that as owned.
+// claim reads the ID of a pending entry, sets that entry's ownership mark, and returns the entry.
 func (l *pendings) claim(r store.PartReader, mark uint32) (*Pending, error) {
 	b, err := r.Raw(idBytes)
 	if err != nil {
@@ -372,7 +376,7 @@ func (l *pendings) claim(r store.PartReader, mark uint32) (*Pending, error) {
 	return &l.all[at], nil
 }
 
-// claimReleased reads a count and so many IDs of entries that go to ReleasedName.
+// claimReleased reads a count and that many IDs, and marks those entries as belonging to ReleasedName.
 func (l *pendings) claimReleased(r store.PartReader) error {
 	n, err := r.Count()
 	for ; n > 0 && err == nil; n-- {

@@ -11,7 +11,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// Walked returns the elements of a stream, which are good for ever.
+// Walked returns copies of all elements of a stream.
 func Walked(v store.Value) (list []store.Element) {
 	for at, more := uint64(0), true; more; more = at != 0 {
 		at = Kind{}.Walk(v, at, 100, func(e store.Element) {
@@ -22,7 +22,7 @@ func Walked(v store.Value) (list []store.Element) {
 	return list
 }
 
-// OneEntry is a node of one entry, as a file has it.
+// OneEntry returns a node element with a single entry, as read from a file.
 func OneEntry(i int) store.Element {
 	run := packed.AppendInt(packed.AppendInt(packed.AppendInt(nil, 1), 0), 1)
 	run = packed.AppendInt(packed.Append(run, []byte("field")), 0)
@@ -33,7 +33,7 @@ func OneEntry(i int) store.Element {
 	}
 }
 
-// Live counts the entries that an element stands for.
+// Live returns the number of live stream entries in an element.
 func Live(e store.Element) int {
 	if e.Tag != tagNode {
 		return 0
@@ -84,7 +84,8 @@ func changeGroup(g Group, id ID, r *rand.Rand) {
 	}
 }
 
-// OldForm is a stream as Redis 5 wrote it: one entry, 1-0, that is pending for a consumer; and what it has.
+// OldForm returns a payload as Redis 5 wrote it, with one entry (1-0) pending for a consumer, and its expected
+// elements.
 func OldForm() (payload []byte, has []store.Element) {
 	first, one := OneEntry(0), ID{1, 0}
 	b := append([]byte{form5, 1, idBytes}, first.Key...)
@@ -101,7 +102,7 @@ func OldForm() (payload []byte, has []store.Element) {
 	}
 }
 
-// TestNodeIDsAreNumbers: a node whose entry has a word in place of a number in its ID is refused.
+// TestNodeIDsAreNumbers checks that a node is refused if a part of an entry's ID is not a number.
 func TestNodeIDsAreNumbers(t *testing.T) {
 	head := packed.AppendInt(packed.Append([]byte("\x01\x01\x00\x01\x01\x01"), []byte("field")), 0)
 	for _, id := range [][2]string{{"0", "0"}, {"word", "0"}, {"0", "word"}} {
@@ -114,7 +115,7 @@ func TestNodeIDsAreNumbers(t *testing.T) {
 	}
 }
 
-// FuzzForms reads whatever begins as a stream does. What is read must be sound, and bear whatever may be done to it.
+// FuzzForms reads arbitrary bytes in each stream form. Whatever is accepted must be valid, and survive any operation.
 func FuzzForms(f *testing.F) {
 	st, err := store.New(store.Options{Databases: 1, ReserveBytes: 1 << 30, Kinds: []store.Kind{Kind{}}})
 	if err != nil {
@@ -149,7 +150,7 @@ func FuzzForms(f *testing.F) {
 			if err := (Kind{}).Check(ed.Value()); err != nil {
 				t.Fatal(err)
 			}
-			if Of(ed.Value()).LastID().Compare(ID{1 << 60, 1 << 60}) < 0 { // or Change may come to the last ID
+			if Of(ed.Value()).LastID().Compare(ID{1 << 60, 1 << 60}) < 0 { // Otherwise Change might run out of IDs.
 				Change(&ed, r)
 			}
 		}
@@ -157,7 +158,8 @@ func FuzzForms(f *testing.F) {
 	})
 }
 
-// TestEntryBelowItsNode: Valkey writes such a stream after XSETID has lowered the last ID of a node of tombstones.
+// TestEntryBelowItsNode loads a stream with an entry whose ID is below its node's. Valkey writes that after XSETID has
+// lowered the last ID while the last node held only tombstones.
 func TestEntryBelowItsNode(t *testing.T) {
 	st, err := store.New(store.Options{Databases: 2, ReserveBytes: 1 << 30, Kinds: []store.Kind{Kind{}}})
 	if err != nil {

@@ -9,31 +9,37 @@ import (
 	"valkey/store/spine"
 )
 
-// group is what a group of consumers is, in the arena.
+// group is the arena record of a consumer group.
 type group struct {
-	last      ID
-	read      int64 // entries that were delivered, or ReadUnknown
+	last ID
+	// read is the number of entries delivered to the group, or ReadUnknown.
+	read      int64
 	pending   mem.Ref
 	consumers directory[consumer]
-	numbers   vector // consumers by their number; a free place has the next one, as spare has
-	spare     uint64 // 1 + a free number, or 0
+	// numbers maps consumer numbers to records. Unused slots form a free list, each linking to the next as spare does.
+	numbers vector
+	// spare is the head of that free list: 1 + an unused consumer number, or 0 if there is none.
+	spare uint64
 
-	deliveries directory[delivery] // of all that is pending, if indexed: see Stalest
+	// deliveries indexes all pending entries by delivery time, if indexed is set; see Stalest.
+	deliveries directory[delivery]
 	indexed    bool
 }
 
-// consumer is what a consumer is, in the arena.
+// consumer is the arena record of a consumer.
 type consumer struct {
-	seen    int64 // Unix ms of the last attempt to read
-	active  int64 // Unix ms of the last that succeeded, or -1
+	// seen is the time of the last attempt to read, in Unix milliseconds.
+	seen int64
+	// active is the time of the last successful read, in Unix milliseconds, or NeverActive.
+	active  int64
 	pending mem.Ref
 	number  uint32
 }
 
 const (
-	// ReadUnknown stands for a number of entries that cannot be told.
+	// ReadUnknown stands for a count of entries read that cannot be determined.
 	ReadUnknown = -1
-	// NeverActive is when a consumer that was given nothing was active.
+	// NeverActive is the active time of a consumer that has never been delivered an entry.
 	NeverActive = -1
 	// ReleasedName names the consumer that has the entries which XNACK has released. In Redis they have no owner,
 	// which Valkey's formats cannot express; its XPENDING shows this name for them too.
@@ -52,8 +58,8 @@ type Consumer struct {
 	ref mem.Ref
 }
 
-// In returns the group for changing it. A view from before the edit began must not be written through: it misses the
-// cuts that the edit has opened.
+// In returns a view of the group for changing it within ed. Never write through a view from before the edit began: it
+// would not notify the cuts that the edit has attached to the value.
 func (g Group) In(ed *store.Edit) Group { return Group{Open(ed), g.ref} }
 
 // Stream returns the stream of the group.
@@ -62,10 +68,10 @@ func (g Group) Stream() Stream { return g.s }
 func (g Group) rec() *group       { return mem.At[group](g.s.a, g.ref) }
 func (c Consumer) rec() *consumer { return mem.At[consumer](c.g.s.a, c.ref) }
 
-// Name returns the group's name, good until it is destroyed.
+// Name returns the group's name, valid until the group is destroyed.
 func (g Group) Name() []byte { return nameOf[group](g.s.a, g.ref) }
 
-// Name returns the consumer's name, good until it is deleted.
+// Name returns the consumer's name, valid until the consumer is deleted.
 func (c Consumer) Name() []byte { return nameOf[consumer](c.g.s.a, c.ref) }
 
 func (g Group) queue() queue    { return g.s.queue(g.rec().pending, false) }
@@ -88,7 +94,8 @@ func (s Stream) Group(name []byte) (Group, bool) {
 	return Group{s, r}, ok
 }
 
-// CreateGroup makes a group that has been delivered the entries up to an ID. It fails if there is one of that name.
+// CreateGroup creates a group with the given last delivered ID and count of entries read. It returns false if the name
+// is taken.
 func (s Stream) CreateGroup(name []byte, last ID, read int64) (Group, bool) {
 	if _, ok := s.Group(name); ok {
 		return Group{}, false
@@ -97,11 +104,11 @@ func (s Stream) CreateGroup(name []byte, last ID, read int64) (Group, bool) {
 	return Group{s, s.root().groups.add(s.a, name, group{last: last, read: read, pending: spine.New(s.a, true)})}, true
 }
 
-// smallGroupBytes is the most that a group takes if it is freed at once.
+// smallGroupBytes is the size of the largest group that Destroy frees at once.
 const smallGroupBytes = 8 << 10
 
-// Destroy removes the group with all that is pending. To free a large one takes long, so it becomes a stream of its
-// own, without entries, which goes as deleted ones do.
+// Destroy removes the group with its pending entries. Freeing a large group takes long, so it is moved into an
+// otherwise empty stream, which is freed incrementally like a deleted value.
 func (g Group) Destroy(ed *store.Edit) {
 	g = g.In(ed)
 	s, bytes := g.s, mem.Cap(recordBytes[group](g.Name()))+g.outside()
@@ -137,7 +144,8 @@ func (g Group) outside() int {
 	})
 }
 
-// drain frees what the group's record refers to, about a budget of pending entries, and reports whether there is more.
+// drain frees what the group's record refers to, about *budget pending entries at a time, and reports whether there is
+// more.
 func (g Group) drain(budget *int) (more bool) {
 	r, all := g.rec(), g.queue()
 	more = r.consumers.drain(g.s.a, budget, func(c mem.Ref) bool {
@@ -157,7 +165,7 @@ func (g Group) LastID() ID { return g.rec().last }
 // Read returns how many entries were delivered, or ReadUnknown.
 func (g Group) Read() int64 { return g.rec().read }
 
-// SetID sets both.
+// SetID sets the group's last delivered ID and its count of entries read.
 func (g Group) SetID(last ID, read int64) { g.rec().last, g.rec().read = last, read }
 
 // Consumers returns how many consumers there are.
@@ -177,7 +185,7 @@ func (g Group) Consumer(name []byte) (Consumer, bool) {
 	return Consumer{g, r}, ok
 }
 
-// CreateConsumer makes a consumer that is seen now. It fails if there is one of that name.
+// CreateConsumer creates a consumer whose seen time is now. It returns false if the name is taken.
 func (g Group) CreateConsumer(name []byte, now int64) (Consumer, bool) {
 	if _, ok := g.Consumer(name); ok {
 		return Consumer{}, false
@@ -197,7 +205,7 @@ func (g Group) CreateConsumer(name []byte, now int64) (Consumer, bool) {
 	return c, true
 }
 
-// Delete removes the consumer and what is pending for it, and returns how many entries that were.
+// Delete removes the consumer and its pending entries, and returns the number of those entries.
 func (c Consumer) Delete() (entries int) {
 	a, r := c.g.s.a, c.g.rec()
 	defer c.g.s.measure(a.Used())
@@ -221,8 +229,8 @@ func (c Consumer) Seen() int64 { return c.rec().seen }
 // Active returns when the consumer was last given an entry, Unix ms, or NeverActive.
 func (c Consumer) Active() int64 { return c.rec().active }
 
-// See notes that the consumer has asked for entries, SetActive that it was given one.
+// See records now as the time at which the consumer last asked for entries.
 func (c Consumer) See(now int64) { c.rec().seen = now }
 
-// SetActive notes that the consumer was given an entry.
+// SetActive records now as the time at which the consumer was last given an entry.
 func (c Consumer) SetActive(now int64) { c.rec().active = now }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// ID is the ID of an entry: a time in milliseconds and a number within it.
+// ID is the ID of an entry: a time in milliseconds and a sequence number.
 type ID struct{ Ms, Seq uint64 }
 
 // MaxID is above all others. The zero ID is below all, and no entry has it.
@@ -15,7 +15,7 @@ var MaxID = ID{math.MaxUint64, math.MaxUint64}
 
 const idBytes = 16
 
-// Compare returns how an ID stands to another: -1 below, 0 equal, 1 above.
+// Compare returns -1, 0 or 1 if i is less than, equal to or greater than o.
 func (i ID) Compare(o ID) int {
 	if i.Ms != o.Ms {
 		return cmp.Compare(i.Ms, o.Ms)
@@ -55,7 +55,7 @@ func (i ID) Append(b []byte) []byte {
 	return strconv.AppendUint(append(b, '-'), i.Seq, 10)
 }
 
-// minus returns the difference of two IDs, part by part, as nodes keep it.
+// minus returns the difference i - base for each part, which is how nodes store IDs.
 func (i ID) minus(base ID) (ms, seq int64) { return int64(i.Ms - base.Ms), int64(i.Seq - base.Seq) }
 
 // plus is the reverse of minus.
@@ -63,7 +63,7 @@ func (i ID) plus(ms, seq int64) ID { return ID{i.Ms + uint64(ms), i.Seq + uint64
 
 func (i ID) words() [2]uint64 { return [2]uint64{i.Ms, i.Seq} }
 
-// appendBinary appends the ID as files have it; the order of the bytes is that of the IDs.
+// appendBinary appends the ID as files store it: big-endian, so that the bytes sort like the IDs.
 func (i ID) appendBinary(b []byte) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, i.Ms), i.Seq)
 }

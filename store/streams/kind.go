@@ -25,7 +25,7 @@ func (Kind) Len(v store.Value) int {
 	return Of(v).Len()
 }
 
-// Outside counts all but the reference to the root.
+// Outside returns the arena bytes of the whole stream; the body is only a reference to its root.
 func (Kind) Outside(v store.Value) int {
 	if len(v.Body) == 0 {
 		return 0
@@ -57,7 +57,7 @@ func (s Stream) drain(n int) bool {
 	return sp.Drain(n)
 }
 
-// Copy copies everything.
+// Copy duplicates the stream's nodes, groups and dedup record.
 func (Kind) Copy(v store.Value) {
 	from := Of(v)
 	used := from.a.Used()
@@ -92,7 +92,7 @@ func (g Group) copied() group {
 	return to
 }
 
-// Compact moves the nodes of entries. What groups have pending stays: it is rewritten run by run anyway.
+// Compact moves the entry nodes. Pending queues are left alone, since normal use rewrites them run by run anyway.
 func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	sp := Of(v).spine()
 	return sp.Compact(at, n)

@@ -13,13 +13,13 @@ func TestKind(t *testing.T) {
 	payload, has := streams.OldForm()
 	kindtest.Run(t, kindtest.Subject{
 		Kind: streams.Kind{},
-		// That the changes are the right ones is TestModel's business; here a value has to stay what it was left as.
+		// TestModel checks that the changes are correct; this test only checks that a value stays as a change left it.
 		Change: func(ed *store.Edit, _ []store.Element, r *rand.Rand) []store.Element {
 			streams.Change(ed, r)
 			return streams.Walked(ed.Value())
 		},
 		Big:       streams.OneEntry,
-		Unordered: true, // as nodes are that a cut takes in pieces
+		Unordered: true, // A cut that takes the stream in pieces may emit it in another order.
 		Count:     streams.Live,
 		Samples:   []kindtest.Sample{{Payload: payload, Elements: has}},
 	})

@@ -1,7 +1,7 @@
 package streams
 
-// ReadUpTo returns how many entries have been added up to an ID, deleted ones included, or ReadUnknown: what has been
-// deleted in the middle cannot be counted any more.
+// ReadUpTo returns how many entries were ever added up to id, including deleted ones. It returns ReadUnknown if that
+// cannot be determined, as after deletions in the middle of the stream.
 func (s Stream) ReadUpTo(id ID) int64 {
 	r := s.root()
 	added, length := int64(r.added), int64(r.length)
@@ -18,7 +18,7 @@ func (s Stream) ReadUpTo(id ID) int64 {
 	case order > 0:
 		return ReadUnknown
 	}
-	if r.deleted == (ID{}) || r.deleted.Compare(r.first) < 0 { // nothing is missing from the first entry on
+	if r.deleted == (ID{}) || r.deleted.Compare(r.first) < 0 { // No entry after the first has been deleted.
 		switch id.Compare(r.first) {
 		case -1:
 			return added - length
@@ -29,13 +29,13 @@ func (s Stream) ReadUpTo(id ID) int64 {
 	return ReadUnknown
 }
 
-// holes reports whether an entry was deleted from an ID on, as far as that is known.
+// holes reports whether an entry at or after from has been deleted, judging by the highest deleted ID.
 func (s Stream) holes(from ID) bool {
 	r := s.root()
 	return r.length > 0 && r.deleted != (ID{}) && from.Compare(r.deleted) <= 0
 }
 
-// Lag returns how many entries the group has yet to be delivered; false if that cannot be told.
+// Lag returns how many entries have yet to be delivered to the group, or false if that cannot be determined.
 func (g Group) Lag() (int64, bool) {
 	r := g.rec()
 	added := g.s.Added()
@@ -49,7 +49,7 @@ func (g Group) Lag() (int64, bool) {
 	return added - read, read != ReadUnknown
 }
 
-// Advance notes that the group is delivered the entry with an ID, and reports whether that is news.
+// Advance records that the entry id was delivered to the group, and reports whether that advanced the group's last ID.
 func (g Group) Advance(id ID) bool {
 	r := g.rec()
 	if id.Compare(r.last) <= 0 {

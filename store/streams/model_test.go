@@ -10,7 +10,7 @@ import (
 	"valkey/store"
 )
 
-// modelEntry is an entry of the model, or what is left of it.
+// modelEntry is an entry of the model, or its tombstone.
 type modelEntry struct {
 	id    ID
 	pairs []string
@@ -78,7 +78,7 @@ func (m *model) delete(id ID) bool {
 	return false
 }
 
-// trim removes entry after entry, and the nodes that have none left; ~ only nodes of which all goes.
+// trim removes entries one by one, and the nodes that become empty. With Whole (~), it removes only entire nodes.
 func (m *model) trim(t Trim) (gone int64) {
 	for len(m.nodes) > 0 {
 		n := m.nodes[0]
@@ -111,7 +111,7 @@ func (m *model) find(id ID) int {
 	return slices.IndexFunc(m.pending, func(p modelPending) bool { return p.ID == id })
 }
 
-// listed reads a range.
+// listed returns the entries in a range.
 func listed(s Stream, from, to ID, backward bool) (all []modelEntry) {
 	for r := s.Range(from, to, backward); r.Next(); {
 		e := modelEntry{id: r.ID}
@@ -153,7 +153,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// someID is an ID that may well be that of an entry.
+// someID returns a random ID, usually that of an existing entry.
 func (m *model) someID(r *rand.Rand) ID {
 	if all := m.entries(); len(all) > 0 && r.IntN(4) > 0 {
 		return all[r.IntN(len(all))].id
@@ -241,7 +241,7 @@ func stepGroup(t *testing.T, g Group, m *model, r *rand.Rand) {
 	}
 }
 
-// compare compares all that can be asked.
+// compare checks the results of all queries on the stream and its group against the model.
 func compare(t *testing.T, s Stream, g Group, m *model, r *rand.Rand) {
 	t.Helper()
 	all := m.entries()

@@ -5,25 +5,25 @@ import (
 	"valkey/store/spine"
 )
 
-// A node is a run of packed elements. First comes its head, then its entries, each with the difference of its ID to
-// that of the node; one with the fields that the head names has only values. What is deleted stays as a tombstone until
-// its node goes.
+// A node is a run of packed (listpack) elements: a head, then the entries. Each entry stores its ID as a difference
+// from the node's ID. An entry with the same field names as the head stores only its values. A deleted entry remains as
+// a tombstone until the whole node is removed.
 //
 //	head:   entries │ tombstones │ fields │ name… │ 0
 //	entry:  flags │ ms │ seq │ fields │ name, value… │ elements before this one
 //	        flags │ ms │ seq │ value… │ elements before this one
 const (
 	flagTombstone = 1
-	flagSame      = 2 // the fields are those of the head
+	flagSame      = 2 // the entry has the head's field names
 
-	// smallInt is where the first byte of an element ceases to be a number itself, which then takes two bytes in all.
+	// An element whose first byte is below smallInt is that number, and takes two bytes in all.
 	smallInt = 1 << 7
 
-	entryFixed = 3 // elements of an entry before its fields
-	headFixed  = 4 // elements of the head but its names
+	entryFixed = 3 // elements before an entry's fields: flags, ms and seq
+	headFixed  = 4 // elements in the head, apart from the field names
 )
 
-// cursor reads the elements of a run, which a check has accepted.
+// cursor reads the elements of a run that has already been validated.
 type cursor struct {
 	run []byte
 	at  int
@@ -35,9 +35,9 @@ func (c *cursor) element() packed.Element {
 	return e
 }
 
-// int reads a number. Nobody writes one as text, but a file may have it so.
+// int reads a number. No server writes one as text, but a file may still contain that.
 func (c *cursor) int() int64 {
-	if b := c.run[c.at]; b < smallInt { // nearly all of them
+	if b := c.run[c.at]; b < smallInt { // Nearly all numbers are this small.
 		c.at += 2
 		return int64(b)
 	}
@@ -58,12 +58,14 @@ func (c *cursor) skip(n int) {
 	c.at = at
 }
 
-// head is what a node begins with.
+// head is the decoded header of a node.
 type head struct {
 	live, dead int
 	fields     int
-	names      int // where they begin
-	entries    int // where the entries begin
+	// names is the byte offset of the field names.
+	names int
+	// entries is the byte offset of the first entry.
+	entries int
 }
 
 func readHead(run []byte) (h head) {
@@ -88,19 +90,23 @@ type Range struct {
 	ID     ID
 	Fields int
 
-	s          spine.Spine
-	node       spine.Node
-	more       bool // there is a node, or another one
-	backward   bool
-	tombstones bool // are emitted as well
+	s    spine.Spine
+	node spine.Node
+	// more is false once the walk has run out of nodes or left the range.
+	more     bool
+	backward bool
+	// tombstones makes Next stop at deleted entries too.
+	tombstones bool
 	from, to   ID
 
 	base  ID
 	head  head
 	names cursor
 	c     cursor
-	start int // of the entry; going back, of the one behind at first
-	left  int // elements of it that have not been read
+	// start is the current entry's byte offset; just after open it is the end of the node.
+	start int
+	// left is the number of the current entry's elements that have not been read.
+	left  int
 	flags int64
 }
 
@@ -117,12 +123,12 @@ func (s Stream) Range(from, to ID, backward bool) Range {
 	r.more = true
 	if n, ok := r.s.Search(seek.words()); ok {
 		r.node = n
-	} // else the first node: what is sought lies before it
+	} // Otherwise the ID lies before all nodes, and the walk starts at the first.
 	r.open()
 	return r
 }
 
-// open reads the head of the node that the walk has come to.
+// open reads the head of r.node, and prepares to walk its entries.
 func (r *Range) open() {
 	r.base = nodeID(&r.s, r.node)
 	r.c.run = r.s.Run(r.node)
@@ -132,7 +138,7 @@ func (r *Range) open() {
 	r.start = len(r.c.run)
 }
 
-// step goes to the next entry, and reports whether there is one.
+// step moves the cursor to the start of the next stored entry, deleted or not, and reports whether there is one.
 func (r *Range) step() bool {
 	for r.more {
 		if r.backward && r.start > r.head.entries {
@@ -179,7 +185,8 @@ func (r *Range) Next() bool {
 		}
 		below, above := r.ID.Compare(r.from) < 0, r.ID.Compare(r.to) > 0
 		switch {
-		case r.flags&flagTombstone != 0 && !r.tombstones: // after XSETID, entries with lower IDs may follow it
+		case r.flags&flagTombstone != 0 && !r.tombstones:
+			// A tombstone must not end the range: after XSETID, entries with lower IDs may follow it.
 		case r.backward && below, !r.backward && above:
 			r.more = false
 			return false

@@ -10,8 +10,8 @@ import (
 	"valkey/store/mem"
 )
 
-// Valkey has no place for what a stream remembers of its producers, so that travels in ways which Valkey passes over. A
-// snapshot has it as the Extra of the form. Among commands it is a note: an XACK for a group that does not exist.
+// Valkey's formats cannot hold a stream's dedup record, so it travels in ways that Valkey ignores. In a snapshot it is
+// the form's Extra. In the AOF and the replication stream it is a "note": an XACK for a group that does not exist.
 //
 //	XACK key #idmp:<length of producer>:<producer><message> <ID of the entry>
 //	XACK key #idmp-window <seconds>-<messages>
@@ -20,18 +20,18 @@ const (
 	windowNote  = "#idmp-window"
 )
 
-// MessageNote returns the command that has a replica or a log Remember a message.
+// MessageNote returns the command that makes a replica or an AOF replay call Remember for a message.
 func MessageNote(key, producerName, messageName []byte, id ID) [][]byte {
 	group := fmt.Appendf(nil, "%s%d:%s%s", messageNote, len(producerName), producerName, messageName)
 	return words("XACK", key, group, id)
 }
 
-// WindowNote returns the command that has a replica or a log SetWindow.
+// WindowNote returns the command that makes a replica or an AOF replay call SetWindow.
 func WindowNote(key []byte, w Window) [][]byte {
 	return words("XACK", key, windowNote, ID{uint64(w.Seconds), uint64(w.Messages)})
 }
 
-// ReadNote returns the element that the group and the ID of a note stand for, to be given to Kind.Add.
+// ReadNote decodes the group and ID of an XACK into an element for Kind.Add. ok is false if they are not a valid note.
 func ReadNote(group []byte, id ID) (e store.Element, ok bool) {
 	if string(group) == windowNote {
 		return windowElement(id.Ms, id.Seq)
@@ -58,8 +58,9 @@ func messageElement(producerName, messageName []byte, id ID) store.Element {
 	return store.Element{Tag: tagMessage, Key: producerName, Value: append(id.appendBinary(nil), messageName...)}
 }
 
-// writeExtra returns the window as an ID, and then for each message that it covers the ID, the producer and the name,
-// the last two behind their lengths. It returns nil if there is nothing but the default window.
+// writeExtra encodes the dedup record: the window, encoded like an ID, and then for each message within the window its
+// entry's ID and the length-prefixed names of producer and message. It returns nil for a default window without
+// messages.
 func writeExtra(v store.Value) []byte {
 	s := Of(v)
 	if s.root().dedup == 0 {
@@ -85,7 +86,7 @@ func appendName(b, name []byte) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(name))), name...)
 }
 
-// cutName returns nil for both if no name begins b.
+// cutName splits a length-prefixed name off the start of b. It returns nil, nil if there is no valid one.
 func cutName(b []byte) (name, rest []byte) {
 	n, at := binary.Uvarint(b)
 	if at <= 0 || n == 0 || n > uint64(len(b)-at) {

@@ -27,13 +27,14 @@ func (g Group) Get(id ID) (Pending, bool) {
 	return q.get(id)
 }
 
-// From returns the first pending entry with an ID or a higher one.
+// From returns the first pending entry whose ID is at least id.
 func (g Group) From(id ID) (Pending, bool) {
 	q := g.queue()
 	return q.from(id)
 }
 
-// Each visits the pending entries from an ID on until emit returns false. Nothing must change meanwhile.
+// Each visits the pending entries whose ID is at least from, until emit returns false. The group must not change
+// meanwhile.
 func (g Group) Each(from ID, emit func(Pending) bool) {
 	q := g.queue()
 	q.each(from, emit)
@@ -45,7 +46,7 @@ func (c Consumer) Each(from ID, emit func(Pending) bool) {
 	own.each(from, emit)
 }
 
-// Referenced reports whether a group has yet to read an entry, or to acknowledge it.
+// Referenced reports whether some group has yet to read or to acknowledge the entry id.
 func (s Stream) Referenced(id ID) bool {
 	for g := range s.EachGroup {
 		if _, pending := g.Get(id); pending || g.LastID().Compare(id) < 0 {
@@ -60,7 +61,8 @@ func (g Group) Owner(p Pending) Consumer {
 	return Consumer{g, mem.Ref(*g.rec().numbers.at(g.s.a, int(p.consumer)))}
 }
 
-// Deliver makes an entry pending for the consumer, whomever it belonged to, and reports whether it was pending before.
+// Deliver makes p pending for the consumer, taking it from any previous owner, and reports whether it was already
+// pending.
 func (c Consumer) Deliver(p Pending) (again bool) {
 	defer c.g.s.measure(c.g.s.a.Used())
 	own := c.queue()
@@ -74,8 +76,8 @@ func (c Consumer) Deliver(p Pending) (again bool) {
 	return again
 }
 
-// Redeliver emits up to n entries of the consumer from an ID on, and stores what update makes of their time and
-// count. update must not change the group.
+// Redeliver calls update for up to n of the consumer's pending entries whose ID is at least from, and stores the
+// delivery time and count that it returns. update must not change the group.
 func (c Consumer) Redeliver(from ID, n int64, update func(p Pending) Pending) {
 	defer c.g.s.measure(c.g.s.a.Used())
 	own := c.queue()

@@ -11,41 +11,45 @@ import (
 
 // Pending is an entry that was delivered and not acknowledged.
 type Pending struct {
-	ID    ID
-	At    int64 // when it was delivered last, Unix ms
-	Count int64 // how often
+	ID ID
+	// At is the time of the last delivery, in Unix milliseconds.
+	At int64
+	// Count is the number of deliveries.
+	Count int64
 
-	consumer uint32 // its number within the group
+	// consumer is the owner's number within the group; see group.numbers.
+	consumer uint32
 }
 
-// CountDelivery counts one more. The highest count stays, as XNACK FATAL marks an entry with it.
+// CountDelivery increments the delivery count. It saturates at MaxInt64, the value with which XNACK FATAL marks an
+// entry.
 func (p *Pending) CountDelivery() {
 	if p.Count < math.MaxInt64 {
 		p.Count++
 	}
 }
 
-// queue is pending entries in the order of their IDs. Each is one short text in a run, so that a search skips it in one
-// step, and consists of five varints: the differences of its ID to that of the run, its time since the ID, its count
-// and its consumer.
+// queue is a pending entries list (PEL), sorted by ID and stored as runs of packed elements under a spine. Each entry
+// is one short string element, so that a search skips it in one step. It consists of five varints: the two parts of its
+// ID relative to the run's ID, its delivery time relative to its ID, its delivery count and its consumer.
 //
-// An entry is in two queues, its group's and its consumer's, and whole in both: either is read without the other.
+// Each entry is stored in full in two queues, its group's and its consumer's, so either can be read without the other.
 type queue struct {
 	spine.Spine
 	ofConsumer bool
 }
 
 const (
-	// queueRun is how many entries a run has at most: half of it is passed to find one. Two with a quarter of that
-	// between them are joined.
+	// queueRun is the most entries that a run holds; a lookup scans half of them on average. A run that is down to
+	// queueSparse entries is joined with the next one if together they have at most twice that.
 	queueRun    = 32
 	queueSparse = queueRun / 4
 
-	// entryRoom is for one entry in packed form. Its text is shorter than 64 bytes, so one byte precedes it.
+	// entryRoom is the buffer size for one packed entry. Its content is shorter than 64 bytes, so its header is one byte.
 	entryRoom = 5*binary.MaxVarintLen64 + 2
 )
 
-// run is the entries of a run on their way to another.
+// run is a buffer for the decoded entries of a run, plus one, while the run is split, joined or rewritten.
 type run [queueRun + 1]Pending
 
 func appendEntry(b []byte, base ID, p *Pending) []byte {
@@ -56,7 +60,7 @@ func appendEntry(b []byte, base ID, p *Pending) []byte {
 	return packed.AppendText(b, binary.AppendUvarint(text, uint64(p.consumer)))
 }
 
-// uvarint reads a number that was written here, and returns what follows it.
+// uvarint decodes a varint without error checks, since this package wrote it, and returns the bytes that follow.
 func uvarint(b []byte) (n uint64, rest []byte) {
 	for i := 0; ; i++ {
 		n |= uint64(b[i]&0x7f) << (7 * i & 63)
@@ -68,7 +72,7 @@ func uvarint(b []byte) (n uint64, rest []byte) {
 
 func signed(zigzag uint64) int64 { return int64(zigzag>>1) ^ -int64(zigzag&1) }
 
-// readEntry reads the first entry of a run, and returns the others.
+// readEntry decodes the first entry of run, whose ID is base, and returns the remaining bytes.
 func readEntry(run []byte, base ID) (p Pending, rest []byte) {
 	ms, b := uvarint(run[1:])
 	seq, b := uvarint(b)
@@ -79,7 +83,7 @@ func readEntry(run []byte, base ID) (p Pending, rest []byte) {
 	return Pending{id, signed(at) + int64(id.Ms), signed(count), uint32(consumer)}, b[1:]
 }
 
-// entryBelow reports whether the first entry of a run has an ID below one that is not below the run's.
+// entryBelow reports whether the first entry in run has an ID below id, which must be at least the run's ID, base.
 func entryBelow(run []byte, base, id ID) bool {
 	ms, b := uvarint(run[1:])
 	if want := id.Ms - base.Ms; ms != want {
@@ -91,17 +95,18 @@ func entryBelow(run []byte, base, id ID) bool {
 
 func lastEntry(run []byte) []byte { return run[len(run)-packed.LastSize(run):] }
 
-// entryLocation is where an entry is or would be. The bytes from at to end are the entry; there are none if it is
-// missing.
+// entryLocation is where an entry is, or would be inserted: the bytes [at, end) of a node. The range is empty if the
+// entry is missing.
 type entryLocation struct {
 	node    spine.Node
 	at, end int
-	before  bool // the ID lies before all runs
+	// before says that the ID precedes all runs.
+	before bool
 }
 
 func (loc *entryLocation) found() bool { return loc.end > loc.at }
 
-// seek returns the place of an ID, which may be the end of a run, and the entry if there is one.
+// seek returns the location for id, which may be the end of a run, and the entry if it exists.
 func (q *queue) seek(id ID) (loc entryLocation, p Pending) {
 	n, ok := q.Search(id.words())
 	if !ok {
@@ -110,7 +115,7 @@ func (q *queue) seek(id ID) (loc entryLocation, p Pending) {
 	base := nodeID(&q.Spine, n)
 	run := q.Run(n)
 	at := 0
-	if entryBelow(lastEntry(run), base, id) { // as for each new delivery
+	if entryBelow(lastEntry(run), base, id) { // The usual case for a new delivery: id is above the whole run.
 		return entryLocation{node: n, at: len(run), end: len(run)}, p
 	}
 	for entryBelow(run[at:], base, id) {
@@ -129,7 +134,7 @@ func (q *queue) get(id ID) (Pending, bool) {
 	return p, loc.found()
 }
 
-// from returns the first entry with an ID or a higher one.
+// from returns the first entry whose ID is at least id.
 func (q *queue) from(id ID) (p Pending, ok bool) {
 	q.each(id, func(first Pending) bool {
 		p, ok = first, true
@@ -138,13 +143,13 @@ func (q *queue) from(id ID) (p Pending, ok bool) {
 	return p, ok
 }
 
-// each visits the entries from an ID on, until emit returns false. The queue must not change meanwhile.
+// each visits the entries whose ID is at least id, until emit returns false. The queue must not change meanwhile.
 func (q *queue) each(id ID, emit func(Pending) bool) {
 	loc, _ := q.seek(id)
 	q.eachAt(loc.node, loc.at, emit)
 }
 
-// eachFrom is each from entry i on.
+// eachFrom is like each, but starts at the entry with index i.
 func (q *queue) eachFrom(i int, emit func(Pending) bool) {
 	if i < q.Len() {
 		n, within := q.Locate(i)
@@ -164,14 +169,14 @@ func (q *queue) eachAt(n spine.Node, at int, emit func(Pending) bool) {
 	}
 }
 
-// last returns the highest ID; there must be one.
+// last returns the highest ID. The queue must not be empty.
 func (q *queue) last() ID {
 	n := q.Last()
 	p, _ := readEntry(lastEntry(q.Run(n)), nodeID(&q.Spine, n))
 	return p.ID
 }
 
-// put adds an entry, or replaces the one that has its ID and returns that.
+// put adds p, or replaces the entry with the same ID and returns the old entry.
 func (q *queue) put(p Pending) (old Pending, found bool) {
 	var room [entryRoom]byte
 	loc, old := q.seek(p.ID)
@@ -191,7 +196,7 @@ func (q *queue) put(p Pending) (old Pending, found bool) {
 	return old, loc.found()
 }
 
-// spread puts an entry into a run that is full, and becomes two, or that begins above it.
+// spread inserts p by rewriting the run n, splitting it if it is full. It is also used when p precedes the run's ID.
 func (q *queue) spread(n spine.Node, p Pending) {
 	var room run
 	list := q.list(n, room[:0])
@@ -234,10 +239,10 @@ func (q *queue) join(n spine.Node) {
 	}
 	var room run
 	q.rewrite(n, q.list(m, q.list(n, room[:0])))
-	q.Remove(m) // last: it may join segments, which moves n
+	q.Remove(m) // This must come last: it may join the spine's segments, which invalidates n.
 }
 
-// drain frees about a budget of entries, at last the queue itself, and reports whether there is more.
+// drain frees about *budget entries, and finally the queue itself. It reports whether there is more.
 func (q *queue) drain(budget *int) bool {
 	runs := max(*budget, 0)/queueRun + 1
 	*budget -= min(*budget, q.Len())
@@ -254,7 +259,7 @@ func (q *queue) list(n spine.Node, to []Pending) []Pending {
 	return to
 }
 
-// packedRun is the room for a run in packed form.
+// packedRun is a buffer for encoding one run.
 type packedRun [queueRun * entryRoom]byte
 
 func (r *packedRun) pack(list []Pending) []byte {
@@ -265,13 +270,13 @@ func (r *packedRun) pack(list []Pending) []byte {
 	return b
 }
 
-// write adds a run before a place and returns where it is.
+// write inserts a run with the entries in list before the node n, and returns the new node.
 func (q *queue) write(n spine.Node, list []Pending) spine.Node {
 	var room packedRun
 	return q.Insert(n, room.pack(list), len(list), false, list[0].ID.words())
 }
 
-// rewrite gives a run other entries.
+// rewrite replaces the entries of the run n with list.
 func (q *queue) rewrite(n spine.Node, list []Pending) {
 	var room packedRun
 	q.Edit(n, 0, q.Size(n), room.pack(list), len(list)-q.Count(n))

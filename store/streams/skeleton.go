@@ -6,13 +6,13 @@ import (
 	"valkey/store"
 )
 
-// InSkeleton selects groups and consumers. No command makes a pending entry whose message has been deleted, or sets
-// when a consumer was last seen.
+// InSkeleton reports whether e is a group or a consumer. Commands cannot rebuild those: none creates a pending entry
+// for a deleted message, or sets when a consumer was last seen.
 func (Kind) InSkeleton(e *store.Element) bool { return e.Tag == tagGroup || e.Tag == tagConsumer }
 
 // WriteSkeleton writes a stream that has groups and has never had an entry, so that XADD accepts any ID.
 func (Kind) WriteSkeleton(w store.PartWriter, parts []store.Element) {
-	var groups [][]store.Element // each a group followed by its consumers
+	var groups [][]store.Element // Each item is a group's element, followed by those of its consumers.
 	for i, from := 1, 0; i <= len(parts); i++ {
 		if i == len(parts) || parts[i].Tag == tagGroup {
 			groups, from = append(groups, parts[from:i]), i
@@ -37,7 +37,7 @@ func writeGroupElements(w store.PartWriter, g *store.Element, consumers []store.
 	w.Number(binary.BigEndian.Uint64(g.Value[idBytes:]))
 	writePendingElements(w, consumers, false)
 
-	var firsts []int // the first element of each consumer
+	var firsts []int // index of each consumer's first element
 	for i := range consumers {
 		if consumers[i].Num == 0 {
 			firsts = append(firsts, i)
@@ -57,7 +57,7 @@ func writeGroupElements(w store.PartWriter, g *store.Element, consumers []store.
 	}
 }
 
-// writePendingElements writes the pending entries that some elements of tagConsumer hold, behind their number.
+// writePendingElements writes the number of pending entries in the given tagConsumer elements, and then the entries.
 func writePendingElements(w store.PartWriter, consumers []store.Element, idsOnly bool) {
 	count := 0
 	for i := range consumers {

@@ -6,10 +6,10 @@ import (
 	"valkey/store/mem"
 )
 
-// A group can have an index of its pending entries by the time of their delivery. It takes four times the memory of the
-// queues, so it is built when Stalest first needs it, and is neither copied nor saved.
+// A group can have an index of its pending entries by delivery time. It takes four times the memory of the queues, so
+// it is built only when Stalest first needs it, and is neither copied nor saved.
 
-// delivery is a record of the index; its name says it all.
+// delivery is a record of the index. It is empty, since its name holds all the data; see deliveryName.
 type delivery struct{}
 
 const (
@@ -17,15 +17,15 @@ const (
 	timeMax   = 1<<(8*timeBytes) - 1
 )
 
-// deliveryName is the time and the ID of an entry, in the order of the index.
+// deliveryName returns p's key in the index: its delivery time, then its ID, both big-endian so that keys sort by time.
 func deliveryName(p Pending) (name [timeBytes + idBytes]byte) {
 	binary.BigEndian.PutUint64(name[:], uint64(min(max(p.At, 0), timeMax))<<(64-8*timeBytes))
 	p.ID.appendBinary(name[:timeBytes])
 	return name
 }
 
-// Stalest yields the pending entries from the one that was delivered longest ago. Nothing must change meanwhile. It
-// counts as a change of the stream itself.
+// Stalest yields the pending entries in order of delivery time, oldest first. The group must not change meanwhile. The
+// call may build the index, so it counts as a change of the stream.
 func (g Group) Stalest(yield func(Pending) bool) {
 	a := g.s.a
 	r := g.rec()
@@ -45,7 +45,7 @@ func (g Group) Stalest(yield func(Pending) bool) {
 	})
 }
 
-// put adds an entry to the group's queue and index, or replaces the one that has its ID and returns that.
+// put adds p to the group's queue and index, or replaces the entry with the same ID and returns the old entry.
 func (g Group) put(p Pending) (old Pending, found bool) {
 	all := g.queue()
 	if old, found = all.put(p); found {

@@ -1,12 +1,12 @@
-// Package streams is the kind of streams: entries under growing IDs, and groups of consumers that read them.
+// Package streams implements the stream type: entries with ascending IDs, and consumer groups that read them.
 //
-// Entries lie in nodes, under a spine that finds them by ID. A node is a listpack in the form that Valkey gives it
-// (node.go), and ends where Valkey would end it, as XTRIM ~, XINFO and RDB files show the nodes. What a group has
-// delivered and nobody has acknowledged lies in packed runs of some ten bytes for each entry (queue.go), once in the
-// order of the group and once in that of the consumer.
+// Entries are stored in nodes, under a spine (a directory of nodes) that finds them by ID. A node is a listpack in
+// Valkey's layout (node.go), and ends where Valkey would end it, because XTRIM ~, XINFO and RDB files expose the nodes.
+// Pending entries, which are delivered but not acknowledged, are stored in packed runs at about ten bytes each
+// (queue.go), once for the group and once for the consumer.
 //
-// All of it is in the arena; the body of the value is one reference to the root. A view, such as Stream or Group, is
-// good until what it shows is deleted. A reader starts with stream.go, then node.go and group.go.
+// Everything is in the arena; the value's body is one reference to the root. A view, such as Stream or Group, is valid
+// until the thing that it shows is deleted. Start with stream.go, then node.go and group.go.
 package streams
 
 import (
@@ -20,17 +20,24 @@ import (
 	"valkey/store/spine"
 )
 
-// root is what a stream is, in the arena.
+// root is the arena record of a stream.
 type root struct {
-	length  uint64 // entries that are not deleted
-	added   uint64 // entries that there ever were
-	last    ID     // of the entry that was added last, or what XSETID made of it
-	first   ID     // of the first entry, zero if there is none
-	deleted ID     // the highest that XDEL deleted
-	bytes   uint64 // of everything, the root too
-	nodes   mem.Ref
-	groups  directory[group]
-	dedup   mem.Ref // or 0
+	// length is the number of entries, excluding deleted ones.
+	length uint64
+	// added is the number of entries ever added.
+	added uint64
+	// last is the ID of the entry added last, or the one set by XSETID.
+	last ID
+	// first is the ID of the first entry, or zero if there is none.
+	first ID
+	// deleted is the highest ID that XDEL has deleted.
+	deleted ID
+	// bytes is the arena memory of the whole stream, including this record.
+	bytes  uint64
+	nodes  mem.Ref
+	groups directory[group]
+	// dedup refers to the dedup record, or is 0 if there is none.
+	dedup mem.Ref
 }
 
 const (
@@ -42,11 +49,12 @@ const (
 type Stream struct {
 	a      *mem.Arena
 	limits *store.Limits
-	cuts   *cuts // that go through it in pieces, or nil
-	ref    mem.Ref
+	// cuts tracks the cuts that are emitting the stream in pieces, or is nil.
+	cuts *cuts
+	ref  mem.Ref
 }
 
-// Of returns the stream that a value is.
+// Of returns a view of the stream in v.
 func Of(v store.Value) Stream {
 	c, _ := v.Cuts.(*cuts)
 	return Stream{v.Arena, &v.Limits, c, mem.Ref(binary.LittleEndian.Uint64(v.Body))}
@@ -83,7 +91,8 @@ func (s Stream) spine() spine.Spine {
 	return sp
 }
 
-// measure counts what a change has allocated: it is deferred with what was in use before.
+// measure adds the arena's growth since its Used was `used` to the stream's size. Changes begin with `defer
+// s.measure(s.a.Used())`.
 func (s Stream) measure(used int) { s.root().bytes += uint64(s.a.Used() - used) }
 
 // Len returns how many entries there are.
@@ -95,10 +104,10 @@ func (s Stream) Nodes() int {
 	return sp.Nodes()
 }
 
-// Added returns how many entries there ever were.
+// Added returns the number of entries ever added.
 func (s Stream) Added() int64 { return int64(s.root().added) }
 
-// LastID returns the ID below which none can be added.
+// LastID returns the stream's last ID, which the ID of a new entry must exceed.
 func (s Stream) LastID() ID { return s.root().last }
 
 // FirstID returns the ID of the first entry, zero if there is none.
@@ -107,8 +116,8 @@ func (s Stream) FirstID() ID { return s.root().first }
 // MaxDeletedID returns the highest ID that was deleted, zero if there is none.
 func (s Stream) MaxDeletedID() ID { return s.root().deleted }
 
-// SetID is XSETID: the last ID, and, unless negative or zero, the number of entries ever added and the highest deleted
-// ID.
+// SetID implements XSETID. It sets the last ID, the number of entries ever added (unless added is negative), and the
+// highest deleted ID (unless deleted is zero).
 func (s Stream) SetID(last ID, added int64, deleted ID) {
 	r := s.root()
 	s.setLast(last)
@@ -120,9 +129,10 @@ func (s Stream) SetID(last ID, added int64, deleted ID) {
 	}
 }
 
-// setLast sets the last ID. No node may begin above it, or a later node would lie before that one. Such nodes are
-// removed and their entries added again: after XSETID, Valkey appends lower IDs to a node of tombstones. It returns
-// false if an entry was out of order and had to be dropped, which takes a forged payload.
+// setLast sets the last ID. No node may begin above it, or a node added later would be out of order, so such nodes are
+// removed and their live entries added again. (They can have live entries because, after XSETID, Valkey appends lower
+// IDs to a node of tombstones.) It returns false if an entry was out of order and had to be dropped, which only a
+// forged payload can cause.
 func (s Stream) setLast(last ID) (ok bool) {
 	r := s.root()
 	sp := s.spine()
@@ -154,7 +164,7 @@ func (s Stream) setLast(last ID) (ok bool) {
 // Top returns the ID of the last entry that is not deleted; false if there is none.
 func (s Stream) Top() (ID, bool) { return s.edge(MaxID, true, false) }
 
-// Edge returns the ID of the first entry, a deleted one included if its place is still there; MaxID if there is none.
+// Edge returns the ID of the first stored entry, even if that is a tombstone, or MaxID if there is none.
 func (s Stream) Edge() ID {
 	id, ok := s.edge(MaxID, false, true)
 	if !ok {
@@ -178,5 +188,5 @@ func (s Stream) Has(id ID) bool {
 	return r.Next()
 }
 
-// findFirst sets the first ID after entries went.
+// findFirst updates root.first after entries were removed.
 func (s Stream) findFirst() { s.root().first, _ = s.edge(MaxID, false, false) }

@@ -5,17 +5,21 @@ import (
 	"valkey/store/spine"
 )
 
-// Trim says which of the oldest entries are to go.
+// Trim specifies which of a stream's oldest entries to remove.
 type Trim struct {
-	Max    int64 // entries that stay, unless ByID
-	ByID   bool
-	Min    ID    // the lowest ID that stays, if ByID
-	Whole  bool  // only whole nodes go: ~
-	AtMost int64 // entries go at once; zero is no limit
+	// Max is the number of entries to keep (MAXLEN), unless ByID is set.
+	Max  int64
+	ByID bool
+	// Min is the lowest ID to keep (MINID), if ByID is set.
+	Min ID
+	// Whole removes only whole nodes, as with the ~ option.
+	Whole bool
+	// AtMost limits how many entries one call removes; 0 means no limit.
+	AtMost int64
 
-	// With either of these entries go one by one, and Whole does not apply.
-	Acked bool     // what is Referenced stays, and later entries go in its place
-	Gone  func(ID) // is told each entry that goes, and must not change the stream
+	// If Acked or Gone is set, entries are removed one by one, and Whole does not apply.
+	Acked bool     // keeps Referenced entries, and removes later ones in their place
+	Gone  func(ID) // is called with each removed ID, and must not change the stream
 }
 
 // Trim removes the oldest entries and returns how many.
@@ -57,7 +61,7 @@ func (s Stream) Trim(t Trim) (gone int64) {
 	return gone
 }
 
-// readByAll returns the ID up to which every group was delivered entries.
+// readByAll returns the lowest last delivered ID among the groups, or MaxID if there is no group.
 func (s Stream) readByAll() ID {
 	least := MaxID
 	for g := range s.EachGroup {
@@ -79,7 +83,7 @@ func removeNode(sp *spine.Spine, n spine.Node) (next spine.Node, ok bool) {
 	return sp.Search(id)
 }
 
-// trimsNode reports whether all of a node goes.
+// trimsNode reports whether t covers all entries of the node n, which has live entries that are not deleted.
 func (s Stream) trimsNode(t *Trim, sp *spine.Spine, n spine.Node, live int64) bool {
 	if !t.ByID {
 		return int64(s.root().length)-live >= t.Max
@@ -93,7 +97,7 @@ func lastID(sp *spine.Spine, n spine.Node) ID {
 	at := len(c.run) - packed.LastSize(c.run)
 	c.at = at
 	back := c.int()
-	if back == 0 { // the end of the head
+	if back == 0 { // The last element is the 0 that ends the head, so the node has no entries.
 		return ID{}
 	}
 	for range back {
@@ -104,7 +108,7 @@ func lastID(sp *spine.Spine, n spine.Node) ID {
 	return nodeID(sp, n).plus(c.int(), c.int())
 }
 
-// trimWithin makes tombstones of the first entries of a node.
+// trimWithin turns the leading entries of a node that t selects into tombstones, and returns their number.
 func (s Stream) trimWithin(t *Trim, sp *spine.Spine, n spine.Node, h head) (gone int64) {
 	rt, base := s.root(), nodeID(sp, n)
 	c := cursor{sp.Run(n), h.entries}

@@ -2,18 +2,18 @@ package streams
 
 import "valkey/store/mem"
 
-// vector is a list of words in the arena that grows at its end.
+// vector is a growable array of uint64 in the arena.
 type vector struct {
 	ref  mem.Ref
 	n    uint32
 	room uint32
 }
 
-const vectorRoom = 4 // words at first
+const vectorRoom = 4 // initial capacity
 
 func (v *vector) at(a *mem.Arena, i int) *uint64 { return mem.At[uint64](a, v.ref+mem.Ref(i)) }
 
-// grow adds a word, which the caller sets.
+// grow appends one element, which the caller must set.
 func (v *vector) grow(a *mem.Arena) {
 	if v.n == v.room {
 		old := *v
@@ -23,7 +23,7 @@ func (v *vector) grow(a *mem.Arena) {
 	v.n++
 }
 
-// copied returns a separate vector with the same words, and room for so many.
+// copied returns an independent copy of the vector with capacity room.
 func (v *vector) copied(a *mem.Arena, room uint32) vector {
 	if room == 0 {
 		return vector{}
