@@ -10,8 +10,9 @@ import (
 	"valkey/store/tree"
 )
 
-// Expect prepares a set for so many new members, the longest of so many bytes: one that will not be small becomes big
-// at once. It reports whether it did; places that were found before are void then.
+// Expect prepares a set for the given number of new members, the longest of which has longest bytes. If these exceed
+// the listpack limits, a small set becomes big at once. Expect reports whether it did, which invalidates earlier
+// Lookups.
 func Expect(ed *store.Edit, members, longest int) (grown bool) {
 	ed.Batch(members)
 	s := Set{ed.Value()}
@@ -22,7 +23,7 @@ func Expect(ed *store.Edit, members, longest int) (grown bool) {
 	return true
 }
 
-// Append adds a new member that comes behind all others.
+// Append adds a new member that must sort after all existing ones.
 func Append(ed *store.Edit, member []byte, score float64) {
 	if s := (Set{ed.Value()}); s.big() {
 		s.append(s.Hash.Sum64(member), member, score)
@@ -31,7 +32,7 @@ func Append(ed *store.Edit, member []byte, score float64) {
 	Put(ed, &Lookup{}, member, score)
 }
 
-// Put gives a member a score; Find has found its place.
+// Put sets a member's score, adding the member if it is new. p must be the result of Find for that member.
 func Put(ed *store.Edit, p *Lookup, member []byte, score float64) {
 	s := Set{ed.Value()}
 	if !p.Found && !s.big() {
@@ -55,7 +56,7 @@ func put(ed *store.Edit, s Set, p *Lookup, member []byte, score float64) {
 	}
 }
 
-// write puts a member into the run of a small set, in place of its old self if it is there.
+// write inserts a member into a small set's run at its sorted position, removing its old occurrence if p.Found.
 func (s Set) write(ed *store.Edit, p *Lookup, member []byte, score float64) {
 	var room [scoreBytesMax]byte
 	tail := appendScore(room[:0], score)
@@ -67,7 +68,7 @@ func (s Set) write(ed *store.Edit, p *Lookup, member []byte, score float64) {
 	old := len(s.run())
 	from := p.at
 	count := s.Len()
-	gone := 0 // what the old self takes
+	gone := 0 // bytes of the old member and score
 	if p.Found {
 		gone = packed.Size(s.run()[from:])
 		gone += packed.Size(s.run()[from+gone:])
@@ -87,7 +88,7 @@ func (s Set) write(ed *store.Edit, p *Lookup, member []byte, score float64) {
 		copy(run[to-gone+size:], run[to:old])
 		to -= gone
 	}
-	packed.Append(run[to:to:to+size], member) // there is room
+	packed.Append(run[to:to:to+size], member) // This writes in place, since the capacity is exactly the gap.
 	copy(run[to+size-len(tail):], tail)
 	if size < gone {
 		s = Set{ed.Resize(store.Listpack, headBytes+old-gone+size)}
@@ -98,11 +99,10 @@ func (s Set) write(ed *store.Edit, p *Lookup, member []byte, score float64) {
 // grow turns a small set into a big one.
 func grow(ed *store.Edit) Set { return growFor(ed, 0) }
 
-// reserveMax is the most members that room is made for: a count that was read from a damaged file must not take all
-// memory.
+// reserveMax caps the capacity reserved in advance, so that a count from a damaged file cannot exhaust memory.
 const reserveMax = 1 << 18
 
-// growFor is grow with room for about so many members.
+// growFor is like grow, and reserves capacity for about the given number of members.
 func growFor(ed *store.Edit, members int) Set {
 	s := Set{ed.Value()}
 	ref := newRoot(s.Arena)
@@ -118,7 +118,7 @@ func growFor(ed *store.Edit, members int) Set {
 	return Set{v}
 }
 
-// shrink turns a big set that no cut walks into a small one, if the limits allow it.
+// shrink converts a big set to a small one, if the limits allow it. No cut may be walking the set.
 func shrink(ed *store.Edit) {
 	s := Set{ed.Value()}
 	if s.Len() > s.Limits.ZSet.Entries {
@@ -144,7 +144,7 @@ func newRoot(a *mem.Arena) mem.Ref {
 	return ref
 }
 
-// members returns the hash table of a big set; hash is s.hashOf.
+// members returns the hash table of a big set. hash is s.hashOf, or nil for operations that hash no stored member.
 func (s Set) members(hash func(mem.Ref) uint64) index.Index {
 	return index.At(s.Arena, hash, &s.root().members)
 }
@@ -157,7 +157,7 @@ func (s Set) insert(hash uint64, member []byte, score float64) {
 	t.Insert(r)
 }
 
-// append is insert of a member that comes behind all others.
+// append is like insert, for a member that sorts after all existing ones.
 func (s Set) append(hash uint64, member []byte, score float64) {
 	r := s.newEntry(hash, member, score)
 	t := s.order()
@@ -188,14 +188,14 @@ func (s Set) delete(hash uint64, r mem.Ref) {
 	s.forget(hash, r)
 }
 
-// forget frees an entry that is in the order no more.
+// forget removes an entry from the hash table and frees it. The entry must already be out of the tree.
 func (s Set) forget(hash uint64, r mem.Ref) {
 	members := s.members(s.hashOf)
 	members.Delete(hash, r)
 	s.root().entries -= uint64(tree.FreeEntry(s.Arena, r))
 }
 
-// Remove removes the member that Find has found at a place.
+// Remove removes the member that Find has located at p.
 func Remove(ed *store.Edit, p *Lookup) {
 	s := Set{ed.Value()}
 	if s.big() {
@@ -208,7 +208,7 @@ func Remove(ed *store.Edit, p *Lookup) {
 	cut(ed, p.at, p.at+size, 1)
 }
 
-// cut takes bytes that hold so many members out of the run of a small set.
+// cut removes the bytes [from, to), which hold the given number of members, from a small set's run.
 func cut(ed *store.Edit, from, to, members int) {
 	s := Set{ed.Value()}
 	n := s.Len() - members
@@ -220,8 +220,8 @@ func cut(ed *store.Edit, from, to, members int) {
 // popBatchMin is the number of members from which it pays to remove them as a range.
 const popBatchMin = 8
 
-// Pop removes so many members, of which there must be as many, from the highest on down or from the lowest on up. Each
-// is emitted before it goes.
+// Pop removes the n lowest members, or the n highest if high is set, and calls emit for each before removing it. The
+// set must have at least n members.
 func Pop(ed *store.Edit, n int, high bool, emit func(member []byte, score float64)) {
 	s := Set{ed.Value()}
 	if s.big() && n < popBatchMin {
@@ -249,10 +249,10 @@ func Pop(ed *store.Edit, n int, high bool, emit func(member []byte, score float6
 	RemoveRange(ed, first, first+n)
 }
 
-// removeBatch is how many entries are looked up at a time, so that their misses overlap.
+// removeBatch is how many entries are looked up at a time, so that their cache misses overlap.
 const removeBatch = 64
 
-// RemoveRange removes the members from one rank up to another.
+// RemoveRange removes the members with ranks in [from, to).
 func RemoveRange(ed *store.Edit, from, to int) {
 	s := Set{ed.Value()}
 	if !s.big() {

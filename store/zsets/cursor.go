@@ -6,20 +6,23 @@ import (
 	"valkey/store/tree"
 )
 
-// Cursor goes from member to member, up or down. It is good until the next change of the set.
+// Cursor iterates over a set's members in ascending or descending order. It is valid until the set changes.
 type Cursor struct {
-	arena *mem.Arena // of a big set, otherwise nil
+	// arena is set for a big set, and nil for a small one.
+	arena *mem.Arena
 	tree  tree.Cursor
 	entry mem.Ref
 
-	run           []byte // what a small set has left
-	member, score []byte // as elements of the run
+	// run is the part of a small set's run that has not been visited.
+	run []byte
+	// member and score are slices of a small set's run that begin with the current member's packed elements.
+	member, score []byte
 	room          [packed.IntTextMax]byte
 
 	down bool
 }
 
-// Seek puts a cursor before the member of a rank: Next comes to that one first, and then goes up, or down.
+// Seek positions the cursor so that Next moves to the member at rank, and then onward: downward if down is set.
 func (c *Cursor) Seek(s Set, rank int, down bool) {
 	c.down = down
 	if down {
@@ -38,7 +41,7 @@ func (c *Cursor) Seek(s Set, rank int, down bool) {
 	}
 }
 
-// SeekBound puts a cursor before the first member behind a bound, from where Next goes up.
+// SeekBound positions the cursor so that Next moves to the first member after the bound b, and then upward.
 func (c *Cursor) SeekBound(s Set, b tree.Bound) {
 	c.down, c.arena = false, nil
 	if s.big() {
@@ -49,15 +52,16 @@ func (c *Cursor) SeekBound(s Set, b tree.Bound) {
 	}
 }
 
-// Index is for many seeks by rank, each of which would walk through a small set.
+// Index speeds up repeated seeks by rank in a small set, each of which would otherwise scan its run.
 type Index struct {
-	set     Set
-	offsets []int32 // of each member of a small set, if that pays
+	set Set
+	// offsets has the byte offset of each member of a small set. It is nil if building it would not pay.
+	offsets []int32
 }
 
-// Open prepares for so many seeks in a set.
+// Open prepares the index for the given number of seeks in s.
 func (x *Index) Open(s Set, seeks int64) {
-	const seeksPerWalk = 4 // a seek walks from the nearer end
+	const seeksPerWalk = 4 // Building the index costs about four seeks, since a seek scans from the nearer end.
 	x.set, x.offsets = s, nil
 	if s.big() || seeks <= seeksPerWalk {
 		return
@@ -68,7 +72,7 @@ func (x *Index) Open(s Set, seeks int64) {
 	}
 }
 
-// Seek is Cursor.Seek upwards.
+// Seek positions c as Cursor.Seek does, for ascending iteration.
 func (x *Index) Seek(c *Cursor, rank int) {
 	if x.offsets == nil {
 		c.Seek(x.set, rank, false)
@@ -104,7 +108,7 @@ func (c *Cursor) Next() bool {
 	return true
 }
 
-// Member returns the member where the cursor stands, good until Next.
+// Member returns the current member, valid until Next.
 func (c *Cursor) Member() []byte {
 	if c.arena != nil {
 		return tree.Member(c.arena, c.entry)
@@ -112,7 +116,7 @@ func (c *Cursor) Member() []byte {
 	return firstText(c.member, &c.room)
 }
 
-// Score returns its score.
+// Score returns the current member's score.
 func (c *Cursor) Score() float64 {
 	if c.arena != nil {
 		return tree.Score(c.arena, c.entry)
@@ -120,12 +124,12 @@ func (c *Cursor) Score() float64 {
 	return firstScore(c.score)
 }
 
-// StoredScore returns the score of a small set's member as it is stored, good until Member or Next.
+// StoredScore returns the current score as text, as a small set stores it. It is valid until Member or Next is called.
 func (c *Cursor) StoredScore() []byte { return firstText(c.score, &c.room) }
 
-// Scan puts c on some members in turn and returns the position for the next, 0 after the last; a scan begins with 0. A
-// small set comes whole, a big one by buckets of its hash table: what is a member from the first call to the last comes
-// at least once.
+// Scan positions c on some members in turn, calling each for every one, and returns the next position; 0 is both the
+// start and the end. A small set is visited whole, a big one bucket by bucket. A member that is present throughout the
+// scan is visited at least once.
 func (s Set) Scan(position uint64, c *Cursor, each func()) (next uint64) {
 	if s.big() {
 		members := s.members(nil)

@@ -6,10 +6,10 @@ import (
 	"valkey/store/tree"
 )
 
-// cuts go through the order of a big sorted set.
+// cuts tracks the snapshot cuts that are walking the tree of a big sorted set.
 type cuts struct{ tree.Cuts }
 
-// Follow follows a big sorted set.
+// Follow implements store.Piecewise. It returns nil for a small set, which is emitted whole.
 func (Kind) Follow(v store.Value, save func(cut int, e *store.Element)) store.Cuts {
 	if !(Set{v}).big() {
 		return nil

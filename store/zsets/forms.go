@@ -11,7 +11,7 @@ import (
 	"valkey/store/packed"
 )
 
-// The forms in which files have sorted sets: the codes are those of Valkey.
+// The RDB type bytes of sorted sets.
 const (
 	codeTexts    = 3 // scores as text
 	codeDoubles  = 5
@@ -21,12 +21,12 @@ const (
 
 // The tags of elements that are read.
 const (
-	// fromPacked is a member from a listpack or ziplist. Such a set stays small as long as its number of members permits,
-	// however long they are.
+	// fromPacked marks a member that was read from a listpack or ziplist. Such a set stays small as long as its number of
+	// members permits, however long they are.
 	fromPacked = 1 + iota
-	// wholeRun has all of a small set in its Value: a run that can be kept as it is.
+	// wholeRun marks an element whose Value is an entire small set, as a run that can be stored unchanged.
 	wholeRun
-	// following is a new member that comes behind all others: see WalkNodes.
+	// following marks a new member that sorts after all earlier ones; see WalkNodes.
 	following
 )
 
@@ -40,7 +40,7 @@ var forms = []store.Form{
 // Forms are the forms of a sorted set.
 func (Kind) Forms() []store.Form { return forms }
 
-// Form follows the encoding.
+// Form returns the form that matches the encoding.
 func (Kind) Form(v store.Value, _ int) store.Form {
 	if (Set{v}).big() {
 		return forms[1]
@@ -53,7 +53,8 @@ func writeListpack(w store.PartWriter, v store.Value) {
 	w.Listpack(s.run(), 2*s.Len())
 }
 
-// writeDoubles goes down, as Valkey does, whose skip list then takes each member at its head.
+// writeDoubles writes the members in descending order, as Valkey does, so that a Valkey that loads them can insert each
+// at the head of its skip list.
 func writeDoubles(w store.PartWriter, v store.Value) {
 	s := Set{v}
 	writeCount(w, v)
@@ -80,7 +81,7 @@ func readDoubles(r store.PartReader, add func(store.Element) error) error {
 	})
 }
 
-// Lengths of a score's text that stand for numbers without one.
+// Special values of a score's length byte, which stand for a score with no text after it.
 const (
 	textNaN      = 253
 	textInf      = 254
@@ -142,9 +143,10 @@ func readListpack(r store.PartReader, add func(store.Element) error) error {
 	return addPacked(r, b, packed.WalkListpack, add)
 }
 
-// inOrder reports whether a run of different members and their scores is in order, with scores as a small set has them.
+// inOrder reports whether a run of distinct members and their scores is sorted, and has its scores encoded as a small
+// set stores them.
 func inOrder(run []byte) bool {
-	var last []byte // the run from the member before on
+	var last []byte // the run, starting at the previous member
 	var room [2][packed.IntTextMax]byte
 	for lastScore := 0.0; len(run) > 0; {
 		rest := run[packed.Size(run):]
@@ -169,7 +171,7 @@ func inOrder(run []byte) bool {
 	return true
 }
 
-// unpack returns the members of a whole set.
+// unpack splits a wholeRun element into one element per member.
 func unpack(whole store.Element) []store.Element {
 	members, run := make([]store.Element, whole.Total), whole.Value
 	for i := range members {
@@ -188,7 +190,7 @@ func readZiplist(r store.PartReader, add func(store.Element) error) error {
 	return addPacked(r, b, packed.WalkZiplist, add)
 }
 
-// addPacked emits the members of one string that has members and scores in turn.
+// addPacked calls add for each member in b, a listpack or ziplist of alternating members and scores.
 func addPacked(
 	r store.PartReader, b []byte, walk func([]byte, func(packed.Element)) string, add func(store.Element) error,
 ) (err error) {

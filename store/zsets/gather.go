@@ -12,16 +12,17 @@ import (
 	"valkey/store/tree"
 )
 
-// Gathering makes a sorted set of members that come in no order and whose scores change until all have come, as those
-// of a union do. Their order is found once, at the end.
+// Gathering builds a sorted set from members that arrive unordered and whose scores keep changing, as in a union. They
+// are sorted once, in End.
 type Gathering struct {
-	ed      *store.Edit
-	set     Set // big, without an order
+	ed *store.Edit
+	// set is a big set whose tree stays empty until End.
+	set     Set
 	entries []mem.Ref
 	longest int
 }
 
-// Gather begins with a value that was just made; members is about how many there will be.
+// Gather starts a Gathering in a newly created value; members is the expected number of members.
 func Gather(ed *store.Edit, members int) Gathering {
 	g := Gathering{ed: ed, set: grow(ed)}
 	table := g.set.members(nil)
@@ -29,7 +30,7 @@ func Gather(ed *store.Edit, members int) Gathering {
 	return g
 }
 
-// Score returns the place of a member's score, and whether the member is new.
+// Score returns a pointer to a member's score, adding the member with score 0 if it is new.
 func (g *Gathering) Score(member []byte) (score *float64, added bool) {
 	hash := g.set.Hash.Sum64(member)
 	r := g.set.lookup(hash, member)
@@ -42,16 +43,17 @@ func (g *Gathering) Score(member []byte) (score *float64, added bool) {
 	return mem.At[float64](g.set.Arena, r), added
 }
 
-// ordered is an entry with its score as a number that has the same order.
+// ordered is an entry with its score converted to an integer sort key.
 type ordered struct {
 	key   uint64
 	entry mem.Ref
 }
 
-// ahead is for how many entries memory is asked before they are looked at.
+// ahead is the prefetch distance, in entries.
 const ahead = 8
 
-// End puts the members in order. With pack, a set that may be small becomes it, which turns a score of -0 into 0.
+// End sorts the members and completes the set. If pack is true and the limits allow it, the set becomes small, which
+// turns a score of -0 into 0.
 func (g *Gathering) End(pack bool) {
 	s, all := g.set, make([]ordered, len(g.entries))
 	for i, r := range g.entries {

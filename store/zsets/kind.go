@@ -14,10 +14,10 @@ import (
 	"valkey/store/tree"
 )
 
-// Kind is the kind of sorted sets.
+// Kind is the store.Kind of sorted sets.
 type Kind struct{}
 
-// What Add refuses.
+// Errors that Add returns for an invalid element.
 var (
 	errTwice = errors.New("a sorted set has a member twice")
 	errNaN   = errors.New("a sorted set has a NAN score")
@@ -42,7 +42,7 @@ func (Kind) Outside(v store.Value) int {
 	return mem.Cap(rootBytes) + members.Bytes() + order.Bytes() + int(s.root().entries)
 }
 
-// Fetch asks for a bucket of the members' hash table, and for the entries that it may mean.
+// Fetch prefetches a big set's bucket for hash or, if found is set, the entries in that bucket that may match.
 func (Kind) Fetch(v store.Value, hash uint64, found bool) {
 	s := Set{v}
 	if !s.big() {
@@ -56,7 +56,7 @@ func (Kind) Fetch(v store.Value, hash uint64, found bool) {
 	}
 }
 
-// Free frees the hash table of a big set first, then its order with the entries.
+// Free incrementally frees a big set's hash table, and then its tree with the entries.
 func (Kind) Free(v store.Value, n int) (more bool) {
 	s := Set{v}
 	if !s.big() {
@@ -89,11 +89,11 @@ func (Kind) Copy(v store.Value) {
 	}
 }
 
-// Walk goes up in order.
+// Walk emits the members in ascending order; the cursor is a rank.
 func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	s := Set{v}
 	if !s.big() {
-		n = math.MaxInt // the place of a walk is not kept there
+		n = math.MaxInt // A small set is emitted whole, since resuming would rescan its run.
 	}
 	var c Cursor
 	for c.Seek(s, int(at), false); n > 0 && c.Next(); n-- {
@@ -106,7 +106,8 @@ func (Kind) Walk(v store.Value, at uint64, n int, each func(store.Element)) uint
 	return at
 }
 
-// WalkNodes is Walk for a copy, which need not look for the place of a member.
+// WalkNodes is Walk for copying a value. It tags the members of a large set as following, so that Add can append them
+// without a search.
 func (k Kind) WalkNodes(v store.Value, at uint64, n int, each func(store.Element)) uint64 {
 	total := int32(min(Set{v}.Len(), math.MaxInt32))
 	if int(total) <= v.Limits.ZSet.Entries {
@@ -127,7 +128,8 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return errNaN
 	}
 	s := Set{ed.Value()}
-	// A small set has no -0, and only the last member decides whether the set is small.
+	// Adding to a small set would turn -0 into 0. Whether the set ends up small is known only at its last member, so use
+	// the big form until then, and shrink below.
 	mayKeepSign := isNegativeZero(e.Score) && e.Tag != fromPacked
 	if !s.big() && (mayKeepSign || int(e.Total) > s.Limits.ZSet.Entries) {
 		s = growFor(ed, int(e.Total))
@@ -137,7 +139,7 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 		return nil
 	}
 	var p Lookup
-	if e.Tag != fromPacked || s.big() { // addPacked has looked for duplicates
+	if e.Tag != fromPacked || s.big() { // addPacked has already checked fromPacked members for duplicates.
 		p = s.Find(e.Key)
 	}
 	switch {
@@ -155,13 +157,14 @@ func (Kind) Add(ed *store.Edit, e store.Element) error {
 	return nil
 }
 
-// fillGroup is how many members have their buckets fetched together.
+// fillGroup is how many members have their buckets prefetched together.
 const fillGroup = 32
 
 // Fill implements store.Filler.
 func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error) {
 	s := Set{ed.Value()}
-	if !s.big() || members[0].Tag != 0 || int(members[0].Total) <= s.Limits.ZSet.Entries { // it may become small again
+	// A set within the limit is left to Add, which may shrink it again.
+	if !s.big() || members[0].Tag != 0 || int(members[0].Total) <= s.Limits.ZSet.Entries {
 		return false, nil
 	}
 	var hashes [fillGroup]uint64
@@ -184,7 +187,8 @@ func (Kind) Fill(ed *store.Edit, members []store.Element) (done bool, err error)
 	return true, nil
 }
 
-// addWhole makes a new set in one step, if the limits let it stay small.
+// addWhole builds a new set from a wholeRun element: in one step if it is within the listpack limit, and otherwise
+// member by member.
 func addWhole(ed *store.Edit, whole store.Element) error {
 	if int(whole.Total) <= ed.Value().Limits.ZSet.Entries {
 		body := ed.Resize(store.Listpack, headBytes+len(whole.Value)).Body
@@ -200,7 +204,7 @@ func addWhole(ed *store.Edit, whole store.Element) error {
 	return nil
 }
 
-// Digest takes each member with its score, in whatever order.
+// Digest mixes in each member with its score, regardless of their order.
 func (Kind) Digest(v store.Value, d *store.Digest) {
 	var c Cursor
 	var text [double.TextMax]byte
@@ -212,7 +216,7 @@ func (Kind) Digest(v store.Value, d *store.Digest) {
 	}
 }
 
-// Commands is ZADD.
+// Commands emits one ZADD for the batch.
 func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte)) {
 	if batch[0].Tag == wholeRun {
 		batch = unpack(batch[0])
@@ -224,7 +228,7 @@ func (Kind) Commands(key []byte, batch []store.Element, emit func(argv ...[]byte
 	emit(argv...)
 }
 
-// Compact moves entries and the leaves that refer to them, by rank.
+// Compact moves entries and the leaves that refer to them; the cursor is a rank.
 func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	s := Set{v}
 	if !s.big() {
@@ -248,7 +252,7 @@ func (Kind) Compact(v store.Value, at uint64, n int) (next uint64) {
 	return next
 }
 
-// Check verifies a set of whatever form.
+// Check verifies a set of either encoding.
 func (Kind) Check(v store.Value) error {
 	s := Set{v}
 	if s.big() {
@@ -266,7 +270,7 @@ func (Kind) Check(v store.Value) error {
 	return s.check()
 }
 
-// check follows the order and looks every member up.
+// check walks the members in order, verifying that order and that Find locates each of them.
 func (s Set) check() error {
 	var c Cursor
 	var last tree.Bound

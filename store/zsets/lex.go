@@ -5,9 +5,9 @@ import (
 	"valkey/store/tree"
 )
 
-// A range of texts has a meaning only where all scores are equal. With mixed scores the members are not sorted by text,
-// and the result is whatever the search meets. The searches here meet what Valkey's do: exactly in a small set, and in
-// a big one wherever the random levels of Valkey's skip list have no say.
+// A lexicographic range is meaningful only if all scores are equal. With mixed scores the members are not sorted by
+// name, and the result depends on how the search proceeds. The searches here reproduce Valkey's results: exactly for a
+// small set, and for a big one wherever they do not depend on the random levels of Valkey's skip list.
 
 // MixedScores reports whether the set has more than one score.
 func (s Set) MixedScores() bool {
@@ -23,7 +23,7 @@ func (s Set) MixedScores() bool {
 	return firstScore(run[packed.Size(run):]) != firstScore(run[packed.Retreat(run, 1):])
 }
 
-// LexRanks returns the ranks of a page of a range; to is not in it.
+// LexRanks returns the ranks [from, to) of the page p of a lexicographic range.
 func (s Set) LexRanks(r *Range, p Page) (from, to int) {
 	if !s.MixedScores() {
 		return s.Ranks(r, p)
@@ -40,7 +40,7 @@ func (s Set) LexRanks(r *Range, p Page) (from, to int) {
 	default:
 		start = s.Len() - 1 - s.streak(s.Len()-1, true, s.Len(), &r.Max, false)
 	}
-	// A small set checks where the range starts, even if the page skips that member.
+	// In a small set, the first member of the range is checked against the far bound even if the page skips it.
 	if !s.big() && s.within(r, start, p.Down, 1) == 0 {
 		return 0, 0
 	}
@@ -68,7 +68,8 @@ func (s Set) LexCount(r *Range) int {
 	return s.Len() - first
 }
 
-// LexRanksToRemove returns the ranks that the removal of a range takes. In a big set it ignores the set's ends.
+// LexRanksToRemove returns the ranks [from, to) that removing a lexicographic range deletes. Unlike LexRanks, it skips
+// the endsOverlap check for a big set.
 func (s Set) LexRanksToRemove(r *Range) (from, to int) {
 	if !s.big() || !s.MixedScores() {
 		return s.LexRanks(r, All)
@@ -77,8 +78,8 @@ func (s Set) LexRanksToRemove(r *Range) (from, to int) {
 	return from, from + s.within(r, from, false, s.Len())
 }
 
-// endsOverlap reports whether the range can hold anything, the last member reaches its minimum and the first does not
-// pass its maximum.
+// endsOverlap reports whether the range is non-empty, the last member reaches its minimum, and the first member does
+// not exceed its maximum.
 func (s Set) endsOverlap(r *Range) bool {
 	return r.Min.Precedes(&r.Max) && s.within(r, s.Len()-1, true, 1) == 1 && s.within(r, 0, false, 1) == 1
 }
@@ -86,8 +87,8 @@ func (s Set) endsOverlap(r *Range) bool {
 // scanMax is how many members of a big set are searched one by one rather than by bisection.
 const scanMax = 32
 
-// firstAfter returns the rank of a member that lies after a bound while the one before does not. It bisects by rank,
-// so that the result depends on the members alone and not on the shape of the tree.
+// firstAfter returns the rank of a member that lies after b while its predecessor does not. It bisects by rank, so that
+// the result depends only on the members and not on the shape of the tree.
 func (s Set) firstAfter(b *tree.Bound) int {
 	low, high := 0, s.Len()
 	for s.big() && high-low > scanMax {
@@ -100,7 +101,8 @@ func (s Set) firstAfter(b *tree.Bound) int {
 	return low + s.streak(low, false, high-low, b, true)
 }
 
-// within counts up to limit members from a rank on, until one passes the far end of the range.
+// within counts up to limit consecutive members starting at rank, stopping at one that is past the far end of the
+// range.
 func (s Set) within(r *Range, rank int, down bool, limit int) int {
 	if down {
 		return s.streak(rank, true, limit, &r.Min, false)
@@ -108,7 +110,7 @@ func (s Set) within(r *Range, rank int, down bool, limit int) int {
 	return s.streak(rank, false, limit, &r.Max, true)
 }
 
-// streak counts up to limit members from a rank on that all lie before a bound, or all after it.
+// streak counts up to limit consecutive members, starting at rank, that lie before b (or after b, if before is false).
 func (s Set) streak(rank int, down bool, limit int, b *tree.Bound, before bool) (n int) {
 	var c Cursor
 	for c.Seek(s, rank, down); n < limit && c.Next() && b.Behind(0, c.Member()) == before; {

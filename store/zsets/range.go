@@ -10,8 +10,8 @@ import (
 // Range is the members between two bounds.
 type Range struct{ Min, Max tree.Bound }
 
-// ParseMemberBound reads a member behind "[" or "(", or "-" and "+", which are before and behind all. The bound
-// refers to the text.
+// ParseMemberBound parses a lexicographic bound: "[member" (inclusive), "(member" (exclusive), "-" (before all) or "+"
+// (after all). upper says that it is the range's maximum. The bound points into arg.
 func ParseMemberBound(arg []byte, upper bool) (b tree.Bound, ok bool) {
 	if len(arg) == 0 {
 		return b, false
@@ -31,14 +31,15 @@ func ParseMemberBound(arg []byte, upper bool) (b tree.Bound, ok bool) {
 
 // Page selects a part of a range: Offset members are skipped from its low end, or from its high end if Down is set.
 type Page struct {
-	Offset, Count int // neither is negative
+	// Offset and Count must not be negative.
+	Offset, Count int
 	Down          bool
 }
 
-// All is the page that has a whole range.
+// All is the Page that selects a whole range.
 var All = Page{Count: math.MaxInt}
 
-// of returns the ranks that the page selects among the ranks from up to to.
+// of returns the ranks that the page selects within [from, to).
 func (p Page) of(from, to int) (int, int) {
 	if p.Offset >= to-from {
 		return from, from
@@ -50,14 +51,14 @@ func (p Page) of(from, to int) (int, int) {
 	return from + p.Offset, from + p.Offset + count
 }
 
-// Ranks returns the ranks of a page of a range; to is not among them. A range of texts needs equal scores.
+// Ranks returns the ranks [from, to) of the page p of a range. For a lexicographic range, all scores must be equal.
 func (s Set) Ranks(r *Range, p Page) (from, to int) {
 	if s.big() {
 		t := s.order()
 		from = t.Rank(r.Min)
 		return p.of(from, max(from, t.Rank(r.Max)))
 	}
-	// A small set is walked from the end at which the page is counted, and no farther than the page reaches.
+	// A small set is scanned from the end at which the page's offset starts, and no farther than the page reaches.
 	near := &r.Min
 	far := &r.Max
 	n := s.Len()
@@ -73,15 +74,15 @@ func (s Set) Ranks(r *Range, p Page) (from, to int) {
 	return p.of(skipped, skipped+count)
 }
 
-// walk is the members of a small set that have not been passed, on the way up or down.
+// walk is a scan of a small set, upward or downward; run holds the `left` members that have not been passed yet.
 type walk struct {
 	run  []byte
 	left int
 	down bool
 }
 
-// pass passes up to limit members that come before a bound on the way, and returns their number. Skipping a member
-// costs far less than parsing a fractional score, so it probes both ends and then in strides that shrink.
+// pass skips up to limit members that precede b in the walk's direction, and returns their number. Skipping a member
+// costs far less than parsing a fractional score, so it probes both ends and then uses shrinking strides.
 func (w *walk) pass(b *tree.Bound, limit int) int {
 	had := w.left
 	if limit = min(limit, w.left); limit == 0 || !w.probe(b, 1) {
@@ -103,7 +104,7 @@ func (w *walk) pass(b *tree.Bound, limit int) int {
 	return had - w.left
 }
 
-// probe passes n members if the last of them comes before a bound on the way.
+// probe skips the next n members if the last of them precedes b in the walk's direction, and reports whether it did.
 func (w *walk) probe(b *tree.Bound, n int) bool {
 	index := n - 1
 	if w.down {
@@ -133,10 +134,10 @@ func (w *walk) probe(b *tree.Bound, n int) bool {
 	return true
 }
 
-// offsetOf returns where a bound lies in the run of a small set.
+// offsetOf returns the byte offset, in a small set's run, of the first member after the bound b.
 func (s Set) offsetOf(b *tree.Bound) int {
 	w := walk{run: s.run(), left: s.Len()}
-	if w.left > 0 && !w.probe(b, w.left) { // the members of a file come in order
+	if w.left > 0 && !w.probe(b, w.left) { // Try the end first, since members from a file arrive in order.
 		w.pass(b, w.left-1)
 	}
 	return len(s.run()) - len(w.run)

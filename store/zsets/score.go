@@ -8,11 +8,11 @@ import (
 	"valkey/store/packed"
 )
 
-// scoreBytesMax is the longest score in a run.
+// scoreBytesMax is the maximum size of a packed score.
 const scoreBytesMax = double.TextMax + 2
 
-// appendScore appends a score to a run as Valkey's listpacks have it: a number if it is an integer, otherwise text. So
-// negative zero becomes 0.
+// appendScore appends a score to a run as Valkey's listpacks store it: as an integer if it is one, and otherwise as
+// text. Negative zero therefore becomes 0.
 func appendScore(run []byte, score float64) []byte {
 	if n, ok := double.Integer(score); ok {
 		return packed.AppendInt(run, n)
@@ -26,14 +26,14 @@ func isNegativeZero(score float64) bool { return score == 0 && math.Signbit(scor
 // firstScore reads the score that a run begins with.
 func firstScore(run []byte) float64 {
 	if text, ok := packed.FirstText(run); ok {
-		f, _ := double.Parse(text) // it was checked when it came
+		f, _ := double.Parse(text) // The text was validated when it was stored.
 		return f
 	}
 	n, _ := packed.FirstInt(run)
 	return float64(n)
 }
 
-// firstText gives the element that a run begins with as text; that of a number is written to room.
+// firstText returns the first element of run as text. A number is formatted into room.
 func firstText(run []byte, room *[packed.IntTextMax]byte) []byte {
 	if text, ok := packed.FirstText(run); ok {
 		return text

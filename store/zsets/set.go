@@ -1,13 +1,14 @@
-// Package zsets is the kind of sorted sets.
+// Package zsets implements the sorted set type.
 //
-// A small one is a run of packed elements, member and score in turn and in order, behind their number: what a listpack
-// of Valkey has between its head and its end. A big one is a root in the arena:
+// A "small" set (encoding listpack) is stored in the value's body: the number of members, then a run of packed
+// elements, alternating member and score in sorted order. The run is a Valkey listpack without its header and end mark.
+// A "big" set (encoding skiplist) has a root in the arena:
 //
 //	root ──► members: a hash table of references ──┐
 //	     └─► order: a counted tree of references ──┴─► entry: score, member
 //
-// Members are in the order of scores, and those of equal scores in the order of bytes. Every range is two ranks. A
-// reader starts with this file, then change.go.
+// Members are sorted by score, then bytewise. Every range is resolved to a pair of ranks. Start with this file, then
+// change.go.
 package zsets
 
 import (
@@ -21,25 +22,27 @@ import (
 	"valkey/store/tree"
 )
 
-// headBytes is the number of members in front of a run.
+// headBytes is the size of the member count that precedes a small set's run.
 const headBytes = 4
 
-// root is what a big sorted set is, in the arena.
+// root is the arena record of a big sorted set.
 type root struct {
 	members index.State
-	order   mem.Ref // a tree
-	entries uint64  // bytes
+	// order refers to the tree that sorts the entries.
+	order mem.Ref
+	// entries is the arena memory of all entries, in bytes.
+	entries uint64
 }
 
 const (
 	rootBytes = int(unsafe.Sizeof(root{}))
-	refBytes  = 8 // the body of a big one
+	refBytes  = 8 // length of a big set's body: the reference to its root
 )
 
-// Set is a value as a sorted set, for as long as nothing changes it.
+// Set is a view of a value as a sorted set, valid until the value changes.
 type Set struct{ store.Value }
 
-// Of returns the sorted set of an entry, which may be missing.
+// Of returns the sorted set in e, or an empty set if e does not exist.
 func Of(e store.Entry) Set {
 	if !e.Exists() {
 		return Set{store.NoValue}
@@ -71,23 +74,28 @@ func (s Set) Len() int {
 	case s.big():
 		t := s.order()
 		return t.Len()
-	case len(s.Body) == 0: // just made
+	case len(s.Body) == 0: // The value has just been created.
 		return 0
 	}
 	return int(binary.LittleEndian.Uint32(s.Body))
 }
 
-// Lookup is where a member is, if it is there. It is good until the next change.
+// Lookup is the result of Find: whether a member exists, and where. It is valid until the set changes.
 type Lookup struct {
 	Score float64
 	Found bool
 
-	hash uint64  // in a big set
-	ref  mem.Ref // of the entry there
-	at   int     // where the member begins in a run
-	rank int     // in a run
+	// hash is the member's hash, in a big set.
+	hash uint64
+	// ref is the member's entry, in a big set.
+	ref mem.Ref
+	// at is the member's byte offset in a small set's run.
+	at int
+	// rank is the member's rank, in a small set.
+	rank int
 
-	keepSign bool // a score of -0 goes into a run as it is: old files have it there
+	// keepSign stores a score of -0 in a small set unchanged, as it is in the listpacks of old files.
+	keepSign bool
 }
 
 // Find looks for a member.
@@ -106,7 +114,7 @@ func (s Set) Find(member []byte) (p Lookup) {
 	return p
 }
 
-// Score returns a member's score: Find for a caller that changes nothing.
+// Score returns a member's score. It is a lighter Find, for a caller that changes nothing.
 func (s Set) Score(member []byte) (score float64, ok bool) {
 	if !s.big() {
 		p := s.Find(member)
@@ -120,7 +128,7 @@ func (s Set) Score(member []byte) (score float64, ok bool) {
 
 // lookup returns the entry of a member of a big set, or zero.
 func (s Set) lookup(hash uint64, member []byte) mem.Ref {
-	members := index.At(s.Arena, nil, &s.root().members) // a search asks for no hash
+	members := index.At(s.Arena, nil, &s.root().members) // A lookup never rehashes entries, so it needs no hash function.
 	p := members.Probe(hash)
 	for r := p.Next(); r != 0; r = p.Next() {
 		if string(tree.Member(s.Arena, r)) == string(member) {
@@ -130,7 +138,7 @@ func (s Set) lookup(hash uint64, member []byte) mem.Ref {
 	return 0
 }
 
-// Prefetch asks for the memory that Find of a member of a big set touches first.
+// Prefetch prefetches the bucket that Find reads first for member. It does nothing for a small set.
 func (s Set) Prefetch(member []byte) {
 	if s.big() {
 		members := index.At(s.Arena, nil, &s.root().members)
@@ -138,7 +146,7 @@ func (s Set) Prefetch(member []byte) {
 	}
 }
 
-// Rank returns how many members are before one, and its score.
+// Rank returns the number of members that sort before member, and its score.
 func (s Set) Rank(member []byte) (rank int, score float64, ok bool) {
 	p := s.Find(member)
 	if !p.Found {

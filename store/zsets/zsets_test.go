@@ -30,7 +30,7 @@ func indexOf(list []store.Element, member []byte) int {
 
 var scores = []float64{0, 1, 1, 2, -5, 0.1, 1e20, math.Inf(1), math.Inf(-1), 1 << 53, -1.5e-9, 300}
 
-// change makes one random change of a set, and the same of a list.
+// change applies the same random change to a set and to the model want.
 func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element {
 	switch op := r.IntN(16); {
 	case op < 3 && len(want) > 0:
@@ -71,7 +71,7 @@ func change(ed *store.Edit, want []store.Element, r *rand.Rand) []store.Element 
 	return want
 }
 
-// pop takes members from an end.
+// pop removes n members from one end of both the set and the model want.
 func pop(ed *store.Edit, want []store.Element, high bool, n int) []store.Element {
 	i := 0
 	zsets.Pop(ed, n, high, func(member []byte, score float64) {
@@ -117,7 +117,7 @@ func TestKind(t *testing.T) {
 	})
 }
 
-// TestRefused: what cannot be a sorted set is none.
+// TestRefused checks that invalid sorted sets are refused.
 func TestRefused(t *testing.T) {
 	st := newStore(t)
 	nan := binary.LittleEndian.AppendUint64(nil, math.Float64bits(math.NaN()))
@@ -180,7 +180,7 @@ func put(ed *store.Edit, member string, score float64) {
 	zsets.Put(ed, &p, []byte(member), score)
 }
 
-// TestEncodings: the directives decide, and a set that has become big stays it.
+// TestEncodings checks that the configured limits decide the encoding, and that a set that has become big stays big.
 func TestEncodings(t *testing.T) {
 	st := newStore(t)
 	for _, c := range []struct {
@@ -268,7 +268,7 @@ func TestRanks(t *testing.T) {
 	}
 }
 
-// TestNegativeZero: a big set keeps it, a small one has zero, as in Valkey.
+// TestNegativeZero checks that a big set keeps a score of -0 while a small one stores 0, as in Valkey.
 func TestNegativeZero(t *testing.T) {
 	st := newStore(t)
 	for name, negative := range map[string]bool{"small": false, "big": true} {
@@ -352,7 +352,7 @@ func FuzzForms(f *testing.F) {
 	})
 }
 
-// TestGather: members come in any order and more than once, and the set has the form that its result permits.
+// TestGather adds members in any order and repeatedly, and checks that the final content decides the encoding.
 func TestGather(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 9))
 	for _, members := range []int{0, 1, 100, 128, 129, 3000} {
@@ -384,7 +384,8 @@ func TestGather(t *testing.T) {
 	}
 }
 
-// TestLoadedNegativeZero: the size of a loaded set decides its encoding, and a small one keeps only a packed -0.
+// TestLoadedNegativeZero checks that a loaded set's size decides its encoding, and that a small set keeps -0 only if it
+// was read from a listpack or ziplist.
 func TestLoadedNegativeZero(t *testing.T) {
 	st := newStore(t)
 	for _, c := range []struct {
@@ -414,7 +415,8 @@ func TestLoadedNegativeZero(t *testing.T) {
 	}
 }
 
-// TestPagesOfSmallSetsAreThoseOfBigOnes compares the walk through a run with the tree.
+// TestPagesOfSmallSetsAreThoseOfBigOnes checks that scanning a small set's run gives the same ranks as a big set's
+// tree.
 func TestPagesOfSmallSetsAreThoseOfBigOnes(t *testing.T) {
 	st, r := newStore(t), rand.New(rand.NewPCG(7, 8))
 	for n := 0; n <= 128; n += 1 + n/4 {
@@ -434,7 +436,7 @@ func TestPagesOfSmallSetsAreThoseOfBigOnes(t *testing.T) {
 	}
 }
 
-// filled makes a set of n members, in pairs with a fractional score.
+// filled makes a set of n members, of which each two share a fractional score.
 func filled(st *store.Store, name string, n, expected int) zsets.Set {
 	ed := newSet(st, name)
 	zsets.Expect(&ed, expected, 1)
