@@ -1,10 +1,10 @@
-// Package bytequeue is a queue of bytes for event loops. It grows without moving what it has, so no step takes longer
-// than the bytes that it handles, and an empty one holds no memory.
+// Package bytequeue is a byte queue for event loops. It grows without moving its content, so an operation takes time
+// only for the bytes that it handles, and an empty queue holds no memory.
 package bytequeue
 
 import "sync"
 
-// Most queues hold one short request, and get a small block for it.
+// The two block sizes. Most queues hold one short request, and need only a small block.
 const smallBytes, largeBytes = 1 << 10, 64 << 10
 
 type block struct {
@@ -12,7 +12,7 @@ type block struct {
 	bytes []byte
 }
 
-// Pool has the unused blocks of many queues. The zero value is ready for use.
+// Pool holds the unused blocks of many queues. The zero value is ready for use.
 type Pool struct{ small, large sync.Pool }
 
 func (p *Pool) take(wanted int) *block {
@@ -35,15 +35,18 @@ func (p *Pool) give(b *block) {
 	}
 }
 
-// Queue has bytes that are unread, and in front of them those that have been read and are not dropped yet. The zero
-// value is empty.
+// Queue holds unread bytes, preceded by retained ones: bytes that have been read but not yet dropped, so that Rewind
+// can replay them. The zero value is empty.
 type Queue struct {
 	first, last *block
-	cursor      *block // The unread bytes begin in this block, or behind it.
-	start       int32  // So many bytes of first are dropped.
-	at          int32  // So many bytes of cursor are read or dropped.
-	read        int
-	unread      int
+	// cursor is the block in which the unread bytes begin, or the one before if that is fully read.
+	cursor *block
+	// start is the offset in first at which the retained bytes begin.
+	start int32
+	// at is the offset in cursor at which the unread bytes begin.
+	at     int32
+	read   int
+	unread int
 }
 
 // Unread is the number of bytes that are yet to be read.
@@ -69,7 +72,7 @@ func (q *Queue) Push(p *Pool, b []byte) {
 	}
 }
 
-// Peek returns the next unread bytes, as many as lie together. They are valid until they are dropped.
+// Peek returns the next contiguous unread bytes, which may not be all of them. They are valid until they are dropped.
 func (q *Queue) Peek() []byte {
 	if q.unread == 0 {
 		return nil
@@ -80,14 +83,14 @@ func (q *Queue) Peek() []byte {
 	return q.cursor.bytes[q.at:]
 }
 
-// Advance counts the first n bytes of what Peek has returned as read.
+// Advance marks the first n bytes that Peek has returned as read.
 func (q *Queue) Advance(n int) {
 	q.at += int32(n)
 	q.read += n
 	q.unread -= n
 }
 
-// AppendNext reads up to limit bytes onto b.
+// AppendNext reads up to limit bytes and appends them to b.
 func (q *Queue) AppendNext(b []byte, limit int) []byte {
 	for limit > 0 && q.unread > 0 {
 		next := q.Peek()

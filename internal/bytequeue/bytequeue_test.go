@@ -8,7 +8,7 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// The model is a slice, of which the first read bytes are retained.
+// The model is a slice, whose first `read` bytes are the retained ones.
 func TestQueueAgreesWithASlice(t *testing.T) {
 	var seed [32]byte
 	source := rand.NewChaCha8(seed)

@@ -1,10 +1,10 @@
-// Package clock keeps the two kinds of time apart, by types that do not mix.
+// Package clock keeps monotonic time and wall-clock time apart, as distinct types.
 //
-// An [Instant] is a time of the monotonic clock, which nobody can set. Every interval and deadline uses it. A [Wall] is
-// a time of the wall clock, which may step in either direction at any moment. It serves only what the protocol or a
-// file defines by it, such as expiry times and timestamps. A [Reading] of both converts between them at those edges.
+// An [Instant] is a time of the monotonic clock, which cannot be set. Every interval and deadline uses it. A [Wall] is
+// a time of the wall clock, which may jump in either direction at any moment. It is used only where the protocol or a
+// file format requires it, as for expiry times and timestamps. A [Reading] of both clocks converts between them.
 //
-// Only [Now], [WallNow] and [Read] read a clock. Pure packages use the rest.
+// Only [Now], [WallNow] and [Read] read a clock, so pure packages may use everything else.
 package clock
 
 import (
@@ -31,13 +31,13 @@ func (t Instant) AddMs(ms int64) Instant {
 	return t + Instant(ms)
 }
 
-// Add returns the instant that lies the whole milliseconds of d later.
+// Add returns t plus d, with d truncated to whole milliseconds.
 func (t Instant) Add(d time.Duration) Instant { return t.AddMs(d.Milliseconds()) }
 
 // MsSince returns the milliseconds from an earlier instant to t.
 func (t Instant) MsSince(earlier Instant) int64 { return int64(t - earlier) }
 
-// SecondsSince counts the seconds that have begun from an earlier instant to t, which is how Valkey counts ages.
+// SecondsSince counts the second boundaries crossed between earlier and t, which is how Valkey computes ages.
 func (t Instant) SecondsSince(earlier Instant) int64 { return int64(t/1000 - earlier/1000) }
 
 // Wall is a time of the wall clock, in Unix milliseconds.
@@ -52,7 +52,7 @@ func (w Wall) Seconds() int64 { return int64(w / 1000) }
 // Reading is what both clocks showed at one moment.
 type Reading struct{ instantUs, wallUs int64 }
 
-// At returns the reading of a virtual moment.
+// At returns a Reading with the given times, without reading a clock.
 func At(t Instant, w Wall) Reading { return Reading{int64(t) * 1000, int64(w) * 1000} }
 
 // Instant returns the time of the monotonic clock.
@@ -64,7 +64,7 @@ func (r Reading) Wall() Wall { return Wall(r.wallUs / 1000) }
 // WallUs returns the time of the wall clock in Unix microseconds.
 func (r Reading) WallUs() int64 { return r.wallUs }
 
-// Add returns the reading of d later, unless the wall clock steps meanwhile.
+// Add returns what the clocks will show d later, assuming that the wall clock does not jump.
 func (r Reading) Add(d time.Duration) Reading {
 	us := d.Microseconds()
 	return Reading{r.instantUs + us, r.wallUs + us}
@@ -78,13 +78,13 @@ func (r Reading) Sub(earlier Reading) time.Duration {
 // After returns the first instant by which ms milliseconds have passed in full, so that no timeout ends early.
 func (r Reading) After(ms int64) Instant { return Instant((r.instantUs + 999) / 1000).AddMs(ms) }
 
-// Until returns how long to wait for an instant: 0 if it has come, and no more than a limit.
+// Until returns how long to wait from r until t, but at most limit. It returns 0 if t has passed.
 func (r Reading) Until(t Instant, limit time.Duration) time.Duration {
 	t = min(max(t, r.Instant()), r.Instant().Add(limit)+1)
 	return min(max(At(t, 0).Sub(r), 0), limit)
 }
 
-// WallOf dates an instant by the wall clock as it is set at r. Zero, for none, stays zero.
+// WallOf converts t to wall-clock time, using the offset between the clocks at r. Zero, meaning none, stays zero.
 func (r Reading) WallOf(t Instant) Wall {
 	if t == 0 {
 		return 0
@@ -100,7 +100,7 @@ func (r Reading) InstantOf(w Wall) Instant {
 	return Instant(w).AddMs(r.leadMs())
 }
 
-// leadMs is by how much the monotonic clock is ahead. It is the same for all readings between two steps.
+// leadMs returns the monotonic clock minus the wall clock. It changes only when the wall clock jumps.
 func (r Reading) leadMs() int64 { return (r.instantUs - r.wallUs) / 1000 }
 
 var started = time.Now()

@@ -35,7 +35,7 @@ func TestUntil(t *testing.T) {
 	}
 }
 
-// TestConversions has the clocks begin their milliseconds at different moments.
+// TestConversions converts between clocks whose millisecond boundaries do not coincide.
 func TestConversions(t *testing.T) {
 	const wall = 1_700_000_000_000
 	first := Reading{instantUs: int64(Start) * 1000, wallUs: wall*1000 + 600}

@@ -2,7 +2,7 @@ package crmath
 
 import "math"
 
-// atanTable has atan(i/atanSteps) for i up to atanSteps.
+// atanSteps is the resolution of atanTable, which holds atan(i/atanSteps) for i up to atanSteps.
 const atanSteps = 128
 
 // atan2 estimates the angle of a point with y >= 0 whose coordinates are far from overflow and underflow.
@@ -54,7 +54,7 @@ func Atan2(y, x float64) float64 {
 		return math.Copysign(math.Pi/2, y)
 	case wide > high*0x1p60 && x < 0:
 		return math.Copysign(math.Pi, y)
-	case wide > high*0x1p1021: // a subnormal quotient can lie halfway between two float64s
+	case wide > high*0x1p1021: // A subnormal quotient can lie exactly halfway between two float64s.
 		return math.Copysign(toFloat(mul(quo(exact(high), exact(x)), sub(exact(1), exact(0x1p-200)))), y)
 	case wide > high*0x1p60:
 		return y / x

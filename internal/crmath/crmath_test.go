@@ -11,7 +11,7 @@ import (
 
 var samples = flag.Int("samples", 1500, "arguments for each function")
 
-// function is a function under test. Its arguments have sizes between 2^low and 2^high.
+// function is a function under test. Its arguments have magnitudes between 2^low and 2^high.
 type function struct {
 	name      string
 	fast, std func(float64) float64
@@ -36,7 +36,7 @@ var functions = []function{
 	}, -30, 5},
 }
 
-// argument draws from the whole range, from everyday sizes, and from the surroundings of 1.
+// argument draws a random argument: from the whole range, from everyday magnitudes, or from near 1.
 func argument(rng *rand.Rand, low, high float64) float64 {
 	x := math.Exp2(low + rng.Float64()*(high-low))
 	switch rng.IntN(4) {
@@ -66,7 +66,7 @@ func TestFastAgreesWithSlow(t *testing.T) {
 	for range *samples {
 		x, y := math.Abs(argument(rng, -1074, 1023)), argument(rng, -10, 10)
 		if rng.IntN(4) == 0 {
-			y = (1500*rng.Float64() - 750) / math.Log(x) // any result, subnormal and infinite ones too
+			y = (1500*rng.Float64() - 750) / math.Log(x) // Aim at all results, including subnormal and infinite ones.
 		}
 		if got, want := Pow(x, y), toFloat(slowExp(mul(exact(y), slowLog(x)))); !same(got, want) {
 			t.Fatalf("pow(%x, %x) = %x, want %x", x, y, got, want)
@@ -80,8 +80,8 @@ func TestFastAgreesWithSlow(t *testing.T) {
 	}
 }
 
-// TestErrorBoundsHold checks what the rounding relies on. A bound that is too small spoils few results, so that a
-// comparison of results would hardly find it.
+// TestErrorBoundsHold checks the error bounds that rounding relies on. A bound that is too small spoils so few results
+// that comparing results would rarely reveal it.
 func TestErrorBoundsHold(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	worst := map[string]float64{}
@@ -104,7 +104,7 @@ func TestErrorBoundsHold(t *testing.T) {
 		check("log", x, log(x), 0, slowLog(x))
 		x = math.Abs(argument(rng, -27, 100))
 		if rng.IntN(4) == 0 {
-			x = float64(1+rng.IntN(1<<rng.IntN(40))) * (math.Pi / (2 * quarter)) // next to no rest
+			x = float64(1+rng.IntN(1<<rng.IntN(40))) * (math.Pi / (2 * quarter)) // almost a whole number of steps
 		}
 		a := reduce(x)
 		check("sin", x, sin(a.steps, a.rest), 0, slowSin(x, 0))

@@ -3,7 +3,7 @@ package crmath
 import "math"
 
 const (
-	expSteps = 256 // entries of expTable, which has 2^(i/expSteps)
+	expSteps = 256 // number of entries in expTable, which holds 2^(i/expSteps)
 
 	expMax = 711  // exp, sinh and cosh overflow above this
 	expMin = -746 // exp is zero below this
@@ -20,7 +20,7 @@ func exp(x pair) (e estimate, exponent int) {
 	head := orderedSum(t.hi, linear.hi)
 	head.lo += linear.lo + t.lo + (t.lo*r.hi + head.hi*r.lo)
 	e = withTail(head, t.hi*tail)
-	e.err += math.Abs(k) * 0x1p-110 // of the reduction
+	e.err += math.Abs(k) * 0x1p-110 // error of the argument reduction
 	return e, n >> 8
 }
 
@@ -57,7 +57,7 @@ func Exp(x float64) float64 {
 
 // hyperbolic estimates sinh and cosh of a positive number, both to be multiplied by 2^exponent.
 func hyperbolic(x float64) (sinh, cosh estimate, exponent int) {
-	if x < 0x1p-6 { // e^x and e^-x would cancel
+	if x < 0x1p-6 { // Use series, since e^x and e^-x would cancel.
 		square := product(x, x)
 		xx := square.hi
 		sinh = withTail(pair{hi: x}, x*xx*(1./6+xx*(1./120+xx*(1./5040+xx*(1./362880)))))

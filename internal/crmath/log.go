@@ -5,7 +5,7 @@ import (
 	"math/bits"
 )
 
-// logTable has -log(i/logSteps) for i from logFirst to twice that, which is from √½ to √2.
+// logTable holds -log(i/logSteps) for i from logFirst to 2*logFirst, so i/logSteps ranges from √½ to √2.
 const (
 	logSteps = 256
 	logFirst = 181
@@ -97,15 +97,15 @@ func pow(x, y float64) float64 {
 		return 0
 	}
 	e, exponent := exp(t)
-	e.err += 2 * math.Abs(y) * l.err // the estimate is below 2
+	e.err += 2 * math.Abs(y) * l.err // The error in the exponent is relative to the estimate, which is below 2.
 	if z, ok := e.roundScaled(exponent); ok {
 		return z
 	}
 	return toFloat(slowExp(mul(exact(y), slowLog(x))))
 }
 
-// exactPower multiplies a power out, if only the last product needs rounding. That is quick, and such powers, 10^23
-// among them, can lie halfway between two float64s, where no estimate decides.
+// exactPower computes x^y for a small integer y by multiplication, if only the last product needs rounding. That is
+// fast, and such powers, 10^23 among them, can lie exactly halfway between two float64s, where no estimate can decide.
 func exactPower(x, y float64) (z float64, ok bool) {
 	if !(y >= 1 && y <= 64) || float64(int(y)) != y {
 		return 0, false
@@ -124,10 +124,10 @@ func exactPower(x, y float64) (z float64, ok bool) {
 		}
 		p = product(p.hi, x)
 	}
-	return p.hi, p.hi > 0x1p-900 // below that, lo may have underflowed
+	return p.hi, p.hi > 0x1p-900 // Below 2^-900, p.lo may have underflowed.
 }
 
-// Mod is math.Mod, which is exact, in a fraction of its time.
+// Mod returns the same exact result as math.Mod, but much faster.
 func Mod(x, y float64) float64 {
 	a, b := math.Abs(x), math.Abs(y)
 	if !(a < b*0x1p52 && b <= math.MaxFloat64) {

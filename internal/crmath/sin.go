@@ -5,22 +5,22 @@ import (
 	"math/bits"
 )
 
-// A turn has 4*quarter steps. sinTable has the sine of each step of the first quarter, and of its end.
+// A full turn is divided into 4*quarter steps. sinTable holds the sine of steps 0 to quarter.
 const (
 	quarter  = 256
 	stepBits = 10
 )
 
-// angle is a number of steps and a rest in radians, which is at most half a step: 2^-8.3.
+// angle is a whole number of steps plus a remainder, rest, in radians, which is at most half a step: 2^-8.3.
 type angle struct {
 	steps int
 	rest  pair
 }
 
-// restError bounds the absolute error of a rest, beyond that of a pair.
+// restError bounds the absolute error of angle.rest, in addition to the relative error of a pair.
 const restError = 0x1p-120
 
-// reduce splits a positive, finite number into steps and a rest.
+// reduce splits a positive, finite angle in radians into steps and a remainder.
 func reduce(x float64) angle {
 	if x > 0x1p30 {
 		return reduceHuge(x)
@@ -45,7 +45,7 @@ func reduceHuge(x float64) angle {
 	middle, carry = bits.Add64(middle, carry, 0)
 	high += mantissa*word(0) + carry
 
-	// The top bits count steps. The others are a signed fraction of a step, taken in parts that a float64 holds.
+	// The top bits count steps. The other bits are a signed fraction of a step, converted in parts that fit a float64.
 	steps := int((high + 1<<(63-stepBits)) >> (64 - stepBits))
 	high, middle = high<<stepBits|middle>>(64-stepBits), middle<<stepBits|low>>(64-stepBits)
 	fraction := sum(float64(int64(high)>>16)*0x1p-48, float64(high&0xffff<<32|middle>>32)*0x1p-96)

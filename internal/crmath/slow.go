@@ -5,8 +5,8 @@ import (
 	"math/big"
 )
 
-// precision is the bits that the slow functions work with. They lose up to 30, and the hardest known arguments of these
-// functions need fewer than 180.
+// precision is the number of bits that the slow functions work with. They lose up to 30 of them, and the hardest known
+// arguments need fewer than 180 to round correctly.
 const (
 	precision = 256
 	reliable  = precision - 40
@@ -19,13 +19,14 @@ func sub(a, b *big.Float) *big.Float { return number().Sub(a, b) }
 func mul(a, b *big.Float) *big.Float { return number().Mul(a, b) }
 func quo(a, b *big.Float) *big.Float { return number().Quo(a, b) }
 
-// toFloat rounds a result. The unreliable bits go first, so that a power that lies exactly halfway rounds to even.
+// toFloat rounds a result to a float64. It first rounds off the unreliable bits, so that a power that lies exactly
+// halfway between two float64s rounds to even.
 func toFloat(x *big.Float) float64 {
 	f, _ := x.SetPrec(reliable).Float64()
 	return f
 }
 
-// fraction is the number whose first word lies before the binary point, and the others after it.
+// fraction converts a fixed-point number whose binary point follows the first of words.
 func fraction(words []uint64) *big.Float {
 	n := new(big.Int)
 	for _, w := range words {
@@ -55,7 +56,7 @@ func series(first, x *big.Float, ratio func(n int64) (above, below int64)) *big.
 	return total
 }
 
-// arcSeries is atanh(x) for a sign of 1 and atan(x) for -1, in the precision of a small x.
+// arcSeries returns atanh(x) if sign is 1, and atan(x) if it is -1. x must be small, and sets the precision.
 func arcSeries(x *big.Float, sign int64) *big.Float {
 	return series(x, new(big.Float).Mul(x, x), func(n int64) (int64, int64) { return sign * (2*n - 1), 2*n + 1 })
 }
@@ -82,7 +83,7 @@ func slowLog(x float64) *big.Float {
 	return add(add(half, half), mul(exact(float64(e)), bigLn2))
 }
 
-// slowSin is the sine of x radians plus some turns.
+// slowSin returns sin(x + 2π·turns).
 func slowSin(x, turns float64) *big.Float {
 	halves := new(big.Float).Mul(bigTurns, exact(x))
 	halves.Add(halves, exact(turns)).SetMantExp(halves, 1)
@@ -101,7 +102,7 @@ func slowAtan2(y, x *big.Float) *big.Float {
 	if x.Sign() < 0 {
 		return sub(bigPi, slowAtan2(y, number().Neg(x)))
 	}
-	const halvings = 3 // adding the radius to x halves the angle
+	const halvings = 3 // Each addition of the radius to x halves the angle.
 	for range halvings {
 		x = add(x, number().Sqrt(add(mul(x, x), mul(y, y))))
 	}

@@ -1,4 +1,4 @@
-// Package double reads and writes floating point numbers as Valkey does, where clients, files and digests see them.
+// Package double parses and formats floating-point numbers as Valkey does, for replies, files and digests.
 package double
 
 import (
@@ -6,7 +6,8 @@ import (
 	"strconv"
 )
 
-// TextMax is room for any double's text: sign, 17 digits, point, exponent, or up to 25 places of plain notation.
+// TextMax is a buffer size that fits any formatted double: sign, 17 digits, point and exponent, or up to 25 characters
+// of plain notation.
 const TextMax = 32
 
 // Append appends the text that clients see: integers as integers, everything else as Shortest does.
@@ -26,8 +27,8 @@ func Integer(f float64) (int64, bool) {
 	return 0, false
 }
 
-// Shortest appends digits that read back to the same number, in plain notation while that stays short, otherwise with
-// an exponent. Digests of data have this text.
+// Shortest appends digits that parse back to the same number, in plain notation if that stays short, and otherwise with
+// an exponent. DEBUG DIGEST uses this form.
 func Shortest(b []byte, f float64) []byte {
 	switch {
 	case math.IsNaN(f):
@@ -75,7 +76,7 @@ func appendDigits(b, digits []byte, exp10 int, negative bool) []byte {
 		}
 		return append(b, digits...)
 	}
-	// Seventeen digits are always enough; a negative number has room for no more.
+	// Seventeen digits always suffice. The sign of a negative number takes the space of an eighteenth.
 	room := 18
 	if negative {
 		room = 17

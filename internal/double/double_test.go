@@ -25,7 +25,7 @@ func TestDoubleText(t *testing.T) {
 		{0.30000000000000004, "0.30000000000000004"},
 		{1e15, "1000000000000000"},
 		{1e18, "1000000000000000000"},
-		{4611686018427387904, "4611686018427387904"}, // 2^62, the last integer
+		{4611686018427387904, "4611686018427387904"}, // 2^62, the largest value printed as an exact integer
 		{9223372036854775808, "9223372036854776000"},
 		{1e20, "1e+20"},
 		{1e21, "1e+21"},
@@ -38,7 +38,7 @@ func TestDoubleText(t *testing.T) {
 		{0.001234, "0.001234"},
 		{0.00001234, "1.234e-5"},
 		{1.23456789e-8, "1.23456789e-8"},
-		// Where Grisu2 misses the shortest or the nearest digits.
+		// For these numbers, Grisu2 misses the shortest or the nearest digits.
 		{4.990752767256525e-19, "4.9907527672565255e-19"},
 		{686425302438963.2, "686425302438963.3"},
 		{-7.106426066689783e-48, "-7.106426066689782e-48"},
@@ -74,7 +74,7 @@ func BenchmarkDouble(b *testing.B) {
 	}
 }
 
-// TestShortest: digests show large integers with an exponent, clients do not.
+// TestShortest checks the form used in digests, which unlike replies shows large integers with an exponent.
 func TestShortest(t *testing.T) {
 	for f, want := range map[float64]string{
 		0: "0", math.Copysign(0, -1): "-0", 12: "12", 1e15: "1e+15", 1e18: "1e+18", 123456789012: "123456789012",

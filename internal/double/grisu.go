@@ -8,12 +8,12 @@ import (
 )
 
 // Valkey finds a double's digits with Grisu2 (Florian Loitsch, "Printing Floating-Point Numbers Quickly and Accurately
-// with Integers", 2010). They always read back to the number and are nearly always the shortest that do; for about one
-// double in a thousand they are not, and a client would see the difference, so the same method stands here.
+// with Integers", 2010). Its digits always parse back to the number, but for about one double in a thousand they are
+// not the shortest. Clients would see the difference, so this file uses the same method.
 //
-// The method: scale the number and the two borders between it and its neighbours by a power of ten from a table, so
-// that the binary exponent becomes small; then write digits of the upper border until what is left of it lies inside
-// the interval; then count the last digit down while that comes nearer to the number. The scaled borders are off by at
+// The method: scale the number, and the two boundaries between it and its neighbours, by a power of ten from a table,
+// so that the binary exponent becomes small. Emit digits of the upper boundary until the remainder lies inside the
+// interval. Then decrement the last digit while that comes nearer to the number. The scaled boundaries are off by at
 // most one unit, so the interval is narrowed by one at both ends.
 
 // scaled is f · 2^e.
@@ -28,8 +28,8 @@ func (a scaled) times(b scaled) scaled {
 	return scaled{high + low>>63, a.e + b.e + 64}
 }
 
-// The table has every eighth power of ten from 10^powerFirst on; with one of them every double can be scaled to a
-// binary exponent between scaledMin and scaledMax, which leaves 32 bits above the point and four spare ones below.
+// powersOfTen holds every eighth power of ten, starting at 10^powerFirst. One of them scales any double to a binary
+// exponent between scaledMin and scaledMax, which leaves at most 32 bits above the point and at least four spare bits.
 const (
 	powerFirst = -348
 	powerStep  = 8
@@ -48,7 +48,7 @@ func makePowersOfTen() (table [powerCount]scaled) {
 			e = -n.BitLen() - 128
 			n.Quo(new(big.Int).Lsh(big.NewInt(1), uint(-e)), n)
 		}
-		// To 64 bits, rounded.
+		// Round to 64 bits.
 		if drop := n.BitLen() - 64; drop > 0 {
 			n.Add(n, new(big.Int).Lsh(big.NewInt(1), uint(drop-1)))
 			n.Rsh(n, uint(drop))
@@ -62,7 +62,7 @@ func makePowersOfTen() (table [powerCount]scaled) {
 	return table
 }
 
-// powerFor picks the power that scales a number of binary exponent e.
+// powerFor picks the power of ten that scales a number with the binary exponent e into [scaledMin, scaledMax].
 func powerFor(e int) (power scaled, exp10 int) {
 	const log10of2 = 0.30102999566398114
 	i := (int(-float64(e+powerCount)*log10of2) - powerFirst) / powerStep
@@ -87,12 +87,12 @@ func appendDecimal(b []byte, f float64) (digits []byte, exp10 int) {
 	}
 	e -= 1023 + mantissaBits
 
-	// The number and its borders, with the upper border's exponent.
+	// Compute the number and its two rounding boundaries, all with the upper boundary's exponent.
 	shift := bits.LeadingZeros64(m)
 	number := scaled{m << shift, e - shift}
 	upper := scaled{(2*m + 1) << (shift - 1), e - shift}
 	lower := scaled{(2*m - 1) << (shift - 1), e - shift}
-	if m == 1<<mantissaBits { // the neighbour below is only half as far away
+	if m == 1<<mantissaBits { // At a power of two, the neighbour below is only half as far away.
 		lower.f = (4*m - 1) << (shift - 2)
 	}
 
@@ -105,14 +105,16 @@ func appendDecimal(b []byte, f float64) (digits []byte, exp10 int) {
 	return generate(b, number.f, upper, lower.f, -exp10)
 }
 
-// generate appends digits of upper until they lie above lower, then moves the last one towards number.
+// generate appends digits of upper until the number that they form exceeds lower, then adjusts the last digit towards
+// number.
 func generate(b []byte, number uint64, upper scaled, lower uint64, exp10 int) ([]byte, int) {
 	start := len(b)
 	point := uint(-upper.e)
 	distance, interval := upper.f-number, upper.f-lower
 	whole, fraction := upper.f>>point, upper.f&(1<<point-1)
 
-	if fraction <= interval { // the whole part is enough, less as many of its last digits as the interval allows
+	// The integer part is precise enough; drop as many of its last digits as the interval allows.
+	if fraction <= interval {
 		rest, unit := fraction, uint64(1)<<point
 		for whole >= 10 && rest+whole%10*unit <= interval {
 			rest += whole % 10 * unit
@@ -142,8 +144,9 @@ func generate(b []byte, number uint64, upper scaled, lower uint64, exp10 int) ([
 	}
 }
 
-// approach counts the last digit down while that stays inside the interval and brings the digits, which are rest below
-// the upper border, nearer to the number, which is distance below it. A step of the digit is worth unit.
+// approach decrements the last digit while the result stays inside the interval and comes nearer to the exact number.
+// rest and distance are how far the digits and the exact number lie below the upper boundary; unit is the value of one
+// step of the last digit.
 func approach(b []byte, distance, interval, rest, unit uint64) {
 	last := len(b) - 1
 	for rest < distance && interval-rest >= unit &&

@@ -8,19 +8,19 @@ import (
 	"strconv"
 )
 
-// What is wrong with a text that Parse refuses.
+// Errors of Parse.
 var (
 	ErrSyntax = errors.New("double: not a number")
 	ErrRange  = errors.New("double: beyond the range of a double")
 )
 
-// Parse reads a decimal number or an infinity; hexadecimal digits, blanks and NaN are none. Of a number beyond the
-// range it returns ErrRange with the infinity or zero that is nearest.
+// Parse parses a decimal number or an infinity; it rejects hexadecimal, white space and NaN. On overflow or underflow
+// it returns ErrRange, with the nearest infinity or zero.
 func Parse(text []byte) (float64, error) {
 	if f, ok := parseShort(text); ok {
 		return f, nil
 	}
-	nonzero := false // a digit before the exponent
+	nonzero := false // whether the mantissa has a non-zero digit
 	exponent := false
 	for _, c := range text {
 		switch {
@@ -46,7 +46,7 @@ func Parse(text []byte) (float64, error) {
 const (
 	// digitsMax is how many digits always fit into 64 bits.
 	digitsMax = 19
-	// powerMax is the greatest power of five that does.
+	// powerMax is the greatest n for which 5^n fits into 64 bits.
 	powerMax = 27
 )
 
@@ -58,8 +58,9 @@ var fives = func() (powers [powerMax + 1]uint64) {
 	return powers
 }()
 
-// parseShort reads the usual number: an optional minus, digits with an optional point among them, and perhaps an
-// exponent as Shortest writes it. It is exact, and leaves numbers with too many digits or too large a power to others.
+// parseShort is the fast path for common numbers: an optional minus, digits with an optional point, and an optional
+// exponent as Shortest writes it. It rounds correctly, and returns false for other text, too many digits or too large
+// an exponent.
 func parseShort(text []byte) (f float64, ok bool) {
 	sign := 1.0
 	if len(text) > 0 && text[0] == '-' {
@@ -115,8 +116,8 @@ func leadingZeros(text []byte) (n int) {
 	return n
 }
 
-// takeDigits continues a number with the digits that a text begins with, eight at a time where it can: Daniel Lemire,
-// "Number Parsing at a Gigabyte per Second", 2021.
+// takeDigits accumulates the leading digits of text into n, eight at a time where it can; see Daniel Lemire, "Number
+// Parsing at a Gigabyte per Second", 2021.
 func takeDigits(n uint64, text []byte) (_ uint64, rest []byte) {
 	const ones = 0x0101010101010101
 	for ; len(text) >= 8; text = text[8:] {
@@ -137,8 +138,8 @@ func takeDigits(n uint64, text []byte) (_ uint64, rest []byte) {
 	return n, nil
 }
 
-// quotient is a ÷ 10^power, rounded once: it takes at least 61 bits by integer division, with the last one set for a
-// remainder.
+// quotient returns a ÷ 10^power with a single rounding: integer division yields at least 61 bits, the last of which is
+// set (as a sticky bit) if there is a remainder.
 func quotient(a uint64, power int) float64 {
 	b := fives[power]
 	shiftA, shiftB := bits.LeadingZeros64(a), bits.LeadingZeros64(b)
@@ -147,7 +148,7 @@ func quotient(a uint64, power int) float64 {
 	return float64(int64(q|min(remainder, 1))) * powerOfTwo(shiftB-shiftA-62-power)
 }
 
-// product is a × 10^power, rounded once in the same way.
+// product returns a × 10^power with a single rounding, using a sticky bit as quotient does.
 func product(a uint64, power int) float64 {
 	b := fives[power]
 	shiftA, shiftB := bits.LeadingZeros64(a), bits.LeadingZeros64(b)

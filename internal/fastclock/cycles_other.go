@@ -2,5 +2,5 @@
 
 package fastclock
 
-// cycles stands still, so the system's clock is read every time.
+// cycles always returns 0 on this architecture, so Clock reads the system clock every time.
 func cycles() uint64 { return 0 }

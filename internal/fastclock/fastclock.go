@@ -1,36 +1,39 @@
 // Package fastclock is a monotonic clock that is cheap enough to be read after every command.
 //
-// The system's clock waits for all instructions before it, and so for every cache miss that is under way. This one
-// reads the processor's cycle counter, which does not wait, and trusts it only for a short span after each reading of
-// the system's clock. So it needs to know nothing about the counter: one that jumps, changes its rate or differs
-// between cores makes the time wrong by about that span at most.
+// Reading the system clock waits for all earlier instructions, and so for every outstanding cache miss. This clock
+// reads the CPU's cycle counter, which does not wait, and trusts it only for a short span after each reading of the
+// system clock. It therefore assumes nothing about the counter: if that jumps, changes its rate or differs between
+// cores, the time is wrong by at most about that span.
 package fastclock
 
 import "time"
 
 const (
-	// spanCycles is for how long the counter is trusted: 0.1 to 0.3 ms.
+	// spanCycles is how long the counter is trusted after a reading of the system clock: 0.1 to 0.3 ms.
 	spanCycles = 1 << 19
-	// rateCyclesMax is the longest time between two readings from which the rate is taken.
+	// rateCyclesMax is the longest interval between two readings that is used to compute the counter's rate.
 	rateCyclesMax = 1 << 30
 	// readCyclesMax is the most that a reading of the system's clock takes unless the thread is interrupted.
 	readCyclesMax = spanCycles / 64
-	// rateShift is the binary places of a rate.
+	// rateShift is the number of fractional bits in Clock.rate.
 	rateShift = 24
-	// rateMax is that of a counter of 250 MHz. A slower one is broken, or has stood still.
+	// rateMax is the rate of a 250 MHz counter. A slower counter is taken to be broken or to have paused.
 	rateMax = 4 << rateShift
 )
 
-// Clock belongs to one goroutine at a time.
+// Clock is a monotonic clock. It belongs to one goroutine at a time.
 type Clock struct {
 	cycles func() uint64
 	system func() int64
 
-	anchor   uint64 // the counter at the last reading of the system's clock
+	// anchor is the counter's value at the last reading of the system clock, which gave anchorNs.
+	anchor   uint64
 	anchorNs int64
-	exact    bool   // the two were read together
-	rate     uint64 // nanoseconds per cycle; 0 while that is unknown
-	lastNs   int64
+	// exact says that anchor and anchorNs were read together, without an interruption between them.
+	exact bool
+	// rate is the nanoseconds per cycle, shifted left by rateShift; it is 0 while unknown.
+	rate   uint64
+	lastNs int64
 }
 
 // New starts a clock at 0.
@@ -39,7 +42,7 @@ func New() *Clock {
 	return &Clock{cycles: cycles, system: func() int64 { return int64(time.Since(began)) }}
 }
 
-// Now is in nanoseconds, and never less than before.
+// Now returns the nanoseconds since New. It never decreases.
 func (c *Clock) Now() int64 {
 	now := c.cycles()
 	if passed := now - c.anchor; passed < spanCycles && c.rate != 0 {
@@ -54,7 +57,7 @@ func (c *Clock) Now() int64 {
 func (c *Clock) read(now uint64) int64 {
 	ns, passed := c.system(), now-c.anchor
 	if passed < spanCycles {
-		return ns // too soon to tell the rate
+		return ns // Too few cycles have passed to measure the rate.
 	}
 	exact := c.cycles()-now < readCyclesMax
 	if exact && c.exact && passed < rateCyclesMax {

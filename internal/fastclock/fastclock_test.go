@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// machine has a counter of 3 GHz, and counts the readings of its clock.
+// machine simulates a 3 GHz cycle counter and a system clock, and counts the readings of the latter.
 type machine struct {
 	ns, offset, readings int64
 }

@@ -1,15 +1,15 @@
 // Package glob matches bytes against the patterns of KEYS, SCAN, PSUBSCRIBE, CONFIG GET and ACL rules.
 //
-//   - any run of bytes, also none
-//     ?       any one byte
-//     [abc]   one of these; [a-z] a range, [^a] anything else; a class without its ] ends with the pattern
-//     \x      x itself, also inside a class
+//	?       any one byte
+//	*       any sequence of bytes, including the empty one
+//	[abc]   one of these; [a-z] a range, [^a] anything else; a class without its ] ends with the pattern
+//	\x      x itself, also inside a class
 //
-// The answers are Valkey's in every corner, also the odd ones: an empty text matches only an empty pattern, not "*"; in
-// a class, an escaped byte is compared with its case even by [MatchFold]; range ends compare as signed bytes.
+// The results match Valkey's even in the odd corner cases: an empty text matches only an empty pattern, not "*"; in a
+// class, an escaped byte is case-sensitive even for [MatchFold]; the ends of a range compare as signed bytes.
 //
-// A match costs at most len(pattern) × len(s) steps, one stack frame and no allocation, whatever the pattern: a failed
-// tail retries from the latest star alone, since what an earlier star could offer is a subset of that.
+// A match costs at most len(pattern) × len(s) steps, one stack frame and no allocation, whatever the pattern: after a
+// mismatch it backtracks only to the latest star, since an earlier star could offer only a subset of those retries.
 package glob
 
 import (
@@ -17,13 +17,14 @@ import (
 	"slices"
 )
 
-// starsMax is how many stars a match may pass through; beyond it the answer is no. Valkey has the same limit, and
-// clients can see it.
+// starsMax is how many stars a match may pass through; with more, it fails. Valkey has the same limit, and clients can
+// observe it.
 const starsMax = 1000
 
-// Match reports whether s matches pattern whole.
+// Match reports whether all of s matches pattern.
 func Match(pattern, s []byte) bool {
-	if len(pattern) > 0 && len(s) > 0 && pattern[0] != s[0] && !special[pattern[0]] { // Most names of a scan end here.
+	// Fast path: in a scan, most keys fail at the first byte.
+	if len(pattern) > 0 && len(s) > 0 && pattern[0] != s[0] && !special[pattern[0]] {
 		return false
 	}
 	return match(pattern, s, false)
@@ -36,11 +37,11 @@ func match(pattern, s []byte, fold bool) bool {
 	if len(s) == 0 {
 		return len(pattern) == 0
 	}
-	// The place to retry from: the pattern after the latest star, and the first byte it has not been tried on.
+	// The backtrack point: the pattern after the latest star, and the text on which it is being tried.
 	var retryPattern, retryText []byte
 	stars := 0
 	for len(s) > 0 {
-		// Most elements are bytes that stand for themselves.
+		// Fast path for literal bytes, which make up most of a pattern.
 		for len(pattern) > 0 && len(s) > 1 && pattern[0] == s[0] && !special[s[0]] {
 			pattern, s = pattern[1:], s[1:]
 		}
@@ -65,7 +66,7 @@ func match(pattern, s []byte, fold bool) bool {
 				continue
 			}
 		}
-		// A tail that does not fit here may fit one byte later, if a star stands before it.
+		// After a mismatch, let the latest star absorb one more byte and retry.
 		if stars == 0 || len(retryText) <= 1 {
 			return false
 		}
@@ -85,7 +86,7 @@ func match(pattern, s []byte, fold bool) bool {
 // special has the bytes that do not stand for themselves in a pattern.
 var special = [256]bool{'*': true, '?': true, '[': true, '\\': true}
 
-// literal reports whether every byte of a pattern stands for itself. It begins at the end, where most stars are.
+// literal reports whether pattern has no special bytes. It scans from the end, where most stars are.
 func literal(pattern []byte) bool {
 	for _, c := range slices.Backward(pattern) {
 		if special[c] {
@@ -120,7 +121,7 @@ func matchOne(pattern []byte, c byte, fold bool) (rest []byte, ok bool) {
 	return pattern[1:], same(pattern[0], c, fold)
 }
 
-// matchClass matches c with the class whose "[" stands just before the pattern.
+// matchClass matches c against a class; pattern starts just after the class's "[".
 func matchClass(pattern []byte, c byte, fold bool) (rest []byte, ok bool) {
 	negated := len(pattern) > 0 && pattern[0] == '^'
 	if negated {
@@ -150,7 +151,8 @@ func same(a, b byte, fold bool) bool {
 	return a == b || fold && lower(a) == lower(b)
 }
 
-// inRange swaps the ends before it folds them, as Valkey does: the two orders differ for a range such as Z-a.
+// inRange reports whether c is in the range. Like Valkey, it orders the ends before folding their case, which matters
+// for a range such as Z-a.
 func inRange(from, to, c byte, fold bool) bool {
 	if int8(from) > int8(to) {
 		from, to = to, from

@@ -15,7 +15,8 @@ func TestMatch(t *testing.T) {
 		{"", "", true}, {"*", "", false}, {"", "a", false}, {"a", "", false},
 		{"*", "a", true}, {"**", "a", true}, {"a*", "a", true}, {"a**", "a", true}, {"*a", "ba", true}, {"*a", "ab", false},
 		{"?", "a", true}, {"?", "ab", false}, {"a?c", "abc", true}, {"??", "a", false},
-		{"*ab", "aab", true}, {"*ab", "ba", false}, {"*a*a", "xa", false}, {`*\*a`, "b*a", true}, // after a star, the next a
+		// retries at the next "a" after a star
+		{"*ab", "aab", true}, {"*ab", "ba", false}, {"*a*a", "xa", false}, {`*\*a`, "b*a", true},
 		{"a*b*c", "a--b--c", true}, {"a*b*c", "a--c--b", false}, {"*?", "a", true}, {"*?*?", "a", false},
 		{"h[ae]llo", "hello", true}, {"h[ae]llo", "hillo", false}, {"h[^e]llo", "hallo", true}, {"h[^e]llo", "hello", false},
 		{"h[a-c]llo", "hbllo", true}, {"h[c-a]llo", "hbllo", true}, {"h[a-c]llo", "hdllo", false},
@@ -60,7 +61,7 @@ func TestStarLimit(t *testing.T) {
 	}
 }
 
-// slow is the definition by recursion, without the limit: the model that match is compared with.
+// slow is the recursive reference implementation that match is compared with. It has no limit on stars.
 func slow(pattern, s []byte, fold bool) bool {
 	if len(pattern) == 0 || len(s) == 0 {
 		return len(pattern) == 0 && len(s) == 0

@@ -31,7 +31,8 @@ type sample struct {
 	data       []byte
 }
 
-// Check fails the test unless got is the sample's recorded form: that of the version, or of the latest one before it.
+// Check fails the test unless got equals the recorded bytes of the sample name, for version or the latest version
+// before it.
 func Check(t testing.TB, name string, version int, got []byte) {
 	t.Helper()
 	if err := compare(load(t), name, version, got); err != nil {
@@ -39,7 +40,7 @@ func Check(t testing.TB, name string, version int, got []byte) {
 	}
 }
 
-// Bytes returns a sample as a version wrote it.
+// Bytes returns the recorded bytes of the sample name, as the given version of its format writes them.
 func Bytes(t testing.TB, name string, version int) []byte {
 	t.Helper()
 	s, ok := find(load(t), name, version)

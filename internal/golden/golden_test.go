@@ -21,7 +21,8 @@ func TestAChangeNeedsANewVersion(t *testing.T) {
 		name    string
 		version int
 		got     string
-		asks    string // for this line; empty if the bytes are right
+		// asks is the line that the error must ask to add; it is empty if got is correct.
+		asks string
 	}{
 		{"f/x", 1, "one", ""},
 		{"f/x", 2, "one", ""},

@@ -1,5 +1,5 @@
-// Package hosts tells addresses and host names from other text. Whatever arrives from outside and is kept, written to a
-// file or shown to others as a host passes here first.
+// Package hosts validates IP addresses and host names. Any host that arrives from outside is checked here before it is
+// stored, written to a file or shown to others.
 package hosts
 
 import (
@@ -7,19 +7,19 @@ import (
 	"strings"
 )
 
-// BytesMax is the longest host: DNS has no longer names.
+// BytesMax is the maximum length of a host, which is that of a DNS name.
 const BytesMax = 253
 
 // IsAddress reports whether s is an IPv4 or IPv6 address.
 func IsAddress(s string) bool {
 	a, err := netip.ParseAddr(s)
-	return err == nil && (a.Zone() == "" || nameBytes(a.Zone())) // a zone may hold anything
+	return err == nil && (a.Zone() == "" || nameBytes(a.Zone())) // netip accepts any bytes in a zone.
 }
 
-// IsName reports whether s could be a host name: it is no address, and has the bytes that names have.
+// IsName reports whether s could be a host name: it is not an IP address, and has only bytes that are valid in a name.
 func IsName(s string) bool { return nameBytes(s) && !IsAddress(s) }
 
-// IsHost reports whether s is an address, or a name where names are allowed.
+// IsHost reports whether s is an IP address or, if names is true, a host name.
 func IsHost(s string, names bool) bool { return IsAddress(s) || names && IsName(s) }
 
 // Of returns the host of host:port, without the brackets of an IPv6 address.

@@ -1,5 +1,5 @@
-// Package integer reads and writes integers in canonical form: the only one that the protocol and the commands accept,
-// and that values are stored as numbers from.
+// Package integer parses and formats integers in canonical decimal form. That is the only form that the protocol and
+// the commands accept, and the only one in which a string is stored as a number.
 package integer
 
 import (
@@ -8,8 +8,7 @@ import (
 	"math/bits"
 )
 
-// Parse reads an optional minus sign and digits without a leading zero, nothing around them, within int64. "-0" is not
-// a number.
+// Parse parses an int64: an optional minus sign and digits, with no leading zero and no other bytes. It rejects "-0".
 func Parse(b []byte) (n int64, ok bool) {
 	if len(b) == 1 && b[0] == '0' {
 		return 0, true
@@ -39,7 +38,8 @@ func Parse(b []byte) (n int64, ok bool) {
 // TextMax is the length of the longest integer.
 const TextMax = 20
 
-// Format writes a number to the end of room, and returns its text. It takes half the time of strconv.AppendInt.
+// Format writes n in decimal to the end of the buffer room, and returns that text. It takes half the time of
+// strconv.AppendInt.
 func Format(n int64, room *[TextMax]byte) []byte {
 	const zeros = '0' * 0x0101010101010101
 	u := uint64(n)

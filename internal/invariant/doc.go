@@ -1,4 +1,4 @@
-// Package invariant holds assertions that are real under `-tags invariants` and cost nothing otherwise.
+// Package invariant has assertions that are active under `-tags invariants` and cost nothing otherwise.
 //
-// Guard checks that compute something with `if invariant.Enabled`, so that the compiler drops them whole.
+// Wrap a check that computes something in `if invariant.Enabled`, so that the compiler drops it entirely.
 package invariant

@@ -1,6 +1,6 @@
-// Package memnet is a network in memory, for tests of shells: listeners and dialled connections by name, with lines
-// that can be cut. Its connections are pipes without a buffer, so that it works in a bubble of testing/synctest,
-// where a goroutine that waits for one lets time pass.
+// Package memnet is an in-memory network for testing networked code: hosts listen and dial by name, and the link
+// between two hosts can be cut. Connections are unbuffered pipes, so the package works inside a testing/synctest
+// bubble, where fake time advances while goroutines block on them.
 package memnet
 
 import (
@@ -12,13 +12,14 @@ import (
 	"syscall"
 )
 
-// Network is a network. It is safe for concurrent use.
+// Network is a set of named hosts and their connections. It is safe for concurrent use.
 type Network struct {
 	mu struct {
 		sync.Mutex
 		listeners map[string]*listener
-		cut       map[[2]string]bool // from, to
-		conns     []*conn
+		// cut holds the (from, to) pairs of hosts whose link is cut.
+		cut   map[[2]string]bool
+		conns []*conn
 	}
 }
 
@@ -41,7 +42,7 @@ func (n *Network) Listen(host string) (net.Listener, error) {
 	return l, nil
 }
 
-// Dial connects one host to another. A line that is cut, like a host that is not there, refuses at once.
+// Dial connects one host to another. It is refused at once if the link is cut or the host is not listening.
 func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	here, there := net.Pipe()
 	l := n.connect(&conn{Conn: here, from: from, to: to}, &conn{Conn: there, from: to, to: from})
@@ -58,7 +59,7 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	return nil, &net.OpError{Op: "dial", Net: "mem", Addr: addr(to), Err: syscall.ECONNREFUSED}
 }
 
-// connect notes both ends of a new connection, if there may be one.
+// connect registers both ends of a new connection and returns the target's listener, or nil if the dial is refused.
 func (n *Network) connect(ends ...*conn) *listener {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -78,14 +79,14 @@ func (n *Network) Cut(a, b string) {
 	}
 }
 
-// Break ends a host's connections, as the end of its process does.
+// Break closes a host's connections, as if its process had exited.
 func (n *Network) Break(host string) {
 	for _, c := range n.take(func(c *conn) bool { return c.from == host }) {
 		c.Close()
 	}
 }
 
-// take removes connections from the list, and notes a line as cut.
+// take removes and returns the connections that match. If line names two hosts, it also marks their link as cut.
 func (n *Network) take(match func(*conn) bool, line ...string) (out []*conn) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -102,7 +103,7 @@ func (n *Network) take(match func(*conn) bool, line ...string) (out []*conn) {
 	return out
 }
 
-// Heal repairs all lines.
+// Heal restores all links that were cut.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -116,9 +117,10 @@ type conn struct {
 }
 
 type listener struct {
-	n       *Network
-	host    string
-	arrived chan net.Conn // without a buffer: who dials waits until it is accepted
+	n    *Network
+	host string
+	// arrived is unbuffered, so Dial blocks until Accept takes the connection.
+	arrived chan net.Conn
 	done    chan struct{}
 	once    sync.Once
 }

@@ -1,6 +1,6 @@
-// Package searched lists the words for which the scripts of charts, operators and load balancers search Valkey's
-// replies, with grep or a test for a substring. Nothing that this project adds to those replies may contain one.
-// Only tests use it.
+// Package searched lists the words that the scripts of Helm charts, operators and load balancers look for in Valkey's
+// replies, with grep or a substring test. Nothing that this project adds to those replies may contain one, or the
+// scripts could match it by mistake. Only tests use this package.
 package searched
 
 import (
@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// info maps each word that is searched in INFO, CLUSTER INFO or CLIENT LIST to Valkey's fields that contain it.
+// info maps each word that scripts look for in INFO, CLUSTER INFO or CLIENT LIST to Valkey's own fields that contain
+// it.
 var info = map[string][]string{
 	"role":                    {"role"},
 	"master_host":             {"master_host"},
@@ -40,8 +41,8 @@ var info = map[string][]string{
 	"status=": nil, "address=": nil, "slaves=": nil, "sentinels=": nil,
 }
 
-// InInfo returns a searched word that a field of INFO, or a text in one, has although Valkey's would not; "" for none.
-// Valkey's own lines with several values, such as "slave0", are not to be passed.
+// InInfo returns a searched word that text, an INFO field's name or value, contains although it is not one of Valkey's
+// fields with that word; it returns "" if there is none. Do not pass Valkey's own multi-value lines, such as "slave0".
 func InInfo(text string) string {
 	for word, fields := range info {
 		if strings.Contains(text, word) && !slices.Contains(fields, text) {
@@ -51,14 +52,16 @@ func InInfo(text string) string {
 	return ""
 }
 
-// sentinel has the flags of a sentinel's records and the first words of its replies.
+// sentinel lists the words that scripts look for in SENTINEL replies: flags, field names and the first words of
+// replies.
 var sentinel = []string{
 	"s_down", "o_down", "sdown", "odown", "disconnected", "master_down", "failover_in_progress", "reconf_",
 	"master_reboot", "flags", "runid", "num-slaves", "num-other-sentinels", "master-link-status", "slave-priority",
 	"role-reported", "OK", "NOQUORUM", "NOGOODSLAVE", "INPROG",
 }
 
-// InSentinel returns a searched word in a field or text that is added to a reply of SENTINEL; "" for none.
+// InSentinel returns a searched word that text, an addition to a SENTINEL reply, contains; it returns "" if there is
+// none.
 func InSentinel(text string) string {
 	if n := slices.IndexFunc(sentinel, func(word string) bool { return strings.Contains(text, word) }); n >= 0 {
 		return sentinel[n]

@@ -52,7 +52,8 @@ func (s *Set) Ranges() (ranges []Range) {
 	var carry uint64 // the previous word's last bit
 	for i := 0; i < len(s); i += 8 {
 		word := binary.LittleEndian.Uint64(s[i:])
-		for edges := word ^ (word<<1 | carry); edges != 0; edges &= edges - 1 { // the slots unlike the one before
+		// edges marks each slot whose bit differs from the previous slot's.
+		for edges := word ^ (word<<1 | carry); edges != 0; edges &= edges - 1 {
 			if n := i*8 + bits.TrailingZeros64(edges); s.Has(n) {
 				ranges = append(ranges, Range{n, Count - 1})
 			} else {

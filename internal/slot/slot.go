@@ -1,4 +1,4 @@
-// Package slot knows which of a cluster's hash slots a key belongs to.
+// Package slot maps keys to a cluster's hash slots, and has a type for sets of slots.
 package slot
 
 import "bytes"
@@ -27,8 +27,8 @@ func makeTable() (t [256]uint16) {
 	return t
 }
 
-// Of returns the slot of a key, 0 to Count-1. Only the key's hash tag counts if it has one: what stands between the
-// first { and the first } behind it, unless that is nothing.
+// Of returns the slot of a key, 0 to Count-1. If the key has a hash tag, a non-empty text between its first { and the
+// next }, only the tag is hashed.
 func Of(key []byte) int {
 	if from := bytes.IndexByte(key, '{') + 1; from > 0 {
 		if n := bytes.IndexByte(key[from:], '}'); n > 0 {

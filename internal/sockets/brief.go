@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// lookupMax leaves the resolver time to pass over a dead name server, which takes it 5 s.
+	// lookupMax limits a name lookup. It leaves the resolver time to give up on a dead name server, which takes 5 s.
 	lookupMax = 6 * time.Second
-	// A dial gets secondDialAfter, and then dialsMax together with a second one. So neither a lost SYN nor a stall of this
-	// process looks like a firewall.
+	// If a dial has no result after secondDialAfter, a second one starts, and both get another dialsMax. That way neither
+	// a lost SYN nor a stall of this process is mistaken for a firewall.
 	secondDialAfter = 250 * time.Millisecond
 	dialsMax        = 400 * time.Millisecond
 )
@@ -20,8 +20,8 @@ const (
 // DialIP connects to an IP address, and gives up when its context ends.
 type DialIP func(ctx context.Context, ip string) (net.Conn, error)
 
-// DialBriefly connects to a host, and knows within a second for each of its addresses if a firewall drops the packets.
-// It resolves a name first, so that a slow name server does not count against that second.
+// DialBriefly connects to a host, giving up on each of its addresses within a second, as when a firewall drops the
+// packets. It resolves a name first, so that a slow name server does not count against that second.
 func DialBriefly(ctx context.Context, host string, dial DialIP) (net.Conn, error) {
 	lookup, cancel := context.WithTimeout(ctx, lookupMax)
 	defer cancel()
@@ -48,13 +48,13 @@ func dialTwice(ctx context.Context, ip string, dial DialIP) (net.Conn, error) {
 		cancel()
 		for range running {
 			if late := <-outcomes; late.err == nil {
-				_ = late.conn.Close() // Nothing was sent.
+				_ = late.conn.Close() // Nothing was sent on this connection, so an error from Close loses nothing.
 			}
 		}
 	}()
 	for _, patience := range [...]time.Duration{secondDialAfter, dialsMax} {
 		running++
-		go func() { // It ends with ctx, and is waited for.
+		go func() { // The goroutine ends with ctx, and the deferred function waits for it.
 			conn, err := dial(ctx, ip)
 			outcomes <- outcome{conn, err}
 		}()

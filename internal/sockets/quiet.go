@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Quiet returns a connection that behaves as conn, but reads and writes without telling the scheduler. A system call
-// that it is told of wakes the runtime's monitor thread, which doubles the cost of a small message in an idle process.
-// Anything but a TCP connection is returned as it is.
+// Quiet returns a connection that behaves like conn, but reads and writes with raw system calls, which bypass the Go
+// scheduler. An ordinary system call wakes the runtime's monitor thread (sysmon), which doubles the cost of a small
+// message in an idle process. Anything but a TCP connection is returned unchanged.
 func Quiet(conn net.Conn) net.Conn {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
@@ -31,7 +31,7 @@ type QuietConn struct {
 	raw syscall.RawConn
 }
 
-// StepMax bounds the bytes of one call, during which the goroutine cannot be preempted.
+// StepMax limits the bytes of one raw system call, because the goroutine cannot be preempted during it.
 const StepMax = 256 << 10
 
 // Read implements net.Conn.
@@ -71,7 +71,8 @@ func (c *QuietConn) Write(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// Offer writes as much of b as the socket takes now. It must not run beside Write, which reports what has failed.
+// Offer writes as much of b as the socket takes without blocking. It must not run concurrently with Write. It ignores
+// errors, which a later Write reports.
 func (c *QuietConn) Offer(b []byte) (n int) {
 	_ = c.raw.Control(func(fd uintptr) {
 		if written, errno := Write(int32(fd), b[:min(len(b), StepMax)]); errno == 0 {
@@ -81,7 +82,8 @@ func (c *QuietConn) Offer(b []byte) (n int) {
 	return n
 }
 
-// failed is the error that package net would give: of the wait if there is one, else of the call.
+// failed builds the error that package net would return: from wait, the poller's error, if set, and otherwise from
+// errno.
 func (c *QuietConn) failed(op string, wait error, errno unix.Errno) error {
 	cause := os.NewSyscallError(op, errno)
 	if e, ok := errors.AsType[*net.OpError](wait); ok {

@@ -14,7 +14,7 @@ import (
 	"valkey/internal/sockets"
 )
 
-// pair is a quiet connection and its far end.
+// pair returns a quiet connection and its peer.
 func pair(t *testing.T) (net.Conn, *net.TCPConn) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -39,7 +39,7 @@ func TestQuietCarriesMoreThanTheBuffersHold(t *testing.T) {
 	sent := make([]byte, 16<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(sent)
 	go func() {
-		_, _ = io.CopyN(far, far, int64(len(sent))) // a failure shows in what comes back
+		_, _ = io.CopyN(far, far, int64(len(sent))) // A failure shows in the echoed bytes.
 		far.Close()
 	}()
 	go func() { _, _ = near.Write(sent) }()

@@ -1,6 +1,7 @@
-// Package sockets reads and writes non-blocking sockets with raw system calls, which the Go scheduler is not told of:
-// telling it wakes the runtime's monitor thread, which costs more than a small message. A call that can block is never
-// raw. A program that waits in the runtime's poller between raw calls must bound the monitor's sleep, as netloop does.
+// Package sockets reads and writes non-blocking sockets with raw system calls, which bypass the Go scheduler. Notifying
+// the scheduler wakes the runtime's monitor thread (sysmon), which costs more than a small message. A call that can
+// block is never raw. A program that waits in the runtime's poller between raw calls must bound the monitor's sleep, as
+// netloop does.
 //
 // Linux only.
 package sockets
@@ -11,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// otherMask is a signal mask whose only purpose is to differ from the thread's own: see HonorStop. It holds back
-// SIGWINCH, which other threads can take.
+// otherMask is a signal mask whose only purpose is to differ from the thread's own: see HonorStop. It blocks SIGWINCH,
+// which other threads can take.
 var otherMask uint64 = 1 << (unix.SIGWINCH - 1)
 
 // HonorStop stops the calling thread if the process has been sent SIGSTOP. Called between a read and its use, it keeps
@@ -24,7 +25,7 @@ var otherMask uint64 = 1 << (unix.SIGWINCH - 1)
 func HonorStop() {
 	var timeout unix.Timespec
 	_, _, _ = unix.RawSyscall6(unix.SYS_PPOLL, 0, 0, uintptr(unsafe.Pointer(&timeout)),
-		uintptr(unsafe.Pointer(&otherMask)), unsafe.Sizeof(otherMask), 0) // it can only be interrupted
+		uintptr(unsafe.Pointer(&otherMask)), unsafe.Sizeof(otherMask), 0) // The only possible error is EINTR.
 }
 
 // Read receives into b, which must not be empty.

@@ -24,7 +24,8 @@ func SendRate(fd int32) uint64 {
 	return info.Pacing_rate
 }
 
-// LimitUnsent has a TCP socket take nothing more while it holds so many bytes that it has not sent.
+// LimitUnsent makes a TCP socket refuse further writes while it holds the given number of unsent bytes.
 func LimitUnsent(fd int32, bytes int) {
-	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) // Without it, queues are longer.
+	// A failure only leaves the socket's queue longer.
+	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes)
 }

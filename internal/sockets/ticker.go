@@ -10,14 +10,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Ticker is a periodic timer of the kernel, waited for like a socket. Each expiry of a time.Ticker also wakes the
-// runtime's monitor thread, which then polls for a while; in an idle process that costs more than the tick's own work.
+// Ticker is a periodic kernel timer (timerfd) that is waited for like a socket. It replaces time.Ticker, each expiry of
+// which also wakes the runtime's monitor thread, which then polls for a while; in an idle process that costs more than
+// the tick's own work.
 type Ticker struct {
 	file *os.File
 	raw  syscall.RawConn
 }
 
-// NewTicker starts one.
+// NewTicker starts a Ticker with the given period.
 func NewTicker(period time.Duration) (*Ticker, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
@@ -38,18 +39,18 @@ func NewTicker(period time.Duration) (*Ticker, error) {
 // Wait waits for the next tick, and reports false once the ticker is stopped. Ticks that were missed count as one.
 func (t *Ticker) Wait() bool { return t.raw.Read(Drain) == nil }
 
-// SetTimer has a timerfd expire once, after a time.
+// SetTimer arms the timerfd fd to expire once, after the given duration.
 func SetTimer(fd int, after time.Duration) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(after))}
 	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(fd), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
 }
 
-// Drain empties a timerfd or an eventfd that does not block, and reports whether it had anything.
+// Drain reads the counter of a non-blocking timerfd or eventfd, and reports whether it was non-zero.
 func Drain(fd uintptr) bool {
 	var count uint64
 	_, _, errno := unix.RawSyscall(unix.SYS_READ, fd, uintptr(unsafe.Pointer(&count)), unsafe.Sizeof(count))
 	return errno == 0
 }
 
-// Stop ends it. Any goroutine may call it.
-func (t *Ticker) Stop() { _ = t.file.Close() } // nothing was written
+// Stop stops the ticker, and makes Wait return false. Any goroutine may call it.
+func (t *Ticker) Stop() { _ = t.file.Close() } // A timer has no data that Close could lose.

@@ -9,23 +9,27 @@ import (
 )
 
 // The runtime preempts a goroutine after 10 ms. Preempting one that is in a system call takes its P away, after which
-// the monitor thread polls every 20 µs, some sixty times: at a light load that costs more than the requests do.
+// the monitor thread polls every 20 µs, some sixty times. Under light load that costs more than the requests do.
 const (
-	// yieldEvery is how often a loop yields before that.
+	// yieldEvery is how often a loop yields voluntarily, so that it is not preempted.
 	yieldEvery = 8 * time.Millisecond
-	// activeFor is for how long after an event waits are cut short to yield. In a longer silence, a preemption is cheaper.
+	// activeFor is how long after an event Wait keeps shortening its timeout in order to yield. In a longer idle period, a
+	// preemption is cheaper.
 	activeFor = 50 * time.Millisecond
 )
 
-// Waiter is how a loop waits for its epoll. The zero value is ready for use.
+// Waiter waits on an epoll descriptor for an event loop, and yields in time to avoid preemption. The zero value is
+// ready for use.
 type Waiter struct {
-	yielded   time.Time
-	active    time.Time // The first wait after the last events began then.
+	yielded time.Time
+	// active is when the first wait after the latest events began.
+	active    time.Time
 	hadEvents bool
 }
 
-// Wait fills events and returns how many; 0 after the timeout, or earlier. The scheduler knows of the wait, and
-// gets a turn every few milliseconds, so other goroutines, timers and the runtime's poller run beside a busy loop.
+// Wait fills events and returns their number. It returns 0 after the timeout, and possibly earlier. The system call is
+// not raw, and Wait yields every few milliseconds, so other goroutines, timers and the runtime's poller can run
+// alongside a busy loop.
 func (w *Waiter) Wait(epfd int, events []unix.EpollEvent, timeout time.Duration) int {
 	running := time.Since(w.yielded)
 	if running >= yieldEvery {

@@ -9,7 +9,8 @@ import (
 	"valkey/internal/sockets"
 )
 
-// TestWaitAfterAnEventEndsEarly would hang if the wait lasted until the runtime preempts it, and on to its timeout.
+// TestWaitAfterAnEventEndsEarly checks that a wait soon after an event is cut short in order to yield. Otherwise the
+// test would hang until the 24-hour timeout.
 func TestWaitAfterAnEventEndsEarly(t *testing.T) {
 	epfd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {

@@ -15,7 +15,7 @@ var lookalikes = []struct{ chars, name, remedy string }{
 	{"\x00", "NUL byte", "save the file in one encoding, UTF-8"},
 }
 
-// Suspect describes the first character of a line that is invisible or only looks like ASCII, and what to do about it.
+// Suspect describes the first character of a line that is invisible or merely resembles ASCII, and says how to fix it.
 // It returns "" if the line has no such character. It never quotes the line, which may hold a password.
 func Suspect(line string) string {
 	for i, c := range line {

@@ -48,8 +48,8 @@ func TrimMark(line string) string { return strings.TrimPrefix(line, mark) }
 type encoding struct {
 	unitBytes int
 	order     binary.ByteOrder
-	// starts are the first bytes of a text: a byte order mark, or two ASCII characters. "a" stands for any byte from
-	// 0x01 to 0x7f.
+	// starts lists the prefixes that identify the encoding: its byte order mark, and for UTF-16 also two ASCII characters.
+	// "a" stands for any byte from 0x01 to 0x7f.
 	starts []string
 }
 
@@ -66,8 +66,10 @@ var encodings = []encoding{
 type Reader struct {
 	in       *bufio.Reader
 	detected bool
-	wide     *encoding // nil when bytes pass unchanged
-	pending  []byte    // decoded and not yet read
+	// wide is the detected UTF-16 or UTF-32 encoding, or nil if bytes pass unchanged.
+	wide *encoding
+	// pending holds decoded bytes that Read has not returned yet.
+	pending []byte
 }
 
 // NewReader returns a Reader of the text in r.
@@ -113,7 +115,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 func (r *Reader) detect() {
 	r.detected = true
 	if r.startsWith(mark) {
-		_, _ = r.in.Discard(len(mark)) // it is buffered
+		_, _ = r.in.Discard(len(mark)) // The mark is buffered, so Discard cannot fail.
 		return
 	}
 	for i, e := range encodings {
@@ -123,14 +125,15 @@ func (r *Reader) detect() {
 			}
 			r.wide = &encodings[i]
 			if isMark := j == 0; isMark {
-				_, _ = r.in.Discard(e.unitBytes) // it is buffered
+				_, _ = r.in.Discard(e.unitBytes) // The mark is buffered, so Discard cannot fail.
 			}
 			return
 		}
 	}
 }
 
-// startsWith reads no further than the first byte that differs from the pattern, or a line feed.
+// startsWith reports whether the input begins with pattern. So as not to block needlessly, it peeks no further than the
+// first differing byte, or a line feed that ends the buffered input.
 func (r *Reader) startsWith(pattern string) bool {
 	for i := range len(pattern) {
 		head, err := r.in.Peek(i + 1)

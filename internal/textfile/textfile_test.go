@@ -63,7 +63,7 @@ func TestDamagedTextIsRefused(t *testing.T) {
 	}
 }
 
-// stalled stands for a writer that waits for the answer to its line.
+// stalled is a reader that fails the test if it is read. It stands for a peer that waits for the answer to its line.
 type stalled struct{ t *testing.T }
 
 func (s stalled) Read([]byte) (int, error) {

@@ -7,7 +7,8 @@ import (
 	"valkey/configs"
 )
 
-// command is one whose ACL categories matter to the rules. A subcommand is named as in an ACL rule.
+// command is a module's command whose ACL categories have changed or may matter. A subcommand is named as in an ACL
+// rule: "container|subcommand".
 type command struct {
 	name   string
 	module *configs.Module
@@ -15,7 +16,7 @@ type command struct {
 	categories [2][]string
 }
 
-// era tells the two sets of categories apart.
+// era selects the categories of release 0.4.0 (before) or the current ones (after).
 type era int
 
 const (
@@ -23,8 +24,9 @@ const (
 	after
 )
 
-// categoryTable has every command of the modules, with its categories in release 0.4.0 and under Redis's name today.
-// Each also has the category of its module. valkey-cli needs the table, as a server of 0.4.0 cannot tell the second.
+// categoryTable lists every command of the modules, with its categories in release 0.4.0 and its current ones when the
+// module is loaded under Redis's name. Each command also has its module's category. valkey-cli needs the table because
+// a 0.4.0 server cannot report the current categories.
 var categoryTable = []struct{ before, after, names string }{
 	{"fast write", "write", `json.arrappend json.arrinsert json.arrpop json.arrtrim json.clear json.del json.forget
 		json.numincrby json.nummultby json.strappend json.toggle bf.add bf.insert bf.madd`},
@@ -56,8 +58,8 @@ func categoryOf(m *configs.Module) string {
 	return m.Name
 }
 
-// commands returns, by name, those of the modules that have Redis's name. A container stands for its subcommands in a
-// rule, so they get its categories too, and it is left out itself.
+// commands returns the commands of the modules that are loaded under Redis's names, sorted by name. In an ACL rule a
+// container stands for its subcommands, so they inherit its categories, and the container itself is left out.
 func (s *Server) commands() []command {
 	var all []command
 	for _, row := range categoryTable {

@@ -1,6 +1,7 @@
-// Package upgrade finds what answers otherwise after an upgrade from a release before 0.5.0. That release has corrected
-// the modules under Redis's names. A server logs the findings when it meets such data, and valkey-cli upgrade-check
-// prints them for a running fleet. Both describe the server in the same way, so the two cannot disagree.
+// Package upgrade finds what behaves differently after an upgrade from a release before 0.5.0, which corrected the
+// behaviour of the built-in modules when they are loaded under Redis's names. A server logs the findings when it loads
+// older data, and valkey-cli upgrade-check prints them for a running fleet. Both describe the server with the same
+// type, Server, so they cannot disagree.
 package upgrade
 
 import (
@@ -12,7 +13,7 @@ import (
 	"valkey/configs"
 )
 
-// Server is what the rules need to know of a server.
+// Server is what the upgrade checks need to know about a server.
 type Server struct {
 	Modules  []configs.LoadedModule
 	Settings []configs.Adopted
@@ -34,22 +35,23 @@ type Index struct {
 // Field is a field of an index. Type is TEXT, TAG, NUMERIC, GEO or VECTOR.
 type Field struct{ Identifier, Type string }
 
-// Catalog is the search module, as far as the rules concern it.
+// Catalog is the part of the search module that the upgrade checks use.
 type Catalog interface{ Indexes() []Index }
 
-// Finding is one thing that behaves otherwise than before.
+// Finding is one thing that behaves differently after the upgrade.
 type Finding struct {
-	// Kind is module, setting, user, role or index, and Name says which.
+	// Kind is "module", "setting", "user", "role" or "index", and Name identifies the one affected.
 	Kind, Name string
-	// Change is the same text for all findings of one rule. It also says how Restore is used.
+	// Change describes the change, with the same text for all findings of one check. It also says how to use Restore.
 	Change string
-	// Detail is what the change means for this one, or "".
+	// Detail is what the change means for this particular finding, or "".
 	Detail string
 	// Restore is the line of the configuration, or the command, that brings the former behaviour back.
 	Restore string
 }
 
-// Findings returns those of a server, in a fixed order. Without Redis's module names there are none.
+// Findings returns the server's findings, in a fixed order. There are none unless modules are loaded under Redis's
+// names.
 func (s *Server) Findings() []Finding {
 	return slices.Concat(s.modules(), s.settings(), s.users(), s.indexes())
 }
@@ -140,7 +142,8 @@ func (ix *Index) queryChanges() []string {
 	return changes
 }
 
-// changedPaths returns the paths that have a filter, count from the end, or name a member that begins with a dollar.
+// changedPaths returns the index's JSON paths whose meaning has changed: those with a filter, a negative index, or a
+// first member name that begins with "$".
 func (ix *Index) changedPaths() (paths []string) {
 	for _, f := range ix.Fields {
 		text := strings.ReplaceAll(f.Identifier, " ", "")

@@ -11,14 +11,15 @@ import (
 const usersChange = "ACL categories allow other commands of the modules in releases after 0.4.0. To keep the former " +
 	"ones, run this command on every server, and save the users or add its rules to their file"
 
-// account is a user or a role, as a line of ACL LIST has it.
+// account is a user or a role, parsed from a line of ACL LIST.
 type account struct {
 	kind, name string
-	selectors  []selector // The first is its own, and the others stand in parentheses.
-	roles      []string
+	// selectors[0] is the account's root selector; the others are those in parentheses.
+	selectors []selector
+	roles     []string
 }
 
-// selector is the words of one, as ACL LIST prints them. Words that are no permissions match no rule here.
+// selector is the words of one ACL selector, as ACL LIST prints them. Words that are not permissions are ignored.
 type selector []string
 
 func parseAccount(line string) (a account, ok bool) {
@@ -46,7 +47,8 @@ func parseAccount(line string) (a account, ok bool) {
 	return a, true
 }
 
-// allows applies the last rule that concerns a command. A rule that forbids a category has lost no command.
+// allows reports whether the selector permits c in era e; the last matching rule decides. A rule that forbids a
+// category still applies to the commands that used to be in it.
 func (s selector) allows(c *command, e era) bool {
 	container, _, _ := strings.Cut(c.name, "|")
 	for _, rule := range slices.Backward(s) {
@@ -62,7 +64,7 @@ func (s selector) allows(c *command, e era) bool {
 	return false
 }
 
-// covers reports whether a selector is sure to permit all keys and databases that another does.
+// covers reports whether s certainly permits all keys and databases that other does.
 func (s selector) covers(other selector) bool {
 	only := func(s selector, prefixes ...string) []string {
 		return slices.DeleteFunc(slices.Clone(s), func(word string) bool {
@@ -75,8 +77,8 @@ func (s selector) covers(other selector) bool {
 		(len(dbs) == 0 || slices.Equal(dbs, only(other, "db=", "resetdbs")))
 }
 
-// restoring returns the rules that give a selector its former commands. A command that one of the account's other
-// selectors allows in any case needs none.
+// restoring returns the ACL rules that make s allow exactly the commands that it did before the upgrade. It skips a
+// command that some selector in granted allows in both eras.
 func (s selector) restoring(commands []command, granted []selector) (rules []string) {
 	for _, m := range configs.Modules() {
 		var single []string
@@ -141,7 +143,8 @@ func (s *Server) users() (found []Finding) {
 	return found
 }
 
-// restoring returns the arguments of ACL SETUSER. A selector in parentheses cannot be changed, so all are replaced.
+// restoring returns the ACL SETUSER arguments that restore the account's former commands. A selector in parentheses
+// cannot be edited, so if one needs a change, all of them are replaced.
 func (a *account) restoring(commands []command, granted []selector) []string {
 	rules := a.selectors[0].restoring(commands, granted)
 	replaced, changed := []string{"clearselectors"}, false
@@ -156,7 +159,8 @@ func (a *account) restoring(commands []command, granted []selector) []string {
 	return rules
 }
 
-// quoted protects a text that a command line would unquote. The server joins the words of a selector by itself.
+// quoted quotes text if it has characters that a command line would interpret. Spaces need no quotes, because the
+// server rejoins the words of a selector.
 func quoted(text string) string {
 	if strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || strings.ContainsRune(`"'\`, c) }) {
 		return string(resp.AppendQuoted(nil, text))

@@ -32,7 +32,7 @@ func TestOnlyAffectedUsersAreNamed(t *testing.T) {
 	}
 }
 
-// The lines come from another server, so any text has to be taken.
+// The lines come from another server, so any text must be tolerated.
 func FuzzUsers(f *testing.F) {
 	f.Add("user u on #00 ~* +@read (~a -@all +@fast) () role=r")
 	f.Add("role r ( + - ) +@")

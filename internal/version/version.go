@@ -13,12 +13,13 @@ import (
 //go:embed VERSION
 var release string
 
-// archive begins with the commit in a tree that git archive wrote, and is a placeholder in a checkout.
+// archive is the file ARCHIVE. It begins with the commit in a tree that git archive wrote, and holds a placeholder in a
+// checkout.
 //
 //go:embed ARCHIVE
 var archive string
 
-// linked is the commit that the Makefile gives to the linker.
+// linked is the commit, which the Makefile sets through the linker.
 var linked string
 
 // Release returns the latest release that this source contains. A build between two releases differs from the
@@ -31,12 +32,14 @@ func Commit() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		settings = info.Settings
 	}
-	// The archive precedes Go's record, which describes any repository that the archive was unpacked in.
+	// The archive's commit takes precedence over Go's build info, which would describe any repository that the archive was
+	// unpacked in.
 	return cmp.Or(linked, archivedCommit(archive), recordedCommit(settings), "unknown")
 }
 
-// ForPerson returns what valkey-cli and valkey-benchmark append to their version, if out is a terminal. Scripts take
-// the last word of that line, or every number in it, for Valkey's version, so they get nothing more.
+// ForPerson returns the build details that valkey-cli and valkey-benchmark append to their version line, or "" unless
+// out is a terminal. Scripts would mistake them for Valkey's version, which they take from the line's last word or
+// numbers.
 func ForPerson(out *os.File) string {
 	if info, err := out.Stat(); err != nil || info.Mode()&os.ModeCharDevice == 0 {
 		return ""
@@ -52,7 +55,7 @@ func archivedCommit(text string) string {
 	return commit
 }
 
-// recordedCommit returns the commit that go build has noted in the program, if any.
+// recordedCommit returns the commit that go build has embedded in the program, or "".
 func recordedCommit(settings []debug.BuildSetting) string {
 	const digits = 8
 	var commit, dirty string

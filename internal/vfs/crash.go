@@ -7,10 +7,9 @@ import (
 	"slices"
 )
 
-// CrashClone gives the file system as a machine might find it after losing power now; m itself goes on. What was synced
-// is there. Of what was not, the seed draws, for every file and folder on its own, how many of the changes since its
-// last sync made it to the disk, and how much of the first one that did not, if that is an append. Seed 0 keeps nothing
-// unsynced.
+// CrashClone returns a copy of the file system as it might be after a power loss now; m is unaffected. Everything
+// synced survives. For each file and folder independently, seed picks how many of the changes since its last sync
+// survive, and how much of the next one if that is an append. Seed 0 keeps nothing unsynced.
 func (m *Mem) CrashClone(seed uint64) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -21,9 +20,10 @@ func (m *Mem) CrashClone(seed uint64) *Mem {
 	return &Mem{root: c.clone(m.root)}
 }
 
-// crash is the making of one clone. A node with two names, one of them lost or not, stays one node.
+// crash is the state of one CrashClone. Its map clones keeps a node that has two names (hard links) a single node.
 type crash struct {
-	rng    *rand.Rand // nil keeps nothing unsynced
+	// rng is nil if nothing unsynced survives.
+	rng    *rand.Rand
 	clones map[*node]*node
 }
 
@@ -38,7 +38,7 @@ func (c *crash) clone(n *node) *node {
 		for _, l := range n.links[:c.draw(len(n.links))] {
 			l.change(out.names)
 		}
-		// In the order of names, so that a seed always draws the same.
+		// Visit the entries in sorted order, so that a seed always gives the same result.
 		for _, name := range slices.Sorted(maps.Keys(out.names)) {
 			out.names[name] = c.clone(out.names[name])
 		}
@@ -56,7 +56,7 @@ func (c *crash) clone(n *node) *node {
 	return out
 }
 
-// draw gives a number from 0 to n, or 0 without a seed.
+// draw returns a random number from 0 to n inclusive, or 0 if there is no seed.
 func (c *crash) draw(n int) int {
 	if c.rng == nil {
 		return 0
@@ -87,7 +87,7 @@ func (n *node) apply(l link) {
 	n.links = append(n.links, l)
 }
 
-// sync makes the state of now the one that survives.
+// sync makes the node's current state durable.
 func (n *node) sync() {
 	n.durable = bytes.Clone(n.data)
 	n.durableNames = maps.Clone(n.names)

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// Lock takes a file for this process until it is closed; it fails at once if another process has it. Only files of OS
-// have anyone to share with.
+// Lock takes an exclusive flock on f until it is closed, and fails at once if another process holds it. It does nothing
+// unless f is a real file, from OS.
 func Lock(f File) error {
 	file, ok := f.(*os.File)
 	if !ok {

@@ -11,37 +11,41 @@ import (
 	"time"
 )
 
-// Mem is a file system in memory, for tests and for a sentinel that may write nowhere. Relative names are taken from
-// its root.
+// Mem is an in-memory file system, for tests and for a sentinel that has no writable disk. Relative names are resolved
+// from its root.
 type Mem struct {
-	mu   sync.Mutex // guards every node below root
+	// mu guards root and every node below it.
+	mu   sync.Mutex
 	root *node
 }
 
 var _ FS = (*Mem)(nil)
 
-// node is a file or a folder. What has been written since the last sync stays a list of changes, in order, because a
-// power cut may keep any beginning of it.
+// node is a file or a folder. The changes since the last sync are kept as an ordered list (writes or links), because a
+// power cut may preserve any prefix of them.
 type node struct {
 	mode fs.FileMode
 
-	data    []byte // a file's bytes now
-	durable []byte // at the last sync; never changed in place
+	// data is a file's current content.
+	data []byte
+	// durable is a file's content at the last sync. It is never modified in place.
+	durable []byte
 	writes  []write
 
-	names        map[string]*node // a folder's entries now; nil for a file
+	// names holds a folder's current entries; it is nil for a file.
+	names        map[string]*node
 	durableNames map[string]*node
 	links        []link
 }
 
-// write is an append, or with data nil a truncation to size.
+// write is an unsynced change of a file: an append of data or, if data is nil, a truncation to size.
 type write struct {
 	data []byte
 	size int64
 }
 
-// link is one change of a folder: gone goes away, then node, if any, appears as name. A rename within a folder is one
-// link, so it happens whole or not at all.
+// link is one change of a folder: the entry gone, if set, is removed, and then node, if set, is added as name. A rename
+// within a folder is a single link, and therefore atomic.
 type link struct {
 	gone string
 	name string
@@ -52,7 +56,7 @@ func newDir(perm fs.FileMode) *node {
 	return &node{mode: fs.ModeDir | perm.Perm(), names: map[string]*node{}, durableNames: map[string]*node{}}
 }
 
-// NewMem gives an empty file system.
+// NewMem returns an empty file system.
 func NewMem() *Mem { return &Mem{root: newDir(0o755)} }
 
 // Open opens a file or folder for reading.
@@ -238,7 +242,7 @@ func (n *node) within(dir *node) bool {
 	return false
 }
 
-// split gives the parts of a name below the root.
+// split returns the components of a path, relative to the root.
 func split(name string) []string {
 	name = path.Clean("/" + name)[1:]
 	if name == "" {
@@ -260,7 +264,7 @@ func (m *Mem) lookup(op, name string) (*node, error) {
 	return n, nil
 }
 
-// parent gives the folder that holds name, and the last part of name.
+// parent returns the folder that holds name, and the last component of name.
 func (m *Mem) parent(op, name string) (dir *node, base string, err error) {
 	parts := split(name)
 	if len(parts) == 0 {
@@ -280,7 +284,7 @@ func (n *node) info(name string) fs.FileInfo {
 	return memInfo{name: path.Base(name), size: int64(len(n.data)), mode: n.mode}
 }
 
-// memInfo is the description of a node. Mem has no clock: every file is as old as time.
+// memInfo is the fs.FileInfo of a node. Mem has no clock, so ModTime is always zero.
 type memInfo struct {
 	name string
 	size int64

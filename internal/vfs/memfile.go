@@ -6,12 +6,13 @@ import (
 	"syscall"
 )
 
-// memFile is an open file of a Mem. Every write goes to the end: so do the writers of append-only and snapshot files.
+// memFile is an open file of a Mem. Every write appends, which is all that the writers of AOF and snapshot files need.
 type memFile struct {
-	fs       *Mem
-	node     *node
-	name     string
-	offset   int64 // of the next Read
+	fs   *Mem
+	node *node
+	name string
+	// offset is the position of the next Read.
+	offset   int64
 	writable bool
 	closed   bool
 }
@@ -70,7 +71,7 @@ func (f *memFile) Truncate(size int64) error {
 	return nil
 }
 
-// Chmod is durable at once: no code of ours depends on when a mode becomes so.
+// Chmod is durable at once, since no caller depends on when a mode change becomes durable.
 func (f *memFile) Chmod(perm fs.FileMode) error {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()

@@ -64,7 +64,7 @@ func (OS) SyncDir(name string) error {
 	return d.Sync()
 }
 
-// file keeps a nil *os.File from becoming a File that is not nil.
+// file converts the result of opening a file, so that a nil *os.File does not become a non-nil File.
 func file(f *os.File, err error) (File, error) {
 	if err != nil {
 		return nil, err

@@ -6,8 +6,8 @@ import (
 	"path"
 )
 
-// Replace puts data in place of the file at name: new file, fsync, rename, fsync of the folder, in this order, so that
-// at any time the name stands for all of the old data or all of the new. keepMode sets the mode whatever the umask.
+// Replace atomically replaces the content of the file name with data: it writes a new file, fsyncs it, renames it and
+// fsyncs the folder. With keepMode, the file gets exactly mode, whatever the umask.
 func Replace(fsys FS, name string, data []byte, mode fs.FileMode, keepMode bool) (err error) {
 	temporary := name + ".rewrite"
 	f, err := fsys.Create(temporary, mode)
@@ -16,7 +16,7 @@ func Replace(fsys FS, name string, data []byte, mode fs.FileMode, keepMode bool)
 	}
 	defer func() {
 		if err != nil {
-			_ = fsys.Remove(temporary) // the first error is the one to tell
+			_ = fsys.Remove(temporary) // Best effort: the original error is the one to report.
 		}
 	}()
 	_, err = f.Write(data)

@@ -5,11 +5,11 @@ import (
 	"syscall"
 )
 
-// keepSize is the flag of fallocate that leaves a file's size as it is.
+// keepSize is FALLOC_FL_KEEP_SIZE, which makes fallocate leave the file's size unchanged.
 const keepSize = 1
 
-// Reserve asks for room on the disk for a range of a file, so that appends within it succeed when others have filled
-// the disk. It is a wish: a disk that is full already, or cannot do it, is no error.
+// Reserve preallocates disk space for n bytes of f at offset, so that appends within that range succeed even if others
+// fill the disk. It is best effort: errors, such as a full disk or missing support, are ignored.
 func Reserve(f File, offset, n int64) {
 	file, ok := f.(*os.File)
 	if !ok {

@@ -5,14 +5,14 @@ import (
 	"syscall"
 )
 
-// Space is how many bytes the process may still write to the file system of a folder, and how large that is. known is
-// false if the file system does not tell.
+// Space returns the bytes available to the process on the file system that holds folder, and its total size. known is
+// false if the file system does not report them.
 func Space(fsys FS, folder string) (free, total int64, known bool) {
 	f, err := fsys.Open(folder)
 	if err != nil {
 		return 0, 0, false
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // Nothing was written, so Close cannot lose data.
 	var stat syscall.Statfs_t
 	file, isReal := f.(*os.File)
 	if !isReal || syscall.Fstatfs(int(file.Fd()), &stat) != nil || stat.Blocks == 0 {

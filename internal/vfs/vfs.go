@@ -1,16 +1,17 @@
-// Package vfs is the file system as durable code sees it: the few operations that it needs, so that a test can take the
-// power away between any two of them or make any one fail.
+// Package vfs abstracts the few file system operations that durable storage needs, so that a test can simulate a power
+// loss between any two of them or make any one fail.
 //
-//   - [OS] is the real one.
+//   - [OS] is the real file system.
 //   - [Mem] keeps files in memory and knows what has been synced; [Mem.CrashClone] is the state after a power cut.
-//   - [Watched] wraps either and asks before each operation; [Faulty] fails the N-th.
+//   - [Watched] wraps either and calls a hook before each operation; [Faulty] fails the N-th operation.
 //
-// What durable code may rely on, and Mem holds it to: written bytes survive once File.Sync has returned; the creation,
-// renaming or removal of a name survives once SyncDir of its folder has returned, and not before, even if the file
-// itself was synced. Anything later may survive in part.
+// Callers may rely only on the following, and Mem guarantees no more: written bytes survive a crash once File.Sync has
+// returned; the creation, renaming or removal of a name survives once SyncDir of its folder has returned, and not
+// before, even if the file itself was synced. Later changes may survive in part.
 //
-// Paths are slash-separated. Errors are *fs.PathError or *os.LinkError round a syscall.Errno, so errors.Is works with
-// fs.ErrNotExist and the like. An FS is safe for concurrent use; a File is not, but for Sync beside Write.
+// Paths are slash-separated. Errors are *fs.PathError or *os.LinkError wrapping a syscall.Errno, so errors.Is works
+// with fs.ErrNotExist and the like. An FS is safe for concurrent use; a File is not, except that Sync may run during
+// Write.
 package vfs
 
 import (
@@ -20,19 +21,19 @@ import (
 
 // FS is a file system.
 type FS interface {
-	// Open opens a file, or a folder to sync it, for reading.
+	// Open opens a file for reading, or a folder so that it can be synced.
 	Open(name string) (File, error)
-	// Create makes an empty file for writing, or empties the one there is; perm is subject to the umask.
+	// Create creates a file for writing, or truncates an existing one; perm is subject to the umask.
 	Create(name string, perm fs.FileMode) (File, error)
 	// OpenAppend opens a file for reading and for writing at its end, and creates it if there is none.
 	OpenAppend(name string, perm fs.FileMode) (File, error)
-	// Rename moves a file, in place of the one at newname if there is one.
+	// Rename moves a file, replacing any file at newname.
 	Rename(oldname, newname string) error
-	// Link gives a file a second name; there must be none of that name yet.
+	// Link creates a hard link to a file; newname must not exist.
 	Link(oldname, newname string) error
 	// Remove removes a file or an empty folder.
 	Remove(name string) error
-	// MkdirAll makes a folder and those above it; it is content when they exist.
+	// MkdirAll creates a folder and its parents. It succeeds if they already exist.
 	MkdirAll(name string, perm fs.FileMode) error
 	// ReadDir lists the names in a folder in order.
 	ReadDir(name string) ([]string, error)
@@ -64,7 +65,7 @@ func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // Nothing was written, so Close cannot lose data.
 	data, err := io.ReadAll(io.LimitReader(f, limit+1))
 	if err != nil {
 		return nil, err

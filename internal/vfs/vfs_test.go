@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// TestMemLikeOS runs random operations on both file systems and compares what they say and what is left.
+// TestMemLikeOS runs the same random operations on Mem and OS, and compares their results and final contents.
 func TestMemLikeOS(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	real := OS{}

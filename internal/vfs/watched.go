@@ -5,15 +5,15 @@ import (
 	"sync/atomic"
 )
 
-// Watched is a file system that asks before every operation on it and its files, for tests that take the power away at
-// that moment or have it fail.
+// Watched is a file system that calls a hook before every operation on it and its files, so that a test can simulate a
+// power loss at that moment or make the operation fail.
 type Watched struct {
 	fs     FS
 	before func(op, name string) error
 }
 
-// NewWatched wraps a file system. The error that before gives, if any, is that of the operation; a write that fails so
-// has written half.
+// NewWatched wraps a file system. If before returns an error, the operation fails with it; a Write that fails this way
+// still writes half of its bytes.
 func NewWatched(fsys FS, before func(op, name string) error) *Watched { return &Watched{fsys, before} }
 
 // Faulty is a file system whose N-th operation fails, counted over it and its files together. A test runs the same work
@@ -27,7 +27,7 @@ type Faulty struct {
 
 var _ FS = (*Faulty)(nil)
 
-// NewFaulty wraps a file system; operation nth, from 1 on, gives err.
+// NewFaulty wraps a file system so that its nth operation, counted from 1, fails with err.
 func NewFaulty(fsys FS, nth int, err error) *Faulty {
 	f := &Faulty{nth: int64(nth)}
 	f.Watched = NewWatched(fsys, func(op, name string) error {
@@ -39,8 +39,8 @@ func NewFaulty(fsys FS, nth int, err error) *Faulty {
 	return f
 }
 
-// Last makes every operation after the chosen one fail, too, as if the disk were gone: what the wrapped file system has
-// then is what a crash at that operation finds.
+// Last makes the fault permanent: all later operations fail too, as if the disk were gone. The wrapped file system then
+// holds what a crash at that operation would leave.
 func (f *Faulty) Last() *Faulty {
 	f.lasts = true
 	return f
@@ -131,8 +131,8 @@ func (w *Watched) SyncDir(name string) error {
 	return w.fs.SyncDir(name)
 }
 
-// watchedFile is a file of a Watched. Its Close and Stat are not asked about: no code of ours can do more about an
-// error of theirs than go on.
+// watchedFile is a file of a Watched. Close and Stat bypass the hook, since callers can only carry on after their
+// errors.
 type watchedFile struct {
 	File
 	fs   *Watched

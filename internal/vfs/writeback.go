@@ -15,17 +15,17 @@ const (
 	waitAfter  = 4
 )
 
-// StartSync asks the system to begin writing a range of a file to the disk. Nothing is durable before File.Sync, which
-// has less to do then. Only files of OS have a system to ask.
+// StartSync asks the kernel to start writing back n bytes of f at offset. That makes nothing durable, but leaves less
+// for File.Sync to do. It does nothing unless f is a real file, from OS.
 func StartSync(f File, offset, n int64) error { return syncRange(f, offset, n, writeRange) }
 
-// WaitSync waits until a range is written, as far as the disk says so.
+// WaitSync waits until a range of f has been written back. Unlike File.Sync, it does not flush the disk's cache.
 func WaitSync(f File, offset, n int64) error {
 	return syncRange(f, offset, n, waitBefore|writeRange|waitAfter)
 }
 
-// DropCache asks the system to free the memory that caches the first n bytes of a file, which have been synced. It is
-// advice, so it cannot fail.
+// DropCache asks the kernel to drop the first n bytes of f, which must have been synced, from the page cache. This is
+// only advice, so errors are ignored.
 func DropCache(f File, n int64) {
 	file, ok := f.(*os.File)
 	if !ok || n == 0 { // To the system, a length of 0 means the whole file.
@@ -50,7 +50,8 @@ func syncRange(f File, offset, n int64, flags int) error {
 	if err != nil {
 		return err
 	}
-	if result != nil && result != syscall.ESPIPE && result != syscall.EINVAL { // what some file systems say to it
+	// These two errors mean that the file system does not support the call.
+	if result != nil && result != syscall.ESPIPE && result != syscall.EINVAL {
 		return &fs.PathError{Op: "sync_file_range", Path: file.Name(), Err: result}
 	}
 	return nil
