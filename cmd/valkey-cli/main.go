@@ -1,4 +1,4 @@
-// Command valkey-cli talks to a server: command by command, in a dialogue, or in one of the modes that look through it.
+// Command valkey-cli is the client: it runs single commands, an interactive session, or modes that inspect a server.
 package main
 
 import (

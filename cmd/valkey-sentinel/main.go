@@ -1,4 +1,4 @@
-// Command valkey-sentinel watches data servers, and agrees with its like on which of them is the primary.
+// Command valkey-sentinel monitors data servers, and agrees with the other sentinels on which of them is the primary.
 package main
 
 import (

@@ -1,6 +1,6 @@
 //go:build cgo
 
-// Command valkey-server-modules is valkey-server with the host of shared libraries, for which it needs cgo.
+// Command valkey-server-modules is valkey-server with support for modules in shared libraries, which needs cgo.
 package main
 
 import (

@@ -14,11 +14,12 @@ var (
 	errTimestamp  = errors.New("the timestamp is no number")
 )
 
-// check is a command line that checks a log, and may repair or truncate it.
+// check is a parsed command line that checks an AOF, and may repair or truncate it.
 type check struct {
 	fix, truncate bool
-	until         int64 // Unix time in seconds
-	log           string
+	// until is the argument of --truncate-to-timestamp, in Unix seconds.
+	until int64
+	log   string
 }
 
 func (c *check) flags() []cli.Flag {
@@ -35,7 +36,8 @@ func (c *check) flags() []cli.Flag {
 	}
 }
 
-// parse takes the last word for the log, even if it begins with a dash, as Valkey's tool does.
+// parse reads the command line. Like Valkey's tool, it takes the last word as the AOF's name even if it begins with a
+// dash.
 func (c *check) parse(words []string) error {
 	if len(words) == 0 {
 		return errCheckUsage

@@ -18,7 +18,7 @@ import (
 	"valkey/server/aof"
 )
 
-// Main runs the program and gives its exit code.
+// Main runs the program and returns its exit code.
 func Main() int { return run(os.Args, os.Stdin, os.Stdout) }
 
 func run(argv []string, in io.Reader, out io.Writer) int {
@@ -49,7 +49,7 @@ func run(argv []string, in io.Reader, out io.Writer) int {
 		return 1
 	}
 	o := aof.CheckOptions{Fix: c.fix, Until: c.until, NowMs: clock.WallNow(), Confirm: func() bool {
-		answer, _ := bufio.NewReader(in).ReadString('\n') // none is no
+		answer, _ := bufio.NewReader(in).ReadString('\n') // A failure to read an answer counts as "no".
 		return strings.HasPrefix(strings.ToLower(answer), "y")
 	}}
 	o.BeforeCut = func() error {

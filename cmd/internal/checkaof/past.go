@@ -21,7 +21,7 @@ import (
 	"valkey/server/aof"
 )
 
-// pastFlags are the options that look at the past of a log, and change nothing in its folder.
+// pastFlags are the options that list or recover earlier states of an AOF, without changing anything in its folder.
 var pastFlags = []string{"--list", "--dump", "--at", "--before-flush", "--salvage"}
 
 func asksForPast(words []string) bool {
@@ -31,21 +31,23 @@ func asksForPast(words []string) bool {
 	})
 }
 
-// past is a command line with those options.
+// past is a parsed command line that uses pastFlags.
 type past struct {
 	list, salvage   bool
 	dump, at, flush string
 	log             string
-	sources         []string // --salvage takes several in place of log.
+	// sources are the operands of --salvage, which takes several of them instead of log.
+	sources []string
 
-	version string // of Valkey, which the dump says that it is written by
+	// version is the Valkey version that the dump names as its writer.
+	version string
 	out     io.Writer
 }
 
 var errPastUsage = errors.New("use --list FOLDER, or --dump FILE FOLDER with one of --at TIME, --before-flush " +
 	"last|NUMBER and --salvage; put a time with spaces in quotes")
 
-// flags have the values so far as their defaults, since parse reads a command line in several parts.
+// flags returns the flags with their current values as defaults, because parse reads a command line in several passes.
 func (p *past) flags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: "list", Value: p.list, Destination: &p.list},
@@ -58,7 +60,7 @@ func (p *past) flags() []cli.Flag {
 
 func (p *past) parse(words []string) (err error) {
 	var operands []string
-	for len(words) > 0 { // options may follow the folder
+	for len(words) > 0 { // Options may follow an operand, so parse again after each one.
 		if words, err = commandline.Parse(p.flags(), words); err != nil {
 			return fmt.Errorf("%w: %w", err, errPastUsage)
 		}
@@ -83,7 +85,7 @@ func (p *past) parse(words []string) (err error) {
 }
 
 func (p *past) say(format string, args ...any) {
-	_, _ = fmt.Fprintf(p.out, format+"\n", args...) // a failure could not be reported either
+	_, _ = fmt.Fprintf(p.out, format+"\n", args...) // There is nowhere to report a failure to print.
 }
 
 func (p *past) run(words []string) error {
@@ -144,7 +146,7 @@ func (p *past) writeDump(archive *aof.Archive) error {
 	if err != nil {
 		return err
 	}
-	syscall.Umask(0o077) // the dump has all data, and lies outside the server's protected folder
+	syscall.Umask(0o077) // The dump holds all data, and is outside the server's protected folder.
 	got, err := server.Recover(point, dump, p.version)
 	if err != nil {
 		return err
@@ -159,8 +161,8 @@ func (p *past) writeDump(archive *aof.Archive) error {
 	return nil
 }
 
-// checkTarget refuses a dump that cannot be written or would change the log, before any work is done for it. It returns
-// its absolute path.
+// checkTarget rejects a dump path that cannot be written or lies among the AOF's files, before any work is done. It
+// returns the dump's absolute path.
 func checkTarget(dump, log, logFolder string) (string, error) {
 	dump, err := filepath.Abs(dump)
 	if err != nil {
@@ -175,7 +177,8 @@ func checkTarget(dump, log, logFolder string) (string, error) {
 	}
 	inLog := sameFile(dump, log)
 	for ; !inLog && folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
-		manifests, _ := filepath.Glob(filepath.Join(folder, "*.manifest")) // a single file's folder is not the log's own
+		// Only a folder with a manifest belongs to the AOF; that of a single-file AOF is allowed.
+		manifests, _ := filepath.Glob(filepath.Join(folder, "*.manifest"))
 		inLog = len(manifests) > 0 && sameFile(folder, logFolder)
 	}
 	if inLog {

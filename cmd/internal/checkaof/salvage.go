@@ -14,7 +14,7 @@ import (
 	"valkey/server/setaside/core"
 )
 
-// salvageDump writes all that can be read of some logs, dumps or items that were set aside.
+// salvageDump writes a dump of all that can be read from p.sources: AOFs, dumps, or items of the set-aside folder.
 func (p *past) salvageDump() (err error) {
 	var logs [][]aof.Extent
 	dump := ""
@@ -33,7 +33,7 @@ func (p *past) salvageDump() (err error) {
 		}
 		logs = append(logs, archive.Parts())
 	}
-	syscall.Umask(0o077) // the dump has all data, and lies outside the server's protected folder
+	syscall.Umask(0o077) // The dump holds all data, and is outside the server's protected folder.
 	got, err := server.Salvage(logs, dump, p.version)
 	if err != nil {
 		return err
@@ -49,7 +49,8 @@ func (p *past) salvageDump() (err error) {
 	return nil
 }
 
-// fileOf returns the one file of an item that is a dump or a tail, and any other name as it is.
+// fileOf resolves a set-aside item that holds a dump or a tail (only the last writes) to that file, and returns any
+// other name unchanged.
 func fileOf(source string) (name string, isTail bool) {
 	name = source
 	if exists(filepath.Join(source, setaside.NoteFile)) {
@@ -67,8 +68,8 @@ func exists(name string) bool {
 	return err == nil
 }
 
-// keepBeforeCut sets the log of a server that has been in strict mode aside, since a cut drops every write behind
-// it. It returns the item's folder, or "" for a log of any other server.
+// keepBeforeCut copies an AOF to the set-aside folder before it is truncated, if its server has been in strict mode,
+// because truncating drops all later writes. It returns the copy's folder, or "" for any other server's AOF.
 func keepBeforeCut(log string) (item string, err error) {
 	log, err = filepath.Abs(log)
 	if err != nil {
@@ -78,7 +79,8 @@ func keepBeforeCut(log string) (item string, err error) {
 	if !folder.WasStrict() {
 		return "", nil
 	}
-	manifests, _ := filepath.Glob(filepath.Join(filepath.Dir(log), "*.manifest")) // none is no log of a server
+	// On an error there is no manifest, so this is not taken for a server's AOF.
+	manifests, _ := filepath.Glob(filepath.Join(filepath.Dir(log), "*.manifest"))
 	if filepath.Ext(log) == ".manifest" {
 		manifests = []string{log}
 	}
@@ -101,7 +103,8 @@ func keepBeforeCut(log string) (item string, err error) {
 	return item, giveToOwnerOf(log, item)
 }
 
-// giveToOwnerOf lets the server read and delete an item that root has made.
+// giveToOwnerOf chowns a set-aside item to the owner of log if this process is root, so that the server can read and
+// delete the item.
 func giveToOwnerOf(log, item string) error {
 	var owner syscall.Stat_t
 	if err := syscall.Stat(log, &owner); err != nil || os.Geteuid() != 0 {

@@ -14,17 +14,17 @@ import (
 	"valkey/store/rdb/rdbcheck"
 )
 
-// Main runs the program and gives its exit code.
+// Main runs the program and returns its exit code.
 func Main() int { return run(os.Args, os.Stdout, os.Stderr) }
 
-// arguments are the words of the command line.
+// arguments is the parsed command line.
 type arguments struct {
 	file, output string
 	format       rdbcheck.Format
 	stats        bool
 }
 
-// parse reads the words behind the program's name, or reports that they are not as they should be.
+// parse parses the arguments after the program's name; ok is false if they are invalid.
 func parse(words []string) (a arguments, ok bool) {
 	if len(words) == 0 {
 		return a, false
@@ -60,11 +60,12 @@ func run(argv []string, stdout, stderr io.Writer) int {
 
 func check(argv []string, out, errs *bufio.Writer) int {
 	fail := func(format string, args ...any) int {
-		_, _ = fmt.Fprintf(errs, format, args...) // run sees it when it flushes
+		_, _ = fmt.Fprintf(errs, format, args...) // A write error surfaces when run flushes.
 		return 1
 	}
 	if len(argv) > 1 && (argv[1] == "-v" || argv[1] == "--version") {
-		_, _ = fmt.Fprintf(out, "valkey-check-rdb %s release=%s\n", version.Commit(), version.Release()) // likewise
+		// A write error surfaces when run flushes.
+		_, _ = fmt.Fprintf(out, "valkey-check-rdb %s release=%s\n", version.Commit(), version.Release())
 		return 0
 	}
 	if len(argv) > 1 && (argv[1] == "-h" || argv[1] == "--help") {
@@ -91,7 +92,7 @@ func check(argv []string, out, errs *bufio.Writer) int {
 	return 0
 }
 
-// printStats writes the statistics where they are wanted.
+// printStats writes the statistics to the file given by --output, or else to out.
 func printStats(r *rdbcheck.Report, a arguments, out io.Writer) error {
 	if a.output == "" || !a.stats {
 		r.Print(out, a.format)
@@ -104,7 +105,7 @@ func printStats(r *rdbcheck.Report, a arguments, out io.Writer) error {
 	w := bufio.NewWriter(f)
 	r.Print(w, a.format)
 	if err := w.Flush(); err != nil {
-		_ = f.Close() // the first error is the one to tell
+		_ = f.Close() // The error from Flush is the one to report.
 		return err
 	}
 	return f.Close()

@@ -17,7 +17,8 @@ import (
 	"valkey/configs"
 )
 
-// Main becomes the program that the arguments name, or does a health check, and gives the exit code of either.
+// Main execs the program that args name, or runs a health check. It returns an exit code only after a health check or a
+// failure to exec.
 func Main(args []string) int {
 	var err error
 	if len(args) == 1 && args[0] == "healthcheck" {
@@ -33,9 +34,9 @@ func Main(args []string) int {
 	return 0
 }
 
-// start becomes the program that the arguments name.
+// start replaces this process with the program that args name.
 func start(args []string) error {
-	// Data files are private, unless the container was given another umask than a runtime's default.
+	// Make data files private, unless the container was given a umask other than the usual defaults.
 	if chosen := syscall.Umask(0o077); chosen != 0o022 && chosen != 0 {
 		syscall.Umask(chosen)
 	}
@@ -55,7 +56,7 @@ func start(args []string) error {
 	return syscall.Exec(path, args, os.Environ())
 }
 
-// command completes the arguments: without a program they are valkey-server's, and a server gets the extra ones.
+// command completes the arguments: it prepends valkey-server if they name no program, and appends extra for a server.
 func command(args, extra []string) []string {
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") || strings.HasSuffix(args[0], ".conf") {
 		args = append([]string{"valkey-server"}, args...)
@@ -66,7 +67,8 @@ func command(args, extra []string) []string {
 	return args
 }
 
-// withModules switches modules on if the arguments start a data server. Two forms of the image name them all.
+// withModules appends --loadmodule for each name in modules, if args start a data server. Two variants of the image
+// list all modules in VALKEY_MODULES.
 func withModules(args []string, modules string) []string {
 	if !startsServer(args) || program.IsSentinel(args[0], args[1:]) {
 		return args
@@ -84,15 +86,15 @@ func startsServer(args []string) bool {
 	return slices.Contains(servers, filepath.Base(args[0])) && !onlyAsks
 }
 
-// writable gives a sentinel a configuration that it can write, as it must. In the place of one that was mounted
-// read-only it takes the file of that name in dir, which begins as a copy.
+// writable returns a configuration file that the sentinel can write, as it must. If config is read-only, that is the
+// file of the same name in dir, which is created as a copy if it does not exist.
 func writable(config, dir string) (string, error) {
 	f, err := os.OpenFile(config, os.O_WRONLY, 0)
 	if err == nil {
 		return config, f.Close()
 	}
 	if !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.EROFS) {
-		return config, nil // the sentinel says what is wrong with it
+		return config, nil // The sentinel reports any other problem with the file.
 	}
 	own := filepath.Join(dir, filepath.Base(config))
 	if _, err := os.Stat(own); err == nil {

@@ -25,7 +25,7 @@ func TestCommand(t *testing.T) {
 	}
 }
 
-// TestWritable stands a folder for a file system that cannot be written: opening either is refused.
+// TestWritable uses missing write permission to stand in for a read-only file system: both refuse the open.
 func TestWritable(t *testing.T) {
 	if os.Getuid() == 0 {
 		t.Skip("root may write everywhere; the test of the image covers this")

@@ -27,7 +27,7 @@ const healthTimeout = 2 * time.Second
 func checkHealth() error {
 	addresses := listeners()
 	if a, ok := serverAccount(); len(addresses) == 0 && ok && a.become() == nil {
-		addresses = listeners() // a container's root may not see the descriptors of other users
+		addresses = listeners() // In a container, root may be unable to see other users' descriptors.
 	}
 	err := errors.New("no server listens in this container")
 	for _, address := range addresses {
@@ -38,10 +38,10 @@ func checkHealth() error {
 	return err
 }
 
-// listeners returns the addresses at which processes of the image's programs listen. The kernel is asked, because
-// neither the arguments nor the process title need show them.
+// listeners returns the addresses on which processes of the image's programs listen. It asks /proc, because neither the
+// arguments nor the process title need show them.
 func listeners() (addresses []net.Addr) {
-	self, _ := os.Stat("/proc/self/exe") // nil is the same as no file
+	self, _ := os.Stat("/proc/self/exe") // On an error the result is nil, which matches no file.
 	host, _ := os.Stat(filepath.Join(programFolder, configs.HostProgram))
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	inodes := map[string]bool{}
@@ -51,14 +51,14 @@ func listeners() (addresses []net.Addr) {
 		}
 		descriptors, _ := filepath.Glob(process + "/fd/*")
 		for _, fd := range descriptors {
-			target, _ := os.Readlink(fd) // it may have been closed
+			target, _ := os.Readlink(fd) // The descriptor may have been closed meanwhile.
 			if inode, ok := strings.CutPrefix(target, "socket:["); ok {
 				inodes[strings.TrimSuffix(inode, "]")] = true
 			}
 		}
 	}
 	for _, table := range []string{"tcp", "tcp6", "unix"} {
-		text, _ := os.ReadFile("/proc/net/" + table) // IPv6 may be off
+		text, _ := os.ReadFile("/proc/net/" + table) // The table may be missing, as when IPv6 is off.
 		for line := range strings.Lines(string(text)) {
 			if address, inode := parseListener(table, strings.Fields(line)); address != nil && inodes[inode] {
 				addresses = append(addresses, address)
@@ -81,14 +81,15 @@ func parseListener(table string, row []string) (address net.Addr, inode string) 
 		return nil, ""
 	}
 	hexIP, hexPort, _ := strings.Cut(row[1], ":")
-	words, _ := hex.DecodeString(hexIP) // the kernel wrote it
+	words, _ := hex.DecodeString(hexIP) // The kernel writes valid hex.
 	port, _ := strconv.ParseUint(hexPort, 16, 16)
 	var octets []byte
 	for ; len(words) >= 4; words = words[4:] {
 		octets = binary.NativeEndian.AppendUint32(octets, binary.BigEndian.Uint32(words))
 	}
 	ip, _ := netip.AddrFromSlice(octets)
-	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, uint16(port))), row[9] // dialling 0.0.0.0 reaches this host
+	// A wildcard address is fine: dialling 0.0.0.0 reaches this host.
+	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, uint16(port))), row[9]
 }
 
 // probe succeeds on any answer, in plain text or in TLS: a server that wants a password or a certificate, or that is
@@ -105,9 +106,10 @@ func probe(address net.Addr) error {
 		return err
 	}
 	return ask(address, func(conn net.Conn) error {
-		err := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}).Handshake() // nothing is sent or trusted
+		// No data is sent or trusted, so verification is unnecessary.
+		err := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}).Handshake()
 		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
-			return nil // an alert is an answer
+			return nil // A TLS alert proves that the server answers.
 		}
 		return err
 	})

@@ -25,7 +25,7 @@ func serverAccount() (a account, ok bool) {
 	return account{uid, gid}, uidErr == nil && gidErr == nil
 }
 
-// become gives up root for good.
+// become switches the process to the account, giving up root permanently.
 func (a account) become() error {
 	if err := syscall.Setgroups(nil); err != nil {
 		return err
@@ -39,7 +39,8 @@ func (a account) become() error {
 // takeOver makes the account the owner of a folder and of all in it. It follows no symbolic link, and continues past
 // files that it cannot change, such as a configuration mounted read-only.
 func (a account) takeOver(dir string) (first error) {
-	_ = filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error { // returns no error
+	// The callback never returns an error.
+	_ = filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		var info fs.FileInfo
 		if err == nil {
 			info, err = entry.Info()
@@ -55,8 +56,8 @@ func (a account) takeOver(dir string) (first error) {
 	return first
 }
 
-// dropRoot hands the working folder to the user valkey and becomes that user. A container may lack the capabilities for
-// either; the server then decides whether it can work with what it has.
+// dropRoot chowns the working folder to the user valkey and switches to that user. A container may lack the
+// capabilities for either step; that causes only a warning, and the server decides whether it can run.
 func dropRoot() {
 	a, ok := serverAccount()
 	if !ok {

@@ -1,4 +1,4 @@
-// Package dataserver is the program of the data server, in each of its builds.
+// Package dataserver is the data server's main function, shared by all of its builds.
 package dataserver
 
 import (
@@ -13,7 +13,8 @@ import (
 	"valkey/server"
 )
 
-// Main runs the program and gives its exit code. attach is nil in the static build.
+// Main runs the program and returns its exit code. attach, which adds support for module libraries, is nil in the
+// static build.
 func Main(attach server.AttachLibraries) int {
 	if len(os.Args) > 1 && os.Args[1] == "setup" {
 		return setup.Main(os.Args[2:])

@@ -1,5 +1,5 @@
-// Package pages describes the programs whose command line is no table of options: the servers, which take every
-// directive of their configuration, and the tools that look through files. Its test writes the files of dist/man and
+// Package pages holds the help and manual pages of the programs that have no option table to generate them from: the
+// servers, which accept every configuration directive, and the file checkers. Its test generates dist/man and
 // dist/completions for all programs.
 package pages
 
@@ -11,12 +11,12 @@ import (
 	"valkey/configs"
 )
 
-// version is an option that all have.
+// version is the --version option, which all programs have.
 var version = manual.Term{Names: []string{"--version", "-v"}, Text: "Print the version."}
 
 var help = manual.Term{Names: []string{"--help", "-h"}, Text: "Print this help."}
 
-// Server is valkey-server.
+// Server returns the page of valkey-server.
 func Server() manual.Page {
 	return manual.Page{
 		Name: "valkey-server", Alias: "redis-server", Summary: "an in-memory data store",
@@ -38,7 +38,7 @@ func Server() manual.Page {
 	}
 }
 
-// ServerModules is valkey-server-modules.
+// ServerModules returns the page of valkey-server-modules.
 func ServerModules() manual.Page {
 	return manual.Page{
 		Name: configs.HostProgram, Summary: "valkey-server, able to load modules from shared libraries",
@@ -55,7 +55,7 @@ func ServerModules() manual.Page {
 	}
 }
 
-// directives are those of the data server, under their topics.
+// directives returns the data server's directives, in one section per topic.
 func directives() (all []manual.Section) {
 	for _, d := range configs.Directives() {
 		if d.Has(configs.Hidden) {
@@ -74,7 +74,7 @@ func directives() (all []manual.Section) {
 	return all
 }
 
-// Sentinel is valkey-sentinel.
+// Sentinel returns the page of valkey-sentinel.
 func Sentinel() manual.Page {
 	s := manual.Section{Title: "Configuration", Text: "These lines configure the sentinel. The directives for ports, " +
 		"addresses, the log, TLS and ACL users are those of valkey-server."}
@@ -107,7 +107,8 @@ func Sentinel() manual.Page {
 	}
 }
 
-// FrontPassword is the variable that has the sentinels' password for the front port. Any user could read an option.
+// FrontPassword names the environment variable from which the front port reads the sentinels' password. A command-line
+// option would be visible to every user.
 const FrontPassword = "VALKEY_FRONT_SENTINEL_AUTH"
 
 func frontOptions() manual.Section {
@@ -139,7 +140,7 @@ func frontOptions() manual.Section {
 	}}
 }
 
-// CheckAOF is valkey-check-aof.
+// CheckAOF returns the page of valkey-check-aof.
 func CheckAOF() manual.Page {
 	return manual.Page{
 		Name: "valkey-check-aof", Alias: "redis-check-aof", Summary: "check and repair an append-only file",
@@ -167,7 +168,7 @@ func CheckAOF() manual.Page {
 	}
 }
 
-// CheckRDB is valkey-check-rdb.
+// CheckRDB returns the page of valkey-check-rdb.
 func CheckRDB() manual.Page {
 	return manual.Page{
 		Name: "valkey-check-rdb", Alias: "redis-check-rdb", Summary: "check an RDB file",
@@ -183,10 +184,10 @@ func CheckRDB() manual.Page {
 	}
 }
 
-// All are the pages of this package.
+// All returns all pages of this package.
 func All() []manual.Page {
 	return []manual.Page{Server(), ServerModules(), Sentinel(), CheckAOF(), CheckRDB()}
 }
 
-// FrontToken is the variable with the front port's token for HTTP.
+// FrontToken names the environment variable that holds the bearer token for the front port's HTTP endpoints.
 const FrontToken = "VALKEY_FRONT_HTTP_TOKEN"

@@ -36,7 +36,8 @@ const (
 	sentinelPort    = "26379"
 )
 
-// wantsFront reports whether a sentinel's arguments ask for the front port. A configuration file may have that name.
+// wantsFront reports whether a sentinel's arguments ask for the front port: they start with "front", and there is no
+// configuration file of that name.
 func wantsFront(args []string) bool {
 	if len(args) == 0 || args[0] != "front" {
 		return false
@@ -45,7 +46,7 @@ func wantsFront(args []string) bool {
 	return err != nil || info.IsDir()
 }
 
-// frontArgs are the options of the front port, as they are written. pages.Sentinel explains them.
+// frontArgs are the front port's options as given on the command line. pages.Sentinel explains them.
 type frontArgs struct {
 	sentinels, name, bind, user  string
 	port, waitMs, drainMs        int
@@ -166,7 +167,8 @@ func parseSentinels(list string) (all []front.Address, err error) {
 	return all, nil
 }
 
-// runFront runs the front port in the foreground, or with the word "reload" has a running one take the options.
+// runFront runs the front port in the foreground or, if args start with "reload", tells a running one to reload with
+// the given options.
 func runFront(ctx context.Context, args []string, out io.Writer) error {
 	reloads := len(args) > 0 && args[0] == "reload"
 	if reloads {
@@ -231,7 +233,7 @@ func (a *frontArgs) serve(ctx context.Context, o front.Options, settings reload.
 	}, o, listeners)
 }
 
-// listen opens a port on one address. 0.0.0.0 and :: each mean their own family, as in a server's bind.
+// listen opens a port on one address. As in a server's bind directive, 0.0.0.0 means only IPv4 and :: only IPv6.
 func listen(process *reload.Process, host string, port int) (net.Listener, error) {
 	network := "tcp4"
 	if !hosts.IsAddress(host) {

@@ -2,5 +2,5 @@
 
 package program
 
-// BuiltForImage says that this is a program of the container image.
+// BuiltForImage is true in the build for the container image, which has the tag `image`.
 const BuiltForImage = false

@@ -1,5 +1,5 @@
-// Package program is what the mains of both servers have in common: one program starts either, as its name or its
-// arguments say.
+// Package program is the startup code shared by the data server and the sentinel. One binary can start either,
+// depending on its name and arguments.
 package program
 
 import (
@@ -22,24 +22,25 @@ import (
 	"valkey/sentinel"
 )
 
-// Version is the Valkey release whose behaviour both servers have.
+// Version is the Valkey release whose behaviour the data server and the sentinel reproduce.
 const Version = manual.Version
 
-// Program is one of the two.
+// Program describes a binary that runs as a data server or as a sentinel.
 type Program struct {
-	Build string // the commit
-	// InImage says that this is the container image's program. There protected-mode defaults to no, since a container
-	// is reached only through ports that were published, and a server that could not save its data does not start.
+	// Build is the commit that the binary was built from.
+	Build string
+	// InImage says that this is the container image's binary. There protected-mode defaults to no, since a container is
+	// reachable only through published ports, and a server refuses to start if it could not save its data.
 	InImage bool
-	// LoadsLibraries is false in the static build, which has the other one run in its place when that is needed.
+	// LoadsLibraries is false in the static build, which execs valkey-server-modules if the configuration loads a library.
 	LoadsLibraries bool
 	// Serve runs the data server; nil in a program that is always a sentinel.
 	Serve func(ctx context.Context, c *configs.Config, title *shell.Title) error
 }
 
-// Main runs the program and gives its exit code.
+// Main runs the program and returns its exit code.
 func (p Program) Main() int {
-	title := shell.TakeTitle() // first of all: arguments and environment move
+	title := shell.TakeTitle() // This must come first, because it relocates the arguments and the environment.
 	if err := p.run(context.Background(), title, os.Args[1:], os.Stdout); err != nil {
 		if refused, ok := errors.AsType[*configs.LoadError](err); ok {
 			fmt.Fprint(os.Stderr, refused.Report(Version))
@@ -51,10 +52,10 @@ func (p Program) Main() int {
 	return 0
 }
 
-// crashCode is how a sentinel ends where SENTINEL SIMULATE-FAILURE wants a crash.
+// crashCode is a sentinel's exit code for a crash requested by SENTINEL SIMULATE-FAILURE.
 const crashCode = 99
 
-// exitCode is the exit code of a program that an error has ended.
+// exitCode returns the exit code for a program that err has ended.
 func exitCode(err error) int {
 	if errors.Is(err, sentinel.ErrCrashed) {
 		return crashCode
@@ -62,7 +63,7 @@ func exitCode(err error) int {
 	return 1
 }
 
-// isSentinel tells which of the two is wanted.
+// isSentinel reports whether the program is to run as a sentinel rather than as a data server.
 func (p Program) isSentinel(called string, args []string) bool {
 	return p.Serve == nil || IsSentinel(called, args)
 }
@@ -120,7 +121,7 @@ func (p Program) run(ctx context.Context, title *shell.Title, args []string, out
 	}
 	if err := shell.CheckSyslog(&config.Server); err != nil {
 		config.Warnings = append(config.Warnings, err.Error())
-		if config.Daemonize && config.Logfile == "" { // the warning would reach nobody
+		if config.Daemonize && config.Logfile == "" { // A daemon without a log file would lose the warning.
 			fmt.Fprintln(out, err)
 		}
 	}
@@ -146,12 +147,12 @@ func (p Program) serve(ctx context.Context, config *configs.Config, title *shell
 			if p.InImage {
 				return err
 			}
-			config.Warnings = append(config.Warnings, err.Error()) // Valkey starts, too
+			config.Warnings = append(config.Warnings, err.Error()) // Only warn, since Valkey also starts in this case.
 		}
 		return p.Serve(ctx, config, title)
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
-		// A sentinel works under one lock. A P beyond its loops would only be woken to look for work at every message.
+		// A sentinel works under one lock, so more Ps than loops would only be woken at every message to look for work.
 		runtime.GOMAXPROCS(min(int(config.IoThreads), runtime.GOMAXPROCS(0)))
 	}
 	s, err := sentinel.New(sentinel.Options{Config: config, Version: Version, Build: p.Build, Title: title})

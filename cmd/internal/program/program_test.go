@@ -8,7 +8,7 @@ import (
 	"valkey/sentinel"
 )
 
-// TestExitCodes tells a crash that was asked for from every other end.
+// TestExitCodes checks that a simulated crash has a different exit code from all other errors.
 func TestExitCodes(t *testing.T) {
 	for err, want := range map[error]int{
 		fmt.Errorf("serve: %w", sentinel.ErrCrashed): 99,

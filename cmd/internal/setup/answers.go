@@ -12,16 +12,16 @@ import (
 	"valkey/configs"
 )
 
-// journal is the answer that sends the log to systemd's journal.
+// journal is the value of the log option that sends the log to systemd's journal.
 const journal = "journal"
 
-// madeSection is the part of a unit in which setup notes what it made; systemd passes over it.
+// madeSection begins the section of a unit file in which setup records the files that it created; systemd ignores it.
 const madeSection = "\n[X-Setup]\n"
 
-// answers are what a service needs to know. Paths are absolute.
+// answers are the settings of the service to install. Paths are absolute.
 type answers struct{ port, config, log, data, user, unit string }
 
-// question is one answer, the flag that gives it, and what is usual; PORT there stands for the port.
+// question describes one setting: its flag name, prompt text and default (usual), in which PORT stands for the port.
 type question struct {
 	name, text, usual string
 	answer            *string
@@ -31,7 +31,7 @@ type question struct {
 var (
 	number = regexp.MustCompile(`^[0-9]{1,5}$`)
 	word   = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_.-]*$`)
-	// file has nothing that a unit or a configuration would have to quote.
+	// file matches absolute paths that need no quoting in a unit or a configuration.
 	file = regexp.MustCompile(`^/[a-zA-Z0-9_./@+-]+$`)
 	sink = regexp.MustCompile(`^(journal|/[a-zA-Z0-9_./@+-]+)$`)
 )
@@ -47,7 +47,7 @@ func (a *answers) questions() []question {
 	}
 }
 
-// complete asks for what flags left open, or takes what is usual where in is nil, and checks every answer.
+// complete prompts for each answer that no flag gave, or takes its default if in is nil, and validates all answers.
 func (a *answers) complete(in io.Reader, out io.Writer) error {
 	var lines *bufio.Reader
 	if in != nil {
@@ -75,7 +75,7 @@ func (a *answers) complete(in io.Reader, out io.Writer) error {
 	return nil
 }
 
-// configuration is the file of the server, which has the rest of the directives at their defaults.
+// configuration returns the server's configuration file. Directives that it omits keep their defaults.
 func (a *answers) configuration() string {
 	log := a.log
 	if log == journal {
@@ -86,11 +86,11 @@ func (a *answers) configuration() string {
 		a.port, a.data, log)
 }
 
-// service is the unit that packages have, with the names of this server, and allowed to write in the given folders.
+// service returns the packages' systemd unit, adapted to this server and allowed to write in folders.
 func (a *answers) service(exe string, folders []string) string {
 	_, otherExecPaths, _ := strings.Cut(configs.ServerUnit, "\nExecPaths=/usr/bin/valkey-server ")
 	otherExecPaths, _, _ = strings.Cut(otherExecPaths, "\n")
-	values := map[string]string{ // "" leaves a setting out
+	values := map[string]string{ // An empty value removes the setting.
 		"Description":        "Valkey-compatible data server, port " + a.port,
 		"ExecStart":          fmt.Sprintf("%s %s --supervised systemd --daemonize no", exe, a.config),
 		"ExecPaths":          exe + " " + strings.Replace(otherExecPaths, "/usr/bin", filepath.Dir(exe), 1),

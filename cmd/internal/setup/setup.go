@@ -1,5 +1,5 @@
-// Package setup makes valkey-server a service on a machine that has no package of it: a user, folders, a configuration
-// and a systemd unit. What it made, it can take back.
+// Package setup installs valkey-server as a service on a machine without a package: a user, folders, a configuration
+// and a systemd unit. It can also remove the service again.
 package setup
 
 import (
@@ -18,21 +18,21 @@ import (
 	"valkey/cmd/internal/commandline"
 )
 
-// Main asks, sets up or takes back, and gives the exit code.
+// Main installs or removes the service, prompting on a terminal for missing settings, and returns the exit code.
 func Main(args []string) int {
 	exe, err := os.Executable()
 	if err != nil {
 		return exitCode(err, os.Stderr)
 	}
 	h := host{root: "/", exe: exe, out: os.Stdout, run: runCommand}
-	var in io.Reader // a script's input is not for us
+	var in io.Reader // Prompt only on a terminal; a calling script's input must not be consumed.
 	if isTerminal(os.Stdin) {
 		in = os.Stdin
 	}
 	return exitCode(h.setup(args, in), os.Stderr)
 }
 
-// exitCode reports the error that has ended a setup, if any.
+// exitCode prints the error that ended setup, if any, and returns the exit code.
 func exitCode(err error, errs io.Writer) int {
 	if err == nil || commandline.AsksForHelp(err) {
 		return 0
@@ -41,23 +41,25 @@ func exitCode(err error, errs io.Writer) int {
 	return 1
 }
 
-// isTerminal tells whether somebody may answer: what else is a character device here is the null device.
+// isTerminal reports whether f is a terminal, taking any character device other than /dev/null for one.
 func isTerminal(f *os.File) bool {
 	info, err := f.Stat()
 	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
 		return false
 	}
-	const null = 1<<8 | 3 // its device number, whichever file system it is on
+	const null = 1<<8 | 3 // device number of /dev/null: major 1, minor 3
 	device, ok := info.Sys().(*syscall.Stat_t)
 	return ok && device.Rdev != null
 }
 
 // host is the machine that is set up.
 type host struct {
-	root string // folder that files are in: "/", but in tests
-	exe  string // the program that the service starts
-	out  io.Writer
-	run  func(name string, args ...string) error
+	// root is prepended to all file paths. It is "/" except in tests.
+	root string
+	// exe is the program that the service starts.
+	exe string
+	out io.Writer
+	run func(name string, args ...string) error
 }
 
 func runCommand(name string, args ...string) error {
@@ -69,7 +71,8 @@ func runCommand(name string, args ...string) error {
 	return nil
 }
 
-// setup does what the arguments say. What they leave open is asked on in; nil takes the defaults.
+// setup installs or removes a service as args say. It reads missing settings from in, or takes the defaults if in is
+// nil.
 func (h host) setup(args []string, in io.Reader) error {
 	var a answers
 	var undo bool
@@ -92,7 +95,7 @@ func (h host) setup(args []string, in io.Reader) error {
 		return fmt.Errorf("unknown argument %q", rest[0])
 	}
 	if undo {
-		in = nil // the service is known by its name or its port
+		in = nil // Do not prompt: the unit's name or the port identifies the service.
 	}
 	if err := a.complete(in, h.out); err != nil {
 		return err
@@ -103,7 +106,7 @@ func (h host) setup(args []string, in io.Reader) error {
 	return h.install(a)
 }
 
-// install makes the service. It replaces no file that is there.
+// install creates the service. It never overwrites an existing file.
 func (h host) install(a answers) error {
 	if top, _, _ := strings.Cut(strings.TrimPrefix(h.exe, "/"), "/"); top == "home" || top == "root" || top == "tmp" {
 		return fmt.Errorf("a service cannot start %s: copy it to /usr/local/bin first (make install)", h.exe)
@@ -125,7 +128,7 @@ func (h host) install(a answers) error {
 	}
 	for _, dir := range folders {
 		if _, err := os.Stat(h.path(dir)); err == nil {
-			continue // somebody else's folder keeps its owner
+			continue // An existing folder keeps its owner.
 		}
 		if err := h.run("install", "-d", "-o", a.user, "-g", a.user, "-m", "750", h.path(dir)); err != nil {
 			return err
@@ -167,7 +170,7 @@ func (h host) install(a answers) error {
 	return nil
 }
 
-// remove takes a service back. Its unit says which files are its own.
+// remove uninstalls a service. The unit's madeSection names the configuration file to delete.
 func (h host) remove(unit string) error {
 	text, err := os.ReadFile(h.path(unitPath(unit)))
 	if err != nil {
@@ -203,7 +206,7 @@ func (h host) path(name string) string { return filepath.Join(h.root, name) }
 
 func unitPath(unit string) string { return "/etc/systemd/system/" + unit + ".service" }
 
-// ask shows a question and reads a line; an empty one means the usual answer.
+// ask prints a prompt and reads a line. An empty line means the default, usual.
 func ask(in *bufio.Reader, out io.Writer, text, usual string) (string, error) {
 	fmt.Fprintf(out, "%s [%s]: ", text, usual)
 	line, err := in.ReadString('\n')

@@ -13,7 +13,8 @@ import (
 	"valkey/internal/vfs"
 )
 
-// fake is a machine in a temporary folder. It notes commands, and makes the folders that they would make.
+// fake returns a host in a temporary folder. It records commands instead of running them, but creates the folders that
+// they would.
 func fake(t *testing.T) (h host, ran *[]string) {
 	t.Helper()
 	ran = new([]string)

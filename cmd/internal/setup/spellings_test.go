@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestReleasedSpellings has the command lines of release 0.5.0, with its exit codes and streams. They run on a fake
-// machine, because a fault in the parser would install a service.
+// TestReleasedSpellings checks that the command lines of release 0.5.0 keep their exit codes and output streams. They
+// run on a fake host, because a bug in the parser could install a service.
 func TestReleasedSpellings(t *testing.T) {
 	const usage = "-undo"
 	for _, c := range []struct {
