@@ -20,12 +20,32 @@ func TestRestoreNeedsRoomOnEveryDisk(t *testing.T) {
 		{":999", false, true}, {":1000", false, false}, {":1999", true, true}, {":2000", true, false},
 		{":-1", true, false}, {"-ERR syntax error", false, false},
 	} {
-		server := fakeNode(t, "server", func(string) string { return c.reply + "\r\n" })
-		u := &upload{runner: quietRunner(t), fleet: &fleet{primary: server}, staged: c.staged}
+		server := fakeServer(t, "", map[string]string{
+			"COMMAND INFO": "*1\r\n*1\r\n+loadrdb", "LOADRDB FITS": ":1", "LOADRDB " + spaceForData: c.reply,
+		})
+		u := &upload{runner: quietRunner(t), fleet: &fleet{primary: server}}
+		u.inPlace = c.staged
 		u.input = &input{dump: &dump{Report: &rdbcheck.Report{}}}
 		u.input.Bytes = 1000
-		if err := u.checkDisks(); (err != nil) != c.refused {
+		if err := u.prepare(); (err != nil) != c.refused {
 			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+// TestRestoreAsksBeforeItLoadsInPlace covers a file that fits beside the data by the estimate, but not in fact.
+func TestRestoreAsksBeforeItLoadsInPlace(t *testing.T) {
+	for consent, want := range map[bool]string{false: "add --yes", true: "the file is staged"} {
+		primary := fakeServer(t, "", map[string]string{
+			"LOADRDB BEGIN": "-ERR [no-room-beside]", "LOADRDB STAGE": "-ERR the file is staged",
+		})
+		u := &upload{runner: quietRunner(t), fleet: &fleet{primary: primary}, canStage: true}
+		u.input = &input{dump: &dump{Report: &rdbcheck.Report{}}}
+		u.yes = consent
+		err := u.load(t.Context())
+		u.end()
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("with consent %t: got %v, want %q", consent, err, want)
 		}
 	}
 }
