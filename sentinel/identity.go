@@ -22,7 +22,7 @@ func (s *Sentinel) identify() {
 		owner, ok := quorum.ReadOwner(s.fs, s.folder())
 		s.templated = ok && owner.ID == f.MyID
 	}
-	s.log.Info().Msg("This sentinel's id is " + f.MyID)
+	s.log.Info().Str("id", f.MyID).Msg("Starting as a sentinel")
 }
 
 // folder returns the directory of the group's log.

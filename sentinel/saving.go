@@ -84,7 +84,7 @@ func (s *Sentinel) writeFile() {
 // saved logs the outcome of writing the configuration file.
 func (s *Sentinel) saved(err error) {
 	if err != nil {
-		s.log.Warn().Msg("Cannot save the sentinel's state to its configuration file: " + configs.Strerror(err))
+		s.log.Warn().Str("error", configs.Strerror(err)).Msg("Cannot save the sentinel's state to its configuration file")
 		return
 	}
 	s.log.Info().Msg("Saved the sentinel's state to its configuration file")

@@ -52,7 +52,7 @@ var shutdown = sentinelCommand{Spec: session.ShutdownSpec, Run: func(c *call) er
 	case said["abort"]:
 		return errNoShutdown
 	}
-	c.s.log.Info().Msg("Shutting down at a client's request ('" + c.Front.ClientForLog(c.Client) + "')")
+	c.s.log.Info().Str("client", c.Front.ClientForLog(c.Client)).Msg("Shutting down at a client's request")
 	c.Client.CloseASAP = true // SHUTDOWN has no reply; the connection just closes.
 	c.s.stop()
 	return nil

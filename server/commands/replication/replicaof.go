@@ -112,6 +112,7 @@ func changeRole(c *engine.Call, last []byte, epoch uint64) error {
 		return nil
 	}
 	c.Server.Topology.Replicate(host, port)
+	// Matched by operators' tools: the text up to "enabled".
 	c.Front.Host.Log(session.LogNotice,
 		fmt.Sprintf("REPLICAOF %s:%d enabled (%s)", host, port, cause(c, "ordered", epoch)))
 	c.Reply.OK()
