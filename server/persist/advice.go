@@ -9,11 +9,11 @@ import (
 	"valkey/server/engine"
 )
 
-// adviseOfSnapshot is advise for data that a snapshot alone has brought.
+// adviseOfSnapshot calls advise for data that was loaded from a snapshot alone, with no AOF commands on top.
 func (l *loader) adviseOfSnapshot() { l.advise(func() bool { return l.writer.kind == byValkey }) }
 
-// advise warns if clients of the data that has been loaded may get other answers than before. isEarly reports whether a
-// release before 0.5.0 may have written the data. The engine lock is held.
+// advise logs upgrade warnings if clients may get different replies from the loaded data than from the server that
+// wrote it. isEarly reports whether a release before 0.5.0 may have written the data. The engine lock is held.
 func (l *loader) advise(isEarly func() bool) {
 	if !slices.ContainsFunc(l.config.Loadmodule, configs.LoadedModule.AsRedis) {
 		return
@@ -41,7 +41,7 @@ func (l *loader) advise(isEarly func() bool) {
 	}
 }
 
-// warnOnce keeps a replica from repeating a finding at each full sync.
+// warnOnce logs an upgrade finding once per process, so that a replica does not repeat it at each full sync.
 func (l *loader) warnOnce(f upgrade.Finding) {
 	if l.advised[f] {
 		return
@@ -54,6 +54,6 @@ func (l *loader) warnOnce(f upgrade.Finding) {
 	if f.Detail != "" {
 		about += ": " + f.Detail
 	}
-	// The log sorts fields, and the one that an operator copies has to come last.
+	// The logger sorts fields by name, and "restore", which an operator copies, has to come last.
 	l.log.Warn().Str("about", about).Str("restore", f.Restore).Msg(f.Change)
 }

@@ -18,33 +18,46 @@ import (
 	"valkey/server/snapshot"
 )
 
-// appending is the append-only file as the server runs it. All but log is guarded by the engine lock.
+// appending is the server's state for the append-only file (AOF). The engine lock guards all but log, wake and files.
 type appending struct {
-	log    *aof.Log
-	folder string        // of its parts; empty until the manifest there has been read
-	wake   chan struct{} // capacity 1: KeepLog has something to do
-	files  sync.Mutex    // A goroutine holds it while it closes or replaces the log's files.
+	log *aof.Log
+	// folder is the directory of the AOF's parts. It is empty until the manifest there has been read.
+	folder string
+	// wake tells the KeepLog goroutine that it has work. Its capacity is 1.
+	wake chan struct{}
+	// files is held by any goroutine that closes or replaces the AOF's files.
+	files sync.Mutex
 
-	stops   bool // KeepLog has to close the log before anything else
-	fed     bool // the log has a file that takes effects
-	reloads bool // DEBUG LOADAOF runs its commands
+	// stops is true if the AOF takes no more writes and KeepLog must close its file before doing anything else.
+	stops bool
+	// fed is true while effects (the writes that commands make) are appended to the AOF.
+	fed bool
+	// reloads is true while DEBUG LOADAOF replays the AOF.
+	reloads bool
 
-	request   rewriteRequest
-	job       *snapshot.Job // of the rewrite; nil before it begins
+	request rewriteRequest
+	// job is the snapshot of the running rewrite, or nil before that snapshot begins.
+	job       *snapshot.Job
 	startedAt clock.Instant
-	lastTook  int64 // seconds; -1: there was none
-	lastOld   int64
-	rewrites  int64
+	// lastTook is the duration of the last rewrite in seconds, or -1 if there was none.
+	lastTook int64
+	lastOld  int64
+	rewrites int64
 
-	nextCheckMs clock.Instant // when to look for rewrites that are due
-	seen        aof.Status    // at the latest of those times; its Err is why the log takes no writes, as of the last batch
-	endedBadly  bool          // it took none when it was turned off: INFO goes on to say so, as Valkey's does
+	// nextCheckMs is when TendLog next checks whether a rewrite is due.
+	nextCheckMs clock.Instant
+	// seen is the AOF's status at TendLog's last periodic check. Its Err, the reason why the AOF takes no writes, is
+	// updated after every batch.
+	seen aof.Status
+	// endedBadly is true if the AOF had a write error when it was turned off. INFO keeps reporting the error, as in
+	// Valkey.
+	endedBadly bool
 }
 
-// errLogOff ends a rewrite of a log that is turned off, or on anew.
+// errLogOff aborts a running rewrite when the AOF is turned off, or is turned on again.
 var errLogOff = fmt.Errorf("the append-only file was turned off: %w", ErrUnwanted)
 
-// openLog makes the log, which is closed until the data is loaded.
+// openLog creates the aof.Log, which stays closed until the data is loaded.
 func (s *Storage) openLog() {
 	a := &s.appending
 	a.wake = make(chan struct{}, 1)
@@ -52,15 +65,15 @@ func (s *Storage) openLog() {
 	a.log = aof.New(aof.Options{
 		FS: s.fs, Folder: s.logFolder(), Name: s.config.Appendfilename, Log: s.tell,
 		Fatal: func(error) {
-			os.Exit(1) // at once: a reply that leaves now would break its promise
+			os.Exit(1) // Exit at once: any further reply would acknowledge a write that is not on disk.
 		},
-		Synced: s.wake, // somebody may wait for the disk
+		Synced: s.wake, // A client may be waiting for the fsync, as in WAITAOF.
 	})
 	s.setAppendfsync()
 	a.log.SetTimestamps(s.config.AofTimestampEnabled)
 }
 
-// logFolder is where the configuration wants the log. After CONFIG SET dir it gets there with its next rewrite.
+// logFolder returns the configured AOF directory. After CONFIG SET dir, the AOF moves there only at its next rewrite.
 func (s *Storage) logFolder() string { return shell.PathInDir(s.config, s.config.Appenddirname) }
 
 func (s *Storage) setAppendfsync() {
@@ -70,7 +83,7 @@ func (s *Storage) setAppendfsync() {
 	s.appending.log.SetPolicy(policies[s.config.Appendfsync])
 }
 
-// setAutoGC removes what was kept while aof-disable-auto-gc was on.
+// setAutoGC applies CONFIG SET aof-disable-auto-gc: it deletes the replaced AOF parts that were kept while that was on.
 func (s *Storage) setAutoGC() error {
 	if s.config.AofDisableAutoGc || s.schedule.Log.Rewriting {
 		return nil
@@ -81,12 +94,12 @@ func (s *Storage) setAutoGC() error {
 	return nil
 }
 
-// errNoLog refuses CONFIG SET appendonly yes.
+// errNoLog is the reply to CONFIG SET appendonly yes if the AOF's directory is unusable.
 var errNoLog = errors.New("Unable to turn on AOF. Check server logs.") //nolint:staticcheck // wire text
 
 var errShardLog = errors.New("a shard of a strict cluster needs the append-only file, which keeps its slots")
 
-// setAppendonly is CONFIG SET appendonly.
+// setAppendonly applies CONFIG SET appendonly.
 func (s *Storage) setAppendonly(on bool) error {
 	switch {
 	case on && !s.schedule.Log.On:
@@ -98,19 +111,19 @@ func (s *Storage) setAppendonly(on bool) error {
 	case !on && s.HasSlotMap() && s.schedule.Log.On:
 		return errShardLog
 	case !on:
-		s.markLog() // the last note has no data id, as the files fall behind from now on
+		s.markLog() // The last position note must lack strict mode's data id, as the AOF misses all later writes.
 		s.stopLog()
 	}
 	return nil
 }
 
-// startLog turns the log on. Effects are logged from the cut of its first rewrite on.
+// startLog turns the AOF on. Effects are appended from the snapshot cut of its first rewrite onward.
 func (s *Storage) startLog(byHand bool) {
 	s.appending.endedBadly = false
 	s.step(core.LogOn{ByHand: byHand, InExec: s.engine.InExec()})
 }
 
-// stopLog turns the log off.
+// stopLog turns the AOF off. KeepLog closes the file afterwards.
 func (s *Storage) stopLog() {
 	a := &s.appending
 	if !s.schedule.Log.On {
@@ -122,21 +135,22 @@ func (s *Storage) stopLog() {
 	s.wakeKeepLog()
 }
 
-// leaveFiles has the log take no more effects. closeStopped has to follow.
+// leaveFiles stops appending effects to the AOF. A call of closeStopped must follow, to close the file.
 func (s *Storage) leaveFiles() {
 	a := &s.appending
 	a.stops = true
-	a.seen.Err = nil // of a file that nobody writes to any more; one that is opened again tells its own
+	a.seen.Err = nil // The error belongs to the abandoned file. A reopened AOF reports its errors afresh.
 	s.feedLog(false)
 }
 
-// feedLog says whether the log takes effects from now on.
+// feedLog starts or stops appending effects to the AOF.
 func (s *Storage) feedLog(on bool) {
 	s.appending.fed = on
 	s.routeEffects()
 }
 
-// routeEffects alone tells the engine where effects go. Those of a log that is reloaded go nowhere: they are old.
+// routeEffects is the only place that connects the engine's effects to the AOF and the replication stream. During DEBUG
+// LOADAOF it connects neither, since the replayed writes have been recorded already.
 func (s *Storage) routeEffects() {
 	a, e := &s.appending, s.engine
 	e.Effects.SetAOF(nil)
@@ -150,7 +164,7 @@ func (s *Storage) routeEffects() {
 	}
 }
 
-// RestartLog turns a log on again that stopLog has turned off for a while.
+// RestartLog turns the AOF on again after a full sync or a restore has stopped it, if appendonly is set.
 func (s *Storage) RestartLog() {
 	if s.config.Appendonly && !s.schedule.Log.On {
 		s.startLog(false)
@@ -161,8 +175,8 @@ func (s *Storage) wakeKeepLog() {
 	wake.Up(s.appending.wake)
 }
 
-// KeepLog does what blocks: it closes and rewrites the log, and removes replaced files. It ends with ctx, and with what
-// it has begun.
+// KeepLog is the goroutine that does the AOF's blocking work: closing it, rewriting it, and removing replaced files. It
+// returns once ctx has ended and the work in progress is done.
 func (s *Storage) KeepLog(ctx context.Context) {
 	a := &s.appending
 	for {
@@ -176,7 +190,8 @@ func (s *Storage) KeepLog(ctx context.Context) {
 		a.files.Lock()
 		s.closeStopped()
 		rewrites := false
-		s.Hold(func() { rewrites = s.schedule.Log.Rewriting && !a.stops }) // a new stop comes first, and has woken us
+		// If the AOF was stopped again meanwhile, closing it comes first. That stop has already signalled a.wake.
+		s.Hold(func() { rewrites = s.schedule.Log.Rewriting && !a.stops })
 		if rewrites {
 			s.rewrite(ctx)
 		}
@@ -184,7 +199,7 @@ func (s *Storage) KeepLog(ctx context.Context) {
 	}
 }
 
-// closeStopped closes the log if it was turned off. The caller has its files.
+// closeStopped closes the AOF's file if leaveFiles has asked for that. The caller holds appending.files.
 func (s *Storage) closeStopped() {
 	a, stops := &s.appending, false
 	s.Hold(func() { stops, a.stops = a.stops, false })
@@ -196,7 +211,8 @@ func (s *Storage) closeStopped() {
 	}
 }
 
-// FinishLog is a shutdown's question whether the log may end now. One without a base would be lost.
+// FinishLog is called by a shutdown, and returns an error if stopping now would lose data: an AOF whose first base is
+// not yet written cannot be loaded. With force it only warns.
 func (s *Storage) FinishLog(force bool) error {
 	l := &s.schedule.Log
 	switch {
@@ -214,21 +230,21 @@ func (s *Storage) FinishLog(force bool) error {
 		s.log.Warn().Msg("There is an AOF rewrite. Cancelling it!")
 	}
 	if l.On {
-		s.log.Info().Msg("Syncing the AOF to disk") // CloseLog does
+		s.log.Info().Msg("Syncing the AOF to disk") // CloseLog does the fsync.
 	}
 	return nil
 }
 
 var errFirstBase = errors.New("the first base of the append-only file is being written")
 
-// CloseLog ends the log with the server: nothing that has been appended is lost.
+// CloseLog writes, fsyncs and closes the AOF when the server stops, so that nothing appended is lost.
 func (s *Storage) CloseLog() {
 	if err := s.appending.log.Close(); err != nil {
 		s.log.Warn().Err(err).Msg("Cannot close the AOF")
 	}
 }
 
-// SyncDelays tells how long replies wait for the log's disk; see [aof.Log.SyncDelays].
+// SyncDelays returns how long replies wait for the AOF's fsync; see [aof.Log.SyncDelays].
 func (s *Storage) SyncDelays() (lower, upper time.Duration, measured bool) {
 	if !s.schedule.Log.On {
 		return 0, 0, false
@@ -236,8 +252,8 @@ func (s *Storage) SyncDelays() (lower, upper time.Duration, measured bool) {
 	return s.appending.log.SyncDelays()
 }
 
-// TendLog keeps the log and the engine informed of each other, and starts rewrites that are due. It returns when it has
-// to run next, 0 for no such time.
+// TendLog is the AOF's housekeeping: it passes the replication position to the AOF, refuses writes while the AOF has an
+// error, and starts rewrites that are due. It returns when it must run next, or 0 if it needs no timer.
 func (s *Storage) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
 	a, l := &s.appending, &s.schedule.Log
 	if !l.On && !l.Scheduled {
@@ -266,15 +282,16 @@ func (s *Storage) TendLog(nowMs clock.Instant) (nextMs clock.Instant) {
 	return a.nextCheckMs
 }
 
-// markLog tells the log up to where the replication stream goes of what has been appended: before every commit, as what
-// that makes durable is known by the mark that it finds. The engine lock is held.
+// markLog tells the AOF which replication position its appended commands reach. It must precede every commit, because
+// the last mark determines which offset the commit makes durable. The engine lock is held.
 func (s *Storage) markLog() {
 	if s.engine.Effects.AOF() != nil && !s.history.Behind() {
 		s.appending.log.Mark(s.position())
 	}
 }
 
-// position is where the data is in the history. One that nobody can have is none.
+// position returns the data's replication position, for the AOF's notes. Without a backlog no replica can share the
+// history, so the position has no id and is not written.
 func (s *Storage) position() aof.Position {
 	h := s.history
 	if !h.Active() {
@@ -290,7 +307,7 @@ func (s *Storage) position() aof.Position {
 	return p
 }
 
-// KeepsAll reports whether strict mode relies on the log to hold all that the server acknowledges.
+// KeepsAll reports whether strict mode can rely on the AOF to hold every write that the server acknowledges.
 func (s *Storage) KeepsAll() bool {
 	c := s.config
 	return s.strict() && c.Appendonly && c.Appendfsync == configs.FsyncAlways && !c.NoAppendfsyncOnRewrite
@@ -318,7 +335,7 @@ func (s *Storage) aofLatency(slow aof.Slowness) {
 	}
 }
 
-// aofState is how the append-only file stands, for INFO.
+// aofState returns the AOF's fields of INFO persistence.
 func (s *Storage) aofState() engine.AOFState {
 	a, l := &s.appending, &s.schedule.Log
 	st := a.log.Status()
@@ -335,19 +352,20 @@ func (s *Storage) aofState() engine.AOFState {
 	return out
 }
 
-// SlowLog is DEBUG AOF-FLUSH-SLEEP.
+// SlowLog delays every write to the AOF by d, for DEBUG AOF-FLUSH-SLEEP.
 func (s *Storage) SlowLog(d time.Duration) { s.appending.log.SetPause(d) }
 
-// HurryLog is WAITAOF's wish for a sync.
+// HurryLog asks for an early fsync of the AOF, for WAITAOF.
 func (s *Storage) HurryLog() { s.appending.log.Hurry() }
 
-// InsistOnSync has all that the log has taken synced soon, whatever appendfsync says. Durable then covers it.
+// InsistOnSync schedules an fsync of everything appended so far, whatever appendfsync says. Once that is done, Durable
+// covers the current offset.
 func (s *Storage) InsistOnSync() {
 	s.markLog()
 	s.appending.log.Insist()
 }
 
-// RewriteLog is BGREWRITEAOF. Inside a transaction it only schedules the rewrite.
+// RewriteLog implements BGREWRITEAOF. Inside a transaction it only schedules the rewrite.
 func (s *Storage) RewriteLog(inExec bool) (string, error) {
 	switch s.step(core.RewriteAsked{InExec: inExec}) {
 	case core.Started:
@@ -360,7 +378,7 @@ func (s *Storage) RewriteLog(inExec bool) (string, error) {
 	}
 }
 
-// LoadLog is DEBUG LOADAOF: the engine lock is held all the time.
+// LoadLog implements DEBUG LOADAOF. It holds the engine lock throughout.
 func (s *Storage) LoadLog() error {
 	if s.schedule.Log.Rewriting {
 		return engine.ErrRewriteRuns

@@ -10,30 +10,38 @@ import (
 	"valkey/server/engine"
 )
 
-// authorship is the engine.Authorship of one load of the append-only file. A command keeps the meaning that it had when
-// it was first served here. Our releases record in one meaning. Only behind a base of Redis can commands be Redis's,
-// and there the first release that has loaded them decides. It is used under the engine lock.
+// authorship works out, during one load of the AOF, which server wrote each command. That matters because some JSON
+// writes and flushes act differently in Redis and in Valkey. It implements engine.Authorship, and is used under the
+// engine lock.
+//
+// A command keeps the meaning that it had when this project first served it. Our releases all log JSON writes in
+// Valkey's meaning. Commands can be Redis's only if Redis wrote the AOF's base, and then the first of our releases that
+// loaded them (their heir) has fixed their meaning.
 type authorship struct {
 	config *configs.Config
 	base   writer
-	// find reads the whole log a second time, so it runs only once a command's author matters.
+	// find reads the whole AOF a second time, so it is called only when a command's author first matters.
 	find    func(summing bool) aof.Authors
 	authors aof.Authors
 	found   bool
 
-	// part and start locate the command that runs.
+	// part and start locate the command being replayed: the index of its AOF part, and its byte offset there.
 	part  int
 	start int64
 
-	// These are about the unclaimed commands, which have neither a known author nor an heir.
-	assumed bool                  // One of them had a meaning to choose.
-	clues   map[engine.Clue]int64 // It has the offset of the first command that gave each clue.
+	// assumed and clues concern unclaimed commands: neither their author nor a release that has loaded them is known.
 
-	// guessedFlush is true if a flush was read by the present name of the module, as the files do not have the former.
+	// assumed is true if the meaning of an unclaimed command had to be guessed.
+	assumed bool
+	// clues maps each clue to the offset of the first command that gave it.
+	clues map[engine.Clue]int64
+
+	// guessedFlush is true if a flush was interpreted by the search module's current name (Redis's or Valkey's), because
+	// the files do not record the name that it had when the flush was logged.
 	guessedFlush bool
 }
 
-// readings are the words of a meaning note.
+// readings maps the word in a "#MEANING:" line of the AOF to the meaning that it selects.
 var readings = map[string]engine.Meaning{
 	"valkey": engine.MeansValkey, "redis": engine.MeansRedis, "0.4.0": engine.MeansRedisCommands,
 	"inferred": engine.MeansEither,
@@ -59,7 +67,7 @@ func (a *authorship) stretches() aof.Authors {
 	return a.authors
 }
 
-// underRedisName returns a meaning that a server gives Redis's commands only if the module has Redis's name.
+// underRedisName returns m if the JSON module is loaded under Redis's name, and Valkey's meaning otherwise.
 func (a *authorship) underRedisName(m engine.Meaning) engine.Meaning {
 	if a.config.AsRedis(&configs.JSONModule) {
 		return m
@@ -87,7 +95,8 @@ func (a *authorship) Meaning() engine.Meaning {
 	return a.narrowed(a.underRedisName(engine.MeansEither))
 }
 
-// narrowed applies the clues so far. From a write that Redis would not have logged on, the log is ours.
+// narrowed resolves MeansEither by the clues seen so far. After a write that Redis would not have logged, the remaining
+// commands must come from one of our releases.
 func (a *authorship) narrowed(m engine.Meaning) engine.Meaning {
 	if m == engine.MeansEither && a.has(engine.NotRedis) {
 		return engine.MeansValkey
@@ -106,8 +115,9 @@ func (a *authorship) has(clue engine.Clue) bool {
 	return found
 }
 
-// verdict says why the data of a load that has ended may be wrong. Without a sign of one of our releases, the
-// unclaimed commands are taken for Redis's, as releases 0.4.0 and 0.5.0 have taken them.
+// verdict returns an error if the finished load may have produced wrong data, because a command's author is ambiguous.
+// Without a sign of one of our releases, commands of unknown origin are taken for Redis's, as releases 0.4.0 and 0.5.0
+// took them.
 func (a *authorship) verdict() error {
 	against := engine.WrongIfRedis
 	if a.has(engine.NotRedis) {
@@ -126,8 +136,9 @@ func (a *authorship) verdict() error {
 	return err
 }
 
-// FlushEndsDictionaries is true for Redis, and for release 0.5.0 under Redis's name. Earlier releases have left the
-// dictionaries, and later ones record them after the flush.
+// FlushEndsDictionaries reports whether the flush being replayed also deleted the search dictionaries. It did in Redis,
+// and in release 0.5.0 under Redis's module name. Earlier releases kept the dictionaries, and later ones log what
+// happens to them after the flush.
 func (a *authorship) FlushEndsDictionaries() bool {
 	if a.base.kind == byLaterRelease {
 		return false
@@ -138,7 +149,7 @@ func (a *authorship) FlushEndsDictionaries() bool {
 	case s.Author == aof.Summing && a.base.kind == byRelease050:
 		return slices.Contains(a.base.asRedis, configs.SearchModule.Name)
 	case s.Author == aof.Summing && a.base.kind == byValkey && a.authors[0].Author == aof.Summing:
-		return false // Release 0.5.0 has made the base, and would have listed Redis's name in it.
+		return false // Release 0.5.0 wrote the base, and would have listed the module there if it had had Redis's name.
 	case s.Author == aof.Summing:
 		a.guessedFlush = true
 		return asRedis
@@ -156,7 +167,8 @@ func (a *authorship) FlushEndsDictionaries() bool {
 	return false
 }
 
-// reading returns the word for the meaning note that this load needs, or "".
+// reading returns the word for the "#MEANING:" line that makes later loads repeat this load's guess, or "" if nothing
+// was guessed.
 func (a *authorship) reading() string {
 	switch {
 	case !a.assumed:
@@ -169,7 +181,7 @@ func (a *authorship) reading() string {
 	return "redis"
 }
 
-// endsEarly reports whether a release before 0.5.0 may have been the last to write the log.
+// endsEarly reports whether a release before 0.5.0 may have been the last to write the AOF.
 func (a *authorship) endsEarly() bool {
 	if a.base.kind >= byRelease050 {
 		return false
@@ -187,7 +199,8 @@ func (a *authorship) endsEarly() bool {
 	return true
 }
 
-// concludeLoad acts on what the load at the start has learnt of the log's authors. The engine lock is held.
+// concludeLoad follows the startup load of the AOF. It records any guess about the commands' authors in the AOF, and
+// logs warnings about it. The engine lock is held.
 func (s *Storage) concludeLoad(a *authorship) {
 	if reading := a.reading(); reading != "" {
 		s.appending.log.NoteMeaning(reading)
@@ -206,7 +219,7 @@ func (s *Storage) concludeLoad(a *authorship) {
 	s.loader.advise(a.endsEarly)
 }
 
-// findAuthors reads the parts of the log that is being loaded.
+// findAuthors opens the parts of the AOF that is being loaded, and passes them to aof.FindAuthors.
 func (s *Storage) findAuthors(parts []aof.Sized, summing bool) aof.Authors {
 	var open []aof.Extent
 	for _, p := range parts {
@@ -214,7 +227,7 @@ func (s *Storage) findAuthors(parts []aof.Sized, summing bool) aof.Authors {
 		if err != nil {
 			break // The load fails at this part too, and says why.
 		}
-		defer func() { _ = f.Close() }() // nothing was written
+		defer func() { _ = f.Close() }() // The file was only read.
 		open = append(open, aof.Extent{Sized: p, File: f})
 	}
 	return aof.FindAuthors(open, summing)

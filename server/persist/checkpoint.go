@@ -15,13 +15,13 @@ import (
 	"valkey/server/snapshot"
 )
 
-// restoreHistory takes over what a data file says of the history that it belongs to. A replica can go on with it; who
-// copied this server before its restart, as a primary, can go on from there.
+// restoreHistory adopts the replication id and offset from a loaded RDB file's aux fields. A replica can then resume
+// from there. If the server is a primary, its former replicas can resume with PSYNC.
 func (s *Storage) restoreHistory(aux map[string]string) {
 	h, id := s.history, aux[auxID]
 	offset, err := strconv.ParseInt(aux[auxOffset], 10, 64)
 	if len(id) != len(h.ID()) || err != nil || offset < 0 {
-		h.Stop() // nobody can go on from what was appended meanwhile
+		h.Stop() // No replica can resume without an id, so drop the backlog that the load has filled.
 		return
 	}
 	h.Restore(id, offset, s.streamDB(aux), s.isReplica())
@@ -35,7 +35,7 @@ func (s *Storage) restoreHistory(aux map[string]string) {
 	}
 }
 
-// earlierOf returns the histories that the data of a snapshot includes beside its own.
+// earlierOf returns the former replication histories that a snapshot's data includes, from its aux fields.
 func earlierOf(aux map[string]string) []repl.Span {
 	spans := repl.ParseSpans(aux[snapshot.Earlier])
 	if next, err := strconv.ParseInt(aux[snapshot.SecondOffset], 10, 64); err == nil && next > 0 {
@@ -44,7 +44,7 @@ func earlierOf(aux map[string]string) []repl.Span {
 	return spans
 }
 
-// streamDB is the database that a stream has selected where a snapshot was made.
+// streamDB returns the database that the replication stream had selected when the snapshot was made, or 0.
 func (s *Storage) streamDB(aux map[string]string) int {
 	db, err := strconv.Atoi(aux[auxDB])
 	if err != nil {
@@ -53,14 +53,14 @@ func (s *Storage) streamDB(aux map[string]string) int {
 	return s.known(db)
 }
 
-// restoreCheckpoint takes over what the append-only file notes of the history that its data belongs to, after it has
-// been loaded. The note is as good as the bytes before it, so what stands behind it decides: a torn end of the server's
-// own, or what a Valkey appended that knows of no notes.
+// restoreCheckpoint adopts the replication position in the last note of the AOF, which has just been loaded. A note
+// vouches only for the bytes before it. Commands after it, the tail, come from a batch that a crash cut short, or from
+// a Valkey, which writes no notes. What happens to them depends on the role:
 //
-//   - A replica goes on from the note. What stands behind it is moved aside and not loaded: the primary has it, or it
-//     is not part of the history.
-//   - A primary begins a new history that continues the old one up to the note, with what stands behind it.
-//   - In strict mode both go on from the note: nothing behind it was acknowledged, and the position must be exact.
+//   - A replica resumes from the note. The tail is moved to another file and unloaded: either the primary sends it
+//     again, or it is not part of the history.
+//   - A primary begins a new history that continues the old one up to the note, and starts with the tail.
+//   - In strict mode both drop the tail: none of it was acknowledged, and the position must be exact.
 func (s *Storage) restoreCheckpoint(r *replay) error {
 	if r.damaged && s.distrust(r.checkpoint.Position) {
 		return nil
@@ -98,9 +98,9 @@ func (s *Storage) restoreCheckpoint(r *replay) error {
 	return nil
 }
 
-// distrust keeps the data of a damaged log from taking its noted place, so that any good copy outranks and replaces
-// it. It reports false for an asynchronous primary, which serves in any case: without its place, it would overwrite its
-// replicas with the damage.
+// distrust keeps the data of a damaged AOF from adopting its noted position, so that any server with good data outranks
+// and replaces it. It does nothing and reports false on an asynchronous primary, which serves in any case: without a
+// position, it would send the damage to its replicas in a full sync.
 func (s *Storage) distrust(noted aof.Position) (distrusted bool) {
 	s.Locked(func() {
 		distrusted = s.strict() || s.isReplica()
@@ -113,7 +113,7 @@ func (s *Storage) distrust(noted aof.Position) (distrusted bool) {
 	return distrusted
 }
 
-// restoreRecord takes over what a note says for strict mode.
+// restoreRecord adopts strict mode's part of a noted position: the data id, the last in-sync set and the ancestry.
 func (s *Storage) restoreRecord(p aof.Position) {
 	h := s.history
 	if p.Data != "" && s.KeepsAll() {
@@ -122,7 +122,8 @@ func (s *Storage) restoreRecord(p aof.Position) {
 	h.RestoreRecord(p.Set, p.Ancestry)
 }
 
-// dropTail takes what stands behind the note out of the file and loads what is left.
+// dropTail moves the bytes after the last position note out of the AOF. Their commands have already run, so it then
+// empties the databases and loads the AOF again.
 func (s *Storage) dropTail(r *replay) error {
 	p := r.checkpoint
 	if err := r.beforeCut(p.part, p.at, r.torn); err != nil {
@@ -150,13 +151,14 @@ func (s *Storage) dropTail(r *replay) error {
 	return nil
 }
 
-// continueFromCheckpoint begins a primary's new history where the note is, and adds what stands behind it in the file.
+// continueFromCheckpoint begins a primary's new replication history at p, and appends the AOF's commands after p to the
+// replication stream.
 func (s *Storage) continueFromCheckpoint(p checkpoint) error {
 	f, err := s.fs.Open(s.appending.log.Path(p.part))
 	if err != nil {
 		return fmt.Errorf("read the end of the AOF: %w", err)
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // The file was only read.
 	in := aof.NewReader(io.NewSectionReader(f, p.at, p.end-p.at), p.at)
 	s.Locked(func() {
 		s.history.Restore(p.ID, p.Offset, s.known(p.DB), false)
@@ -179,11 +181,12 @@ func (s *Storage) continueFromCheckpoint(p checkpoint) error {
 	return nil
 }
 
-// appendAgain adds a command of the append-only file to the stream, and returns the database of the next.
+// appendAgain appends a command from the AOF to the replication stream. It returns the database that is selected after
+// the command.
 func (s *Storage) appendAgain(db int, argv [][]byte) int {
 	switch {
 	case session.EqualFold(argv[0], "select") && len(argv) == 2:
-		n, _ := integer.Parse(argv[1]) // it has been run
+		n, _ := integer.Parse(argv[1]) // This SELECT has been replayed already, so its argument is valid.
 		return int(n)
 	case session.EqualFold(argv[0], "multi"), session.EqualFold(argv[0], "exec"):
 		s.history.Append(effects.AnyDB, resp.AppendCommand(nil, argv...))

@@ -7,8 +7,8 @@ import (
 	"valkey/server/repl"
 )
 
-// TestNoPlace: data that was dropped to make room for a copy is no place in the history that it had, whoever saves it
-// before the copy is complete. A replica that started with such a file would go on without what is missing.
+// TestNoPlace checks that a snapshot has no replication position once the data was dropped for a full sync that is
+// still running. A replica that started from such a file would resume without the missing data.
 func TestNoPlace(t *testing.T) {
 	s := &Storage{server: &server{config: configs.New(), history: repl.New(repl.NewID(), 1<<20)}}
 	s.Jobs.server = s.server

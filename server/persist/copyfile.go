@@ -9,20 +9,23 @@ import (
 	"valkey/internal/vfs"
 )
 
-// copyFile is the file that a full copy from a primary comes into. Whatever happens on the way, the data file is the
-// old one or the copy, whole.
+// copyFile is the file that receives a primary's snapshot in a full sync. Whatever fails, the RDB file is always
+// complete: either the old one or the received one.
 type copyFile struct {
-	fs        vfs.FS
-	temp      string // until the copy is whole
-	name      string // of the data file
-	syncBytes int64  // written between two syncs: the last one would take long otherwise
+	fs vfs.FS
+	// temp is the path that the snapshot is written to until it is complete.
+	temp string
+	// name is the path of the RDB file.
+	name string
+	// syncBytes is how many bytes are written between fsyncs, so that the final fsync is short.
+	syncBytes int64
 }
 
-// receivedSync is syncBytes of a server.
+// receivedSync is the value of copyFile.syncBytes outside tests.
 const receivedSync = 8 << 20
 
-// receive writes the copy to the temporary file, durably, and opens it: by now, as the name of the data file may come
-// to mean something else.
+// receive writes r to the temporary file, fsyncs it, and opens it for reading. It opens the file before install renames
+// it, since a save may afterwards replace the file of that name.
 func (c *copyFile) receive(r io.Reader) (f vfs.File, err error) {
 	if err = c.write(r); err == nil {
 		f, err = c.fs.Open(c.temp)
@@ -54,7 +57,7 @@ func (c *copyFile) write(r io.Reader) error {
 	}
 }
 
-// install makes the received copy the data file.
+// install renames the received snapshot over the RDB file, durably.
 func (c *copyFile) install() error {
 	if err := c.fs.Rename(c.temp, c.name); err != nil {
 		c.drop()
@@ -63,5 +66,5 @@ func (c *copyFile) install() error {
 	return c.fs.SyncDir(filepath.Dir(c.name))
 }
 
-// drop removes the temporary file, if there is one. One that stays does no harm.
+// drop removes the temporary file, if any. It ignores errors, since a leftover file does no harm.
 func (c *copyFile) drop() { _ = c.fs.Remove(c.temp) }

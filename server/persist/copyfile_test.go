@@ -21,7 +21,7 @@ const (
 
 var newCopy = bytes.Repeat([]byte("a full copy "), 3000)
 
-// disk is one with the old data file.
+// disk returns an in-memory file system that holds the old RDB file.
 func disk(t *testing.T) *vfs.Mem {
 	t.Helper()
 	m := vfs.NewMem()
@@ -36,7 +36,8 @@ func disk(t *testing.T) *vfs.Mem {
 	return m
 }
 
-// obtain receives a copy and makes it the data file, and checks that what is loaded then is the copy.
+// obtain receives a snapshot from r and installs it as the RDB file. It checks that the file opened for loading has the
+// snapshot's content.
 func obtain(fsys vfs.FS, r io.Reader) error {
 	c := copyFile{fs: fsys, temp: copyTemp, name: copyData, syncBytes: 10_000}
 	f, err := c.receive(r)
@@ -53,7 +54,7 @@ func obtain(fsys vfs.FS, r io.Reader) error {
 	return nil
 }
 
-// whole says which data file there is.
+// whole checks that the RDB file is complete, and reports whether it is the received one rather than the old one.
 func whole(t *testing.T, what string, m *vfs.Mem) (replaced bool) {
 	t.Helper()
 	got, err := vfs.ReadFile(m, copyData, 1<<20)
@@ -96,8 +97,8 @@ func TestCopyFails(t *testing.T) {
 	}
 }
 
-// TestCopyCrashes takes the power away at the N-th operation, N = 1, 2, …: the old data file is there or the copy, and
-// never half of either, whatever the disk has kept of what was not synced.
+// TestCopyCrashes cuts the power at the N-th operation, N = 1, 2, …. The RDB file must be the old one or the received
+// one, never half of either, whatever unsynced data the disk has kept.
 func TestCopyCrashes(t *testing.T) {
 	for n := 1; ; n++ {
 		m := disk(t)
@@ -115,7 +116,7 @@ func TestCopyCrashes(t *testing.T) {
 	}
 }
 
-// TestCopyIsCut: a copy that breaks off, at whatever byte, leaves the old data file, and nothing beside it.
+// TestCopyIsCut checks that a transfer that breaks off at any byte leaves the old RDB file, and no temporary file.
 func TestCopyIsCut(t *testing.T) {
 	broken := errors.New("the link is broken")
 	for cut := 0; cut < len(newCopy); cut += 997 {

@@ -10,14 +10,15 @@ import (
 	"valkey/server/persist/core"
 )
 
-// step has the core decide about an event, and does what it says. It returns the answer, if there is one.
+// step passes an event to the core.Schedule, and carries out the actions that it returns. The result is the answer for
+// the client, if the event has one.
 func (s *Storage) step(ev core.Event) core.Answer { return s.stepAt(ev, s.engine.Front.Clocks()) }
 
 func (s *Storage) stepAt(ev core.Event, now clock.Reading) (answer core.Answer) {
 	for _, a := range s.schedule.Step(ev, s.world(), now) {
 		switch a := a.(type) {
 		case core.Save:
-			answer, _ = s.startSave(a, s.FileCodec(), nil) // it has logged why not
+			answer, _ = s.startSave(a, s.FileCodec(), nil) // startSave logs its errors.
 		case core.AbortSave:
 			s.Jobs.Abort(ErrUnwanted, Save, Sync)
 		case core.DeductSaved:
@@ -50,7 +51,7 @@ func (s *Storage) world() core.World {
 	}
 }
 
-// diskError is what writes are refused with, or nil.
+// diskError returns the MISCONF error with which writes are refused in state w, or nil if they are accepted.
 func (s *Storage) diskError(w core.Writes) error {
 	switch {
 	case w == core.Taken:

@@ -16,36 +16,42 @@ import (
 	"valkey/store/rdb"
 )
 
-// This file answers "may this data be discarded?". Whatever replaces the data set gets a permit from mayDiscard, and
-// only a permit empties the databases, exchanges them, or overwrites the data file. tools/tidy holds the code to that.
+// This file is the discard gate, which decides whether the current data may be destroyed. Whatever replaces the data
+// set gets a permit from mayDiscard, and only a permit can empty the databases, swap them, or overwrite the RDB file.
+// tools/tidy enforces that.
 
-// evidence is why a data set is expected to load.
+// evidence is the reason to expect that a new data set will load successfully.
 type evidence int
 
 const (
 	noEvidence   evidence = iota
-	loadedBeside          // It is in memory already.
-	vetted                // It was read to its end, and fits into the memory that the present data leaves.
-	ownFiles              // This process has just written it.
+	loadedBeside          // The new data is already in memory, beside the old.
+	vetted                // A dry run has read the whole file, and it fits into memory once the old data is gone.
+	ownFiles              // This process has just written the files.
 )
 
-// successor is a data set that is to replace the present one.
+// successor describes a data set that is to replace the current one.
 type successor struct {
-	evidence    evidence
-	peakBytes   int // A load takes about this much memory; 0 if that is not known.
-	storedBytes int // The keys then keep about this much.
-	// lineage says why the successor may lack a write that strict mode has acknowledged, or returns nil.
+	evidence evidence
+	// peakBytes estimates the memory that the load needs at its peak, or is 0 if unknown.
+	peakBytes int
+	// storedBytes estimates the memory that the keys take once they are loaded.
+	storedBytes int
+	// lineage returns an error if the successor may lack a write that strict mode has acknowledged.
 	lineage func() error
-	// origin describes another server's copy. It is nil for a replacement that a client has ordered, such as a restore.
+	// origin is the history of a snapshot from another server. It is nil for a replacement that a client has ordered, such
+	// as a restore.
 	origin *rule.Data
-	// settled is where the present data stood when setAside dealt with it.
+	// settled is the replication position of the current data when setAside ran. If the data has changed since, what was
+	// set aside does not cover it.
 	settled repl.Span
 }
 
-// descends is the lineage of the same data, and of a restore, which strict mode counts as a later write.
+// descends is the successor.lineage that always passes. It is for a reload of the same data, and for a restore, which
+// strict mode counts as a later write.
 func descends() error { return nil }
 
-// unrelated is the lineage of files that may hold anything.
+// unrelated is the successor.lineage that always fails. It is for files that may hold anything.
 func unrelated() error { return errUnrelated }
 
 var (
@@ -55,8 +61,8 @@ var (
 	errFunctions   = errors.New("functions")
 )
 
-// Lacking names what this server lacks for a load that has failed, if another copy of the same data would fail too:
-// modules, databases, memory, version, or the room to set its own data aside. For other errors it is empty.
+// Lacking names what this server lacked for a load that failed with err, if loading the same data again would fail too:
+// modules, databases, memory, version, or disk space to set its old data aside. For other errors it returns "".
 func Lacking(err error) string {
 	if errors.As(err, new(rule.Obstacle)) {
 		return outlook.NeedsRoom
@@ -74,14 +80,16 @@ func Lacking(err error) string {
 	return ""
 }
 
-// mayDiscard is the gate. The engine lock is held.
+// mayDiscard is the discard gate. It returns a permit to destroy the current data if next has every write that strict
+// mode has acknowledged, is expected to load, and whatever must be set aside first has been. The engine lock is held.
 func (s *server) mayDiscard(next successor) (permit, error) {
 	if s.promised() {
 		if err := next.lineage(); err != nil {
 			return permit{}, err
 		}
 	}
-	waived := s.isReplica() && s.config.ReplDisklessLoad == configs.DisklessLoadFlush // see routeOf
+	// routeOf still avoids the flush if it doubts the snapshot.
+	waived := s.isReplica() && s.config.ReplDisklessLoad == configs.DisklessLoadFlush
 	if next.evidence == noEvidence && !s.hasNothingToLose() && !waived {
 		return permit{}, errUnproven
 	}
@@ -91,7 +99,7 @@ func (s *server) mayDiscard(next successor) (permit, error) {
 	return permit{s: s, peakBytes: next.peakBytes}, nil
 }
 
-// judge says whether the data must be set aside before a successor replaces it.
+// judge decides whether the current data must be set aside before next replaces it.
 func (s *server) judge(next successor) rule.Verdict {
 	if next.origin == nil || !s.setsAside() {
 		return rule.Verdict{}
@@ -99,10 +107,12 @@ func (s *server) judge(next successor) rule.Verdict {
 	return rule.Judge(s.origin(*next.origin), *next.origin)
 }
 
-// promised reports whether the data has a position in strict mode.
+// promised reports whether the data may hold writes that strict mode has promised to keep: the mode is on, and the data
+// has a record of an in-sync set.
 func (s *server) promised() bool { return s.strict() && s.history.RecordText() != "" }
 
-// hasNothingToLose does not count functions, which are replaced only after a load has succeeded.
+// hasNothingToLose reports whether a failed load could destroy nothing. Functions do not count, since they are replaced
+// only after a load has succeeded.
 func (s *server) hasNothingToLose() bool { return s.Keys() == 0 && !s.promised() }
 
 // canGrow reports whether the system has the memory for n more bytes of data. n may be negative.
@@ -110,7 +120,8 @@ func (s *server) canGrow(n int) bool {
 	return n <= 0 || s.engine.Memory.CanStore(n) && s.store.Ensure(n, store.SpareForChanges)
 }
 
-// vet gathers the evidence for a file that is to be loaded in place of the data.
+// vet reads f to its end without storing anything, to check that it would load and fit in place of the current data. On
+// success it records that evidence, and the memory estimates, in next.
 func (l *loader) vet(next *successor, f vfs.File, how load) error {
 	var o snapshot.LoadOptions
 	how.locked(func() { o = l.loadOptions(io.NewSectionReader(f, 0, math.MaxInt64), 0, how) })
@@ -127,17 +138,18 @@ func (l *loader) vet(next *successor, f vfs.File, how load) error {
 	return nil
 }
 
-// A load takes up to loadBytes, and one part in estimateParts, more than its estimate.
+// These are the safety margins on a load's estimated memory: up to loadBytes, plus 1/estimateParts of the estimate.
 const (
 	loadBytes     = 8 << 20
 	estimateParts = 32
 )
 
-// accommodates says why the server could not hold a snapshot once the present data has gone.
+// accommodates returns an error if the server could not hold a vetted snapshot even without its current data, or could
+// not create the snapshot's functions.
 func (l *loader) accommodates(found snapshot.Vetted) error {
 	needed := found.PeakBytes + found.PeakBytes/estimateParts + min(found.PeakBytes, loadBytes)
 	forLibraries := max(found.OpaqueBytes-int(l.engine.Observers.Memory().Dataset), 0)
-	freed := l.store.Used() - l.store.Garbage() // canGrow counts the garbage
+	freed := l.store.Used() - l.store.Garbage() // canGrow already counts garbage as available.
 	if !l.canGrow(needed + forLibraries - freed) {
 		return fmt.Errorf("the data needs about %d MiB: %w", (needed+found.OpaqueBytes)>>20, store.ErrNoMemory)
 	}
@@ -145,7 +157,7 @@ func (l *loader) accommodates(found snapshot.Vetted) error {
 	return err
 }
 
-// permit is the gate's consent. The methods of a zero permit panic.
+// permit is the permission, from mayDiscard, to destroy the current data. The methods of a zero permit panic.
 type permit struct {
 	s         *server
 	peakBytes int
@@ -155,23 +167,24 @@ type permit struct {
 func (p permit) flush(lazy bool) {
 	p.s.kept.damaged = false
 	p.s.engine.Keyspace.FlushAll(lazy)
-	p.s.engine.Memory.CanStore(p.peakBytes) // if memory is short, this frees the old data before the load needs it
+	// If memory is short, this frees the old data now, before the load needs the space.
+	p.s.engine.Memory.CanStore(p.peakBytes)
 }
 
-// flushForLoad is flush for a snapshot whose head is accepted.
+// flushForLoad empties the databases once a snapshot's header has been accepted, and logs that.
 func (p permit) flushForLoad() {
 	// Matched by Valkey's tests: "RDB signature and version check passed".
 	p.s.log.Info().Msg("RDB signature and version check passed; the snapshot replaces the current data")
 	p.flush(p.s.config.ReplicaLazyFlush)
 }
 
-// exchange swaps the databases with a second set. The engine lock is held.
+// exchange swaps the live databases with aside. The engine lock is held.
 func (p permit) exchange(aside *store.Aside) {
 	p.s.kept.damaged = false
 	p.s.engine.Keyspace.Exchange(aside)
 }
 
-// overwrite makes a received copy the data file.
+// overwrite replaces the RDB file by the snapshot received in f.
 func (p permit) overwrite(f *copyFile) error {
 	if p.s == nil {
 		panic("BUG: the data file is replaced without a permit")

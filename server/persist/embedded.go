@@ -9,8 +9,9 @@ import (
 	"valkey/server/engine"
 )
 
-// withoutData are the commands of a replication stream that leave the data as it is. No client sees a load before its
-// end, so a transaction's commands can run one by one; and the snapshot names the database of each.
+// withoutData lists the commands of a replication stream that are skipped inside a snapshot, because they change no
+// data. MULTI and EXEC are needless, since no client sees a load before its end. So is SELECT, since the snapshot names
+// each command's database.
 var withoutData = []string{"multi", "exec", "select", "ping", "replconf", "publish", "spublish"}
 
 var (
@@ -18,13 +19,13 @@ var (
 	errEmbeddedFailed  = errors.New("it has failed, so the data would be wrong")
 )
 
-// runEmbedded runs a command that stands between the keys of a snapshot: snapshot.LoadOptions.Run. Only writes run, so
-// that a data file cannot administer the server.
+// runEmbedded runs a command that is stored between the keys of a snapshot; see snapshot.LoadOptions.Run. Only writes
+// may run, so that an RDB file cannot administer the server.
 func (l *loader) runEmbedded(db int, argv [][]byte, functions *[][]byte) error {
 	switch name := strings.ToLower(string(argv[0])); {
 	case slices.Contains(withoutData, name):
 		return nil
-	case name == "flushall": // the command would also save, over the file that is being read
+	case name == "flushall": // The real command would also save, overwriting the file that is being read.
 		l.engine.Keyspace.FlushAll(false)
 		return nil
 	case name == "function":
@@ -50,7 +51,8 @@ func (l *loader) replayWrite(db int, argv [][]byte) error {
 	return err
 }
 
-// onFunctions has a command change the functions of a snapshot, which are the server's only once it is loaded.
+// onFunctions calls run, a FUNCTION command, with the snapshot's function libraries (codes) swapped in, and stores the
+// result in codes. The server's libraries are put back, since the snapshot's take effect only after the load.
 func (l *loader) onFunctions(codes *[][]byte, run func() error) error {
 	own, err := l.readFunctions(l.scripts.Codes())
 	if err != nil {

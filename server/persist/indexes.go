@@ -7,8 +7,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// indexesAux is what the head of a snapshot says of search indexes: nothing without one, so that a server without
-// the module then has nothing to warn of.
+// indexesAux returns the aux field with the definitions of the search indexes. Without indexes the field is omitted, so
+// that a server that lacks the search module loads the snapshot without a warning.
 func (j *Jobs) indexesAux() []snapshot.Aux {
 	indexes := engine.Feature[snapshot.IndexDefinitions](&j.engine.Parts)
 	if indexes == nil {
@@ -21,9 +21,9 @@ func (j *Jobs) indexesAux() []snapshot.Aux {
 	return []snapshot.Aux{{Name: rdb.AuxIndexes, Value: string(definitions)}}
 }
 
-// restoreIndexes replaces the search indexes by those of a snapshot whose keys have been loaded; with join, those that
-// exist stay beside them. An index holds no data of its own, so one that cannot be created does not fail the load. The
-// engine lock is held.
+// restoreIndexes replaces the search indexes by those of a snapshot whose keys have been loaded. With join, the
+// existing indexes are kept too. An index is derived from the keys, so failing to create one does not fail the load.
+// The engine lock is held.
 func (l *loader) restoreIndexes(loaded snapshot.Loaded, join bool) {
 	indexes, definitions := engine.Feature[snapshot.IndexDefinitions](&l.engine.Parts), []byte(loaded.Aux[rdb.AuxIndexes])
 	if indexes == nil {

@@ -13,38 +13,51 @@ import (
 // Kind says what a snapshot is for.
 type Kind uint8
 
-// The kinds.
+// The purposes of a snapshot.
 const (
-	Save    Kind = iota // a file: BGSAVE
-	Sync                // replicas
+	Save    Kind = iota // an RDB file, as for BGSAVE
+	Sync                // a diskless full sync of replicas
 	Rewrite             // the base of the append-only file
 	Export              // the keys of slots that move to another node
 )
 
-// among reports whether it is one of some kinds. None stands for all but Export, which nothing waits for.
+// among reports whether k is in kinds. An empty list stands for every kind but Export, which never makes another
+// snapshot wait.
 func (k Kind) among(kinds []Kind) bool {
 	return len(kinds) == 0 && k != Export || slices.Contains(kinds, k)
 }
 
-// Jobs are the snapshots that are being made, and how they have kept others waiting. Guarded by the engine lock.
+// Jobs runs the background snapshots, and keeps their statistics for INFO. The engine lock guards it.
 type Jobs struct {
 	*server
 	running []runningJob
-	next    int // whose turn it is
+	// next is the index in running of the job that had the last time slice, for round-robin.
+	next int
 
-	sliceEnd  time.Time // of the latest slice
-	commands  uint64    // that clients had had executed at the last look
-	busyUntil time.Time // for as long as slices keep apart, unless more commands come
+	// sliceEnd is when the last time slice ended.
+	sliceEnd time.Time
+	// commands is the server's count of executed commands at the last call of slice.
+	commands uint64
+	// busyUntil is until when clients count as active, so that slices are spaced out. Each new command extends it.
+	busyUntil time.Time
 
-	count        int64 // since the start
-	ended        int64 // of them
+	// count is the number of snapshots started, for INFO. CONFIG RESETSTAT clears it.
+	count int64
+	// ended is the number of snapshots that have ended.
+	ended        int64
 	latestStall  time.Duration
 	oldBytesPeak int64
 
-	files     int          // temporary ones until now
-	bornEmpty bool         // there was no data at the start, and none was copied since: the head of a snapshot says so
-	unplaced  int64        // see snapshot.UnplacedStart; 0 for none
-	keyDelay  atomic.Int64 // rdb-key-save-delay, for the goroutines
+	// files counts the temporary files so far, to give each a unique name.
+	files int
+	// bornEmpty is true if the server started without data, or lost it in a failed restore, and has had no full sync or
+	// restore since. Snapshots carry it as snapshot.EmptyStart, so that a replica can refuse to be wiped.
+	bornEmpty bool
+	// unplaced is the Unix save time of the RDB file loaded at startup, if that file had no replication position, and
+	// otherwise 0. Snapshots carry it as snapshot.UnplacedStart.
+	unplaced int64
+	// keyDelay mirrors rdb-key-save-delay for the snapshot goroutines, which do not hold the engine lock.
+	keyDelay atomic.Int64
 }
 
 type runningJob struct {
@@ -55,17 +68,19 @@ type runningJob struct {
 }
 
 const (
-	// jobSlice is how long a slice of a walk takes at most: a client waits that much longer.
+	// jobSlice is the longest time for which a snapshot walks the keys under the engine lock. It bounds the delay that a
+	// client sees.
 	jobSlice = 300 * time.Microsecond
-	// clientShare is the part of the time that slices take while clients have work of their own: one in so many. It holds
-	// back the encoding goroutine as well, which gets a draft or two per slice and rests in between: so a save leaves a
-	// core of a small machine to those who are waiting for a reply.
+	// clientShare limits a snapshot's slices to 1/clientShare of the time while clients are active. That also throttles
+	// the encoding goroutine, which gets only a chunk or two per slice, so a save leaves clients a core even on a small
+	// machine.
 	clientShare = 4
 	// busyFor is how long after a command its client is expected to send more.
 	busyFor = 20 * time.Millisecond
 )
 
-// Start starts a snapshot of now and has it stepped to its end. Then done is called, under the engine lock.
+// Start begins a snapshot of the current data, which Step then advances. When it ends, done is called under the engine
+// lock.
 func (j *Jobs) Start(kind Kind, o snapshot.Options, done func(snapshot.Result)) (*snapshot.Job, error) {
 	job, err := snapshot.Start(o)
 	if err != nil {
@@ -74,16 +89,16 @@ func (j *Jobs) Start(kind Kind, o snapshot.Options, done func(snapshot.Result)) 
 	j.count++
 	j.running = append(j.running, runningJob{kind, job, done, time.Now()})
 	j.wake()
-	if kind == Save || kind == Sync { // a rewrite is announced when the log has switched to its new file
+	if kind == Save || kind == Sync { // A rewrite is announced later, once the AOF has switched to its new file.
 		j.announce(observe.BackgroundSave, nil)
 	}
 	return job, nil
 }
 
-// Ended counts the snapshots that are over: who waited for one looks again when it has grown.
+// Ended counts the snapshots that have ended. A caller that waits for a snapshot checks again when the count grows.
 func (j *Jobs) Ended() int64 { return j.ended }
 
-// reap removes a job if it is over, and reports its result.
+// reap removes job if it has ended, and passes its result to the job's callback.
 func (j *Jobs) reap(job runningJob) {
 	r, over := job.job.Done()
 	if !over {
@@ -93,7 +108,8 @@ func (j *Jobs) reap(job runningJob) {
 	j.latestStall = r.LongestStall
 	j.ended++
 	j.oldBytesPeak = max(j.oldBytesPeak, r.OldBytes)
-	j.engine.Metrics.LatencyEvent("fork", r.LongestStall) // in Valkey, the fork is what stalls clients
+	// Valkey reports a snapshot's stall under this name, because its fork causes the stall.
+	j.engine.Metrics.LatencyEvent("fork", r.LongestStall)
 	if job.kind != Export {
 		j.announce(observe.BackgroundEnded, r.Err)
 	}
@@ -104,8 +120,8 @@ func (j *Jobs) runs(kinds []Kind) bool {
 	return slices.ContainsFunc(j.running, func(r runningJob) bool { return r.kind.among(kinds) })
 }
 
-// Step walks: one slice for the job whose turn it is. It runs when replies have been sent, in the first loop's tick
-// alone. While clients have work of their own, slices keep apart.
+// Step gives one time slice to the next running snapshot, round-robin. Only the first loop's tick calls it, after
+// replies have been sent. While clients are active, it leaves pauses between slices.
 func (j *Jobs) Step(nowMs clock.Instant) (nextMs clock.Instant, more bool) {
 	if len(j.running) == 0 {
 		return 0, false
@@ -127,8 +143,8 @@ func (j *Jobs) Step(nowMs clock.Instant) (nextMs clock.Instant, more bool) {
 	return 0, more
 }
 
-// slice says how long a slice may take now, 0 for none yet, and whether clients have work of their own. commands is how
-// many they have had executed.
+// slice returns how long a snapshot may run now (0 if it must wait), and whether clients are active. commands is the
+// server's total of executed commands.
 func (j *Jobs) slice(now time.Time, commands uint64) (d time.Duration, busy bool) {
 	if commands != j.commands {
 		j.commands, j.busyUntil = commands, now.Add(busyFor)
@@ -142,7 +158,7 @@ func (j *Jobs) slice(now time.Time, commands uint64) (d time.Duration, busy bool
 	return d, true
 }
 
-// Abort gives up all snapshots, or those of some kinds, and reports whether there were any.
+// Abort cancels the snapshots of the given kinds, and reports whether there were any. No kinds means all but Export.
 func (j *Jobs) Abort(err error, kinds ...Kind) bool {
 	found := false
 	for _, r := range slices.Clone(j.running) {
@@ -154,7 +170,7 @@ func (j *Jobs) Abort(err error, kinds ...Kind) bool {
 	return found
 }
 
-// End gives up all snapshots at the end of the server and waits until they are gone.
+// End cancels all snapshots when the server stops, and waits for them to finish. It takes the engine lock itself.
 func (j *Jobs) End() {
 	j.engine.Lock()
 	defer j.engine.Unlock()

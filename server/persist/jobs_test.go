@@ -5,12 +5,13 @@ import (
 	"time"
 )
 
-// TestSlicesLeaveTimeToClients has a walk want every moment of a second, half of which a client sends commands in.
+// TestSlicesLeaveTimeToClients simulates a snapshot that asks for time slices throughout one second, while a client
+// sends commands during the first half.
 func TestSlicesLeaveTimeToClients(t *testing.T) {
 	var j Jobs
 	start := time.Unix(1, 0)
 	commands := uint64(0)
-	var walked [2]time.Duration // while the client is busy, and later
+	var walked [2]time.Duration // the snapshot's total time in the busy half, and in the idle half
 	const half = 500 * time.Millisecond
 	for now := start; now.Sub(start) < 2*half; now = now.Add(50 * time.Microsecond) {
 		at := 0

@@ -17,24 +17,31 @@ import (
 	rule "valkey/server/setaside/core"
 )
 
-// This file holds what the server knows of the data that it has set aside. setaside.go adds to that before a full sync,
-// and unloaded.go at the start.
+// This file tracks the data that the server has set aside on disk instead of destroying it. Items are added by
+// setaside.go before a full sync, and by unloaded.go at startup.
 
-// keptState is guarded by the engine lock.
+// keptState is what the server knows about its set-aside data. The engine lock guards it.
 type keptState struct {
-	wasStrict bool // Strict mode is on, or has been.
-	damaged   bool // The data came from damaged files. That holds until it is replaced, whatever id its history gets.
+	// wasStrict is true if strict mode is on, or has ever been on in this directory.
+	wasStrict bool
+	// damaged is true if the data came from a damaged AOF. It stays true until the data is replaced, even if the
+	// replication id changes.
+	damaged bool
 
-	items    []setaside.Item // as last listed
-	watching bool            // A goroutine lists them again, as an operator may delete one by hand.
+	// items is the result of the last ListKept.
+	items []setaside.Item
+	// watching is true once a goroutine lists the items periodically, to notice any that an operator deletes by hand.
+	watching bool
 	last     keptCopy
 
 	failures int64
-	obstacle rule.Obstacle // It has kept the latest copy out, which was to replace the data at refused.
+	// obstacle is why the data could not be set aside when a full sync was last refused for that reason. refused is the
+	// data's replication position at that time.
+	obstacle rule.Obstacle
 	refused  repl.Span
 }
 
-// keptCopy says what the latest item holds, so that a full sync which is tried again does not keep it twice.
+// keptCopy describes the latest set-aside item, so that a retried full sync does not set the same data aside twice.
 type keptCopy struct {
 	at        repl.Span
 	tailBytes int64
@@ -49,8 +56,9 @@ func (s *server) KeptFolder() setaside.Folder {
 	return setaside.Folder{FS: s.fs, Dir: shell.PathInDir(s.config, ".")}
 }
 
-// setsAside reports whether the server applies the rule. A record without members shows that strict mode was on for
-// this data, also where an earlier release has left no marker.
+// setsAside reports whether this server sets endangered data aside, according to the set-aside directive. Under auto it
+// does so if it has been in strict mode. An in-sync set record without members also proves that, for data of an earlier
+// release that wrote no marker file.
 func (s *server) setsAside() bool {
 	if s.config.SetAside != configs.SetAsideAuto {
 		return s.config.SetAside == configs.SetAsideYes
@@ -58,12 +66,13 @@ func (s *server) setsAside() bool {
 	return s.insists() || s.history.RecordText() != "" && len(s.history.Record().Members) == 0
 }
 
-// insists reports whether the server keeps its data in place when it cannot set it aside.
+// insists reports whether the server refuses a full sync or a start, rather than lose data that it cannot set aside.
 func (s *server) insists() bool {
 	return s.kept.wasStrict && s.config.SetAside != configs.SetAsideNo
 }
 
-// findKept reads what earlier processes have left. It takes the engine lock itself.
+// findKept runs at startup. It reads the strict-mode marker and the set-aside items that earlier processes have left,
+// and removes unfinished items. It takes the engine lock itself.
 func (s *Storage) findKept() {
 	var folder setaside.Folder
 	s.Hold(func() { folder = s.KeptFolder() })
@@ -78,7 +87,7 @@ func (s *Storage) findKept() {
 	}
 }
 
-// NoteStrict remembers that strict mode has been switched on, also for the next process.
+// NoteStrict records that strict mode has been switched on, both in memory and in a marker file for later starts.
 func (s *Storage) NoteStrict() {
 	s.kept.wasStrict = true
 	if err := s.KeptFolder().MarkStrict(); err != nil {
@@ -101,19 +110,20 @@ func (s *Storage) ListKept() ([]setaside.Item, error) {
 	return items, err
 }
 
-// watchKept ends with the server.
+// watchKept refreshes the list of set-aside items periodically, until the server stops.
 func (s *Storage) watchKept(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(relistEvery):
-			_, _ = s.ListKept() // SETASIDE LIST reports an error.
+			_, _ = s.ListKept() // SETASIDE LIST shows the error to an operator who asks.
 		}
 	}
 }
 
-// keptState is for INFO. An obstacle lasts only while the server is a replica with the data that it refused to give up.
+// keptState returns the set-aside fields of INFO. An obstacle is shown only while the server is a replica and still has
+// the data that it refused to give up.
 func (s *Storage) keptState() engine.SetAsideState {
 	k := &s.kept
 	state := engine.SetAsideState{Items: int64(len(k.items)), Failures: k.failures}
@@ -127,12 +137,13 @@ func (s *Storage) keptState() engine.SetAsideState {
 	return state
 }
 
-// standing changes whenever the data does.
+// standing returns the current replication id and offset, which change whenever the data does.
 func (s *server) standing() repl.Span { return repl.Span{ID: s.history.ID(), End: s.history.Offset()} }
 
-// room measures the limits and the disk. It takes the engine lock itself.
+// room returns the set-aside folder, with its usage, its limits and the free disk space. It takes the engine lock
+// itself.
 func (s *Storage) room() (folder setaside.Folder, room rule.Room) {
-	items, _ := s.ListKept() // A folder that cannot be read will not take an item either.
+	items, _ := s.ListKept() // If the folder cannot be listed, adding an item will fail too, and report the error.
 	s.Hold(func() {
 		folder = s.KeptFolder()
 		room = rule.Room{Items: int64(len(items)), ItemsMax: s.config.SetAsideMaxItems, BytesMax: s.config.SetAsideMaxBytes}
@@ -140,11 +151,12 @@ func (s *Storage) room() (folder setaside.Folder, room rule.Room) {
 	for _, it := range items {
 		room.Bytes += it.Bytes()
 	}
-	room.Free, room.Total, _ = vfs.Space(s.fs, folder.Dir) // else both are 0
+	room.Free, room.Total, _ = vfs.Space(s.fs, folder.Dir) // Both are 0 if the file system does not tell.
 	return folder, room
 }
 
-// fits says why there is no room for an item of a size.
+// fits returns the rule.Obstacle that prevents a new set-aside item of the given size, or nil if it fits. linked means
+// that the item consists of hard links.
 func fits(room rule.Room, bytes int64, linked bool) error {
 	if allowed, limit := room.Allowance(linked); bytes > allowed || allowed == 0 {
 		return limit
@@ -152,9 +164,9 @@ func fits(room rule.Room, bytes int64, linked bool) error {
 	return nil
 }
 
-// announceKept logs a new item, and lists it for INFO. It takes the engine lock itself.
+// announceKept logs a new set-aside item, and refreshes the list for INFO. It takes the engine lock itself.
 func (s *Storage) announceKept(name string, note setaside.Note) {
-	_, _ = s.ListKept() // SETASIDE LIST reports an error.
+	_, _ = s.ListKept() // SETASIDE LIST shows the error to an operator who asks.
 	s.log.Error().Str("item", setaside.FolderName+"/"+name).Str("reason", string(note.Reason)).
 		Str("form", string(note.Form)).Str("position", note.Position).
 		Msg("Data that may hold acknowledged writes is set aside; see valkey-cli set-aside list")
@@ -164,8 +176,8 @@ func (s *Storage) announceKept(name string, note setaside.Note) {
 const keepRemedy = "Free disk space, delete an item of the folder set-aside or raise the limit; set-aside no gives " +
 	"the data up"
 
-// notKept decides what follows a failure to set data aside: nil if the data goes all the same, as in Valkey. The error
-// has a rule.Obstacle. It takes the engine lock itself.
+// notKept handles a failure to set data aside. It returns nil if the data is to be destroyed anyway, as in Valkey, and
+// otherwise an error that wraps a rule.Obstacle. It takes the engine lock itself.
 func (s *Storage) notKept(cause error) (err error) {
 	obstacle, _ := errors.AsType[rule.Obstacle](cause)
 	if obstacle == "" {

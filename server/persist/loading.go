@@ -23,24 +23,31 @@ import (
 	"valkey/store/rdb"
 )
 
-// loader puts snapshots into the store.
+// loader loads snapshots into the store.
 type loader struct {
 	*server
 	loading
-	serving bool   // The load at the start has ended.
-	writer  writer // It has written the last snapshot that became the data.
+	// serving is true once the startup load has ended.
+	serving bool
+	// writer describes the server that wrote the last snapshot that became the data.
+	writer writer
 
-	advised map[upgrade.Finding]bool // The log has had these.
+	// advised holds the upgrade findings that have been logged already.
+	advised map[upgrade.Finding]bool
 
-	usedMem  atomic.Int64 // what the head of a snapshot says; read by INFO while it is loaded
-	keyDelay atomic.Int64 // key-load-delay, for the goroutine that loads
+	// usedMem is the used-mem field of the snapshot's header. INFO reads it while the snapshot loads.
+	usedMem atomic.Int64
+	// keyDelay mirrors key-load-delay for the loading goroutine, which does not hold the engine lock.
+	keyDelay atomic.Int64
 }
 
-// loading is how the load that runs, or the latest one, stands. Guarded by the engine lock.
+// loading is the progress of the running load, or else of the last one. The engine lock guards it.
 type loading struct {
-	on, async     bool
-	vetting       bool // The data is still whole.
-	fromFile      bool // A primary's copy has arrived in full.
+	on, async bool
+	// vetting is true while a received snapshot is only being checked, so that the old data is still complete.
+	vetting bool
+	// fromFile is true if the load reads a primary's snapshot that has already arrived on disk in full.
+	fromFile      bool
 	started       clock.Reading
 	bytes, total  int64
 	keys, expired int64
@@ -56,7 +63,8 @@ func (l *loader) report(p *engine.Persistence) {
 	p.LoadKeys, p.LoadExpired = l.keys, l.expired
 }
 
-// beginLoading refuses most commands, or, if data is loaded beside the old one, a few. The engine lock is held.
+// beginLoading enters the loading state, which refuses most commands. With async, clients may still read the old data,
+// and fewer commands are refused. total is the size in bytes, or 0. The engine lock is held.
 func (l *loader) beginLoading(total int64, async bool) {
 	l.loading = loading{on: true, async: async, started: clock.Read(), total: total}
 	if async {
@@ -66,35 +74,46 @@ func (l *loader) beginLoading(total int64, async bool) {
 	}
 }
 
-// endLoading ends that.
+// endLoading leaves the state that beginLoading entered.
 func (l *loader) endLoading() {
 	l.on, l.async = false, false
 	l.vetting, l.fromFile = false, false
 	l.engine.SetState(state.Loading|state.AsyncLoading, false)
 }
 
-// load is what differs from one load to another.
+// load holds the parameters of one snapshot load.
 type load struct {
-	into   snapshot.Databases
-	locked func(func())    // runs a function under the engine lock
-	quit   <-chan struct{} // gives the load up when closed
-	begin  func()          // under the lock, once the head is accepted; may be nil
-	before int64           // bytes that were loaded before it
+	into snapshot.Databases
+	// locked runs a function under the engine lock.
+	locked func(func())
+	// quit aborts the load when it is closed.
+	quit <-chan struct{}
+	// begin is called under the engine lock once the snapshot's header is accepted. It may be nil.
+	begin func()
+	// before is the size in bytes of the AOF parts already loaded, for progress reports.
+	before int64
 
-	admit func(vfs.File) error     // may refuse a file before it is loaded; may be nil
-	seen  func(db int, key []byte) // is told of each key of a file that is vetted; may be nil
+	// admit can refuse a file before it is loaded. It may be nil.
+	admit func(vfs.File) error
+	// seen is called for each key while a file is vetted. It may be nil.
+	seen func(db int, key []byte)
 
-	merges      bool // a key that exists is replaced
-	keepExpired bool // even on a primary
-	runs        bool // commands between the keys, which act on the live databases; else they are refused
+	// merges makes a loaded key replace an existing key of the same name, instead of failing the load.
+	merges bool
+	// keepExpired loads expired keys even on a primary. A replica always loads them.
+	keepExpired bool
+	// runs allows commands stored between the snapshot's keys, which act on the live databases. Otherwise such a command
+	// fails the load.
+	runs bool
 
-	// record takes the commands that delete what the load drops as expired. A replica or a log that kept such a key
-	// would apply a later write to it, and let that write expire. It is nil if nothing else has a copy of the data.
+	// record receives a deletion command for each key or hash field that the load drops as expired. A replica or an AOF
+	// that kept such a key would apply a later write to it, and let that write expire. record is nil if nothing else has a
+	// copy of the data.
 	record func(db int, argv [][]byte)
 }
 
-// alreadyLocked is locked for a load by a command, which has the lock. A node of a cluster yields after each part, or
-// the other nodes would take its silence on the bus for a failure.
+// alreadyLocked is the load.locked function for a load that a command runs, and so already holds the engine lock. A
+// cluster node yields after each step, or the other nodes would take its silence on the bus for a failure.
 func (s *server) alreadyLocked(f func()) {
 	f()
 	if s.config.ClusterEnabled {
@@ -105,7 +124,7 @@ func (s *server) alreadyLocked(f func()) {
 // fieldsPerDeletion is how many fields one HDEL names at most.
 const fieldsPerDeletion = 1024
 
-// loadOptions are the options of a load from r, of so many bytes, or 0 if that is not known.
+// loadOptions returns the options for loading a snapshot from r. size is its length in bytes, or 0 if unknown.
 func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOptions {
 	o := snapshot.LoadOptions{
 		R: r, Size: size, Store: l.store, Into: how.into, NowMs: clock.WallNow(),
@@ -124,7 +143,8 @@ func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOpt
 			}
 		},
 	}
-	if l.serving { // at the start there is no data to protect, and a load into swap is better than none
+	// The startup load has no memory limit: there is no data to protect, and swapping is better than failing.
+	if l.serving {
 		o.Memory = loadMemory{l.engine.Memory}
 	}
 	if how.runs {
@@ -143,12 +163,12 @@ func (l *loader) loadOptions(r io.Reader, size int64, how load) snapshot.LoadOpt
 	return o
 }
 
-// loadMemory is the engine's snapshot.Memory.
+// loadMemory adapts the engine's memory accounting to snapshot.Memory.
 type loadMemory struct{ *reclaim.Memory }
 
 func (m loadMemory) Heap(n int) bool { return m.Headroom().Heap(n) }
 
-// readOptions say how snapshots are read. The engine lock is held.
+// readOptions returns the configured options for parsing snapshots. The engine lock is held.
 func (l *loader) readOptions() rdb.ReadOptions {
 	told := map[string]bool{}
 	return rdb.ReadOptions{
@@ -169,7 +189,8 @@ func (l *loader) readOptions() rdb.ReadOptions {
 // skippedTold is how many different kinds of skipped data a load names in the log.
 const skippedTold = 64
 
-// tellAux logs what the head of a snapshot says of its origin. It runs in the goroutine that loads.
+// tellAux logs an aux field of a snapshot's header, if it describes the snapshot's origin. It runs in the loading
+// goroutine.
 func (l *loader) tellAux(name, value string) {
 	switch name {
 	case "valkey-ver":
@@ -195,10 +216,11 @@ func (l *loader) tellAux(name, value string) {
 	}
 }
 
-// emptyKeysTold is how many keys without an element a load names in the log.
+// emptyKeysTold is how many empty keys one load names in the server's log.
 const emptyKeysTold = 10
 
-// tellEmpty logs the first keys of a load that are dropped because they have no element, as old versions saved them.
+// tellEmpty returns a callback that logs the first few keys that a load drops for having no elements. Old versions
+// saved such keys.
 func (l *loader) tellEmpty() func(key []byte) {
 	told := 0
 	return func(key []byte) {
@@ -215,7 +237,7 @@ func (l *loader) tellEmpty() func(key []byte) {
 	}
 }
 
-// loadStream loads a snapshot and logs how that went.
+// loadStream loads a snapshot and logs the outcome.
 func (l *loader) loadStream(o snapshot.LoadOptions) (snapshot.Loaded, error) {
 	loaded, err := snapshot.Load(o)
 	if err != nil {
@@ -235,7 +257,7 @@ func (l *loader) loadStream(o snapshot.LoadOptions) (snapshot.Loaded, error) {
 	return loaded, nil
 }
 
-// logLoadError says why a load ended, where operators expect it in the words that they expect.
+// logLoadError logs why a load failed, in Valkey's words where operators and tests look for them.
 func (l *loader) logLoadError(v rdb.Version, err error) {
 	warn := func(message string) { l.log.Warn().Err(err).Msg(message) }
 	var corrupt *rdb.CorruptError
@@ -275,7 +297,7 @@ func (l *loader) logLoadError(v rdb.Version, err error) {
 	}
 }
 
-// loadFile loads a snapshot from a file. It reports whether there was one.
+// loadFile loads a snapshot from the named file. The bool reports whether the file exists.
 func (l *loader) loadFile(name string, how load) (snapshot.Loaded, bool, error) {
 	f, err := l.fs.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -285,7 +307,7 @@ func (l *loader) loadFile(name string, how load) (snapshot.Loaded, bool, error) 
 		l.log.Warn().Err(err).Msg("Cannot open the RDB file")
 		return snapshot.Loaded{}, true, err
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // The file was only read.
 	size := int64(0)
 	if info, err := f.Stat(); err == nil {
 		size = info.Size()
@@ -308,7 +330,7 @@ func (l *loader) loadFile(name string, how load) (snapshot.Loaded, bool, error) 
 	return loaded, true, err
 }
 
-// readFunctions makes the libraries that came with a snapshot. The engine lock is held.
+// readFunctions compiles a snapshot's function libraries, without installing them. The engine lock is held.
 func (l *loader) readFunctions(codes [][]byte) (*scripting.Libraries, error) {
 	libraries, err := l.scripts.Read(codes, false)
 	if err != nil {
@@ -318,7 +340,8 @@ func (l *loader) readFunctions(codes [][]byte) (*scripting.Libraries, error) {
 	return libraries, nil
 }
 
-// replaceRest puts what a snapshot has beside keys, functions and search indexes, in the place of those that there are.
+// replaceRest installs what a loaded snapshot holds besides keys: functions, slot state and search indexes. They
+// replace the current ones.
 func (l *loader) replaceRest(loaded snapshot.Loaded) error {
 	libraries, err := l.readFunctions(loaded.Functions)
 	if err != nil {
@@ -337,7 +360,8 @@ func (l *loader) replaceRest(loaded snapshot.Loaded) error {
 	return nil
 }
 
-// replaceByFile is loadFile in place of the data, for a caller that has the engine lock. how.begin precedes the flush.
+// replaceByFile replaces the data by the named file, if the discard gate allows that. The caller holds the engine lock.
+// how.begin is called just before the databases are emptied.
 func (l *loader) replaceByFile(name string, next successor, how load) (snapshot.Loaded, bool, error) {
 	var consent permit
 	how.admit = func(f vfs.File) (err error) {

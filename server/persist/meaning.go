@@ -10,15 +10,15 @@ import (
 	"valkey/store"
 )
 
-// The commands of a built-in module have Redis's meaning or Valkey's, by the name in loadmodule. These fields of a
-// snapshot's head tell which one its data has lived under.
+// A built-in module's commands behave as in Redis or as in Valkey, depending on the module's name in loadmodule. These
+// aux fields of a snapshot record which behaviour its writer had.
 const (
 	// auxAsRedis lists the modules that had Redis's name. Releases up to 0.4.0 do not write it.
 	auxAsRedis = "modules-as-redis"
-	// auxAsValkey lists the other modules, and is there even if it is empty, provided that any module is on. Releases up
-	// to 0.5.0 do not write it.
+	// auxAsValkey lists the modules that had Valkey's name. It is written, even if empty, whenever any module is loaded.
+	// Releases up to 0.5.0 do not write it.
 	auxAsValkey = "modules-as-valkey"
-	// auxRedisStream is "1" if the writer passes on the stream of a Redis, or will resume it.
+	// auxRedisStream is "1" if the writer is a replica that relays the replication stream of a Redis, or will resume it.
 	auxRedisStream = "repl-from-redis"
 )
 
@@ -41,24 +41,32 @@ func (s *server) meaningAux() []snapshot.Aux {
 	return aux
 }
 
-// writerKind is what the head of a snapshot shows of the server that wrote it. Our releases are in their order.
+// writerKind is the kind of server that wrote a snapshot, as far as its header shows. Our releases are in ascending
+// order, so kinds can be compared.
 type writerKind uint8
 
 const (
-	byNobody       writerKind = iota // There is no head, as in an AOF without a preamble.
-	byRedis                          // Redis has written it.
-	byValkey                         // Valkey has, or a release that leaves no mark: any before 0.5.0 looks like Valkey.
-	byRelease050                     // That release leaves a mark if a module has Redis's name, or a replica could follow.
-	byLaterRelease                   // Those leave one if any module is on.
+	// byNobody means that there is no snapshot header, as in an AOF without a preamble.
+	byNobody writerKind = iota
+	// byRedis is any version of Redis.
+	byRedis
+	// byValkey is Valkey, or one of our releases that has left no mark. None before 0.5.0 leaves one.
+	byValkey
+	// byRelease050 is release 0.5.0, which leaves a mark if a module has Redis's name or the server has a backlog.
+	byRelease050
+	// byLaterRelease is a release after 0.5.0, which leaves a mark if any module is loaded.
+	byLaterRelease
 )
 
 // writer is the server that wrote a snapshot.
 type writer struct {
-	kind              writerKind
-	asRedis, asValkey []string // These are the names of its modules, as far as it has listed them.
-	// redisHistory is the id of the snapshot's history, if that is a Redis's.
+	kind writerKind
+	// asRedis and asValkey list the writer's modules that had Redis's name and Valkey's name, as far as it recorded them.
+	asRedis, asValkey []string
+	// redisHistory is the snapshot's replication id if the stream comes from a Redis, and otherwise "".
 	redisHistory string
-	passesRedis  bool // The stream that follows the snapshot is a Redis's.
+	// passesRedis is true if the replication stream that follows the snapshot comes from a Redis.
+	passesRedis bool
 }
 
 func writerOf(aux map[string]string) writer {
@@ -92,7 +100,8 @@ func (w writer) aux() (aux []snapshot.Aux) {
 	return aux
 }
 
-// noteWriter tells the engine whose stream follows a snapshot that has become the data.
+// noteWriter is called when a snapshot has become the data. It tells the engine what kind of server produces the
+// replication stream that follows, since some commands' meaning depends on that.
 func (l *loader) noteWriter(loaded snapshot.Loaded) {
 	w := writerOf(loaded.Aux)
 	l.writer = w
@@ -104,8 +113,8 @@ func (l *loader) noteWriter(loaded snapshot.Loaded) {
 	}
 }
 
-// checkStream follows the load of the append-only file. The stream is no longer a Redis's if the log has gone on into
-// another history than that of its base. A primary that is a Redis shows itself again in the handshake.
+// checkStream is called after the AOF has loaded. It clears engine.FromRedis if the AOF ends in another replication
+// history than its base. A primary that is a Redis is recognized again in the handshake.
 func (l *loader) checkStream() {
 	if l.history.ID() != l.writer.redisHistory {
 		l.engine.FromRedis = false

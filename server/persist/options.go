@@ -15,7 +15,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// Options are the options of a snapshot in the format of a version.
+// Options returns the configured options for a snapshot in RDB version v that is written to out.
 func (j *Jobs) Options(out snapshot.Target, v rdb.Version, aofBase bool) snapshot.Options {
 	c := j.config
 	o := snapshot.Options{
@@ -35,7 +35,7 @@ func (j *Jobs) Options(out snapshot.Target, v rdb.Version, aofBase bool) snapsho
 	return o
 }
 
-// FileCodec is what rdbcompression has whole files compressed with.
+// FileCodec returns the codec that rdbcompression selects for whole files, or None.
 func (s *Storage) FileCodec() envelope.Codec {
 	switch s.config.Rdbcompression {
 	case configs.RdbcompressionLZ4:
@@ -62,8 +62,8 @@ func (j *Jobs) snapshotAux(aofBase bool) []snapshot.Aux {
 	return slices.Concat(aux, []snapshot.Aux{{Name: "aof-base", Value: base}}, j.indexesAux())
 }
 
-// historyAux is what the head of a snapshot says of the history that its data belongs to, so that whoever loads it can
-// go on from there. Data that is no place in a history says nothing.
+// historyAux returns the aux fields with the data's replication position, so that a server that loads the snapshot can
+// resume from there. Without a backlog the data has no position, and there are no fields.
 func (j *Jobs) historyAux() []snapshot.Aux {
 	h := j.history
 	if !h.Active() {
@@ -97,7 +97,7 @@ func (j *Jobs) historyAux() []snapshot.Aux {
 	return aux
 }
 
-// The fields of that.
+// The aux fields that hold a snapshot's replication position.
 const (
 	auxDB     = "repl-stream-db"
 	auxID     = "repl-id"
@@ -105,7 +105,7 @@ const (
 	auxSource = "repl-source"
 )
 
-// tempFile is a path that nobody else writes to.
+// tempFile returns a new, unique path for a temporary file in dir.
 func (j *Jobs) tempFile(extension string) string {
 	j.files++
 	return shell.PathInDir(j.config, fmt.Sprintf("temp-%d-%d.%s", os.Getpid(), j.files, extension))

@@ -8,8 +8,8 @@ import (
 	rule "valkey/server/setaside/core"
 )
 
-// origin describes the data to the rule that compares it with a successor. Damage counts unless the successor was made
-// from the damaged data. Damaged files are not empty even if nothing of them is in memory.
+// origin describes the current data for rule.Judge, which compares it with its successor next. Damage counts unless
+// next was derived from the damaged data. Data from damaged files is never Empty, even if none of it could be loaded.
 func (s *server) origin(next rule.Data) rule.Data {
 	h := s.history
 	own := rule.Data{
@@ -21,7 +21,8 @@ func (s *server) origin(next rule.Data) rule.Data {
 	return own
 }
 
-// origin describes a copy to that rule. What cannot be read proves nothing.
+// origin describes the primary's snapshot for rule.Judge. Parse errors are ignored: an unreadable field stays zero, and
+// so cannot prove that the snapshot has our writes.
 func (c *Copy) origin() *rule.Data {
 	histories := append(repl.ParseSpans(c.Head.Earlier), c.Place)
 	if c.Head.SecondOffset > 0 {
@@ -41,7 +42,8 @@ func spans(list []repl.Span) []rule.Span {
 	return out
 }
 
-// noteOrigin records what a loaded log says of the origin of its data, beyond its place.
+// noteOrigin records what a loaded AOF says about its data besides the position: that it is damaged, or else which
+// earlier replication histories it includes.
 func (s *Storage) noteOrigin(r *replay) {
 	if r.damaged {
 		s.kept.damaged = true
@@ -50,7 +52,8 @@ func (s *Storage) noteOrigin(r *replay) {
 	}
 }
 
-// describePosition is a position for a note. The id may come from another server.
+// describePosition formats a position for the note of a set-aside item. The id is quoted and truncated, since it may
+// come from another server.
 func describePosition(at repl.Span, set syncset.Number) string {
 	text := fmt.Sprintf("offset %d of history %.40q", at.End, at.ID)
 	if !set.IsZero() {

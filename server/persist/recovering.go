@@ -12,17 +12,18 @@ import (
 	"valkey/store/rdb"
 )
 
-// auxPointInTime is the field of a recovered dump that has the Unix time of its data, or 0 if that is not known.
+// auxPointInTime is the aux field of a recovered dump that holds the Unix time of its data, or 0 if that is unknown.
 const auxPointInTime = "point-in-time"
 
-// Recovered says what a dump of an earlier state has.
+// Recovered summarizes the dump that Recover has written.
 type Recovered struct {
-	Keys    int
-	Expired int // of them: their deadline has passed by now
+	Keys int
+	// Expired is how many of the Keys have an expiry time that has already passed.
+	Expired int
 }
 
-// Recover loads a point of an append-only file, and saves it as a dump, whole or not at all. It is for a server that is
-// new and never serves. That counts as loading throughout, so no key expires. It takes the engine lock itself.
+// Recover replays an AOF up to point, and saves the result atomically as the file dump. It is only for a new server
+// that never serves. Such a server stays in the loading state, so no key expires. Recover takes the engine lock itself.
 func (s *Storage) Recover(point aof.Point, dump string) (got Recovered, err error) {
 	s.recovers = true
 	r := &replay{s: s, locked: s.Hold}
@@ -43,7 +44,8 @@ func (s *Storage) Recover(point aof.Point, dump string) (got Recovered, err erro
 		}
 		got = s.count()
 		o := s.recoveredOptions(dump)
-		if !r.authorship.endsEarly() { // Else the server that loads the dump is to advise.
+		// Otherwise the dump must look like an early release's, so that the server that loads it logs upgrade advice.
+		if !r.authorship.endsEarly() {
 			base := r.authorship.base
 			base.kind = byLaterRelease
 			o.Aux = append(o.Aux, base.aux()...)
@@ -54,7 +56,7 @@ func (s *Storage) Recover(point aof.Point, dump string) (got Recovered, err erro
 	return got, err
 }
 
-// recoveredOptions begins the save of a recovered dump.
+// recoveredOptions announces the save of a recovered dump to the observers, and returns its snapshot options.
 func (s *Storage) recoveredOptions(dump string) snapshot.Options {
 	f := &snapshot.File{FS: s.fs, Temp: fmt.Sprintf("%s.%d.tmp", dump, os.Getpid()), Name: dump, Incremental: true}
 	s.announce(observe.SaveBegins, nil)

@@ -18,31 +18,46 @@ import (
 	"valkey/store"
 )
 
-// Copy is a snapshot of another server's data that is to take the place of this server's.
+// Copy is a primary's snapshot that is to replace this server's data in a full sync, with the callbacks that tie the
+// load to the replication link.
 type Copy struct {
-	From     io.Reader
-	Size     int64 // 0 if nobody knows
-	Head     snapshot.Head
-	Place    repl.Span // in the primary's history; the id is empty if the primary names none
-	Discards int64     // The copy is known to lack this many bytes at the end of the history.
-	SameData bool      // the old data is an earlier state of the same: clients may read it during a load beside it
+	From io.Reader
+	// Size is the snapshot's length in bytes, or 0 if unknown.
+	Size int64
+	Head snapshot.Head
+	// Place is the snapshot's replication id and offset. The id is empty if the primary sent none.
+	Place repl.Span
+	// Discards is how many bytes at the end of this server's replication stream the snapshot is known to lack.
+	Discards int64
+	// SameData is true if the old data is an earlier state of the primary's. Clients may then keep reading it while the
+	// snapshot loads beside it.
+	SameData bool
 
-	Quit    <-chan struct{} // when closed, the copy is not wanted any more
-	Loading func()          // it is being loaded from now on: From may have to wait
-	Finish  func() error    // has the last word before a copy counts that is loaded as it comes
+	// Quit is closed when the full sync is cancelled.
+	Quit <-chan struct{}
+	// Loading is called when local work begins that may keep From unread for long, so that the link can be kept alive.
+	Loading func()
+	// Finish is called after a diskless load has parsed the snapshot. Its error fails the full sync.
+	Finish func() error
 
-	// Under the engine lock:
-	Wanted  func() bool        // whether anything may change for the copy
-	Lineage func() error       // says why the copy may lack a write that strict mode has acknowledged
-	Clear   func()             // the old data is about to go
-	Adopt   func(streamDB int) // the copy is the data now; its head names the database that the stream has selected
+	// The remaining callbacks run under the engine lock.
+
+	// Wanted reports whether the full sync is still current. Once it is not, the load must change nothing.
+	Wanted func() bool
+	// Lineage returns an error if the snapshot may lack a write that strict mode has acknowledged.
+	Lineage func() error
+	// Clear is called just before the old data is dropped.
+	Clear func()
+	// Adopt is called once the snapshot is the data. streamDB is the database that the replication stream has selected.
+	Adopt func(streamDB int)
 }
 
-// Libraries is the host of shared libraries, as far as loads depend on it.
+// Libraries is what loads need to know from the host of C modules (shared libraries).
 type Libraries interface {
-	// LoadsBeside reports whether every library copes with a copy that is loaded beside the old data.
+	// LoadsBeside reports whether every module supports loading a snapshot beside the old data.
 	LoadsBeside() bool
-	// MisledByUpload names a library that an upload would leave with a wrong picture of its values, or is empty.
+	// MisledByUpload names a module that would lose track of its values if an upload were loaded beside the data, or
+	// returns "".
 	MisledByUpload() string
 }
 
@@ -51,8 +66,8 @@ func (s *Storage) loadsBeside() bool {
 	return libraries == nil || libraries.LoadsBeside()
 }
 
-// Replace puts a copy in the place of the data. One that fails leaves the data as it was or, where that had to go
-// before, empty. It takes the engine lock itself, for short holds.
+// Replace performs the load of a full sync: it replaces the data by c. A failure leaves the old data, or an empty
+// server if the old data had already been dropped. Replace takes the engine lock itself, for short periods.
 func (s *Storage) Replace(c *Copy) error {
 	r := &replacement{Copy: c, s: s, next: successor{lineage: c.Lineage, origin: c.origin()}}
 	s.Hold(func() {
@@ -61,7 +76,7 @@ func (s *Storage) Replace(c *Copy) error {
 	})
 	err := r.foresee()
 	if err == nil && r.route == inPlace {
-		r.Loading() // That keeps the link alive while the data is set aside.
+		r.Loading() // This keeps the replication link alive while the data is set aside.
 		if err = r.setAside(); err == nil {
 			s.Hold(func() { r.consent, err = s.mayDiscard(r.next) })
 		}
@@ -81,7 +96,8 @@ func (s *Storage) Replace(c *Copy) error {
 	return r.run()
 }
 
-// runByFile is run by way of a file, which becomes the data file and the base of the append-only file.
+// runByFile stores the snapshot in a file and checks it before calling run. The file becomes the RDB file and, if
+// possible, the base of the AOF.
 func (r *replacement) runByFile() error {
 	s := r.s
 	var f copyFile
@@ -94,7 +110,7 @@ func (r *replacement) runByFile() error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = in.Close() }() // nothing is written to it
+	defer func() { _ = in.Close() }() // The file is only read.
 	r.From, r.file = in, f.name
 	if info, err := in.Stat(); err == nil {
 		r.Size = info.Size()
@@ -102,7 +118,7 @@ func (r *replacement) runByFile() error {
 	defer s.Locked(r.endLoading)
 	if err := r.admit(in); err != nil {
 		f.drop()
-		if !errors.As(err, new(rule.Obstacle)) { // An obstacle has been logged already.
+		if !errors.As(err, new(rule.Obstacle)) { // notKept has logged an Obstacle already.
 			r.logFailure(err)
 			s.log.Info().Msg(oldDataStays)
 		}
@@ -117,16 +133,16 @@ func (r *replacement) runByFile() error {
 	err = r.run()
 	if !persistent {
 		s.log.Info().Msg("Deleting the snapshot received from the primary, as rdb-del-sync-files asks")
-		_ = s.fs.Remove(f.name) // it is of no further use, and no harm
+		_ = s.fs.Remove(f.name) // A leftover file does no harm.
 	}
 	return err
 }
 
-// admit takes a received copy through the gate. The server counts as loading from now on, so that it is not promoted
-// with its old data while it has newer.
+// admit vets the received file, sets the old data aside if necessary, and gets a permit from the discard gate. The
+// server counts as loading from here on, so that it is not promoted with its old data while it has newer data on disk.
 func (r *replacement) admit(f vfs.File) (err error) {
 	s := r.s
-	r.Loading() // which keeps the link alive meanwhile
+	r.Loading() // This keeps the replication link alive while the file is vetted.
 	needsEvidence := false
 	r.ifWanted(func() {
 		needsEvidence = !s.hasNothingToLose()
@@ -147,13 +163,14 @@ func (r *replacement) admit(f vfs.File) (err error) {
 			return
 		}
 		if r.consent, err = s.mayDiscard(r.next); err == nil {
-			s.Jobs.Abort(ErrUnwanted) // a save that is under way would put older data in place of the copy
+			s.Jobs.Abort(ErrUnwanted) // A running save would overwrite the received file with older data.
 		}
 	})
 	return err
 }
 
-// beginLoading lets clients read the old data until the load proper has begun.
+// beginLoading enters or updates the loading state. Clients may read the old data while the snapshot is only being
+// vetted, and also while it loads beside the same data.
 func (r *replacement) beginLoading() {
 	s := r.s
 	r.endLoading()
@@ -182,23 +199,32 @@ func (r *replacement) logFailure(err error) {
 
 const oldDataStays = "PRIMARY <-> REPLICA sync: the copy cannot be read, the old data stays"
 
-// replacement is a copy on its way.
+// replacement is the state of one call of Replace.
 type replacement struct {
 	*Copy
-	route   route
-	next    successor
-	logged  bool // The append-only file had all of the old data when the copy began.
+	route route
+	next  successor
+	// logged is true if the AOF held all of the old data when the full sync began.
+	logged  bool
 	consent permit
-	loads   bool   // the server counts as loading for it
-	file    string // that holds it; empty if it is loaded as it comes
-	saves   int64  // begun before the file took its name; a later one may have replaced it
-	s       *Storage
-	aside   *store.Aside // of a copy that is loaded beside the old data
-	begun   bool         // its head was accepted
-	loaded  snapshot.Loaded
+	// loads is true while this replacement keeps the server in the loading state.
+	loads bool
+	// file is the path of the received snapshot. It is empty for a diskless load.
+	file string
+	// saves is saving.saves from just before file was renamed into place. If that count has grown, a save may have
+	// overwritten the file.
+	saves int64
+	s     *Storage
+	// aside is the second set of databases, if the snapshot is loaded beside the old data.
+	aside *store.Aside
+	// begun is true once the snapshot's header has been accepted.
+	begun  bool
+	loaded snapshot.Loaded
 
-	libraries *scripting.Libraries // of functions, made of those that were loaded
-	slotMap   *slotmap.Map         // It is nil unless the copy is a shard's.
+	// libraries holds the snapshot's compiled functions, until they are installed.
+	libraries *scripting.Libraries
+	// slotMap is the snapshot's slot map. It is nil unless the primary is a shard of a strict cluster.
+	slotMap *slotmap.Map
 }
 
 func (r *replacement) run() error {
@@ -234,14 +260,15 @@ func (r *replacement) run() error {
 		return s.adoptWithLog(r.file, r.Quit, func() error { return r.end(nil) })
 	}
 	s.Locked(func() {
-		if err = r.end(err); err == nil || r.aside != nil || !r.begun { // the data is whole, be it the old one
+		// Restart the AOF only if the server has a complete data set, new or old.
+		if err = r.end(err); err == nil || r.aside != nil || !r.begun {
 			s.RestartLog()
 		}
 	})
 	return err
 }
 
-// prepare stops what writes the old data to the disk, and says how the copy is loaded.
+// prepare stops the AOF and all snapshots of the old data, and returns the options for the load.
 func (r *replacement) prepare() snapshot.LoadOptions {
 	s := r.s
 	if r.Wanted() {
@@ -256,7 +283,7 @@ func (r *replacement) prepare() snapshot.LoadOptions {
 	return s.loader.loadOptions(r.From, r.Size, load{into: into, locked: r.ifWanted, quit: r.Quit, begin: r.begin})
 }
 
-// ifWanted runs f under the engine lock, unless the copy is not wanted any more.
+// ifWanted runs f under the engine lock, unless the full sync has been cancelled.
 func (r *replacement) ifWanted(f func()) {
 	r.s.Hold(func() {
 		if r.Wanted() {
@@ -265,7 +292,7 @@ func (r *replacement) ifWanted(f func()) {
 	})
 }
 
-// begin makes room for a copy whose head is accepted.
+// begin is called once the snapshot's header is accepted. It drops the old data, unless the snapshot loads beside it.
 func (r *replacement) begin() {
 	s := r.s
 	r.begun = true
@@ -279,7 +306,8 @@ func (r *replacement) begin() {
 	s.announce(observe.CopyLoadBegins, nil)
 }
 
-// end makes the copy the data, unless the load has failed with an error or the copy is not wanted any more.
+// end makes the loaded snapshot the server's data. If err is not nil, or the full sync has been cancelled, it discards
+// the snapshot instead and returns why.
 func (r *replacement) end(err error) error {
 	s := r.s
 	if err == nil && !r.Wanted() {
@@ -317,13 +345,13 @@ func (r *replacement) end(err error) error {
 	s.loader.noteWriter(r.loaded)
 	s.loader.adviseOfSnapshot()
 	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
-	s.engine.Keyspace.AddDirty(1) // a change that no save has seen
+	s.engine.Keyspace.AddDirty(1) // The new data counts as an unsaved change, for the save points.
 	// Matched by Valkey's tests: "Finished with success".
 	s.log.Info().Msg("Full sync: Finished with success")
 	return nil
 }
 
-// discard clears up behind a copy that could not be loaded.
+// discard cleans up after a snapshot that could not be loaded.
 func (r *replacement) discard(err error) {
 	s := r.s
 	switch {
@@ -337,10 +365,11 @@ func (r *replacement) discard(err error) {
 		s.log.Info().Msg("Full sync: dropping the incomplete data")
 		r.consent.flush(s.config.ReplicaLazyFlush)
 		s.adoptSlotMap(nil)
-		s.history.Renew() // or the empty server would pass for a holder of the old history
+		s.history.Renew() // With its old replication id, the empty server would seem to still have the old data.
 		s.history.Void()
 	}
 }
 
-// ErrUnwanted ends what is in the way or not wanted any more: not an error of the disk.
+// ErrUnwanted is the error of a save, rewrite or load that was cancelled on purpose. It does not count as a disk
+// failure.
 var ErrUnwanted = errors.New("the copy is no longer wanted")

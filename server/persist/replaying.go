@@ -21,33 +21,46 @@ import (
 	"valkey/store/rdb"
 )
 
-// replay loads the append-only file: its base, if that is a snapshot, as every snapshot is loaded, and everything else
-// by running it.
+// replay is the state of one load of the AOF. A base in RDB format is loaded like any snapshot, and everything else is
+// executed as commands.
 type replay struct {
-	s          *Storage
-	locked     func(func())    // runs a function under the engine lock
-	quit       <-chan struct{} // gives the load up when closed
-	before     int64           // bytes of the parts before the present one
+	s *Storage
+	// locked runs a function under the engine lock.
+	locked func(func())
+	// quit aborts the load when it is closed.
+	quit <-chan struct{}
+	// before is the total size in bytes of the AOF parts already replayed, for progress reports.
+	before     int64
 	client     *session.Client
 	window     []engine.Prepared
 	authorship *authorship
 
-	notes      []aof.Note // of the batch, those to come
-	checkpoint checkpoint // in a history, as the last part notes it
+	// notes are the position notes of the current batch that the replay has not reached yet.
+	notes []aof.Note
+	// checkpoint is the last position note in the part that was read last.
+	checkpoint checkpoint
 
-	damaged   bool        // A part has failed its checksums, or continues another base.
-	torn      bool        // A torn end has been cut off.
-	kept      bool        // The log has been set aside as it was found.
-	earlier   []repl.Span // The base includes these histories.
-	notedBase int64       // The last part that was read continues a base of this size; 0 if it does not say.
+	// damaged is true if a part has failed its checksums or lost whole writes, or the base does not have its noted size.
+	damaged bool
+	// torn is true if an incomplete end has been cut off the last part.
+	torn bool
+	// kept is true once the whole AOF has been set aside, before anything was cut off.
+	kept bool
+	// earlier lists the former replication histories that the base includes.
+	earlier []repl.Span
+	// notedBase is the size that the base should have, according to the part that was read last, or 0 if it does not say.
+	notedBase int64
 }
 
-// checkpoint is where the log was at a place of a history.
+// checkpoint ties a byte offset in an AOF part to a replication position, as a position note in the part records it.
 type checkpoint struct {
-	aof.Position // none without an id
-	part         aof.Part
-	at, end      int64 // in the part: behind the note, and behind the last command
-	db           int   // that the log has selected there
+	// Position is the noted position. Its ID is empty if the part has no valid note.
+	aof.Position
+	part aof.Part
+	// at and end are byte offsets in the part: at is just after the note, and end is after the last whole command or note.
+	at, end int64
+	// db is the database that the AOF has selected at the note.
+	db int
 }
 
 // Limits of a replay.
@@ -56,13 +69,13 @@ const (
 	replayCommands = 512
 	// replayBatches is how many batches are read ahead of their execution.
 	replayBatches = 2
-	// tailMax is how many bytes may stand behind the last note for the history to be gone on with.
+	// tailMax is how many bytes may follow the last position note if replication is still to resume without a full sync.
 	tailMax = 1 << 20
 )
 
 var errTruncated = errors.New("the append-only file is truncated")
 
-// loadLog loads the append-only file at the start and opens it. It reports whether there was one.
+// loadLog loads the AOF at startup and opens it for appending. It reports whether an AOF existed.
 func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	a := &s.appending
 	s.Locked(func() {
@@ -97,7 +110,7 @@ func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	s.Locked(func() {
 		s.feedLog(true)
 		s.markLog()
-		a.log.Note() // what has been loaded is all that there was
+		a.log.Note() // Write a full position note at once, which vouches for everything just loaded.
 	})
 	if !s.config.AofDisableAutoGc {
 		if err := a.log.RemoveHistory(); err != nil {
@@ -107,14 +120,14 @@ func (s *Storage) loadLog(ctx context.Context) (found bool, err error) {
 	return found, nil
 }
 
-// reloadLog replaces the data by what the log has. The engine lock is held.
+// reloadLog replaces the data by the AOF's content, for DEBUG LOADAOF. The engine lock is held.
 func (s *Storage) reloadLog() error {
 	if err := s.appending.log.Reread(); err != nil {
 		s.tellManifestError(err)
 		return err
 	}
 	next := successor{evidence: ownFiles, lineage: unrelated}
-	if s.Durable() >= 0 { // the log is up to date
+	if s.Durable() >= 0 { // The AOF is on and has its base, so it holds the current data.
 		next.lineage = descends
 	}
 	consent, err := s.mayDiscard(next)
@@ -145,7 +158,7 @@ func (s *Storage) tellManifestError(err error) {
 	s.log.Warn().Msg(text + bad.Reason)
 }
 
-// all loads all parts.
+// all loads every part of the AOF in order, and reports whether there are any.
 func (r *replay) all() (found bool, err error) {
 	s := r.s
 	parts, err := s.appending.log.Parts()
@@ -208,11 +221,11 @@ func (r *replay) part(p aof.Sized, last bool) error {
 		s.log.Warn().Err(err).Msg("Cannot open an AOF file")
 		return err
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // The file was only read.
 	return r.content(f, p, last)
 }
 
-// content is part for a file that is open.
+// content loads one part from the open file f. Only the last part may be torn.
 func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 	s, before := r.s, r.checkpoint
 	r.checkpoint = checkpoint{part: p.Part}
@@ -234,7 +247,7 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 			Msg("The AOF fails its checksum, so it is damaged or was edited. It is loaded as it is; BGREWRITEAOF accepts that")
 	}
 	if valid == 0 && before.Set != "" && before.at == before.end {
-		r.checkpoint = before // a rewrite had just begun this part: the note that ends the previous one still holds
+		r.checkpoint = before // A rewrite had just created this part, so the note that ends the previous part still holds.
 	}
 	bad, isBad := errors.AsType[*aof.FormatError](err)
 	switch {
@@ -261,7 +274,8 @@ func (r *replay) content(f vfs.File, p aof.Sized, last bool) error {
 	return err
 }
 
-// preamble loads the snapshot that a part may begin with, and returns where it ends.
+// preamble loads the RDB snapshot at the start of a part, and returns the offset at which it ends, or 0 if there is
+// none.
 func (r *replay) preamble(f vfs.File, p aof.Sized) (offset int64, err error) {
 	s := r.s
 	head := make([]byte, len("VALKEY"))
@@ -296,25 +310,27 @@ func (r *replay) preamble(f vfs.File, p aof.Sized) (offset int64, err error) {
 	return loaded.Bytes, nil
 }
 
-// decoded is a batch that was read, and how the part ended behind it.
+// decoded is a batch of parsed commands, with the error (or io.EOF) that followed them, if any.
 type decoded struct {
 	batch *aof.Batch
 	err   error
 }
 
-// commands runs what a part holds from an offset on. valid is where it could be cut off if it is torn.
+// commands executes a part's commands, starting at offset. valid is the end of the last whole command or transaction,
+// to which a torn part can be cut back.
 func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid int64, err error) {
 	full, free := make(chan decoded, replayBatches), make(chan *aof.Batch, replayBatches+2)
 	quit := make(chan struct{})
-	go decode(in, full, free, quit) // commands' own, which waits for it; it ends with the part or with quit
+	// The goroutine ends with the part or when quit is closed, and the deferred function waits for it.
+	go decode(in, full, free, quit)
 	defer func() {
 		close(quit)
-		for range full { // until the goroutine has closed it
+		for range full { // Wait until decode has closed the channel.
 			continue
 		}
 	}()
 	r.locked(func() {
-		r.client = r.s.engine.NewReplayClient() // it reads the clock
+		r.client = r.s.engine.NewReplayClient() // This reads the engine's clock, and so needs the lock.
 		r.s.engine.Authorship = r.authorship
 	})
 	defer r.locked(func() { r.s.engine.Authorship = nil })
@@ -332,7 +348,8 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 			cmds := d.batch.Commands[at:min(at+replayCommands, len(d.batch.Commands))]
 			var n int
 			r.locked(func() {
-				r.s.announce(observe.CommandsProgress, nil) // before the commands, as the last of them may yield
+				// Announce this first, since the last of the commands may yield the engine.
+				r.s.announce(observe.CommandsProgress, nil)
 				if n, err = r.run(cmds, at, &valid, &beforeMulti); err == nil {
 					r.s.loader.bytes = r.before + valid
 				}
@@ -345,7 +362,8 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 			}
 			at += n
 		}
-		r.locked(func() { r.pass(len(d.batch.Commands), &valid) }) // the last command may have yielded
+		// Take the lock anew, since the last command may have yielded the engine.
+		r.locked(func() { r.pass(len(d.batch.Commands), &valid) })
 		if d.err == nil {
 			free <- d.batch
 			continue
@@ -362,7 +380,7 @@ func (r *replay) commands(p aof.Sized, in *aof.PartReader, offset int64) (valid 
 	}
 }
 
-// decode reads batches until the part ends.
+// decode parses batches and sends them on full, until the part ends or quit is closed. It reuses the batches in free.
 func decode(in *aof.PartReader, full chan<- decoded, free <-chan *aof.Batch, quit <-chan struct{}) {
 	defer close(full)
 	for {
@@ -384,7 +402,8 @@ func decode(in *aof.PartReader, full chan<- decoded, free <-chan *aof.Batch, qui
 	}
 }
 
-// pass takes the notes that stand before the command of an index. What stands inside a transaction is none of ours.
+// pass advances the checkpoint, and valid, over the position notes that precede the command at index in the batch. It
+// ignores notes inside a transaction, since this server writes none there.
 func (r *replay) pass(index int, valid *int64) {
 	for len(r.notes) > 0 && r.notes[0].Before <= index {
 		n := r.notes[0]
@@ -398,12 +417,12 @@ func (r *replay) pass(index int, valid *int64) {
 	}
 }
 
-// run runs commands, the first of which has an index in its batch, up to one that yields; the engine lock is held. n is
-// how many have run, without the one that failed.
+// run executes cmds, and stops early after a command that yields the engine. first is the index of cmds[0] in its
+// batch. n is how many commands have run, not counting one that failed. The engine lock is held.
 func (r *replay) run(cmds []aof.Command, first int, valid, beforeMulti *int64) (n int, err error) {
 	e := r.s.engine
 	select {
-	case <-r.quit: // which may have ended the wait for a command that had yielded
+	case <-r.quit: // A shutdown may be what ended the wait for a command that had yielded, so check before running more.
 		return 0, context.Canceled
 	default:
 	}
@@ -433,7 +452,7 @@ func (r *replay) run(cmds []aof.Command, first int, valid, beforeMulti *int64) (
 	return len(cmds), nil
 }
 
-// truncated cuts a torn end off, if that is allowed and nothing follows.
+// truncated cuts a torn part back to valid bytes. It fails unless aof-load-truncated is on and the part is the last.
 func (r *replay) truncated(p aof.Sized, valid int64, last bool) error {
 	s := r.s
 	log := s.log.With().Str("file", p.Name).Int64("offset", valid).Logger()

@@ -14,8 +14,8 @@ import (
 	"valkey/server/snapshot"
 )
 
-// LoadAtStart loads what the server had when it ended: from the append-only file if that is on, else from the data
-// file. Clients are answered -LOADING meanwhile.
+// LoadAtStart loads the data at startup: from the AOF if appendonly is on, and otherwise from the RDB file. Clients get
+// -LOADING meanwhile.
 func (s *Storage) LoadAtStart(ctx context.Context) error {
 	start := time.Now()
 	s.findKept()
@@ -30,7 +30,8 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		return err
 	}
 	var primary, strict bool
-	s.Hold(func() { primary, strict = !s.isReplica(), s.strict() }) // without a set, nothing may expire
+	// In strict mode expired keys are loaded too, since the data must not change without an in-sync set.
+	s.Hold(func() { primary, strict = !s.isReplica(), s.strict() })
 	loaded, found, err := s.loader.loadFile(s.DataFile(), load{
 		into: s.store, locked: s.Hold, quit: ctx.Done(), keepExpired: strict,
 		record: func(db int, argv [][]byte) { s.history.Append(db, resp.AppendCommand(nil, argv...)) },
@@ -52,24 +53,24 @@ func (s *Storage) LoadAtStart(ctx context.Context) error {
 		s.restoreHistory(loaded.Aux)
 		s.loader.adviseOfSnapshot()
 		if found && !s.history.Active() {
-			saved, _ := strconv.ParseInt(loaded.Aux["ctime"], 10, 64) // a file that does not tell is an old one
+			saved, _ := strconv.ParseInt(loaded.Aux["ctime"], 10, 64) // A file without a save time counts as very old.
 			s.Jobs.unplaced = max(saved, 1)
 		}
 	})
 	return err
 }
 
-// warnOfIgnoredDump catches the classic mistake of a restore: a dump is put in place while appendonly is on.
+// warnOfIgnoredDump warns of the classic mistake in a manual restore: an RDB file put in place with appendonly on.
 func (s *Storage) warnOfIgnoredDump() {
 	name := s.loader.DataFile()
 	if f, err := s.loader.fs.Open(name); err == nil {
-		_ = f.Close() // nothing was written
+		_ = f.Close() // Nothing was written.
 		s.log.Warn().Str("file", name).Msg("The RDB file is not loaded, because appendonly is yes: the server starts " +
 			"empty, and its next save overwrites the file. To load it, run SHUTDOWN NOSAVE and start with appendonly no")
 	}
 }
 
-// Serve ends the load at the start: from now on clients are served.
+// Serve ends the startup load, so that clients are served from now on.
 func (s *Storage) Serve() {
 	s.step(core.Loaded{})
 	s.Jobs.bornEmpty = s.Keys() == 0
@@ -83,13 +84,14 @@ func (s *Storage) Loading() bool { return s.loader.on }
 // Partial reports whether the databases may hold only a part of a data set.
 func (s *Storage) Partial() bool { return s.loader.on && !s.loader.vetting }
 
-// LoadsReceivedCopy reports whether a primary's copy is being loaded from the disk, which needs no primary to finish.
+// LoadsReceivedCopy reports whether a full sync is loading its snapshot from disk, and so can finish without the
+// primary.
 func (s *Storage) LoadsReceivedCopy() bool { return s.loader.fromFile }
 
-// Reload is DEBUG RELOAD.
+// Reload implements DEBUG RELOAD.
 func (s *Storage) Reload(r engine.Reload) error {
 	if r.Save {
-		s.Jobs.Abort(ErrUnwanted, Save) // its older file could replace the new one before that is loaded
+		s.Jobs.Abort(ErrUnwanted, Save) // A background save could overwrite the new file with older data before it is loaded.
 		if s.SaveNow() != nil {
 			return engine.ErrSaveFailed
 		}
@@ -100,7 +102,7 @@ func (s *Storage) Reload(r engine.Reload) error {
 		s.log.Warn().Err(err).Msg("DEBUG RELOAD is refused")
 	}
 	s.engine.Keyspace.SetDirty(dirty)
-	s.loader.restoreIndexes(loaded, true) // also after a failure, which may have loaded some keys
+	s.loader.restoreIndexes(loaded, true) // This is needed even after a failure, which may have loaded some keys.
 	if err != nil || !found {
 		return engine.ErrReloadFailed
 	}

@@ -14,11 +14,13 @@ import (
 	"valkey/store/rdb"
 )
 
-// rewriteRequest is what a rewrite is to make.
+// rewriteRequest describes the AOF rewrite that KeepLog is to run.
 type rewriteRequest struct {
 	format string
-	starts bool  // the log is off until it is done
-	ended  error // nobody wants it any more
+	// starts is true if this rewrite turns the AOF on, by writing its first base.
+	starts bool
+	// ended is why the rewrite was cancelled, or nil.
+	ended error
 }
 
 // startRewrite hands a rewrite to KeepLog.
@@ -37,7 +39,7 @@ func (s *Storage) baseFormat() string {
 	return aof.FormatCommands
 }
 
-// abortRewrite gives up the rewrite that runs, or is about to.
+// abortRewrite cancels the rewrite that is running or about to start.
 func (s *Storage) abortRewrite() {
 	a := &s.appending
 	a.request.ended = errLogOff
@@ -46,7 +48,7 @@ func (s *Storage) abortRewrite() {
 	}
 }
 
-// rewrite does the rewrite that was asked for; it blocks until it is over.
+// rewrite runs the requested AOF rewrite on the KeepLog goroutine, and blocks until it is over.
 func (s *Storage) rewrite(ctx context.Context) {
 	a := &s.appending
 	var result snapshot.Result
@@ -59,9 +61,10 @@ func (s *Storage) rewrite(ctx context.Context) {
 	s.Locked(func() { s.rewritten(result, err) })
 }
 
-// moveLog comes before a rewrite, and takes the log to where the configuration wants it. A manifest names files of one
-// folder, so the log starts over there, as one that is turned on; it stays as it is if it cannot be begun there. A log
-// that was off at the start has yet to see what its folder holds. The caller has the log's files.
+// moveLog runs before a rewrite, and moves the AOF to the configured directory if it is not there. A manifest names
+// files in one directory only, so the AOF starts over as if it had just been turned on. If the new directory is
+// unusable, the AOF stays as it is. An AOF that was off at startup has no directory yet, and reads its manifest here
+// for the first time. The caller holds appending.files.
 func (s *Storage) moveLog() (err error) {
 	a := &s.appending
 	folder := ""
@@ -114,8 +117,8 @@ func (s *Storage) tryRewrite(ctx context.Context, request rewriteRequest) (r sna
 	return r, s.finishRewrite(w, request, err)
 }
 
-// finishRewrite puts the new parts of the log in the place of the old ones, unless an error or somebody ended the
-// rewrite.
+// finishRewrite replaces the AOF's old parts by the new ones. It aborts w instead if err is not nil or the rewrite was
+// cancelled.
 func (s *Storage) finishRewrite(w *aof.Rewrite, request rewriteRequest, err error) error {
 	keep, keepReplaced := false, false
 	s.Hold(func() {
@@ -138,8 +141,8 @@ func (s *Storage) finishRewrite(w *aof.Rewrite, request rewriteRequest, err erro
 	return err
 }
 
-// cutForLog is the moment of the rewrite: the snapshot has what was before it, the new increment what comes after. The
-// engine lock is held.
+// cutForLog starts the rewrite's snapshot and switches the AOF to its new increment in the same instant. The snapshot
+// gets all earlier writes, and the increment all later ones. The engine lock is held.
 func (s *Storage) cutForLog(ctx context.Context, w *aof.Rewrite, request rewriteRequest, ended chan<- snapshot.Result,
 ) error {
 	a := &s.appending
@@ -163,12 +166,12 @@ func (s *Storage) cutForLog(ctx context.Context, w *aof.Rewrite, request rewrite
 	return nil
 }
 
-// adoptWithLog makes a copy in a file the base of the log, which is off, at the moment at which take makes it the data:
-// nothing is written twice. Whatever becomes of the log, take is called once, under the engine lock; its error is
-// returned. If quit has ended, the log is left alone.
+// adoptWithLog turns the stopped AOF on again with file, a snapshot from a full sync, as its base, which saves a
+// rewrite. take makes the snapshot the server's data, and the AOF starts in the same hold of the engine lock. take is
+// called exactly once even if the AOF fails, and its error is returned. If quit is closed, the AOF is left alone.
 func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() error) (err error) {
 	a := &s.appending
-	a.files.Lock() // A rewrite that holds it has been aborted with the log, so the wait is short.
+	a.files.Lock() // Stopping the AOF has aborted any rewrite that holds this lock, so the wait is short.
 	defer a.files.Unlock()
 	select {
 	case <-quit:
@@ -208,7 +211,7 @@ func (s *Storage) adoptWithLog(file string, quit <-chan struct{}, take func() er
 	return err
 }
 
-// baseOptions are the options of a snapshot that becomes a base.
+// baseOptions returns the options for a snapshot that becomes the AOF's base file of the given name and format.
 func (s *Storage) baseOptions(name, format string) snapshot.Options {
 	folder := s.appending.folder
 	f := &snapshot.File{
@@ -232,7 +235,7 @@ func (s *Storage) baseOptions(name, format string) snapshot.Options {
 	return o
 }
 
-// translated is a file that gets commands in place of the snapshot: a snapshot.Target.
+// translated is a snapshot.Target that converts the snapshot into commands before writing it to the file.
 type translated struct {
 	*snapshot.File
 	through *aof.Translator
@@ -241,7 +244,7 @@ type translated struct {
 func (t translated) Write(p []byte) (int, error) { return t.through.Write(p) }
 func (t translated) Finish(err error) error      { return t.File.Finish(t.through.Finish(err)) }
 
-// rewritten is the end of a rewrite.
+// rewritten records a finished rewrite's statistics for INFO, and then calls rewriteEnded.
 func (s *Storage) rewritten(r snapshot.Result, err error) {
 	a := &s.appending
 	a.lastTook = s.engine.Now().SecondsSince(a.startedAt)
@@ -253,7 +256,7 @@ func (s *Storage) rewritten(r snapshot.Result, err error) {
 	s.rewriteEnded(err)
 }
 
-// rewriteEnded notes whether a new base is there.
+// rewriteEnded logs a failed or cancelled rewrite, and reports the outcome to the schedule.
 func (s *Storage) rewriteEnded(err error) {
 	outcome := outcomeOf(err)
 	switch outcome {
@@ -267,7 +270,7 @@ func (s *Storage) rewriteEnded(err error) {
 	s.step(core.RewriteEnded{Outcome: outcome})
 }
 
-// firstBase saves the base of a log that begins with the server.
+// firstBase returns the callback with which aof.Log.Start saves a base if the server starts without an AOF.
 func (s *Storage) firstBase(format string) func(folder, name string) error {
 	return func(_, name string) (err error) {
 		s.Locked(func() {

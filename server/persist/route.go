@@ -10,16 +10,17 @@ import (
 	"valkey/store"
 )
 
-// route is the way of a primary's copy into memory.
+// route is the way in which a full sync loads the primary's snapshot into memory.
 type route int
 
 const (
-	byFile  route = iota // It is stored and vetted, and then loaded in place of the data.
-	beside               // It is loaded as it comes, beside the data.
-	inPlace              // It is loaded as it comes, in place of the data.
+	byFile  route = iota // Store it on disk and vet it, then drop the old data and load it.
+	beside               // Load it from the socket into a second set of databases, then swap.
+	inPlace              // Drop the old data, then load it from the socket.
 )
 
-// routeOf follows repl-diskless-load, unless that would give up data for a copy that may not load.
+// routeOf picks the route that repl-diskless-load asks for, unless that would drop data for a snapshot that may not
+// load.
 func (s *Storage) routeOf(c *Copy) route {
 	switch s.config.ReplDisklessLoad {
 	case configs.DisklessLoadDisabled:
@@ -41,7 +42,8 @@ func (s *Storage) routeOf(c *Copy) route {
 	return byFile
 }
 
-// doubts reports whether there is a sign that a copy with this head may not load.
+// doubts reports whether a snapshot with header h may fail to load, or is meant to repair a replicated command that
+// failed here.
 func (s *server) doubts(h snapshot.Head) bool {
 	own := s.builtinTypes()
 	for t := range s.store.OpaqueTypes {
@@ -53,7 +55,8 @@ func (s *server) doubts(h snapshot.Head) bool {
 		!s.canGrow(h.UsedBytes-int(s.engine.Memory.Used()))
 }
 
-// needsAux is what the head of a snapshot tells doubts. A server that nobody can follow says nothing.
+// needsAux returns the aux fields that say which databases and built-in modules a snapshot needs, for a replica's
+// doubts check. A server without a backlog has no replicas, and omits them.
 func (s *server) needsAux() (aux []snapshot.Aux) {
 	if !s.history.Active() {
 		return nil

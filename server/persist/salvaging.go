@@ -11,18 +11,20 @@ import (
 	"valkey/server/repl"
 )
 
-// Salvaged says what a dump of files that may be damaged has, and what was left out.
+// Salvaged summarizes the dump that Salvage has written, and what it had to leave out.
 type Salvaged struct {
 	Recovered
-	SkippedBytes   int64 // These were no command, or the rest of a snapshot that breaks off.
+	// SkippedBytes counts the bytes left out: unparsable ones, an unfinished transaction, and the rest of a broken
+	// snapshot.
+	SkippedBytes   int64
 	FailedCommands int64
 }
 
-// Salvage is Recover for all that can be read of some logs, each on top of those before it. A dump counts as a log
-// with a base alone. The commands of one part are read into memory at once.
+// Salvage is like Recover, but loads whatever is readable from logs that may be damaged, each on top of the previous
+// ones. An RDB file counts as a log with only a base. Each part's commands are read into memory at once.
 func (s *Storage) Salvage(logs [][]aof.Extent, dump string) (got Salvaged, err error) {
 	s.recovers = true
-	s.config.Rdbchecksum = false // A wrong bit must not cost a whole snapshot.
+	s.config.Rdbchecksum = false // One flipped bit must not cost a whole snapshot.
 	for n, parts := range logs {
 		v := &salvage{replay: replay{s: s, locked: s.Hold}, got: &got}
 		v.authorship = newAuthorship(s.config, func(summing bool) aof.Authors { return aof.FindAuthors(parts, summing) })
@@ -42,7 +44,7 @@ func (s *Storage) Salvage(logs [][]aof.Extent, dump string) (got Salvaged, err e
 	return got, err
 }
 
-// salvage is a replay that continues behind damage.
+// salvage is a replay that skips damage and continues after it.
 type salvage struct {
 	replay
 	got *Salvaged
@@ -57,7 +59,7 @@ func (v *salvage) part(p aof.Extent, mayHaveSnapshot bool) error {
 		return errLaterSnapshot
 	case Lacking(err) == "modules", Lacking(err) == "memory":
 		return err
-	case err != nil: // The keys before the damage stay.
+	case err != nil: // The keys that were loaded before the damage are kept.
 		v.got.SkippedBytes += max(p.Size-v.s.loader.bytes, 1)
 		return nil
 	}
@@ -74,8 +76,8 @@ func (v *salvage) part(p aof.Extent, mayHaveSnapshot bool) error {
 	return nil
 }
 
-// commands runs transactions command by command, since damage may have taken a MULTI or an EXEC. Only one that is
-// unfinished at the end of the part is left out.
+// commands executes the readable commands in content. It runs transactions without their MULTI and EXEC, since damage
+// may have destroyed either. Only a transaction that is unfinished at the end of the part is left out.
 func (v *salvage) commands(content []byte, offset int64) {
 	var queued []aof.Salvaged
 	inMulti := false

@@ -15,22 +15,26 @@ import (
 	"valkey/store/rdb"
 )
 
-// saving is what INFO says of saves, and when to look for the next. Guarded by the engine lock.
+// saving holds INFO's statistics on RDB saves, and the time of the next check for a due save. The engine lock guards
+// it.
 type saving struct {
-	startedAt   clock.Instant
-	lastTook    int64 // seconds; -1: there was none
-	saves       int64 // that were begun, for whatever reason
-	counted     int64 // for INFO: SAVE and those in the background, since the last reset
+	startedAt clock.Instant
+	// lastTook is the duration of the last background save in seconds, or -1 if there was none.
+	lastTook int64
+	// saves counts every save of the RDB file that was begun, for whatever reason.
+	saves int64
+	// counted is INFO's count of SAVE commands and background saves since CONFIG RESETSTAT.
+	counted     int64
 	lastOld     int64
 	nextCheckMs clock.Instant
 }
 
-// foregroundFile is the path that SAVE writes to: only one can run at a time.
+// foregroundFile returns the temporary path for SAVE. A fixed name is enough, since only one SAVE runs at a time.
 func (s *Storage) foregroundFile() string {
 	return shell.PathInDir(s.config, fmt.Sprintf("temp-%d.rdb", os.Getpid()))
 }
 
-// fileOptions are the options of a snapshot that becomes the data file by way of a temporary one.
+// fileOptions returns the options for a snapshot that is written to temp and then renamed over the RDB file.
 func (s *Storage) fileOptions(temp string, codec envelope.Codec) snapshot.Options {
 	f := &snapshot.File{
 		FS: s.fs, Temp: temp, Name: s.DataFile(), Incremental: s.config.RdbSaveIncrementalFsync,
@@ -40,7 +44,7 @@ func (s *Storage) fileOptions(temp string, codec envelope.Codec) snapshot.Option
 	return o
 }
 
-// snapshotNow makes a snapshot in one hold of the engine lock.
+// snapshotNow makes a whole snapshot without releasing the engine lock.
 func (s *Storage) snapshotNow(o snapshot.Options) error {
 	job, err := snapshot.Start(o)
 	if err == nil {
@@ -50,7 +54,8 @@ func (s *Storage) snapshotNow(o snapshot.Options) error {
 	return err
 }
 
-// SaveNow saves the data set while everybody waits. A background save goes on beside it only if the caller ended it.
+// SaveNow saves the RDB file synchronously, blocking all clients. If a background save is running, the caller must have
+// aborted it.
 func (s *Storage) SaveNow() error {
 	s.saving.saves++
 	s.announce(observe.SaveBegins, nil)
@@ -59,11 +64,11 @@ func (s *Storage) SaveNow() error {
 		return err
 	}
 	s.log.Info().Msg("Saved the RDB file")
-	s.stepAt(core.SavedNow{}, clock.Read()) // the batch began long ago
+	s.stepAt(core.SavedNow{}, clock.Read()) // Read the clock anew: the engine's cached time is from before the save.
 	return nil
 }
 
-// SaveTo saves the data set to a file that a module has named, whole or not at all, while everybody waits.
+// SaveTo saves the data atomically to a file that a module has named, blocking all clients.
 func (s *Storage) SaveTo(name string) error {
 	s.announce(observe.SaveBegins, nil)
 	f := &snapshot.File{
@@ -73,8 +78,8 @@ func (s *Storage) SaveTo(name string) error {
 	return s.snapshotNow(s.Jobs.Options(f, rdb.V80, false))
 }
 
-// SaveFor starts to save the data set in a codec that a replica reads. ended hears how that went, under
-// the engine lock.
+// SaveFor starts a background save for a disk-based full sync, in a codec that the replica can read. ended is called
+// with the result, under the engine lock.
 func (s *Storage) SaveFor(codec envelope.Codec, ended func(error)) error {
 	_, err := s.startSave(core.Save{}, codec, ended)
 	return err
@@ -98,7 +103,7 @@ func (s *Storage) startSave(save core.Save, codec envelope.Codec, ended func(err
 	return s.step(core.SaveTried{Save: save, Failed: err != nil}), err
 }
 
-// saved is the end of it.
+// saved is called when a background save ends. It logs the result and reports it to the schedule.
 func (s *Storage) saved(r snapshot.Result) {
 	v, outcome := &s.saving, outcomeOf(r.Err)
 	switch outcome {
@@ -117,7 +122,7 @@ func (s *Storage) saved(r snapshot.Result) {
 	s.step(core.SaveEnded{Outcome: outcome})
 }
 
-// SaveIfDue starts a save that is due. It returns when it has to run next.
+// SaveIfDue starts a background save if one is due. It returns when it must run next.
 func (s *Storage) SaveIfDue(nowMs clock.Instant) (nextMs clock.Instant) {
 	v := &s.saving
 	if nowMs >= v.nextCheckMs {
@@ -127,7 +132,7 @@ func (s *Storage) SaveIfDue(nowMs clock.Instant) (nextMs clock.Instant) {
 	return v.nextCheckMs
 }
 
-// Save is SAVE.
+// Save implements SAVE.
 func (s *Storage) Save() error {
 	if s.Running(Save, Sync) {
 		return engine.ErrSaveRunning
@@ -139,7 +144,7 @@ func (s *Storage) Save() error {
 	return nil
 }
 
-// BackgroundSave is BGSAVE.
+// BackgroundSave implements BGSAVE.
 func (s *Storage) BackgroundSave(r engine.SaveRequest, inExec bool) (string, error) {
 	var ev core.Event = core.SaveAsked{Schedule: r == engine.SaveSchedule, InExec: inExec}
 	if r == engine.SaveCancel {
@@ -165,16 +170,16 @@ func (s *Storage) BackgroundSave(r engine.SaveRequest, inExec bool) (string, err
 	}
 }
 
-// Flushed ends a save of data that nobody wants any more, and saves that there is none: otherwise the old data came
-// back with the next start.
+// Flushed is called when all databases have been flushed. It cancels any save of the old data and, if there are save
+// points, saves the empty data set. Otherwise the old data would return at the next start.
 func (s *Storage) Flushed() {
 	s.Jobs.Abort(ErrUnwanted, Save, Sync)
 	if len(s.config.Save) > 0 {
-		_ = s.SaveNow() // it has logged why not
+		_ = s.SaveNow() // SaveNow logs its errors.
 	}
 }
 
-// Persistence is INFO's section.
+// Persistence returns the fields of INFO persistence.
 func (s *Storage) Persistence() engine.Persistence {
 	v := &s.saving
 	j := &s.Jobs
@@ -199,7 +204,7 @@ func (s *Storage) Persistence() engine.Persistence {
 	return p
 }
 
-// ResetStats sets back what CONFIG RESETSTAT does of that section.
+// ResetStats clears the counters of INFO persistence that CONFIG RESETSTAT resets.
 func (s *Storage) ResetStats() {
 	s.saving.counted = 0
 	s.appending.rewrites = 0

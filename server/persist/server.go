@@ -13,7 +13,8 @@ import (
 	"valkey/store"
 )
 
-// server is what all parts of the package have of the server. Its fields never change once it loads.
+// server holds the parts of the server that Storage, Jobs and loader share. Except for kept, its fields do not change
+// once loading has begun.
 type server struct {
 	config  *configs.Config
 	engine  *engine.Engine
@@ -25,13 +26,16 @@ type server struct {
 	version string
 	wake    func()
 
-	kept keptState // It does change, under the engine lock.
+	// kept is the state of the set-aside data. The engine lock guards it.
+	kept keptState
 
-	// recovers is true in a server that only turns a log into a dump. Nobody has chosen the names of its modules.
+	// recovers is true in a server that only turns an AOF into a dump. No operator has chosen its modules' names, so the
+	// dump must not record them.
 	recovers bool
 }
 
-// Hold is Storage.Locked without the end of a batch: for many short holds one after the other.
+// Hold runs f under the engine lock. Unlike Storage.Locked, it neither commits the AOF nor wakes the loop afterwards,
+// so it suits many short holds in a row.
 func (s *server) Hold(f func()) {
 	s.engine.LockIdle()
 	defer s.engine.Unlock()
@@ -39,12 +43,13 @@ func (s *server) Hold(f func()) {
 	f()
 }
 
-// announce tells the observers. err is for the kinds that end something.
+// announce notifies the engine's observers of an event. err is the result, for the kinds that mark the end of an
+// operation.
 func (s *server) announce(kind observe.Kind, err error) {
 	s.engine.Observers.Announce(observe.Announcement{Kind: kind, Err: err})
 }
 
-// DataFile is the path of the snapshot file.
+// DataFile returns the path of the RDB file.
 func (s *server) DataFile() string { return shell.PathInDir(s.config, s.config.Dbfilename) }
 
 // Keys is how many keys there are in all databases.
@@ -58,10 +63,10 @@ func (s *server) Keys() (n int) {
 // Empty reports whether there is no key, no function and no slot map.
 func (s *server) Empty() bool { return s.Keys() == 0 && len(s.scripts.Codes()) == 0 && !s.HasSlotMap() }
 
-// isReplica reports whether the data is a primary's.
+// isReplica reports whether the server is a replica.
 func (s *server) isReplica() bool { return s.engine.States.Any(state.Replica) }
 
-// known is a database of a stream, if there is one of that number.
+// known returns db if this server has a database of that number, and otherwise 0.
 func (s *server) known(db int) int {
 	if db < 0 || db >= s.store.Databases() {
 		return 0

@@ -15,19 +15,22 @@ import (
 	"valkey/store/rdb"
 )
 
-// tailBytesMax is the longest tail that is set aside alone, as it is copied under the engine lock.
+// tailBytesMax is the longest end of the replication stream that is set aside instead of the whole data. It is limited
+// because it is copied under the engine lock.
 const tailBytesMax = 64 << 20
 
-// loss is what a copy is about to destroy.
+// loss describes the writes that a full sync is about to destroy.
 type loss struct {
 	rule.Verdict
-	at   repl.Span
-	tail []byte // These commands are all that the copy lacks. It is nil if all data has to be kept.
+	at repl.Span
+	// tail holds the last commands of the stream, if they are all that the snapshot lacks. It is nil if all data has to be
+	// kept.
+	tail []byte
 	note setaside.Note
 }
 
-// assess judges the data against the copy, and looks at the tail: one without a write is no loss. The engine lock is
-// held.
+// assess works out what the full sync would destroy. Nothing needs keeping if the part of the stream that the snapshot
+// lacks has no write, or if the latest set-aside item already holds it. The engine lock is held.
 func (r *replacement) assess() loss {
 	s, h := r.s, r.s.history
 	l := loss{Verdict: s.judge(r.next), at: s.standing()}
@@ -62,8 +65,9 @@ func hasWrite(commands []byte) bool {
 	return false
 }
 
-// foresee comes before a copy is received. It refuses one that is bound to find no room, which spares the transfer, and
-// notes whether the files have the data, before the copy stops the log.
+// foresee runs before the snapshot is received. It refuses the full sync if the old data certainly cannot be set aside,
+// which spares the transfer. It also records in r.logged whether the AOF has all the data, before the load stops the
+// AOF.
 func (r *replacement) foresee() error {
 	s := r.s
 	keeps, insists := false, false
@@ -82,8 +86,8 @@ func (r *replacement) foresee() error {
 	return nil
 }
 
-// setAside is the last step before the gate. It keeps what the copy may lack, durably, or says why the data has to
-// stay. It takes the engine lock itself.
+// setAside is the last step before the discard gate. It durably saves any writes that the snapshot may lack, or returns
+// why the old data has to stay. It takes the engine lock itself.
 func (r *replacement) setAside() error {
 	s := r.s
 	s.adding.Lock()
@@ -109,7 +113,8 @@ func (r *replacement) setAside() error {
 	return nil
 }
 
-// keep makes an item in the cheapest form that holds the loss and fits.
+// keep creates a set-aside item in the cheapest form that holds the loss and fits: the tail of the stream, hard links
+// to the AOF, or a new dump.
 func (r *replacement) keep(l loss) (err error) {
 	s := r.s
 	folder, room := s.room()
@@ -142,7 +147,7 @@ func (r *replacement) keep(l loss) (err error) {
 	return nil
 }
 
-// reserve adds what the copy needs of the disk.
+// reserve records in room how much disk space the new data will need, and how much the old files take.
 func (r *replacement) reserve(room *rule.Room) {
 	s := r.s
 	dataFile := ""
@@ -162,8 +167,8 @@ func (r *replacement) reserve(room *rule.Room) {
 	}
 }
 
-// linksLog keeps the append-only file by hard links, and reports whether it has. If the copy fails after all, the last
-// part may still grow under both names, but then the data has not gone.
+// linksLog sets the AOF aside by hard links, and reports whether it succeeded. If the full sync then fails, the last
+// part may keep growing under both names. That is harmless, since the data was not destroyed.
 func (r *replacement) linksLog(room rule.Room, add func(fill func(folder string) error) error) bool {
 	s := r.s
 	rewriting := false
@@ -181,13 +186,14 @@ func (r *replacement) linksLog(room rule.Room, add func(fill func(folder string)
 		if err := files.Duplicate(folder, false); err != nil {
 			return err
 		}
-		_, after := s.room() // A file system without links has made copies.
+		_, after := s.room() // Measure again: on a file system without hard links, Duplicate has copied the files.
 		room.Free = after.Free
 		return fits(room, files.Bytes, true)
 	}) == nil
 }
 
-// dump saves the data in memory into a folder. Values are not compressed, so that a search of the file finds them.
+// dump saves the data in memory as an RDB file in folder. Values are not compressed, so that an operator can search the
+// file for them.
 func (r *replacement) dump(folder string, room rule.Room) (err error) {
 	s := r.s
 	name := path.Join(folder, setaside.DumpFile)
@@ -212,7 +218,7 @@ func (r *replacement) dump(folder string, room rule.Room) (err error) {
 	}
 }
 
-// limitedFile is a snapshot's file that fails at a size.
+// limitedFile is a snapshot file whose writes fail with limit once they exceed left bytes.
 type limitedFile struct {
 	*snapshot.File
 	left  int64
@@ -227,8 +233,9 @@ func (f *limitedFile) Write(p []byte) (int, error) {
 	return f.File.Write(p)
 }
 
-// keepDiscarded adds the tail that the copy is known to lack to discarded.aof, if replica-keep-discarded-bytes asks for
-// that. The rule has been applied before, so a failure here does not keep the copy out.
+// keepDiscarded appends the end of the stream that the snapshot is known to lack to discarded.aof, if
+// replica-keep-discarded-bytes asks for that. Whatever must be set aside already has been, so a failure here does not
+// stop the full sync.
 func (r *replacement) keepDiscarded() {
 	s, n := r.s, r.Discards
 	var folder setaside.Folder
@@ -242,7 +249,7 @@ func (r *replacement) keepDiscarded() {
 			s.log.Warn().Int64("limit_bytes", limit).Int64("backlog_bytes", h.Len()).
 				Msg("The discarded writes are not kept: they exceed replica-keep-discarded-bytes or the backlog")
 		default:
-			commands, _ = h.Tail(n) // An operator reviews the file, its first SELECT included.
+			commands, _ = h.Tail(n) // The first SELECT may be a guess, which is acceptable because an operator reviews the file.
 		}
 	})
 	if commands == nil {

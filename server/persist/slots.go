@@ -8,10 +8,11 @@ import (
 	"valkey/store/rdb"
 )
 
-// auxOpenSlots is the field of a snapshot's head that lists the slots that move key by key. Only a replica reads it.
+// auxOpenSlots is the aux field that lists the slots being migrated key by key. Only a replica reads it.
 const auxOpenSlots = "cluster-slot-states"
 
-// addSlots has a snapshot of a cluster's node say which slots are moving, and that of a shard which it has.
+// addSlots adds a cluster node's slot state to a snapshot's options: the slots being moved and, in a strict cluster,
+// the shard's slot map.
 func (s *server) addSlots(o *snapshot.Options) {
 	if m := s.slotMap(); m != nil {
 		o.Aux = append(o.Aux, snapshot.Aux{Name: rdb.AuxSlotMap, Value: m.String()})
@@ -28,7 +29,7 @@ func (s *server) addSlots(o *snapshot.Options) {
 	}
 }
 
-// slotMap is nil unless the server is a shard of a strict cluster.
+// slotMap returns the shard's slot map, or nil unless the server belongs to a strict cluster.
 func (s *server) slotMap() *slotmap.Map {
 	if holder := routing.MapHolderOf(&s.engine.Parts); holder != nil {
 		return holder.Map()
@@ -39,8 +40,9 @@ func (s *server) slotMap() *slotmap.Map {
 // HasSlotMap reports whether the data is that of a strict cluster's shard.
 func (s *server) HasSlotMap() bool { return s.slotMap() != nil }
 
-// readSlotMap returns the map of a snapshot, or nil if it has none. A standalone server may look at a shard's dump, but
-// no other server of a fleet or a cluster: it would serve that part of the keys as if they were all.
+// readSlotMap returns a snapshot's slot map, or nil if it has none. A standalone server may load a shard's dump, and
+// ignores the map. Other servers in strict or cluster mode refuse the dump unless they are shards, since they would
+// serve a part of the keys as if it were all.
 func (s *server) readSlotMap(loaded snapshot.Loaded) (*slotmap.Map, error) {
 	text, found := loaded.Aux[rdb.AuxSlotMap]
 	switch holds := routing.MapHolderOf(&s.engine.Parts) != nil; {
@@ -56,14 +58,14 @@ func (s *server) readSlotMap(loaded snapshot.Loaded) (*slotmap.Map, error) {
 	return slotmap.Of(record), nil
 }
 
-// adoptSlotMap gives a shard the map of data that has replaced its own. It may be nil.
+// adoptSlotMap installs the slot map of newly loaded data, if the server is a shard of a strict cluster. m may be nil.
 func (s *server) adoptSlotMap(m *slotmap.Map) {
 	if holder := routing.MapHolderOf(&s.engine.Parts); holder != nil {
 		holder.Load(m)
 	}
 }
 
-// adoptSlots takes over the moves of a snapshot that has become the data. The engine lock is held.
+// adoptSlots takes over the slot migrations recorded in a snapshot that has become the data. The engine lock is held.
 func (s *server) adoptSlots(loaded snapshot.Loaded, fromPrimary bool) {
 	mover := routing.MoverOf(&s.engine.Parts)
 	if mover == nil {

@@ -15,17 +15,19 @@ import (
 
 // Options are what a Storage needs.
 type Options struct {
-	Config  *configs.Config
-	Engine  *engine.Engine
-	FS      vfs.FS
-	Log     *shell.Log
-	Version string // of Valkey, which files say that they are written by
-	Wake    func() // has the first loop tick soon; from any goroutine
+	Config *configs.Config
+	Engine *engine.Engine
+	FS     vfs.FS
+	Log    *shell.Log
+	// Version is the Valkey version that snapshots name as their writer.
+	Version string
+	// Wake makes the first event loop tick soon. It may be called from any goroutine.
+	Wake func()
 }
 
-// Storage is what the server keeps of its data on the disk. It saves and keeps the log as its schedule says. Its parts
-// Jobs and loader know neither it nor each other. The engine lock guards all three; methods want it unless they say
-// otherwise.
+// Storage manages the server's data on disk: it saves, loads and maintains the AOF, as its core.Schedule directs. Its
+// parts Jobs and loader refer neither to it nor to each other. The engine lock guards all three, and callers of their
+// methods must hold it unless a method says otherwise.
 type Storage struct {
 	*server
 	Jobs   Jobs
@@ -34,11 +36,13 @@ type Storage struct {
 	schedule  core.Schedule
 	saving    saving
 	appending appending
-	adding    sync.Mutex // A goroutine holds it while it sets data aside for a copy.
-	crowded   bool       // The last copy found no room beside the data, so the next one goes by file.
+	// adding is held while a full sync sets data aside, so that items are added one at a time.
+	adding sync.Mutex
+	// crowded is true if the last full sync ran out of memory beside the old data, so the next one goes through a file.
+	crowded bool
 }
 
-// Open makes a zero Storage ready. Until Serve the server counts as loading.
+// Open initializes a zero Storage. The server is in the loading state until Serve is called.
 func (s *Storage) Open(o Options) {
 	s.server = &server{
 		config: o.Config, engine: o.Engine, scripts: scripting.Open(&o.Engine.Parts), store: o.Engine.Store,
@@ -71,15 +75,15 @@ func (s *Storage) setKeyDelays() {
 	s.Jobs.keyDelay.Store(s.config.RdbKeySaveDelay)
 }
 
-// Locked runs f as a batch of its own, under the engine lock: from any goroutine but those of the loops. When it
-// returns, what f has changed is as durable as appendfsync says.
+// Locked runs f under the engine lock, as a separate batch. Any goroutine but an event loop may call it. When it
+// returns, the changes made by f are as durable as appendfsync promises.
 func (s *Storage) Locked(f func()) {
 	s.Lock(false)
 	f()
 	s.Unlock()
 }
 
-// Lock is the first half of Locked. With try, it fails instead of waiting.
+// Lock takes the engine lock and begins a batch, as Locked does. With try, it returns false instead of waiting.
 func (s *Storage) Lock(try bool) bool {
 	switch {
 	case !try:
@@ -94,14 +98,15 @@ func (s *Storage) Lock(try bool) bool {
 	return true
 }
 
-// Unlock is the second half of Locked.
+// Unlock ends the batch that Lock began: it releases the engine lock and commits the AOF.
 func (s *Storage) Unlock() {
 	s.Release()
 	s.Commit()
-	s.wake() // ends the batch: a tick does what follows, and what clients are sent goes out
+	s.wake() // The loop's tick finishes the batch, and sends any output to clients.
 }
 
-// Release takes the place of Unlock for a caller that has ended the batch itself, and sees to its Commit.
+// Release only marks the replication position in the AOF and releases the engine lock. It replaces Unlock for a caller
+// that has ended the batch itself, and will call Commit.
 func (s *Storage) Release() {
 	s.markLog()
 	s.engine.Unlock()
@@ -111,12 +116,12 @@ func (s *Storage) Release() {
 // the replies are written.
 func (s *Storage) Commit() { s.appending.log.Commit() }
 
-// Synced is up to which offset of the replication stream the append-only file holds it for good, -1 without one. It may
-// be called from any goroutine.
+// Synced returns the replication offset up to which the AOF is fsynced, or -1 if the AOF is closed. It may be called
+// from any goroutine.
 func (s *Storage) Synced() int64 { return s.appending.log.Synced() }
 
-// Durable is Synced for WAITAOF, under the engine lock. A file that is being turned on counts once INFO says that its
-// first rewrite is over.
+// Durable is Synced for WAITAOF, and needs the engine lock. For an AOF that is being turned on, it returns -1 until
+// INFO shows that the first rewrite is over.
 func (s *Storage) Durable() int64 {
 	if l := &s.schedule.Log; !l.On || l.Waiting {
 		return -1
@@ -124,8 +129,8 @@ func (s *Storage) Durable() int64 {
 	return s.Synced()
 }
 
-// Running reports whether a snapshot of one of some kinds is being made; without a kind, whether any is. A rewrite
-// counts also before its snapshot begins, and while its files take their places.
+// Running reports whether a snapshot of one of the given kinds is being made. No kinds means all but Export. A rewrite
+// also counts before its snapshot begins, and while its files are being installed.
 func (s *Storage) Running(kinds ...Kind) bool {
 	return s.schedule.Log.Rewriting && Rewrite.among(kinds) || s.Jobs.runs(kinds)
 }

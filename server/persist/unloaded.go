@@ -14,18 +14,20 @@ import (
 	"valkey/server/snapshot"
 )
 
-// This file sets aside what a start leaves out of the data and then destroys. Such writes never reach memory, so the
-// gate does not see them.
+// This file sets aside files, or ends of files, that a start does not load and that would then be destroyed. Their
+// writes never reach memory, so the discard gate cannot protect them.
 
-// cutExaminedMax is the longest end of a part that may pass for the remains of one unfinished batch.
+// cutExaminedMax limits how much of an AOF part's end is examined before it is cut off. A longer end cannot be just the
+// remains of one unfinished batch.
 const cutExaminedMax = 64 << 20
 
-// beforeCut sets the whole log aside if a start is about to cut off what may be acknowledged writes. torn says that the
-// file broke off.
+// beforeCut is called before a start truncates part p to at bytes. It sets the whole AOF aside if the removed end may
+// hold acknowledged writes. torn means that the file ended in the middle of a command or transaction.
 func (r *replay) beforeCut(p aof.Part, at int64, torn bool) error {
 	s := r.s
 	applies := false
-	if !s.loader.serving { // DEBUG LOADAOF is an order, and holds the engine lock.
+	// Skip this for DEBUG LOADAOF, which an operator has ordered, and which already holds the engine lock.
+	if !s.loader.serving {
 		s.Hold(func() { applies = s.setsAside() })
 	}
 	if !applies || r.kept || !s.hidesWrites(p, at, torn) {
@@ -50,26 +52,27 @@ func (r *replay) losesWrites(p aof.Part, at int64) bool {
 	return strict && r.s.hidesWrites(p, at, true)
 }
 
-// cutShort marks a log as damaged after that. Its remaining notes would pass the server off as one that has forgotten
-// nothing, and they understate what it had.
+// cutShort marks the AOF as damaged, in memory and on disk, after whole writes were cut off part p. Otherwise its
+// remaining position notes would understate what the server had, yet show it as having lost nothing.
 func (r *replay) cutShort(p aof.Part) error {
 	r.damaged, r.checkpoint.Position = true, aof.Position{}
 	r.s.log.Warn().Str("file", p.Name).Msg("Whole writes followed the end that was cut off, so the AOF is damaged")
 	return r.s.appending.log.Spoil(p)
 }
 
-// hidesWrites is aof.HidesWrites for a part from an offset on. An end that cannot be read may hide anything.
+// hidesWrites applies aof.HidesWrites to part p from offset at to its end. An end that is unreadable or too long is
+// assumed to hold writes.
 func (s *Storage) hidesWrites(p aof.Part, at int64, torn bool) bool {
 	f, err := s.fs.Open(s.appending.log.Path(p))
 	if err != nil {
 		return true
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // The file was only read.
 	end, err := io.ReadAll(io.LimitReader(io.NewSectionReader(f, at, math.MaxInt64-at), cutExaminedMax))
 	return err != nil || len(end) == cutExaminedMax || aof.HidesWrites(end, torn)
 }
 
-// keepIgnoredDump sets a data file aside that the start has not loaded because appendonly is on. The next save or full
+// keepIgnoredDump sets the RDB file aside if the start has ignored it because appendonly is on. The next save or full
 // sync would overwrite it.
 func (s *Storage) keepIgnoredDump() error {
 	applies, name := false, ""
@@ -86,8 +89,8 @@ func (s *Storage) keepIgnoredDump() error {
 	})
 }
 
-// keepIgnoredLog sets a log aside that this process has not loaded, before one that is turned on replaces it. The
-// caller has the log's files.
+// keepIgnoredLog sets aside an existing AOF that this process has not loaded, before turning the AOF on replaces it.
+// The caller holds appending.files.
 func (s *Storage) keepIgnoredLog(folder, name string) error {
 	applies := false
 	s.Hold(func() { applies = s.setsAside() && s.appending.request.starts })
@@ -96,7 +99,7 @@ func (s *Storage) keepIgnoredLog(folder, name string) error {
 	}
 	files, err := aof.FindFiles(s.fs, path.Join(folder, name+".manifest"))
 	switch {
-	case errors.Is(err, fs.ErrNotExist): // A log that lacks a part cannot be kept as one.
+	case errors.Is(err, fs.ErrNotExist): // An AOF with a missing part cannot be set aside as a whole.
 		return nil
 	case err != nil:
 		return s.notKept(err)
@@ -106,14 +109,14 @@ func (s *Storage) keepIgnoredLog(folder, name string) error {
 	return s.keepUnloaded(setaside.Log, files.Bytes, 0, func(to string) error { return files.Duplicate(to, false) })
 }
 
-// dumpWithData is the size of a dump, or 0 if it is missing or known to have no key.
+// dumpWithData returns the size of the named RDB file, or 0 if it is missing or known to have no key.
 func (s *Storage) dumpWithData(name string) int64 {
 	f, err := s.fs.Open(name)
 	if err != nil {
 		return 0
 	}
-	defer func() { _ = f.Close() }() // nothing was written
-	_, head, _ := snapshot.Look(f)   // A file that cannot be read is not empty.
+	defer func() { _ = f.Close() }() // The file is only read.
+	_, head, _ := snapshot.Look(f)   // After an error head.Empty is false, so an unreadable file counts as having data.
 	info, err := f.Stat()
 	if err != nil || head.Empty {
 		return 0
@@ -121,8 +124,8 @@ func (s *Storage) dumpWithData(name string) int64 {
 	return info.Size()
 }
 
-// keepUnloaded makes an item of a size, of which some bytes are copied and the others linked.
-// After an error the files must stay as they are.
+// keepUnloaded creates a set-aside item whose files fill provides. bytes is their total size, of which copied bytes
+// take new disk space and the rest are hard links. After an error the caller must leave the original files as they are.
 func (s *Storage) keepUnloaded(form setaside.Form, bytes, copied int64, fill func(folder string) error) error {
 	note := setaside.Note{Time: time.Now(), Reason: rule.Unloaded, Form: form, Position: "unknown", Successor: "none"}
 	folder, room := s.room()

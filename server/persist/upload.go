@@ -31,15 +31,15 @@ import (
 )
 
 const (
-	// uploadPartsMax is how many parts of a file wait for the loader.
+	// uploadPartsMax is how many chunks of an uploaded file may be queued for the loader.
 	uploadPartsMax = 16
 	// uploadSilenceMax ends an upload whose client has vanished without closing its connection.
 	uploadSilenceMax = 30 * time.Second
-	// uploadCheckEvery is how soon the end of that connection is noticed.
+	// uploadCheckEvery is how often an upload checks that it can continue, for example that its client is still connected.
 	uploadCheckEvery = 100 * time.Millisecond
 )
 
-// Why an upload fails.
+// The reasons for which an upload fails.
 var (
 	errUploadDemoted = errors.New("the server has become a replica")
 	errUploadBlocked = errors.New("the server takes no writes: it is paused, or has no set of strict mode")
@@ -49,36 +49,49 @@ var (
 	errUploadNoRoom  = fmt.Errorf("it does not fit beside the present data: %w [no-room-beside]", store.ErrNoMemory)
 )
 
-// Uploads replaces a primary's data by a file that a client sends: persistence.Uploads. The file is loaded beside the
-// data, so clients see all of the old data or all of the new, and a file that fails changes nothing. Where both do not
-// fit, the file is staged instead (uploadstaged.go). The engine lock guards it.
+// Uploads implements persistence.Uploads (LOADRDB): it replaces a primary's data by an RDB file that a client sends.
+// The file is loaded beside the data, so clients see all of the old data or all of the new, and a file that fails
+// changes nothing. If memory cannot hold both, the file is staged on disk instead (uploadstaged.go). The engine lock
+// guards Uploads.
 type Uploads struct {
 	s            *Storage
 	dropReplicas func()
-	holding      state.Set // is set while writes are refused
-	current      *upload   // the latest; may be nil
-	resident     []*upload // those that hold keys, which they do for a moment after their end
-	history      string    // The latest restore began the history with this id.
+	// holding is the engine state that is set while an upload makes the server refuse writes.
+	holding state.Set
+	// current is the latest upload, or nil.
+	current *upload
+	// resident lists the uploads whose keys are in memory. An upload stays here briefly after it has ended.
+	resident []*upload
+	// history is the replication id that the latest restore began.
+	history string
 }
 
-// upload is one file on its way.
+// upload is the state of one LOADRDB transfer.
 type upload struct {
 	client  uint64
 	heardMs clock.Instant
-	missing int64         // bytes that have yet to come
-	parts   chan []byte   // closed behind the last; when it is full, the client sends its part again
-	commit  chan struct{} // capacity 1
-	ended   chan struct{} // closed when err is set
-	err     error
-	status  persistence.UploadStatus
+	// missing is how many bytes of the file the client has yet to send.
+	missing int64
+	// parts carries the file's chunks to the loader, and is closed after the last. A chunk that finds it full is refused,
+	// and the client sends it again.
+	parts chan []byte
+	// commit signals that the client has committed the upload. Its capacity is 1.
+	commit chan struct{}
+	// ended is closed when err is set.
+	ended  chan struct{}
+	err    error
+	status persistence.UploadStatus
 
-	slots slot.Set // In a cluster, the file has keys in these.
+	// slots holds the hash slots of the file's keys, in cluster mode.
+	slots slot.Set
 
-	aside        *store.Aside // holds the keys while they are neither the data nor garbage; else nil
-	libraryBytes int          // what libraries have allocated for them
+	// aside holds the loaded keys, and after a commit the old ones, until they are dropped. Otherwise it is nil.
+	aside *store.Aside
+	// libraryBytes is the memory that C modules have allocated for the loaded keys.
+	libraryBytes int
 }
 
-// Open makes a zero Uploads ready, and attaches it to the engine.
+// Open initializes a zero Uploads, and attaches it to the engine.
 func (u *Uploads) Open(s *Storage, dropReplicas func()) {
 	u.s = s
 	u.dropReplicas = dropReplicas
@@ -91,8 +104,8 @@ func (u *Uploads) Open(s *Storage, dropReplicas func()) {
 	})
 }
 
-// refuseWrite lets PUBLISH pass, unlike CLIENT PAUSE: sentinels would wait behind their hellos, and find the server
-// down.
+// refuseWrite refuses write commands while an upload holds writes. Unlike CLIENT PAUSE it lets PUBLISH pass: otherwise
+// the sentinels' commands would queue behind their hello messages, and they would find the server down.
 func refuseWrite(c *engine.Call) engine.Verdict {
 	if c.Flags().Has(command.Write) {
 		return engine.Refuse(engine.ErrRestoring)
@@ -100,10 +113,10 @@ func refuseWrite(c *engine.Call) engine.Verdict {
 	return engine.Proceed()
 }
 
-// HoldsWrites reports whether clients are waiting for an upload to end.
+// HoldsWrites reports whether clients' writes are being refused until an upload ends.
 func (u *Uploads) HoldsWrites() bool { return u.s.engine.States.Any(u.holding) }
 
-// BeganHistory reports whether the server's present history began with a restore.
+// BeganHistory reports whether the server's current replication history began with a restore.
 func (u *Uploads) BeganHistory() bool { return u.history == u.s.history.ID() }
 
 // Begin implements persistence.Uploads.
@@ -170,7 +183,7 @@ func (u *Uploads) start(cl *session.Client, size int64, run func(ctx context.Con
 	return nil
 }
 
-// stagedBytes is what the uploads take, with the buffers of the latest one's client.
+// stagedBytes returns the memory that uploads use, including the buffers of the current upload's client.
 func (u *Uploads) stagedBytes() (n int) {
 	e := u.s.engine
 	if u.current != nil {
@@ -184,7 +197,7 @@ func (u *Uploads) stagedBytes() (n int) {
 	return n
 }
 
-// hold is Storage.Hold for the load of an upload, whose memory it accounts for.
+// hold runs one step of an upload's load under the engine lock, and accounts for the memory that the step allocates.
 func (u *Uploads) hold(up *upload, f func()) {
 	u.s.Hold(func() {
 		before := u.s.engine.Observers.Memory().Dataset
@@ -194,8 +207,8 @@ func (u *Uploads) hold(up *upload, f func()) {
 	})
 }
 
-// checkSize ends an upload whose keys take clearly more than maxmemory, and than the present data. The margin is for
-// the backup of a full server: writes overshoot the limit, and a load lays the same keys out differently.
+// checkSize fails an upload whose keys take clearly more than both maxmemory and the current data. The margin lets the
+// backup of a full server be restored: writes overshoot the limit, and a load lays the same keys out differently.
 func (u *Uploads) checkSize(up *upload, bytes int) {
 	const marginParts = 8
 	limit, needed := u.s.config.Maxmemory, uint64(max(bytes, 0))
@@ -210,7 +223,7 @@ func (u *Uploads) checkSize(up *upload, bytes int) {
 	up.status.Warning = "the file's data fills maxmemory, so keys may be evicted or writes refused"
 }
 
-// slotNoter returns what takes note of each key of a file, or nil outside a cluster.
+// slotNoter returns a callback that adds each key's hash slot to up.slots, or nil outside a cluster.
 func (u *Uploads) slotNoter(up *upload) func(db int, key []byte) {
 	if !u.s.config.ClusterEnabled {
 		return nil
@@ -218,7 +231,7 @@ func (u *Uploads) slotNoter(up *upload) func(db int, key []byte) {
 	return func(_ int, key []byte) { up.slots.Add(slot.Of(key)) }
 }
 
-// ownsSlots reports whether a node of a cluster would serve every key of a file.
+// ownsSlots reports whether this cluster node owns the slot of every key in the upload, and no slots are moving.
 func (u *Uploads) ownsSlots(up *upload) bool {
 	parts := &u.s.engine.Parts
 	mover, view := routing.MoverOf(parts), routing.View(parts)
@@ -236,7 +249,8 @@ func (u *Uploads) ownsSlots(up *upload) bool {
 	return true
 }
 
-// admit takes a committed upload through the gates, or ends it.
+// admit takes a committed upload through the change gate, the slot check and the discard gate. If one of them refuses,
+// it ends the upload.
 func (u *Uploads) admit(up *upload, next successor) (consent permit, admitted bool) {
 	u.check()
 	if !u.s.engine.Changes.Allows(change.Replacement) {
@@ -252,7 +266,7 @@ func (u *Uploads) admit(up *upload, next successor) (consent permit, admitted bo
 	return consent, up.err == nil
 }
 
-// describe tells the client what a load has found.
+// describe copies the results of the load into the status that the client polls.
 func (u *Uploads) describe(up *upload, loaded snapshot.Loaded) {
 	up.status.Keys, up.status.Expired = loaded.Keys, loaded.Expired
 	if loaded.Aux[rdb.AuxIndexes] != "" && engine.Feature[snapshot.IndexDefinitions](&u.s.engine.Parts) == nil {
@@ -260,7 +274,7 @@ func (u *Uploads) describe(up *upload, loaded snapshot.Loaded) {
 	}
 }
 
-// of returns a client's upload, unless that has failed.
+// of returns the client's upload and resets its idle timer. It returns an error if there is none or it has failed.
 func (u *Uploads) of(cl *session.Client) (*upload, error) {
 	up := u.current
 	switch {
@@ -281,7 +295,7 @@ func (u *Uploads) Append(cl *session.Client, part []byte) (taken bool, err error
 		return false, err
 	case len(part) == 0 || int64(len(part)) > up.missing:
 		return false, persistence.ErrUploadSize
-	case up.status.State != "loading": // the loader has seen the end, and ignores what follows it
+	case up.status.State != "loading": // The loader has reached the end of the snapshot, so any further bytes are ignored.
 		return true, nil
 	case len(up.parts) == cap(up.parts):
 		return false, nil
@@ -312,8 +326,8 @@ func (u *Uploads) HoldWrites(cl *session.Client) error {
 	return err
 }
 
-// Commit implements persistence.Uploads. It leaves the work to run, since in strict mode the reply to a command that
-// did it would wait for the replicas' full syncs.
+// Commit implements persistence.Uploads. It only signals the upload's goroutine. If the command swapped the data
+// itself, strict mode would hold its reply until the replicas had finished their full syncs.
 func (u *Uploads) Commit(cl *session.Client) error {
 	up, err := u.of(cl)
 	switch {
@@ -358,11 +372,11 @@ func (u *Uploads) check() {
 	case e.Now().MsSince(up.heardMs) > uploadSilenceMax.Milliseconds():
 		u.end(up, errUploadSilent)
 	case up.aside != nil && up.status.State != "committed" && !e.Memory.CanStore(snapshot.SpareBytes/2):
-		u.end(up, errUploadNoRoom) // the present data has grown
+		u.end(up, errUploadNoRoom) // The live data has grown into the memory that the upload needs.
 	}
 }
 
-// watch runs until the upload has ended, or the server.
+// watch is the goroutine that calls check periodically, until the upload ends or the server stops.
 func (u *Uploads) watch(ctx context.Context, up *upload) {
 	for {
 		select {
@@ -376,7 +390,8 @@ func (u *Uploads) watch(ctx context.Context, up *upload) {
 	}
 }
 
-// run loads the file, and puts it in place if the client commits it. It takes the engine lock itself.
+// run is the goroutine that loads the file beside the data, and swaps the two if the client commits. It takes the
+// engine lock itself.
 func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 	s := u.s
 	var aside *store.Aside
@@ -398,7 +413,8 @@ func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 		up.aside = nil
 		u.resident = slices.DeleteFunc(u.resident, func(o *upload) bool { return o == up })
 	})
-	o.Stored = u.slotNoter(up) // the keys are announced if they become the data
+	// This replaces the per-key announcements: observers hear of the keys only if they become the data.
+	o.Stored = u.slotNoter(up)
 	o.Progress = func(_, keys, expired int64) {
 		up.status.Keys, up.status.Expired = keys, expired
 	}
@@ -431,7 +447,7 @@ func (u *Uploads) run(_ context.Context, up *upload, size int64) {
 	}
 }
 
-// exchange makes the keys of a loaded file the data.
+// exchange swaps the uploaded keys in aside with the live databases.
 func (u *Uploads) exchange(consent permit, aside *store.Aside) {
 	s := u.s
 	s.engine.States.Set(state.Restoring, false)
@@ -442,7 +458,8 @@ func (u *Uploads) exchange(consent permit, aside *store.Aside) {
 	s.announce(observe.RestoreEnded, nil)
 }
 
-// complete adopts what a file has beside keys. What it says of its place in a history or of moving slots is ignored.
+// complete finishes a restore: it installs the file's functions and search indexes, and restarts persistence. The
+// file's replication position and slot migrations are ignored.
 func (u *Uploads) complete(up *upload, loaded snapshot.Loaded, libraries *scripting.Libraries) {
 	s := u.s
 	s.engine.Keyspace.AddDirty(loaded.Keys)
@@ -454,9 +471,9 @@ func (u *Uploads) complete(up *upload, loaded snapshot.Loaded, libraries *script
 		Msg("LOADRDB: the file has replaced the data, which continues as a new history")
 }
 
-// LoadFile replaces the data by a file that a module has named, while everybody waits. Unlike an upload it needs no
-// room beside the data, which every module can cope with. It fails with fs.ErrNotExist for a missing file, and with
-// errors.ErrUnsupported in a cluster and where the server takes no upload.
+// LoadFile replaces the data by a file that a module has named, blocking all clients. Unlike an upload it does not load
+// beside the data, so it works with every module. It fails with fs.ErrNotExist for a missing file, and with
+// errors.ErrUnsupported in a cluster or while the change gate forbids a replacement.
 func (u *Uploads) LoadFile(name string) error {
 	s, begun := u.s, false
 	if s.engine.Clustered() || !s.engine.Changes.Allows(change.Replacement|change.Unadmitted) {
@@ -480,14 +497,14 @@ func (u *Uploads) LoadFile(name string) error {
 	return err
 }
 
-// leaveHistory comes before other data takes the place of the present. The server begins a history that continues no
-// other, so every replica takes a full sync, but keeps its offset and its set: to strict mode and to the loss guard the
-// restore is a write like any other, and newer than all that the replicas have.
+// leaveHistory is called before a restore replaces the data. The server takes a new replication id from which no
+// replica can resume, so every replica takes a full sync. It keeps its offset and its in-sync set, so that strict mode
+// and the replicas' guard against data loss see the restore as an ordinary write, newer than anything that they have.
 func (u *Uploads) leaveHistory() {
 	s, e := u.s, u.s.engine
 	if e.Effects.AOF() != nil {
 		last := s.position()
-		last.Data = "" // the files fall behind from now on
+		last.Data = "" // The AOF misses all later writes, so its last note must lack strict mode's data id.
 		s.appending.log.Mark(last)
 	}
 	s.stopLog()
@@ -495,24 +512,27 @@ func (u *Uploads) leaveHistory() {
 	u.dropReplicas()
 	s.history.Outgrow()
 	u.history = s.history.ID()
-	// No replica gets this effect. It moves the offset, and has strict mode hold reads until the members have the copy.
+	// No replica receives this FLUSHALL. It advances the offset, and makes strict mode hold reads until the in-sync
+	// replicas have the new data.
 	e.Effects.RecordWords("FLUSHALL")
 	e.Effects.Propagate(false)
-	e.Front.DisconnectSentinels() // Until they know this history, they would promote a replica that has the former one.
+	// Until the sentinels reconnect and learn the new replication id, they would promote a replica with the old data.
+	e.Front.DisconnectSentinels()
 }
 
-// persistAnew comes after that.
+// persistAnew is called after a restore has replaced the data. It restarts the AOF and schedules a save.
 func (u *Uploads) persistAnew() {
-	u.s.engine.FromRedis, u.s.engine.BareFlushes = false, false // No stream continues the file.
+	u.s.engine.FromRedis, u.s.engine.BareFlushes = false, false // No replication stream from the file's writer follows it.
 	s := u.s
 	s.Jobs.bornEmpty, s.Jobs.unplaced = false, 0
 	s.RestartLog()
-	if len(s.config.Save) > 0 { // replicas would not recognize the old dump as older data of their history
-		_, _ = s.BackgroundSave(engine.SaveSchedule, false) // it logs a failure, and the save points try again
+	// Replace the old dump soon: after a restart from it, replicas would not recognize it as older data of their history.
+	if len(s.config.Save) > 0 {
+		_, _ = s.BackgroundSave(engine.SaveSchedule, false) // A failure is logged, and the save points try again.
 	}
 }
 
-// partReader reads the parts of an upload as they come.
+// partReader is an io.Reader over an upload's chunks. It blocks until the next chunk arrives.
 type partReader struct {
 	up   *upload
 	rest []byte

@@ -16,8 +16,8 @@ import (
 // Stage implements persistence.Uploads.
 func (u *Uploads) Stage(cl *session.Client, size int64) error { return u.start(cl, size, u.runStaged) }
 
-// runStaged writes the file to the disk and vets it, and loads it in place of the data if the client commits it. It
-// takes the engine lock itself.
+// runStaged is the goroutine of an upload that does not fit in memory beside the data. It writes the file to disk and
+// vets it. If the client commits, it drops the old data and loads the file. It takes the engine lock itself.
 func (u *Uploads) runStaged(ctx context.Context, up *upload, size int64) {
 	s := u.s
 	temp := copyFile{fs: s.fs, syncBytes: receivedSync}
@@ -25,8 +25,9 @@ func (u *Uploads) runStaged(ctx context.Context, up *upload, size int64) {
 	next := successor{lineage: descends}
 	f, err := temp.receive(&partReader{up: up})
 	if err == nil {
-		temp.drop()                      // The open file outlasts its name, and a crash leaves nothing behind.
-		defer func() { _ = f.Close() }() // It is only read.
+		// Unlink the file now: it stays readable while open, and a crash leaves nothing behind.
+		temp.drop()
+		defer func() { _ = f.Close() }() // The file is only read.
 		err = s.loader.vet(&next, f, load{locked: s.Hold, quit: up.ended, seen: u.slotNoter(up)})
 	}
 	s.Hold(func() {
@@ -45,13 +46,14 @@ func (u *Uploads) runStaged(ctx context.Context, up *upload, size int64) {
 	}
 }
 
-// stagedLoad is a staged file on its way into the live databases. Once the old data has gone, the load continues
-// without the upload's client.
+// stagedLoad loads a staged file into the live databases. Once the old data is gone, the load continues even if the
+// upload's client disconnects.
 type stagedLoad struct {
 	u       *Uploads
 	up      *upload
 	consent permit
-	running bool // The databases are this load's. The engine lock guards it.
+	// running is true while this load owns the databases. The engine lock guards it.
+	running bool
 	cancel  context.CancelFunc
 }
 
@@ -73,7 +75,7 @@ func (l *stagedLoad) run(ctx context.Context, next successor, f vfs.File, size i
 		return
 	}
 	loaded, err := s.loader.loadStream(o)
-	if ctx.Err() != nil { // A server that stops has to count as loading to its end, or it would save a part of the data.
+	if ctx.Err() != nil { // A stopping server must stay in the loading state, or it would save partial data.
 		return
 	}
 	s.Locked(func() { l.end(loaded, err) })
@@ -100,7 +102,8 @@ func (l *stagedLoad) hold(step func()) {
 	})
 }
 
-// continues gives the load up if a cluster has made the node a replica, as a copy is about to take the databases.
+// continues reports whether the load still owns the databases. It fails the load if the cluster has made this node a
+// replica, since a full sync is about to take them over.
 func (l *stagedLoad) continues() bool {
 	if l.running && l.u.s.isReplica() {
 		l.fail(errUploadDemoted)
@@ -131,8 +134,9 @@ func (l *stagedLoad) end(loaded snapshot.Loaded, err error) {
 	l.u.complete(l.up, loaded, libraries)
 }
 
-// fail leaves the server empty. In strict mode it also loses its position, so that a replica takes over with the former
-// data. Otherwise the replicas follow it, and the fleet can take the next restore at once.
+// fail abandons the load and leaves the server empty. In strict mode the server also loses its position, so that a
+// replica takes over with the former data. Otherwise the replicas sync from the empty server, and the fleet can take
+// the next restore at once.
 func (l *stagedLoad) fail(why error) {
 	s := l.u.s
 	l.running = false

@@ -7,43 +7,56 @@ import (
 	"valkey/internal/clock"
 )
 
-// TickMs is how often SaveTick and LogTick are to come.
+// TickMs is the interval at which the shell sends SaveTick and LogTick.
 const TickMs = 100
 
-// World is how the server stands at a moment.
+// World is the server's state and configuration, which the shell passes to each Step.
 type World struct {
-	Changes int64 // that no save has seen
-	Busy    bool  // a snapshot is being made
-	Saving  bool  // for the data file or for replicas
-	Held    bool  // data is being loaded, or background work is paused
-	Yielded bool  // a command is in the middle of its changes
+	// Changes counts the changes to the data that are not yet saved.
+	Changes int64
+	// Busy is true while any snapshot is being made.
+	Busy bool
+	// Saving is true while a snapshot for the RDB file or for replicas is being made.
+	Saving bool
+	// Held is true while data is being loaded, or background work is paused.
+	Held bool
+	// Yielded is true while a long command, such as a script, has yielded in the middle of its changes.
+	Yielded bool
 
 	SavePoints []configs.SavePoint
-	StopWrites bool // stop-writes-on-bgsave-error
+	// StopWrites is stop-writes-on-bgsave-error.
+	StopWrites bool
 
-	LogSize, BaseSize int64 // of the log now, and after its latest rewrite
-	LogBroken         bool  // it takes no writes
-	LogDoubtful       bool  // it does, but an fsync has failed: what it held then may not be on the disk
-	Growth, MinSize   int64 // auto-aof-rewrite-percentage and auto-aof-rewrite-min-size
+	// LogSize and BaseSize are the AOF's size in bytes now, and just after its last rewrite.
+	LogSize, BaseSize int64
+	// LogBroken is true while the AOF has a write or fsync error.
+	LogBroken bool
+	// LogDoubtful is true if an fsync of the AOF has failed since its last rewrite, so some of it may not be on disk.
+	LogDoubtful bool
+	// Growth and MinSize are auto-aof-rewrite-percentage and auto-aof-rewrite-min-size.
+	Growth, MinSize int64
 }
 
-// Schedule decides for one server. Its fields are there to be read: only Step changes them.
+// Schedule is the state machine that decides about one server's saves and rewrites. Callers may read its fields, but
+// only Step changes them.
 type Schedule struct {
 	File File
 	Log  Log
 
-	w   World // of the present step
+	// w is the World of the current Step.
+	w   World
 	now clock.Reading
 	out []Action
 }
 
-// New begins at a time, which counts as that of the last save.
+// New returns a Schedule that treats now as the time of the last save.
 func New(now clock.Reading) (s Schedule) {
 	s.File.savedAt(now)
 	return s
 }
 
-// Step takes in what happened at a time, and says what is to be done. A tick at which nothing is due allocates nothing.
+// Step handles one event and returns the actions for the shell to carry out. A tick at which nothing is due allocates
+// nothing.
 func (s *Schedule) Step(ev Event, w World, now clock.Reading) []Action {
 	s.w = w
 	s.now = now
@@ -97,10 +110,11 @@ func (s *Schedule) warn(format string, args ...any) {
 	s.do(Note{Warning: true, Text: fmt.Sprintf(format, args...)})
 }
 
-// busy reports whether a new snapshot has to wait. A rewrite counts before its snapshot begins, and after it.
+// busy reports whether a new snapshot has to wait. A rewrite also counts before its snapshot begins and after it ends.
 func (s *Schedule) busy() bool { return s.w.Busy || s.Log.Rewriting }
 
-// updateWriteRefusal refuses writes while they cannot be made durable, or takes them again.
+// updateWriteRefusal emits a Writes action: writes are refused while they cannot be made durable, and accepted
+// otherwise.
 func (s *Schedule) updateWriteRefusal() {
 	switch {
 	case s.File.Failed && s.w.StopWrites && len(s.w.SavePoints) > 0:

@@ -15,8 +15,8 @@ import (
 	"valkey/server/persist/core"
 )
 
-// TestScripts runs testdata. A `run` leads a new server through a line of input after the other, and shows what it does
-// after each. Time stands still but for `wait`, in which ticks come; what they do is shown with its time.
+// TestScripts runs the scripts in testdata. A `run` feeds its input to a new Schedule line by line, and prints the
+// actions after each line. Time advances only during `wait`, which sends ticks and prints their actions with the time.
 //
 //	set changes=3 save=60/1 stop-writes=1 ...      changes the world; see set for the names
 //	bgsave [schedule] [exec], cancel, save         commands
@@ -54,8 +54,9 @@ type script struct {
 	out      strings.Builder
 	schedule core.Schedule
 	world    core.World
-	refuses  bool // saves cannot begin
-	now      time.Duration
+	// refuses makes background saves fail to start.
+	refuses bool
+	now     time.Duration
 }
 
 func (s *script) line(words []string) {
@@ -124,7 +125,7 @@ func (s *script) set(word string) {
 	}
 }
 
-// step shows what is decided, and does to the world what the shell would.
+// step passes ev to the schedule, prints the actions, and updates the World as the shell would.
 func (s *script) step(ev core.Event) {
 	for _, a := range s.schedule.Step(ev, s.world, at(s.now)) {
 		text := strings.TrimPrefix(fmt.Sprintf("%T%+v", a, a), "core.")
@@ -146,7 +147,7 @@ func (s *script) step(ev core.Event) {
 	}
 }
 
-// at is a moment of a test. Its wall clock runs backwards, which must not matter.
+// at returns the clock reading d after the test's start. Its wall clock runs backwards, which must not matter.
 func at(d time.Duration) clock.Reading {
 	return clock.At(clock.Start.Add(d), clock.Wall(1_700_000_000_000-d.Milliseconds()))
 }

@@ -1,46 +1,47 @@
 package core
 
-// Event is what happens to the data file or to the log.
+// Event is an input to Schedule.Step, about the RDB file or the AOF.
 type Event interface{ event() }
 
-// What happens to the data file.
+// Events about the RDB file.
 type (
 	// Loaded says that the server has its data and begins to serve: save points count from here.
 	Loaded struct{}
-	// SaveTick is the time to look for a save that is due.
+	// SaveTick is the periodic check for a save that is due.
 	SaveTick struct{}
-	// SaveAsked is BGSAVE. It is answered.
+	// SaveAsked is a BGSAVE command. Step returns an Answer, or a Save whose SaveTried is then answered.
 	SaveAsked struct{ Schedule, InExec bool }
-	// CancelAsked is BGSAVE CANCEL. It is answered.
+	// CancelAsked is a BGSAVE CANCEL command. Step returns an Answer.
 	CancelAsked struct{}
-	// SaveTried says whether a background save has begun, for BGSAVE or a save point. It is answered.
+	// SaveTried reports whether the shell could start a background save. Step returns an Answer.
 	SaveTried struct {
 		Save
 		Failed bool
 	}
-	// SaveEnded is the end of one that had begun.
+	// SaveEnded says that a background save has ended.
 	SaveEnded struct{ Outcome Outcome }
-	// SavedNow says that the data was saved while everybody waited.
+	// SavedNow says that a synchronous save, such as SAVE, has succeeded.
 	SavedNow struct{}
-	// Changed says that something is different in the world that writes may be refused for.
+	// Changed says that a setting or the AOF's error has changed, so Step must decide anew whether writes are refused.
 	Changed struct{}
 )
 
-// What happens to the log.
+// Events about the AOF.
 type (
-	// LogFound says that the server starts with its log on: that needs no rewrite.
+	// LogFound says that the server starts with the AOF on, which needs no rewrite.
 	LogFound struct{}
-	// LogOn turns the log on. What is asked for by hand does not wait because of earlier failures.
+	// LogOn turns the AOF on. ByHand means that a client has asked for it, which skips the backoff after failed rewrites.
 	LogOn struct{ ByHand, InExec bool }
-	// LogOff turns it off.
+	// LogOff turns the AOF off.
 	LogOff struct{}
-	// LogAdopts turns it on with a primary's copy as its base. That counts as a rewrite.
+	// LogAdopts turns the AOF on with the snapshot of a full sync as its base. That counts as a rewrite, so RewriteEnded
+	// must follow.
 	LogAdopts struct{}
-	// LogMoves says that the rewrite which is about to begin makes the first base of the log in another folder.
+	// LogMoves says that the rewrite about to begin starts the AOF anew in another directory.
 	LogMoves struct{}
-	// LogTick is the time to look for a rewrite that is due.
+	// LogTick is the periodic check for a rewrite that is due.
 	LogTick struct{}
-	// RewriteAsked is BGREWRITEAOF. It is answered.
+	// RewriteAsked is a BGREWRITEAOF command. Step returns an Answer.
 	RewriteAsked struct{ InExec bool }
 	// RewriteEnded is the end of a rewrite.
 	RewriteEnded struct{ Outcome Outcome }
@@ -69,36 +70,37 @@ type Outcome int
 // The outcomes.
 const (
 	Succeeded Outcome = iota
-	Unwanted          // it was given up: no fault of the disk
+	Unwanted          // cancelled on purpose; not a disk failure
 	Failed
 )
 
-// Action is what is to be done, in order.
+// Action is an output of Schedule.Step. The shell carries actions out in order.
 type Action interface{ action() }
 
 type (
 	// Save starts a background save. SaveTried has to follow.
 	Save struct{ Scheduled bool }
-	// AbortSave gives up the snapshots that BGSAVE counts as its own.
+	// AbortSave cancels the snapshots that count as a running BGSAVE: saves of the RDB file, and full syncs.
 	AbortSave struct{}
-	// DeductSaved takes changes that are saved off the count of those that are not.
+	// DeductSaved subtracts Changes from the server's count of unsaved changes.
 	DeductSaved struct{ Changes int64 }
-	// Rewrite starts a rewrite. With First the log takes effects only from its cut on.
+	// Rewrite starts an AOF rewrite. First means that it turns the AOF on, so writes are appended only from its snapshot
+	// cut onward.
 	Rewrite struct{ First bool }
-	// AbortRewrite gives it up. It counts as running until RewriteEnded.
+	// AbortRewrite cancels the rewrite, which still counts as running until RewriteEnded.
 	AbortRewrite struct{}
-	// Writes says whether writes are taken from now on, or why not: MISCONF.
+	// Writes says whether writes are accepted from now on, or why they get a MISCONF error.
 	Writes string
-	// Answer is what the client is told who asked.
+	// Answer is the result for the client whose command caused the event.
 	Answer string
-	// Note is a line for the log.
+	// Note is a line for the server's log.
 	Note struct {
 		Warning bool
 		Text    string
 	}
 )
 
-// Whether writes are taken.
+// The values of Writes.
 const (
 	Taken      Writes = "taken"
 	SaveFailed Writes = "refused, a save failed"

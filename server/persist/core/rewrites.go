@@ -2,27 +2,38 @@ package core
 
 import "valkey/internal/clock"
 
-// Log is how the append-only file stands.
+// Log is the state of the AOF and its rewrite.
 type Log struct {
-	On        bool  // effects are logged, or will be
-	Waiting   bool  // for the first base: on, but nothing counts yet
-	Scheduled bool  // a rewrite waits for what runs
-	Rewriting bool  // one is asked for, or runs
-	Failed    bool  // the latest did not succeed
-	Failures  int64 // one after the other
-	Baseless  bool  // The first base has failed, so no restart could replay a write until another succeeds.
+	// On is true if writes are appended to the AOF, or will be once its first rewrite begins.
+	On bool
+	// Waiting is true while the AOF is on but has no base yet, so that nothing in it could be loaded.
+	Waiting bool
+	// Scheduled is true if a rewrite is to start as soon as it can.
+	Scheduled bool
+	// Rewriting is true from the Rewrite action until RewriteEnded.
+	Rewriting bool
+	// Failed is true if a rewrite has failed, and none has succeeded since.
+	Failed bool
+	// Failures counts consecutive failed rewrites.
+	Failures int64
+	// Baseless is true if the AOF's first base could not be written. Writes are refused until a retry succeeds, since a
+	// restart could not replay them.
+	Baseless bool
 
-	first     bool          // the rewrite makes the base that is waited for
-	delayMin  int64         // minutes that rewrites wait after so many failures
-	resumesAt clock.Instant // 0: they do not wait
+	// first is true if the running rewrite writes the base that ends Waiting.
+	first bool
+	// delayMin is the current backoff between failing rewrites, in minutes.
+	delayMin int64
+	// resumesAt is when the backoff ends, or 0 if none is running.
+	resumesAt clock.Instant
 }
 
 const (
-	// rewriteFailuresMax is how many rewrites may fail one after the other before the next waits.
+	// rewriteFailuresMax is the number of consecutive failed rewrites at which the backoff begins.
 	rewriteFailuresMax = 3
-	// rewriteDelayMax is the longest wait, in minutes.
+	// rewriteDelayMax is the longest backoff, in minutes.
 	rewriteDelayMax = 60
-	// baselessDelayMs is the wait of a log without a base. It does not grow, since writes are refused meanwhile.
+	// baselessDelayMs is the backoff for an AOF without a base. It does not grow, since writes are refused meanwhile.
 	baselessDelayMs = 5000
 )
 
@@ -38,7 +49,7 @@ func (s *Schedule) rewrite() {
 	s.do(Rewrite{First: s.Log.first})
 }
 
-// logOn turns the log on: with a rewrite, since it has to hold what there is already.
+// logOn turns the AOF on. That takes a rewrite, since the AOF must also hold the existing data.
 func (s *Schedule) logOn(ev LogOn) {
 	l := &s.Log
 	l.On = true
@@ -61,7 +72,8 @@ func (s *Schedule) logOn(ev LogOn) {
 	}
 }
 
-// logOff turns it off. A rewrite may still succeed, but its base is not that of a log that is turned on again.
+// logOff turns the AOF off. A running rewrite may still succeed, but its base does not count if the AOF is turned on
+// again.
 func (s *Schedule) logOff() {
 	l := &s.Log
 	l.On = false
@@ -84,7 +96,7 @@ func (s *Schedule) rewriteAsked(ev RewriteAsked) {
 	case l.Rewriting:
 		s.do(Runs)
 	case s.busy(), ev.InExec:
-		l.Scheduled, l.Failures = true, 0 // asked for by hand, it need not wait
+		l.Scheduled, l.Failures = true, 0 // A client's request skips the backoff.
 		s.note("AOF rewrite scheduled")
 		s.do(Scheduled)
 	default:
@@ -93,7 +105,7 @@ func (s *Schedule) rewriteAsked(ev RewriteAsked) {
 	}
 }
 
-// rewriteIfDue starts a rewrite that was scheduled, or that the state of the log asks for.
+// rewriteIfDue starts a rewrite that was scheduled, or that the AOF needs because it has grown or an fsync has failed.
 func (s *Schedule) rewriteIfDue() {
 	l, w := &s.Log, &s.w
 	growth := w.LogSize*100/max(w.BaseSize, 1) - 100
@@ -115,8 +127,8 @@ func (s *Schedule) rewriteIfDue() {
 	}
 }
 
-// limited reports whether a rewrite that is due has to wait: each that fails leaves one more increment, so the waits
-// double from a minute to an hour.
+// limited reports whether a due rewrite must wait for the backoff, and starts the backoff if necessary. Each failed
+// rewrite leaves one more increment file, so the delay doubles from a minute up to an hour.
 func (s *Schedule) limited() bool {
 	l := &s.Log
 	switch {
@@ -139,8 +151,8 @@ func (s *Schedule) limited() bool {
 	return false
 }
 
-// rewriteEnded notes whether a new base is there. A log that still waits for one is tried again, and takes no writes
-// once a try has failed.
+// rewriteEnded records a rewrite's outcome. If the AOF still lacks its first base, another rewrite is scheduled, and
+// after a failure writes are refused until one succeeds.
 func (s *Schedule) rewriteEnded(o Outcome) {
 	l := &s.Log
 	switch o {

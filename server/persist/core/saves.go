@@ -2,20 +2,25 @@ package core
 
 import "valkey/internal/clock"
 
-// File is how the data and its file stand to each other.
+// File is the state of the saves of the RDB file.
 type File struct {
-	LastSave clock.Wall // of the file, or of the start
-	Failed   bool       // a background save has, and no save has succeeded since
+	// LastSave is the time of the last successful save, or of the server's start.
+	LastSave clock.Wall
+	// Failed is true if a background save has failed, and no save has succeeded since.
+	Failed bool
 
-	savedMs   clock.Instant // of LastSave
-	lastTry   clock.Instant
-	scheduled bool  // BGSAVE waits for another snapshot to end
-	covered   int64 // changes that the running save has
+	// savedMs is LastSave on the monotonic clock.
+	savedMs clock.Instant
+	lastTry clock.Instant
+	// scheduled is true while a BGSAVE waits for another snapshot or a transaction to end.
+	scheduled bool
+	// covered is the number of unsaved changes that the running save includes.
+	covered int64
 }
 
 func (f *File) savedAt(now clock.Reading) { f.LastSave, f.savedMs = now.Wall(), now.Instant() }
 
-// saveRetry is how many seconds saves that are due wait after one that failed.
+// saveRetry is how many seconds automatic saves wait after a failed attempt.
 const saveRetry = 5
 
 // saveIfDue starts a save that a save point asks for, or one that was scheduled.
@@ -66,7 +71,7 @@ func (s *Schedule) cancelAsked() {
 	}
 }
 
-// saveTried notes a try. A save that was scheduled stays so until it has begun.
+// saveTried records an attempt to start a background save. A scheduled save stays scheduled until it has started.
 func (s *Schedule) saveTried(ev SaveTried) {
 	f := &s.File
 	f.lastTry, f.covered = s.now.Instant(), s.w.Changes
@@ -79,7 +84,7 @@ func (s *Schedule) saveTried(ev SaveTried) {
 	s.do(Started)
 }
 
-// saveEnded leaves the changes that came during a save to the next one.
+// saveEnded records a save's outcome. Changes made during the save still count as unsaved.
 func (s *Schedule) saveEnded(o Outcome) {
 	f := &s.File
 	switch o {
