@@ -12,27 +12,33 @@ import (
 	"valkey/server/strict/core"
 )
 
-// answers is a replica's side of the beats, for as long as it follows the stream of one link under one run id. Each
-// answer grants a lease.
+// answers is a replica's side of the beats, the heartbeats that its primary sends on a second connection. Each answer
+// grants a lease. The value lives for as long as the replica follows one link under one run id.
 type answers struct {
 	run  string
 	stop context.CancelFunc
 
-	granted   atomic.Int64           // The last beat that asked for a lease came at this time of sinceBoot, or never if 0.
-	asked     atomic.Int64           // It asked for this length.
-	bound     atomic.Int64           // The last of the leases that the answers have granted ends at this time, or 0.
-	committed atomic.Int64           // Every member has the stream up to this offset. It is 0 until a beat has said so.
-	hog       atomic.Pointer[string] // This is link.Beat.Hog of the last beat that asked for a lease, or nil.
+	// granted is when (by sinceBoot) the last beat that asked for a lease arrived, or 0 if none has.
+	granted atomic.Int64
+	// asked is the lease length that the last such beat asked for.
+	asked atomic.Int64
+	// bound is when the last of the leases granted by these answers ends, or 0.
+	bound atomic.Int64
+	// committed is the offset up to which every member has the stream, or 0 until a beat has said so.
+	committed atomic.Int64
+	// hog is link.Beat.Hog of the last beat that asked for a lease, or nil; see hog.go.
+	hog atomic.Pointer[string]
 }
 
 const (
-	// beatsRefusedPause is how long a replica waits before it asks a primary again that has refused to send beats.
+	// beatsRefusedPause is how long a replica waits before it asks for beats again, after its primary has refused.
 	beatsRefusedPause = time.Minute
-	// committedLasts is how long after the last beat a replica keeps the stream for other members while more arrives.
+	// committedLasts is how long after the last beat a replica still keeps uncommitted stream in its backlog for the other
+	// members.
 	committedLasts = 5 * syncset.Lease
 )
 
-// answerBeats has a link's beats answered under a run id, unless they are.
+// answerBeats starts a goroutine that answers the beats of l's primary under the given run id, unless one is running.
 func (m *Mode) answerBeats(l *link.Link, run string) {
 	if m.answers != nil && m.answers.run == run {
 		return
@@ -59,7 +65,7 @@ func (m *Mode) answerBeats(l *link.Link, run string) {
 	})
 }
 
-// heard runs without the lock.
+// heard records a beat, and the lease that answering it grants. It runs without the engine lock.
 func (a *answers) heard(b link.Beat) {
 	if b.News == notLeading {
 		return
@@ -72,13 +78,14 @@ func (a *answers) heard(b link.Beat) {
 	a.committed.Store(max(a.committed.Load(), b.News))
 }
 
-// lease is what an acknowledgement grants.
+// lease returns the length of the lease that an acknowledgement of the stream grants at time now.
 func (a *answers) lease(now time.Duration) time.Duration {
-	askedAt := time.Duration(a.granted.Load()) // heard stores this last, so the length is there.
+	askedAt := time.Duration(a.granted.Load()) // heard stores granted after asked, so asked is valid once granted is set.
 	return core.AckLease(time.Duration(a.asked.Load()), askedAt, now)
 }
 
-// uncommitted is the offset from which another member may lack the stream, as far as the beats tell.
+// uncommitted returns the offset from which another member may lack the stream, and so from which the backlog must be
+// kept. Without a recent beat it returns repl.KeepNothing.
 func (a *answers) uncommitted(now time.Duration) int64 {
 	if now-time.Duration(a.granted.Load()) > committedLasts {
 		return repl.KeepNothing
@@ -86,8 +93,8 @@ func (a *answers) uncommitted(now time.Duration) int64 {
 	return a.committed.Load()
 }
 
-// Unlinked is told that the replica no longer follows its link's stream. That precedes every promotion. The answers
-// stop before the end of their leases is read, so the rules know of every lease that was granted.
+// Unlinked is called when the replica stops following its link's stream, which precedes every promotion. It stops
+// answering beats before it reads when their leases end, so the rules know of every lease that was granted.
 func (m *Mode) Unlinked() {
 	a := m.answers
 	if a == nil {

@@ -14,17 +14,18 @@ import (
 	"valkey/server/strict/core"
 )
 
-// beats is a primary's side of the renewal of its lease beside the stream. A goroutine for each replica sends them, so
-// they continue while the loops wait for the disk or run a long command.
+// beats is a primary's side of the beats: heartbeats that renew its lease over a second connection to each replica. One
+// goroutine per replica sends them, so they continue while the loops wait for the disk or run a long command.
 type beats struct {
 	// news is what a beat carries: the committed offset, or notLeading.
-	news    atomic.Int64
-	hint    atomic.Int64 // This is core.Server.Hint.
+	news atomic.Int64
+	// hint is the lease length that the sentinels suggest: a copy of core.Server.Hint for the senders.
+	hint    atomic.Int64
 	running func() Running
 	senders []*sender
 }
 
-// notLeading is the beat of a server without a set. It asks for no lease.
+// notLeading is the news in a beat of a server that leads no in-sync set. Such a beat asks for no lease.
 const notLeading = -1
 
 // sendersMax is how many replicas get beats. Any others renew the lease through the stream alone.
@@ -32,13 +33,15 @@ const sendersMax = 128
 
 // sender sends the beats to one replica.
 type sender struct {
-	run         string
-	takesLength bool                  // The replica understands a beat that asks for a length.
-	answered    atomic.Pointer[grant] // It is nil until the replica has granted a lease.
-	ended       atomic.Bool
+	run string
+	// takesLength is true if the replica understands beats that ask for a specific lease length.
+	takesLength bool
+	// answered is the replica's latest grant, or nil until it has granted a lease.
+	answered atomic.Pointer[grant]
+	ended    atomic.Bool
 }
 
-// grant is an answered beat. It was sent at a time of sinceBoot.
+// grant is an answered beat: when it was sent (by sinceBoot), and the lease length that it asked for.
 type grant struct{ sent, length time.Duration }
 
 // SendBeats implements replication.Beats.
@@ -52,7 +55,8 @@ func (m *Mode) SendBeats(cl *session.Client, run string) bool {
 		m.Engine.Workers.Go(func(ctx context.Context) {
 			ctx, hangUp := context.WithCancel(ctx)
 			defer hangUp()
-			context.AfterFunc(ctx, func() { _ = conn.Close() }) // A beat that is lost only shortens the lease.
+			// The error is ignored, since losing a beat only shortens the lease.
+			context.AfterFunc(ctx, func() { _ = conn.Close() })
 			added := false
 			m.Engine.Workers.Hold(func() { added = m.beats.add(s) })
 			if added {
@@ -72,7 +76,7 @@ func (b *beats) add(s *sender) bool {
 	return true
 }
 
-// send runs without the lock, until the connection fails or ctx ends.
+// send sends beats on conn until the connection fails or ctx ends. It runs without the engine lock.
 func (s *sender) send(ctx context.Context, conn link.BeatConn, b *beats) {
 	defer s.ended.Store(true)
 	var pace core.Pace

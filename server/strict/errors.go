@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Why a primary does not serve. Nothing was executed.
+// The errors with which a primary refuses a command that it cannot serve. The command has not been executed.
 const (
 	errNoSentinel = resp.Error("NOSYNCREPLICAS min-sync-replicas is set, but no sentinel that supports it has " +
 		"contacted this server")
@@ -15,7 +15,7 @@ const (
 	errNoLease     = resp.Error("NOSYNCREPLICAS A replica in the set of this server does not answer")
 )
 
-// errShardDown is one of those in a strict cluster.
+// errShardDown returns the form that a refusal takes in a strict cluster.
 func errShardDown(why resp.Error) resp.Error { return "CLUSTERDOWN " + why }
 
 var (

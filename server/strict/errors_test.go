@@ -7,7 +7,8 @@ import (
 	"valkey/server/engine"
 )
 
-// TestObstaclesHaveNoSearchedWord holds for the texts that INFO shows as sync_obstacle.
+// TestObstaclesHaveNoSearchedWord checks that the texts of INFO's sync_obstacle contain no word that scripts grep INFO
+// for.
 func TestObstaclesHaveNoSearchedWord(t *testing.T) {
 	for _, err := range []error{errNoSentinel, errFewReplicas, errSmallSet, errNoLease, engine.ErrNoSet} {
 		if word := searched.InInfo(err.Error()); word != "" {

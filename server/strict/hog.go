@@ -6,25 +6,28 @@ import (
 	"valkey/server/strict/core"
 )
 
-// A hog is a kept session whose command keeps the primary busy until the sentinels replace it. The successor must not
-// run that command again, or it would be replaced too. The beats name the session, as they continue meanwhile.
+// A hog is a session, kept by a front port, whose command keeps the primary busy until the sentinels replace it. The
+// front port would send that command to the successor, which must not run it, or it would be replaced too. So the
+// beats, which continue while the primary is busy, tell the replicas which session it is.
 
-// Running is the kept session whose commands a primary is executing.
+// Running identifies the kept session whose commands a primary is executing.
 type Running struct {
-	Session string // It is empty while no session has its turn.
-	Number  uint64 // It tells this turn from the session's others.
+	// Session is empty while no kept session is executing.
+	Session string
+	// Number tells this turn (one run of the session's commands) from its other turns.
+	Number uint64
 }
 
-// hogBeats is how many beats in a row must find the same turn.
+// hogBeats is how many beats in a row must find the same turn still running before its session counts as a hog.
 const hogBeats = 3
 
-// hogWatch is a sender's memory of what was running at its last beats.
+// hogWatch remembers what was running at a sender's last beat, and for how many beats in a row.
 type hogWatch struct {
 	last  Running
 	beats int
 }
 
-// look returns link.Beat.Hog for the next beat.
+// look records what is running now. It returns the session to name in the next beat's Hog field, or "".
 func (w *hogWatch) look(now Running) string {
 	if now != w.last {
 		*w = hogWatch{last: now}
@@ -36,8 +39,9 @@ func (w *hogWatch) look(now Running) string {
 	return now.Session
 }
 
-// noteHog precedes an order by which the sentinels give the primary up. A primary that has died or frozen in the middle
-// of a long command sends no more beats, and that command is not to blame.
+// noteHog remembers the hog named in the last beat, when the sentinels order this replica to lead or to detach. The
+// beat must be recent: a primary that died or froze during a long command sends no more beats, and the command is then
+// not to blame.
 func (m *Mode) noteHog() {
 	a := m.answers
 	if a == nil {
@@ -49,7 +53,8 @@ func (m *Mode) noteHog() {
 	}
 }
 
-// TakeHog returns the session that has cost the last primary its role, or "". It belongs to a promotion.
+// TakeHog returns and forgets the session whose command got the previous primary replaced, or "". It is called on
+// promotion.
 func (m *Mode) TakeHog() (session string) {
 	session, m.hog = m.hog, ""
 	return session

@@ -7,7 +7,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Status is how strict mode stands, for INFO; nil while it is off.
+// Status returns strict mode's fields of INFO, or nil while the mode is off.
 func (m *Mode) Status() *engine.StrictStatus {
 	if !m.on {
 		return nil
@@ -17,7 +17,7 @@ func (m *Mode) Status() *engine.StrictStatus {
 		State: string(r.State), Set: r.Last.Number.String(), Members: members(r.Last),
 		LeaseMs: m.rules.LeaseLeft(m.now).Milliseconds(), Committed: m.rules.Committed(),
 	}
-	if r.Leased { // Health checks take 0 for an outage, which a late renewal is not.
+	if r.Leased { // Health checks take 0 for an outage, which the late renewal of a short lease is not.
 		s.LeaseMs = max(s.LeaseMs, 1)
 	}
 	if !r.Leased && !m.following() {
@@ -27,7 +27,7 @@ func (m *Mode) Status() *engine.StrictStatus {
 	return s
 }
 
-// members lists the addresses of a set, the primary's first.
+// members joins the addresses of an in-sync set with commas, the primary's first.
 func members(x syncset.Set) string {
 	addresses := make([]string, len(x.Members))
 	for i, member := range x.Members {

@@ -1,7 +1,8 @@
 package strict
 
-// Unleased says why a primary in strict mode does not hold its lease at this moment; nil if it does, and in any other
-// role or mode. It reads the clock, as the process may have been stopped since the last batch, and changes nothing.
+// Unleased returns why a primary in strict mode does not hold its lease at this moment. It returns nil if it does, and
+// in any other role or mode. It reads the clock afresh, as the process may have been paused since the last batch, and
+// changes nothing.
 func (m *Mode) Unleased() error {
 	if !m.on || m.following() || m.rules.Leased(sinceBoot()) {
 		return nil

@@ -10,8 +10,9 @@ import (
 	"valkey/server/strict/core"
 )
 
-// Grant is told that a replica has taken something from its primary's link. It returns the run id under which the
-// replica acknowledges that as a member, or "" if it must not, and the lease that the acknowledgement grants.
+// Grant is called when a replica has received something from its primary and is about to acknowledge it. It returns the
+// run id to acknowledge under, or "" if the replica must not acknowledge as a member of an in-sync set. lease is the
+// length that the acknowledgement grants.
 func (m *Mode) Grant(l *link.Link) (run string, lease time.Duration) {
 	if !m.on || m.history.Voided() {
 		m.Unlinked()
@@ -26,15 +27,17 @@ func (m *Mode) Grant(l *link.Link) (run string, lease time.Duration) {
 	return run, lease
 }
 
-// Ended is the set that this server led until it became a replica, or zero.
+// Ended returns the number of the in-sync set that this server led until it became a replica, or zero.
 func (m *Mode) Ended() syncset.Number { return m.ended }
 
-// Examine says why a copy with a record, an ancestry and an offset must not replace the data, and for how long the link
-// should then stay open.
+// Examine returns an error if a full sync must not replace the data, judging by the snapshot's last in-sync set
+// (record), ancestry and offset. stay is how long the link should then remain open, so that the sentinels can discover
+// this replica.
 func (m *Mode) Examine(record, ancestry string, offset int64) (stay time.Duration, err error) {
-	last, _ := syncset.ParseSet(record) // none or unreadable: older than all
+	last, _ := syncset.ParseSet(record) // A missing or unreadable record counts as older than any other.
 	offered, own := core.Data{Last: last, Offset: offset}, m.holdings()
-	offered.Ancestry, _ = syncset.ParseAncestry(ancestry, last.Number) // unreadable: it descends from no other claim
+	// With an unreadable ancestry, the snapshot descends from no other claim.
+	offered.Ancestry, _ = syncset.ParseAncestry(ancestry, last.Number)
 	if m.rules.Welcomes(offered, own) {
 		return 0, nil
 	}

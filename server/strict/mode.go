@@ -23,44 +23,55 @@ import (
 
 // Options are what a Mode needs.
 type Options struct {
-	Config    *configs.Config
-	Engine    *engine.Engine
-	Storage   *persist.Storage
-	FS        vfs.FS
-	Log       *shell.Log
-	RunID     string
-	Promote   func()           // makes a replica a primary, and calls Mode.Promoted
-	Introduce func(run string) // tells the primary, if there is one, that this replica has entered strict mode
+	Config  *configs.Config
+	Engine  *engine.Engine
+	Storage *persist.Storage
+	FS      vfs.FS
+	Log     *shell.Log
+	RunID   string
+	// Promote makes a replica a primary, and calls Mode.Promoted.
+	Promote func()
+	// Introduce tells this replica's primary, if it has one, that it has entered strict mode under the given run id.
+	Introduce func(run string)
 
-	Detach func(pause time.Duration) // closes a replica's link, and delays the next one
+	// Detach closes a replica's link to its primary, and waits for pause before reconnecting.
+	Detach func(pause time.Duration)
 
-	// Running says which kept session's command is being executed. It needs no lock.
+	// Running returns the kept session whose command is being executed. It needs no lock.
 	Running func() Running
 }
 
-// Mode is strict mode in one server, be it on or off. The engine lock guards it; all methods want that.
+// Mode is strict mode in one server, whether it is on or off. Callers of its methods must hold the engine lock.
 type Mode struct {
 	Options
 	rules   *core.Server
 	history *repl.History
 	barrier *barrier.Barrier
 
-	on      bool
-	asked   bool          // a sentinel has sent an order
-	now     time.Duration // when the batch began, while it is on
+	on bool
+	// asked is true once any sentinel has sent an order.
+	asked bool
+	// now is when the current batch began, by sinceBoot. It is updated only while the mode is on.
+	now     time.Duration
 	verdict core.Verdict
-	refusal error          // as last logged
-	ended   syncset.Number // the set that the last loss of the role has ended
-	naming  core.Naming
+	// refusal is the last logged reason for refusing commands, or nil if the server has served since.
+	refusal error
+	// ended is the in-sync set that the server led when it last became a replica, or zero.
+	ended  syncset.Number
+	naming core.Naming
 
-	beats   beats
-	answers *answers // It is nil unless the server follows a stream in strict mode.
-	hog     string   // See TakeHog.
+	beats beats
+	// answers is nil unless the server is a replica that follows a stream in strict mode.
+	answers *answers
+	// hog is the session that TakeHog returns.
+	hog string
 
-	unsynced int64 // where a record ends that is kept from the replicas until the log has it; 0 for none
+	// unsynced is the end offset of an in-sync set's record that is withheld from the replicas until the AOF has fsynced
+	// it, or 0.
+	unsynced int64
 }
 
-// Open makes a zero Mode ready.
+// Open initializes a zero Mode.
 func (m *Mode) Open(o Options) error {
 	m.Options = o
 	m.history = o.Engine.History
@@ -86,7 +97,7 @@ func (m *Mode) reconfigure() error {
 	return m.configure()
 }
 
-// configure follows the directive.
+// configure applies min-sync-replicas, which switches the mode on or off.
 func (m *Mode) configure() error {
 	n := int(m.Config.MinSyncReplicas)
 	if err := m.Config.CheckStrict(); err != nil {
@@ -116,7 +127,7 @@ func (m *Mode) configure() error {
 // sinceBoot is the time since the machine started. Unlike Go's monotonic clock it runs during a suspend.
 func sinceBoot() time.Duration {
 	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // configure has tried it
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &t) // configure has checked that this clock exists.
 	return time.Duration(t.Nano())
 }
 
@@ -124,7 +135,8 @@ func (m *Mode) data() core.Data {
 	return core.Data{Last: m.history.Record(), Offset: m.history.Offset()}
 }
 
-// holdings is data with all that the judgment of a copy needs. Counting keys is too slow for every batch.
+// holdings extends data by the fields needed to judge a full sync. They include a count of the keys, which is too slow
+// for every batch.
 func (m *Mode) holdings() core.Data {
 	d := m.data()
 	d.Ancestry = m.history.Ancestry()
@@ -138,7 +150,8 @@ func (m *Mode) holdings() core.Data {
 
 func (m *Mode) following() bool { return m.rules.State() == syncset.Following }
 
-// Begin looks at the lease. It comes after the requests of a batch were read, and before they are executed.
+// Begin checks the lease and updates the barrier. It must run after a batch's requests have been read, and before they
+// are executed.
 func (m *Mode) Begin() {
 	switch {
 	case m.on:
@@ -146,11 +159,12 @@ func (m *Mode) Begin() {
 		m.beats.exchange(m.rules, m.now)
 		m.judge()
 	case m.data().Promised() && !m.following() && !m.Storage.Loading():
-		m.record(syncset.Set{Number: m.history.Record().Number}) // what follows is under no promise
+		// A record without members marks the end of strict mode in the stream.
+		m.record(syncset.Set{Number: m.history.Record().Number})
 	}
 }
 
-// judge tells the barrier what a primary may do, or whom a replica may serve.
+// judge tells the barrier whether a primary may serve, or whether clients may be taking a replica for the primary.
 func (m *Mode) judge() {
 	m.history.SetUnled(!m.following() && m.rules.State() != syncset.Leading)
 	if m.following() {
@@ -171,7 +185,7 @@ func (m *Mode) judge() {
 	m.tell(a)
 }
 
-// tell logs when the server begins to refuse commands, or for another reason, and when it serves again.
+// tell logs when the server begins to refuse commands, when the reason changes, and when it serves again.
 func (m *Mode) tell(a barrier.Access) {
 	switch {
 	case a.Refusal != nil && a.Refusal != m.refusal && !m.Storage.Loading(): //nolint:errorlint // constants
@@ -183,7 +197,8 @@ func (m *Mode) tell(a barrier.Access) {
 	}
 }
 
-// obstacle is why a primary does not serve. A lasting one needs an operator, so commands do not wait for its end.
+// obstacle returns why a primary does not serve. lasting means that it needs an operator, so commands are refused at
+// once instead of waiting.
 func (m *Mode) obstacle() (why error, lasting bool) {
 	state, needed := m.rules.State(), int(m.Config.MinSyncReplicas)
 	switch {
@@ -194,7 +209,8 @@ func (m *Mode) obstacle() (why error, lasting bool) {
 	case !m.asked:
 		return errNoSentinel, true
 	case state == syncset.Idle && m.strictReplicas() < needed:
-		return errFewReplicas, !m.data().Promised() // else replicas are on their way to a new primary
+		// Data from an in-sync set suggests a new primary, whose replicas are still reconnecting.
+		return errFewReplicas, !m.data().Promised()
 	default:
 		return engine.ErrNoSet, false
 	}
@@ -209,13 +225,14 @@ func (m *Mode) strictReplicas() (n int) {
 	return n
 }
 
-// renewalPoll is how often a primary whose short lease has lapsed looks for a late answer, since beats wake no loop.
+// renewalPoll is how often a primary whose short lease has lapsed polls for a late answer, since beats wake no loop.
 const renewalPoll = time.Millisecond
 
 var wireProbe = resp.AppendCommand(nil, "PING")
 
-// Step ends a batch, before the stream is sent. It returns when it has to run next, or 0.
-// handingOver says that a FAILOVER waits for its target.
+// Step runs at the end of a batch, before the stream is sent. It begins a set that is due, appends probes, and releases
+// committed replies. It returns when it must run next, or 0. handingOver means that a FAILOVER is waiting for its
+// target.
 func (m *Mode) Step(nowMs clock.Instant, handingOver bool) (nextMs clock.Instant) {
 	if m.unsynced > 0 {
 		m.sendSynced()
@@ -241,7 +258,8 @@ func (m *Mode) Step(nowMs clock.Instant, handingOver bool) (nextMs clock.Instant
 	return nowMs.Add(wait) + 1
 }
 
-// probe adds a probe to the stream if one is due, and returns how long the next is off.
+// probe appends a probe, a PING whose acknowledgement renews the lease, if one is due. It returns the time until the
+// next.
 func (m *Mode) probe(handingOver bool) (wait time.Duration) {
 	wait = m.rules.NextProbe(m.now)
 	if handingOver {
@@ -255,8 +273,9 @@ func (m *Mode) probe(handingOver bool) (wait time.Duration) {
 	return core.ProbePeriod
 }
 
-// keepUncommitted has the backlog keep what a member may lack. A new primary keeps what it did as a replica, until it
-// knows better. The write window bounds that, but only until the primary refuses commands: messages pass it then.
+// keepUncommitted makes the backlog keep the part of the stream that a member may lack. A new primary keeps what it
+// kept as a replica until it has a committed offset. The write window bounds that amount, except while the primary
+// refuses commands: published messages then bypass the window, so nothing extra is kept.
 func (m *Mode) keepUncommitted() {
 	if m.verdict == core.Refuse && m.rules.State() == syncset.Leading {
 		m.history.Keep(repl.KeepNothing)
@@ -265,14 +284,15 @@ func (m *Mode) keepUncommitted() {
 	}
 }
 
-// lead begins the set that was taken if it is due, or returns how long that is off.
+// lead begins the in-sync set that the server has taken, by appending its record. If leases that the server has granted
+// are still running, it returns the time left instead.
 func (m *Mode) lead() (wait time.Duration) {
 	x, wait, ok := m.rules.Due(m.now)
 	if !ok || wait > 0 {
 		return wait
 	}
 	if m.rules.State() != syncset.Leading && m.Storage.KeepsAll() && m.Storage.Durable() < 0 {
-		return 0 // older files are still the ones that a restart would load
+		return 0 // The AOF has no base yet, so a restart would load older files that lack the record.
 	}
 	if m.Storage.KeepsAll() {
 		m.history.Withhold(true)
@@ -288,8 +308,8 @@ func (m *Mode) lead() (wait time.Duration) {
 	return 0
 }
 
-// sendSynced lets the replicas have a record once the log does, or once no power cut would keep it anyway. The end of a
-// sync ends a batch.
+// sendSynced stops withholding a set's record from the replicas once the AOF has fsynced it, or once it could not
+// survive a power cut anyway. No timer is needed, since each completed fsync triggers a batch.
 func (m *Mode) sendSynced() {
 	durable := m.Storage.Durable()
 	if pending := m.Storage.KeepsAll() && 0 <= durable && durable < m.unsynced; !pending || m.following() {
@@ -298,7 +318,7 @@ func (m *Mode) sendSynced() {
 	}
 }
 
-// record adds a set to the stream.
+// record appends the record of in-sync set x to the replication stream, and creates the backlog if there is none.
 func (m *Mode) record(x syncset.Set) {
 	h := m.history
 	if !h.Active() {
@@ -308,7 +328,8 @@ func (m *Mode) record(x syncset.Set) {
 	h.AppendRecord(x)
 }
 
-// Obey carries out a sentinel's order. mayLead is false while the role must stay as it is.
+// Obey carries out a sentinel's order, and returns the report that answers it. If mayLead is false the role must not
+// change now, and an order to lead is ignored.
 func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 	m.rename()
 	m.asked = true
@@ -335,14 +356,15 @@ func (m *Mode) Obey(o syncset.Order, mayLead bool) syncset.Report {
 	return m.rules.Report(m.holdings(), m.now)
 }
 
-// rename tells the rules of ids that the history has got from the files, or after a loss of data.
+// rename passes the history's run id and data id to the rules. They change when a data id is loaded from the files, and
+// after a loss of data.
 func (m *Mode) rename() {
 	if id := core.Identity(m.history.Holder()); id != m.rules.Identity() {
 		m.rules.Rename(id)
 	}
 }
 
-// Following is told that the server has become a replica, or follows another primary.
+// Following is called when the server becomes a replica, or switches to another primary.
 func (m *Mode) Following() {
 	m.ended = syncset.Number{}
 	if m.rules.State() == syncset.Leading {
@@ -356,26 +378,28 @@ func (m *Mode) Following() {
 	m.Begin()
 }
 
-// Promoted is told that a replica has become a primary.
+// Promoted is called when a replica has become a primary.
 func (m *Mode) Promoted() {
 	m.rules.Promote()
 	m.Begin()
 }
 
-// Release is a primary's word that it has ended a set, as it hands its role to this server.
+// Release is called in a hand-over, when the old primary confirms that it has stopped leading the set numbered ended.
+// This server then need not wait for the leases that it granted.
 func (m *Mode) Release(ended syncset.Number) {
 	if !ended.IsZero() {
 		m.rules.Release(ended, m.data())
 	}
 }
 
-// LacksSet reports whether the server is a primary in strict mode that has been given no set.
+// LacksSet reports whether the server is a primary in strict mode that has been given no in-sync set.
 func (m *Mode) LacksSet() bool { return m.on && m.rules.State() == syncset.Idle }
 
-// Awaited reports whether the server has taken a set that it does not lead yet.
+// Awaited reports whether the server has accepted an in-sync set, but does not lead it yet.
 func (m *Mode) Awaited() bool { return m.rules.State() == syncset.Waiting }
 
-// Acknowledged is told that a replica has said how far it is.
+// Acknowledged is called when replica cl has acknowledged an offset. That may advance the committed offset and renew
+// the lease.
 func (m *Mode) Acknowledged(cl *session.Client) {
 	r := cl.Replica
 	if !m.on || r.SyncOffset > m.history.Offset() {
@@ -389,11 +413,11 @@ func (m *Mode) Acknowledged(cl *session.Client) {
 	}
 }
 
-// Dropped is told that a replica is gone.
+// Dropped is called when a replica's link has closed.
 func (m *Mode) Dropped(cl *session.Client) { m.rules.HungUp(cl.Replica.Run) }
 
-// HandOverAck is how far a replica counts as having the stream in a FAILOVER. Under a set only members count, and only
-// what is committed, so that no held reply is lost with the role.
+// HandOverAck returns the offset that replica cl counts as having reached in a FAILOVER. Under an in-sync set that is
+// the committed offset, so that no held reply is lost with the role, or -1 if cl is not a member.
 func (m *Mode) HandOverAck(cl *session.Client) int64 {
 	switch {
 	case m.rules.State() != syncset.Leading:

@@ -7,15 +7,16 @@ import (
 	"valkey/server/strict/core"
 )
 
-// Standing is how the server stands at the start of this batch, or after the last order in it.
+// Standing returns the server's state in strict mode, for a cluster shard. It is as of the start of this batch, or of
+// the last sentinel's order in it.
 func (m *Mode) Standing() core.Standing {
 	st := m.rules.Standing(m.data())
 	st.Serves = !st.Set.IsZero() && m.verdict == core.Serve
 	return st
 }
 
-// Synced is the offset up to which every member has the stream on its disk. laggard is the address of the one that has
-// least. A server that leads no set returns 0.
+// Synced returns the offset up to which every member of the in-sync set has the stream on disk. laggard is the address
+// of the member that is furthest behind. A server that leads no set returns 0.
 func (m *Mode) Synced() (offset int64, laggard string) {
 	offset = m.rules.Committed()
 	if offset == 0 {
@@ -38,8 +39,9 @@ func (m *Mode) Synced() (offset int64, laggard string) {
 	return offset, laggard
 }
 
-// forClients turns an obstacle into a reply. Cluster clients look for the primary again only after CLUSTERDOWN. They
-// may also reach a new server that has replaced a shard's primary, and has no map yet.
+// forClients turns a reason for not serving into the error that clients get. In a cluster that is CLUSTERDOWN, the only
+// error after which cluster clients look for the primary again. This includes a new server that has replaced a shard's
+// primary and has no slot map yet.
 func (m *Mode) forClients(obstacle error) error {
 	isNewNode := m.Config.ClusterEnabled && m.history.RecordText() == ""
 	if text, ok := errors.AsType[resp.Error](obstacle); ok && (m.Engine.Clustered() || isNewNode) {

@@ -2,8 +2,8 @@ package strict
 
 import "valkey/server/strict/core"
 
-// Steady reports whether reads that have arrived by now may run without Begin, because that would change nothing for
-// them. It needs only the shared lock.
+// Steady reports whether reads that have already arrived may run without a call of Begin, which would change nothing
+// for them. It needs the engine lock only in shared mode.
 func (m *Mode) Steady() bool {
 	switch {
 	case !m.on:

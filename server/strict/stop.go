@@ -12,14 +12,15 @@ import (
 	"valkey/server/strict/core"
 )
 
-// markBytesMax bounds the file of a mark, which has one short line.
+// markBytesMax limits how much of the stop mark's file is read. The file has one short line.
 const markBytesMax = 1 << 10
 
-// markFile is named after the data file, so that servers can share a folder.
+// markFile returns the path of the mark of an orderly stop. It is named after the RDB file, so that servers can share a
+// directory.
 func (m *Mode) markFile() string { return shell.PathInDir(m.Config, m.Config.Dbfilename+".stopped") }
 
-// Stop leaves the mark of an orderly stop. It comes after the last reply and the last acknowledgement. Without a mark
-// the restart counts as a crash, so a failure is only logged.
+// Stop writes the mark of an orderly stop (core.Mark). It must follow the last reply and the last acknowledgement.
+// Without a mark the restart merely counts as a crash, so a failure is only logged.
 func (m *Mode) Stop() {
 	m.rename()
 	mark, ok := m.rules.Stop(m.holdings())
@@ -31,8 +32,8 @@ func (m *Mode) Stop() {
 	}
 }
 
-// Resume uses the mark of an orderly stop up, if there is one. It comes after the data is loaded, and before the first
-// report.
+// Resume reads and deletes the mark of an orderly stop, if there is one, and keeps its data id if no write is missing.
+// It runs after the data is loaded, and before the first report to a sentinel.
 func (m *Mode) Resume() {
 	mark, err := m.takeMark()
 	switch {
@@ -60,8 +61,8 @@ func (m *Mode) takeMark() (core.Mark, error) {
 	return core.ParseMark(strings.TrimSpace(string(text)))
 }
 
-// recorded lets the rules see the last record before this server acknowledges it, so that the files note a new data id
-// together with the set that names it.
+// recorded shows the last in-sync set to the rules, which may renew the data id. It runs before the server acknowledges
+// the set's record, so that the files note the new id together with the set that names it.
 func (m *Mode) recorded() {
 	if m.rules.Recorded(m.history.Record()) {
 		m.history.SetHolder(repl.Holder(m.rules.Identity()))

@@ -1,10 +1,12 @@
-// Package barrier is the part of strict mode that commands meet. On a primary it keeps commands on data from running
-// without a set and a lease (checks.go), holds each reply until the stream is committed up to the reply's mark
-// (holds.go), and slows writers to the pace of the members (throttle.go).
+// Package barrier enforces strict mode on commands. On a primary it keeps commands on data from running without an
+// in-sync set and a lease (checks.go), holds each reply until every in-sync replica has the writes that it depends on
+// (holds.go), and slows writers to the pace of those replicas (throttle.go).
 //
-// A reply's mark is the end of the command's effects, or of the last effect on anything that the command has read. What
-// a command reads follows from its declaration, and what is uncommitted from the effects (dirty.go), so no handler
-// knows about the barrier. Package strict says what is committed, and whether the server may serve.
+// The stream is committed up to the offset that all members of the in-sync set have. A reply's mark is the offset that
+// must be committed before the reply is sent: the end of the command's own effects, or of the last effect on anything
+// that it has read. A command's declaration tells what it reads, and the effects tell which keys are uncommitted
+// (dirty.go), so no handler knows about the barrier. Package strict says what is committed, and whether the server may
+// serve.
 package barrier
 
 import (
@@ -19,46 +21,66 @@ import (
 
 // Barrier is the barrier of one server. The engine lock guards it.
 type Barrier struct {
-	server  *engine.Parts
-	reaches []reach // by Decl.ID
+	server *engine.Parts
+	// reaches caches the reach of each command, indexed by Decl.ID.
+	reaches []reach
 
-	// The barrier's states.
-	enabled    state.Set // the server is a primary in strict mode
-	notServing state.Set // it lacks a set or the lease; implies enabled
-	throttled  state.Set // its members are behind its writers
-	marking    state.Set // running is not empty
-	graced     state.Set // it refuses, but new clients wait
+	// The next five fields are the barrier's bits among the engine's states.
 
-	access   Access // meaningful while enabled
+	// enabled is set while the server is a primary in strict mode.
+	enabled state.Set
+	// notServing is set while the primary lacks an in-sync set or the lease. It implies enabled.
+	notServing state.Set
+	// throttled is set while writers wait for the in-sync replicas to catch up.
+	throttled state.Set
+	// marking is set while running is not empty.
+	marking state.Set
+	// graced is set while the primary refuses commands, but lets newly connected clients wait; see grace.
+	graced state.Set
+
+	// access is what the primary may do. It is meaningful only while enabled is set.
+	access   Access
 	former   former
 	grace    grace
 	throttle throttle
 
-	dirty      dirtyKeys
-	committed  int64             // every member has the stream up to this offset
-	running    []runningCommand  // at most one for each client
-	holding    []*session.Client // clients with holds that may still be released
-	releaseDue bool              // committed has grown, or a hold lacks its mark, since the last Release
+	dirty dirtyKeys
+	// committed is the offset up to which every member of the in-sync set has the stream.
+	committed int64
+	// running lists the commands in progress whose replies may have to be held, at most one per client.
+	running []runningCommand
+	// holding lists the clients with held replies that may still be released.
+	holding []*session.Client
+	// releaseDue is true if, since the last Release, committed has grown or a hold was added with markPending.
+	releaseDue bool
 
-	refs []command.KeyRef // scratch space
+	// refs is scratch space for a command's keys.
+	refs []command.KeyRef
 }
 
 // Access is what a primary in strict mode may do.
 type Access struct {
-	HasSet  bool  // it may add to the stream
-	Serves  bool  // it has the lease as well
-	Refusal error // answers commands on data while it does not serve; with nil they wait
-	// Fenced says that the server refuses, and may have been replaced. Most client libraries ask a sentinel again only
-	// when their connection ends, so a refusal ends it.
+	// HasSet is true if the primary leads an in-sync set, and so may append to the stream.
+	HasSet bool
+	// Serves is true if the primary also has the lease.
+	Serves bool
+	// Refusal is the error for commands on data while the primary does not serve. If it is nil, they wait.
+	Refusal error
+	// Fenced means that the primary refuses commands and may have been replaced. A refusal then also closes the
+	// connection, since most client libraries ask a sentinel again only when they reconnect.
 	Fenced bool
 }
 
 // former is what a replica in strict mode remembers of having been the primary, or of having been announced as the
 // primary. Clients may still take it for the primary, and its data may be stale or uncommitted.
 type former struct {
-	lastID   uint64 // clients up to this id connected in that time; anyClient while it lasts
-	exemptID uint64 // the client that sent REPLICAOF, which knows the new role
-	diverged bool   // the replica has not caught up with its successor yet
+	// lastID is the highest id among the clients that may have connected to reach the primary. It is anyClient while new
+	// clients may still do so.
+	lastID uint64
+	// exemptID is the client that sent REPLICAOF, and so knows the new role.
+	exemptID uint64
+	// diverged is true until this former primary has synchronized with its successor.
+	diverged bool
 }
 
 const anyClient = math.MaxUint64
@@ -68,7 +90,7 @@ func (f *former) misleads(cl *session.Client) bool {
 	return cl.ID <= f.lastID && cl.ID != f.exemptID && !cl.ReadOnly
 }
 
-// Attach adds a disabled barrier to an engine.
+// Attach adds a disabled barrier to an engine, and registers its checks and observers.
 func Attach(e *engine.Engine) *Barrier {
 	b := &Barrier{
 		server: &e.Parts, reaches: make([]reach, e.Cmds.Len()),
@@ -105,7 +127,7 @@ func Of(server *engine.Parts) *Barrier { return engine.Feature[*Barrier](server)
 
 func (b *Barrier) on() bool { return b.server.States.Any(b.enabled) }
 
-// Enable makes the server a primary in strict mode, or changes what the primary may do.
+// Enable turns the barrier on for a primary in strict mode, or changes what the primary may do.
 func (b *Barrier) Enable(a Access) {
 	if b.on() && a == b.access {
 		return
@@ -121,8 +143,9 @@ func (b *Barrier) Enable(a Access) {
 	}
 }
 
-// refuseBlocked ends the waits for data and for replicas, which a server that refuses commands cannot fulfil. One that
-// may have been replaced also closes subscribers and caches, which would learn of that in no other way.
+// refuseBlocked unblocks the clients that wait for keys or for replicas, since a primary that refuses commands cannot
+// satisfy them. A fenced primary also disconnects them, along with subscribers and caching clients, which have no other
+// way to learn that it may have been replaced.
 func (b *Barrier) refuseBlocked() {
 	fenced := b.access.Fenced
 	for cl := range b.server.Front.Clients.All {
@@ -138,11 +161,11 @@ func (b *Barrier) refuseBlocked() {
 	}
 }
 
-// Refuses reports whether the primary refuses commands on data. Those of a session with receipts wait instead, as long
-// as it has its cover.
+// Refuses reports whether the primary refuses commands on data. The commands of a covered session (one that can outlast
+// a failover; see package sessions) wait instead.
 func (b *Barrier) Refuses() bool { return b.on() && b.access.Refusal != nil }
 
-// Reconsider extends the refusal to the sessions that have lost their cover.
+// Reconsider applies the refusal to sessions that were spared because they were covered, and no longer are.
 func (b *Barrier) Reconsider() {
 	b.server.Pauses.Recheck()
 	b.refuseBlocked()
@@ -155,7 +178,7 @@ func (b *Barrier) allow(a Access) {
 	b.server.Pauses.Recheck()
 }
 
-// Disable ends strict mode. Held replies are sent, as asynchronous mode would have done long ago.
+// Disable ends strict mode. All held replies are sent, since asynchronous mode would not have held them.
 func (b *Barrier) Disable() {
 	b.Commit(markPending)
 	b.releaseCommitted()
@@ -163,7 +186,8 @@ func (b *Barrier) Disable() {
 	b.former = former{}
 }
 
-// Demote ends the role of a primary in strict mode. What is not committed by now has an unknown outcome.
+// Demote is called when a primary in strict mode becomes a replica. Replies that are not yet committed become errors,
+// since their outcome is unknown.
 func (b *Barrier) Demote() {
 	if !b.on() {
 		return
@@ -186,8 +210,8 @@ func (b *Barrier) reset() {
 	b.allow(Access{HasSet: true, Serves: true})
 }
 
-// Named says whether sentinels may be sending clients to this replica as the primary. If so, its current clients count
-// as misled too.
+// Named records whether sentinels may be sending clients to this replica as the primary. If so, the clients that are
+// already connected count as misled too.
 func (b *Barrier) Named(named bool) {
 	if named {
 		b.former.lastID = anyClient
@@ -199,11 +223,11 @@ func (b *Barrier) Named(named bool) {
 // Misleads reports whether a client of this replica may have connected to reach the primary.
 func (b *Barrier) Misleads(cl *session.Client) bool { return b.former.misleads(cl) }
 
-// CaughtUp says that a replica's data is now its primary's.
+// CaughtUp records that this replica has synchronized with its primary, so that a former primary may serve reads again.
 func (b *Barrier) CaughtUp() { b.former.diverged = false }
 
 // Serves reports whether commands on data are admitted.
 func (b *Barrier) Serves() bool { return !b.server.States.Any(b.notServing) }
 
-// Serving is Serves for a barrier that is enabled.
+// Serving reports whether the barrier is enabled and admits commands on data.
 func (b *Barrier) Serving() bool { return b.on() && b.Serves() }

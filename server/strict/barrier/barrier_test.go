@@ -40,7 +40,7 @@ func (s stalled) commit() {
 	s.barrier.Release()
 }
 
-// run has a new client send commands. It returns what the client is sent, and what is held.
+// run sends commands from a new client. It returns the output that the client is sent, and the output that is held.
 func (s stalled) run(calls ...[]string) (sent, held string) {
 	c := &session.Client{}
 	s.Engine.Front.Connect(c)
@@ -72,7 +72,7 @@ func output(c *session.Client) (sent, held string) {
 	return string(c.W.Buf[:at]), string(c.W.Buf[at:])
 }
 
-// lines runs commands that are divided by semicolons; a tilde is a space within a word.
+// lines is like run for commands separated by semicolons. A tilde stands for a space within a word.
 func (s stalled) lines(text string) (sent, held string) {
 	var calls [][]string
 	for line := range strings.SplitSeq(text, ";") {
@@ -93,8 +93,8 @@ var aboutTheServer = map[string]bool{
 }
 
 // TestEveryCommandAgainstAStalledReplica runs calls of every declared command on an empty server, and again while each
-// of their words is a key with an uncommitted value. A reply that leaves must be the same in both. A call that adds a
-// change to the stream must be held, and one that finds its keys clean must not.
+// of their arguments names a key with an uncommitted value. A reply that is sent must be the same both times. A call
+// that adds a change to the stream must be held, and one that finds its keys clean must not.
 func TestEveryCommandAgainstAStalledReplica(t *testing.T) {
 	s, g := newStalled(t), commandtest.NewGenerator(1)
 	fills := []string{"SET %s 1", "RPUSH %s 1", "SADD %s 1", "ZADD %s 1 1", "HSET %s 1 1", "XADD %s 1-1 1 1"}
@@ -259,7 +259,7 @@ func TestCommandThatYields(t *testing.T) {
 		c := s.Client("c")
 		s.send(c, "PING")
 		s.send(c, "SLOW", "3", "a", "b")
-		c.W.Buf = c.W.Buf[:0] // the PONG is sent meanwhile
+		c.W.Buf = c.W.Buf[:0] // The PONG is sent meanwhile.
 		if demoted {
 			s.barrier.Demote()
 		}
@@ -276,7 +276,8 @@ func TestCommandThatYields(t *testing.T) {
 	}
 }
 
-// TestManyDirtyKeys: generations of dirty keys come and go, and a key is held exactly until its change is committed.
+// TestManyDirtyKeys checks that a key is held exactly until its change is committed, across many swaps of the
+// generations.
 func TestManyDirtyKeys(t *testing.T) {
 	const keys, lag = 5000, 700
 	s := newStalled(t)

@@ -9,12 +9,12 @@ import (
 	"valkey/server/engine/observe"
 )
 
-// reach is what a command can read or change of the data.
+// reach is how much of the data a command can read or change.
 type reach uint8
 
 const (
 	reachNothing reach = iota
-	reachKeys          // the keys that it declares
+	reachKeys          // only the keys that the command declares
 	reachAll
 )
 
@@ -23,7 +23,7 @@ func reachOf(d *command.Decl) reach {
 	switch {
 	case d.Library:
 		return reachAll
-	case d.Is("exec"): // see Barrier.reach
+	case d.Is("exec"): // Barrier.reach decides for each call of EXEC.
 		return reachNothing
 	case d.HasKeys() && !d.Flags.Has(command.DynamicKeys):
 		return reachKeys
@@ -34,7 +34,8 @@ func reachOf(d *command.Decl) reach {
 	}
 }
 
-// reachOf is that of a command. A library may open any key and keep data outside keys, whatever it declares.
+// reachOf returns the reach of command d. A C module's command reaches everything, whatever it declares, since a module
+// may open any key and keep data outside keys.
 func (b *Barrier) reachOf(d *command.Decl) reach {
 	if d.ID >= len(b.reaches) {
 		return reachAll
@@ -42,8 +43,8 @@ func (b *Barrier) reachOf(d *command.Decl) reach {
 	return b.reaches[d.ID]
 }
 
-// reach is that of a call. The reply of EXEC shows whether watched keys have changed, and whether its conditions
-// hold. Its commands are judged separately.
+// reach returns the reach of one call. EXEC is special: its reply shows whether watched keys have changed, and whether
+// its conditions hold. The transaction's commands are judged separately.
 func (b *Barrier) reach(c *engine.Call) reach {
 	if cl := c.Client; (cl.DirtyCAS || len(cl.Watched) > 0) && c.Cmd.Is("exec") {
 		return reachAll
@@ -54,7 +55,8 @@ func (b *Barrier) reach(c *engine.Call) reach {
 	return b.reachOf(c.Cmd)
 }
 
-// runsOnData reports whether a client's command, or its transaction, would reach data now.
+// runsOnData reports whether executing c would touch data now, itself or through the transaction that it runs. A
+// command that is only being queued does not.
 func (b *Barrier) runsOnData(c *engine.Call) bool {
 	if c.Queueing() {
 		return false
@@ -81,7 +83,7 @@ func (b *Barrier) formerPrimary(c *engine.Call) engine.Verdict {
 	return engine.Refuse(errDiverged)
 }
 
-// misleadsNobody is formerPrimary for a parallel read.
+// misleadsNobody is the formerPrimary check for a read under the shared lock. It reports whether the read may proceed.
 func (b *Barrier) misleadsNobody(c *engine.Call, _ []engine.KeyName) bool {
 	return !b.former.misleads(c.Client) && !b.former.diverged
 }
@@ -90,11 +92,12 @@ func (b *Barrier) misleadsNobody(c *engine.Call, _ []engine.KeyName) bool {
 func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 	switch {
 	case b.sparesRefusal(c.Client) && (subscribes(c) || publishes(c) || b.runsOnData(c)):
-		return engine.Pause() // A client that gives up may repeat the command, which must not run then.
+		// Pause drops the command if its client disconnects: the client may repeat it, and it must not run twice.
+		return engine.Pause()
 	case b.access.Fenced && subscribes(c):
 		c.Front.Dismiss(c.Client)
 		return engine.Proceed()
-	case b.access.Fenced && publishes(c): // The subscribers have been sent away.
+	case b.access.Fenced && publishes(c): // The subscribers have been disconnected, so the message would be lost.
 		c.Front.Dismiss(c.Client)
 	case !b.runsOnData(c):
 		return engine.Proceed()
@@ -106,30 +109,31 @@ func (b *Barrier) awaitLease(c *engine.Call) engine.Verdict {
 	return engine.Refuse(b.access.Refusal)
 }
 
-// sparesRefusal reports whether a client's commands wait although the primary refuses.
+// sparesRefusal reports whether a client's commands wait although the primary refuses commands. That holds for covered
+// sessions, and for clients that connected during the grace.
 func (b *Barrier) sparesRefusal(cl *session.Client) bool {
 	return b.access.Refusal != nil && cl.Covered() || b.hasGrace(cl)
 }
 
-// subscribes reports whether a call begins a subscription that is not a sentinel's.
+// subscribes reports whether c subscribes to anything but the sentinels' hello channel.
 func subscribes(c *engine.Call) bool {
 	begins := c.Cmd.Is("subscribe") || c.Cmd.Is("psubscribe") || c.Cmd.Is("ssubscribe")
 	return begins && string(c.Argv[1]) != session.HelloChannel
 }
 
-// publishes reports whether a call sends a message that is not a sentinel's.
+// publishes reports whether c publishes to anything but the sentinels' hello channel.
 func publishes(c *engine.Call) bool {
 	return (c.Cmd.Is("publish") || c.Cmd.Is("spublish")) && string(c.Argv[1]) != session.HelloChannel
 }
 
-// mark raises the mark of the client's command by what a call is about to read. It refuses a call without a set, which
-// awaitLease has not seen if a transaction has changed the role.
+// mark raises the offset that the client's reply must wait for to the last change of whatever c is about to read. It
+// also refuses c if the primary has no in-sync set, which awaitLease misses if the role changed inside a transaction.
 func (b *Barrier) mark(c *engine.Call) engine.Verdict {
 	r := b.reach(c)
 	if r == reachNothing || c.Client.Replays || c.Queueing() {
 		return engine.Proceed()
 	}
-	if c.Caller().Internal { // no reply leaves the server
+	if c.Caller().Internal { // An internal client's reply never leaves the server.
 		return engine.Proceed()
 	}
 	if !b.access.HasSet {
@@ -145,7 +149,7 @@ func (b *Barrier) mark(c *engine.Call) engine.Verdict {
 		running.mark = max(running.mark, b.dirty.mark(hash))
 	default:
 		running.mark = max(running.mark, b.dirty.floor)
-		b.refs, _ = c.Cmd.AppendKeys(c.Argv, b.refs[:0]) // a malformed call reads nothing
+		b.refs, _ = c.Cmd.AppendKeys(c.Argv, b.refs[:0]) // The error is ignored, since a malformed call reads nothing.
 		for _, ref := range b.refs {
 			running.mark = max(running.mark, b.dirty.mark(c.Key(ref.Index).Hash))
 		}
@@ -153,7 +157,8 @@ func (b *Barrier) mark(c *engine.Call) engine.Verdict {
 	return engine.Proceed()
 }
 
-// allCommitted is mark for a parallel read, whose reply cannot be held.
+// allCommitted replaces mark for a read under the shared lock, whose reply cannot be held. It reports whether none of
+// keys has an uncommitted change.
 func (b *Barrier) allCommitted(_ *engine.Call, keys []engine.KeyName) bool {
 	if !b.access.HasSet {
 		return false
@@ -162,14 +167,14 @@ func (b *Barrier) allCommitted(_ *engine.Call, keys []engine.KeyName) bool {
 	return b.dirty.end <= b.committed || !slices.ContainsFunc(keys, uncommitted)
 }
 
-// noteEffect notes the keys that an effect changes.
+// noteEffect records the keys that an effect changes as dirty.
 func (b *Barrier) noteEffect(e *observe.Effect) {
 	r := reachAll
 	if e.Cmd != nil && !e.Malformed {
 		r = b.reachOf(e.Cmd)
 	}
 	switch {
-	case !e.Replicated, r == reachNothing: // a message changes no data
+	case !e.Replicated, r == reachNothing: // The effect is not replicated, or changes no data, like PUBLISH.
 	case r == reachAll:
 		b.dirty.changedAll = true
 	default:

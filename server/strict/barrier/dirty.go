@@ -1,31 +1,38 @@
 package barrier
 
-// dirtyKeys knows up to which offset the stream has to be committed before a key may be shown. Keys are known by their
-// hash, without their database: a collision only makes a reply wait longer.
+// dirtyKeys maps each recently changed key to the offset that must be committed before a reply may show the key. Keys
+// are identified by their hash, without their database: a collision only makes a reply wait longer.
 //
-// A committed entry delays no reply, so entries are not removed singly. They are kept in two generations, and the older
-// generation is emptied when all of its changes are committed.
+// A committed entry delays no reply, so entries are not removed one by one. They are kept in two generations, and the
+// older generation is emptied once all of its changes are committed.
 type dirtyKeys struct {
-	end   int64 // the offset after the last change of any key
-	floor int64 // the offset after the last change that concerns every key; at most end
+	// end is the offset after the last change of any key.
+	end int64
+	// floor is the offset after the last change that concerns every key, such as a flush. It is at most end.
+	floor int64
 
 	young, old generation
-	oldEnd     int64 // no offset in old is greater
+	// oldEnd is an upper bound on the offsets in old.
+	oldEnd int64
 
-	changed    []uint64 // keys whose effects are not in the stream yet
-	changedAll bool     // such an effect concerns every key
+	// changed holds the hashes of changed keys whose effects are not in the stream yet.
+	changed []uint64
+	// changedAll is true if an effect that is not in the stream yet concerns every key.
+	changedAll bool
 }
 
 const (
-	// generationKeys is how many keys a generation has before it is worth replacing.
+	// generationKeys is how many keys the young generation must have before the generations are swapped.
 	generationKeys = 512
-	// generationKept is the largest generation whose memory is used again.
+	// generationKept is the size, in keys, of the largest generation whose memory is reused.
 	generationKept = 16 * generationKeys
-	// dirtyKeysMax is how many keys a generation tells apart. Beyond that, a change concerns every key.
+	// dirtyKeysMax is how many keys a generation tracks individually. Beyond that, a change counts as concerning every
+	// key.
 	dirtyKeysMax = 1 << 18
 )
 
-// mark is the offset of a key's last change, or something that is committed.
+// mark returns the offset that must be committed before the key with this hash may be shown. For a clean key, that
+// offset is committed already.
 func (d *dirtyKeys) mark(hash uint64) int64 {
 	if at := d.young.find(hash); at != 0 {
 		return max(at, d.floor)
@@ -42,7 +49,7 @@ func (d *dirtyKeys) change(hash uint64) {
 	}
 }
 
-// streamed says where the effects end that have been noted.
+// streamed assigns the offset end to the changes noted so far, whose effects have just entered the stream.
 func (d *dirtyKeys) streamed(end int64) {
 	if d.changedAll {
 		d.end = end
@@ -58,7 +65,7 @@ func (d *dirtyKeys) streamed(end int64) {
 	}
 }
 
-// forget drops changes that are committed, if there are enough of them.
+// forget empties the old generation and swaps the two, once all of old is committed and young has enough keys.
 func (d *dirtyKeys) forget(committed int64) {
 	if committed < d.oldEnd {
 		return

@@ -12,7 +12,7 @@ import (
 	"valkey/server/strict/barrier"
 )
 
-// newAsync is a primary with replicas, outside strict mode.
+// newAsync returns a primary with replicas, outside strict mode.
 func newAsync(t *testing.T) stalled {
 	s := newStalled(t)
 	s.barrier.Disable()
@@ -30,7 +30,7 @@ func (*unreadLink) Remote() string                  { return "10.0.0.1:1" }
 func (*unreadLink) Local() string                   { return "127.0.0.1:6379" }
 func (*unreadLink) IsUnix() bool                    { return false }
 
-// linked connects a client and has it send commands, whose replies it has read.
+// linked connects a client, sends commands from it, and discards their replies as read.
 func (s stalled) linked(name string, commands ...string) (*session.Client, *unreadLink) {
 	c, link := s.Client(name), &unreadLink{}
 	c.Link = link
@@ -42,8 +42,8 @@ func (s stalled) linked(name string, commands ...string) (*session.Client, *unre
 }
 
 const (
-	shortGap = 10 * time.Millisecond // within a pipeline
-	longGap  = 30 * time.Millisecond // ends it
+	shortGap = 10 * time.Millisecond // a pause within a pipeline
+	longGap  = 30 * time.Millisecond // a pause that ends a pipeline
 )
 
 func TestFailoverLetsPipelinesFinish(t *testing.T) {
@@ -148,7 +148,7 @@ func TestFencedPrimarySendsClientsAway(t *testing.T) {
 		for _, c := range []*session.Client{blocked, waiting, reader} {
 			answer := "-" + engine.ErrNoSet.Error()
 			if fenced && c == blocked {
-				answer = "" // It has nothing to learn, and libraries move on only when the socket closes.
+				answer = "" // An error would tell this client nothing, and libraries move on only when the socket closes.
 			}
 			s.want("the answer", c, answer, "")
 			if c.CloseAfter != fenced || admin.CloseAfter {
@@ -176,7 +176,7 @@ func TestFencedPrimaryKeepsOnlyTheSentinelsChannel(t *testing.T) {
 	}
 }
 
-// failedReplies are the replies of a client that are to be sent as errors.
+// failedReplies returns the client's replies that are to be replaced by errors.
 func failedReplies(c *session.Client) string {
 	var all []string
 	for _, h := range c.Held.Failed {

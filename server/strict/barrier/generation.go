@@ -1,19 +1,21 @@
 package barrier
 
-// generation has the offset after the last change of some keys, by their hash. Every command of a busy primary looks
-// twice and sets once, and a Go map would hash the hash each time. This is an open table with linear probing, at most
-// half full. The zero value is empty.
+// generation maps key hashes to the offset after each key's last change. It is an open-addressing hash table with
+// linear probing, at most half full. A Go map would hash the hash again, and every command on a busy primary does two
+// lookups and one insert. The zero value is empty.
 type generation struct {
-	slots []slot // Their number is a power of two, or 0.
+	// slots has a length that is a power of two, or 0.
+	slots []slot
 	keys  int
 }
 
 type slot struct {
 	hash uint64
-	end  int64 // It is 0 in a free slot; no change ends there.
+	// end is the offset after the key's last change. 0 marks a free slot, since no change ends there.
+	end int64
 }
 
-// find returns a key's offset, or 0.
+// find returns the offset stored for hash, or 0 if there is none.
 func (g *generation) find(hash uint64) int64 {
 	if g.keys == 0 {
 		return 0
@@ -52,7 +54,7 @@ func (g *generation) grow() {
 	}
 }
 
-// empty keeps the memory.
+// empty removes all keys, but keeps the table's memory.
 func (g *generation) empty() {
 	clear(g.slots)
 	g.keys = 0

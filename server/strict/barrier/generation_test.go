@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestGenerationIsAMap uses few distinct low bits, so that keys collide and probing wraps around.
+// TestGenerationIsAMap compares a generation with a Go map. Its hashes have few distinct low bits, so that keys collide
+// and probing wraps around.
 func TestGenerationIsAMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	anyHash := func() uint64 { return random.Uint64N(40)<<32 - random.Uint64N(40) }

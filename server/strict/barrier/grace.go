@@ -6,18 +6,20 @@ import (
 	"valkey/server/engine/waiting"
 )
 
-// graceMs is how long a grace lasts. It is below the read timeout of go-redis, which repeats a command after it:
-// 3 s by default in older releases. So that library does not give up on a command just as it runs.
+// graceMs is how long a grace lasts. It is just below go-redis's read timeout (3 s by default in older releases), after
+// which that library repeats a command. So go-redis does not give up on a command just as it runs.
 const graceMs = 2900
 
-// grace is the time after a primary has begun to send its clients away. A client that connects then was sent back by a
-// sentinel, which knows no successor yet. A refusal would gain it nothing, and ends some workers, so its commands wait.
+// grace is the period just after a primary has begun to refuse and disconnect its clients. A client that connects then
+// was sent back by a sentinel that knows no successor yet. Another refusal would gain it nothing, and makes some worker
+// programs exit, so its commands wait instead.
 type grace struct {
-	lastID  uint64 // Clients up to this id were connected before.
+	// lastID is the highest id among the clients that were connected before the grace began.
+	lastID  uint64
 	untilMs clock.Instant
 }
 
-// followAccess begins or ends the grace, before the access changes to a.
+// followAccess begins or ends the grace. It must be called before b.access changes to a.
 func (b *Barrier) followAccess(a Access) {
 	front := &b.server.Front
 	switch {
@@ -29,12 +31,12 @@ func (b *Barrier) followAccess(a Access) {
 	}
 }
 
-// hasGrace reports whether a client has connected during the grace.
+// hasGrace reports whether the grace is running, and cl connected during it and is not a kept session.
 func (b *Barrier) hasGrace(cl *session.Client) bool {
 	return b.server.States.Any(b.graced) && cl.ID > b.grace.lastID && cl.Kept == nil
 }
 
-// endGrace has the commands that wait refused, once the grace is over.
+// endGrace ends the grace when its time is up, so that the waiting commands are refused.
 func (b *Barrier) endGrace(waiting.Run) (nextMs clock.Instant, more bool) {
 	if b.server.Front.Now() < b.grace.untilMs {
 		return b.grace.untilMs, false

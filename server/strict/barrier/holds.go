@@ -9,21 +9,23 @@ import (
 	"valkey/server/engine/state"
 )
 
-// Marks that are not offsets.
+// Special values of a mark, which is otherwise the offset that must be committed before a reply is sent.
 const (
-	markClean   = 1                 // the command is on data, but has read nothing uncommitted
-	markPending = math.MaxInt64 - 1 // the effects are not in the stream yet; Release finds the offset
-	markLost    = math.MaxInt64     // the server was demoted in the middle of the command
+	markClean   = 1                 // The command is on data, but has read nothing uncommitted.
+	markPending = math.MaxInt64 - 1 // The effects are not in the stream yet, so Release fills in the offset.
+	markLost    = math.MaxInt64     // The reply can never be committed, as when the server was demoted during the command.
 )
 
-// holdsKept is the longest list of holds whose memory a client keeps.
+// holdsKept is the largest capacity of a client's list of holds that is kept for reuse.
 const holdsKept = 256
 
 // runningCommand is a client's command whose reply may have to be held.
 type runningCommand struct {
 	client *session.Client
-	mark   int64 // at least markClean
-	pushed bool  // the client is sent an event after the reply
+	// mark is the offset that the reply must wait for. It is at least markClean.
+	mark int64
+	// pushed is true if the command has caused an event for its own client, which follows the reply.
+	pushed bool
 }
 
 // commandOf returns the running command of a client, and adds it if necessary. The list is short: beside the current
@@ -53,8 +55,9 @@ func (b *Barrier) takeCommand(cl *session.Client) (running runningCommand, ok bo
 	return runningCommand{}, false
 }
 
-// AwaitCommit holds the reply to a client's running command, which changes no data, until its effects are committed.
-// The command has been neither delayed nor refused, as it may be the one that brings the members back.
+// AwaitCommit holds the reply to cl's running command until its effects are committed. It is for a command that changes
+// no data, such as an ACL change. The barrier neither delays nor refuses such a command, since it may be the one that
+// lets the replicas reconnect.
 func (b *Barrier) AwaitCommit(cl *session.Client) {
 	if !b.on() {
 		return
@@ -67,7 +70,7 @@ func (b *Barrier) AwaitCommit(cl *session.Client) {
 	}
 }
 
-// holdReply holds the reply to a command on data.
+// holdReply runs when a command on data has finished, and holds its reply if it depends on uncommitted writes.
 func (b *Barrier) holdReply(done *observe.Completion) {
 	cl := done.Client
 	running, ok := b.takeCommand(cl)
@@ -78,7 +81,7 @@ func (b *Barrier) holdReply(done *observe.Completion) {
 	if done.Streamed {
 		h.Mark = max(h.Mark, b.dirty.end)
 	}
-	if cl.Block != nil && !running.pushed { // the reply is yet to come: see holdLate
+	if cl.Block != nil && !running.pushed { // The client has blocked, so holdLate handles its eventual reply.
 		cl.Block.Mark = max(cl.Block.Mark, h.Mark)
 		return
 	}
@@ -93,8 +96,8 @@ func (b *Barrier) holdReply(done *observe.Completion) {
 	}
 }
 
-// holdLate holds the reply that ends a wait, by what the command had read when it blocked. An error shows no data,
-// except that of a MIGRATE which has deleted some of its keys.
+// holdLate holds the reply to a blocked command until what it had read when it blocked is committed. An error shows no
+// data and is not held, except that of a MIGRATE, which may have deleted some of its keys.
 func (b *Barrier) holdLate(done *observe.Completion) {
 	if done.Err != nil && done.Wait.Kind != session.BlockMigrate {
 		return
@@ -108,7 +111,7 @@ func (b *Barrier) holdLate(done *observe.Completion) {
 	}
 }
 
-// holdPush holds an event or a line of MONITOR until all changes up to the end of the batch are committed.
+// holdPush holds a keyspace event or a line of MONITOR until all changes up to the end of the batch are committed.
 func (b *Barrier) holdPush(cl *session.Client) {
 	if cl.Executing {
 		b.commandOf(cl).pushed = true
@@ -118,7 +121,8 @@ func (b *Barrier) holdPush(cl *session.Client) {
 	b.hold(cl, session.Hold{From: len(cl.W.Buf), To: session.OpenEnded, Mark: markPending})
 }
 
-// hold adds a hold. An open-ended hold covers what follows it, so only a client's last hold can be markPending.
+// hold adds h to the client's holds. An open-ended hold covers all later output, so only a client's last hold can be
+// markPending.
 func (b *Barrier) hold(cl *session.Client, h session.Hold) {
 	holds := cl.Held.Holds
 	if len(holds) == 0 {
@@ -133,17 +137,18 @@ func (b *Barrier) hold(cl *session.Client, h session.Hold) {
 // Holding is how many clients have replies held.
 func (b *Barrier) Holding() int { return len(b.holding) }
 
-// Commit says up to which offset every member has the stream. Release then sends the replies.
+// Commit records the offset up to which every member of the in-sync set has the stream. Release then sends the replies.
 func (b *Barrier) Commit(offset int64) {
 	if offset > b.committed {
 		b.committed, b.releaseDue = offset, true
 	}
 }
 
-// Committed is that offset. It is 0 on a server that is no primary in strict mode.
+// Committed returns the offset up to which every member of the in-sync set has the stream. It is 0 unless the server is
+// a primary in strict mode.
 func (b *Barrier) Committed() int64 { return b.committed }
 
-// Release ends a batch: it releases the replies that are committed.
+// Release runs at the end of a batch, and releases the held replies whose marks are committed.
 func (b *Barrier) Release() {
 	if b.releaseDue {
 		b.releaseCommitted()
@@ -152,7 +157,7 @@ func (b *Barrier) Release() {
 }
 
 func (b *Barrier) releaseCommitted() {
-	midway := b.server.States.Any(state.Busy) || b.server.Effects.Held() // a command has effects to come
+	midway := b.server.States.Any(state.Busy) || b.server.Effects.Held() // An unfinished command may still add effects.
 	b.releaseDue = midway
 	b.holding = slices.DeleteFunc(b.holding, func(cl *session.Client) bool {
 		holds := cl.Held.Holds
@@ -174,7 +179,8 @@ func (b *Barrier) releaseCommitted() {
 	})
 }
 
-// GiveUp turns every uncommitted reply into an error, but for those of sessions with receipts.
+// GiveUp turns every uncommitted reply into an UNCOMMITTED error, except for covered sessions, which can wait for a
+// successor.
 func (b *Barrier) GiveUp() {
 	b.releaseCommitted()
 	b.holding = slices.DeleteFunc(b.holding, func(cl *session.Client) bool {
@@ -191,11 +197,12 @@ func (b *Barrier) GiveUp() {
 	})
 }
 
-// fail turns a held reply into an error. The client is sent away, as the server may no longer be the primary.
+// fail turns a held reply into an UNCOMMITTED error. It also disconnects the client, as the server may no longer be the
+// primary.
 func (b *Barrier) fail(cl *session.Client, h session.Hold) {
 	failed := cl.Held.Failed
 	if n := len(failed); n > 0 && failed[n-1].To == session.OpenEnded {
-		return // the output ends there
+		return // The connection already closes at an earlier failed hold.
 	}
 	cl.Held.Failed = append(failed, h)
 	b.server.Stats.CountError(session.ErrUncommitted.Error())

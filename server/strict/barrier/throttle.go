@@ -9,34 +9,36 @@ import (
 	"valkey/server/engine/waiting"
 )
 
-// throttle slows the writers of a primary in strict mode to the pace of its members, so that the stream never queues
-// for long enough to cost the lease. While the window is full, writers wait in line and take turns.
+// throttle slows the writers of a primary in strict mode to the pace of its in-sync replicas, so that the stream never
+// queues for long enough to cost the lease. While the window is full, writers wait in line and take turns.
 type throttle struct {
 	window window
 	line   *waiting.Line
-	turn   *session.Client // whose command is being resumed
-	// Small writes may pass the line until the stream ends at spareEnd, so that they do not wait for many large ones. It
-	// moves only when the window has had room, so they cannot starve the line either.
+	// turn is the client whose command is being resumed from the line, and so must not wait again.
+	turn *session.Client
+	// spareEnd is the stream offset up to which small writes may bypass the line, so that they do not wait behind many
+	// large ones. It advances only when the window has had room, so small writes cannot starve the line either.
 	spareEnd int64
 }
 
 const (
-	// smallWriteBytes is the largest request that may pass the line.
+	// smallWriteBytes is the largest request that may bypass the line of waiting writers.
 	smallWriteBytes = 4 << 10
-	// spareShare is the part of the window that such requests may add to it.
+	// spareShare limits small requests that bypass the line to 1/spareShare of the window's size.
 	spareShare = 4
 )
 
-// Throttled is how many clients wait for room in the stream.
+// Throttled returns how many clients are waiting for the write window to open.
 func (b *Barrier) Throttled() int { return b.throttle.line.Len() }
 
-// full reports whether writes have to wait for the members. Once the server refuses commands, nothing waits.
+// full reports whether writes must wait for the in-sync replicas to catch up. Nothing waits while the server refuses
+// commands.
 func (b *Barrier) full() bool {
 	waits := b.on() && b.access.HasSet && b.access.Refusal == nil
 	return waits && b.server.History.Offset() > b.throttle.window.limit
 }
 
-// propagated runs when effects have entered the stream.
+// propagated is called when effects have entered the stream, which now ends at offset.
 func (b *Barrier) propagated(offset int64) {
 	b.dirty.streamed(offset)
 	if b.full() || b.server.States.Any(b.throttled) {
@@ -44,7 +46,7 @@ func (b *Barrier) propagated(offset int64) {
 	}
 }
 
-// setThrottled sets or clears the barrier's state, and state.Congested while even small writes have to wait.
+// setThrottled sets or clears the throttled state. It also sets state.Congested while even small writes have to wait.
 func (b *Barrier) setThrottled(on bool) {
 	states := &b.server.States
 	if on && !states.Any(b.throttled) {
@@ -60,8 +62,8 @@ func (b *Barrier) renewSpare() {
 	b.throttle.spareEnd = b.server.History.Offset() + b.throttle.window.bytes/spareShare
 }
 
-// awaitWindow puts a client in line if its command may add to the stream. A sentinel's announcement never waits,
-// because the order that replaces a stalled member comes after it.
+// awaitWindow makes a client wait in line if its command may add to the stream. A sentinel's hello message never waits,
+// because the order that drops a stalled replica may follow it on the same connection.
 func (b *Barrier) awaitWindow(c *engine.Call) engine.Verdict {
 	t, cl := &b.throttle, c.Client
 	feedsStream := !c.Queueing() && c.Flags()&(command.Write|command.MayReplicate) != 0 && !engine.IsSentinelHello(c)
@@ -82,7 +84,7 @@ func requestBytes(c *engine.Call) int {
 	return n
 }
 
-// pace ends a batch: it moves the window, and resumes as many writers as have room in it.
+// pace runs at the end of a batch. It updates the window, and resumes waiting writers while it has room.
 func (b *Barrier) pace(run waiting.Run) (nextMs clock.Instant, more bool) {
 	t := &b.throttle
 	t.window.update(b.server.Front.Monotonic(), b.dirty.end, b.committed)

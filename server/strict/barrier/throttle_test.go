@@ -14,7 +14,7 @@ import (
 
 const throttleTick = 10 * time.Millisecond
 
-// carry lets a tick pass in which the members' link carries some bytes, and returns the new committed offset.
+// carry simulates one tick in which the replicas acknowledge up to bytes more, and returns the new committed offset.
 func (s stalled) carry(committed, bytes int64) int64 {
 	committed = min(committed+bytes, s.Engine.History.Offset())
 	s.barrier.Commit(committed)
@@ -23,8 +23,8 @@ func (s stalled) carry(committed, bytes int64) int64 {
 	return committed
 }
 
-// TestWritersKeepThePaceOfTheMembers: the uncommitted stream stays short enough for the lease, the link stays busy, and
-// every writer is served, the one with small values without waiting for the others.
+// TestWritersKeepThePaceOfTheMembers checks that the uncommitted stream stays short enough for the lease, that the link
+// stays busy, and that every writer is served. A writer of small values must not wait for the others.
 func TestWritersKeepThePaceOfTheMembers(t *testing.T) {
 	const bytesPerTick, ticks = 50_000, 300
 	for _, c := range []struct {
@@ -66,7 +66,7 @@ func TestWritersKeepThePaceOfTheMembers(t *testing.T) {
 	}
 }
 
-// congest has the only member fall so far behind that every write waits.
+// congest makes the only in-sync replica fall so far behind that every write waits.
 func (s stalled) congest() {
 	for range 2 {
 		s.send(s.Client("filler"), "SET", "filler", "1")

@@ -7,34 +7,41 @@ import (
 )
 
 const (
-	// windowHorizon is how long the uncommitted stream may take to reach the members. A probe queues behind it, and
-	// renews the lease only if it is acknowledged within about three quarters of one.
+	// windowHorizon is how long the uncommitted stream may take to reach the in-sync replicas. A probe queues behind that
+	// data, and renews the lease only if it is acknowledged within about three quarters of a lease.
 	windowHorizon = syncset.Lease / 5
-	// windowSamplePeriod is how closely the horizon is kept.
+	// windowSamplePeriod is the interval between samples, and so the precision of windowHorizon.
 	windowSamplePeriod = windowHorizon / 4
-	// windowBytesMin is the window of a primary that has been idle.
+	// windowBytesMin is the smallest window, as on a primary that has been idle.
 	windowBytesMin = 64 << 10
 )
 
-// window limits the uncommitted stream to what the members have acknowledged during the last horizon. Like TCP's
-// congestion window, it doubles with each round trip until the slowest member is kept busy.
+// window limits the uncommitted stream to as many bytes as the in-sync replicas have acknowledged during the last
+// windowHorizon, plus windowBytesMin. Like TCP's congestion window, it doubles with each round trip until the slowest
+// replica is kept busy.
 type window struct {
-	start   int64          // the offset at which the server began to lead
-	samples []windowSample // oldest first; the first is a horizon old, once there is such a one
-	bytes   int64          // its size
-	limit   int64          // writes wait while the stream ends beyond this offset
+	// start is the offset at which the server began to lead.
+	start int64
+	// samples are ordered oldest first. The first is about windowHorizon old, once that much time has passed.
+	samples []windowSample
+	// bytes is the size of the window.
+	bytes int64
+	// limit is the stream offset beyond which writes wait.
+	limit int64
 }
 
 type windowSample struct {
-	ns                 int64 // monotonic
-	changed, committed int64 // offsets
+	// ns is the time of the sample, on the monotonic clock.
+	ns int64
+	// changed and committed are the end offset of the last change and the committed offset at that time.
+	changed, committed int64
 }
 
 func newWindow(start int64) window {
 	return window{start: start, bytes: windowBytesMin, limit: start + windowBytesMin}
 }
 
-// update takes the end of the last change, and the offset that is committed.
+// update recomputes the window from the end offset of the last change, and from the committed offset.
 func (w *window) update(nowNs, changed, committed int64) {
 	committed = max(committed, w.start)
 	if n := len(w.samples); n == 0 || nowNs-w.samples[n-1].ns >= int64(windowSamplePeriod) {
@@ -46,7 +53,8 @@ func (w *window) update(nowNs, changed, committed int64) {
 	then := w.samples[0]
 	w.bytes = windowBytesMin + committed - then.committed
 	w.limit = committed + w.bytes
-	// Bytes say nothing about short commands that take a member long to execute.
+	// Close the window if a change is still uncommitted after windowHorizon. Counting bytes misses short commands that
+	// take a replica long to execute.
 	if overdue := nowNs-then.ns >= int64(windowHorizon) && committed < then.changed; overdue {
 		w.limit = 0
 	}

@@ -11,23 +11,28 @@ import (
 // delaySamples is the number of probes over which a replica's delay is measured: four seconds' worth.
 const delaySamples = 16
 
-// These are ranks among a replica's sorted samples. A replica becomes slow by its median, and recovers only when nearly
-// all samples are good again, so one near the limit does not flap. A stall of up to a lease raises no upper quartile.
+// These are indexes into a replica's sorted delay samples. A replica becomes slow by its median, and recovers only when
+// nearly all samples are good again, so one near the limit does not flap. A stall of up to a lease does not raise the
+// upper quartile.
 const (
 	median        = delaySamples/2 - 1
 	upperQuartile = delaySamples*3/4 - 1
 	nearlyAll     = delaySamples - 3
 )
 
-// gauge measures how long a replica takes to acknowledge. It outlasts sets, and replicas outside the set have one too,
-// so that a slow one returns only after it has recovered. Safety does not depend on it.
+// gauge measures how long one replica takes to acknowledge probes. It is kept across in-sync sets, and replicas outside
+// the set have one too, so that a slow replica rejoins only after it has recovered. Safety does not depend on it.
 type gauge struct {
-	run     string
-	timed   probe         // One probe is timed at once.
-	awaited bool          // That probe is not acknowledged yet.
-	delay   time.Duration // The last probe took so long, or the awaited one has by now.
+	run string
+	// timed is the probe being timed. Only one is timed at a time.
+	timed probe
+	// awaited is true while timed is not yet acknowledged.
+	awaited bool
+	// delay is how long the last timed probe took, or how long the awaited one has taken so far if that is longer.
+	delay time.Duration
 
-	samples [delaySamples]time.Duration // This is a ring.
+	// samples is a ring buffer of recent delays, one for each probe sent.
+	samples [delaySamples]time.Duration
 	count   int
 	slow    bool
 }
@@ -38,7 +43,7 @@ func (g *gauge) ranked(rank int) time.Duration {
 	return sorted[rank]
 }
 
-// gauges are those of a primary's replicas.
+// gauges holds one gauge for each of a primary's replicas.
 type gauges []*gauge
 
 func (list gauges) find(run string) *gauge {
@@ -50,7 +55,7 @@ func (list gauges) find(run string) *gauge {
 	return nil
 }
 
-// ensure finds or adds the gauge of a process.
+// ensure returns the gauge for a run id, and adds one if necessary. A full list evicts the gauge with the oldest probe.
 func (list *gauges) ensure(run string) *gauge {
 	if g := list.find(run); g != nil {
 		return g
@@ -77,7 +82,7 @@ func (list gauges) slow() (runs []string) {
 	return runs
 }
 
-// Measure notes that a replica, be it a member or not, has acknowledged the stream up to an offset.
+// Measure records that a replica, whether in the in-sync set or not, has acknowledged the stream up to offset.
 func (s *Server) Measure(run string, offset int64, now time.Duration) {
 	if s.term == nil || run == "" {
 		return
@@ -87,8 +92,8 @@ func (s *Server) Measure(run string, offset int64, now time.Duration) {
 	}
 }
 
-// sample judges every replica as a probe is sent. A replica that acknowledges nothing counts with the time that it has
-// taken so far.
+// sample runs when a probe is sent. It adds a delay sample for every replica, and decides which are slow. A replica
+// that has not acknowledged counts with the time that it has taken so far.
 func (s *Server) sample(next probe) {
 	for _, r := range s.term.replicas {
 		if !r.hungUp {
@@ -107,14 +112,14 @@ func (s *Server) sample(next probe) {
 	fastest, measured := s.fastestMember()
 	for _, g := range s.gauges {
 		rank, limit := median, syncset.SlowAbove(fastest)
-		if g.slow { // A bad moment of the fastest member is no recovery.
+		if g.slow { // Recovery needs a stricter limit, so that a slow moment of the fastest member does not pass for it.
 			rank, limit = nearlyAll, syncset.SlowAbove(fastest/2)
 		}
 		g.slow = measured && g.ranked(rank) > limit
 	}
 }
 
-// fastestMember is the least delay among the members that have a full ring.
+// fastestMember returns the lowest delay among the in-sync replicas that have all delaySamples samples.
 func (s *Server) fastestMember() (delay time.Duration, measured bool) {
 	for _, r := range s.term.replicas {
 		if d, ok := s.delayOf(r.run); ok && (!measured || d < delay) {
@@ -132,7 +137,7 @@ func (s *Server) delayOf(run string) (delay time.Duration, measured bool) {
 	return g.ranked(upperQuartile).Truncate(time.Millisecond), true
 }
 
-// delays returns the delay of each member, or nil until all are measured.
+// delays returns the delay of each in-sync replica, or nil until all are measured.
 func (s *Server) delays() (list []time.Duration) {
 	for _, r := range s.term.replicas {
 		d, measured := s.delayOf(r.run)

@@ -11,7 +11,8 @@ import (
 // hung is the delay of a replica that acknowledges nothing.
 const hung = time.Duration(-1)
 
-// measured returns a function that sends a leader's probes, has b and c acknowledge each after a delay, and reports.
+// measured returns a function that sends some probes, lets b and c acknowledge each after the given delays, and returns
+// the report.
 func measured(s *Server, d Data) func(probes int, b, c time.Duration) syncset.Report {
 	now, end := t0, d.Offset
 	s.Probed(end, now)

@@ -10,23 +10,23 @@ import (
 // take to find a primary down. This file chooses the length that a primary asks for. Safety does not depend on it,
 // since every grant states its own length.
 
-// hintLasts outlasts several of a sentinel's questions.
+// hintLasts is how long a hint stays valid. It spans several of a sentinel's periodic orders.
 const hintLasts = 2 * syncset.Lease
 
-// hint is the shortest lease that a sentinel has lately suggested.
+// hint is the shortest lease length that a sentinel has recently suggested, and when that suggestion expires.
 type hint struct {
 	length time.Duration
 	until  time.Duration
 }
 
-// Hinted notes the lease that a sentinel's order suggests, or 0 for none.
+// Hinted records the lease length that a sentinel's order suggests. A length of 0 means no suggestion.
 func (s *Server) Hinted(length, now time.Duration) {
 	if length > 0 && length <= s.Hint(now) {
 		s.hint = hint{max(length, syncset.LeaseMin), now + hintLasts}
 	}
 }
 
-// Hint is the lease that suits the sentinels.
+// Hint returns the shortest lease length that a sentinel has recently suggested, or else the full syncset.Lease.
 func (s *Server) Hint(now time.Duration) time.Duration {
 	if now < s.hint.until {
 		return s.hint.length
@@ -35,40 +35,42 @@ func (s *Server) Hint(now time.Duration) time.Duration {
 }
 
 const (
-	// beatsPerLease is how many beats are sent in the length that they ask for.
+	// beatsPerLease is how many beats are sent during one lease length.
 	beatsPerLease = 4
-	// forgetting is how many times slower than the clock a lengthened lease shrinks again.
+	// forgetting sets how fast a lengthened lease shrinks again: by 1/forgetting of the time that passes.
 	forgetting = 5
 )
 
-// BeatPeriod is the time from a beat that has asked for a length to the next one.
+// BeatPeriod returns the interval between beats that ask for a lease of the given length.
 func BeatPeriod(length time.Duration) time.Duration { return length / beatsPerLease }
 
 // Pace lengthens the lease for one replica whose answers come late, because it is far away or either end is busy.
 type Pace struct {
-	lastSent time.Duration // The last beat that was answered was sent then. It is 0 before the first.
-	needed   time.Duration // A lease of this length would have covered the recent answers with room to spare.
+	// lastSent is when the last answered beat was sent, or 0 before the first.
+	lastSent time.Duration
+	// needed is a lease length that would have covered the recent answers with a margin.
+	needed time.Duration
 }
 
-// Answered notes that the beat that was sent at a time has been answered now. The lease of the beat before it had to
-// last until then.
+// Answered records that the beat sent at time sent was answered at time now. To avoid a lapse, the previous beat's
+// lease had to last until now.
 func (p *Pace) Answered(sent, now time.Duration) {
 	previous := p.lastSent
 	if previous == 0 {
-		previous = sent - (now - sent) // The next answer will take as long again.
+		previous = sent - (now - sent) // There is no previous beat, so assume that the next answer takes as long again.
 	}
 	p.needed = min(max((now-previous)*3/2, p.needed-(sent-previous)/forgetting), syncset.Lease)
 	p.lastSent = sent
 }
 
-// Length is what the next beat asks for, in whole milliseconds.
+// Length returns the lease length for the next beat to ask for, in whole milliseconds. It is at least hint.
 func (p *Pace) Length(hint time.Duration) time.Duration {
 	return max(hint, p.needed).Truncate(time.Millisecond)
 }
 
-// AckLease is what an acknowledgement grants if the last beat, which asked for a length, came at a time; that is 0 if
-// none has. It is short only while beats ask for that: an older primary takes every grant for a full one, and probes
-// alone are too rare to renew a short one.
+// AckLease returns the lease length that a replica's acknowledgement grants. The last beat asked for the length asked,
+// and arrived at askedAt (0 if none has). The lease is short only while recent beats ask for that: an older primary
+// takes every grant for a full one, and probes alone are too rare to renew a short one.
 func AckLease(asked, askedAt, now time.Duration) time.Duration {
 	if askedAt == 0 || now-askedAt > syncset.Lease {
 		return syncset.Lease
@@ -83,9 +85,10 @@ type ack struct {
 	lease  time.Duration
 }
 
-// Acknowledge grants a lease for an acknowledgement of the data, and returns the length that it has to state. One that
-// covers no new byte renews no later probe than the last did, so it repeats that one's length and binds the server no
-// further. A replica therefore owes nothing to a restarted primary, which sends nothing.
+// Acknowledge grants a lease for a replica's acknowledgement of d, and returns the length that the acknowledgement must
+// state. If d has not advanced, the acknowledgement covers no new probe and cannot extend the primary's lease, so it
+// repeats the last length and binds this server no further. A replica therefore need not wait for a restarted primary,
+// which sends nothing.
 func (s *Server) Acknowledge(d Data, lease, now time.Duration) time.Duration {
 	if last := s.acked; last.lease != 0 && last.set == d.Last.Number && last.offset == d.Offset {
 		return last.lease

@@ -86,7 +86,8 @@ type beater struct {
 	now, until time.Duration
 }
 
-// beat sends beats whose answers take a round trip, and counts those that come after the lease has lapsed.
+// beat sends count beats that are each answered after roundTrip, and returns how many answers came after the lease had
+// lapsed.
 func (b *beater) beat(count int, roundTrip time.Duration) (lapses int) {
 	for range count {
 		sent, length := b.now, b.Length(short)

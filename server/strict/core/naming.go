@@ -10,18 +10,21 @@ import (
 // timeout of common client libraries.
 const Linger = 5 * syncset.Lease
 
-// Naming knows whether clients that ask the sentinels for the primary may be sent to this replica. Most client
-// libraries never check the role, and to the server they look like clients that want a replica. So a replica refuses
-// both while it may be named, and neither afterwards.
+// Naming tracks whether sentinels may be naming this replica as the primary to clients. Most client libraries never
+// check the role, so to the server their clients look like ones that want a replica. A replica therefore refuses reads
+// from both kinds while it may be named, and from neither afterwards.
 type Naming struct {
-	until    time.Duration
-	presumed bool // for want of any sentinel's word
+	until time.Duration
+	// presumed is true if until is only a precaution after startup, since no sentinel has reported yet.
+	presumed bool
 }
 
-// Start notes that the process has begun as a replica. Its predecessor at the address may have been the primary.
+// Start records that the process has started as a replica. The previous process at this address may have been the
+// primary.
 func (n *Naming) Start(now time.Duration) { n.until, n.presumed = now+Linger, true }
 
-// Loading notes that the server takes no orders yet, so the silence of the sentinels says nothing.
+// Loading extends the startup precaution while the server loads its data, since no sentinel can reach it with an order
+// yet.
 func (n *Naming) Loading(now time.Duration) {
 	if n.presumed && n.Current(now) {
 		n.Start(now)
@@ -31,7 +34,8 @@ func (n *Naming) Loading(now time.Duration) {
 // Named notes that a sentinel names this server as the primary, or that it has been one until now.
 func (n *Naming) Named(now time.Duration) { n.until, n.presumed = now+Linger, false }
 
-// Unnamed notes that a sentinel knows of none that does. Another may know better, so that only ends a presumption.
+// Unnamed records that a sentinel knows of no sentinel that names this server as the primary. Another may know better,
+// so this ends only the startup precaution.
 func (n *Naming) Unnamed() {
 	if n.presumed {
 		*n = Naming{}

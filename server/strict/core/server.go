@@ -7,26 +7,34 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// never is a time so long ago that no lease reaches the present from there.
+// never is a time so far in the past that any lease counted from it has ended.
 const never = time.Duration(math.MinInt64 / 2)
 
-// Data is how new the server's data is. It is kept with the data, so the caller passes it in.
+// Data describes how new the server's data is. That is stored with the data and not in Server, so the caller passes it
+// in.
 type Data struct {
-	Last   syncset.Set // the last record
-	Offset int64       // of the replication stream
+	// Last is the last in-sync set recorded in the data.
+	Last syncset.Set
+	// Offset is the replication offset.
+	Offset int64
 
 	Ancestry syncset.Ancestry
-	Idle     int64 // the last bytes of the stream, which are known to hold no write
-	Empty    bool  // there is no key and no function
-	Damaged  bool  // It has failed a check, and has no record for that reason.
+	// Idle is how many bytes at the end of the stream are known to hold no write.
+	Idle int64
+	// Empty is true if there is no key and no function.
+	Empty bool
+	// Damaged is true if the data has failed a check. Last is then zero.
+	Damaged bool
 
-	Noted syncset.Position // The damaged file puts its last write there; zero if it does not say.
+	// Noted is the position of the last write according to the damaged file, or zero if it does not say.
+	Noted syncset.Position
 }
 
 // written is the offset at which the last write ends.
 func (d Data) written() int64 { return max(d.Offset-d.Idle, 0) }
 
-// unprotected is [syncset.Report.Unprotected].
+// unprotected returns the offset at which the last write ends if it was made after the data left strict mode, and
+// otherwise 0.
 func (d Data) unprotected() int64 {
 	hasLeft := !d.Promised() && d.Ancestry.HasLeft(d.Last.Number)
 	if hasLeft && !d.Empty && d.written() > d.Position().Offset {
@@ -35,7 +43,7 @@ func (d Data) unprotected() int64 {
 	return 0
 }
 
-// Position orders it.
+// Position returns the in-sync set and offset by which two servers' data are compared.
 func (d Data) Position() syncset.Position {
 	return d.Ancestry.Position(d.Last.Number, d.Offset)
 }
@@ -43,65 +51,75 @@ func (d Data) Position() syncset.Position {
 // Promised reports whether the data may hold writes that were acknowledged in strict mode.
 func (d Data) Promised() bool { return len(d.Last.Members) > 0 }
 
-// Identity is how sets name a process.
+// Identity is how in-sync sets name a server. Run identifies the process. Data identifies its data, and survives a
+// restart only if the server has forgotten nothing.
 type Identity struct{ Run, Data string }
 
 // Server is one process's part in strict mode.
 //
-// A group of sentinels issues numbered sets, each a primary and the replicas that hold every acknowledged write. It
-// promotes only members of its last set. The servers keep five rules:
+// A group of sentinels issues numbered in-sync sets, each a primary and the replicas that hold every acknowledged
+// write. It promotes only members of its last set. A group's right to issue sets is a claim, which is numbered too. The
+// servers keep five rules:
 //
 //  1. A primary works only under a set that was issued to this very process ([Server.Take]). It first writes the set
 //     into its stream as a record ([Server.Lead]). Nothing that it adds without a set counts for its position
-//     ([syncset.Ancestry]). A set ends for good with the process or the role.
+//     ([syncset.Ancestry]). A set ends for good when the process ends or stops being the primary.
 //  2. A reply waits until every member has all that the command wrote or saw ([Server.Committed]), because any member
 //     may be promoted.
-//  3. Each acknowledgement and each answer to a beat grants a lease of a stated length. The primary counts it from the
-//     sending of what was answered, and serves only while it has one from every member ([Server.Admit]). A member
-//     counts it from the arrival, and leads only when all its grants are over ([Server.Grant]). So a primary's reads
-//     end before its successor's writes begin.
-//  4. A position never goes back: a replica refuses a copy that is older than its data, or does not descend from it
-//     ([Server.Welcomes]). So whoever redirects servers can interrupt service, but destroys nothing. Only a claim that
-//     an operator has forced replaces data that it does not descend from, unless the group has the server yield it
-//     ([syncset.Yield]).
-//  5. After a pledge the server takes no set of a lower claim ([Server.Pledge]). So a group that has the pledge of
-//     every member knows that its predecessor can promote none of them.
+//  3. Each acknowledgement and each answer to a beat grants a lease of a stated length. The primary counts it from when
+//     it sent the message that was answered, and serves only while it has a lease from every member ([Server.Admit]).
+//     A member counts it from that message's arrival, and leads only when all its grants are over ([Server.Grant]). So
+//     a primary's reads end before its successor's writes begin.
+//  4. A position never goes back: a replica refuses a full sync that is older than its data, or does not descend from
+//     it ([Server.Welcomes]). So redirecting servers can interrupt service, but destroys nothing. The exceptions are a
+//     claim that an operator has forced, and writes that the group has told the server to give up ([syncset.Yield]).
+//  5. After pledging to a claim, the server takes no set of a lower claim ([Server.Pledge]). So a group that has the
+//     pledge of every member knows that the previous group can promote none of them.
 //
-// Under appendfsync always, the caller syncs the log before it sends a record, an acknowledgement or a reply.
+// Under appendfsync always, the caller fsyncs the AOF before it sends a record, an acknowledgement or a reply.
 type Server struct {
-	id        Identity
-	min       int // min-sync-replicas; 0 is asynchronous mode
+	id Identity
+	// min is min-sync-replicas; 0 means asynchronous mode.
+	min       int
 	following bool
 	pledge    syncset.Number
-	bound     time.Duration // when the last of the leases that this server has granted ends
-	acked     ack           // The last acknowledgement that has granted a lease was this one.
-	next      *syncset.Set  // to be led from then on
-	term      *term         // nil unless it leads
-	lapsed    time.Duration // since when it is known not to serve; never if that is not known
-	gauges    gauges
-	hint      hint
-	tenures   tenures
+	// bound is when the last of the leases that this server has granted ends. It must not lead before then.
+	bound time.Duration
+	// acked is the last acknowledgement that granted a lease.
+	acked ack
+	// next is a set that the server has taken and will lead once bound has passed, or nil.
+	next *syncset.Set
+	// term is the state of the set that the server leads, or nil.
+	term *term
+	// lapsed is when the server noticed that it had no lease, or never. Patience counts from there.
+	lapsed  time.Duration
+	gauges  gauges
+	hint    hint
+	tenures tenures
 
-	yielded syncset.Position // The group has given up this stake.
-	stopped bool             // The data id comes from the mark of an orderly stop.
+	// yielded is the position of a last write that the sentinels have told this server to give up.
+	yielded syncset.Position
+	// stopped is true while the data id comes from the Mark of an orderly stop.
+	stopped bool
 }
 
-// New is a process that has just started, as a primary without a set.
+// New returns the Server of a process that has just started, as a primary without an in-sync set.
 func New(id Identity, minReplicas int) *Server {
 	return &Server{id: id, min: minReplicas, bound: never, lapsed: never}
 }
 
-// Identity is how sets name this process.
+// Identity returns the ids by which in-sync sets name this process.
 func (s *Server) Identity() Identity { return s.id }
 
-// Rename gives the process another identity: it has found the data id in its files, or has lost data. Sets that name
-// the old identity no longer mean it.
+// Rename gives the process another identity, because it has found its data id in its files or has lost data. Sets that
+// name the old identity no longer apply to it, so it stops leading.
 func (s *Server) Rename(id Identity) {
 	s.id, s.stopped = id, false
 	s.resign()
 }
 
-// SetMin changes min-sync-replicas. With 0 the set ends; pledge and grant still bind the process.
+// SetMin changes min-sync-replicas. With 0 the server stops leading, but its pledge and the leases that it has granted
+// still bind it.
 func (s *Server) SetMin(n int) {
 	s.min = n
 	if n == 0 {
@@ -109,13 +127,14 @@ func (s *Server) SetMin(n int) {
 	}
 }
 
-// Follow makes the server a replica, which ends its set. Replies that are still held have an unknown outcome.
+// Follow makes the server a replica, which ends the set that it leads. Replies that are still held have an unknown
+// outcome.
 func (s *Server) Follow() {
 	s.following = true
 	s.resign()
 }
 
-// Promote makes the server a primary by anything but an order to lead. That gives it no set.
+// Promote makes the server a primary without an order to lead, as REPLICAOF NO ONE does. It then has no in-sync set.
 func (s *Server) Promote() { s.following = false }
 
 func (s *Server) resign() {
@@ -124,7 +143,7 @@ func (s *Server) resign() {
 	s.gauges = nil
 }
 
-// State is what the server does about sets.
+// State returns whether the server is a replica, or a primary that leads, waits to lead, or has no set.
 func (s *Server) State() syncset.State {
 	switch {
 	case s.following:
@@ -138,7 +157,8 @@ func (s *Server) State() syncset.State {
 	}
 }
 
-// Pledge accepts a claim that is above all that the server knows. It does not end the set that the server leads.
+// Pledge promises to lead no set of a claim below the given one. It ignores a claim that is not above every number that
+// the server knows. It drops a lower set that the server waits to lead, but not one that it already leads.
 func (s *Server) Pledge(claim syncset.Number, d Data) {
 	if !claim.Above(s.pledge) || !claim.Above(d.Last.Number) {
 		return
@@ -149,8 +169,8 @@ func (s *Server) Pledge(claim syncset.Number, d Data) {
 	}
 }
 
-// Take accepts a set to lead, or reports that it does not. If it does, the caller stops following at once, and asks
-// [Server.Due] when to write the record.
+// Take accepts x as the next set to lead, if x names this process as its primary and is newer than every set and pledge
+// that the server knows. On true, the caller stops following at once, and asks [Server.Due] when to write the record.
 func (s *Server) Take(x syncset.Set, d Data) bool {
 	ours := s.min > 0 && x.Primary().Run == s.id.Run
 	newest := x.Number.Above(d.Last.Number) && (s.next == nil || x.Number.Above(s.next.Number))
@@ -158,19 +178,20 @@ func (s *Server) Take(x syncset.Set, d Data) bool {
 		return false
 	}
 	if s.term == nil && s.next == nil {
-		s.lapsed = never // service is near: commands wait for it
+		s.lapsed = never // Service is about to resume, so let commands wait again instead of refusing them.
 		s.beginTenure(x, d)
 	}
 	s.following, s.next = false, &x
 	return true
 }
 
-// Grant notes that a replica has taken something from its primary, and is about to answer with a lease that ends
-// at a time. The primary counts from the sending, which was earlier, so an answer that leaves late extends nothing.
+// Grant records that this replica is about to grant its primary a lease that ends at until, counted from the arrival of
+// the primary's message. The primary counts from the earlier time of sending, so an answer that leaves late extends
+// nothing.
 func (s *Server) Grant(until time.Duration) { s.bound = max(s.bound, until) }
 
-// Release is a primary's word that it has ended a set. If that is the set in this server's data, no lease is left to
-// wait for.
+// Release records the old primary's word that it has stopped leading the set numbered ended. If that is the last set in
+// this server's data, no lease is left to wait for.
 func (s *Server) Release(ended syncset.Number, d Data) {
 	if ended == d.Last.Number {
 		s.bound = never
@@ -185,17 +206,18 @@ func (s *Server) Due(now time.Duration) (x syncset.Set, wait time.Duration, ok b
 	return *s.next, max(s.bound-now, 0), true
 }
 
-// Lead begins the set that is due. The caller has appended its record, which ends at an offset, and sends it no
-// earlier than now. Replies that are held stay so, and wait for the new members.
+// Lead begins the set that [Server.Due] has returned. The caller has appended its record, which ends at recordEnd, and
+// sends it no earlier than now. Held replies stay held until the new set's members have their writes.
 func (s *Server) Lead(recordEnd int64, now time.Duration) {
 	s.term, s.next = s.newTerm(*s.next, recordEnd, now), nil
 }
 
-// Welcomes reports whether a copy may replace the server's data. The caller keeps the data until the whole copy has
-// arrived.
+// Welcomes reports whether a full sync of the offered data may replace the server's own. The caller keeps its data
+// until the whole snapshot has arrived.
 func (s *Server) Welcomes(offered, own Data) bool {
 	switch {
-	case s.min > 0 && own.Damaged: // It may be all that is left, so the sentinels choose first.
+	case s.min > 0 && own.Damaged:
+		// Damaged data may be all that is left, so wait for a primary that the sentinels have chosen.
 		return offered.Promised() && !offered.Position().Older(own.Noted)
 	case s.min == 0 || !own.Promised() || s.hasYielded(own):
 		return true
@@ -203,16 +225,17 @@ func (s *Server) Welcomes(offered, own Data) bool {
 		return false
 	case offered.Last.Number != own.Last.Number:
 		return offered.Last.Number.Above(own.Last.Number)
-	default: // a primary that left strict mode may have begun from less than this server has
+	default: // A primary that has left strict mode may have continued from less data than this server has.
 		return offered.Promised() && !offered.Position().Older(own.Position())
 	}
 }
 
-// staysListed outlasts the second after which sentinels ask a primary for its replicas again.
+// staysListed exceeds the one-second interval at which sentinels ask a primary for its replicas.
 const staysListed = 3 * time.Second / 2
 
-// StaysListed is how long a replica keeps the link over which it has refused a copy. If the primary has another
-// history, or has never had a set, its sentinels may have no other way to learn of this replica.
+// StaysListed returns how long a replica keeps its link open after it has refused a full sync, so that it appears in
+// the primary's INFO. If the primary has another history, or has never had a set, its sentinels may have no other way
+// to learn of this replica.
 func (s *Server) StaysListed(offered, own Data) time.Duration {
 	mayBeUnknown := offered.Promised() || offered.Last.Number.IsZero()
 	if mayBeUnknown && s.Diverges(offered, own) {
@@ -221,13 +244,14 @@ func (s *Server) StaysListed(offered, own Data) time.Duration {
 	return 0
 }
 
-// Diverges reports whether a copy is of a claim that does not descend from the server's data.
+// Diverges reports whether the offered data belongs to a claim whose history does not include this server's last write.
 func (s *Server) Diverges(offered, own Data) bool {
 	return s.min > 0 && !offered.Ancestry.Includes(offered.Last.Number, s.stake(own))
 }
 
-// stake is the position of the last write that the server may be the only one to have kept; zero for none. A server
-// with min-sync-replicas 0 refuses no copy for it, but the sentinels still elect no data that lacks it.
+// stake returns the position of the server's last write under a set, which it may be the only one to have, or zero for
+// none. With min-sync-replicas 0 the server refuses no full sync because of it, but the sentinels still promote no
+// server that lacks it.
 func (s *Server) stake(d Data) syncset.Position {
 	if !d.Promised() || d.Empty || s.hasYielded(d) {
 		return syncset.Position{}
@@ -235,12 +259,14 @@ func (s *Server) stake(d Data) syncset.Position {
 	return d.Ancestry.Position(d.Last.Number, d.written())
 }
 
-// hasYielded reports whether the group has given up the last write of the data. Any later write ends that.
+// hasYielded reports whether the sentinels have told the server to give up the last write in d. Any later write makes
+// it false again.
 func (s *Server) hasYielded(d Data) bool {
 	return !s.yielded.Set.IsZero() && s.yielded == d.Ancestry.Position(d.Last.Number, d.written())
 }
 
-// Obey carries out an order. With true, the caller does what [Server.Take] asks for. It answers with [Server.Report].
+// Obey carries out a sentinel's order. taken means that the server has accepted a set, and the caller must proceed as
+// [Server.Take] says. The caller answers the order with [Server.Report].
 func (s *Server) Obey(o syncset.Order, d Data) (taken bool) {
 	if o.Verb == syncset.Claim {
 		s.Pledge(o.Claim, d)
@@ -254,13 +280,13 @@ func (s *Server) Obey(o syncset.Order, d Data) (taken bool) {
 	return o.Verb == syncset.Lead && s.Take(o.Set, d)
 }
 
-// Detaches reports whether an order has this replica leave its primary's stream for [syncset.DetachFor]. That is as
-// safe as a broken link. A replica that has the record of a later set ignores the order, which is then late.
+// Detaches reports whether o makes this replica disconnect from its primary for [syncset.DetachFor]. That is as safe as
+// a broken link. A replica that has the record of a later set ignores the order as outdated.
 func (s *Server) Detaches(o syncset.Order, d Data) bool {
 	return o.Verb == syncset.Detach && s.min > 0 && s.following && !d.Last.Number.Above(o.Last)
 }
 
-// Report is what a sentinel is told.
+// Report returns the server's answer to a sentinel's order.
 func (s *Server) Report(d Data, now time.Duration) syncset.Report {
 	r := syncset.Report{
 		Run: s.id.Run, Data: s.id.Data, Min: s.min, State: s.State(), Pledge: s.pledge, Last: d.Last, Offset: d.Offset,

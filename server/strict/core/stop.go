@@ -7,11 +7,13 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// Mark is what a server leaves behind when it stops in good order. A restart that finds every write up to the mark has
-// forgotten nothing, whatever appendfsync says, and so keeps the data id.
+// Mark is what a server writes to a file when it stops in good order. A restart that finds every write up to the mark
+// has forgotten nothing, whatever appendfsync says, and so keeps the data id.
 type Mark struct {
-	Data    string           // the data id
-	Written syncset.Position // the last record, and the offset at which the last write ends
+	// Data is the data id.
+	Data string
+	// Written is the last in-sync set in the data, and the offset at which the last write ends.
+	Written syncset.Position
 }
 
 var errMark = errors.New("it is not a data id and a position")
@@ -29,14 +31,15 @@ func ParseMark(text string) (Mark, error) {
 	return Mark{Data: id, Written: written}, nil
 }
 
-// Stop is the mark of a server that acknowledges nothing more. ok is false if the data has no record.
+// Stop returns the Mark of a server that will acknowledge nothing more. ok is false if the data has never had an
+// in-sync set.
 func (s *Server) Stop(d Data) (m Mark, ok bool) {
 	written := syncset.Position{Set: d.Last.Number, Offset: d.written()}
 	return Mark{Data: s.id.Data, Written: written}, !written.Set.IsZero()
 }
 
-// Resume takes the data id of a mark, and reports whether the loaded data allows that. The caller has removed the mark
-// for good, since it must not outlast the writes that follow.
+// Resume adopts m's data id if the loaded data has every write up to m, and reports whether it does. The caller must
+// have deleted the mark durably, since it must not outlast the writes that follow.
 func (s *Server) Resume(m Mark, d Data) bool {
 	if d.Last.Number != m.Written.Set || d.Offset < m.Written.Offset {
 		return false
@@ -45,8 +48,9 @@ func (s *Server) Resume(m Mark, d Data) bool {
 	return true
 }
 
-// Recorded is told of the last record in the data, and reports whether the data id has changed. An id from a mark lasts
-// until a set names the process. A copy of the stopped server's folder can therefore not answer for it later.
+// Recorded is called with the last in-sync set in the data, and reports whether the data id has changed. An id from a
+// Mark lasts only until a set names this process. So a copy of the stopped server's directory cannot later pass for
+// this server.
 func (s *Server) Recorded(last syncset.Set) (renewed bool) {
 	if !s.stopped || last.Index(s.id.Run) < 0 {
 		return false

@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// goldenMark is in files, so it never changes.
+// goldenMark is the text of a Mark as files store it, so it must never change.
 const goldenMark = "d 5.1.2@90"
 
 func TestMarkKeepsTheDataIDOnlyWithEveryWrite(t *testing.T) {

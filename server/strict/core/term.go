@@ -9,50 +9,58 @@ import (
 )
 
 const (
-	// ProbePeriod is how often a primary adds something to its stream to renew the lease.
+	// ProbePeriod is how often a primary appends a probe (a PING) to its stream. Acknowledging it renews the lease.
 	ProbePeriod = syncset.Lease / 4
-	// Patience is how long commands and held replies wait for a lease.
+	// Patience is how long commands and held replies wait for a lease before they fail.
 	Patience = 2 * syncset.Lease
-	// StallMax is how long beats renew the lease for a member that acknowledges nothing new.
+	// StallMax is how long a member's answers to beats keep renewing the lease while it acknowledges nothing new.
 	StallMax = 30 * syncset.Lease
 )
 
-// trusted is the part of a lease that the primary uses: each of two clocks may be 1 % off.
+// trusted returns the part of a lease's length that the primary relies on, since each of the two clocks may be 1 % off.
 func trusted(length time.Duration) time.Duration { return length * 98 / 100 }
 
-// term is a primary's time under one set.
+// term is a primary's state while it leads one in-sync set.
 type term struct {
 	recordEnd int64
 	replicas  []replica
-	probes    []probe // of the last lease, oldest first
+	// probes are those sent during the last syncset.Lease, oldest first.
+	probes []probe
 }
 
-// replica is what the primary knows of another member.
+// replica is what the primary knows of one in-sync replica.
 type replica struct {
-	run    string
-	acked  int64         // 0 until it has the record
-	heard  time.Duration // when the newest probe or beat that it has answered was sent
-	until  time.Duration // The primary trusts its grants until then.
-	since  time.Duration // Its silence counts from then at the earliest.
+	run string
+	// acked is the offset that the replica has acknowledged. It is 0 until that includes the current set's record.
+	acked int64
+	// heard is when the newest probe or beat that the replica has answered was sent.
+	heard time.Duration
+	// until is when the replica's grants run out, by the primary's count.
+	until time.Duration
+	// since is the earliest time from which the replica can count as silent.
+	since  time.Duration
 	hungUp bool
 
-	advanced bool          // acked has grown since the last beat.
-	active   time.Duration // The last beat that found it advanced was sent then.
+	// advanced is true if acked has grown since the last answered beat.
+	advanced bool
+	// active is the send time of the last beat at which advanced was true. StallMax counts from there.
+	active time.Duration
 }
 
-// renew takes a grant of a length, in answer to something that was sent at a time.
+// renew records that the replica has granted a lease of the given length, in answer to a probe or beat sent at sent.
 func (r *replica) renew(sent, length time.Duration) {
 	r.heard = max(r.heard, sent)
 	r.until = max(r.until, sent+trusted(length))
 }
 
-// probe says that the byte before an offset was not sent before a time.
+// probe records that the stream's last byte before offset end was sent no earlier than sent. An acknowledgement of end
+// therefore grants a lease that counts from sent.
 type probe struct {
 	end  int64
 	sent time.Duration
 }
 
-// newTerm begins a set. A member that stays does not start its silence again.
+// newTerm returns the state for leading x. A member that stays from the previous set keeps its time of silence.
 func (s *Server) newTerm(x syncset.Set, recordEnd int64, now time.Duration) *term {
 	t := &term{recordEnd: recordEnd, probes: []probe{{recordEnd, now}}}
 	for _, m := range x.Replicas() {
@@ -74,7 +82,7 @@ func (t *term) silent(now time.Duration) (runs []string) {
 	return runs
 }
 
-// member finds a replica of the set that the server leads, or returns nil.
+// member returns the in-sync replica with the given run id, or nil if there is none or the server leads no set.
 func (s *Server) member(run string) *replica {
 	if s.term == nil {
 		return nil
@@ -87,16 +95,17 @@ func (s *Server) member(run string) *replica {
 	return nil
 }
 
-// complete reports whether the server leads a set that has as many replicas as its directive asks for.
+// complete reports whether the server leads a set with at least min-sync-replicas replicas.
 func (s *Server) complete() bool { return s.term != nil && len(s.term.replicas) >= s.min }
 
-// NextProbe is how long a server that leads may wait before its next probe.
+// NextProbe returns the time until the next probe is due. The server must be leading.
 func (s *Server) NextProbe(now time.Duration) time.Duration {
 	return max(s.term.probes[len(s.term.probes)-1].sent+ProbePeriod-now, 0)
 }
 
-// NextProbeInHandOver is NextProbe while a FAILOVER waits for the members to have the whole stream. One that takes
-// longer than ProbePeriod to acknowledge never would, so a probe is left out while beats keep the lease.
+// NextProbeInHandOver replaces NextProbe while a FAILOVER waits for the members to have the whole stream. A member that
+// takes longer than ProbePeriod to acknowledge would never catch up with the probes, so they are postponed while beats
+// keep the lease.
 func (s *Server) NextProbeInHandOver(now time.Duration) time.Duration {
 	if !s.Leased(now) {
 		return s.NextProbe(now)
@@ -104,7 +113,7 @@ func (s *Server) NextProbeInHandOver(now time.Duration) time.Duration {
 	return max(s.NextProbe(now), s.contactLeft(now)-ProbePeriod)
 }
 
-// Probed notes that a server that leads has appended something, up to an offset, and sends it no earlier than now.
+// Probed records that a leading server has appended a probe that ends at offset end, and sends it no earlier than now.
 func (s *Server) Probed(end int64, now time.Duration) {
 	t := s.term
 	t.probes = slices.DeleteFunc(t.probes, func(p probe) bool { return now-p.sent > syncset.Lease })
@@ -112,8 +121,8 @@ func (s *Server) Probed(end int64, now time.Duration) {
 	s.sample(probe{end, now})
 }
 
-// Acknowledged takes a process's word that it has this server's stream up to an offset, and grants a lease of a
-// length. Only members count, and only once they have the record of the present set.
+// Acknowledged records that the replica with the given run id has the stream up to offset, and grants a lease of the
+// given length. Only members count, and only once they have the record of the current set.
 func (s *Server) Acknowledged(run string, offset int64, length time.Duration) {
 	r := s.member(run)
 	if r == nil || offset < s.term.recordEnd {
@@ -128,8 +137,8 @@ func (s *Server) Acknowledged(run string, offset int64, length time.Duration) {
 	}
 }
 
-// Answered notes that a process has answered a beat that was sent at a time, and asked for a length. That renews
-// the lease as a probe does, however much data lies before the next probe.
+// Answered records that a replica has answered the beat sent at sent, which asked for a lease of the given length. That
+// renews the lease like a probe, but need not queue behind data in the stream.
 func (s *Server) Answered(run string, sent, length time.Duration) {
 	r := s.member(run)
 	if r == nil {
@@ -143,7 +152,7 @@ func (s *Server) Answered(run string, sent, length time.Duration) {
 	}
 }
 
-// HungUp notes that a process has closed its link. It is reported as silent at once, and stays a member.
+// HungUp records that a replica has closed its link. It is reported as silent at once, but stays in the in-sync set.
 func (s *Server) HungUp(run string) {
 	s.gauges.remove(run)
 	if r := s.member(run); r != nil {
@@ -151,7 +160,8 @@ func (s *Server) HungUp(run string) {
 	}
 }
 
-// Committed is the offset up to which every member has the stream, or 0. A reply may leave once that covers its mark.
+// Committed returns the offset up to which every member has the stream. It is 0 unless the server leads a set with
+// enough replicas, all of which have its record. A reply may be sent once this offset covers all that it depends on.
 func (s *Server) Committed() int64 {
 	if !s.complete() {
 		return 0
@@ -163,8 +173,8 @@ func (s *Server) Committed() int64 {
 	return least
 }
 
-// LeaseLeft is for how long the server may serve; 0 without a lease. Until every member has the set's record, its data
-// may show writes that a member lacks.
+// LeaseLeft returns how much longer the server may serve, or 0 without a lease. There is no lease until every member
+// has the set's record, since until then the data may show writes that a member lacks.
 func (s *Server) LeaseLeft(now time.Duration) time.Duration {
 	if s.Committed() == 0 {
 		return 0
@@ -180,7 +190,8 @@ func (s *Server) LeaseLeft(now time.Duration) time.Duration {
 // renewed late only delays commands for that moment, and is no news for sentinels and health checks.
 func (s *Server) Leased(now time.Duration) bool { return s.Committed() > 0 && s.contactLeft(now) > 0 }
 
-// contactLeft is for how long the members' last answers would last as grants of full length. It permits nothing.
+// contactLeft returns how much longer the lease would last if every member's last answer had granted a full
+// syncset.Lease. It must not be used to permit serving.
 func (s *Server) contactLeft(now time.Duration) time.Duration {
 	if !s.complete() {
 		return 0
@@ -198,12 +209,12 @@ type Verdict uint8
 // The verdicts.
 const (
 	Serve  Verdict = iota
-	Wait           // for a set or a lease
-	Refuse         // it has waited for Patience; held replies end with an unknown outcome
+	Wait           // Commands wait for an in-sync set or a lease.
+	Refuse         // Patience has run out: commands are refused, and held replies fail with an unknown outcome.
 )
 
-// Admit decides about the commands that were received before now. Patience counts from when the lapse was noticed, so
-// that a primary that has stood still can renew its lease before it refuses anything.
+// Admit returns the verdict for the commands that were received before now. Patience counts from when the lapse was
+// noticed, so that a primary that was paused can renew its lease before it refuses anything.
 func (s *Server) Admit(now time.Duration) Verdict {
 	if s.LeaseLeft(now) > 0 {
 		s.lapsed = never
