@@ -10,31 +10,35 @@ import (
 	"valkey/internal/vfs"
 )
 
-// Archive is a log and the replaced ones that are kept beside it, as they were at one moment. It changes no file, and
-// holds all of them open, so that a server may keep appending to them, rewriting and removing them.
+// Archive is a read-only view of an AOF, and of the replaced AOFs kept beside it, as they were at one moment. It holds
+// all their files open, so a running server may keep appending to them, rewriting and removing them.
 type Archive struct {
-	Folder      string        // of the log
-	generations []*generation // the oldest first; the last is the log itself
+	// Folder is the directory of the AOF.
+	Folder string
+	// generations are ordered oldest first. The last is the current AOF.
+	generations []*generation
 }
 
 // generation is a base and its increments.
 type generation struct {
-	name  string // of the manifest or the single file
+	// name is the path of the manifest, or of the file if the AOF is a single file.
+	name  string
 	parts []Extent
-	until int64 // Unix seconds of the rewrite that has replaced it; 0 for the log itself
+	// until is the Unix time of the rewrite that replaced this generation, or 0 for the current AOF.
+	until int64
 }
 
-// Extent is the first Size bytes of a part.
+// Extent is the first Size bytes of an open part.
 type Extent struct {
 	Sized
 	File vfs.File
 }
 
-// openTries is how often an archive is opened before a server that keeps changing it is given up on.
+// openTries limits the attempts to open an archive that a running server keeps rewriting.
 const openTries = 20
 
-// OpenArchive opens a log, given its manifest, its folder, a server's folder with an appendonlydir, or an old log that
-// is one file.
+// OpenArchive opens an AOF. name is its manifest, its directory, a server's directory with an appendonlydir, or an old
+// single-file AOF.
 func OpenArchive(fsys vfs.FS, name string) (a *Archive, err error) {
 	if name, err = findLog(fsys, name); err != nil {
 		return nil, err
@@ -52,7 +56,7 @@ func OpenArchive(fsys vfs.FS, name string) (a *Archive, err error) {
 	return nil, err
 }
 
-// findLog returns the manifest that a name means, or the name itself if it is a file's.
+// findLog returns the path of the manifest in directory name, or name itself if that is a file.
 func findLog(fsys vfs.FS, name string) (string, error) {
 	if info, err := fsys.Stat(name); err != nil || !info.IsDir() {
 		return name, err
@@ -108,7 +112,7 @@ func (a *Archive) addReplaced(fsys vfs.FS, manifestName string) error {
 	for _, r := range list {
 		g := &generation{name: path.Join(r.folder, manifestName), until: r.until.Unix()}
 		m, err := ReadManifest(fsys, g.name)
-		if err == nil && len(m.Parts()) > 0 { // else it is being made or removed
+		if err == nil && len(m.Parts()) > 0 { // Without parts, the directory is still being created or is being removed.
 			err = a.add(fsys, g, m.Parts())
 		}
 		if err != nil {
@@ -118,8 +122,8 @@ func (a *Archive) addReplaced(fsys vfs.FS, manifestName string) error {
 	return nil
 }
 
-// add opens the parts of a generation. It takes the place of a beginning of itself, which a rewrite has kept that then
-// failed or has not finished yet.
+// add opens the parts of g, and appends g to the archive. It drops the previous generation if that is only a prefix of
+// g, kept by a rewrite that then failed or has not finished yet.
 func (a *Archive) add(fsys vfs.FS, g *generation, parts []Part) error {
 	a.generations = append(a.generations, g)
 	for _, p := range parts {
@@ -140,7 +144,7 @@ func (a *Archive) add(fsys vfs.FS, g *generation, parts []Part) error {
 	return nil
 }
 
-// begins reports whether another generation has the same parts, and perhaps more.
+// begins reports whether g's parts are a prefix of other's.
 func (g *generation) begins(other *generation) bool {
 	same := func(a, b Extent) bool { return a.Sized == b.Sized }
 	return len(g.parts) <= len(other.parts) && slices.EqualFunc(g.parts, other.parts[:len(g.parts)], same)
@@ -148,11 +152,11 @@ func (g *generation) begins(other *generation) bool {
 
 func (g *generation) close() {
 	for _, p := range g.parts {
-		_ = p.File.Close() // nothing was written
+		_ = p.File.Close() // The file was only read.
 	}
 }
 
-// Parts returns the files of the log itself, whole.
+// Parts returns the parts of the current AOF, each at its full size.
 func (a *Archive) Parts() []Extent { return a.generations[len(a.generations)-1].parts }
 
 // Close closes the files.

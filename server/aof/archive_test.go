@@ -13,7 +13,8 @@ import (
 	"valkey/server/aof"
 )
 
-// archiveOf is a log with an empty base and one increment: annotations and commands, separated by commas.
+// archiveOf returns the archive of a log with an empty base and one increment. items lists its annotations and
+// commands, separated by commas.
 func archiveOf(t *testing.T, items, end string) *aof.Archive {
 	t.Helper()
 	var data []byte
@@ -48,7 +49,7 @@ func openArchive(t *testing.T, fsys vfs.FS, name string) *aof.Archive {
 	return a
 }
 
-// commandsAt are those that lead to a point, without SELECT.
+// commandsAt returns the commands that lead to p, except SELECT.
 func commandsAt(p aof.Point) (all []string) {
 	for _, part := range p.Parts {
 		lines, _, _ := readAll(io.NewSectionReader(part.File, 0, part.Size))
@@ -114,7 +115,7 @@ func TestStateBeforeAFlush(t *testing.T) {
 	}
 }
 
-// withoutLinks is a file system that knows no second names.
+// withoutLinks is a file system without hard links.
 type withoutLinks struct{ vfs.FS }
 
 func (withoutLinks) Link(_, _ string) error { return fs.ErrPermission }
@@ -147,7 +148,7 @@ func TestReplacedPartsAreKeptForATime(t *testing.T) {
 		if _, _, err := openArchive(t, fsys, folder).At(began.Unix()); err == nil {
 			t.Error("the first files are still there")
 		}
-		for at, want := range had { // of the archive that was opened before
+		for at, want := range had { // The archive that was opened earlier must still reach every time.
 			if p, _, err := archive.At(at + 1); err != nil || int64(len(commandsAt(p))) != want {
 				t.Errorf("at %d: %v (%v), want %d numbers", at, commandsAt(p), err, want)
 			}

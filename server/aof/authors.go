@@ -9,36 +9,38 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Author is who has appended a stretch of a log, as far as its annotations show. A server continues the increment that
-// it finds, so one file can have the commands of Redis and of several releases.
+// Author is the kind of server that appended a stretch of an AOF, as far as its annotations show. A server continues
+// the increment that it finds, so one file can have commands from Redis and from several of our releases.
 type Author uint8
 
 // The authors.
 const (
-	// Anyone is Redis, Valkey, or a release before 0.5.0 without replicas. None of them leaves a trace.
+	// Anyone is Redis, Valkey, or a release before 0.5.0 without replicas. None of them writes notes or checksums.
 	Anyone Author = iota
-	// Early is a release before 0.5.0, which notes positions but no checksums.
+	// Early is a release before 0.5.0, which writes position notes but no checksums.
 	Early
-	// Summing is release 0.5.0 or a later one.
+	// Summing is release 0.5.0 or later, which writes checksums.
 	Summing
 )
 
 // Stretch is a run of commands that have one author.
 type Stretch struct {
-	Part   int   // Part counts from 0 in the order of loading.
-	Start  int64 // Start is the offset of the first command.
+	// Part is the index of the AOF part, from 0 in the order of loading.
+	Part int
+	// Start is the byte offset of the first command in that part.
+	Start  int64
 	Author Author
 
-	// Heir is the first release that is known to have loaded the stretch. It is Anyone if none has left a trace.
+	// Heir is the first of our releases that is known to have loaded the stretch. It is Anyone if none has left a trace.
 	Heir Author
-	// Reading is the word of the meaning note that covers the stretch, or "". A covered stretch has no Heir.
+	// Reading is the word of the "#MEANING:" line that covers the stretch, or "". A covered stretch has no Heir.
 	Reading string
 }
 
 // Authors are the stretches of a log, in order.
 type Authors []Stretch
 
-// At returns the stretch of the command that starts at an offset of a part.
+// At returns the stretch that contains the command at byte offset start of the given part.
 func (a Authors) At(part int, start int64) Stretch {
 	next, _ := slices.BinarySearchFunc(a, start, func(s Stretch, start int64) int {
 		if s.Part < part || s.Part == part && s.Start <= start {
@@ -60,16 +62,17 @@ func (a Authors) Last() (Stretch, bool) {
 	return a[len(a)-1], true
 }
 
-// NoteMeaning has the log say how the commands without a known author were read, before it appends anything. Later
-// loads then read them in the same way. It is called before Start.
+// NoteMeaning makes the AOF write a "#MEANING:" line before its next append. The line records how this load interpreted
+// the commands without a known author, so that later loads do the same. It must be called before Start.
 func (l *Log) NoteMeaning(reading string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.meaningNote = resp.MeaningNote + reading + "\r\n"
 }
 
-// FindAuthors reads the annotations of a log. It stops at damage, which the load reports. summing says that the
-// release of the base writes checksums, so that it is the author of a first increment which has none yet.
+// FindAuthors works out from an AOF's annotations who wrote its commands. It stops at damage, which the load reports.
+// summing means that the base comes from a release that writes checksums, which is then also the author of a first
+// increment that has none yet.
 func FindAuthors(parts []Extent, summing bool) Authors {
 	t := tracer{fresh: summing}
 	for i, p := range parts {
@@ -79,24 +82,32 @@ func FindAuthors(parts []Extent, summing bool) Authors {
 	return t.stretches
 }
 
-// tracer follows the authors through a log. Every process begins its commands with SELECT, so only there can the
-// author change without a note.
+// tracer tracks the author while an AOF is read. Every process begins its commands with SELECT, so only at a SELECT can
+// the author change without an annotation.
 type tracer struct {
 	stretches Authors
 	part      int
 
-	running Author // It has appended the last command or note.
-	fresh   bool   // A process that writes checksums has just begun, and has appended no command yet.
+	// running is the author of the last command or note.
+	running Author
+	// fresh is true if a process that writes checksums has just begun, and has appended no command yet.
+	fresh bool
 
-	// These are indexes of stretches.
-	summed  int // The next checksum covers those from here on.
-	noted   int // Those from here on follow a position of an Early author; -1 if this part has no such note.
-	heired  int // Those before this one have an heir or a reading.
-	covered int // The last meaning note covers those from here on.
+	// summed, noted, heired and covered are indexes into stretches.
 
-	correctable bool // No command has followed the last meaning note.
+	// summed is the first stretch that the next checksum covers.
+	summed int
+	// noted is the first stretch after the last position note of an Early author, or -1 if this part has no such note.
+	noted int
+	// heired is the first stretch that has neither an Heir nor a Reading yet.
+	heired int
+	// covered is the first stretch that the last "#MEANING:" line covers.
+	covered int
 
-	// position is true if the last annotation is a position. Unless a checksum follows, its author is Early.
+	// correctable is true if no command has followed the last "#MEANING:" line, so another such line replaces it.
+	correctable bool
+
+	// position is true if the last annotation is a position note. Unless a checksum follows, its author is Early.
 	position bool
 }
 
@@ -115,7 +126,7 @@ func (t *tracer) read(p Extent) {
 	t.endPosition()
 }
 
-// command takes the next command, which starts at an offset.
+// command is called for each command, with its name and byte offset.
 func (t *tracer) command(name []byte, start int64) {
 	t.endPosition()
 	t.correctable = false
@@ -132,7 +143,7 @@ func (t *tracer) command(name []byte, start int64) {
 	}
 }
 
-// annotation takes the next annotation.
+// annotation is called for each annotation line.
 func (t *tracer) annotation(line []byte) {
 	has := func(prefix string) bool { return bytes.HasPrefix(line, []byte(prefix)) }
 	if has(checksumPrefix) && !has(checksumRestart) {
@@ -155,7 +166,7 @@ func (t *tracer) annotation(line []byte) {
 	}
 }
 
-// noteMeaning takes a meaning note. One that follows another without a command between them corrects it.
+// noteMeaning handles a "#MEANING:" line. A line that follows another without a command between them corrects it.
 func (t *tracer) noteMeaning(reading string) {
 	if t.correctable {
 		t.heired = min(t.heired, t.covered)
@@ -164,7 +175,7 @@ func (t *tracer) noteMeaning(reading string) {
 	t.inherit(Anyone, reading)
 }
 
-// endPosition takes a position that no checksum has followed.
+// endPosition handles a pending position note that no checksum has followed, which shows an Early author.
 func (t *tracer) endPosition() {
 	if !t.position {
 		return
@@ -178,7 +189,8 @@ func (t *tracer) endPosition() {
 	t.noted = len(t.stretches)
 }
 
-// attribute gives the stretches from an index on to an author, and joins them, so that a note costs no memory.
+// attribute assigns the stretches from index from onward to author. It merges them, so that memory does not grow with
+// each note.
 func (t *tracer) attribute(from int, author Author) {
 	if from >= len(t.stretches) {
 		return
@@ -193,7 +205,7 @@ func (t *tracer) attribute(from int, author Author) {
 	t.summed = min(t.summed, len(t.stretches))
 }
 
-// inherit settles the stretches that no release was yet known to have loaded.
+// inherit sets Heir and Reading on all stretches that have neither yet.
 func (t *tracer) inherit(heir Author, reading string) {
 	for ; t.heired < len(t.stretches); t.heired++ {
 		s := &t.stretches[t.heired]

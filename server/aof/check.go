@@ -13,22 +13,25 @@ import (
 	"valkey/store/rdb/rdbcheck"
 )
 
-// CheckOptions say what Check is to do about what it finds.
+// CheckOptions say which repairs Check makes.
 type CheckOptions struct {
-	Fix     bool        // cut a bad end off the last part, if Confirm allows it
-	Until   int64       // Unix seconds: cut the last part off where it goes beyond; 0: do not
-	Confirm func() bool // asks the operator
+	// Fix truncates a bad end of the last part, if Confirm allows it.
+	Fix bool
+	// Until truncates the last part at its first timestamp after this Unix time. 0 turns that off.
+	Until int64
+	// Confirm asks the operator whether to truncate.
+	Confirm func() bool
 	NowMs   clock.Wall
 
-	// BeforeCut may be nil. If it fails, the file stays as it is.
+	// BeforeCut is called before a file is truncated, and may be nil. If it fails, the file stays as it is.
 	BeforeCut func() error
 }
 
-// ErrUnsound is the end of a check that does not end well; why has been written.
+// ErrUnsound is returned by a Check that fails. The reason has been written to the output.
 var ErrUnsound = errors.New("the AOF is not valid")
 
-// Check looks through a log, given its manifest, or through a single old file, as the program valkey-check-aof does.
-// What it sees is written to out, in the lines that scripts look for.
+// Check implements valkey-check-aof. name is a manifest, or an old single-file AOF. The findings are written to out, in
+// the words that scripts look for.
 func Check(fsys vfs.FS, name string, o CheckOptions, out io.Writer) error {
 	c := &checker{fs: fsys, o: o, out: out}
 	head, err := c.head(name, manifestLineMax)
@@ -45,19 +48,22 @@ func Check(fsys vfs.FS, name string, o CheckOptions, out io.Writer) error {
 // baseKind is what the output calls a base.
 const baseKind = "BASE AOF"
 
-// checker is a check under way.
+// checker is the state of one Check.
 type checker struct {
 	fs  vfs.FS
 	o   CheckOptions
 	out io.Writer
 
-	whole     bool  // It goes by a manifest, and so knows the base.
-	baseBytes int64 // It is 0 without a base.
-	strict    bool  // The last note so far places the data in an in-sync set.
+	// whole is true if the check follows a manifest, and so knows the base.
+	whole bool
+	// baseBytes is the size of the base, or 0 without one.
+	baseBytes int64
+	// strict is true if the last position note so far has an in-sync set.
+	strict bool
 }
 
 func (c *checker) say(format string, args ...any) {
-	_, _ = fmt.Fprintf(c.out, format+"\n", args...) // nobody is left to be told
+	_, _ = fmt.Fprintf(c.out, format+"\n", args...) // There is nowhere to report a failed write.
 }
 
 func (c *checker) fail(format string, args ...any) error {
@@ -65,13 +71,13 @@ func (c *checker) fail(format string, args ...any) error {
 	return ErrUnsound
 }
 
-// head gives the beginning of a file.
+// head returns up to the first n bytes of a file.
 func (c *checker) head(name string, n int) ([]byte, error) {
 	f, err := c.fs.Open(name)
 	if err != nil {
 		return nil, c.fail("Cannot open file %s: %s, aborting...", name, reason(err))
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // The file was only read.
 	p := make([]byte, n)
 	got, err := f.ReadAt(p, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -80,7 +86,7 @@ func (c *checker) head(name string, n int) ([]byte, error) {
 	return p[:got], nil
 }
 
-// isManifest judges by the first line that is no comment.
+// isManifest reports whether head begins a manifest, judging by the first line that is not a comment.
 func isManifest(head []byte) bool {
 	for line := range bytes.Lines(head) {
 		if line[0] != '#' {
@@ -142,7 +148,7 @@ func (c *checker) one(file, name, kind string, last bool) error {
 	if err != nil {
 		return c.fail("Cannot open file %s: %s, aborting...", file, reason(err))
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // The file was only read.
 	info, err := f.Stat()
 	if err != nil {
 		return c.fail("Cannot stat file: %s, aborting...", name)
@@ -202,8 +208,8 @@ func (c *checker) one(file, name, kind string, last bool) error {
 	return c.repair(file, name, size, s.good, !onlyTorn(f, s.good, end))
 }
 
-// checksums reports a mismatch. A repair only warns of it: the file may have been edited on purpose, and cutting it
-// there would lose everything that follows.
+// checksums reports a checksum mismatch, or a base of the wrong size. A repair only warns of it: the file may have been
+// edited on purpose, and truncating it there would lose everything that follows.
 func (c *checker) checksums(read *Reader, name string) error {
 	switch noted := read.BaseBytes(); {
 	case read.Mismatch() != nil:
@@ -220,7 +226,8 @@ func (c *checker) checksums(read *Reader, name string) error {
 	return c.fail("AOF %s is not valid.", name)
 }
 
-// preamble checks the snapshot that a file begins with, if it does, and gives where that ends.
+// preamble checks the RDB snapshot at the start of a file, and returns the offset at which it ends, or 0 if there is
+// none.
 func (c *checker) preamble(f vfs.File, file string, size int64) (int64, error) {
 	head, err := c.head(file, len("VALKEY"))
 	if err != nil || !isSnapshot(head) {
@@ -234,18 +241,19 @@ func (c *checker) preamble(f vfs.File, file string, size int64) (int64, error) {
 	return report.Bytes, nil
 }
 
-// tornBytesMax is the longest end that a repair examines. A longer one counts as holding whole writes.
+// tornBytesMax is the longest bad end that a repair examines. A longer one is assumed to hold whole writes.
 const tornBytesMax = 64 << 20
 
 // onlyTorn reports whether the bad end of a part is what a crash leaves of one unfinished batch.
 func onlyTorn(f io.ReaderAt, from, to int64) bool {
 	end, err := io.ReadAll(io.NewSectionReader(f, from, min(to-from, tornBytesMax)))
 	return err == nil && len(end) < tornBytesMax && !HidesWrites(end, true) &&
-		!bytes.Contains(end, []byte("\n"+checksumPrefix)) // A checksum follows only a whole batch, even a damaged one.
+		// A checksum proves that a whole batch was written, even if it is damaged now.
+		!bytes.Contains(end, []byte("\n"+checksumPrefix))
 }
 
-// cut shortens the last part. A log of strict mode that loses whole writes is marked as damaged, or its notes would
-// pass the server off as one that has all it has acknowledged.
+// cut truncates the last part to size. An AOF of strict mode that loses whole writes is marked as damaged. Otherwise
+// its position notes would show the server as still having all that it acknowledged.
 func (c *checker) cut(file string, size int64, losesWrites bool) error {
 	if c.o.BeforeCut != nil {
 		if err := c.o.BeforeCut(); err != nil {
@@ -260,7 +268,7 @@ func (c *checker) cut(file string, size int64, losesWrites bool) error {
 	return spoil(c.fs, file)
 }
 
-// repair cuts the bad end off.
+// repair asks for confirmation, and then truncates the file to its first good bytes.
 func (c *checker) repair(file, name string, size, good int64, losesWrites bool) error {
 	c.say("This will shrink the AOF %s from %d bytes, with %d bytes, to %d bytes", name, size, size-good, good)
 	_, _ = fmt.Fprint(c.out, "Continue? [y/N]: ")
@@ -274,7 +282,7 @@ func (c *checker) repair(file, name string, size, good int64, losesWrites bool) 
 	return nil
 }
 
-// cutAt cuts what is later than wanted.
+// cutAt truncates the file at offset, where its first timestamp after CheckOptions.Until is.
 func (c *checker) cutAt(offset int64, file, name string, last bool) error {
 	switch {
 	case offset == 0:

@@ -23,7 +23,7 @@ func put(t testing.TB, fsys vfs.FS, name, text string) {
 	}
 }
 
-// wire is some commands, a line each.
+// wire encodes each line as a RESP command.
 func wire(lines ...string) string {
 	var b []byte
 	for _, l := range lines {
@@ -37,12 +37,14 @@ func TestCheck(t *testing.T) {
 	stamped := "#TS:10\r\n" + set + "#TS:20\r\n" + set + "#TS:30\r\n"
 	const manifest = "file b seq 1 type b\nfile i seq 1 type i\n"
 	for _, c := range []struct {
-		what          string
-		main, base, i string // the file named, the base and the increment
+		what string
+		// main, base and i are the contents of the file passed to Check, of the base, and of the increment.
+		main, base, i string
 		o             aof.CheckOptions
 		sound         bool
 		says          []string
-		left          string // of i, or of the file named; "" does not matter
+		// left is what must remain of i, or else of main. "" skips the check.
+		left string
 	}{
 		{what: "an old file", main: set, sound: true,
 			says: []string{"Start checking Old-Style AOF", "diff=0", "AOF m is valid"}},

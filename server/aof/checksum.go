@@ -13,15 +13,16 @@ import (
 )
 
 // A checksum is the annotation "#CK:" with eight hexadecimal digits: the CRC-32C of all earlier commands and
-// annotations of the part, except the checksums. It is cumulative, so a missing or repeated stretch shows too. A bare
-// "#CK:" starts the sum over. A process writes that before it continues a part, whose end may be another program's.
+// annotations of the part, except the checksums. It is cumulative, so it also detects a missing or repeated stretch. A
+// bare "#CK:" restarts the sum. A process writes that before it continues an existing part, whose end may come from
+// another program.
 const (
 	checksumPrefix  = resp.ChecksumNote
 	checksumRestart = checksumPrefix + "\r\n"
 )
 
-// checksumEvery is how many bytes a log without positions leaves unchecked at the end of a batch, at most. A log with
-// positions has a checksum after each.
+// checksumEvery is the most bytes that an AOF without position notes leaves without a checksum at the end of a batch.
+// Where there are position notes, a checksum follows each.
 const checksumEvery = 4 << 10
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -42,12 +43,16 @@ func (c *checksum) appendNote(b []byte) []byte {
 	return append(hex.AppendEncode(append(b, checksumPrefix...), sum[:]), '\r', '\n')
 }
 
-// sums is the state of a log's checksums. Its positions are those of the stream of all that was appended.
+// sums is the state of a Log's checksums. Its offsets count all bytes ever appended, like Log.mu.appended.
 type sums struct {
-	sum      checksum
-	added    int64 // The sum covers the increment up to here. All later bytes are still in the buffer.
-	noted    int64 // The last checksum ends here.
-	reopened bool  // The increment has earlier content, and nothing has been appended to it yet.
+	sum checksum
+	// added is the offset up to which sum covers the increment. All later bytes are still in the buffer.
+	added int64
+	// noted is the offset at which the last checksum line ends.
+	noted int64
+	// reopened is true if the increment has earlier content and nothing has been appended yet, so the sum must be
+	// restarted.
+	reopened bool
 }
 
 // The methods of Log in this file need its lock.
@@ -57,7 +62,8 @@ func (l *Log) beginSums(reopened bool) {
 	l.mu.sums = sums{added: l.mu.appended, noted: l.mu.appended, reopened: reopened}
 }
 
-// continueSums precedes everything that is appended.
+// continueSums must precede every append. The first time in a reopened increment, it writes any "#MEANING:" line and
+// restarts the checksum.
 func (l *Log) continueSums() {
 	if m := &l.mu; m.sums.reopened {
 		m.buf = append(append(m.buf, m.meaningNote...), checksumRestart...)
@@ -87,11 +93,11 @@ func (l *Log) noteSum() {
 	m.sums.added, m.sums.noted = m.appended, m.appended
 }
 
-// basePrefix begins the annotation that has the size of the base which an increment continues. The checksums of a base
-// are lost with its end, so only this shows that it was emptied, cut short or left out of the manifest.
+// basePrefix begins the annotation in an increment that records the size of its base. A base's own checksums are at its
+// end and are lost with it, so only this shows that the base was emptied, cut short or left out of the manifest.
 const basePrefix = resp.BaseNote
 
-// noteBase appends that annotation if it is due.
+// noteBase appends the "#BASE:" annotation, if the base's size is still to be recorded.
 func (l *Log) noteBase() {
 	m := &l.mu
 	if m.unnotedBase == 0 {
@@ -112,12 +118,13 @@ func (m *Mismatch) String() string {
 
 // verifier compares the checksums of a part with its content.
 type verifier struct {
-	sum      checksum
-	verified int64 // The last checksum ends at this offset.
+	sum checksum
+	// verified is the offset at which the last checksum line ends.
+	verified int64
 	mismatch *Mismatch
 }
 
-// check takes a checksum that starts at an offset, once the sum has all that precedes it.
+// check verifies the checksum line at offset start. v.sum must already include everything before it.
 func (v *verifier) check(line []byte, start int64) {
 	var want [len(checksumRestart) + 2*crc32.Size]byte
 	switch {
@@ -129,14 +136,15 @@ func (v *verifier) check(line []byte, start int64) {
 	v.verified = start + int64(len(line))
 }
 
-// Mismatch returns nil if all that has been read of a part from its start matches the checksums that it has.
+// Mismatch returns the first stretch read so far that fails its checksum, or nil. The part must have been read from its
+// start.
 func (r *Reader) Mismatch() *Mismatch { return r.sums.mismatch }
 
-// BaseBytes is the size that the base had when the part first noted it, or 0 if no such note has been read.
+// BaseBytes returns the base's size according to the part's first "#BASE:" line, or 0 if none has been read.
 func (r *Reader) BaseBytes() int64 { return r.baseBytes }
 
-// verify reads the commands of a part between two offsets for their checksums alone. It leaves any other fault to the
-// caller, who has read them before.
+// verify reads a part between two offsets only to verify its checksums. It ignores other errors, which the caller has
+// found in an earlier pass.
 func verify(part io.ReaderAt, from, to int64) *Reader {
 	r := NewReader(io.NewSectionReader(part, from, to-from), from)
 	for b := new(Batch); r.Mismatch() == nil && r.Next(b) == nil; {

@@ -65,7 +65,7 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	}
 }
 
-// The first form of checksums. Later releases have to read it.
+// TestStoredChecksums pins the first stored form of checksums, which later releases must still read.
 func TestStoredChecksums(t *testing.T) {
 	const stored = "*1\r\n$4\r\nPING\r\n#CK:\r\n#TS:1\r\n#CK:5ac698b9\r\n*1\r\n$8\r\nFLUSHALL\r\n#CK:994a3c37\r\n"
 	if !intact([]byte(stored)) {
@@ -76,7 +76,8 @@ func TestStoredChecksums(t *testing.T) {
 	}
 }
 
-// A restart notes the base as it finds it, which must not hide that it has changed.
+// TestFirstSizeOfTheBaseCounts checks that the first "#BASE:" line wins. A restart records the base's size as it finds
+// it, which must not hide that it has changed.
 func TestFirstSizeOfTheBaseCounts(t *testing.T) {
 	r := aof.NewReader(strings.NewReader("#BASE:88\r\n*1\r\n$4\r\nPING\r\n#CK:\r\n#BASE:40\r\n"), 0)
 	for b := new(aof.Batch); r.Next(b) == nil; {

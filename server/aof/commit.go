@@ -8,9 +8,9 @@ import (
 	"valkey/internal/wake"
 )
 
-// Commit makes what has been appended until now as safe as the policy promises. It is called outside of the engine
-// lock, by any number of goroutines, before replies leave: those that come while one writes find their own bytes
-// written with its next write, and with Always all of them share one sync.
+// Commit makes everything appended so far as durable as the policy promises. Any number of goroutines call it, outside
+// the engine lock and before they send replies. It is a group commit: callers that arrive during a write share the next
+// write and, with Always, one fsync.
 func (l *Log) Commit() {
 	l.mu.Lock()
 	m := &l.mu
@@ -25,7 +25,7 @@ func (l *Log) Commit() {
 			continue
 		}
 		if !l.writeOnce(&told) {
-			break // it stays in the buffer and is tried again: the next Commit, at the latest the next tick's
+			break // The bytes stay buffered for the next Commit, which comes with the next tick at the latest.
 		}
 	}
 	l.askForSync()
@@ -33,7 +33,7 @@ func (l *Log) Commit() {
 	l.tell(&told)
 }
 
-// Flush writes what has been appended until now, also while a sync is under way, so that the file can be read.
+// Flush writes everything appended so far, even during an fsync, so that the file can be read.
 func (l *Log) Flush() error {
 	l.mu.Lock()
 	m := &l.mu
@@ -52,7 +52,7 @@ func (l *Log) Flush() error {
 	return err
 }
 
-// behind reports whether the stream is not as safe up to a position as a reply requires.
+// behind reports whether the bytes up to want still need a write or an fsync before a reply may be sent.
 func (l *Log) behind(want int64) bool {
 	m := &l.mu
 	if m.file == nil {
@@ -61,8 +61,8 @@ func (l *Log) behind(want int64) bool {
 	return m.written < want || m.policy == Always && !m.quiet && m.synced < min(want, m.effects)
 }
 
-// postpone reports whether writing had better wait for the sync that is under way, which the kernel would make the
-// write wait for. It ends soon, in the background goroutine, which then writes.
+// postpone reports whether a write should be put off until the running fsync ends, since the kernel would block it
+// anyway. The background goroutine then does the write. It reports false after postponeMax, or at bufferMax.
 func (l *Log) postpone(told *event) bool {
 	m := &l.mu
 	now := l.o.Now()
@@ -78,8 +78,8 @@ func (l *Log) postpone(told *event) bool {
 	return false
 }
 
-// writeOnce writes what is there, and syncs it where the policy says so. The lock is held, and released meanwhile. It
-// reports whether that went well.
+// writeOnce writes the buffer and fsyncs it if the policy says so, or else carries out a pending switch of increments.
+// It reports whether it succeeded. The lock is held, and released during the I/O.
 func (l *Log) writeOnce(told *event) bool {
 	l.mu.busy = true
 	var ok bool
@@ -146,8 +146,8 @@ func (l *Log) writeBuffer(told *event) bool {
 	return true
 }
 
-// write appends p to a file of a known size. If it goes wrong the file is cut back, so that no part of a command stays
-// in it; n is what could not be taken back.
+// write appends p to a file that has size bytes. After an error it truncates the file back, so that no partial command
+// stays in it. n is the number of bytes that remain written.
 func write(file vfs.File, p blocks, size int64) (n int, err error) {
 	for _, rest := range p {
 		for len(rest) > 0 && err == nil {
@@ -163,7 +163,8 @@ func write(file vfs.File, p blocks, size int64) (n int, err error) {
 	return n, err
 }
 
-// die ends the process: the effects are in memory, where others may have seen them, and cannot be made durable.
+// die ends the process when Always cannot be kept: the writes are in memory, where other clients may have seen them,
+// but cannot be made durable.
 func (l *Log) die(writeErr, syncErr error) {
 	if writeErr != nil {
 		l.o.Log(true, fmt.Sprintf("Cannot append to the AOF: %s", reason(writeErr)))
@@ -185,7 +186,7 @@ func (l *Log) writeFailed(err error, told *event) {
 	}
 }
 
-// syncedUpTo takes note of a sync that went well, up to a position and the mark that belongs to it.
+// syncedUpTo records a successful fsync of the appended bytes up to position, which reach the replication offset mark.
 func (l *Log) syncedUpTo(position, mark int64, told *event) {
 	m := &l.mu
 	m.synced = max(m.synced, position)
@@ -196,21 +197,22 @@ func (l *Log) syncedUpTo(position, mark int64, told *event) {
 	told.synced = true
 }
 
-// Hurry has what was appended until now synced by the next Commit that can, where Everysec would wait for its second.
+// Hurry asks for everything appended so far to be fsynced as soon as it is written, rather than at Everysec's next
+// second.
 func (l *Log) Hurry() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.hurryTo = l.mu.appended
 }
 
-// Insist is Hurry under every policy, and also while the log is quiet.
+// Insist is like Hurry, but works under every policy and despite SetQuiet.
 func (l *Log) Insist() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.insistTo = l.mu.appended
 }
 
-// askForSync has the background goroutine sync when that is due.
+// askForSync tells the background goroutine to fsync, if an fsync is due.
 func (l *Log) askForSync() {
 	m := &l.mu
 	if m.file == nil || m.syncing || m.wantSync || m.synced >= m.written {
@@ -228,7 +230,7 @@ func (l *Log) askForSync() {
 	if now := l.o.Now(); hurried || now.Sub(m.lastSync) >= syncPeriod {
 		m.lastSync, m.wantSync = now, true
 		if hurried {
-			m.hurryTo = 0 // a sync that fails is retried at the usual pace
+			m.hurryTo = 0 // If this fsync fails, it is retried at the usual pace.
 		}
 		l.wake()
 	}
@@ -238,7 +240,7 @@ func (l *Log) wake() {
 	wake.Up(l.kick)
 }
 
-// background syncs, and exchanges parts, until the log is closed.
+// background is the goroutine that runs fsyncs, postponed writes and switches of increments, until the log is closed.
 func (l *Log) background() {
 	defer close(l.ended)
 	for range l.kick {
@@ -247,7 +249,7 @@ func (l *Log) background() {
 		for l.mu.busy {
 			l.done.Wait()
 		}
-		// With Always those who commit do all the writing, and wait for it.
+		// With Always, the callers of Commit do all the writing themselves.
 		waits := l.mu.policy != Always
 		if l.mu.change != nil && waits {
 			l.writeOnce(&told)
@@ -256,7 +258,7 @@ func (l *Log) background() {
 			l.syncNow(&told)
 		}
 		if !l.mu.busy && l.mu.file != nil && !l.mu.empty() && waits {
-			l.writeOnce(&told) // what had to wait for the sync
+			l.writeOnce(&told) // Write what was postponed during the fsync.
 		}
 		if l.mu.insistTo > 0 && !l.mu.closed {
 			l.askForSync()
@@ -270,7 +272,7 @@ func (l *Log) background() {
 	}
 }
 
-// syncNow syncs beside the writers. The lock is held, and released meanwhile.
+// syncNow fsyncs the file without blocking writers. The lock is held, and released during the I/O.
 func (l *Log) syncNow(told *event) {
 	m := &l.mu
 	m.wantSync = false
@@ -300,8 +302,8 @@ func (l *Log) syncNow(told *event) {
 	l.doubt(file)
 }
 
-// doubt notes that a sync of an increment has failed. Linux reports that once and marks the pages clean, so a later
-// sync succeeds without writing them. Nothing more counts as synced until a rewrite has replaced the increment.
+// doubt records that an fsync of an increment has failed. Linux reports that once and marks the pages clean, so a later
+// fsync succeeds without writing them. Nothing more counts as synced until a rewrite has replaced the increment.
 func (l *Log) doubt(increment vfs.File) {
 	m := &l.mu
 	if m.doubted == nil {
@@ -322,7 +324,7 @@ func (l *Log) measure(duringSync bool, write, sync time.Duration, synced bool) {
 	}
 }
 
-// event is what has happened under the lock and is told outside of it.
+// event collects log lines and news of an fsync under the lock, so that tell can run the callbacks after unlocking.
 type event struct {
 	lines  []line
 	synced bool

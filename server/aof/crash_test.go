@@ -22,8 +22,8 @@ const (
 	stem   = "appendonly.aof"
 )
 
-// rig is a log whose effects are SADD 1, SADD 2, …: the data set is the set of numbers, and what a log holds is right
-// if it is 1 to n without a hole, n being at least what was promised and at most what was appended.
+// rig drives a log whose writes are SADD 1, SADD 2, …, so the data is a set of numbers. The log's content is correct if
+// it is 1 to n without a gap, where n is at least what was promised as durable and at most what was appended.
 type rig struct {
 	t      testing.TB
 	fs     vfs.FS
@@ -31,17 +31,21 @@ type rig struct {
 	policy aof.Policy
 	synced chan struct{}
 	lines  []string
-	keep   bool // history stays when a rewrite is finished
+	// keep makes a finished rewrite leave the replaced parts in the manifest, as history.
+	keep bool
 
-	keepReplaced bool // a rewrite keeps the parts that it replaces in a folder
+	// keepReplaced makes a rewrite call KeepReplaced.
+	keepReplaced bool
 
-	mu       sync.Mutex // guards what follows and lines: the background goroutine reads them too
+	// mu guards lines and the fields below, which the log's background goroutine reads too.
+	mu       sync.Mutex
 	appended int64
-	kept     int64 // what was on the disk when the log was turned off; it stays until there is a new base
-	now      time.Time
+	// kept is the last number on disk when the log was turned off. A restart finds it until there is a new base.
+	kept int64
+	now  time.Time
 }
 
-// died is what a log panics with in place of ending the process.
+// died is the value with which the rig's Fatal panics instead of ending the process.
 type died struct{ error }
 
 func newRig(t testing.TB, fsys vfs.FS, policy aof.Policy) *rig {
@@ -66,7 +70,7 @@ func newRig(t testing.TB, fsys vfs.FS, policy aof.Policy) *rig {
 	return r
 }
 
-// pass lets time pass.
+// pass advances the rig's clock by d.
 func (r *rig) pass(d time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -84,14 +88,15 @@ func (r *rig) add() {
 	r.log.Commit()
 }
 
-// place is the position of the n-th number.
+// place returns the replication position after the n-th number.
 func place(n int64) aof.Position {
 	return aof.Position{ID: strings.Repeat("0123456789", 4), Offset: n, DB: int(n / 7 % 3)}
 }
 
 func number(n int64) []byte { return resp.AppendCommand(nil, "SADD", strconv.FormatInt(n, 10)) }
 
-// base writes the numbers up to n as a base, as a snapshot does: nothing under the name before it is whole.
+// base returns a function that writes the numbers up to n as a base. Like a snapshot, it renames the file into place
+// once it is complete.
 func (r *rig) base(n int64) func(folder, name string) error {
 	return func(folder, name string) error {
 		f, err := r.fs.Create(folder+"/temp-base", 0o666)
@@ -111,7 +116,7 @@ func (r *rig) base(n int64) func(folder, name string) error {
 	}
 }
 
-// start loads what there is and opens the log.
+// start loads the existing files and opens the log.
 func (r *rig) start() error {
 	if err := r.log.Open(); err != nil {
 		return err
@@ -127,7 +132,7 @@ func (r *rig) start() error {
 	return r.log.Start(aof.FormatCommands, r.base(n))
 }
 
-// rewrite runs a whole rewrite, with effects at its every step.
+// rewrite runs a whole rewrite, and appends writes between all of its steps.
 func (r *rig) rewrite(starts bool) error {
 	w, err := r.log.Begin(aof.FormatCommands, starts)
 	if err != nil {
@@ -143,7 +148,7 @@ func (r *rig) rewrite(starts bool) error {
 	err = r.base(cut)(folder, w.BaseName())
 	r.add()
 	if err == nil && r.keepReplaced {
-		_ = w.KeepReplaced() // the rewrite continues in any case
+		_ = w.KeepReplaced() // The rewrite continues even if this fails.
 	}
 	if err == nil {
 		err = w.Finish(r.keep)
@@ -156,7 +161,8 @@ func (r *rig) rewrite(starts bool) error {
 	return nil
 }
 
-// loaded gives n of what is on the disk, or what is wrong with it. A torn end of the last part is cut off.
+// loaded returns the n for which the log on disk holds the numbers 1 to n, or an error. It cuts a torn end off the last
+// part.
 func loaded(fsys vfs.FS, l *aof.Log) (n int64, err error) {
 	parts, err := l.Parts()
 	if err != nil {
@@ -210,7 +216,7 @@ func loaded(fsys vfs.FS, l *aof.Log) (n int64, err error) {
 	return n, nil
 }
 
-// survives checks that what a crash has left is right, and that the log goes on from there.
+// survives checks that the files left by a crash are correct, and that the log can continue from them.
 func survives(t testing.TB, left *vfs.Mem, promised, appended int64, what string) {
 	t.Helper()
 	r := newRig(t, left, aof.Always)
@@ -241,8 +247,8 @@ func manifest(fsys vfs.FS) string {
 	return fmt.Sprintf("%s%v", text, names)
 }
 
-// scenario is a life of a log: it starts on an old single file or on nothing, is written, rewritten, turned off and on,
-// and rewritten with its history kept for a while.
+// scenario runs a log's whole life. It starts from an old single file or from nothing, and is written, rewritten,
+// turned off and on, and rewritten with its replaced parts kept for a while.
 func (r *rig) scenario() error {
 	if err := r.start(); err != nil {
 		return err
@@ -261,7 +267,7 @@ func (r *rig) scenario() error {
 	}
 	r.mu.Lock()
 	r.kept = r.appended
-	r.appended += 2 // while the log is off: nobody is promised anything
+	r.appended += 2 // These two writes happen while the log is off, so they are not promised to be durable.
 	r.mu.Unlock()
 	if err := r.rewrite(true); err != nil {
 		return err
@@ -274,7 +280,7 @@ func (r *rig) scenario() error {
 	return r.log.RemoveHistory()
 }
 
-// second lets enough time pass for a sync, and waits for it.
+// second advances the clock until an Everysec fsync is due, and waits for that fsync.
 func (r *rig) second() {
 	if r.policy != aof.Everysec {
 		return
@@ -309,12 +315,13 @@ func TestCrashAtEveryStep(t *testing.T) {
 				var r *rig
 				steps := 0
 				var one sync.Mutex
-				// The power goes before every operation, several times with what the disk kept drawn differently.
+				// Simulate a power cut before every operation, several times, with different random parts of the unsynced data
+				// surviving.
 				check := func(op, name string) error {
 					one.Lock()
 					defer one.Unlock()
 					steps++
-					synced := r.log.Synced() // not under the lock: the log asks for the time under its own
+					synced := r.log.Synced() // Not under r.mu: the log takes r.mu to read the clock while it holds its lock.
 					r.mu.Lock()
 					promised := max(synced, old, r.kept)
 					r.mu.Unlock()
@@ -345,8 +352,8 @@ func TestCrashAtEveryStep(t *testing.T) {
 	}
 }
 
-// TestFailAtEveryStep fails the N-th operation, N = 1, 2, …: nothing that was promised is lost, and where the process
-// goes on, nothing at all.
+// TestFailAtEveryStep fails the N-th operation, N = 1, 2, …. No write that was promised may be lost, and none at all if
+// the process survives.
 func TestFailAtEveryStep(t *testing.T) {
 	for name, policy := range map[string]aof.Policy{"always": aof.Always, "no": aof.Never} {
 		t.Run(name, func(t *testing.T) {
@@ -373,7 +380,7 @@ func TestFailAtEveryStep(t *testing.T) {
 	}
 }
 
-// failing runs the scenario, each step of it again if it has failed, as a server does.
+// failing runs the scenario, and retries each step that fails, as a server does.
 func failing(r *rig) (promised, all int64, ended bool) {
 	const old = 3
 	defer func() {
@@ -401,5 +408,5 @@ func failing(r *rig) (promised, all int64, ended bool) {
 	return r.appended, r.appended, false
 }
 
-// acked is the last number whose Commit has returned, if the one after it killed the process.
+// acked returns the last number whose Commit returned, assuming that the next Commit killed the process.
 func (r *rig) acked() int64 { return r.appended - 1 }

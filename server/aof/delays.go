@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// delaySamples is over how many syncs the disk is judged. A few stalls among them move neither quartile.
+// delaySamples is the number of recent fsyncs by which the disk is judged. A few stalls among them move neither
+// quartile.
 const delaySamples = 16
 
-// delays is a ring of how long the last syncs took that replies have waited for, each with its write.
+// delays is a ring buffer of the durations of the last fsyncs that replies waited for, each including its write.
 type delays struct {
 	samples [delaySamples]time.Duration
 	count   int
@@ -20,7 +21,7 @@ func (d *delays) add(took time.Duration) {
 }
 
 // SyncDelays returns the lower and the upper quartile of the time that a reply waits for the disk. They are measured
-// only under Always, and once the ring is full.
+// only under Always, and only after delaySamples fsyncs.
 func (l *Log) SyncDelays() (lower, upper time.Duration, measured bool) {
 	l.mu.Lock()
 	d, waits := l.mu.delays, l.mu.policy == Always && l.mu.file != nil

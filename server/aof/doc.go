@@ -1,14 +1,15 @@
-// Package aof is the append-only file: every effect of every command in a log that rebuilds the data set at the start.
+// Package aof is the append-only file (the "log"): it records every write, so that a restart can rebuild the data set.
 //
-// The log is a folder of parts and a manifest that names them: at most one base (a snapshot, or commands), then the
-// increments in order, the last of which is being written. A rewrite replaces all of them by a new base and one new
-// increment. DESIGN.md tells what survives what.
+// The log is a directory of files, its parts, and a manifest that lists them: at most one base (a snapshot, or
+// commands), then the increments in order, the last of which is being written. A rewrite replaces all of them by a new
+// base and one new increment. Lines that begin with "#" are annotations: timestamps, checksums, and notes, which record
+// the replication position. DESIGN.md explains what survives which failure.
 //
-// Start with [Log]: [Log.Append] takes effects under the engine lock and does nothing but copy them; [Log.Commit]
-// writes them outside of it, before any reply leaves that tells of them. [Rewrite] is one exchange of the parts,
-// [Reader] takes commands out of a part, [Manifest] is the list. [Check] is what the program valkey-check-aof does.
+// Start with [Log]. [Log.Append] only copies a write into a buffer, under the engine lock. [Log.Commit] writes the
+// buffer out after the lock is released, and before any reply that depends on it is sent. [Rewrite] is one replacement
+// of the parts, [Reader] parses a part, and [Manifest] lists the parts. [Check] implements valkey-check-aof.
 //
-// What is promised: with [Always] no Commit returns before what was appended before it is on the disk; with [Everysec]
-// what is older than about a second is on the disk, two when the disk is slow; with [Never] the kernel decides. A write
-// that fails leaves no half command behind if the disk lets itself be asked, and is tried again.
+// With [Always], Commit returns only once everything appended before it is fsynced. With [Everysec], writes older than
+// about a second are on disk, or two seconds if the disk is slow. With [Never], the kernel decides. A failed write is
+// truncated away if the disk allows, so that no half command remains, and is retried.
 package aof

@@ -53,7 +53,7 @@ func TestWriteBehindAFailedSyncCountsOnlyAfterARewrite(t *testing.T) {
 			r := newRig(t, disk, aof.Everysec)
 			defer r.log.Close()
 			r.mustStart()
-			var lost int64 // the first write that a failed sync may have dropped
+			var lost int64 // lost is the first write that a failed fsync may have dropped.
 			step := func(name string, then func()) {
 				r.settle()
 				if name == failsAt {

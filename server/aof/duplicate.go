@@ -8,12 +8,15 @@ import (
 
 // Files is a log on the disk, as its manifest describes it.
 type Files struct {
-	fs       vfs.FS
-	manifest string // This is its path.
+	fs vfs.FS
+	// manifest is the path of the manifest.
+	manifest string
 	parts    Manifest
 
-	Bytes     int64 // All parts have this many.
-	LastBytes int64 // The last part has this many.
+	// Bytes is the total size of all parts.
+	Bytes int64
+	// LastBytes is the size of the last part.
+	LastBytes int64
 }
 
 // FindFiles reads a manifest, and measures the parts that it names.
@@ -35,11 +38,11 @@ func FindFiles(fsys vfs.FS, manifest string) (*Files, error) {
 	return f, nil
 }
 
-// Files is FindFiles for this log. The caller must be the only user of the log's files.
+// Files calls FindFiles for this log. The caller must be the only user of the log's files.
 func (l *Log) Files() (*Files, error) { return FindFiles(l.o.FS, l.path(l.manifestName())) }
 
-// Duplicate puts the same log into another folder, by hard links where the file system has them, and syncs the files.
-// With copyLast the last part is copied, so that the original can be cut.
+// Duplicate recreates the log in another folder, by hard links where the file system has them, and fsyncs the files.
+// With copyLast the last part is copied, so that the original can be truncated.
 func (f *Files) Duplicate(folder string, copyLast bool) error {
 	parts := f.parts.Parts()
 	for i, p := range parts {
@@ -54,7 +57,7 @@ func (f *Files) Duplicate(folder string, copyLast bool) error {
 	return vfs.Replace(f.fs, path.Join(folder, path.Base(f.manifest)), f.parts.Append(nil), 0o666, false)
 }
 
-// LinkSynced gives a file a second name, or copies it where that is impossible, and makes its content durable.
+// LinkSynced hard-links a file, or copies it where that is impossible, and fsyncs it.
 func LinkSynced(fsys vfs.FS, from, to string) error {
 	if err := linkOrCopy(fsys, from, to); err != nil {
 		return err
@@ -63,6 +66,6 @@ func LinkSynced(fsys vfs.FS, from, to string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // nothing was written
+	defer func() { _ = f.Close() }() // The file is only opened for the fsync.
 	return f.Sync()
 }

@@ -18,7 +18,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// TestAKindIsTranslated writes a value of a kind in commands: 64 elements each, the deadline last.
+// TestAKindIsTranslated checks that a value is translated into commands of 64 elements each, followed by its expiry
+// time.
 func TestAKindIsTranslated(t *testing.T) {
 	const elements, at = 100, 1 << 50
 	toy := kindtest.Toy{}
@@ -26,7 +27,7 @@ func TestAKindIsTranslated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = s.Close() }() // a test's own
+	defer func() { _ = s.Close() }() // The store belongs to this test, so an error does not matter.
 	key := []byte("k")
 	ed := s.DB(0).Make(key, s.Hash(key), toy, at)
 	var want strings.Builder
@@ -62,7 +63,7 @@ func TestAKindIsTranslated(t *testing.T) {
 	}
 }
 
-// writes is a buffer that knows its longest write.
+// writes is a buffer that records the length of its longest write.
 type writes struct {
 	bytes.Buffer
 	longest int
@@ -97,14 +98,14 @@ func TestALongStringIsRebuiltInPieces(t *testing.T) {
 	}
 }
 
-// TestTranslatorHoldsOnlyPieces wants commands of a big value before the snapshot has all of it.
+// TestTranslatorHoldsOnlyPieces checks that commands for a big value are written before all of the value has been read.
 func TestTranslatorHoldsOnlyPieces(t *testing.T) {
 	toy := kindtest.Toy{}
 	s, err := store.New(store.Options{Databases: 1, ReserveBytes: 1 << 28, Kinds: []store.Kind{toy}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = s.Close() }() // a test's own
+	defer func() { _ = s.Close() }() // The store belongs to this test, so an error does not matter.
 	key := []byte("k")
 	ed := s.DB(0).Make(key, s.Hash(key), toy, store.NoExpire)
 	for i := range 20_000 {
@@ -122,7 +123,7 @@ func TestTranslatorHoldsOnlyPieces(t *testing.T) {
 	}
 	tr, half := aof.NewTranslator(&out, s.Kinds(), 0, nil, ""), file.Len()/2
 	_, err = tr.Write(file.Bytes()[:half])
-	_ = tr.Finish(io.ErrUnexpectedEOF) // which it returns
+	_ = tr.Finish(io.ErrUnexpectedEOF) // Finish only returns this same error.
 	if err != nil || out.Len() < half/2 {
 		t.Errorf("%d bytes of commands for %d of the snapshot: %v", out.Len(), half, err)
 	}

@@ -2,23 +2,23 @@ package aof
 
 import "time"
 
-// The limits of the log's queue and of its patience.
+// The log's size limits and timeouts.
 const (
-	// syncPeriod is how old unsynced effects get with Everysec before a sync begins.
+	// syncPeriod is the interval between fsyncs under Everysec.
 	syncPeriod = time.Second
-	// postponeMax is how long writing waits for a sync that is under way: the kernel would make the write wait for it.
+	// postponeMax is how long a write is put off for a running fsync, during which the kernel would block it.
 	postponeMax = 2 * time.Second
-	// bufferMax is how many bytes wait for that before a Commit waits as well.
+	// bufferMax is how many bytes may be buffered during an fsync before Commit writes them anyway, and so may block.
 	bufferMax = 64 << 20
 	// blockBytes is the size of a block of the queue, of which blockSlack is left for annotations.
 	blockBytes = 1 << 20
 	blockSlack = 1 << 10
-	// uncachedBytes is the unit in which a synced increment leaves the page cache, whose pages then serve the next writes.
-	// The end of the file stays, or the next write would have to read it back.
+	// uncachedBytes is the unit in which an fsynced increment is dropped from the page cache, so that the next writes can
+	// reuse the pages. The end of the file stays cached, or the next write would have to read it back.
 	uncachedBytes = 2 << 20
-	// spareAge is how long a spare block is kept unused, at least. It outlasts the time between two syncs.
+	// spareAge is the minimum time for which an unused spare block is kept. It exceeds the time between two fsyncs.
 	spareAge = 2 * syncPeriod
-	// errorPeriod is how often a write error that lasts is told.
+	// errorPeriod is how often a persistent write error is logged.
 	errorPeriod = 30 * time.Second
 	// manifestMax is the largest manifest that is read.
 	manifestMax = 16 << 20

@@ -9,7 +9,7 @@ import (
 	"valkey/internal/vfs"
 )
 
-// Policy says when what has been appended goes to the disk.
+// Policy says when appended writes are fsynced.
 type Policy uint8
 
 // The policies, as appendfsync names them.
@@ -21,99 +21,127 @@ const (
 
 // Options are what a log needs to know.
 type Options struct {
-	FS     vfs.FS
-	Folder string // of the parts, until a Move
-	Name   string // what the parts' names begin with, and the name of an old log that is one file beside Folder
+	FS vfs.FS
+	// Folder is the directory of the parts, until Move changes it.
+	Folder string
+	// Name is the prefix of the parts' names. It is also the name of an old single-file AOF beside Folder.
+	Name string
 
-	// Log writes a line of the server's log; Warn lines are for the operator. Fatal ends the process: the log cannot keep
-	// the promise of Always. Synced is told that more is on the disk than before. All three are called from any
-	// goroutine, with no lock of this package held.
+	// Log writes a line to the server's log, as a warning if warn is set. Fatal ends the process when the promise of
+	// Always cannot be kept. Synced is called when more has been fsynced. All three may be called from any goroutine, with
+	// no lock of this package held.
 	Log    func(warn bool, line string)
 	Fatal  func(err error)
 	Synced func()
-	// Now is the clock; nil is the process's.
+	// Now is the clock; nil means time.Now.
 	Now func() time.Time
 }
 
-// Log is the append-only file. Append, Mark and what says so are called under the engine lock, the rest is for any
-// goroutine.
+// Log is the append-only file. Append, Mark and the other methods that say so need the engine lock. Any goroutine may
+// call the remaining methods.
 type Log struct {
 	o Options
 
-	// Under the engine lock.
-	db      int   // that the last command works on; -1 when the next has to say it
-	stampAt int64 // Unix seconds of the last annotation
+	// The engine lock guards db, stampAt, stamps and notes.
+
+	// db is the database that the log has selected, or -1 if the next command needs a SELECT.
+	db int
+	// stampAt is the Unix time in the last timestamp annotation.
+	stampAt int64
 	stamps  bool
 	notes   notes
 
-	// done wakes those who wait for a writer, a sync or a change of parts to end.
+	// done is broadcast when a write, an fsync or a switch of increments ends.
 	done *sync.Cond
-	// kick wakes the background goroutine; one word in it is enough.
+	// kick wakes the background goroutine. Its capacity is 1.
 	kick chan struct{}
 	// ended is closed when the background goroutine has ended.
 	ended chan struct{}
 
 	mu struct {
 		sync.Mutex
-		file     vfs.File // the increment that is written; nil while the log is closed
+		// file is the increment being written, or nil while the log is closed.
+		file     vfs.File
 		manifest Manifest
-		change   *change // an exchange of increments that is not on the disk yet; nil for none
-		policy   Policy
-		waiting  bool // for the first base: nothing of file counts before that
-		quiet    bool // no syncs now
-		closed   bool
+		// change is a switch to a new increment that is not on disk yet, or nil.
+		change *change
+		policy Policy
+		// waiting is true until the log has its first base. Before that, nothing in file counts as durable.
+		waiting bool
+		// quiet suspends fsyncs; see SetQuiet.
+		quiet  bool
+		closed bool
 
 		queue
-		agedAt time.Time // The queue's spares were last aged then.
+		// agedAt is when Trim last dropped unused spare blocks.
+		agedAt time.Time
 		sums   sums
-		// meaningNote is a line that precedes the next bytes which are appended, or "".
+		// meaningNote is a "#MEANING:" line to write before the next append, or "".
 		meaningNote string
-		// Positions in the stream of all that was ever appended: written and synced follow appended.
+		// appended, written and synced count all bytes ever appended, written and fsynced, across increments.
 		appended, written, synced int64
-		effects                   int64 // appended up to the last command: what comes behind it promises nothing
-		origin                    int64 // of the increment that effects go to
-		size                      int64 // of file
-		older                     int64 // bytes of the parts before it
-		baseSize                  int64 // of the whole log after the last rewrite
-		unnotedBase               int64 // The base has this size, which the next position brings along; else 0.
+		// effects is the value of appended after the last bytes that a reply depends on. Annotations after it need no fsync.
+		effects int64
+		// origin is the value of appended that corresponds to byte 0 of the increment being appended to.
+		origin int64
+		// size is the size of file.
+		size int64
+		// older is the total size of the parts before file.
+		older int64
+		// baseSize is the size of the whole log just after the last rewrite.
+		baseSize int64
+		// unnotedBase is the base's size while that is still to be written with the next position note, and otherwise 0.
+		unnotedBase int64
 
-		// The positions of the replication stream that belong to appended, written and synced; see Mark.
+		// markAppended, markWritten and markSynced are the replication offsets that appended, written and synced reach; see
+		// Mark.
 		markAppended, markWritten, markSynced int64
 
-		busy      bool  // somebody writes to file, and nobody else may
-		syncing   bool  // the background goroutine syncs file
-		wantSync  bool  // it is asked to
-		hurryTo   int64 // up to where a client waits for a sync; see Hurry
-		insistTo  int64 // A sync is owed up to this offset under any policy. See Insist.
-		lastSync  time.Time
-		postponed time.Time // since when buf waits for syncing; zero when it does not
-		delayed   uint64    // how often waiting for it took too long
+		// busy is true while a goroutine writes to file, which excludes all other writers.
+		busy bool
+		// syncing is true while the background goroutine fsyncs file.
+		syncing bool
+		// wantSync asks the background goroutine for an fsync.
+		wantSync bool
+		// hurryTo is the value of appended up to which a client waits for an fsync; see Hurry.
+		hurryTo int64
+		// insistTo is the value of appended up to which an fsync is owed under any policy; see Insist.
+		insistTo int64
+		lastSync time.Time
+		// postponed is since when a write has been put off for a running fsync, or zero.
+		postponed time.Time
+		// delayed counts the writes that gave up waiting for an fsync, for INFO's aof_delayed_fsync.
+		delayed uint64
 
-		// writeTime sums the writes, and the syncs that replies have waited for.
+		// writeTime is the total time spent in writes, and in the fsyncs that replies waited for.
 		writeTime time.Duration
 		delays    delays
 
 		writeErr, syncErr error
 		toldErr           time.Time
-		doubted           vfs.File // It is the latest increment whose sync has failed, or nil: see doubt.
-		markTrusted       int64    // It stands in for markSynced while doubted is set.
-		slow              Slowness
-		pause             time.Duration // before each write, for tests
+		// doubted is the latest increment whose fsync has failed, or nil; see doubt.
+		doubted vfs.File
+		// markTrusted is markSynced from before the failed fsync. Synced returns it while doubted is set.
+		markTrusted int64
+		slow        Slowness
+		// pause is an artificial delay before each write, for tests.
+		pause time.Duration
 	}
 }
 
-// New makes a log that is closed: nothing is on the disk by it yet.
+// New returns a closed log. It does not touch the disk.
 func New(o Options) *Log {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
 	l := &Log{o: o, db: -1, kick: make(chan struct{}, 1), ended: make(chan struct{})}
 	l.done = sync.NewCond(&l.mu)
-	go l.background() // owned by the log; Close ends it and waits
+	go l.background() // The log owns this goroutine. Close ends it and waits.
 	return l
 }
 
-// Append records one command in wire form against a database, -1 for none. It only copies; engine lock held.
+// Append buffers one RESP-encoded command for database db, or for none if db is -1. It does no I/O. The engine lock is
+// held.
 func (l *Log) Append(db int, command []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -136,7 +164,8 @@ func (l *Log) Continue(piece []byte) {
 	l.add(piece, len(l.mu.buf))
 }
 
-// add appends bytes of a command, and counts them with all that stands in the buffer behind an offset.
+// add buffers bytes of a command. It counts them as appended, together with whatever the caller has put in buf from
+// index before on.
 func (l *Log) add(command []byte, before int) {
 	m := &l.mu
 	start := m.appended
@@ -157,7 +186,7 @@ func (l *Log) add(command []byte, before int) {
 	l.notes.behind = true
 }
 
-// Trim frees buffers that have not been needed for a while. It is called now and then.
+// Trim frees buffers that have not been needed for a while. The caller calls it periodically.
 func (l *Log) Trim() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -176,11 +205,11 @@ func (l *Log) stamp() {
 	}
 }
 
-// SetTimestamps turns annotations with the time on or off; engine lock held.
+// SetTimestamps turns timestamp annotations on or off; engine lock held.
 func (l *Log) SetTimestamps(on bool) { l.stamps = on }
 
-// SetPolicy changes when to sync. With Never, a sync that failed is no reason to refuse writes any more, and none would
-// come that ends it.
+// SetPolicy changes when to fsync. Never also clears an fsync error, since no later fsync would come to clear it and
+// writes would be refused for ever.
 func (l *Log) SetPolicy(p Policy) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -190,7 +219,7 @@ func (l *Log) SetPolicy(p Policy) {
 	}
 }
 
-// SetQuiet stops syncing, whatever the policy says, or goes on with it: no-appendfsync-on-rewrite.
+// SetQuiet suspends or resumes fsyncs, whatever the policy says, for no-appendfsync-on-rewrite.
 func (l *Log) SetQuiet(on bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -204,8 +233,8 @@ func (l *Log) SetPause(d time.Duration) {
 	l.mu.pause = d
 }
 
-// Synced is the position of the replication stream, as Mark told it, up to which everything is on the disk. A log that
-// is closed has none: -1. One that waits for its first base has 0.
+// Synced returns the replication offset, as given to Mark, up to which everything is on disk. It returns -1 if the log
+// is closed, and 0 while it waits for its first base.
 func (l *Log) Synced() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -223,22 +252,31 @@ func (l *Log) Synced() int64 {
 	return m.markSynced
 }
 
-// Status is what INFO tells of the log.
+// Status is the log's state, for INFO.
 type Status struct {
-	Size       int64 // of all parts
-	BaseSize   int64 // of all parts after the last rewrite
-	Buffered   int   // bytes that wait to be written
-	Memory     int   // bytes of the buffers
-	Syncing    int   // syncs that are under way or wanted
-	Delayed    uint64
-	WriteTime  time.Duration // It sums the writes, and the syncs that replies have waited for.
-	Err        error         // why what is appended is not safe at present
-	Syncs      bool          // Err is a sync's
-	Doubtful   bool          // a sync has failed of an increment that no rewrite has replaced
+	// Size is the total size of all parts.
+	Size int64
+	// BaseSize is what Size was just after the last rewrite.
+	BaseSize int64
+	// Buffered is how many bytes wait to be written.
+	Buffered int
+	// Memory is the capacity of the buffers, in bytes.
+	Memory int
+	// Syncing is 1 if a background fsync is running or requested, and otherwise 0.
+	Syncing int
+	Delayed uint64
+	// WriteTime is the total time spent in writes, and in the fsyncs that replies waited for.
+	WriteTime time.Duration
+	// Err is the current write or fsync error, or nil.
+	Err error
+	// Syncs is true if Err comes from an fsync.
+	Syncs bool
+	// Doubtful is true if an fsync has failed, and no rewrite has replaced that increment yet.
+	Doubtful   bool
 	Increments int
 }
 
-// Status gives the present state.
+// Status returns the current state.
 func (l *Log) Status() Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -261,7 +299,7 @@ func (l *Log) Status() Status {
 	return s
 }
 
-// ResetStats forgets what CONFIG RESETSTAT forgets.
+// ResetStats clears the counters that CONFIG RESETSTAT resets.
 func (l *Log) ResetStats() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -269,10 +307,10 @@ func (l *Log) ResetStats() {
 	l.mu.writeTime = 0
 }
 
-// Slowness is how long the slowest calls of each kind took since it was last taken.
+// Slowness holds the duration of the slowest I/O call of each kind since the last TakeSlowness.
 type Slowness struct{ Write, WriteDuringSync, SyncAlways time.Duration }
 
-// TakeSlowness gives and forgets it.
+// TakeSlowness returns the Slowness so far, and resets it.
 func (l *Log) TakeSlowness() Slowness {
 	l.mu.Lock()
 	defer l.mu.Unlock()

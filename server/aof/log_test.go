@@ -14,11 +14,12 @@ import (
 	"valkey/testenv"
 )
 
-// slowSyncFS holds every Sync of a file until it is let go.
+// slowSyncFS blocks every Sync of a file until the test sends on end.
 type slowSyncFS struct {
 	*vfs.Mem
 	begun, end chan struct{}
-	fail       chan error // the next syncs' errors
+	// fail holds the errors for the next calls of Sync.
+	fail chan error
 }
 
 func newSlowSyncFS() *slowSyncFS {
@@ -46,7 +47,7 @@ func (f *slowSyncFile) Sync() error {
 	}
 }
 
-// content is what the first increment holds.
+// content returns the content of the first increment.
 func content(t testing.TB, fsys vfs.FS) string {
 	t.Helper()
 	data, err := vfs.ReadFile(fsys, folder+"/"+stem+".1.incr.aof", 1<<20)
@@ -56,7 +57,7 @@ func content(t testing.TB, fsys vfs.FS) string {
 	return strings.ReplaceAll(unnoted(data), "\r\n", " ")
 }
 
-// unnoted is a part without its notes.
+// unnoted returns a part without its position notes and checksums.
 func unnoted(data []byte) string {
 	text := ""
 	for line := range strings.Lines(string(data)) {
@@ -118,7 +119,7 @@ func TestAlwaysSharesOneSync(t *testing.T) {
 	r.mustStart()
 	var all sync.WaitGroup
 	commit := func(n int64) {
-		all.Go(func() { // ended by the test, which waits
+		all.Go(func() { // The goroutine ends with its Commit, and the test waits for it.
 			r.log.Commit()
 			if got := r.log.Synced(); got < n {
 				t.Errorf("Commit of %d returned with %d synced", n, got)
@@ -137,20 +138,20 @@ func TestAlwaysSharesOneSync(t *testing.T) {
 	g.end <- struct{}{}
 	<-g.begun
 	g.end <- struct{}{}
-	g.end <- struct{}{} // should one have come before the others
+	g.end <- struct{}{} // One more fsync is needed if one Commit ran ahead of the others.
 	g.end <- struct{}{}
 	all.Wait()
 	if n := len(g.begun); n > 1 {
 		t.Errorf("%d syncs for nine commits", n+2)
 	}
-	g.end <- struct{}{} // Close's
+	g.end <- struct{}{} // This releases the fsync in Close.
 }
 
 func TestHurry(t *testing.T) {
 	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Everysec)
 	r.mustStart()
-	for want := int64(1); want <= 3; want++ { // no time passes
+	for want := int64(1); want <= 3; want++ { // The clock stands still, so only Hurry can cause an fsync.
 		r.add()
 		r.log.Hurry()
 		r.log.Commit()
@@ -172,7 +173,7 @@ func TestWriteTimeCountsTheSyncThatAReplyAwaits(t *testing.T) {
 	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Always)
 	r.mustStart()
-	go func() { // It ends with the first sync.
+	go func() { // The goroutine ends with the first fsync.
 		<-g.begun
 		r.pass(3 * time.Second)
 		close(g.end)
@@ -191,7 +192,7 @@ func TestEverysecSyncsInTheBackground(t *testing.T) {
 	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Everysec)
 	r.mustStart()
-	r.add() // the first sync is due at once: there has been none
+	r.add() // The first fsync is due at once, since there has been none.
 	<-g.begun
 	if got := content(t, g); !strings.HasSuffix(got, "$1 1 ") {
 		t.Errorf("got %q", got)
@@ -212,7 +213,7 @@ func TestEverysecSyncsInTheBackground(t *testing.T) {
 	if got := r.log.Synced(); got != 0 {
 		t.Errorf("%d is said to be synced", got)
 	}
-	r.add() // waits again
+	r.add() // This write is postponed again.
 	g.end <- struct{}{}
 	<-r.synced
 	if got := r.log.Synced(); got != 1 {
@@ -265,13 +266,13 @@ func TestSyncErrorIsToldAndHeals(t *testing.T) {
 	}
 }
 
-// wait polls: what it waits for is a goroutine's next step.
+// wait polls done, for a step that a background goroutine is about to take.
 func wait(t testing.TB, what string, done func() bool) {
 	t.Helper()
 	testenv.Eventually(t, testenv.Patience, what, done)
 }
 
-// full is a disk that takes half of what is written, and then nothing until there is room.
+// full is a disk that, while on is set, accepts only half of a write and then fails for lack of space.
 type full struct {
 	*vfs.Mem
 	on bool
@@ -323,17 +324,17 @@ func TestFullDisk(t *testing.T) {
 	survives(t, d.CrashClone(0), 3, 3, "after the full disk")
 }
 
-// TestRepliesWaitForTheExchange has a write come between a rewrite's two increments: its Commit returns when it is in a
-// file, whatever the policy.
+// TestRepliesWaitForTheExchange appends a write while a rewrite switches increments. Its Commit must return only once
+// the write is in a file, whatever the policy.
 func TestRepliesWaitForTheExchange(t *testing.T) {
 	for name, policy := range map[string]aof.Policy{"everysec": aof.Everysec, "no": aof.Never} {
 		t.Run(name, func(t *testing.T) {
 			g := newSlowSyncFS()
 			r := newRig(t, g, policy)
 			r.mustStart()
-			r.log.SetQuiet(true) // no sync but those of the rewrite
+			r.log.SetQuiet(true) // Only the rewrite's fsyncs remain.
 			r.add()
-			g.end <- struct{}{} // Begin's
+			g.end <- struct{}{} // This releases the fsync in Begin.
 			w, err := r.log.Begin(aof.FormatCommands, false)
 			if err != nil {
 				t.Fatal(err)
@@ -344,7 +345,7 @@ func TestRepliesWaitForTheExchange(t *testing.T) {
 			<-g.begun
 			w.Switch(place(r.appended))
 			found := make(chan string)
-			go func() { // ended by the test, which waits
+			go func() { // The goroutine ends after one write, and the test waits for it.
 				r.add()
 				data, _ := vfs.ReadFile(g, folder+"/"+stem+".2.incr.aof", 1<<20)
 				found <- unnoted(data)
@@ -363,8 +364,8 @@ func TestRepliesWaitForTheExchange(t *testing.T) {
 	}
 }
 
-// TestMarkOfARewrite: without a policy to sync, what a base holds is on the disk all the same; and what is told of one
-// stream does not count for the next.
+// TestMarkOfARewrite checks that a new base counts as synced even under Never, and that an offset from one replication
+// history does not carry over to the next.
 func TestMarkOfARewrite(t *testing.T) {
 	r := newRig(t, vfs.NewMem(), aof.Never)
 	r.mustStart()
@@ -373,7 +374,7 @@ func TestMarkOfARewrite(t *testing.T) {
 	if got := r.log.Synced(); got >= 1000 {
 		t.Errorf("synced up to %d without a sync", got)
 	}
-	if err := r.rewrite(false); err != nil { // its marks are the numbers
+	if err := r.rewrite(false); err != nil { // The rewrite marks each number as its offset.
 		t.Fatal(err)
 	}
 	r.log.Mark(place(2000))
@@ -394,7 +395,7 @@ func TestMarkOfARewrite(t *testing.T) {
 	if err := r.log.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	r.log.Mark(place(100)) // of another stream
+	r.log.Mark(place(100)) // This offset belongs to another replication history.
 	if err := r.rewrite(true); err != nil {
 		t.Fatal(err)
 	}
@@ -475,7 +476,7 @@ func TestTurnedOnWhileRunning(t *testing.T) {
 	}
 }
 
-// TestSyncErrorEndsWithItsPolicy: a sync that failed refuses writes no longer than syncs are wanted.
+// TestSyncErrorEndsWithItsPolicy checks that an fsync error is cleared when the policy changes to Never.
 func TestSyncErrorEndsWithItsPolicy(t *testing.T) {
 	g := newSlowSyncFS()
 	r := newRig(t, g, aof.Everysec)
@@ -489,7 +490,7 @@ func TestSyncErrorEndsWithItsPolicy(t *testing.T) {
 	if s := r.log.Status(); s.Err != nil || !s.Doubtful {
 		t.Errorf("without syncs: %+v", s)
 	}
-	go func() { g.end <- struct{}{} }() // Close's
+	go func() { g.end <- struct{}{} }() // The goroutine releases the fsync in Close, and then ends.
 	if err := r.log.Close(); err != nil {
 		t.Error(err)
 	}

@@ -10,44 +10,50 @@ import (
 	"valkey/internal/textfile"
 )
 
-// Kind is what a part is to the log. Its value is the letter in the manifest.
+// Kind is the role of a part in the log. Its value is the letter in the manifest.
 type Kind byte
 
 // The kinds.
 const (
 	Base      Kind = 'b' // the data set as it was when the log was last rewritten
-	Increment Kind = 'i' // effects since then
+	Increment Kind = 'i' // the writes since the base
 	History   Kind = 'h' // replaced by a newer base, to be removed
 )
 
 // Part is one file of the log.
 type Part struct {
-	Name string // in the log's folder
+	// Name is the file's name within the log's folder.
+	Name string
 	Seq  int64
 	Kind Kind
 }
 
 // Manifest is the list of a log's parts. The zero value is that of a log that does not exist yet.
 type Manifest struct {
-	Base       *Part
-	History    []Part // the latest to be replaced first
-	Increments []Part // in the order of writing
+	Base *Part
+	// History lists the replaced parts that are still to be removed, the most recently replaced first.
+	History []Part
+	// Increments are in the order in which they were written.
+	Increments []Part
 
-	// The numbers given last. They outlive their parts, so that no name is ever used twice in a row.
+	// baseSeq and incrementSeq are the last sequence numbers assigned. They outlive their parts, so that a new part never
+	// takes the name of the one that it replaces.
 	baseSeq, incrementSeq int64
 }
 
-// manifestLineMax is the longest line of a manifest, its end included.
+// manifestLineMax is the longest line of a manifest, including its line feed.
 const manifestLineMax = 1024
 
-// ManifestError is a manifest that cannot be understood.
+// ManifestError says why a manifest cannot be parsed.
 type ManifestError struct {
-	Line   int    // from 1 on; 0 where none is to blame
-	Text   string // of that line
+	// Line counts from 1. It is 0 if no single line is at fault.
+	Line int
+	// Text is the content of that line.
+	Text   string
 	Reason string
 }
 
-// Error is one line for a log.
+// Error returns a one-line description.
 func (e *ManifestError) Error() string {
 	if e.Line == 0 {
 		return e.Reason
@@ -55,10 +61,10 @@ func (e *ManifestError) Error() string {
 	return fmt.Sprintf("line %d: %s: '%s'", e.Line, e.Reason, e.Text)
 }
 
-// ParseManifest reads a manifest. It never uses a name outside of the log's folder.
+// ParseManifest parses a manifest. It rejects file names that would lead outside the log's folder.
 func ParseManifest(data []byte) (Manifest, error) {
 	var m Manifest
-	content, err := textfile.Decode(data) // a repair by hand may have changed the encoding
+	content, err := textfile.Decode(data) // An editor may have changed the encoding in a manual repair.
 	if err != nil {
 		return m, &ManifestError{Reason: err.Error()}
 	}
@@ -88,7 +94,7 @@ func ParseManifest(data []byte) (Manifest, error) {
 
 const badManifest = "Invalid AOF manifest file format"
 
-// parsePart reads one line: pairs of words, of which those that are not known are passed over.
+// parsePart parses one manifest line of key-value pairs, and ignores unknown keys.
 func parsePart(line string) (p Part, reason string) {
 	words, ok := resp.SplitWords([]byte(line), nil)
 	if !ok || len(words) < 6 || len(words)%2 != 0 {
@@ -117,7 +123,7 @@ func parsePart(line string) (p Part, reason string) {
 	return p, ""
 }
 
-// leadingNumber is the number that a text begins with, 0 if there is none or it is beyond all reason.
+// leadingNumber returns the number that s begins with, or 0 if there is none or it overflows.
 func leadingNumber(s string) int64 {
 	end := 0
 	for end < len(s) && s[end] >= '0' && s[end] <= '9' {
@@ -130,7 +136,7 @@ func leadingNumber(s string) int64 {
 	return n
 }
 
-// add appends a part as it stands in the file; reason is why it cannot be there.
+// add adds a part that was parsed from the manifest, or returns the reason why it is invalid there.
 func (m *Manifest) add(p Part) (reason string) {
 	switch p.Kind {
 	case Base:
@@ -170,7 +176,7 @@ func (p *Part) append(b []byte) []byte {
 	return fmt.Appendf(b, "file %s seq %d type %c\n", quotedName(p.Name), p.Seq, p.Kind)
 }
 
-// quotedName puts a name in quotes that would not be read back as it is.
+// quotedName quotes and escapes a file name if it would otherwise not parse back unchanged.
 func quotedName(name string) string {
 	plain := func(c byte) bool { return c > ' ' && c < 0x7f && c != '\\' && c != '"' && c != '\'' }
 	if !slices.ContainsFunc([]byte(name), func(c byte) bool { return !plain(c) }) {
@@ -191,7 +197,7 @@ func quotedName(name string) string {
 	return string(append(b, '"'))
 }
 
-// Parts gives what has to be loaded, in order.
+// Parts returns the parts to load, in order.
 func (m *Manifest) Parts() []Part {
 	var out []Part
 	if m.Base != nil {
@@ -200,7 +206,7 @@ func (m *Manifest) Parts() []Part {
 	return append(out, m.Increments...)
 }
 
-// Clone gives a copy that shares nothing.
+// Clone returns a deep copy.
 func (m *Manifest) Clone() Manifest {
 	c := *m
 	if m.Base != nil {
@@ -211,7 +217,7 @@ func (m *Manifest) Clone() Manifest {
 	return c
 }
 
-// newBase puts a new base in the place of the old one, which becomes history.
+// newBase adds a new base, and moves the old one to History.
 func (m *Manifest) newBase(stem, format string) Part {
 	if m.Base != nil {
 		m.retire(*m.Base)
@@ -229,7 +235,7 @@ func (m *Manifest) newIncrement(stem string) Part {
 	return p
 }
 
-// replace makes history of all increments but the last kept ones.
+// replace moves the increments to History, except for the last kept of them.
 func (m *Manifest) replace(kept int) {
 	old := m.Increments[:max(len(m.Increments)-kept, 0)]
 	for _, p := range slices.Backward(old) {

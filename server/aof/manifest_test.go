@@ -86,7 +86,7 @@ func FuzzManifest(f *testing.F) {
 			}
 		}
 		if len(text) == 0 {
-			return // nothing but comments
+			return // The manifest had only comments.
 		}
 		again, err := aof.ParseManifest(text)
 		if err != nil && !strings.Contains(err.Error(), "too long") {

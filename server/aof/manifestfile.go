@@ -13,16 +13,16 @@ import (
 
 func (l *Log) manifestName() string { return l.o.Name + ".manifest" }
 
-// tempIncrement is where effects go while the first base of a log that was off is being made.
+// tempIncrement is the name of the file that takes writes while a log that was off waits for its first base.
 func (l *Log) tempIncrement() string { return "temp-" + l.o.Name + ".incr" }
 
-// TempBase is the name under which a base is written until it is whole. There is one at a time, so the next start finds
-// what a crash has left.
+// TempBase is the name under which a base is written until it is complete. The name is fixed, so the next start can
+// find and remove what a crash has left.
 func (l *Log) TempBase() string { return "temp-" + l.o.Name + ".base" }
 
 func (l *Log) path(name string) string { return path.Join(l.o.Folder, name) }
 
-// ReadManifest reads the manifest in a log's folder; one that is not there is empty.
+// ReadManifest reads the named manifest. A missing file counts as an empty manifest.
 func ReadManifest(fsys vfs.FS, name string) (Manifest, error) {
 	data, err := vfs.ReadFile(fsys, name, manifestMax)
 	switch {
@@ -34,8 +34,8 @@ func ReadManifest(fsys vfs.FS, name string) (Manifest, error) {
 	return ParseManifest(data)
 }
 
-// writeManifest puts a manifest on the disk, in place of the old one and whole. When it fails, a crash may find either:
-// the caller keeps both loadable until it has gone well.
+// writeManifest replaces the manifest on disk atomically. After an error, a crash may find either the old or the new
+// one, so the caller must keep the parts of both until a write succeeds.
 func (l *Log) writeManifest(m *Manifest) error {
 	temp := l.path("temp-" + l.manifestName())
 	f, err := l.o.FS.Create(temp, 0o666)
@@ -62,7 +62,7 @@ func (l *Log) writeManifest(m *Manifest) error {
 	return nil
 }
 
-// makeFolder makes the log's folder, so that it survives a crash.
+// makeFolder creates the log's folder, durably.
 func (l *Log) makeFolder() error {
 	if _, err := l.o.FS.Stat(l.o.Folder); err == nil {
 		return nil
@@ -76,8 +76,9 @@ func (l *Log) makeFolder() error {
 	return nil
 }
 
-// Probe creates a folder for the log of a name and, for a moment, a file in it, and reads the manifest there. Its error
-// is the reason why a rewrite would fail there: the client that turns the log on gets it at once.
+// Probe checks that a log with the given name could be written in folder. It creates the folder, reads any manifest
+// there, and briefly creates a file. So a client that turns the log on gets the error at once, instead of from a failed
+// rewrite.
 func Probe(fsys vfs.FS, folder, name string) error {
 	l := &Log{o: Options{FS: fsys, Folder: folder, Name: name}}
 	if err := l.makeFolder(); err != nil {
@@ -91,18 +92,18 @@ func Probe(fsys vfs.FS, folder, name string) error {
 	if err != nil {
 		return err
 	}
-	_ = fsys.Remove(l.path(probe)) // one that stays is empty, and the next probe takes it
+	_ = fsys.Remove(l.path(probe)) // A leftover is empty, and the next probe reuses it.
 	return f.Close()
 }
 
-// openEmpty opens a part for appending that holds nothing.
+// openEmpty creates or truncates a part, and opens it for appending.
 func (l *Log) openEmpty(name string) (vfs.File, error) {
 	f, err := l.o.FS.OpenAppend(l.path(name), 0o666)
 	if err == nil {
 		if err = f.Truncate(0); err == nil {
 			return f, nil
 		}
-		_ = f.Close() // nothing was written
+		_ = f.Close() // Nothing was written.
 	}
 	return nil, err
 }
@@ -121,9 +122,9 @@ func (l *Log) size(name string) (int64, error) {
 	return info.Size(), nil
 }
 
-// RemoveHistory removes the parts that have been replaced, first from the folder and then from the manifest: a crash
-// between leaves names of nothing, which the next call forgives. The caller sees to it that nothing else changes the
-// manifest meanwhile.
+// RemoveHistory deletes the replaced parts, first from the folder and then from the manifest. A crash in between leaves
+// entries without files, which the next call tolerates. The caller must ensure that nothing else changes the manifest
+// meanwhile.
 func (l *Log) RemoveHistory() error {
 	l.mu.Lock()
 	m := l.mu.manifest.Clone()

@@ -11,8 +11,8 @@ import (
 	"valkey/internal/vfs"
 )
 
-// Open reads the manifest of a log that is closed. An old log that is one file beside the folder is moved into it and
-// becomes its base; an upgrade that was interrupted goes on.
+// Open reads the manifest of a closed log. An old single-file AOF beside the folder is moved into it and becomes its
+// base. If such an upgrade was interrupted, Open completes it.
 func (l *Log) Open() error {
 	m, err := ReadManifest(l.o.FS, l.path(l.manifestName()))
 	if err != nil {
@@ -29,10 +29,10 @@ func (l *Log) Open() error {
 	return nil
 }
 
-// old is where a log lies that is one file.
+// old returns the path of an old single-file AOF.
 func (l *Log) old() string { return path.Join(path.Dir(l.o.Folder), l.o.Name) }
 
-// Reread reads the manifest of a log that may be open: what DEBUG LOADAOF loads.
+// Reread reads the manifest again while the log may be open, for DEBUG LOADAOF.
 func (l *Log) Reread() error {
 	if err := l.awaitNewIncrement(); err != nil {
 		return err
@@ -47,8 +47,8 @@ func (l *Log) Reread() error {
 	return nil
 }
 
-// Move has a log that is closed continue in another folder, where its next rewrite replaces what there is. The old
-// parts stay where they are. The caller must be the only user of the log's files.
+// Move points a closed log at another folder, where its next rewrite replaces any existing parts. The old parts stay
+// where they are. The caller must be the only user of the log's files.
 func (l *Log) Move(folder string) error {
 	m, err := ReadManifest(l.o.FS, path.Join(folder, l.manifestName()))
 	if err != nil {
@@ -60,7 +60,7 @@ func (l *Log) Move(folder string) error {
 	return nil
 }
 
-// wantsUpgrade: there is an old log, and nothing newer than it.
+// wantsUpgrade reports whether there is an old single-file AOF, and no newer parts.
 func (l *Log) wantsUpgrade(m *Manifest) bool {
 	if !l.exists(l.old()) || len(m.Increments) > 0 {
 		return false
@@ -68,8 +68,8 @@ func (l *Log) wantsUpgrade(m *Manifest) bool {
 	return m.Base == nil || m.Base.Name == l.o.Name && !l.exists(l.path(l.o.Name))
 }
 
-// upgrade makes the old log the base. The manifest comes first: with the file still in its old place, or in both, the
-// next start goes on from there.
+// upgrade makes the old single-file AOF the base. The manifest is written first, so that the next start can finish the
+// upgrade if a crash leaves the file in its old place, or in both.
 func (l *Log) upgrade() (Manifest, error) {
 	var m Manifest
 	m.baseSeq = 1
@@ -88,8 +88,8 @@ func (l *Log) upgrade() (Manifest, error) {
 	return m, nil
 }
 
-// move moves a file between folders so that no crash finds it in neither: it has both names for a while. A file system
-// without second names has to be trusted with a rename.
+// move moves a file between folders by linking and then unlinking it, so that a crash cannot leave it in neither.
+// Without hard links it falls back to a rename.
 func (l *Log) move(from, to string) error {
 	fsys := l.o.FS
 	if err := fsys.Link(from, to); err != nil {
@@ -113,7 +113,7 @@ type Sized struct {
 	Size int64
 }
 
-// Parts gives what the manifest says has to be loaded, in order, and the sizes. A part that is missing is an error.
+// Parts returns the parts to load, in order and with their sizes. A missing part is an error.
 func (l *Log) Parts() ([]Sized, error) {
 	l.mu.Lock()
 	m := l.mu.manifest.Clone()
@@ -129,13 +129,14 @@ func (l *Log) Parts() ([]Sized, error) {
 	return out, nil
 }
 
-// Path is where a part lies.
+// Path returns the path of a part.
 func (l *Log) Path(p Part) string { return l.path(p.Name) }
 
-// Truncate cuts a part's end off for good.
+// Truncate shortens a part to size bytes, durably.
 func (l *Log) Truncate(p Part, size int64) error { return truncate(l.o.FS, l.path(p.Name), size) }
 
-// spoiler is a checksum that never matches, and a note of no position: the notes before it understate what the log had.
+// spoiler is the text that marks a part as damaged: a checksum that never matches, and a note without a position. That
+// note overrides the earlier ones, which understate what the log had.
 const spoiler = checksumPrefix + "writes were cut off here\r\n" + notePrefix + "none\r\n"
 
 // Spoil marks a part of a closed log, so that every later start finds it damaged.
@@ -150,7 +151,7 @@ func spoil(fsys vfs.FS, name string) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// CutTail moves what stands behind a place of a part into a file of its own, whose name it returns.
+// CutTail moves the bytes of part p from offset at onward into a separate file, and returns that file's name.
 func (l *Log) CutTail(p Part, at int64) (name string, err error) {
 	name = p.Name + ".tail"
 	size, err := l.size(p.Name)
@@ -161,7 +162,7 @@ func (l *Log) CutTail(p Part, at int64) (name string, err error) {
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = from.Close() }() // nothing was written
+	defer func() { _ = from.Close() }() // The file was only read.
 	to, err := l.o.FS.Create(l.path(name), 0o666)
 	if err != nil {
 		return "", err
@@ -191,8 +192,8 @@ func truncate(fsys vfs.FS, name string, size int64) error {
 	return errors.Join(err, f.Close())
 }
 
-// Start opens the log for appending, after what it holds has been loaded. One without a base and without increments
-// gets a base of what is in memory, which saveBase writes: a whole file of that name in the folder, or none.
+// Start opens the log for appending, after its content has been loaded. A log without any parts first gets a base with
+// the data in memory, which saveBase must write atomically under the given name.
 func (l *Log) Start(format string, saveBase func(folder, name string) error) error {
 	l.mu.Lock()
 	m := l.mu.manifest.Clone()
@@ -229,7 +230,7 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 	}
 	info, statErr := f.Stat()
 	if err = errors.Join(err, statErr); err != nil {
-		_ = f.Close() // nothing was written
+		_ = f.Close() // Nothing was written.
 		return err
 	}
 	l.o.Log(false, fmt.Sprintf("%s %s to append writes", verb, last.Name))
@@ -244,7 +245,7 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 	return nil
 }
 
-// sizes gives the bytes of all parts but the last increment, and of the base.
+// sizes returns the total size of all parts but the last increment, and the size of the base.
 func (l *Log) sizes(m *Manifest) (older, base int64, err error) {
 	parts := m.Parts()
 	for _, p := range parts[:len(parts)-1] {
@@ -260,7 +261,7 @@ func (l *Log) sizes(m *Manifest) (older, base int64, err error) {
 	return older, base, nil
 }
 
-// removeLeftovers removes what a crash may have left half made. Nobody needs it, and nobody is harmed if it stays.
+// removeLeftovers removes the temporary files that a crash may have left. They do no harm, so a failure is only logged.
 func (l *Log) removeLeftovers() {
 	for _, name := range []string{"temp-" + l.manifestName(), l.tempIncrement(), l.TempBase()} {
 		if err := l.o.FS.Remove(l.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -269,8 +270,8 @@ func (l *Log) removeLeftovers() {
 	}
 }
 
-// Stop writes and syncs what has been appended and closes the file. What cannot be written is dropped, with an error.
-// Nothing may be appended any more.
+// Stop writes and fsyncs what has been appended, and closes the file. What cannot be written is dropped, with an error.
+// The caller must have stopped appending.
 func (l *Log) Stop() error {
 	var told event
 	l.mu.Lock()
@@ -283,7 +284,7 @@ func (l *Log) Stop() error {
 	return nil
 }
 
-// drain is Stop; the lock is held, and released meanwhile.
+// drain does the work of Stop. The lock is held, and released during the I/O.
 func (l *Log) drain(told *event) error {
 	m := &l.mu
 	l.waitIdle()
@@ -305,10 +306,10 @@ func (l *Log) drain(told *event) error {
 	size := m.size
 	m.busy = true
 	l.mu.Unlock()
-	_, _ = write(file, blocks{last}, size) // The log is complete without it, so a full disk is no failure here.
+	_, _ = write(file, blocks{last}, size) // The log is complete without this last checksum, so an error is ignored.
 	err = errors.Join(err, file.Sync(), file.Close())
 	if change != nil {
-		_ = change.next.Close() // nothing was written
+		_ = change.next.Close() // Nothing was written.
 	}
 	l.mu.Lock()
 	m.busy = false
@@ -321,7 +322,7 @@ func (l *Log) drain(told *event) error {
 	m.doubted = nil
 	m.postponed = time.Time{}
 	m.size, m.older = 0, 0
-	// What comes next may be of another stream.
+	// The log may be reopened for another replication history, with other offsets.
 	m.markAppended = 0
 	m.markWritten = 0
 	m.markSynced = 0
@@ -329,14 +330,14 @@ func (l *Log) drain(told *event) error {
 	return err
 }
 
-// waitIdle waits until nobody uses the file.
+// waitIdle waits until no write or fsync is running.
 func (l *Log) waitIdle() {
 	for l.mu.busy || l.mu.syncing {
 		l.done.Wait()
 	}
 }
 
-// Close is Stop, for good: the background goroutine ends.
+// Close stops the log permanently: it calls Stop, and ends the background goroutine.
 func (l *Log) Close() error {
 	err := l.Stop()
 	l.mu.Lock()

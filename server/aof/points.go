@@ -8,26 +8,35 @@ import (
 	"slices"
 )
 
-// Point is a state that an archive can bring back.
+// Point is a past state of the data that can be recovered from an Archive.
 type Point struct {
-	Parts []Extent // to be loaded, in order; none ends inside a command or a transaction
-	Log   []Extent // Log has all parts whole, as later annotations tell who has written earlier commands.
-	Unix  int64    // the timestamp of the last write in them, or the time of the base; 0 if unknown
+	// Parts are the extents to load, in order. None ends inside a command or a transaction.
+	Parts []Extent
+	// Log has all parts at their full size, since later annotations tell who wrote earlier commands.
+	Log []Extent
+	// Unix is the timestamp of the last write in Parts, or else the time of the base, or 0 if unknown.
+	Unix int64
 }
 
-// Flush is a FLUSHALL or FLUSHDB.
+// Flush is a FLUSHALL or FLUSHDB that was found in an Archive.
 type Flush struct {
-	What   string // "FLUSHALL" or "FLUSHDB of database 3"
-	Unix   int64  // 0 if the log has no timestamps there
-	Before Point  // the state before it, or before the transaction or script that has run it
+	// What is a description such as "FLUSHALL" or "FLUSHDB of database 3".
+	What string
+	// Unix is the time of the flush, or 0 if the log has no timestamps there.
+	Unix int64
+	// Before is the state before the flush, or before the transaction or script that ran it.
+	Before Point
 }
 
-// Span is what one base and its increments reach.
+// Span is the period that one base and its increments cover.
 type Span struct {
-	Name     string // of the manifest
-	From, To int64  // Unix seconds; 0 if the log has no timestamps
+	// Name is the path of the manifest.
+	Name string
+	// From and To are Unix times, or 0 if the log has no timestamps.
+	From, To int64
 	Flushes  []Flush
-	Damage   error // why the files cannot be read beyond To, or nil
+	// Damage is why the files cannot be read beyond To, or nil.
+	Damage error
 }
 
 // Spans reads the whole archive. The oldest span comes first.
@@ -47,14 +56,14 @@ func (a *Archive) Spans() []Span {
 	return spans
 }
 
-// start is the earliest time whose state a generation has, or 0 if it lacks the timestamps to tell.
+// start returns the earliest time that generation i can recover, or 0 if it lacks the timestamps to tell.
 func (a *Archive) start(i int) int64 {
 	w := a.generations[i].walk(0)
 	start := w.stoppedAt
 	if w.commands == 0 && w.point.Unix != 0 {
 		start = w.point.Unix
 	}
-	if i > 0 && start != 0 { // a base may be a file that was written long before it was loaded
+	if i > 0 && start != 0 { // A base from a full sync may have been written long before it was loaded.
 		start = max(start, a.generations[i-1].until)
 	}
 	return start
@@ -62,7 +71,8 @@ func (a *Archive) start(i int) int64 {
 
 var errNoTimestamps = errors.New("the append-only file has no timestamps: set aof-timestamp-enabled yes")
 
-// At returns the state at the end of a second, and the flushes of that second, which it comes after.
+// At returns the state at the end of the second unix. It also returns the flushes during that second, which the state
+// already includes.
 func (a *Archive) At(unix int64) (p Point, flushes []Flush, err error) {
 	oldest := int64(0)
 	for i, g := range slices.Backward(a.generations) {
@@ -88,7 +98,7 @@ func (a *Archive) At(unix int64) (p Point, flushes []Flush, err error) {
 		"before it, unless aof-keep-replaced-seconds is set", FormatTime(unix), FormatTime(oldest))
 }
 
-// Latest returns the state after the last whole command, which takes no timestamps.
+// Latest returns the state after the last whole command. It works without timestamps.
 func (a *Archive) Latest() (Point, error) {
 	w := a.generations[len(a.generations)-1].walk(math.MaxInt64)
 	return w.point, w.damage

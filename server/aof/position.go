@@ -9,28 +9,38 @@ import (
 	"valkey/internal/integer"
 )
 
-// Position is a place in a replication history: what the data is that the log makes, up to where it is noted. The zero
-// value is none.
+// Position is a point in a replication history. A note in the log states that replaying up to it gives the data at that
+// position. The zero value means no position.
 type Position struct {
-	ID     string // of the history
-	Offset int64  // in it
-	DB     int    // that the stream has selected there
-	Source Source // from whom a replica has it
+	// ID is the replication id.
+	ID string
+	// Offset is the replication offset.
+	Offset int64
+	// DB is the database that the replication stream has selected at Offset.
+	DB int
+	// Source identifies the primary that a replica got the stream from.
+	Source Source
 
-	// For strict mode; each is empty or one word.
-	Set      string // the last record in the data
-	Ancestry string // the claims that the data descends from; it changes only with Set
-	Data     string // the data id, as long as the log holds all that the server has acknowledged
+	// The remaining fields are for strict mode. Each is empty or one word.
+
+	// Set is the last in-sync set recorded in the data.
+	Set string
+	// Ancestry lists the sentinels' claims that the data descends from. It changes only when Set does.
+	Ancestry string
+	// Data is the data id. It is set only while the log holds every write that the server has acknowledged.
+	Data string
 }
 
-// A note is an annotation with a position, "#RH:<start> <id> <offset> <db>", or "#RH:<start> <offset>" in the history
-// and database of the note before it. A replica's full note has its source as a fifth word. Programs that do not know a
-// note pass it over, as they do with every line that begins with "#". It vouches for exactly the bytes before it: what
-// is torn off takes the note with it, what others append has none, and what they take out or put in moves it away from
-// start, the place in the file at which it was written.
+// A note is an annotation with a replication position. Its full form is "#RH:<start> <id> <offset> <db>", to which a
+// replica adds its Source. The short form "#RH:<start> <offset>" keeps the id and database of the previous note. Other
+// programs skip notes, like every line that begins with "#".
 //
-// A position with a set or a data id is noted in the same way as "#RS:". The two stand before it whenever they change,
-// as "#SET:<data id> <set>", and go on in "#SET+" lines, since an annotation's length is limited. An ancestry
+// A note vouches for exactly the bytes before it. A torn write loses the note too, and commands that another program
+// appends have none. start is the byte offset at which the note was written, so inserting or deleting earlier bytes
+// invalidates it.
+//
+// A position with an in-sync set or a data id has the prefix "#RS:" instead. Whenever those two change, they precede
+// the note as "#SET:<data id> <set>", continued in "#SET+" lines since an annotation's length is limited. The ancestry
 // follows them in the same way, as "#ANC:" and "#ANC+".
 const (
 	notePrefix         = resp.PositionNote
@@ -45,25 +55,30 @@ const (
 
 func (p *Position) strict() bool { return p.Set != "" || p.Data != "" }
 
-// InSet reports whether the last record in the data has members, so that strict mode was on there.
+// InSet reports whether the last in-sync set in the data has members, which means that strict mode was on at p.
 func (p *Position) InSet() bool { return strings.Contains(p.Set, ";") }
 
-// noteFullEvery is how many bytes are between two full notes at most: a note follows every batch, and small ones should
-// not be mostly notes.
+// noteFullEvery is the most bytes between two full notes. A note follows every batch, and the short form in between
+// keeps small batches from being mostly notes.
 const noteFullEvery = 4 << 10
 
-// notes is what a log has noted. Under the engine lock.
+// notes tracks which position notes a Log has written. The engine lock guards it.
 type notes struct {
-	at      Position // as Mark told it last
-	written Position // the last note
-	full    bool     // that is a full one
-	bytes   int64    // appended since the last full note
-	behind  bool     // commands have been appended since the last note
+	// at is the position last passed to Mark.
+	at Position
+	// written is the position in the last note.
+	written Position
+	// full is true if the last note has the full form.
+	full bool
+	// bytes is how much has been appended since the last full note.
+	bytes int64
+	// behind is true if commands have been appended since the last note.
+	behind bool
 }
 
-// Mark says which position of the replication stream what has been appended until now reaches, and notes it where that
-// is a new one: the stream moves without commands, too. It belongs before every commit, and between commands: engine
-// lock held.
+// Mark tells the log that everything appended so far reaches replication position p. It appends a note if there are new
+// commands or p has changed, since the stream also advances without writes. Call it before every commit, never in the
+// middle of a command, with the engine lock held.
 func (l *Log) Mark(p Position) {
 	l.notes.at = p
 	l.mu.Lock()
@@ -77,7 +92,8 @@ func (l *Log) Mark(p Position) {
 	l.mu.markAppended = p.Offset
 }
 
-// Note notes in full what Mark told last, if the log does not end with that: now and then. Engine lock held.
+// Note appends a full note of the last marked position, unless the last note is a full one. It is called periodically,
+// with the engine lock held.
 func (l *Log) Note() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,7 +102,7 @@ func (l *Log) Note() {
 	}
 }
 
-// note appends a note; the lock is held.
+// note appends a note of the last marked position, and a checksum. full forces the full form. The lock is held.
 func (l *Log) note(full bool) {
 	n := &l.notes
 	if n.at.ID == "" {
@@ -122,7 +138,8 @@ func (l *Log) note(full bool) {
 	l.mu.buf = append(b, '\r', '\n')
 	l.mu.appended += int64(len(l.mu.buf) - before)
 	l.noteSum()
-	if setChanged || n.behind && n.at.Data != "" { // without this note, what it covers would not be loaded
+	// A restart would need this note, so Commit must fsync it like a command.
+	if setChanged || n.behind && n.at.Data != "" {
 		l.mu.effects = l.mu.appended
 	}
 	n.written, n.behind = n.at, false
@@ -139,12 +156,15 @@ func appendLines(b []byte, first, more, text string) []byte {
 
 // noteReader reads the annotations of one part.
 type noteReader struct {
-	last     Position // of the last note
-	set      string   // what the last "#SET" lines say
-	ancestry string   // and the "#ANC" lines after them
+	// last is the position in the last note.
+	last Position
+	// set is the content of the last "#SET" lines.
+	set string
+	// ancestry is the content of the "#ANC" lines after them.
+	ancestry string
 }
 
-// read takes an annotation that starts at a place of the file. It is not ok if that is no note.
+// read parses the annotation line at byte offset start. ok is false if it is not a position note.
 func (r *noteReader) read(line []byte, start int64) (p Position, ok bool) {
 	prefix := string(line[:min(len(line), len(setPrefix))])
 	switch {
@@ -172,12 +192,15 @@ func (r *noteReader) read(line []byte, start int64) (p Position, ok bool) {
 	return p, ok
 }
 
-// beginNotes begins a file with a note, if anything is known to be noted; the lock is held.
+// beginNotes resets the notes and checksums for a new increment, and begins it with a full note if the position is
+// known. The lock is held.
 func (l *Log) beginNotes() {
 	l.notes, l.mu.origin = notes{at: l.notes.at}, l.mu.appended
-	l.beginSums(l.mu.meaningNote != "") // The old parts stay if the rewrite fails.
-	l.mu.unnotedBase = 0                // This increment will outlast the present base.
-	if l.stamps {                       // the time from which the new base holds
+	// A pending "#MEANING:" line is still needed, as the old parts stay if the rewrite fails.
+	l.beginSums(l.mu.meaningNote != "")
+	// This increment will outlast the current base, so it must not record that base's size.
+	l.mu.unnotedBase = 0
+	if l.stamps { // Begin with a timestamp, which dates the new base.
 		l.continueSums()
 		before := len(l.mu.buf)
 		l.stampAt = 0
@@ -187,15 +210,17 @@ func (l *Log) beginNotes() {
 	l.note(true)
 }
 
-// Note is a position in a part.
+// Note is a position note that a Reader has found.
 type Note struct {
 	Position
-	Before int   // how many commands of the batch stand before it
-	At     int64 // where what follows it begins in the file
+	// Before is how many commands of the batch precede the note.
+	Before int
+	// At is the byte offset just after the note and its checksum.
+	At int64
 }
 
-// parseNote reads what follows the prefix of a note that starts at a place of the file, with the note before it. One
-// that has been moved says that the data is at no position.
+// parseNote parses rest, the text after a note's prefix. start is the note's byte offset, and last is the previous
+// note. A note that is not at the offset where it was written yields the zero Position, since the file was edited.
 func parseNote(rest []byte, start int64, last Position) (p Position, ok bool) {
 	written, rest, _ := bytes.Cut(rest, []byte(" "))
 	if at, ok := integer.Parse(written); !ok || at != start {
@@ -220,5 +245,5 @@ func parseNote(rest []byte, start int64, last Position) (p Position, ok bool) {
 	return p, ok && p.Offset >= 0
 }
 
-// noteIDBytes is the length of a history's id.
+// noteIDBytes is the length of a replication id.
 const noteIDBytes = 40

@@ -13,8 +13,8 @@ import (
 	"valkey/server/aof"
 )
 
-// histories is the oracle of what notes vouch for: the stream. The data set is the list of all numbers that were ever
-// added; known says which list belongs to a position.
+// histories models the replication stream, as the oracle for position notes. The data is the list of all numbers ever
+// added, and known maps each position to the list at that position.
 type histories struct {
 	rng   *rand.Rand
 	ids   int
@@ -25,23 +25,23 @@ type histories struct {
 
 func (h *histories) remember() { h.known[h.at] = fmt.Sprint(h.data) }
 
-// renew begins another history with the data that there is.
+// renew begins a new replication history with the current data.
 func (h *histories) renew() {
 	h.ids++
 	h.at = aof.Position{ID: fmt.Sprintf("%040d", h.ids), Offset: h.rng.Int64N(1000), DB: h.rng.IntN(3)}
-	if h.ids%3 != 0 { // in strict mode, with a set that needs up to three lines
+	if h.ids%3 != 0 { // Two histories in three are in strict mode, with a set that needs up to three lines.
 		h.at.Set, h.at.Data = strings.Repeat(strconv.Itoa(h.ids%10), 1+h.ids*700%2100), strings.Repeat("d", h.ids%2)
 	}
 	h.remember()
 }
 
-// found is what a log holds up to its last note, and at its end.
+// found is the result of reading a log: its last noted position, the numbers up to that note, and all numbers.
 type found struct {
 	aof.Position
 	noted, all []int64
 }
 
-// readAll reads a log as a start does: only notes of the last part count, and none inside a transaction.
+// readLog reads a log as a start does: only notes of the last part count, and none inside a transaction.
 func readLog(t *testing.T, fsys vfs.FS, l *aof.Log) (f found) {
 	t.Helper()
 	parts, err := l.Parts()
@@ -85,8 +85,8 @@ func readLog(t *testing.T, fsys vfs.FS, l *aof.Log) (f found) {
 	return f
 }
 
-// TestNotesVouch: whatever a life of batches, rewrites, power cuts, torn ends and a Valkey's writes leaves, the data up
-// to the last note is what the noted history had at the noted offset.
+// TestNotesVouch runs random batches, rewrites, power cuts, torn ends and writes by Valkey. The data up to the last
+// note must always equal what the noted history had at the noted offset.
 func TestNotesVouch(t *testing.T) {
 	const seeds, lives = 150, 6
 	vouched, none := 0, 0
@@ -113,7 +113,7 @@ func TestNotesVouch(t *testing.T) {
 			h.renew()
 			live(t, r, h, rng, &next)
 			left := disk.CrashClone(rng.Uint64())
-			if rng.IntN(3) == 0 { // no power cut, but perhaps a kill
+			if rng.IntN(3) == 0 { // The process is killed without a power cut, so unsynced data survives.
 				left = disk
 			}
 			_ = r.log.Close()
@@ -126,7 +126,8 @@ func TestNotesVouch(t *testing.T) {
 	}
 }
 
-// live appends batches, moves the history on in all ways, and rewrites.
+// live runs one lifetime of a server: it appends batches, changes the replication position in every possible way, and
+// rewrites.
 func live(t *testing.T, r *rig, h *histories, rng *rand.Rand, next *int64) {
 	t.Helper()
 	if err := r.log.Start(aof.FormatCommands, baseOf(r, h.data)); err != nil {
@@ -149,7 +150,7 @@ func live(t *testing.T, r *rig, h *histories, rng *rand.Rand, next *int64) {
 		case 0:
 			h.renew()
 			mark()
-		case 1: // PING
+		case 1: // A PING advances the offset without a write.
 			h.at.Offset += 14
 			mark()
 			r.log.Note()
@@ -176,7 +177,7 @@ func live(t *testing.T, r *rig, h *histories, rng *rand.Rand, next *int64) {
 	}
 }
 
-// baseOf saves numbers as a base.
+// baseOf returns a function that saves data as a base.
 func baseOf(r *rig, data []int64) func(folder, name string) error {
 	return func(folder, name string) error {
 		f, err := r.fs.Create(folder+"/"+name, 0o666)
@@ -192,8 +193,8 @@ func baseOf(r *rig, data []int64) func(folder, name string) error {
 	}
 }
 
-// tamper does to a log what others do: a Valkey appends to the last increment, or makes one of its own; a tool cuts off
-// its end.
+// tamper changes a log as other programs do: Valkey appends to the last increment or adds a new one, or a tool cuts off
+// the end.
 func tamper(t *testing.T, disk *vfs.Mem, rng *rand.Rand, next *int64) {
 	t.Helper()
 	m, err := aof.ReadManifest(disk, folder+"/"+stem+".manifest")
@@ -266,8 +267,9 @@ func appendTo(t *testing.T, disk vfs.FS, name string, data []byte) {
 	}
 }
 
-// TestNoteForms: the history is named once and when it changes, and what is no note, or stands alone, is passed over.
-// A note that is not where it was written ends what is known.
+// TestNoteForms checks that short notes inherit the id of the last full note, and that malformed notes, and short ones
+// without a full one before them, are skipped. A note that is not at the offset where it was written resets the
+// position.
 func TestNoteForms(t *testing.T) {
 	id := strings.Repeat("a", 40)
 	text := ""
@@ -292,7 +294,7 @@ func TestNoteForms(t *testing.T) {
 	}
 }
 
-// strictNotes has the form of strict mode's notes, which never changes.
+// strictNotes pins the stored form of strict mode's notes, which must never change.
 const strictNotes = "#SET:d1 1.1.1;a:1,r\r\n#SET+1,d1,0.0.0\r\n" +
 	"#RS:38 0000000000000000000000000000000000000001 7 2\r\n#RS:91 21\r\n" +
 	"#SET: 1.1.1\r\n#RS:115 0000000000000000000000000000000000000001 35 2\r\n" +
@@ -313,7 +315,7 @@ func TestStrictNotesOfAFile(t *testing.T) {
 	}
 }
 
-// ancestryNotes has the form of an ancestry, which never changes. The next set has none.
+// ancestryNotes pins the stored form of an ancestry, which must never change. Its second set has no ancestry.
 const ancestryNotes = "#SET:d1 3.1.1\r\n#ANC:0.0.0;1.1\r\n#ANC+.2@5\r\n" +
 	"#RS:42 0000000000000000000000000000000000000001 7 2\r\n#SET:d1 3.1.2\r\n#RS:110 21\r\n"
 

@@ -5,15 +5,20 @@ import "slices"
 // queue holds the bytes that have been appended and not written. It grows by blocks, because megabytes can gather
 // during one sync, and a single buffer would be copied into fresh pages again and again. The log's lock guards it.
 type queue struct {
-	full [][]byte // These blocks precede buf.
-	buf  []byte   // Appends go here. It starts small, so a log with small batches never takes a whole block.
+	// full holds the filled blocks that precede buf.
+	full [][]byte
+	// buf is the block being appended to. It starts small, so a log with small batches never allocates a whole block.
+	buf []byte
 
-	spares     [][]byte // These blocks are empty; the last is the warmest.
-	sparesIdle int      // So many spares have not been needed since the last call of age.
-	list       [][]byte // This empty list takes the place of full while that is written.
+	// spares are empty blocks for reuse, the most recently used last.
+	spares [][]byte
+	// sparesIdle is how many spares have not been needed since the last call of age.
+	sparesIdle int
+	// list is an empty slice that replaces full while those blocks are being written, to save an allocation.
+	list [][]byte
 }
 
-// room is how many bytes of commands buf still takes. Annotations may exceed it.
+// room returns how many more bytes of commands fit in buf. Annotations may exceed it.
 func (q *queue) room() int { return max(blockBytes-blockSlack-len(q.buf), 0) }
 
 // closeBlock begins a new block after a full one.
@@ -48,7 +53,7 @@ func (q *queue) take() blocks {
 	return taken
 }
 
-// putBack returns taken blocks to the head of the queue.
+// putBack returns blocks from take to the head of the queue, after a failed write.
 func (q *queue) putBack(b blocks) { q.full = append(b, q.full...) }
 
 // recycle keeps taken blocks for reuse, once they are written.
@@ -71,7 +76,7 @@ func (q *queue) age() {
 // memory is the capacity of all blocks, in bytes.
 func (q *queue) memory() int { return blocks(q.full).memory() + cap(q.buf) + blocks(q.spares).memory() }
 
-// blocks is a stretch of the log.
+// blocks is a run of the log's bytes, split into blocks.
 type blocks [][]byte
 
 func (b blocks) bytes() (n int) {

@@ -13,12 +13,15 @@ import (
 
 // Command is one command of a part.
 type Command struct {
-	Argv  [][]byte // slices of the batch's memory
-	Start int64    // where it begins in the file, annotations before it left aside
-	End   int64    // where the next thing begins
+	// Argv points into the Batch's buffer.
+	Argv [][]byte
+	// Start is the command's byte offset in the file, after any annotations that precede it.
+	Start int64
+	// End is the byte offset just after the command.
+	End int64
 }
 
-// Batch is some commands of a part, with the memory that they stand in.
+// Batch is a run of commands and annotations from a part, with the buffer that they point into.
 type Batch struct {
 	Commands []Command
 	Notes    []Note
@@ -29,22 +32,24 @@ type Batch struct {
 
 // Stamp is an annotation with the time of the commands that follow it.
 type Stamp struct {
-	Unix   int64
-	Before int // how many commands of the batch stand before it
+	Unix int64
+	// Before is how many commands of the batch precede the stamp.
+	Before int
 }
 
-// FormatError is a part that is not made of commands.
+// FormatError reports bytes in a part that are neither a command nor an annotation.
 type FormatError struct {
-	Offset int64 // where the thing begins that is none
+	// Offset is where the invalid command or annotation begins.
+	Offset int64
 	Reason string
 }
 
-// Error is one line for a log.
+// Error returns a one-line description.
 func (e *FormatError) Error() string {
 	return fmt.Sprintf("bad file format at offset %d: %s", e.Offset, e.Reason)
 }
 
-// ErrTruncated is a part that ends inside a command.
+// ErrTruncated means that a part ends inside a command.
 var ErrTruncated = errors.New("unexpected end of file")
 
 const (
@@ -52,26 +57,30 @@ const (
 	readSize = 256 << 10
 	// annotationMax is the longest annotation.
 	annotationMax = 1024
-	// stampPrefix begins the annotation that tells the time.
+	// stampPrefix begins a timestamp annotation.
 	stampPrefix = resp.TimeNote
 )
 
-// Reader takes commands out of a part. It holds as much memory as the largest command that is really there.
+// Reader parses the commands of a part. Its memory is bounded by the largest command that is really in the file,
+// whatever a damaged length claims.
 type Reader struct {
-	in     io.Reader
-	offset int64 // of rest in the file
+	in io.Reader
+	// offset is the file offset of rest, the bytes that are read but not yet parsed.
+	offset int64
 	rest   []byte
 	eof    bool
 	parser resp.Parser
 	notes  noteReader
 	sums   verifier
-	trace  *tracer // It is nil unless the authors are sought.
+	// trace is nil except in FindAuthors.
+	trace *tracer
 
-	noteEnd   int64 // The last note ends at this offset. It is 0 before the first.
+	// noteEnd is the offset at which the last position note ends, or 0 before the first.
+	noteEnd   int64
 	baseBytes int64
 }
 
-// NewReader reads a part from an offset on, where in stands already.
+// NewReader returns a Reader for in, which must be positioned at the given offset of the part.
 func NewReader(in io.Reader, offset int64) *Reader { return &Reader{in: in, offset: offset} }
 
 // Offset is where the next command or annotation begins.
@@ -80,8 +89,8 @@ func (r *Reader) Offset() int64 { return r.offset }
 // aofLimits are looser than those of clients: what has been written must be readable.
 var aofLimits = resp.Limits{BulkMax: 1<<62 - 1}
 
-// Next fills a batch with the next commands: those that one read brought, at least one. Besides io.EOF, which comes
-// alone, there are ErrTruncated, a *FormatError and the errors of the file; the commands before it come with the error.
+// Next fills b with the commands that the next read yields, at least one. io.EOF comes without commands. ErrTruncated,
+// a *FormatError or a read error may come with the commands that precede it.
 func (r *Reader) Next(b *Batch) error {
 	b.Commands = b.Commands[:0]
 	b.Notes = b.Notes[:0]
@@ -94,11 +103,11 @@ func (r *Reader) Next(b *Batch) error {
 		}
 		if r.eof {
 			if len(r.rest) == 0 {
-				return io.EOF // with notes, perhaps
+				return io.EOF // b may still hold notes.
 			}
 			return ErrTruncated
 		}
-		if len(r.rest) < len(b.buf) { // annotations have been taken, which must not be read and counted again
+		if len(r.rest) < len(b.buf) { // Drop the annotations already parsed, so that they are not counted again.
 			b.buf = append(b.buf[:0], r.rest...)
 		}
 		if err := r.fill(b); err != nil {
@@ -107,8 +116,8 @@ func (r *Reader) Next(b *Batch) error {
 	}
 }
 
-// fill reads on behind what is there of a command that is not whole. A length in the file is believed no further than
-// bytes follow: the buffer doubles at most.
+// fill reads more of the file into b's buffer, after an incomplete command. A length in the file may be damaged, so the
+// buffer at most doubles each time.
 func (r *Reader) fill(b *Batch) error {
 	size := readSize
 	if want := r.parser.Want(); want > size {
@@ -133,7 +142,7 @@ func (r *Reader) fill(b *Batch) error {
 	return nil
 }
 
-// parse takes all whole commands out of the batch's buffer.
+// parse parses all complete commands and annotations in b's buffer.
 func (r *Reader) parse(b *Batch) error {
 	p := b.buf
 	at, summed := 0, 0
@@ -150,7 +159,7 @@ func (r *Reader) parse(b *Batch) error {
 				return r.bad(at, "an annotation is too long")
 			case end < 0:
 				return nil
-			case bytes.IndexByte(p[at:at+end], 0) >= 0: // they may hide commands
+			case bytes.IndexByte(p[at:at+end], 0) >= 0: // Zeros may have overwritten commands.
 				return r.bad(at, "an annotation contains zeros")
 			}
 			line, start := p[at:at+end+1], r.offset+int64(at)
@@ -209,13 +218,14 @@ func (r *Reader) parse(b *Batch) error {
 	return nil
 }
 
-// extendNote makes a checksum a part of the note that it follows, so that a cut at the note keeps both.
+// extendNote extends a position note over the checksum that directly follows it, so that truncating after the note
+// keeps both.
 func (r *Reader) extendNote(b *Batch, start, end int64) {
 	switch last := len(b.Notes) - 1; {
 	case start == 0 || start != r.noteEnd:
 	case last >= 0:
 		b.Notes[last].At = end
-	default: // The note has ended the previous batch.
+	default: // The note was the last thing in the previous batch.
 		b.Notes = append(b.Notes, Note{Position: r.notes.last, At: end})
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"valkey/server/aof"
 )
 
-// readAll gives the commands of a part as lines, and how it ended.
+// readAll returns the commands of a part as lines, with the offset and the error at which reading ended.
 func readAll(in io.Reader) (lines []string, end int64, err error) {
 	r := aof.NewReader(in, 0)
 	batches := [2]aof.Batch{}
@@ -106,7 +106,7 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// TestReaderCountsAnnotationsOnce when a read brings no whole command behind them.
+// TestReaderCountsAnnotationsOnce checks the offsets when a read yields annotations but no whole command.
 func TestReaderCountsAnnotationsOnce(t *testing.T) {
 	notes := strings.Repeat("#TS:1700000000\r\n", 40_000)
 	const command = "*1\r\n$4\r\nPING\r\n"

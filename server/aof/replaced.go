@@ -22,14 +22,15 @@ const (
 	replacedLayout = "20060102T150405Z"
 )
 
-// replacedLog is one such folder.
+// replacedLog is a folder with the parts that one rewrite has replaced.
 type replacedLog struct {
 	folder string
-	until  time.Time // it holds the writes up to then
-	seq    int64
+	// until is the time of that rewrite's cut, up to which the folder holds the writes.
+	until time.Time
+	seq   int64
 }
 
-// replacedLogs lists those in a log's folder, the oldest first.
+// replacedLogs lists the replaced logs that are kept under a log's folder, the oldest first.
 func replacedLogs(fsys vfs.FS, folder string) (list []replacedLog, err error) {
 	names, err := fsys.ReadDir(path.Join(folder, replacedFolder))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -52,7 +53,8 @@ func replacedLogs(fsys vfs.FS, folder string) (list []replacedLog, err error) {
 	return list, err
 }
 
-// KeepReplaced comes before Finish, and keeps the parts that this is going to remove. It may block.
+// KeepReplaced links the parts that Finish is going to remove into a folder under "replaced". Call it before Finish. It
+// may block.
 func (w *Rewrite) KeepReplaced() error {
 	l := w.log
 	if err := l.awaitNewIncrement(); err != nil {
@@ -76,19 +78,19 @@ func (w *Rewrite) KeepReplaced() error {
 	if err == nil {
 		err = errors.Join(fsys.SyncDir(folder), fsys.SyncDir(parent), fsys.SyncDir(l.o.Folder))
 	}
-	if err == nil { // last, as it makes the folder a log
+	if err == nil { // The manifest comes last, since it marks the folder as complete.
 		err = vfs.Replace(fsys, path.Join(folder, l.manifestName()), m.Append(nil), 0o666, false)
 	}
 	if err != nil {
-		_ = removeLog(fsys, folder) // what stays goes when it is due
+		_ = removeLog(fsys, folder) // RemoveReplaced deletes any leftovers when they are due.
 	}
 	return err
 }
 
-// linkOrCopy gives a file a second name, or copies it on a file system that knows none.
+// linkOrCopy hard-links a file, or copies it on a file system without hard links.
 func linkOrCopy(fsys vfs.FS, from, to string) error {
 	err := fsys.Link(from, to)
-	if err == nil || errors.Is(err, fs.ErrExist) { // which must not be emptied, as it may be the file itself
+	if err == nil || errors.Is(err, fs.ErrExist) { // Do not copy over an existing file, which may be a link to the source.
 		return err
 	}
 	return copyFile(fsys, from, to)
@@ -100,7 +102,7 @@ func copyFile(fsys vfs.FS, from, to string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = in.Close() }() // nothing was written
+	defer func() { _ = in.Close() }() // The file was only read.
 	out, err := fsys.Create(to, 0o666)
 	if err != nil {
 		return err
@@ -111,8 +113,8 @@ func copyFile(fsys vfs.FS, from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-// RemoveReplaced removes the kept logs in a log's folder that end before a time. It returns when the oldest of the
-// others ends, or zero without one.
+// RemoveReplaced removes the replaced logs under folder that end before the given time. It returns the end time of the
+// oldest remaining one, or zero if none remains.
 func RemoveReplaced(fsys vfs.FS, folder string, before time.Time) (oldest time.Time, err error) {
 	list, err := replacedLogs(fsys, folder)
 	if len(list) == 0 {
@@ -124,11 +126,12 @@ func RemoveReplaced(fsys vfs.FS, folder string, before time.Time) (oldest time.T
 		}
 		err = errors.Join(err, removeLog(fsys, r.folder))
 	}
-	_ = fsys.Remove(path.Join(folder, replacedFolder)) // unless something else is in it
+	_ = fsys.Remove(path.Join(folder, replacedFolder)) // This fails, harmlessly, if the folder holds anything else.
 	return oldest, err
 }
 
-// removeLog removes a folder, its manifest first: without that, the rest is no log.
+// removeLog removes a replaced log's folder. The manifest goes first, so that a partly removed folder is not taken for
+// a log.
 func removeLog(fsys vfs.FS, folder string) error {
 	names, err := fsys.ReadDir(folder)
 	if n := slices.IndexFunc(names, isManifestName); n > 0 {

@@ -10,15 +10,15 @@ import (
 	"valkey/server/aof"
 )
 
-// The log of a replica that has been sent a copy: the old one holds 1 to oldNumbers, the copy is a file with 1 to
-// copiedNumbers, and what comes after it is logged on top.
+// These describe a replica that reuses a full sync's snapshot as its base. The old log holds 1 to oldNumbers, the
+// snapshot file copyName holds 1 to copiedNumbers, and later numbers are appended on top.
 const (
 	oldNumbers    = 4
 	copiedNumbers = 10
 	copyName      = "dump.rdb"
 )
 
-// stopped makes a log with the old numbers that is off.
+// stopped writes a log with the old numbers, and stops it.
 func (r *rig) stopped(t testing.TB) {
 	t.Helper()
 	if err := r.start(); err != nil {
@@ -38,7 +38,7 @@ func (r *rig) stopped(t testing.TB) {
 	}
 }
 
-// reuse turns the log on with the copy as its base.
+// reuse turns the log on with the snapshot file as its base.
 func (r *rig) reuse() error {
 	w, err := r.log.Begin(aof.FormatCommands, true)
 	if err != nil {
@@ -61,7 +61,7 @@ func (r *rig) reuse() error {
 	return nil
 }
 
-// either checks that a crash has left the old numbers or those of the copy, with at least what was promised.
+// either checks that a crash has left either the old numbers or those of the snapshot, with at least what was promised.
 func either(t testing.TB, left *vfs.Mem, promised, appended int64, what string) {
 	t.Helper()
 	r := newRig(t, left, aof.Always)
@@ -76,7 +76,8 @@ func either(t testing.TB, left *vfs.Mem, promised, appended int64, what string) 
 	}
 }
 
-// TestReuseCrashAtEveryStep: the copy becomes the base all at once, and nothing that is promised on top of it is lost.
+// TestReuseCrashAtEveryStep checks that the snapshot becomes the base atomically, and that no write promised on top of
+// it is lost.
 func TestReuseCrashAtEveryStep(t *testing.T) {
 	m := vfs.NewMem()
 	var r *rig
@@ -90,7 +91,7 @@ func TestReuseCrashAtEveryStep(t *testing.T) {
 		}
 		steps++
 		promised := int64(oldNumbers)
-		if r.log.Synced() > 0 { // it counts once it has a base
+		if r.log.Synced() > 0 { // Synced is positive only once the log has its new base.
 			promised = r.log.Synced()
 		}
 		for seed := range uint64(6) {
@@ -122,7 +123,7 @@ func TestReuseCrashAtEveryStep(t *testing.T) {
 	}
 }
 
-// TestReuseFailAtEveryStep: whatever operation fails, the log goes on with a rewrite as if it had only been turned on.
+// TestReuseFailAtEveryStep checks that, whichever operation fails, an ordinary rewrite can still turn the log on.
 func TestReuseFailAtEveryStep(t *testing.T) {
 	for n := 1; ; n++ {
 		m := vfs.NewMem()

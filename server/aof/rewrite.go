@@ -9,7 +9,7 @@ import (
 	"valkey/internal/vfs"
 )
 
-// The formats of a base, as its name ends.
+// The formats of a base, which are also the suffixes of its file name.
 const (
 	FormatRDB      = ".rdb"
 	FormatCommands = ".aof"
@@ -17,40 +17,50 @@ const (
 
 // Rewrite replaces the parts of the log by a new base and a new increment:
 //
-//  1. [Log.Begin] makes the increment's file; nothing has changed yet.
-//  2. [Rewrite.Switch], at the very moment of the snapshot's cut and under the engine lock, directs effects to it.
-//  3. The next writer brings the rest to the old increment, syncs it, names the new one in the manifest, and only then
-//     writes to it. So an increment in the manifest never follows one with a torn end. Replies wait for that; Begin has
-//     synced the old increment already, so that little is left to sync.
+//  1. [Log.Begin] creates the new increment's file. Nothing else has changed yet.
+//  2. [Rewrite.Switch] directs appends to it, under the engine lock and at the very moment of the snapshot's cut.
+//  3. The next writer completes the old increment, fsyncs it, adds the new one to the manifest, and only then writes to
+//     that. So an increment in the manifest never follows one with a torn end. Replies wait for this step, but Begin
+//     has already fsynced most of the old increment.
 //  4. The caller saves the base as [Rewrite.BaseName] in the log's folder.
-//  5. [Rewrite.Finish] names it in the manifest, in place of all that came before the cut, and removes that.
+//  5. [Rewrite.Finish] puts the base in the manifest in place of all parts from before the cut, and removes those.
 //
-// A crash at any point finds a manifest whose parts are all there and which, together, hold every effect that was
-// promised. A rewrite that fails leaves the log one increment longer. At most one is under way.
+// A crash at any point finds a manifest whose parts all exist, and together hold every write that was promised to be
+// durable. A rewrite that fails leaves the log one increment longer. At most one runs at a time.
 type Rewrite struct {
 	log    *Log
 	format string
 	base   string
-	next   vfs.File  // nil when the log is off and stays so
-	name   string    // of next
-	starts bool      // the log is off until this rewrite is finished
-	on     bool      // Switch has been called
-	mark   int64     // of the stream, at Switch: the base has all of that
-	cutAt  time.Time // of Switch
+	// next is the new increment, or nil if the log is off and stays off.
+	next vfs.File
+	// name is the file name of next.
+	name string
+	// starts is true if this rewrite turns the log on, until Finish succeeds.
+	starts bool
+	// on is true once Switch has been called.
+	on bool
+	// mark is the replication offset at Switch, up to which the base has the data.
+	mark int64
+	// cutAt is the time of Switch.
+	cutAt time.Time
 }
 
-// change is step 3.
+// change is a pending switch to a new increment: step 3 of a Rewrite.
 type change struct {
-	next     vfs.File
-	manifest Manifest // with next in it
+	next vfs.File
+	// manifest is the new manifest, which includes next.
+	manifest Manifest
 	name     string
-	tail     blocks // what belongs to the old increment
-	synced   bool   // the old increment is complete and on the disk
+	// tail holds the unwritten bytes that belong to the old increment.
+	tail blocks
+	// synced is true once the old increment is complete and fsynced.
+	synced bool
 }
 
-// Begin makes ready for a rewrite into a base of a format; starts turns on a log that is off. It may block.
+// Begin prepares a rewrite whose base has the given format. With starts, the rewrite turns on a log that is off. It may
+// block.
 func (l *Log) Begin(format string, starts bool) (*Rewrite, error) {
-	if err := l.awaitNewIncrement(); err != nil { // the rewrite before may have failed in the middle of it
+	if err := l.awaitNewIncrement(); err != nil { // The previous rewrite may have failed before its switch was complete.
 		return nil, err
 	}
 	if err := l.makeFolder(); err != nil {
@@ -80,8 +90,8 @@ func (l *Log) Begin(format string, starts bool) (*Rewrite, error) {
 	return w, nil
 }
 
-// presync has the background goroutine sync what has been written, and waits for it; the lock is held, and released
-// meanwhile. An error is the log's, as of every sync.
+// presync makes the background goroutine fsync what has been written, and waits for that. An error shows in Status, as
+// for every fsync. The lock is held, and released during the wait.
 func (l *Log) presync() {
 	m := &l.mu
 	if m.file == nil || m.synced >= m.written {
@@ -97,11 +107,11 @@ func (l *Log) presync() {
 // BaseName is what the new base is to be called.
 func (w *Rewrite) BaseName() string { return w.base }
 
-// AddBase puts a snapshot that is there already into the log's folder under the name of a base: step 4 in another way.
-// The file keeps the name that it has, where the file system knows second names.
+// AddBase links the existing snapshot file from into the log's folder under the name base. It is an alternative to step
+// 4 of a Rewrite. Without hard links the file is moved instead.
 func (l *Log) AddBase(from, base string) error {
 	to := l.path(base)
-	l.remove(base) // that of a rewrite that failed, or crashed
+	l.remove(base) // A failed or crashed rewrite may have left a file of this name.
 	err := l.o.FS.Link(from, to)
 	if err != nil {
 		err = l.o.FS.Rename(from, to)
@@ -115,8 +125,8 @@ func (l *Log) AddBase(from, base string) error {
 	return nil
 }
 
-// Switch directs effects to the new increment, whose base is made at a position of the replication stream: engine lock
-// held. It does not block.
+// Switch directs appends to the new increment. at is the replication position of the base's snapshot. The engine lock
+// is held. It does not block.
 func (w *Rewrite) Switch(at Position) {
 	l := w.log
 	w.on = true
@@ -144,14 +154,15 @@ func (w *Rewrite) Switch(at Position) {
 		m.change = &change{next: w.next, manifest: manifest, name: w.name, tail: m.take()}
 		l.wake()
 	}
-	l.beginNotes() // the base is what there is now
+	l.beginNotes() // The new increment starts at the base's position.
 }
 
-// exchange is step 3. The lock is held, and released meanwhile; the caller owns the file. What fails is tried again by
-// the next writer: until then nothing is written, and the error is the log's.
+// exchange switches to the new increment on disk: step 3 of a Rewrite. After a failure the next writer tries again, and
+// until then nothing is written and Status shows the error. The caller has set busy and holds the lock, which is
+// released during the I/O.
 func (l *Log) exchange(told *event) bool {
 	m := &l.mu
-	for m.syncing { // it uses the old file
+	for m.syncing { // The running fsync uses the old file.
 		l.done.Wait()
 	}
 	c := m.change
@@ -184,7 +195,7 @@ func (l *Log) exchange(told *event) bool {
 		return false
 	}
 	m.synced = m.written
-	_ = file.Close() // it is synced
+	_ = file.Close() // The file is already fsynced.
 	m.older += m.size
 	m.file = c.next
 	m.size = 0
@@ -194,7 +205,7 @@ func (l *Log) exchange(told *event) bool {
 	return true
 }
 
-// awaitNewIncrement waits for step 3 of the latest rewrite.
+// awaitNewIncrement completes any pending switch to a new increment (step 3 of a Rewrite), or waits for it.
 func (l *Log) awaitNewIncrement() error {
 	var told event
 	var err error
@@ -210,8 +221,8 @@ func (l *Log) awaitNewIncrement() error {
 	return err
 }
 
-// Finish is step 5, after the base is in the folder, whole and synced. It may block. With an error the log goes on as
-// if the rewrite had not been, one increment longer.
+// Finish installs the new base (step 5), which must be complete and fsynced in the folder. It may block. After an error
+// the log continues as if there had been no rewrite, one increment longer.
 func (w *Rewrite) Finish(keepHistory bool) error {
 	l := w.log
 	if err := l.awaitNewIncrement(); err != nil {
@@ -238,7 +249,7 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	}
 	m.replace(kept)
 	if err := l.writeManifest(&m); err != nil {
-		return err // base and increment stay in the folder: the manifest on the disk may name them
+		return err // Leave the base and the increment in the folder, since the manifest on disk may name them.
 	}
 	l.mu.Lock()
 	l.mu.manifest = m
@@ -248,7 +259,8 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	w.starts, l.mu.waiting = false, false
 	l.mu.markSynced = max(l.mu.markSynced, w.mark)
 	l.mu.markTrusted = max(l.mu.markTrusted, w.mark)
-	if l.mu.doubted != l.mu.file { // The new base replaces every increment but the present one.
+	// The new base replaces every increment but the current one, which ends any doubt about them.
+	if l.mu.doubted != l.mu.file {
 		l.mu.doubted = nil
 	}
 	l.mu.Unlock()
@@ -256,14 +268,14 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	if keepHistory {
 		return nil
 	}
-	if err := l.RemoveHistory(); err != nil { // the next rewrite or start does it
+	if err := l.RemoveHistory(); err != nil { // The next rewrite or start tries again.
 		l.o.Log(true, fmt.Sprintf("Cannot remove replaced parts of the AOF: %s", reason(err)))
 	}
 	return nil
 }
 
-// Abort ends a rewrite that is not finished. A log that was to be turned on is closed, and what it took is removed: the
-// caller has stopped appending.
+// Abort ends an unfinished rewrite. If the rewrite was to turn the log on, the log is closed and its temporary
+// increment removed, so the caller must have stopped appending.
 func (w *Rewrite) Abort() {
 	l := w.log
 	if w.next == nil {
@@ -272,20 +284,21 @@ func (w *Rewrite) Abort() {
 	switch {
 	case w.starts:
 		if w.on {
-			_ = l.Stop() // nobody was promised anything by it
+			_ = l.Stop() // Nothing in this file was promised to be durable.
 		} else {
-			_ = w.next.Close() // nothing was written
+			_ = w.next.Close() // Nothing was written.
 		}
 		// Matched by Valkey's tests: "Removing the temp incr aof file".
 		l.o.Log(false, fmt.Sprintf("Removing the temp incr aof file %s", w.name))
 		l.remove(w.name)
 	case !w.on:
-		_ = w.next.Close() // nothing was written
+		_ = w.next.Close() // Nothing was written.
 		l.remove(w.name)
 	}
 }
 
-// remove removes a file of the folder that nothing names; should it stay, the next of its name empties it.
+// remove deletes a file that is in no manifest. A failure is only logged, since the next use of the name truncates the
+// file.
 func (l *Log) remove(name string) {
 	if err := l.o.FS.Remove(l.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		l.o.Log(true, fmt.Sprintf("Cannot remove %s: %s", name, reason(err)))

@@ -9,13 +9,16 @@ import (
 
 // Salvaged is a command that was found in a part which may be damaged.
 type Salvaged struct {
-	Argv    [][]byte // These are slices of the content. Argv is nil for bytes that end the content and are no command.
-	Start   int      // The command begins at this offset of the content.
-	Skipped int      // This many bytes before it were neither a command nor an annotation.
+	// Argv points into the content. It is nil in a final item that only reports unparsable bytes at the end.
+	Argv [][]byte
+	// Start is the command's offset in the content.
+	Start int
+	// Skipped is how many bytes just before the command were neither a command nor an annotation.
+	Skipped int
 }
 
-// Salvage yields every whole command in the content of a part, also behind damage. It is stricter than Reader, so that
-// a wrong length does not swallow the commands that follow it.
+// Salvage yields every whole command in the content of a part, including those after damage. It is stricter than
+// Reader, so that a wrong length does not swallow the commands that follow it.
 func Salvage(content []byte) iter.Seq[Salvaged] {
 	return func(yield func(Salvaged) bool) {
 		skipped := 0
@@ -46,7 +49,8 @@ func Salvage(content []byte) iter.Seq[Salvaged] {
 	}
 }
 
-// annotationLength is 0 unless p begins with an annotation. One whose line end is damaged runs into a command.
+// annotationLength returns the length of the annotation that p begins with, or 0. A line that contains "*" or a zero
+// does not count, since an annotation with a damaged line end runs into the next command.
 func annotationLength(p []byte) int {
 	if p[0] != '#' {
 		return 0
@@ -76,7 +80,7 @@ func wholeCommand(p []byte) (argv [][]byte, n int) {
 
 var crlf = []byte("\r\n")
 
-// counted reads a line of a prefix and a number, which may not exceed the bytes that follow the line.
+// counted parses a line such as "*3" or "$5". It fails if the number exceeds the bytes that follow the line.
 func counted(p []byte, prefix byte) (count int, rest []byte, ok bool) {
 	const lineMax = 24
 	end := bytes.Index(p[:min(len(p), lineMax)], crlf)
@@ -88,9 +92,9 @@ func counted(p []byte, prefix byte) (count int, rest []byte, ok bool) {
 	return int(n), rest, ok && n >= 0 && n <= int64(len(rest))
 }
 
-// HidesWrites reports whether the end of a part, which a start is about to cut off, may hold an acknowledged write.
-// torn says that the file broke off. A crash leaves only the beginning of one batch there, and a checksum follows only
-// a whole batch. But a damaged length also looks like a torn end, and has whole commands behind it.
+// HidesWrites reports whether end, the bytes that a start is about to cut off a part, may hold an acknowledged write.
+// torn means that the file ended in the middle of a command or transaction. A crash leaves only the beginning of one
+// batch there, without a checksum. But a damaged length also looks like a torn end, and has whole commands after it.
 func HidesWrites(end []byte, torn bool) bool {
 	if bytes.Contains(end, []byte("\n"+checksumPrefix)) && bytes.IndexByte(end, '*') >= 0 {
 		return true

@@ -12,27 +12,31 @@ import (
 	"valkey/internal/integer"
 )
 
-// scanner walks a part word by word, stricter than Reader: every line end has to be there, and every transaction has to
-// end. It tells where the part stops being good.
+// scanner checks a part's syntax for valkey-check-aof, and finds where it stops being valid. It is stricter than
+// Reader: every line end has to be there, and every transaction has to end.
 type scanner struct {
 	in     *bufio.Reader
 	offset int64
-	line   int64 // the number of the line at offset; words count as one line each
-	good   int64 // offset behind the last command that is whole, and in no open transaction
-	multi  bool
-	until  int64 // stop at the first annotation of a later time; 0: never
-	cut    int64 // offset of that annotation; -1: none
-	fault  string
+	// line is the line number at offset. Each argument counts as one line, whatever it contains.
+	line int64
+	// good is the offset after the last whole command that is not in an open transaction.
+	good  int64
+	multi bool
+	// until makes the scan stop at the first timestamp after this Unix time. 0 turns that off.
+	until int64
+	// cut is the offset of the timestamp at which the scan stopped, or -1.
+	cut   int64
+	fault string
 }
 
 func newScanner(in io.Reader, offset, until int64) *scanner {
 	return &scanner{in: bufio.NewReaderSize(in, readSize), offset: offset, line: 1, good: offset, until: until, cut: -1}
 }
 
-// wordKept is the longest beginning of a word that is looked at: MULTI and EXEC are shorter.
+// wordKept is how many bytes of each argument are examined, which is enough to recognize MULTI and EXEC.
 const wordKept = 8
 
-// scan walks to the end, to what is wrong, or to the annotation to stop at. The error is that of reading the file.
+// scan reads up to the end, the first fault, or the first timestamp after until. It returns only I/O errors.
 func (s *scanner) scan() error {
 	for {
 		if !s.multi {
@@ -66,7 +70,7 @@ func (s *scanner) bad(offset int64, why string) {
 	}
 }
 
-// readLine reads up to the next line feed. One that is missing is a fault.
+// readLine reads up to the next line feed. A missing line feed is recorded as a fault.
 func (s *scanner) readLine(limit int) ([]byte, error) {
 	line, err := s.in.ReadSlice('\n')
 	s.offset += int64(len(line))
@@ -82,13 +86,13 @@ func (s *scanner) readLine(limit int) ([]byte, error) {
 
 // skipTornAnnotation skips the fragment of an annotation if a command was appended to it, and reports whether it did.
 func (s *scanner) skipTornAnnotation() bool {
-	ahead, _ := s.in.Peek(annotationMax + 1) // The next read reports an error of the file.
+	ahead, _ := s.in.Peek(annotationMax + 1) // The next read reports any I/O error.
 	line := ahead[:bytes.IndexByte(ahead[:min(len(ahead), annotationMax)], '\n')+1]
 	header := commandHeaderIn(line)
 	if header == 0 || bytes.IndexByte(line, 0) >= 0 || !beginsWord(ahead[len(line):]) {
 		return false
 	}
-	_, _ = s.in.Discard(header) // These bytes are in the buffer.
+	_, _ = s.in.Discard(header) // This cannot fail, since the bytes are buffered.
 	s.offset += int64(header)
 	return true
 }
@@ -149,7 +153,7 @@ func (s *scanner) command() error {
 	return nil
 }
 
-// number reads a line of a prefix and a count.
+// number reads a line such as "*3" or "$5", and returns the number.
 func (s *scanner) number(prefix byte) (int64, error) {
 	start := s.offset
 	line, err := s.readLine(resp.InlineMax)
@@ -170,7 +174,7 @@ func (s *scanner) number(prefix byte) (int64, error) {
 	return n, nil
 }
 
-// word reads a word and gives its beginning.
+// word reads one argument, and returns up to its first wordKept bytes.
 func (s *scanner) word() ([]byte, error) {
 	n, err := s.number('$')
 	if err != nil || s.fault != "" {

@@ -5,20 +5,21 @@ import (
 	"strings"
 )
 
-// Source is repl.Source in a file: which primary a replica's history came from. It is zero if that is unknown.
+// Source is the form of repl.Source that files store: which primary a replica's history came from. It is zero if that
+// is unknown.
 type Source struct {
 	Primary     uint64
 	Heard, Idle int64
 }
 
-// Append adds it to b as one word.
+// Append appends s to b as one word.
 func (s Source) Append(b []byte) []byte {
 	b = strconv.AppendUint(b, s.Primary, 16)
 	b = strconv.AppendInt(append(b, ','), s.Heard, 10)
 	return strconv.AppendInt(append(b, ','), s.Idle, 10)
 }
 
-// ParseSource reads such a word. Anything else gives the zero value.
+// ParseSource parses what [Source.Append] writes. It returns the zero value for anything else.
 func ParseSource(word string) Source {
 	first, rest, _ := strings.Cut(word, ",")
 	second, third, _ := strings.Cut(rest, ",")

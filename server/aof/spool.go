@@ -15,13 +15,17 @@ import (
 // spoolBytes is how much a spool keeps in memory before it writes to its file.
 const spoolBytes = 1 << 20
 
-// spool holds the elements of one value until they can be sent. It keeps them in memory if it cannot write its file.
+// spool buffers the elements of one large value, in a temporary file if necessary, until they can be sent. If the file
+// cannot be written, they stay in memory.
 type spool struct {
-	fs   vfs.FS // nil once the file has failed
+	// fs is nil once writing the file has failed.
+	fs   vfs.FS
 	name string
 
-	file      vfs.File // already unlinked; nil until memory has overflowed
-	fileBytes int64    // of whole elements, which precede those in memory
+	// file is the temporary file, already unlinked. It is nil until memory has overflowed.
+	file vfs.File
+	// fileBytes is the size of the whole elements in file, which precede those in memory.
+	fileBytes int64
 	memory    []byte
 }
 
@@ -35,7 +39,7 @@ type spooledHead struct {
 // add appends an element, and reports whether that has made the spool write to its file.
 func (s *spool) add(e *store.Element) (wrote bool) {
 	head := spooledHead{e.Tag, e.Num, uint64(len(e.Key)), uint64(len(e.Value))}
-	s.memory, _ = binary.Append(s.memory, binary.LittleEndian, head) // fails only for types of no fixed size
+	s.memory, _ = binary.Append(s.memory, binary.LittleEndian, head) // This fails only for types without a fixed size.
 	s.memory = append(append(s.memory, e.Key...), e.Value...)
 	if len(s.memory) < spoolBytes || s.fs == nil {
 		return false
@@ -63,7 +67,7 @@ func (s *spool) write() error {
 	return err
 }
 
-// drain emits the elements in order and empties the spool. An element is valid until the function returns.
+// drain passes the elements to each in order, and empties the spool. An element is valid only during that call.
 func (s *spool) drain(each func(store.Element) error) error {
 	defer s.reset()
 	var in io.Reader = bytes.NewReader(s.memory)
@@ -93,7 +97,7 @@ func (s *spool) drain(each func(store.Element) error) error {
 
 func (s *spool) reset() {
 	if s.file != nil {
-		_ = s.file.Close() // the file has no name, so nothing is lost
+		_ = s.file.Close() // The file is unlinked, so nothing is lost.
 	}
 	s.file = nil
 	s.fileBytes = 0

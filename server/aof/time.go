@@ -11,25 +11,26 @@ import (
 var (
 	// agoPattern matches "10 minutes ago" and "2h ago".
 	agoPattern = regexp.MustCompile(`^(\d{1,6}) ?(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?) ago$`)
-	// zonePattern matches a time of day with all before it, and a zone behind it.
+	// zonePattern splits a text into everything up to the time of day, and the time zone after it.
 	zonePattern = regexp.MustCompile(`^(.*?\d:\d\d(?::\d\d(?:[.,]\d+)?)?) ?([A-Za-z+-].*)$`)
 	// offsetPattern matches "+01:00", "-0800", "UTC+1" and Go's "+0100 CET".
 	offsetPattern = regexp.MustCompile(`^(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?(?: [A-Z]+)?$`)
 )
 
-// layouts are ISO 8601, that of the server's log, and a time of today. Each may have a fraction behind its seconds.
+// layouts are the accepted formats: ISO 8601, that of the server's log, and a time of day. Seconds may have a fraction.
 var layouts = []string{
 	"2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04", "2006-01-02",
 	"2 Jan 2006 15:04:05", "2 Jan 2006 15:04", "15:04:05", "15:04",
 }
 
-// Unix times have so many digits in seconds from 1973 on, and in milliseconds from 2001 on.
+// A Unix time has at least secondsDigitsMin digits in seconds from 1973 on, and millisecondsDigits digits in
+// milliseconds from 2001 on.
 const secondsDigitsMin, millisecondsDigits = 9, 13
 
-// FormatTime gives Unix seconds as people read them, with the local zone.
+// FormatTime formats a Unix time for people, in the local time zone.
 func FormatTime(unix int64) string { return time.Unix(unix, 0).Format("2006-01-02 15:04:05 -0700") }
 
-// ParseTime reads a time as people write it. Without a zone it is in that of now.
+// ParseTime parses a time as people write it. Without a time zone, now's zone applies.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	text = strings.Join(strings.Fields(text), " ")
 	digits := strings.TrimPrefix(text, "@")
@@ -39,7 +40,7 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 		return time.Unix(int64(n), 0), nil
 	}
 	if m := agoPattern.FindStringSubmatch(strings.ToLower(text)); m != nil {
-		n, _ := strconv.ParseInt(m[1], 10, 64) // it has matched
+		n, _ := strconv.ParseInt(m[1], 10, 64) // The pattern has matched only digits.
 		return time.Unix(now.Unix()-n*map[byte]int64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400}[m[2][0]], 0), nil
 	}
 	if strings.EqualFold(text, "now") {
@@ -62,11 +63,12 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 		"'14:30 Europe/Berlin', '10 minutes ago' or in Unix seconds", text)
 }
 
-// parseZone refuses abbreviations other than the machine's own, as most stand for several zones.
+// parseZone parses a time zone. It refuses abbreviations other than UTC's and the machine's, as most stand for several
+// zones.
 func parseZone(name string, now time.Time) (*time.Location, error) {
 	if m := offsetPattern.FindStringSubmatch(name); m != nil {
 		hours, _ := strconv.Atoi(m[2])
-		minutes, _ := strconv.Atoi(m[3]) // none is 0
+		minutes, _ := strconv.Atoi(m[3]) // Missing minutes parse as 0.
 		seconds := hours*3600 + minutes*60
 		if m[1] == "-" {
 			seconds = -seconds
@@ -86,7 +88,8 @@ func parseZone(name string, now time.Time) (*time.Location, error) {
 		name)
 }
 
-// inZone is the moment at which the clocks in the zone of now show a time. One without a date is today's.
+// inZone returns the moment at which clocks in now's time zone show wall, today if wall has no date. It fails if a
+// change of the clocks skips or repeats that time.
 func inZone(wall, now time.Time) (time.Time, error) {
 	day := wall
 	if wall.Year() == 0 {

@@ -10,15 +10,16 @@ import (
 // A power cut can leave a file with the length of its last, unsynced write, but with zeros in place of some or all of
 // the data. Every command and annotation ends in a line feed, so zeros at the end of a part were never written.
 
-// PartReader is a Reader of a whole file that reports such an end as ErrTruncated.
+// PartReader is a Reader of a whole file. It reports an end that a power cut has filled with zeros as ErrTruncated.
 type PartReader struct {
 	*Reader
-	file      io.ReaderAt
-	end, size int64 // without and with the zeros at the end
+	file io.ReaderAt
+	// end and size are the file's length without and with its trailing zeros.
+	end, size int64
 	holed     bool
 }
 
-// NewPartReader reads a file of a size from an offset on.
+// NewPartReader returns a reader that starts at offset in a file of the given size.
 func NewPartReader(file io.ReaderAt, offset, size int64) (*PartReader, error) {
 	end, err := writtenEnd(file, offset, size)
 	if err != nil {
@@ -32,10 +33,10 @@ func NewPartReader(file io.ReaderAt, offset, size int64) (*PartReader, error) {
 // Zeros is how many zero bytes the file ends in.
 func (r *PartReader) Zeros() int64 { return r.size - r.end }
 
-// Holed reports whether the end is torn because zeros stand inside the last command or transaction.
+// Holed reports whether Next returned ErrTruncated because of zeros inside the last command or transaction.
 func (r *PartReader) Holed() bool { return r.holed }
 
-// Next is Reader.Next.
+// Next is like [Reader.Next], but returns ErrTruncated for zeros at the end, or inside the last command or transaction.
 func (r *PartReader) Next(b *Batch) error {
 	err := r.Reader.Next(b)
 	bad, isBad := errors.AsType[*FormatError](err)
@@ -46,7 +47,7 @@ func (r *PartReader) Next(b *Batch) error {
 	return err
 }
 
-// writtenEnd is where the zeros begin that a file ends in, but no earlier than from.
+// writtenEnd returns the offset at which the file's trailing zeros begin, but no less than from.
 func writtenEnd(file io.ReaderAt, from, size int64) (int64, error) {
 	block := make([]byte, 4<<10)
 	for end := size; end > from; {
@@ -68,15 +69,15 @@ const tornInsideMax = 64 << 20
 // commandStart matches the beginning of a command, and the first letters of its name.
 var commandStart = regexp.MustCompile(`\*\d+\r\n\$\d+\r\n([A-Za-z]{1,6})`)
 
-// tornInside reports whether the unreadable bytes from one offset to the end are the last command or transaction, with
-// zeros in it. If other commands follow the zeros, the damage may be to data that was synced, and is not a torn end.
+// tornInside reports whether the unparsable bytes between from and end are just the last command or transaction, with
+// zeros in it. If other commands follow the zeros, the damage may be to data that was fsynced, and is not a torn end.
 func tornInside(file io.ReaderAt, from, end int64) bool {
 	if end-from > tornInsideMax {
 		return false
 	}
 	rest := make([]byte, end-from)
 	if n, _ := file.ReadAt(rest, from); n < len(rest) || bytes.IndexByte(rest, 0) < 0 {
-		return false // the caller reports the damage
+		return false // The caller reports the damage.
 	}
 	later := commandStart.FindAllSubmatch(rest[1:], -1)
 	for i, match := range later {
@@ -89,9 +90,10 @@ func tornInside(file io.ReaderAt, from, end int64) bool {
 }
 
 // A crash can also tear the last annotation. Valkey loads such a file without cutting the fragment off, and appends its
-// next command to that line. Readers skip the fragment and keep the command, which they know by the word that follows.
+// next command to that line. Readers skip the fragment and keep the command, which they recognize by the "$" on the
+// next line.
 
-// commandHeaderIn returns where the "*<count>" begins that an annotation's line ends in, or 0 if it ends otherwise.
+// commandHeaderIn returns the index of the "*<count>" that an annotation line ends in, or 0 if it ends otherwise.
 func commandHeaderIn(line []byte) int {
 	star := bytes.LastIndexByte(line, '*')
 	if star < 0 {
@@ -103,5 +105,5 @@ func commandHeaderIn(line []byte) int {
 	return star
 }
 
-// beginsWord reports whether p begins with a word of a command, which never follows a whole annotation.
+// beginsWord reports whether p begins with a command's argument ("$"), which never follows an intact annotation.
 func beginsWord(p []byte) bool { return len(p) > 0 && p[0] == '$' }

@@ -9,7 +9,7 @@ import (
 	"valkey/server/aof"
 )
 
-// readPart returns where the last whole command ends, and how the part does.
+// readPart returns the offset after the last whole command, and the error with which the part ends.
 func readPart(t *testing.T, text string) (end int64, err error) {
 	t.Helper()
 	r, err := aof.NewPartReader(strings.NewReader(text), 0, int64(len(text)))

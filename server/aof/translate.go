@@ -13,24 +13,25 @@ import (
 	"valkey/store/rdb"
 )
 
-// Translator is a writer that takes a snapshot and passes on the commands that rebuild its data: a base without a
-// snapshot in it, for those who have aof-use-rdb-preamble off.
+// Translator is a writer that takes an RDB snapshot, and writes the commands that rebuild its data. It produces the
+// base when aof-use-rdb-preamble is off.
 type Translator struct {
-	in  *io.PipeWriter
-	end chan error // how the goroutine ended
+	in *io.PipeWriter
+	// end receives the result of the translating goroutine.
+	end chan error
 }
 
-// translateBytes is how many bytes of commands are passed on at once.
+// translateBytes is how many bytes of commands are buffered before they are written.
 const translateBytes = 64 << 10
 
-// NewTranslator makes a translator; stamp is the Unix time to begin with, 0 for none. Like Rebuild, it holds only a
-// piece of a big value at a time, unless that is a module's.
+// NewTranslator returns a Translator that writes to out. stamp is the Unix time for an initial timestamp, or 0 for
+// none. Like Rebuild, it holds only a piece of a big value at a time, except for a module's values.
 func NewTranslator(out io.Writer, kinds *store.Kinds, stamp int64, fsys vfs.FS, tempFile string) *Translator {
 	r, w := io.Pipe()
 	t := &Translator{in: w, end: make(chan error, 1)}
-	go func() { // the translator's own; Finish ends it and waits
+	go func() { // The Translator owns this goroutine. Finish ends it and waits.
 		err := translate(r, out, kinds, stamp, spool{fs: fsys, name: tempFile})
-		_ = r.CloseWithError(err) // never fails
+		_ = r.CloseWithError(err) // CloseWithError never fails.
 		t.end <- err
 	}()
 	return t
@@ -39,9 +40,10 @@ func NewTranslator(out io.Writer, kinds *store.Kinds, stamp int64, fsys vfs.FS, 
 // Write takes a piece of the snapshot.
 func (t *Translator) Write(p []byte) (int, error) { return t.in.Write(p) }
 
-// Finish ends the snapshot, as its error says or well, and gives the first error of both.
+// Finish ends the snapshot, which is complete if err is nil, and waits for the translation. It returns err, or else the
+// translation's error.
 func (t *Translator) Finish(err error) error {
-	_ = t.in.CloseWithError(err) // never fails; nil is io.EOF
+	_ = t.in.CloseWithError(err) // This never fails. With a nil err the reader gets io.EOF.
 	end := <-t.end
 	if err == nil {
 		err = end
@@ -66,8 +68,8 @@ func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64, wai
 }
 
 // Rebuild writes the commands that rebuild a snapshot's keys on another server. It holds only a piece of a big value at
-// a time; the pieces of a store.Skeletal wait for their skeleton in a temporary file. The values of modules go whole,
-// by RESTORE, which every server with the module takes.
+// a time; the pieces of a store.Skeletal wait in a temporary file until its skeleton has been read. Values of modules
+// are sent whole, by RESTORE, which every server with the module accepts.
 func Rebuild(in io.Reader, out io.Writer, kinds *store.Kinds, fsys vfs.FS, tempFile string) error {
 	t := translation{out: out, db: -1, waiting: spool{fs: fsys, name: tempFile}}
 	defer t.waiting.reset()
@@ -79,10 +81,13 @@ func Rebuild(in io.Reader, out io.Writer, kinds *store.Kinds, fsys vfs.FS, tempF
 type translation struct {
 	in  *rdb.Reader
 	out io.Writer
-	b   []byte // commands that are not written yet
-	db  int    // that they have selected
+	// b buffers the commands that are not written yet.
+	b []byte
+	// db is the database that the commands so far have selected, or -1.
+	db int
 
-	// The value of a store.Skeletal that is being read: its skeleton, and the other elements of its earlier pieces.
+	// skeleton and waiting hold the store.Skeletal value being read: its skeleton, and the other elements of its earlier
+	// pieces.
 	skeleton []store.Element
 	waiting  spool
 }
@@ -113,7 +118,7 @@ func (t *translation) item(it rdb.Item) error {
 	return t.flush()
 }
 
-// release lets the reader reuse the memory of an item, unless a skeleton still lies in what it has read.
+// release lets the reader reuse the memory of an item, unless t.skeleton still points into the reader's buffer.
 func (t *translation) release(it *rdb.Item) {
 	t.in.Reuse(&it.Value)
 	if len(t.skeleton) == 0 {
@@ -121,7 +126,8 @@ func (t *translation) release(it *rdb.Item) {
 	}
 }
 
-// skeletal takes a piece of a value whose skeleton has to be restored first, although a snapshot has it last.
+// skeletal translates one piece of a store.Skeletal value. The skeleton must be restored first but comes last in a
+// snapshot, so earlier elements are spooled.
 func (t *translation) skeletal(kind store.Skeletal, it *rdb.Item) error {
 	var rest []store.Element
 	for _, e := range it.Value.Elements() {
@@ -130,7 +136,7 @@ func (t *translation) skeletal(kind store.Skeletal, it *rdb.Item) error {
 			t.skeleton = append(t.skeleton, e)
 		case !it.More:
 			rest = append(rest, e)
-		case t.waiting.add(&e): // a huge value takes long, and the receiver must not time out
+		case t.waiting.add(&e): // A huge value spools for long, so send a SELECT to keep the receiver from timing out.
 			if _, err := t.out.Write(resp.AppendCommand(t.b, "SELECT", strconv.Itoa(it.DB))); err != nil {
 				return err
 			}
@@ -169,15 +175,15 @@ func (t *translation) flush() (err error) {
 	return err
 }
 
-// beginString writes a SET up to the bytes of its value. To copy a long string whole would hold up the collector, and
-// with it every client.
+// beginString writes a SET command up to the start of its value, which then streams through Write. Copying a long
+// string whole would stall the garbage collector, and with it every client.
 func (t *translation) beginString(it rdb.Item, size uint64) io.Writer {
 	t.b = appendSelect(t.b, it.DB, &t.db)
 	t.b = fmt.Appendf(t.b, "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n", len(it.Key), it.Key, size)
 	return t
 }
 
-// Write takes a piece of that value.
+// Write appends a piece of the string value that beginString has begun.
 func (t *translation) Write(piece []byte) (int, error) {
 	t.b = append(t.b, piece...)
 	return len(piece), t.flush()
@@ -230,14 +236,14 @@ func appendSelect(b []byte, db int, selected *int) []byte {
 	return resp.AppendCommand(b, "SELECT", strconv.Itoa(db))
 }
 
-// commandElements is how many elements one command makes.
+// commandElements is the most elements that one command adds to a value.
 const commandElements = 64
 
 // appendValue appends the commands that make a value.
 func appendValue(b []byte, it *rdb.Item) []byte {
 	kind := it.Value.Kind()
 	if kind == nil && it.Begun {
-		return append(b, "\r\n"...) // which ends the command of beginString
+		return append(b, "\r\n"...) // This ends the SET that beginString has begun.
 	} else if kind == nil {
 		return resp.AppendCommand(b, []byte("SET"), it.Key, it.Value.AppendText(nil))
 	}

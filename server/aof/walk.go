@@ -15,12 +15,16 @@ import (
 
 // walk is a pass over the commands of a generation, without running them.
 type walk struct {
-	until int64 // it stops at the first timestamp above this
+	// until makes the walk stop at the first timestamp after this Unix time.
+	until int64
 
-	point     Point // behind the last command that is in no open transaction
-	commands  int64
-	stamp     int64 // the latest timestamp up to until; 0 before the first
-	stoppedAt int64 // the timestamp above until; 0 for none
+	// point is the state after the last command that is not in an open transaction.
+	point    Point
+	commands int64
+	// stamp is the last timestamp passed, or 0 before the first.
+	stamp int64
+	// stoppedAt is the timestamp after until at which the walk stopped, or 0.
+	stoppedAt int64
 	flushes   []Flush
 	damage    error
 
@@ -32,7 +36,8 @@ func (g *generation) walk(until int64) *walk {
 	w := &walk{until: until, point: Point{Log: g.parts}}
 	for i, p := range g.parts {
 		err := w.part(p)
-		tornEnd := errors.Is(err, ErrTruncated) && i == len(g.parts)-1 // or a write that is under way
+		// A running server may also be in the middle of a write.
+		tornEnd := errors.Is(err, ErrTruncated) && i == len(g.parts)-1
 		if err != nil && !tornEnd {
 			w.damage = fmt.Errorf("%s: %w", p.Name, err)
 		}
@@ -43,7 +48,7 @@ func (g *generation) walk(until int64) *walk {
 	return w
 }
 
-// end is the last part of the point.
+// end returns the last extent of w.point.
 func (w *walk) end() *Extent { return &w.point.Parts[len(w.point.Parts)-1] }
 
 func (w *walk) part(p Extent) error {
@@ -72,7 +77,8 @@ func (w *walk) part(p Extent) error {
 	return nil
 }
 
-// skipSnapshot returns where the commands of a part begin, and notes the time of a snapshot before them.
+// skipSnapshot returns the offset at which a part's commands begin. If a snapshot precedes them, it records that
+// snapshot's time.
 func (w *walk) skipSnapshot(p Extent) (start int64, err error) {
 	head, err := io.ReadAll(io.NewSectionReader(p.File, 0, int64(len("VALKEY"))))
 	if err != nil || !isSnapshot(head) {
@@ -89,8 +95,8 @@ func (w *walk) skipSnapshot(p Extent) (start int64, err error) {
 	return report.Bytes, nil
 }
 
-// baseTime is when a snapshot was cut as the base of a log. It is 0 for one that was made for another purpose, and may
-// have been loaded much later.
+// baseTime returns the Unix time at which a snapshot was made as the base of a log. It returns 0 for a snapshot that
+// was made for another purpose, since that may have been loaded much later.
 func baseTime(snapshot io.Reader) (unix int64) {
 	in := rdb.NewReader(snapshot, rdb.ReadOptions{Relaxed: true, IgnoreChecksum: true})
 	for {
@@ -100,7 +106,7 @@ func baseTime(snapshot io.Reader) (unix int64) {
 		}
 		switch string(it.Name) {
 		case "ctime":
-			unix, _ = strconv.ParseInt(string(it.Text), 10, 64) // else 0
+			unix, _ = strconv.ParseInt(string(it.Text), 10, 64) // An invalid time parses as 0.
 		case "aof-base":
 			if string(it.Text) == "1" {
 				return unix
@@ -109,7 +115,7 @@ func baseTime(snapshot io.Reader) (unix int64) {
 	}
 }
 
-// batch reports whether the walk continues.
+// batch walks over b, and reports whether the walk continues.
 func (w *walk) batch(b *Batch) bool {
 	stamps := b.Stamps
 	for i := 0; i <= len(b.Commands); i++ {
@@ -133,7 +139,7 @@ func (w *walk) command(c *Command) {
 	switch {
 	case is("SELECT") && len(c.Argv) == 2:
 		w.db = string(c.Argv[1])
-		return // which stands before a write, and may be the only command of its second so far
+		return // A SELECT does not advance the point, since the write that it precedes may not be in the file yet.
 	case is("MULTI"):
 		w.multi = true
 	case is("EXEC"):
