@@ -9,13 +9,14 @@ import (
 	"valkey/server/setaside/core"
 )
 
-// DiscardedFile is the item that replica-keep-discarded-bytes fills: one tail behind the other, acknowledged or not. It
-// lies in the server's dir itself, has no note, and counts for no limit but its own.
+// DiscardedFile is the file to which replica-keep-discarded-bytes appends the writes that each full sync discards,
+// acknowledged or not. It is listed as an item, but lies directly in the server's dir, has no note, and counts toward
+// no limit but its own.
 const DiscardedFile = "discarded.aof"
 
 func (f Folder) discarded() string { return path.Join(f.Dir, DiscardedFile) }
 
-// ListAll is List with DiscardedFile at its end, if that exists.
+// ListAll is like List, but adds DiscardedFile as the last item if it exists.
 func (f Folder) ListAll() ([]Item, error) {
 	items, err := f.List()
 	if info, statErr := f.FS.Stat(f.discarded()); statErr == nil {

@@ -1,7 +1,8 @@
-// Package setaside keeps the files of data that would otherwise have been destroyed.
+// Package setaside stores data that a full sync or a start would otherwise destroy, although it may hold acknowledged
+// writes.
 //
-// Each item is a folder in <dir>/set-aside, with a note and either a dump, the files of an append-only file, or the
-// end of a replication stream. The note is written first, under a temporary name, and renamed when all else is durable.
-// So a crash leaves a whole item or a leftover that is known to be one. Package core has the rules, and server/persist
-// applies them.
+// Each item is a folder in <dir>/set-aside. It has a note that describes it, and either an RDB file, the files of an
+// AOF, or the tail of a replication stream. The note is written first, under a temporary name, and renamed once
+// everything else is durable. So a crash leaves either a complete item or a recognizable leftover. Package core has the
+// rules, and server/persist applies them.
 package setaside

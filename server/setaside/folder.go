@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// FolderName is the folder of the items, in a server's dir.
+	// FolderName is the name of the folder in a server's dir that holds the items.
 	FolderName = "set-aside"
 	// unfinishedNote is the name of the note while an item is being made or deleted.
 	unfinishedNote = "note.unfinished"
@@ -22,19 +22,22 @@ const (
 	nameLayout     = "20060102T150405Z"
 )
 
-// ErrNoItem is the error for a name that no item or file has.
+// ErrNoItem means that no item or file has the requested name.
 var ErrNoItem = errors.New("nothing of that name is set aside")
 
-// Folder is what one server has set aside. Its methods block. Two calls of Add with one reason must not overlap.
+// Folder is the set-aside data of one server. Its methods do blocking I/O. Two calls of Add with the same reason must
+// not overlap.
 type Folder struct {
-	FS  vfs.FS
-	Dir string // This is the server's dir.
+	FS vfs.FS
+	// Dir is the server's dir, the parent of FolderName.
+	Dir string
 }
 
-// Item is one data set, or the end of one.
+// Item is one piece of set-aside data: a whole data set, or only its last writes.
 type Item struct {
 	Name string
-	Path string // Its files are in this folder.
+	// Path is the folder that holds the item's files.
+	Path string
 	Note
 	Files []File
 }
@@ -62,7 +65,7 @@ func (f Folder) has(name, file string) bool {
 	return err == nil
 }
 
-// names lists the folders that have a file.
+// names lists the item folders that contain a file of the given name.
 func (f Folder) names(file string) ([]string, error) {
 	names, err := f.FS.ReadDir(f.path())
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
@@ -75,9 +78,10 @@ func (f Folder) names(file string) ([]string, error) {
 func (f Folder) List() (items []Item, err error) {
 	names, err := f.names(NoteFile)
 	for _, name := range names {
-		text, _ := vfs.ReadFile(f.FS, f.path(name, NoteFile), noteBytesMax) // An item counts also without its details.
+		// An item is listed even if its note is unreadable.
+		text, _ := vfs.ReadFile(f.FS, f.path(name, NoteFile), noteBytesMax)
 		it := Item{Name: name, Path: f.path(name), Note: parseNote(string(text))}
-		files, _ := f.FS.ReadDir(it.Path) // It may just have been deleted.
+		files, _ := f.FS.ReadDir(it.Path) // The item may just have been deleted.
 		for _, file := range files {
 			if info, err := f.FS.Stat(f.path(name, file)); err == nil && !info.IsDir() {
 				it.Files = append(it.Files, File{file, info.Size()})
@@ -88,7 +92,7 @@ func (f Folder) List() (items []Item, err error) {
 	return items, err
 }
 
-// Add makes an item, whole and durable or not at all. fill puts synced files into its folder.
+// Add creates an item atomically and durably. fill must put the item's files into folder, and fsync them.
 func (f Folder) Add(note Note, fill func(folder string) error) (name string, err error) {
 	first := note.Time.UTC().Format(nameLayout) + "-" + string(note.Reason)
 	name = first
@@ -109,7 +113,7 @@ func (f Folder) Add(note Note, fill func(folder string) error) (name string, err
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
-			_ = f.remove(name) // What stays goes with the next Sweep.
+			_ = f.remove(name) // The next Sweep removes any leftovers.
 			return "", err
 		}
 	}
@@ -154,7 +158,8 @@ func (f Folder) Sweep() error {
 	return err
 }
 
-// remove takes the unfinished note last, as that marks the rest as a leftover.
+// remove deletes an item's folder. The unfinished note goes last, since it marks the other files as leftovers for
+// Sweep.
 func (f Folder) remove(name string) error {
 	files, err := f.FS.ReadDir(f.path(name))
 	for _, file := range files {
@@ -165,11 +170,12 @@ func (f Folder) remove(name string) error {
 	if err = errors.Join(err, f.FS.SyncDir(f.path(name))); err != nil {
 		return err
 	}
-	_ = f.FS.Remove(f.path(name, unfinishedNote)) // If it stays, the next line fails.
+	_ = f.FS.Remove(f.path(name, unfinishedNote)) // If the note stays, removing the folder fails and reports that.
 	return f.FS.Remove(f.path(name))
 }
 
-// Read returns up to n bytes of a file of an item, from an offset on. Only names that are listed lead to a file.
+// Read returns up to n bytes of an item's file, starting at offset. It accepts only names that ListAll returns, so a
+// client cannot read other files.
 func (f Folder) Read(name, file string, offset int64, n int) ([]byte, error) {
 	items, err := f.ListAll()
 	i := slices.IndexFunc(items, func(it Item) bool {
@@ -182,7 +188,7 @@ func (f Folder) Read(name, file string, offset int64, n int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = in.Close() }() // nothing was written
+	defer func() { _ = in.Close() }() // The file was only read.
 	part := make([]byte, n)
 	n, err = in.ReadAt(part, offset)
 	if errors.Is(err, io.EOF) {

@@ -5,8 +5,8 @@ import (
 	"path"
 )
 
-// MarkerFile is in the dir of a server that has been in strict mode. Only its existence counts. Unlike a position, it
-// outlasts damage, edits and other servers' copies.
+// MarkerFile exists in the dir of a server that has been in strict mode; its content does not matter. Unlike the
+// in-sync set recorded in the data, it survives damage, edits and full syncs.
 const MarkerFile = "strict-mode-was-on"
 
 const markerText = "This server has been in strict mode. While this file exists, it acts on set-aside auto.\n"
@@ -17,7 +17,7 @@ func (f Folder) WasStrict() bool {
 	return err == nil
 }
 
-// MarkStrict makes the marker, durably.
+// MarkStrict creates MarkerFile, durably.
 func (f Folder) MarkStrict() error {
 	if f.WasStrict() {
 		return nil

@@ -14,9 +14,9 @@ type Form string
 
 // The forms.
 const (
-	Dump Form = "dump" // The file DumpFile has all data.
-	Log  Form = "aof"  // The files and the manifest of an append-only file have all data.
-	Tail Form = "tail" // The file TailFile has the commands that the successor lacked.
+	Dump Form = "dump" // DumpFile holds all the data.
+	Log  Form = "aof"  // The parts and the manifest of an AOF hold all the data.
+	Tail Form = "tail" // TailFile holds the last commands, which the new data lacked.
 )
 
 // The names of files in an item.
@@ -28,12 +28,15 @@ const (
 
 // Note describes an item, for people and for SETASIDE LIST.
 type Note struct {
-	Time      time.Time
-	Reason    core.Reason
-	Form      Form
-	Keys      int64  // The server had this many in memory; 0 for files that it had not loaded.
-	Position  string // It tells where the data stood in its history and in strict mode.
-	Successor string // It tells the same of the data that took its place.
+	Time   time.Time
+	Reason core.Reason
+	Form   Form
+	// Keys is how many keys the server had in memory. It is 0 for files that it had not loaded.
+	Keys int64
+	// Position describes the data's replication id, offset and in-sync set.
+	Position string
+	// Successor describes the same for the data that replaced it.
+	Successor string
 }
 
 // String is the content of NoteFile: lines of "name: value".
@@ -47,13 +50,13 @@ func parseNote(text string) (n Note) {
 	for line := range strings.Lines(text) {
 		switch name, value, _ := strings.Cut(strings.TrimSpace(line), ": "); name {
 		case "time":
-			n.Time, _ = time.Parse(time.RFC3339, value) // else zero
+			n.Time, _ = time.Parse(time.RFC3339, value) // An invalid time stays zero.
 		case "reason":
 			n.Reason = core.Reason(value)
 		case "form":
 			n.Form = Form(value)
 		case "keys":
-			n.Keys, _ = strconv.ParseInt(value, 10, 64) // else 0
+			n.Keys, _ = strconv.ParseInt(value, 10, 64) // An invalid count stays 0.
 		case "position":
 			n.Position = value
 		case "successor":

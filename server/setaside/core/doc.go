@@ -1,3 +1,3 @@
-// Package core decides whether data that is about to be replaced must be set aside first, and whether there is room
-// for it.
+// Package core decides whether data that is about to be replaced must be set aside first, and whether there is disk
+// space for it. The data that replaces it is called the successor.
 package core

@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// Span says that data includes a replication history up to an offset.
+// Span says that the data includes the replication history ID up to offset End.
 type Span struct {
 	ID  string
 	End int64
@@ -14,18 +14,24 @@ type Span struct {
 
 // Data is what is known of the origin of a data set.
 type Data struct {
-	Offset int64 // The replication stream ends here.
-	// Histories are the histories that the data includes, its own among them. A successor also lists those that a
-	// restore has replaced on purpose.
+	// Offset is the replication offset.
+	Offset int64
+	// Histories are the replication histories that the data includes, among them its current one. A successor also lists
+	// those that a restore has replaced on purpose.
 	Histories []Span
 
-	Last     syncset.Set // the last record of strict mode; zero for none
+	// Last is the last in-sync set recorded in the data, or zero.
+	Last     syncset.Set
 	Ancestry syncset.Ancestry
 
-	// The remaining fields matter only for the data that goes.
-	Idle    int64 // the last bytes of the stream, which are known to hold no write
-	Empty   bool  // There is no key and no function.
-	Damaged bool  // It comes from a file that has failed a check, so its position proves nothing.
+	// The remaining fields matter only for the data that is being replaced.
+
+	// Idle is how many bytes at the end of the stream are known to hold no write.
+	Idle int64
+	// Empty is true if there is no key and no function.
+	Empty bool
+	// Damaged is true if the data comes from a file that has failed a check, so its position proves nothing.
+	Damaged bool
 }
 
 // Reason says why data may hold an acknowledged write that its successor lacks. Notes and reports show these words.
@@ -33,12 +39,14 @@ type Reason string
 
 // The reasons.
 const (
-	Unloaded    Reason = "unloaded"    // A start has left a file, or the end of one, out of the data.
-	Damaged     Reason = "damaged"     // The data comes from a damaged or edited file.
-	Unrelated   Reason = "unrelated"   // It has no position, and shares no known history with its successor.
-	Unprotected Reason = "unprotected" // Its last writes were made outside strict mode, and the successor lacks them.
-	Forced      Reason = "forced"      // An operator's FORCE has passed over it.
-	Diverged    Reason = "diverged"    // The successor left its claim earlier, or was never under that claim.
+	Unloaded Reason = "unloaded" // A start has left a file, or the end of one, out of the data.
+	Damaged  Reason = "damaged"  // The data comes from a damaged or edited file.
+	// The data has never had an in-sync set, and shares no known history with its successor.
+	Unrelated   Reason = "unrelated"
+	Unprotected Reason = "unprotected" // The last writes were made outside strict mode, and the successor lacks them.
+	Forced      Reason = "forced"      // An operator has forced a failover to other data.
+	// The successor branched off the data's line of in-sync sets before its last write, or never shared that line.
+	Diverged Reason = "diverged"
 )
 
 // Text is the reason as a sentence for a note.
@@ -59,7 +67,7 @@ func (r Reason) Text() string {
 	}
 }
 
-// Verdict is the answer of [Judge]. The zero Verdict lets the data go.
+// Verdict is the answer of [Judge]. The zero Verdict means that the data may be destroyed.
 type Verdict struct {
 	Reason Reason
 	// TailBytes is positive if the successor includes all but that many bytes at the end of the data's stream. Keeping
@@ -70,9 +78,9 @@ type Verdict struct {
 // Keep reports whether the data must be set aside.
 func (v Verdict) Keep() bool { return v.Reason != "" }
 
-// Judge decides whether own may hold an acknowledged write that next lacks. Data goes only with a proof that it holds
-// none, and there are two proofs: the replication ids show that next has every write of own, or the sets of strict mode
-// show that next has every write of own that was acknowledged. The present value of min-sync-replicas plays no part.
+// Judge decides whether own may hold an acknowledged write that next lacks. own may be destroyed only with one of two
+// proofs: the replication ids show that next has every write of own, or the in-sync sets show that next has every write
+// of own that was acknowledged. The current value of min-sync-replicas plays no part.
 func Judge(own, next Data) Verdict {
 	switch {
 	case own.Empty:
@@ -119,7 +127,7 @@ func Shared(own, next Data) (offset int64, related bool) {
 // written is the offset at which the last write ends.
 func (d Data) written() int64 { return max(d.Offset-d.Idle, 0) }
 
-// stake is the position of the last write. placed is false unless the primary of a set has made that write.
+// stake returns the position of the last write. placed is true only if the primary of an in-sync set made that write.
 func (d Data) stake() (p syncset.Position, placed bool) {
 	p = d.Ancestry.Position(d.Last.Number, d.written())
 	if d.Ancestry.HasLeft(d.Last.Number) {
@@ -128,9 +136,10 @@ func (d Data) stake() (p syncset.Position, placed bool) {
 	return p, len(d.Last.Members) > 0
 }
 
-// reaches reports whether the data has every acknowledged write of other data, which is at a position and has an
-// ancestry. The sets of one claim form a chain, in which each primary begins with all that was acknowledged before.
-// Unlike [syncset.Ancestry.Includes], it takes no floor for a proof.
+// reaches reports whether d has every acknowledged write of another data set, which is at position p and has the
+// ancestry other. The in-sync sets of one claim form a chain, in which each primary begins with all that was
+// acknowledged before. Unlike [syncset.Ancestry.Includes], reaches does not accept Ancestry.Floor, which an operator's
+// FORCE raises, as a proof.
 func (d Data) reaches(p syncset.Position, other syncset.Ancestry) bool {
 	for _, end := range d.Ancestry.Ends {
 		switch {
@@ -138,7 +147,7 @@ func (d Data) reaches(p syncset.Position, other syncset.Ancestry) bool {
 		case !end.Older(p):
 			return true
 		case !slices.Contains(other.Ends, end):
-			return false // The data left the chain there, and the other went on.
+			return false // d left the claim's chain at end, while the other data continued in it.
 		}
 	}
 	if d.Last.Number == p.Set {

@@ -6,7 +6,8 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// data is under a set, or has left strict mode after it if the set ends in "-". Its first history is its own.
+// data returns a Data under the given in-sync set. A trailing "-" on set means that the data has left strict mode
+// since. id is its current history.
 func data(t *testing.T, set, ancestry string, offset int64, id string, earlier ...Span) Data {
 	t.Helper()
 	d := Data{Offset: offset, Histories: append([]Span{{id, offset}}, earlier...)}

@@ -28,16 +28,23 @@ const spareBytes = 1 << 20
 // Room describes the limits and the disk at the moment at which data is to be set aside.
 type Room struct {
 	Items, ItemsMax int64
-	Bytes, BytesMax int64 // A BytesMax of 0 stands for half of the disk.
-	Free, Total     int64 // Total is 0 if the disk does not tell.
+	// Bytes and BytesMax are the total size of the items, and its limit. A BytesMax of 0 stands for half of the disk.
+	Bytes, BytesMax int64
+	// Free and Total are the disk's free space and capacity. Total is 0 if they are unknown.
+	Free, Total int64
 
-	Successor int64 // One more copy of the successor takes this much; 0 on a server that saves nothing.
-	Unwritten bool  // The successor has yet to be written, which happens before the old files go.
-	OldFiles  int64 // The files of the old data take this much.
+	// Successor is the disk space that one more save or rewrite of the new data takes. It is 0 on a server that saves
+	// nothing.
+	Successor int64
+	// Unwritten is true if the new data still has to be written to disk, which happens before the old files are deleted.
+	Unwritten bool
+	// OldFiles is the disk space that the old data's RDB file and AOF take.
+	OldFiles int64
 }
 
-// Allowance is how large a new item may be, and what keeps it from being larger. The successor keeps the room for its
-// next save or rewrite. A linked item writes nothing, but keeps the old files from being freed.
+// Allowance returns how large a new item may be, and the limit that keeps it from being larger. It reserves disk space
+// for the new data's next save or rewrite. A linked item consists of hard links: it writes nothing, but keeps the old
+// files from being freed.
 func (r Room) Allowance(linked bool) (bytes int64, limit Obstacle) {
 	const unlimited = 1 << 62
 	if r.Items >= r.ItemsMax {
