@@ -8,27 +8,33 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// anchoring is what a cover knows of its cuts and anchors.
+// anchoring is the part of a cover that tracks the session's cuts and anchors.
 type anchoring struct {
-	last       position        // The last cut was made here.
-	lastOffset int64           // The stream ended here then.
-	lastMs     clock.Instant   // This was its time.
-	shown      *receipts.State // The front port has this state. It is nil if that is unknown.
+	// last is the session's position at the last cut.
+	last position
+	// lastOffset is the replication offset at the last cut.
+	lastOffset int64
+	// lastMs is the time of the last cut.
+	lastMs clock.Instant
+	// shown is the session state that the front port has, or nil if that is unknown.
+	shown *receipts.State
 
-	owesCut      bool // A cut is due, even at the same position.
-	isAnchored   bool // The last checkpoint had an anchor.
+	// owesCut forces a new cut even if the session's position has not changed.
+	owesCut bool
+	// isAnchored is true if the last checkpoint sent to the front port had an anchor.
+	isAnchored   bool
 	ticketIsSent bool
 }
 
-// position tells one cut of a session from the next.
+// position is how far a session has got. A new cut is needed only when it changes.
 type position struct {
 	taken, output uint64
 	flags         keep.Flags
 	state         *receipts.State
 }
 
-// anchorAgeMs is the age from which an idle session's anchor is replaced. A table cannot vouch for an anchor that is
-// older than a receipt which has expired.
+// anchorAgeMs is the age at which an idle session gets a new anchor. It is well below receipts.AgeMaxMs, since a table
+// cannot vouch for an anchor that is older than an expired receipt.
 const anchorAgeMs = receipts.AgeMaxMs / 5
 
 // AppendAnchor implements session.Cover.
@@ -65,16 +71,18 @@ func (v *cover) AppendAnchor(b []byte, taken uint64) (frames []byte, isDone bool
 	return point.Append(b), true
 }
 
-// cut notes where the session stands. It reports false if the session could not continue from there.
+// cut records the session's current position as a future anchor. taken is how many bytes of its input have been
+// consumed. It reports false if the session could not continue from there on another server.
 func (v *cover) cut(taken uint64) bool {
 	e, cl := v.all.Engine, v.client
 	block, listens := cl.Block, cl.Subs.Count() > 0
 	switch {
-	case cl.CloseAfter, block != nil && block.Kind == session.BlockYield: // The end of either releases the output.
+	case cl.CloseAfter, block != nil && block.Kind == session.BlockYield:
+		// Keep the last anchor. The front port releases the output once the connection closes or the script ends.
 		return v.isAnchored
 	case !repeatable(block), !cl.Movable():
 		return false
-	case listens && e.Busy(): // The script's messages have no place in the stream yet.
+	case listens && e.Busy(): // A running script's published messages have no offset in the stream yet.
 		v.owesCut = true
 		v.await(e.History.Offset() + 1)
 		return true
@@ -97,7 +105,8 @@ func (v *cover) cut(taken uint64) bool {
 	if now == v.last && !v.owesCut {
 		return true
 	}
-	if cut.Flags.Has(keep.Waits) { // The command may have changed its arguments, as XREAD does with $.
+	// Send the blocked command as it is now, since it may have rewritten its arguments, as XREAD does with $.
+	if cut.Flags.Has(keep.Waits) {
 		if cl.ArgvBytes > keep.CarriedMax/2 {
 			return false
 		}
@@ -110,7 +119,7 @@ func (v *cover) cut(taken uint64) bool {
 	return true
 }
 
-// needsNewAnchor reports whether a successor might soon be unable to vouch for the last anchor.
+// needsNewAnchor reports whether the last anchor is so old that a new primary might soon be unable to resume from it.
 func (v *cover) needsNewAnchor() bool {
 	c := v.all
 	if v.client.Subs.Count() > 0 && (!v.isAnchored || v.lastOffset < c.backlog.recent()) {

@@ -10,15 +10,15 @@ import (
 	"valkey/frontend/shell"
 )
 
-// The ids of kept sessions are random, so that each can move with its session. They lie above those that a server
-// counts, and below what a JavaScript number holds exactly.
+// Kept sessions get random client ids from idMin up to idEnd, so that each can keep its id on another server. The range
+// lies above a server's sequential ids, and within the integers that JavaScript represents exactly.
 const idMin, idEnd = 1 << 44, 1 << 53
 
-// Concerns reports whether Take has to see a client's request.
+// Concerns reports whether Take must see cl's next request: cl is a kept session, or this is its first request.
 func Concerns(cl *session.Client) bool { return cl.Kept != nil || cl.BytesIn == 0 }
 
-// Take sees a request before the engine does, and reports whether it has dealt with it. The handshake is no command:
-// it has to work before a login, inside MULTI and under any ACL.
+// Take sees a request before the engine does, and reports whether it has handled it. The front port's handshake is
+// handled here rather than as a command, since it must work before a login, inside MULTI and under any ACL.
 func (k *Keeper) Take(conns *shell.Conns, cmd *netloop.Command, cl *session.Client) (taken bool) {
 	kept, conn := cl.Kept, cmd.Conn
 	switch {
@@ -48,7 +48,8 @@ func (k *Keeper) Take(conns *shell.Conns, cmd *netloop.Command, cl *session.Clie
 	return true
 }
 
-// endState takes the residue of a state, or the request without arguments that follows it in a recovery.
+// endState handles the KEEPSESSION request that ends a session's state script. Its argument is the session.Residue. In
+// a recovery, the session resumes only at a second such request without arguments.
 func (k *Keeper) endState(a *arrival, args [][]byte) error {
 	switch r := a.recovery; {
 	case r == nil && len(args) == 1:
@@ -62,14 +63,15 @@ func (k *Keeper) endState(a *arrival, args [][]byte) error {
 	return keep.ErrState
 }
 
-// isNeedlessHello recognizes a HELLO that sets nothing, on a server that lacks the command. Release 0.5.0 puts one into
-// every state.
+// isNeedlessHello reports whether argv is a HELLO that sets nothing, and this server has renamed or disabled HELLO.
+// Release 0.5.0 puts such a command into every session's state script.
 func (k *Keeper) isNeedlessHello(argv [][]byte) bool {
 	return len(argv) == 4 && string(argv[0]) == "HELLO" && string(argv[1]) == "2" && len(argv[3]) == 0 &&
 		k.engine.Front.Commands.NameOf("hello") != "hello"
 }
 
-// accept makes a session live, and covers it if it takes receipts.
+// accept ends the handshake and makes the session live. It also covers the session if its front port has asked for
+// receipts.
 func (k *Keeper) accept(conn *netloop.Conn, cl *session.Client) {
 	conn.Send([]byte(keep.OK))
 	kept, c := cl.Kept, &k.Coverage
@@ -89,7 +91,7 @@ func refuse(conn *netloop.Conn, cl *session.Client, why error) {
 	cl.CloseAfter = true
 }
 
-// resume completes a session whose commands have all succeeded.
+// resume makes an arriving session live, once all commands of its state script have succeeded.
 func (k *Keeper) resume(a *arrival, residue []byte) error {
 	e, cl := k.engine, a.client
 	var r session.Residue
@@ -99,7 +101,8 @@ func (k *Keeper) resume(a *arrival, residue []byte) error {
 	if err := k.admit(a, &r); err != nil {
 		return err
 	}
-	if !e.Front.Clients.Renumber(cl, r.ID) { // Its earlier connection to this server is about to end.
+	// The id is still taken by the session's earlier connection, which is about to close.
+	if !e.Front.Clients.Renumber(cl, r.ID) {
 		return keep.ErrNotPrimary
 	}
 	k.restore(cl, &r)
@@ -114,11 +117,12 @@ func (k *Keeper) resume(a *arrival, residue []byte) error {
 	return nil
 }
 
-// admit says why a session cannot continue on this server, or returns nil.
+// admit returns an error if the arriving session cannot continue on this server.
 func (k *Keeper) admit(a *arrival, r *session.Residue) error {
 	e, isProven := k.engine, a.recovery != nil && a.recovery.isProven
 	before, end := e.History.Second()
-	seamless := r.History == before && r.Offset == end-1 // This server has taken over exactly where the session left.
+	// This server took over at exactly the offset at which the session left.
+	seamless := r.History == before && r.Offset == end-1
 	switch {
 	case !isProven && r.History == "" && r.Process == k.process:
 		return keep.ErrClosed
@@ -130,7 +134,7 @@ func (k *Keeper) admit(a *arrival, r *session.Residue) error {
 	return nil
 }
 
-// restore sets what no command does.
+// restore applies the residue: the parts of a session's state that no command can set.
 func (k *Keeper) restore(cl *session.Client, r *session.Residue) {
 	e, kept := k.engine, cl.Kept
 	cl.Reply, cl.DirtyCAS = r.Reply, r.Watched
@@ -146,8 +150,8 @@ func (k *Keeper) restore(cl *session.Client, r *session.Residue) {
 	}
 }
 
-// invalidate empties the client's cache, of which this server knows nothing. With a redirection either of the two
-// sessions may arrive last, so both do it.
+// invalidate tells an arriving client to empty its client-side cache, since this server does not know which keys it has
+// cached. With a tracking redirection, either of the two sessions may arrive last, so both do it.
 func (k *Keeper) invalidate(cl *session.Client, r session.Residue) {
 	to := cl
 	cl.Kept.Target = r.Target
@@ -164,8 +168,9 @@ func (k *Keeper) invalidate(cl *session.Client, r session.Residue) {
 	}
 }
 
-// watch precedes each request of a live session. It closes one that asks for a promise about writes which may be lost,
-// or that may be repeating what no receipt shows.
+// watch runs before each request of a live session, and records the request's position in the input. It closes the
+// session instead of running a WAIT or WAITAOF for writes that may have been lost, or of repeating a request whose
+// effect no receipt would show.
 func (k *Keeper) watch(request *netloop.Command, cl *session.Client) (closed bool) {
 	kept, argv := cl.Kept, request.Args
 	end, _ := request.Conn.Taken()

@@ -8,23 +8,26 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// This file has the messages that travel beside the stream. The first byte says what follows, and a replica ignores one
-// that it does not know.
+// These are the first bytes of the messages that a primary sends to replicas beside the replication stream, between two
+// commands and without counting toward the offset. A replica ignores a type that it does not know.
 var (
-	asideReceipts = []byte("R") // This is a receipts.Message.
-	asideScripts  = []byte("S") // These are words for engine.Scripts.Import, as a request.
-	asideLong     = []byte("L") // A long receipts.Message of so many bytes, in decimal, follows in pieces.
-	asidePiece    = []byte("P") // This is its next piece.
+	asideReceipts = []byte("R") // asideReceipts precedes a receipts.Message.
+	// asideScripts precedes the arguments for engine.Scripts.Import, encoded as a RESP command.
+	asideScripts = []byte("S")
+	// asideLong precedes the decimal length of a long receipts.Message, which follows in pieces.
+	asideLong  = []byte("L")
+	asidePiece = []byte("P") // asidePiece precedes the next piece of a long receipts.Message.
 )
 
 var wordsProbe = [][]byte{[]byte("PING")}
 
-// probe makes the stream grow. An acknowledgement then shows that a member has all earlier messages.
+// probe appends a PING to the stream. A replica's acknowledgement of it then proves that it has all earlier messages.
 func (c *Coverage) probe() { c.Engine.Effects.Record(effects.ToReplicas, effects.AnyDB, wordsProbe) }
 
 // Flush implements primary.Sessions.
 func (c *Coverage) Flush() {
-	if c.leftAt != 0 && c.leftAt != c.Engine.History.Offset() { // The server passes on another primary's stream.
+	// The demoted server has begun to relay another primary's stream, so end its replicas' tables.
+	if c.leftAt != 0 && c.leftAt != c.Engine.History.Offset() {
 		c.leftAt = 0
 		c.sendEnd()
 	}
@@ -56,7 +59,8 @@ func (c *Coverage) Opening() (wire []byte) {
 		return nil
 	}
 	for _, v := range c.covers {
-		if v.client.Subs.Count() > 0 { // The replica may lack the messages since its anchor.
+		// The new replica lacks the Pub/Sub messages since this subscriber's anchor, so make a new one.
+		if v.client.Subs.Count() > 0 {
 			v.owesCut = true
 			v.client.Wake()
 		}
@@ -67,7 +71,8 @@ func (c *Coverage) Opening() (wire []byte) {
 	return wire
 }
 
-// opening returns the parts of the messages that a replica needs before any other.
+// opening returns the messages that a replica needs before any other, each as a list of parts: a copy of the receipts
+// table, and the cached scripts.
 func (c *Coverage) opening() [][][]byte {
 	var table receipts.Message
 	c.table.Copy(&table)
@@ -75,7 +80,8 @@ func (c *Coverage) opening() [][][]byte {
 	return append(inPieces(table.Bytes()), [][]byte{asideScripts, scripts})
 }
 
-// sendScripts passes a change of the cached scripts on. The reply to a covered session's SCRIPT LOAD waits for that.
+// sendScripts passes a change of the script cache on to the replicas. For a covered session's SCRIPT LOAD it adds a
+// probe, so that the reply waits until they have the script.
 func (c *Coverage) sendScripts(words [][]byte, isLoad bool) {
 	c.SendAside(asideScripts, resp.AppendCommand(nil, words...))
 	if call := c.Engine.Front.Current(); isLoad && call != nil && call.Client.Covered() {
@@ -101,7 +107,7 @@ func (c *Coverage) TakeAside(message []byte) {
 		c.takePiece(body)
 	case asideScripts[0]:
 		words, _, _ := new(resp.Parser).Next(append([]byte(nil), body...), nil, &resp.Limits{BulkMax: len(body)})
-		c.scripts = append(c.scripts, words...) // A malformed message has none.
+		c.scripts = append(c.scripts, words...) // A malformed message yields no words.
 		c.importScripts()
 	}
 }
@@ -113,7 +119,8 @@ func (c *Coverage) followApply(err error) {
 	c.followTable()
 }
 
-// importScripts waits for a script that has yielded, as it uses the same interpreter.
+// importScripts loads the scripts received from the primary. It does nothing while a running script has yielded, since
+// that occupies the same interpreter.
 func (c *Coverage) importScripts() {
 	if len(c.scripts) > 0 && !c.Engine.States.Any(state.Busy) {
 		c.Engine.Scripts().Import(c.scripts)
@@ -121,7 +128,8 @@ func (c *Coverage) importScripts() {
 	}
 }
 
-// BeginForeign implements replica.Sessions. Receipts that have come ahead of their effects will never hold now.
+// BeginForeign implements replica.Sessions. The new stream carries no receipts, so those that arrived ahead of their
+// writes are dropped: the writes will never come.
 func (c *Coverage) BeginForeign() {
 	c.checkHistory()
 	if c.table.Active() {
@@ -129,5 +137,6 @@ func (c *Coverage) BeginForeign() {
 	}
 }
 
-// WriteForeign implements replica.Sessions. The write may be a session's, and has no receipt.
+// WriteForeign implements replica.Sessions. The write has no receipt but may be a session's, so the table is no longer
+// complete.
 func (c *Coverage) WriteForeign() { c.reset() }

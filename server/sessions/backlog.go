@@ -10,26 +10,29 @@ import (
 	"valkey/server/engine/change"
 )
 
-// backlog has the recent messages of the stream, for the subscribers of a primary that is lost. It keeps them in two
-// generations, and drops the older when the younger is full or old enough.
+// backlog keeps the recent Pub/Sub messages of the replication stream, to redeliver them to the subscribers of a lost
+// primary. It has two generations, and drops the older when the younger is full or old enough.
 type backlog struct {
 	engine     *engine.Engine
 	young, old generation
-	beganMs    clock.Instant // The young generation got its first message then.
+	// beganMs is when the young generation got its first message.
+	beganMs clock.Instant
 }
 
-// generation has all messages from an offset on, up to the next generation.
+// generation holds all messages from replication offset start up to the next generation's start.
 type generation struct {
 	start    int64
 	messages []recorded
 	text     []byte
 }
 
-// recorded is one message. Its channel and its text follow those of the message before.
+// recorded locates one message in generation.text, where its channel starts at index at, followed by its payload.
 type recorded struct {
-	offset       int64 // The stream before this offset lacks the message, and that up to the end of its command has it.
-	at           int
-	channel, end int // The channel ends at this byte of the generation's text, and the message at that.
+	// offset is the replication offset just before the command that published the message.
+	offset int64
+	at     int
+	// channel and end are the indexes in generation.text at which the channel and the payload end.
+	channel, end int
 	kind         session.Kind
 }
 
@@ -44,7 +47,7 @@ func newBacklog(e *engine.Engine) backlog {
 	return backlog{engine: e, young: start, old: start}
 }
 
-// Record implements session.Recorder. It leaves out what is not in the stream, and the sentinels' hellos.
+// Record implements session.Recorder. It skips messages that are not replicated, and the sentinels' hello messages.
 func (b *backlog) Record(kind session.Kind, channel, message []byte) {
 	e := b.engine
 	offset, isInStream := e.History.Offset(), e.Changes.Allows(change.Message)
@@ -72,7 +75,7 @@ func (b *backlog) Record(kind session.Kind, channel, message []byte) {
 	g.messages = append(g.messages, m)
 }
 
-// turn begins a new generation in the memory of the oldest.
+// turn drops the old generation, and reuses its memory for a new young one.
 func (b *backlog) turn() {
 	last := len(b.young.messages) - 1
 	if last < 0 {
@@ -83,7 +86,7 @@ func (b *backlog) turn() {
 	b.beganMs = b.engine.Now()
 }
 
-// age drops the messages that are old enough.
+// age turns the generations once the young one is generationMs old, and frees the memory if no new message has come.
 func (b *backlog) age(nowMs clock.Instant) {
 	switch {
 	case nowMs.MsSince(b.beganMs) < generationMs:
@@ -95,13 +98,13 @@ func (b *backlog) age(nowMs clock.Instant) {
 	}
 }
 
-// recent is an offset from which the messages stay for some more time.
+// recent returns the offset from which messages will survive the next turn of the generations.
 func (b *backlog) recent() int64 { return b.young.start }
 
-// has reports whether the backlog has all messages from an offset on.
+// has reports whether the backlog has all messages from offset onward.
 func (b *backlog) has(offset int64) bool { return b.engine != nil && offset >= b.old.start }
 
-// redeliver sends a subscriber its messages from an offset on.
+// redeliver sends cl the messages from offset onward that match its subscriptions.
 func (b *backlog) redeliver(cl *session.Client, offset int64) {
 	byOffset := func(m recorded, offset int64) int { return cmp.Compare(m.offset, offset) }
 	for _, g := range [...]*generation{&b.old, &b.young} {

@@ -11,7 +11,8 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// cover implements session.Cover. This file has a session's receipts and the cover's end, and anchors.go its anchors.
+// cover makes the receipts and anchors of one session, so that it can survive a crash of the primary. It implements
+// session.Cover. This file has the receipts and the end of a cover, and anchors.go has the anchors.
 type cover struct {
 	all    *Coverage
 	client *session.Client
@@ -20,29 +21,35 @@ type cover struct {
 	key    receipts.Key
 	trail  receipts.Trail
 
-	written int64 // The effects of the last receipt end here.
+	// written is the replication offset at which the effects of the last receipt end.
+	written int64
 	portrait
 	anchoring
 
-	former      receipts.Key  // The session has come by the receipts under this key. It is zero otherwise.
-	stalledMs   clock.Instant // The session has been waiting since then, in the outage with the number outage.
-	outage      uint32
-	isAwaiting  bool // It is in Coverage.awaiting.
-	isReleased  bool // Its front port has ended the session.
-	wroteLately bool // It has had a receipt since the last Tend.
+	// former is the key of the receipts by which this session was recovered, or zero if it was not.
+	former receipts.Key
+	// stalledMs is when the session began to wait, during the outage whose number is in outage.
+	stalledMs clock.Instant
+	outage    uint32
+	// isAwaiting is true while the cover is in Coverage.awaiting.
+	isAwaiting bool
+	// isReleased is true once the front port has ended the session, and so needs none of its receipts.
+	isReleased bool
+	// wroteLately is true if the session has had a receipt since the last Tend.
+	wroteLately bool
 }
 
 // strangerOutputMax is how much unconfirmed output is kept for a session that has not logged in.
 const strangerOutputMax = 64 << 10
 
-// guardedBytes is the size from which a receipt is made only if the process has room for it.
+// guardedBytes is the size of output from which a receipt includes it only if the process has the memory.
 const guardedBytes = 64 << 10
 
-// roomFactor is how many times a receipt's size the process must have room for. Its replicas mostly have as much, and
-// one without room loses all receipts.
+// roomFactor is how many times a large receipt's size must be free in memory. The margin is for the replicas, which
+// usually have as much memory, and lose all their receipts if they run out.
 const roomFactor = 2
 
-// noState is the state of a receipt from which the session cannot continue.
+// noState is the state in a receipt that says that the session cannot continue on another server.
 var noState = new(receipts.State)
 
 func coverOf(cl *session.Client) *cover {
@@ -71,7 +78,7 @@ func (v *cover) Finished() {
 		v.written = cl.WriteOffset
 		v.write(v.sealedState())
 	case cl.Block == nil:
-	case repeatable(cl.Block): // What it has done so far would do no harm if it were done again.
+	case repeatable(cl.Block): // The blocked command has done nothing that would be harmful to repeat.
 		v.written = cl.WriteOffset
 		v.await(max(cl.WriteOffset, cl.Block.Mark))
 	case !cl.Kept.Exposed:
@@ -80,21 +87,21 @@ func (v *cover) Finished() {
 	}
 }
 
-// write adds a receipt for the session's last request.
+// write adds a receipt for the session's last request to the batch's message.
 func (v *cover) write(state *receipts.State) {
 	c, end := v.all, v.all.Engine.History.Offset()
 	if n := v.trail.Unlogged(&v.client.W); n >= guardedBytes && !c.Engine.Memory.CanAllocate(n*roomFactor) {
-		state = noState // The reply still reaches the client, unless the server dies first.
+		state = noState // The receipt omits the reply, which still reaches the client unless the server dies first.
 	}
 	v.trail.Write(&c.message, &c.table, &v.client.W, v.client.Kept.RequestEnd, end, state)
-	if c.message.IsLong() { // A later receipt would have it copied.
+	if c.message.IsLong() { // Send a long message now, since appending another receipt would copy it.
 		c.Flush()
 	}
 	v.wroteLately = true
 	v.await(end)
 }
 
-// await has the session's next anchor wait until an offset is committed.
+// await makes the session's next anchor wait until offset is committed.
 func (v *cover) await(offset int64) {
 	v.trail.Await(offset)
 	if !v.isAwaiting && !v.all.isCommitted(offset) {
@@ -103,7 +110,8 @@ func (v *cover) await(offset int64) {
 	}
 }
 
-// followCommit wakes the session if it has an anchor due, and reports whether it awaits a further commit.
+// followCommit is called when the committed offset has advanced. It wakes the session if an anchor is due, and reports
+// whether the session still waits for a later offset.
 func (v *cover) followCommit() bool {
 	if offset, waits := v.trail.Due(); waits && v.all.isCommitted(offset) || v.owesCut {
 		v.client.Wake()
@@ -112,7 +120,7 @@ func (v *cover) followCommit() bool {
 	return v.isAwaiting
 }
 
-// hasUncommitted reports whether the session has caused or seen something that a member may lack.
+// hasUncommitted reports whether the session has written or read something that an in-sync replica may lack.
 func (v *cover) hasUncommitted() bool {
 	isHeld := func(h session.Hold) bool { return !v.all.isCommitted(h.Mark) }
 	return !v.all.isCommitted(v.trail.Mark()) || slices.ContainsFunc(v.client.Held.Holds, isHeld)
@@ -128,7 +136,7 @@ func (v *cover) Send(w *resp.Writer) {
 	v.trail.Send(w, limit)
 }
 
-// confirm takes what the front port has last confirmed.
+// confirm tells the trail how many of its anchors the front port has confirmed.
 func (v *cover) confirm() { v.trail.Confirm(v.conn.Confirmed() - v.client.Kept.Anchors) }
 
 // Tend implements session.Cover.
@@ -153,7 +161,8 @@ func (v *cover) End() {
 	v.drop()
 }
 
-// drop ends the cover of a session that will have no further effect here, or whose anchors no table accepts any more.
+// drop removes the cover without writing a final receipt. That is safe only if the session will write nothing more
+// here, or if no table accepts its anchors any more.
 func (v *cover) drop() {
 	c, kept := v.all, v.client.Kept
 	if v.isReleased && c.isLeading() {
@@ -171,8 +180,8 @@ func (v *cover) drop() {
 	}
 }
 
-// GiveUp sends a session to the next primary without a hand-over, and reports false if it has no anchor to stand on.
-// Its output and its waiting command are dropped.
+// GiveUp sends a session to the next primary without a hand-over, so that it recovers there from its last anchor. Its
+// output and its blocked command are dropped. GiveUp reports false if the session has no usable anchor.
 func GiveUp(cl *session.Client) bool {
 	v := coverOf(cl)
 	if v == nil || !v.isAnchored || cl.Kept.Exposed || cl.Executing {

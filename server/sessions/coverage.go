@@ -14,40 +14,59 @@ import (
 	"valkey/server/strict/barrier"
 )
 
-// Coverage is the receipts of one server, be it a primary or a replica. The engine lock guards it.
+// Coverage holds one server's table of receipts and, on a primary, the covers of its sessions. The engine lock guards
+// it.
 type Coverage struct {
 	Options
-	table   receipts.Table
-	breaks  uint64  // The table is right while the history has had so many.
-	backlog backlog // It has the messages that were published while the table was active.
+	table receipts.Table
+	// breaks is History.Breaks when the table was last checked. If that count changes, the table is no longer valid.
+	breaks uint64
+	// backlog has the Pub/Sub messages that were published while the table was active.
+	backlog backlog
 
-	isWanted bool          // A session has asked for receipts.
-	sinceMs  clock.Instant // That first happened at this time, or the server was promoted then if that is later.
+	// isWanted is true once any session has asked for receipts.
+	isWanted bool
+	// sinceMs is when a session first asked for receipts, or when the server was promoted if that is later.
+	sinceMs clock.Instant
 
-	// These are a primary's.
-	leading   state.Set // The table is in the server's own tenure, and the server is still the primary.
-	message   receipts.Message
-	committed keep.Point // Anchors lie at or before it. Its tenure is 0 until the server's own has been committed.
-	isCurrent bool       // The point is of the present tenure.
+	// The fields from leading to leftAt are used only on a primary.
+
+	// leading is set while this server is the primary and has begun its own tenure in the table.
+	leading state.Set
+	message receipts.Message
+	// committed is the committed point of the stream, beyond which no anchor may lie. Its Tenure is 0 until a part of this
+	// server's tenure has been committed.
+	committed keep.Point
+	// isCurrent is true if committed belongs to the current tenure.
+	isCurrent bool
 	covers    map[receipts.Key]*cover
-	awaiting  []*cover // These have a mark that is not committed.
-	uncovered bool     // A live session may take receipts, and have no cover.
+	// awaiting lists the covers whose next anchor waits for an offset that is not committed yet.
+	awaiting []*cover
+	// uncovered is true if some live session may have asked for receipts but have no cover.
+	uncovered bool
 	expiryMs  clock.Instant
 	outage    outage
 	running   running
 
-	leftAt  int64    // Unless it is 0, the server was demoted at this offset and its replicas have active tables.
-	scripts [][]byte // A replica has yet to import these words.
-	long    []byte   // A replica has got this much of a message in pieces. It is nil unless the rest is awaited.
+	// leftAt is the offset at which the server was demoted, until it has told its replicas to end their tables. Otherwise
+	// it is 0.
+	leftAt int64
+	// scripts holds the arguments that a replica has yet to pass to Scripts.Import.
+	scripts [][]byte
+	// long collects the pieces of a long message on a replica. It is nil unless more pieces are expected.
+	long []byte
 
-	recovered, unproven uint64        // See engine.Receipts.
-	warningMs           clock.Instant // See warningEveryMs.
+	// recovered and unproven count the sessions from a lost primary that continued, and that were closed for lack of
+	// proof.
+	recovered, unproven uint64
+	// warningMs is the earliest time for refuseRepeat's next log line.
+	warningMs clock.Instant
 }
 
 const (
-	// tenureIDs is how many ids a tenure may have. Each anchor carries one.
+	// tenureIDs is the number of possible random ids for a tenure. Each anchor carries such an id.
 	tenureIDs = 1 << 48
-	// expiryEveryMs is the time between two searches for old receipts.
+	// expiryEveryMs is the interval between scans for expired receipts.
 	expiryEveryMs = 5000
 )
 
@@ -59,7 +78,7 @@ func (c *Coverage) open(o Options) {
 func (c *Coverage) disconnected(cl *session.Client) {
 	switch v := coverOf(cl); {
 	case v == nil:
-	case cl.Executing: // Its script has yielded, and runs to its end without a reply.
+	case cl.Executing: // The session's script has yielded, and runs to its end without a reply.
 		v.End()
 	default:
 		v.drop()
@@ -82,7 +101,7 @@ func (c *Coverage) want() {
 	}
 }
 
-// step ends a batch. It returns when it has to run next, or 0.
+// step runs at the end of a batch. It returns when it must run next, or 0.
 func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if !c.isWanted && !c.table.Active() {
 		return 0
@@ -98,7 +117,7 @@ func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 		c.reset()
 		return 0
 	case !c.isLeading():
-		// A restarted primary never serves, and so never replaces the tables that its replicas have kept.
+		// Wait until the server serves. A restarted primary never does, and so never overwrites its replicas' tables.
 		if !c.barrier().Serving() {
 			return 0
 		}
@@ -118,7 +137,7 @@ func (c *Coverage) step(nowMs clock.Instant) (nextMs clock.Instant) {
 	return c.watchOutage(nowMs)
 }
 
-// checkHistory resets the table once the data has changed otherwise than by the stream.
+// checkHistory resets the table if the data has changed other than by the replication stream, as in a full sync.
 func (c *Coverage) checkHistory() {
 	if h := c.Engine.History; c.breaks != h.Breaks() || h.Voided() {
 		c.breaks = h.Breaks()
@@ -143,7 +162,7 @@ func (c *Coverage) reset() {
 	c.followTable()
 }
 
-// lead begins the server's own tenure.
+// lead begins this primary's tenure in the table, and sends the table to the replicas.
 func (c *Coverage) lead() {
 	e := c.Engine
 	c.beginTenure()
@@ -164,7 +183,7 @@ func (c *Coverage) resign() {
 	c.Engine.Scripts().Watch(nil)
 }
 
-// followTable has messages recorded for as long as the table is active.
+// followTable starts or stops recording Pub/Sub messages in the backlog, according to whether the table is active.
 func (c *Coverage) followTable() {
 	switch subs := &c.Engine.Front.PubSub; {
 	case !c.table.Active():
@@ -174,7 +193,7 @@ func (c *Coverage) followTable() {
 	}
 }
 
-// followCommit wakes the sessions that have an anchor due.
+// followCommit updates the committed point, and wakes the sessions that have an anchor due.
 func (c *Coverage) followCommit() {
 	point, isCurrent := c.table.Point(c.barrier().Committed())
 	if !isCurrent {
@@ -197,7 +216,8 @@ func (c *Coverage) followCommit() {
 
 func (c *Coverage) isCommitted(offset int64) bool { return uint64(offset) <= c.committed.Offset }
 
-// coverAll covers the sessions that began, or have lost their cover, while that was impossible.
+// coverAll covers the live sessions that have asked for receipts but have no cover, because they began or lost it while
+// the server could not give one.
 func (c *Coverage) coverAll() {
 	c.uncovered = false
 	for cl := range c.Engine.Front.Clients.All {
@@ -221,8 +241,8 @@ func (c *Coverage) promoted() {
 	}
 }
 
-// Following precedes the end of the server's time as a primary. The successor knows the outcome of what is not
-// committed by now, so such sessions go to it at once.
+// Following is called just before the primary becomes a replica. Sessions with uncommitted replies are sent to the
+// successor at once, since only it knows their outcome.
 func (c *Coverage) Following() {
 	if !c.isLeading() {
 		return
@@ -238,7 +258,8 @@ func (c *Coverage) Following() {
 	c.leftAt = c.Engine.History.Offset()
 }
 
-// Release takes a ticket for which no front port will ask any more.
+// Release is called when a front port has finished with the session that has this ticket, so its receipts can be
+// dropped.
 func (c *Coverage) Release(ticket keep.Ticket) {
 	switch key := keyOf(ticket); {
 	case c.covers[key] != nil:
@@ -248,7 +269,7 @@ func (c *Coverage) Release(ticket keep.Ticket) {
 	}
 }
 
-// Status is INFO's.
+// Status returns the fields on receipts for INFO.
 func (c *Coverage) Status() engine.Receipts {
 	return engine.Receipts{
 		Covered: len(c.covers), Sessions: c.table.Len(), Bytes: c.table.Bytes(), Recovered: c.recovered, Unproven: c.unproven,

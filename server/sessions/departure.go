@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// scriptBytesMax is how much of the cached scripts goes to the replicas before a failover.
+	// scriptBytesMax limits the total size of the cached scripts that are sent to the replicas.
 	scriptBytesMax = 8 << 20
 	// farewellMs is how long a shutdown waits for front ports to take their sessions, whose clients may read slowly.
 	farewellMs = 10_000
@@ -29,14 +29,14 @@ func (k *Keeper) BeginFailover() {
 	}
 }
 
-// EndFailover follows BeginFailover, whatever the outcome.
+// EndFailover must be called after BeginFailover, whatever the outcome.
 func (k *Keeper) EndFailover() {
 	k.engine.States.Set(k.failingOver, false)
 	k.engine.Pauses.Recheck()
 }
 
-// awaitHandOver delays a kept session's command if that could add a script which the replicas lack, and every command
-// once the server has stepped down.
+// awaitHandOver is the admission check during a FAILOVER. It delays a kept session's scripting commands, which could
+// cache a script that the replicas lack, and all of its commands once the server has stepped down.
 func awaitHandOver(c *engine.Call) engine.Verdict {
 	if c.Client.Kept == nil || c.Server.States.Any(state.Busy) {
 		return engine.Proceed()
@@ -89,7 +89,7 @@ func (k *Keeper) handOver(cl *session.Client) bool {
 	return true
 }
 
-// leave has a session do nothing more on this server.
+// leave detaches a session from this server: it unblocks it, and ends its subscriptions and tracking.
 func leave(e *engine.Engine, cl *session.Client, phase session.KeptPhase) {
 	if cl.Block != nil {
 		e.Waiting.Remove(cl, cl.Block)
@@ -99,7 +99,8 @@ func leave(e *engine.Engine, cl *session.Client, phase session.KeptPhase) {
 	e.Front.Untrack(cl)
 }
 
-// repeatable reports whether a command that waits has done nothing that would matter if it ran again elsewhere.
+// repeatable reports whether a command that is blocked on b could safely run again on another server. A nil b is
+// repeatable.
 func repeatable(b *session.Block) bool {
 	if b == nil {
 		return true
@@ -114,8 +115,8 @@ func repeatable(b *session.Block) bool {
 	}
 }
 
-// deadlineOf is the time at which a client's present command stops waiting, or 0. The command that came with the
-// session may not have blocked on this server yet.
+// deadlineOf returns when cl's current blocking command times out, or 0. That includes a command that moved here with
+// the session, and has not blocked on this server yet.
 func deadlineOf(cl *session.Client) clock.Instant {
 	switch kept := cl.Kept; {
 	case cl.Block != nil && cl.Block.Deadline != 0:
@@ -126,7 +127,7 @@ func deadlineOf(cl *session.Client) clock.Instant {
 	return 0
 }
 
-// Leaving reports whether a front port may have yet to read a hand-over, which the end of the process could destroy.
+// Leaving reports whether a front port may not yet have read a session's hand-over, which exiting now could lose.
 func (k *Keeper) Leaving() bool {
 	if k.engine.Now()-k.leftMs >= farewellMs {
 		return false

@@ -14,18 +14,21 @@ import (
 
 // arrival is a session in its handshake. It implements session.Arrival.
 type arrival struct {
-	keeper   *Keeper
-	conn     *netloop.Conn
-	client   *session.Client
-	isNew    bool
-	recovery *recovery // It is nil unless the session's server was lost.
-	isParked bool      // The greeting has no answer yet.
+	keeper *Keeper
+	conn   *netloop.Conn
+	client *session.Client
+	isNew  bool
+	// recovery is nil unless the session comes from a lost primary.
+	recovery *recovery
+	// isParked is true while the greeting, the front port's first request, has not been answered.
+	isParked bool
 }
 
-// parkedLookMs is how often the greetings that wait are looked at, beside each commit.
+// parkedLookMs is how often parked greetings are checked, in addition to each advance of the committed offset.
 const parkedLookMs = 50
 
-// greet answers the first request of a front port, or leaves it to be refused as an unknown command.
+// greet handles a front port's first request, KEEPSESSION. It reports false if that is malformed or unsupported here,
+// and the engine then refuses it as an unknown command.
 func (k *Keeper) greet(conn *netloop.Conn, cl *session.Client, args [][]byte) bool {
 	if k.engine.Config.ElectingCluster() || len(args) < 2 || string(args[0]) != keep.Version {
 		return false
@@ -49,7 +52,8 @@ func (k *Keeper) greet(conn *netloop.Conn, cl *session.Client, args [][]byte) bo
 	return false
 }
 
-// share makes a link of a connection. A replica does so too, as it refuses each session by itself.
+// share turns conn into a link that multiplexes many sessions. A replica accepts links too, and refuses each session on
+// them separately.
 func share(conn *netloop.Conn, cl *session.Client, word []byte) bool {
 	number, err := strconv.ParseUint(string(word), 10, 32)
 	if err != nil || !conn.MayShare() {
@@ -61,11 +65,11 @@ func share(conn *netloop.Conn, cl *session.Client, word []byte) bool {
 	return true
 }
 
-// begin takes the greeting of a session that is new, or about to resume.
+// begin starts the handshake of a session that is new, or is about to resume.
 func (k *Keeper) begin(conn *netloop.Conn, cl *session.Client, word string, terms keep.Terms) {
 	cl.Kept = &session.Kept{Process: k.process, Origin: conn.Origin()}
 	cl.Kept.WaitMs, cl.Kept.Doubtful = terms.WaitMs, terms.Sent
-	k.engine.Front.LogInDefault(cl) // A login by the front port's certificate is not its clients'.
+	k.engine.Front.LogInDefault(cl) // The client must not inherit a login made by the front port's TLS certificate.
 	if unannounced := k.engine.States.Any(k.failingOver) && !k.used; unannounced || k.isReplica() {
 		refuse(conn, cl, keep.ErrNotPrimary)
 		return
@@ -112,9 +116,9 @@ func (a *arrival) Continue() {
 	a.isParked = false
 }
 
-// mustWait reports whether the greeting has come before the server can give the session an anchor. Only a recovery with
-// requests needs that. Any other session is taken after half of its time, so that a server which never serves can say
-// why.
+// mustWait reports whether the greeting must stay parked because the server cannot give the session an anchor yet. A
+// recovery with outstanding requests waits for as long as that takes. Any other session is accepted after half of its
+// WaitMs, so that a server that never serves can tell it why.
 func (a *arrival) mustWait() bool {
 	c, waitMs := &a.keeper.Coverage, a.client.Kept.WaitMs
 	switch {
@@ -126,7 +130,7 @@ func (a *arrival) mustWait() bool {
 	return !c.canCover() && c.Engine.Now().MsSince(c.sinceMs) < waitMs/2
 }
 
-// wakeParked has the greetings answered that need not wait any longer. It returns when it has to run next, or 0.
+// wakeParked wakes the sessions whose greetings can now be answered. It returns when it must run next, or 0.
 func (k *Keeper) wakeParked(nowMs clock.Instant) (nextMs clock.Instant) {
 	if len(k.parked) == 0 {
 		return 0
@@ -145,7 +149,7 @@ func (k *Keeper) wakeParked(nowMs clock.Instant) (nextMs clock.Instant) {
 	return k.parkedLookMs
 }
 
-// parkedView is what the greetings that wait depend on, beside the time.
+// parkedView is the state, other than time, that parked greetings wait on. A change triggers a new check.
 type parkedView struct {
 	committed  keep.Point
 	mayRecover bool

@@ -16,33 +16,42 @@ import (
 type Options struct {
 	Engine *engine.Engine
 	Log    *shell.Log
-	// SendAside sends a message, which is made of parts, to the replicas that take receipts. See repl.Aside.Add.
+	// SendAside sends the concatenation of parts as one message to the replicas that take receipts. See repl.Aside.Add.
 	SendAside func(parts ...[]byte)
 }
 
-// Keeper is the kept sessions of one server. The engine lock guards it.
+// Keeper manages the kept sessions of one server. The engine lock guards it.
 type Keeper struct {
-	engine  *engine.Engine
-	process uint64 // This is session.Kept.Process.
-	used    bool   // A front port has brought a session at some time.
+	engine *engine.Engine
+	// process is a random number that identifies this process; see session.Kept.Process.
+	process uint64
+	// used is true once any front port has brought a session.
+	used bool
 
-	failingOver state.Set     // A FAILOVER is running.
-	leftMs      clock.Instant // Sessions were last handed over at this time.
+	// failingOver is set while a FAILOVER is running.
+	failingOver state.Set
+	// leftMs is when sessions were last handed over.
+	leftMs clock.Instant
 
-	expected     bool          // The primary has announced that it may hand sessions over.
-	journalEndMs clock.Instant // The journal of messages ends at this time.
+	// expected is true if this replica's primary has announced that it may hand sessions over.
+	expected bool
+	// journalEndMs is when a new primary drops its journal of Pub/Sub messages; see journalMs.
+	journalEndMs clock.Instant
 
-	parked       []*arrival // These greetings wait for the server to serve.
-	parkedView   parkedView // They were last looked at with this view, and are next at parkedLookMs.
+	// parked lists the arriving sessions whose greetings wait for the server to serve.
+	parked []*arrival
+	// parkedView is the state at the last check of parked, and parkedLookMs is the time of the next check.
+	parkedView   parkedView
 	parkedLookMs clock.Instant
 
 	Coverage Coverage
 }
 
-// journalMs is how long a new primary keeps messages for the subscribers of its predecessor.
+// journalMs is how long a new primary keeps published messages for subscribers that are still moving over from its
+// predecessor.
 const journalMs = 10_000
 
-// Open makes a zero Keeper ready, and attaches it to an engine.
+// Open initializes a zero Keeper, and attaches it to an engine.
 func (k *Keeper) Open(o Options) {
 	e := o.Engine
 	*k = Keeper{engine: e, process: rand.Uint64(), failingOver: e.States.New()}
@@ -59,8 +68,8 @@ func (k *Keeper) Expect(scripts [][]byte) {
 	k.engine.Scripts().Import(scripts)
 }
 
-// Promoted is told that the server has become a primary. Unless hog is empty, it is a session of Coverage.Running that
-// has kept the former primary busy until now.
+// Promoted is called when the server has become a primary. hog, unless empty, names the session (as Coverage.Running
+// does) whose command kept the former primary busy until it was replaced.
 func (k *Keeper) Promoted(hog string) {
 	if k.expected {
 		k.engine.Front.PubSub.Journal, k.journalEndMs = new(session.Journal), k.engine.Now()+journalMs
@@ -70,7 +79,7 @@ func (k *Keeper) Promoted(hog string) {
 	k.Coverage.condemn(hog)
 }
 
-// Step ends a batch. It returns when it has to run next, or 0.
+// Step runs at the end of a batch. It returns when it must run next, or 0.
 func (k *Keeper) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if subs := &k.engine.Front.PubSub; subs.Journal != nil && (nowMs >= k.journalEndMs || k.isReplica()) {
 		subs.Journal = nil

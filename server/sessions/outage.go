@@ -8,15 +8,19 @@ import (
 // outage is a time in which a primary in strict mode does not serve. Its covered sessions wait, each for as long as its
 // front port allows, and are then refused like all other clients.
 type outage struct {
-	number uint32        // It counts the outages.
-	lookMs clock.Instant // The sessions are next looked at then. It is 0 while the server serves.
-	isLong bool          // The server has begun to refuse commands.
+	// number counts the outages, and so identifies the current one.
+	number uint32
+	// lookMs is when the covered sessions are next checked. It is 0 while the server serves.
+	lookMs clock.Instant
+	// isLong is true once the server has begun to refuse commands in this outage.
+	isLong bool
 }
 
-// outageLookMs is the time between two looks at all covered sessions.
+// outageLookMs is the interval between checks of all covered sessions during an outage.
 const outageLookMs = 100
 
-// watchOutage ends the covers of the sessions that have waited long enough. It returns when it has to run next, or 0.
+// watchOutage ends the covers of the sessions that have waited for their full WaitMs. It returns when it must run next,
+// or 0.
 func (c *Coverage) watchOutage(nowMs clock.Instant) (nextMs clock.Instant) {
 	o, barrier := &c.outage, c.barrier()
 	switch {
@@ -45,14 +49,14 @@ func (c *Coverage) watchOutage(nowMs clock.Instant) (nextMs clock.Instant) {
 	return o.lookMs
 }
 
-// emptyCache invalidates what a client has cached, as a successor may be changing it.
+// emptyCache tells a tracking client to empty its cache, as a new primary may be changing the keys.
 func (c *Coverage) emptyCache(cl *session.Client) {
 	if t := cl.Tracking; t != nil && t.Redirect == 0 || cl.Kept.Target {
 		c.Engine.Front.InvalidateAll(cl)
 	}
 }
 
-// waitedMs is how long a session has been waiting for something in the present outage.
+// waitedMs returns how long the session has been waiting in the current outage, or 0 if it waits for nothing.
 func (v *cover) waitedMs(nowMs clock.Instant) int64 {
 	cl, number := v.client, v.all.outage.number
 	if cl.Block == nil && !cl.Listens() && !v.hasUncommitted() {

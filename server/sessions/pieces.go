@@ -5,13 +5,13 @@ import (
 	"strconv"
 )
 
-// A long message of receipts travels in pieces. A replica's input then stays small, and the replica can ask for the
-// room once, before it takes any.
+// A long receipts.Message is sent in pieces. That keeps a replica's input buffer small, and lets it check once, before
+// the first piece, whether it has the memory for the whole.
 
-// pieceBytes is above what repl.Aside would copy.
+// pieceBytes is the size of a piece. It is large enough that repl.Aside refers to a piece instead of copying it.
 const pieceBytes = 2 << 20
 
-// inPieces returns the parts of the messages that carry a receipts.Message.
+// inPieces splits a receipts.Message into an asideLong message and asidePiece messages, each as a list of parts.
 func inPieces(message []byte) [][][]byte {
 	all := [][][]byte{{asideLong, strconv.AppendInt(nil, int64(len(message)), 10)}}
 	for piece := range slices.Chunk(message, pieceBytes) {
@@ -20,7 +20,8 @@ func inPieces(message []byte) [][][]byte {
 	return all
 }
 
-// beginLong makes room for a message. A replica without room gives its table up rather than risk its process.
+// beginLong allocates the buffer for a long message. A replica that lacks the memory drops its table rather than risk
+// being killed.
 func (c *Coverage) beginLong(length []byte) {
 	c.long = nil
 	n, err := strconv.ParseUint(string(length), 10, 31)

@@ -6,22 +6,25 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// portrait is a cover's last description of its session's state.
+// portrait caches the last description of a covered session's state, so that it is not rebuilt for every command.
 type portrait struct {
-	state       *receipts.State // It is nil before the first.
+	// state is nil until the session has first been described.
+	state       *receipts.State
 	description session.Description
-	takenThen   uint64 // The session's input had been taken up to here.
+	// takenThen is how many bytes of the session's input had been consumed when state was made.
+	takenThen uint64
 
-	mayGetEvents    bool
-	mayDescribeMany bool // No state with many subscriptions has been made since the last Tend.
+	mayGetEvents bool
+	// mayDescribeMany is true if no state with more than manySubscriptions has been made since the last Tend.
+	mayDescribeMany bool
 }
 
-// manySubscriptions is the number beyond which a session is described only once a second. A client that subscribes to
-// one channel after the other would otherwise cost time with the square of their number.
+// manySubscriptions is the number of subscriptions above which a session's state is described at most once a second. A
+// client that subscribes to one channel after another would otherwise cost quadratic time.
 const manySubscriptions = 64
 
-// describe returns the session's state with its input taken up to a position. It is nil if the session could not
-// continue on another server.
+// describe returns the session's state after the first taken bytes of its input. It returns nil if the session could
+// not continue on another server.
 func (v *cover) describe(taken uint64) *receipts.State {
 	e, cl := v.all.Engine, v.client
 	if cl.Kept.Pinned || cl.IsMonitor || cl.Replica != nil {
@@ -47,14 +50,16 @@ func (v *cover) describe(taken uint64) *receipts.State {
 	return v.state
 }
 
-// mayMissMessages reports whether a subscriber can get messages that are not in the stream: events, or a library's.
+// mayMissMessages reports whether a subscriber can get messages that are not replicated, and so would be lost in a
+// failover: keyspace events, or a C module's messages.
 func (v *cover) mayMissMessages() bool {
 	e := v.all.Engine
 	libraries := e.Front.Libraries
 	return v.mayGetEvents && e.Config.NotifyKeyspaceEvents != 0 || libraries != nil && len(libraries()) > 0
 }
 
-// replay is keep.Anchor.Replay for the last description. A transaction that has failed queues nothing more.
+// replay returns keep.Anchor.Replay: how many bytes at the end of the consumed input are queued commands of a
+// transaction that v.state does not include. It is 0 for a failed transaction, which queues nothing more.
 func (v *cover) replay(taken uint64) uint64 {
 	cl := v.client
 	if cl.Multi == nil || cl.Multi.Dirty {
@@ -63,7 +68,8 @@ func (v *cover) replay(taken uint64) uint64 {
 	return taken - max(v.takenThen, cl.Kept.MultiStart)
 }
 
-// sealedState returns the state for a receipt. A client that is being closed may have lost its reply.
+// sealedState returns the session's state for a receipt, encrypted with its ticket. It returns noState if the session
+// cannot move, or is being closed and so may have lost its reply.
 func (v *cover) sealedState() *receipts.State {
 	if v.client.CloseASAP {
 		return noState

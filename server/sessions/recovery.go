@@ -10,23 +10,29 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// recovery is a session whose server was lost, between its greeting and the end of its state.
+// recovery tracks a session from a lost primary, from its greeting to the end of its state script.
 type recovery struct {
 	question *keep.Recovery
 	key      receipts.Key
 	found    receipts.Finding
-	isProven bool   // Without proof, only an idle session continues.
-	user     string // This user has made the receipt, if there is one.
-	residue  []byte // It is nil until the state has brought it.
+	// isProven is true if the table proves which of the session's requests have run. Without proof, only an idle session
+	// continues.
+	isProven bool
+	// user is the ACL user that the session's receipt was made under, if it has one.
+	user string
+	// residue is the session.Residue as JSON, or nil until the state script has delivered it.
+	residue []byte
 }
 
-// mayRecover reports whether the table's answers are final: the members have all that the server has inherited, and no
-// other server can lead.
+// mayRecover reports whether the table's answers are final: the in-sync replicas have all that this primary has
+// inherited, and no other server can lead.
 func (c *Coverage) mayRecover() bool { return c.canCover() && c.barrier().Serves() && !c.Engine.Busy() }
 
-// find looks a session up. It reports false if the answer has to wait for a commit.
+// find looks r's session up in the table, and stores the result in r. It reports false if the answer must wait for a
+// commit.
 func (c *Coverage) find(r *recovery) (isFinal bool) {
-	if v := c.covers[r.key]; v != nil { // Only the link was lost. What it still brings must not run.
+	// The session's old connection is still here, so only the link was lost. Its remaining input must not run.
+	if v := c.covers[r.key]; v != nil {
 		c.Engine.Front.Kill(v.client)
 	}
 	c.Flush()
@@ -45,13 +51,13 @@ func (c *Coverage) find(r *recovery) (isFinal bool) {
 	return true
 }
 
-// outcome answers the greeting.
+// outcome returns the encoded answer to the recovery's greeting.
 func (r *recovery) outcome() []byte {
 	o := keep.Outcome{Ran: r.found.Ran, StateBytes: uint64(len(r.found.State))}
 	return append(o.Append(nil), r.found.State...)
 }
 
-// check decides whether a session whose state has run may continue.
+// check returns an error if a recovering session, whose state script has run, may not continue.
 func (c *Coverage) check(r *recovery, cl *session.Client, id uint64) error {
 	front := &c.Engine.Front
 	switch {
@@ -61,14 +67,15 @@ func (c *Coverage) check(r *recovery, cl *session.Client, id uint64) error {
 		return keep.ErrMessages
 	}
 	if earlier := front.Clients.ByID(id); earlier != nil {
-		if v := coverOf(earlier); v != nil && v.former == r.key { // The front port has given that try up.
+		// Close an earlier attempt at this recovery, which the front port has abandoned.
+		if v := coverOf(earlier); v != nil && v.former == r.key {
 			front.Kill(earlier)
 		}
 	}
 	return nil
 }
 
-// complete gives a live session the output that it has missed.
+// complete finishes a recovery: it sends the session the replies and Pub/Sub messages that it has missed.
 func (c *Coverage) complete(r *recovery, cl *session.Client) {
 	kept := cl.Kept
 	kept.Doubtful -= min(kept.Doubtful, r.found.Ran)
@@ -97,8 +104,8 @@ var harmlessAdmin = []string{
 	"slowlog|get", "slowlog|len",
 }
 
-// actsOutsideStream reports whether a request may have an effect that no receipt shows. Such a request must not be run
-// again: a SHUTDOWN would stop the successor too.
+// actsOutsideStream reports whether a request may have an effect that is not replicated, so that no receipt shows
+// whether it has run. Such a request must not be run again: a SHUTDOWN would stop the new primary too.
 func actsOutsideStream(catalog *command.Catalog, cl *session.Client, argv [][]byte) bool {
 	cmd, known := catalog.Find(argv)
 	switch {
@@ -119,10 +126,11 @@ func isExternal(cmd *command.Decl) bool {
 	return cmd.Is("migrate") || cmd.Flags.Has(command.Admin) && !slices.Contains(harmlessAdmin, cmd.FullName)
 }
 
-// warningEveryMs is the time between two lines about such sessions. Any client can pretend to be one.
+// warningEveryMs limits how often refuseRepeat logs, since any client can trigger it by posing as a front port.
 const warningEveryMs = 10_000
 
-// refuseRepeat closes a session in place of running such a request.
+// refuseRepeat closes a session instead of running a request that a lost primary may have run, and that no receipt
+// shows.
 func (c *Coverage) refuseRepeat(cl *session.Client) {
 	c.unproven++
 	if now := c.Engine.Now(); now >= c.warningMs {

@@ -7,11 +7,12 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// running shows other goroutines which covered session has its turn in the engine. A turn is the session's part of a
-// batch, and includes the time for which its script has yielded.
+// running lets other goroutines see which covered session is executing in the engine. A turn is the session's part of
+// one batch, including any time for which its script has yielded.
 type running struct {
-	cover  atomic.Pointer[cover]
-	number atomic.Uint64 // It counts the turns.
+	cover atomic.Pointer[cover]
+	// number counts the turns.
+	number atomic.Uint64
 }
 
 // Begins implements session.Cover.
@@ -22,14 +23,15 @@ func (v *cover) Begins() {
 	}
 }
 
-// endTurn ends a session's turn, or with nil any session's.
+// endTurn ends the turn of v's session, or of any session if v is nil.
 func (c *Coverage) endTurn(v *cover) {
 	if now := c.running.cover.Load(); now != nil && (v == nil || v == now) && !c.Engine.Busy() {
 		c.running.cover.Store(nil)
 	}
 }
 
-// Running names that session, or returns "", with a number that tells its turns apart. It needs no lock.
+// Running returns the key, in hexadecimal, of the covered session that is executing, or "". number differs for each of
+// its turns. It needs no lock.
 func (c *Coverage) Running() (session string, number uint64) {
 	v := c.running.cover.Load()
 	if v == nil {
@@ -38,7 +40,8 @@ func (c *Coverage) Running() (session string, number uint64) {
 	return hex.EncodeToString(v.key[:]), c.running.number.Load()
 }
 
-// condemn has a session of the former primary's Running closed when it arrives, here or at a later primary.
+// condemn marks a session, named by the former primary's Running, to be closed when it arrives here or at a later
+// primary.
 func (c *Coverage) condemn(session string) {
 	key, err := hex.DecodeString(session)
 	if err != nil || len(key) != len(receipts.Key{}) || !c.isLeading() {

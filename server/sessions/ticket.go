@@ -12,7 +12,7 @@ import (
 )
 
 func newTicket() (t keep.Ticket) {
-	rand.Read(t[:]) // It never fails.
+	rand.Read(t[:]) // rand.Read never fails.
 	return t
 }
 
@@ -21,14 +21,15 @@ func keyOf(t keep.Ticket) receipts.Key {
 	return receipts.Key(sum[:len(receipts.Key{})])
 }
 
-// cipherOf cannot fail, as a ticket has the length of a key.
+// cipherOf returns AES-GCM with the ticket as the key. That cannot fail, as a ticket has a valid key length.
 func cipherOf(t keep.Ticket) cipher.AEAD {
 	block, _ := aes.NewCipher(t[:])
 	aead, _ := cipher.NewGCMWithRandomNonce(block)
 	return aead
 }
 
-// seal encrypts a session's state, which has passwords, with its ticket. The state logs in as the user.
+// seal encrypts a session's state script, which contains passwords, with its ticket. user is the ACL user that the
+// script logs in as.
 func seal(t keep.Ticket, user string, state []byte) []byte {
 	return cipherOf(t).Seal(nil, nil, resp.AppendCommand(nil, []byte(user), state), nil)
 }

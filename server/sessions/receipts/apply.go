@@ -2,17 +2,20 @@ package receipts
 
 import "bytes"
 
-// Apply takes a primary's next message at a time of the monotonic clock. A malformed one resets the table.
+// Apply applies a primary's next message to the table. nowMs is a time of the monotonic clock. A malformed message
+// resets the table.
 func (t *Table) Apply(message []byte, nowMs int64) error {
 	return t.apply(applier{fields: fields{rest: message}, nowMs: nowMs})
 }
 
-// ApplyOwn is Apply for the server's own message, whose long replies need no copy. It has to be Reset afterwards.
+// ApplyOwn is like Apply for the primary's own message, but keeps long replies without copying them. The caller must
+// Reset m afterwards.
 func (t *Table) ApplyOwn(m *Message, nowMs int64) {
-	_ = t.apply(applier{fields: fields{rest: m.bytes}, nowMs: nowMs, isLasting: m.IsLong()}) // It is well-formed.
+	// The server's own message is well-formed.
+	_ = t.apply(applier{fields: fields{rest: m.bytes}, nowMs: nowMs, isLasting: m.IsLong()})
 }
 
-// Adopt is Apply for a message that never changes, whose long replies need no copy.
+// Adopt is like Apply, but keeps long replies without copying them, so message must never change afterwards.
 func (t *Table) Adopt(message []byte, nowMs int64) error {
 	return t.apply(applier{fields: fields{rest: message}, nowMs: nowMs, isLasting: true})
 }
@@ -34,13 +37,16 @@ func (t *Table) apply(a applier) error {
 // applier reads one message into a table.
 type applier struct {
 	fields
-	table     *Table
-	nowMs     int64
-	isLasting bool // The message's bytes never change.
+	table *Table
+	nowMs int64
+	// isLasting is true if the message's bytes never change, so the table may refer to them.
+	isLasting bool
 
-	key    Key
-	record *record // It is nil while the session has no receipt.
-	state  []byte  // The session's next receipt has this state, if hasState is set.
+	key Key
+	// record is the record of the session with key, or nil while that has no receipt.
+	record *record
+	// state is the state for the session's next receipt, if hasState is set.
+	state []byte
 
 	hasKey, hasState bool
 }

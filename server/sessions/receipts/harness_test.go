@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Each request of these tests has requestBytes, and each effect has effectBytes.
+// In these tests each request is requestBytes long, and each effect is effectBytes long.
 const requestBytes, effectBytes = 10, 100
 
 var plainState = &State{Sealed: []byte("state")}
@@ -22,7 +22,7 @@ type primary struct {
 	offset, committed, nowMs int64
 }
 
-// lead begins a tenure with a table, and commits its first effect.
+// lead returns a primary that has begun a tenure on table, and has committed its first effect.
 func lead(t testing.TB, table Table, id uint64, offset int64) *primary {
 	t.Helper()
 	p := &primary{t: t, table: table, offset: offset + effectBytes}
@@ -47,7 +47,7 @@ func copyOf(t testing.TB, original *Table) (copied Table) {
 	return copied
 }
 
-// publish ends a batch.
+// publish ends a batch: it applies the message to the primary's table and to the replica's.
 func (p *primary) publish() {
 	p.message.Commit(p.committed)
 	for _, table := range []*Table{&p.table, &p.replica} {
@@ -58,7 +58,7 @@ func (p *primary) publish() {
 	p.message.Reset()
 }
 
-// commit ends a batch after the whole stream was committed.
+// commit marks the whole stream as committed, and ends the batch.
 func (p *primary) commit() {
 	p.committed = p.offset
 	p.publish()
@@ -76,7 +76,7 @@ type session struct {
 	recovery keep.Recovery
 }
 
-// open begins a session on its first anchor.
+// open returns a new session that has got its first anchor.
 func (p *primary) open(key byte) *session {
 	s := &session{p: p, key: Key{key}, trail: NewTrail(Key{key}, p.offset), limit: keep.CarriedMax, state: plainState}
 	s.settle()
@@ -88,7 +88,7 @@ func (s *session) read(reply string) {
 	s.unsent.Buf = append(s.unsent.Buf, reply...)
 }
 
-// write returns the offset at which its effect ends.
+// write runs a write command with the given reply, and returns the offset at which its effect ends.
 func (s *session) write(reply string) int64 {
 	s.read(reply)
 	s.p.offset += effectBytes
@@ -114,7 +114,7 @@ func (s *session) anchor() (c keep.Checkpoint, ok bool) {
 
 func (s *session) confirm() { s.trail.Confirm(s.trail.Anchors()) }
 
-// settle brings the session to an anchor behind all that it has done, which the front port confirms.
+// settle gives the session an anchor after all that it has done, and lets the front port confirm it.
 func (s *session) settle() {
 	s.cut()
 	s.p.commit()
@@ -123,7 +123,7 @@ func (s *session) settle() {
 	s.confirm()
 }
 
-// answer is a finding in brief. The zero value is a refusal.
+// answer summarizes a Finding. The zero value means that there is no proof.
 type answer struct {
 	proven   bool
 	requests uint64
@@ -143,14 +143,15 @@ func (s *session) ask(table *Table, offset int64) answer {
 	return answer{true, found.Ran / requestBytes, string(found.Replies), string(found.State)}
 }
 
-// successor is the replica's table after a promotion at an offset, when its stream has grown past the former one.
+// successor returns the replica as a primary that was promoted at offset, and whose stream has since caught up with p's
+// offset.
 func (p *primary) successor(offset int64) *primary {
 	next := lead(p.t, copyOf(p.t, &p.replica), p.table.tenures[len(p.table.tenures)-1].id+1, offset)
 	next.offset = max(next.offset, p.offset)
 	return next
 }
 
-// wantFrom holds a primary to an answer.
+// wantFrom checks that primary p answers the session's recovery with want.
 func (s *session) wantFrom(p *primary, want answer) {
 	p.t.Helper()
 	if got := s.ask(&p.table, p.offset); got != want {
@@ -158,14 +159,14 @@ func (s *session) wantFrom(p *primary, want answer) {
 	}
 }
 
-// wantAt holds a replica to an answer, if it is promoted at an offset after the present batch.
+// wantAt ends the batch, and checks that the replica, if promoted at offset, answers the session's recovery with want.
 func (s *session) wantAt(offset int64, want answer) {
 	s.p.t.Helper()
 	s.p.publish()
 	s.wantFrom(s.p.successor(offset), want)
 }
 
-// mustAddUp holds a table's count of bytes to its records.
+// mustAddUp checks that a table's byte count equals the sum over its records.
 func mustAddUp(t testing.TB, table *Table) {
 	t.Helper()
 	sum := 0

@@ -7,35 +7,49 @@ import (
 	"slices"
 )
 
-// Key is how tables know a session. It must not reveal the session's ticket.
+// Key identifies a session in a table. It is a hash of the session's ticket, which it must not reveal.
 type Key [16]byte
 
-// An entry of a message is one of these bytes, and then its fields. Numbers are varints, and a text follows its length.
+// Each entry of a message is one of these type bytes, followed by its fields. Numbers are varints, and a text is
+// preceded by its length.
 const (
-	entryCopy      = 'C' // The table begins again, with: expired, then the number of tenures and each one's id and start.
-	entryEnd       = 'E' // The primary makes no more receipts.
-	entryCommitted = 'O' // The stream is committed up to an offset.
-	entrySession   = 'K' // The entries that follow concern the session with a key.
-	entryState     = 'S' // The receipts that follow have a state, as a text.
-	entryReceipt   = 'R' // These are a receipt's number, end, taken and output, then confirmed, then replies as a text.
-	entryForget    = 'F' // The front port needs none of the session's receipts.
-	entryExpire    = 'X' // The session's receipts are dropped although the front port may need them.
+	// entryCopy restarts the table as a copy of the sender's. Fields: Table.expired, the number of tenures, and each one's
+	// id and start.
+	entryCopy = 'C'
+	// entryEnd empties the table, as the primary makes no more receipts.
+	entryEnd = 'E'
+	// entryCommitted has the offset up to which the stream is committed.
+	entryCommitted = 'O'
+	// entrySession has the Key of the session that the following entries concern.
+	entrySession = 'K'
+	// entryState has the sealed state, as a text, for the receipts that follow.
+	entryState = 'S'
+	// entryReceipt has a receipt's number, end, taken and output, then how much output the front port has confirmed, then
+	// the replies as a text.
+	entryReceipt = 'R'
+	// entryForget drops the session's receipts, which the front port no longer needs.
+	entryForget = 'F'
+	// entryExpire drops the session's receipts although the front port may still need them.
+	entryExpire = 'X'
 )
 
-// commitBytes is the most that an entryCommitted takes. It ends a message, and should not make a long one grow.
+// commitBytes is the largest size of an entryCommitted. That entry ends a message, so space is reserved for it to avoid
+// reallocating a long one.
 const commitBytes = 1 + binary.MaxVarintLen64
 
-// Message is what one batch of a primary tells the tables. The zero value is empty.
+// Message holds the changes that one batch of a primary makes to the tables. The zero value is empty.
 type Message struct {
-	bytes      []byte
-	session    Key // The last entrySession has this key, if hasSession is set.
+	bytes []byte
+	// session is the key in the last entrySession, if hasSession is set.
+	session    Key
 	hasSession bool
 }
 
-// Bytes is the message for Table.Apply.
+// Bytes returns the encoded message, for Table.Apply.
 func (m *Message) Bytes() []byte { return m.bytes }
 
-// IsLong reports whether Reset gives the message's buffer up, so that its bytes stay valid.
+// IsLong reports whether the message is too long for Reset to reuse its buffer, so that its bytes stay valid
+// afterwards.
 func (m *Message) IsLong() bool { return len(m.bytes) > bufferKept }
 
 // Reset empties the message.
@@ -46,19 +60,20 @@ func (m *Message) Reset() {
 	}
 }
 
-// Commit says up to which offset every member has the stream.
+// Commit adds an entry that says that every in-sync replica has the stream up to offset.
 func (m *Message) Commit(offset int64) { m.add(entryCommitted, uint64(offset)) }
 
-// End empties the tables, as effects without receipts may follow.
+// End adds an entry that empties the tables, as writes without receipts may follow.
 func (m *Message) End() { m.add(entryEnd) }
 
-// Forget drops the receipts of a session whose front port will never ask for them.
+// Forget adds an entry that drops the receipts of a session whose front port will never ask for them.
 func (m *Message) Forget(key Key) {
 	m.turnTo(key)
 	m.add(entryForget)
 }
 
-// Condemn keeps a session from continuing, whatever its anchor, in data that includes an offset.
+// Condemn adds a receipt that keeps a session from being recovered, whatever its anchor, on any server whose data
+// includes offset.
 func (m *Message) Condemn(key Key, offset int64) {
 	m.turnTo(key)
 	m.state(nil)
@@ -82,7 +97,8 @@ func (m *Message) state(state []byte) {
 	m.bytes = append(m.bytes, state...)
 }
 
-// receipt begins a receipt. The caller appends so many bytes of replies, which end at its output.
+// receipt appends the header of a receipt. The caller must then append the given number of bytes of replies, which end
+// at r.output.
 func (m *Message) receipt(r receipt, confirmed, replies uint64) {
 	m.add(entryReceipt, r.number, uint64(r.end), r.taken, r.output, confirmed, replies)
 	m.bytes = slices.Grow(m.bytes, int(replies)+commitBytes)

@@ -7,16 +7,19 @@ import (
 	"valkey/frontend/resp"
 )
 
-// modelled is a session beside a plain account of all that it has done.
+// modelled is a session together with a simple model of all that it has done.
 type modelled struct {
 	*session
-	dice    *rand.Rand
-	output  []byte
-	writes  []modelledWrite
-	limited bool // Its trail may have dropped output.
+	dice   *rand.Rand
+	output []byte
+	writes []modelledWrite
+	// limited is true if the session's trail may have dropped output.
+	limited bool
 
-	connection []resp.Shared // The connection has yet to finish with these parts.
-	parts      int           // So many parts have not been freed.
+	// connection holds the shared parts that the connection has not finished with.
+	connection []resp.Shared
+	// parts counts the shared parts that have not been freed.
+	parts int
 }
 
 type modelledWrite struct {
@@ -34,7 +37,7 @@ func (m *modelled) text() []byte {
 	return b
 }
 
-// free returns a Done that overwrites bytes, so that a receipt shows if it has come early.
+// free returns a Done that overwrites b, so that freeing it too early shows up in a receipt.
 func (m *modelled) free(b []byte) func() {
 	m.parts++
 	freed := false
@@ -48,7 +51,7 @@ func (m *modelled) free(b []byte) func() {
 	}
 }
 
-// produce adds output in any of a writer's forms.
+// produce adds random output, in each of the forms that a resp.Writer has.
 func (m *modelled) produce() {
 	w := &m.unsent
 	for range m.dice.IntN(4) {
@@ -106,7 +109,7 @@ func (m *modelled) step() {
 	}
 }
 
-// truth is what the session has done behind its anchor, in data that ends at an offset.
+// truth returns what the model says that the session has done since its anchor, in data that ends at offset.
 func (m *modelled) truth(offset int64) answer {
 	q, found := m.recovery, noEffect
 	for _, w := range m.writes {
@@ -117,7 +120,7 @@ func (m *modelled) truth(offset int64) answer {
 	return found
 }
 
-// check holds the primary's table to the truth, and also the copy of a successor's at any offset.
+// check compares the model with the primary's table, and with the table of a successor promoted at a random offset.
 func (m *modelled) check() {
 	p := m.p
 	offset := p.committed + m.dice.Int64N(p.offset-p.committed+1)
@@ -133,7 +136,8 @@ func (m *modelled) check() {
 	}
 }
 
-// TestAgainstAModel has sessions take random steps. Every answer must be true, and each part is freed exactly once.
+// TestAgainstAModel makes sessions take random steps. Every answer must match the model, and each shared part must be
+// freed exactly once.
 func TestAgainstAModel(t *testing.T) {
 	for seed := range uint64(100) {
 		dice, p := rand.New(rand.NewPCG(seed, 0)), newPrimary(t)
@@ -159,7 +163,8 @@ func TestAgainstAModel(t *testing.T) {
 	}
 }
 
-// TestAPartOutlastsItsConnectionAndItsTrail, whichever finishes with it first.
+// TestAPartOutlastsItsConnectionAndItsTrail checks that a shared part is freed only once both have finished with it, in
+// either order.
 func TestAPartOutlastsItsConnectionAndItsTrail(t *testing.T) {
 	for first := range 2 {
 		s, freed := newPrimary(t).open(1), 0

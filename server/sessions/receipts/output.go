@@ -2,23 +2,27 @@ package receipts
 
 import "valkey/frontend/resp"
 
-// output is the end of what a session has been sent, for as long as a later receipt may have to include it.
+// output keeps the most recent output that a session has been sent, for as long as a later receipt may have to include
+// it.
 type output struct {
-	from, to uint64 // It lies between these bytes of all output.
+	// from and to are the positions of the kept bytes within all of the session's output.
+	from, to uint64
 	pieces   []piece
-	copied   []byte // The pieces without bytes of their own are here, from head on.
-	head     int
-	spent    []resp.Shared // These parts have been dropped, and their Done has yet to be called.
+	// copied holds, from index head on, the content of the pieces whose bytes field is nil.
+	copied []byte
+	head   int
+	// spent lists the dropped shared parts whose Done has yet to be called.
+	spent []resp.Shared
 }
 
-// piece is a run of copied bytes, or a large part that is only referred to.
+// piece is a run of bytes in output.copied, or a large shared part that is referred to instead of copied.
 type piece struct {
 	length int
 	bytes  []byte
 	done   func()
 }
 
-// add takes the next output, but for what lies before a position.
+// add appends w's content to the output, but keeps none of it before position wanted.
 func (o *output) add(w *resp.Writer, wanted uint64) {
 	at := 0
 	for i := range w.Shared {
@@ -30,7 +34,7 @@ func (o *output) add(w *resp.Writer, wanted uint64) {
 	o.addCopy(w.Buf[at:], wanted)
 }
 
-// advance counts bytes, and returns those of them that are wanted.
+// advance counts b as output, and returns the part of it from position wanted on.
 func (o *output) advance(b []byte, wanted uint64) []byte {
 	start := o.to
 	o.to += uint64(len(b))
@@ -53,8 +57,8 @@ func (o *output) addCopy(b []byte, wanted uint64) {
 	}
 }
 
-// addPart shares a part with the connection. Its Done then runs once both have finished with it, on the same goroutine.
-// An empty part is kept too, since its Done may free the parts before it.
+// addPart keeps a reference to a shared part that the connection also holds. The part's Done then runs once both have
+// finished with it, on the same goroutine. An empty part is kept too, since its Done may free the parts before it.
 func (o *output) addPart(part *resp.Shared, wanted uint64) {
 	b := o.advance(part.Bytes, wanted)
 	if len(b) == 0 && (part.Done == nil || len(o.pieces) == 0) {
@@ -71,7 +75,7 @@ func (o *output) addPart(part *resp.Shared, wanted uint64) {
 	o.pieces = append(o.pieces, piece{length: len(b), bytes: b, done: part.Done})
 }
 
-// appendTo appends all of it.
+// appendTo appends all the kept output to b.
 func (o *output) appendTo(b []byte) []byte {
 	copied := o.copied[o.head:]
 	for _, p := range o.pieces {
@@ -84,7 +88,7 @@ func (o *output) appendTo(b []byte) []byte {
 	return b
 }
 
-// dropBefore forgets what lies before a position.
+// dropBefore drops the kept output before position.
 func (o *output) dropBefore(position uint64) {
 	left := int(min(max(position, o.from), o.to) - o.from)
 	o.from += uint64(left)
@@ -116,7 +120,7 @@ func (o *output) dropBefore(position uint64) {
 	}
 }
 
-// appendEnd appends what a writer has from its nth byte on.
+// appendEnd appends w's content to b, skipping its first n bytes.
 func appendEnd(b []byte, w *resp.Writer, n int) []byte {
 	add := func(next []byte) {
 		skipped := min(n, len(next))

@@ -2,27 +2,36 @@ package receipts
 
 import "slices"
 
-// receipt says where a session stands once a command's effects are in the data.
+// receipt records how far a session has got once one command's effects are in the data.
 type receipt struct {
-	number uint64 // It counts the session's receipts from 1.
-	end    int64  // The effects end at this offset of the stream.
-	taken  uint64 // The command ends at this byte of the session's input.
-	output uint64 // Its reply ends at this byte of the session's output.
-	state  []byte // It is empty if the session cannot continue from here.
+	// number counts the session's receipts from 1.
+	number uint64
+	// end is the replication offset at which the command's effects end.
+	end int64
+	// taken is the position in the session's input at which the command ends.
+	taken uint64
+	// output is the position in the session's output at which the command's reply ends.
+	output uint64
+	// state is the session's sealed state. It is empty if the session cannot continue from here.
+	state []byte
 }
 
-// record is what a table has of one session.
+// record is a table's entry for one session.
 type record struct {
-	receipts  []receipt // These are the last one that is committed, and all later ones.
-	replies   []byte    // This output begins at from, and ends with that of the last receipt.
-	from      uint64
-	state     []byte // The next receipt has this state.
+	// receipts holds the last committed receipt, and all later ones.
+	receipts []receipt
+	// replies is the session's output from position from up to the last receipt's output.
+	replies []byte
+	from    uint64
+	// state is the state for the next receipt, which stays the same until a message changes it.
+	state     []byte
 	touchedMs int64
 }
 
 func (r *record) bytes() int { return receiptBytes + len(r.replies) + len(r.state) }
 
-// addReplies takes the replies that end at a position. The front port has the output up to confirmed.
+// addReplies adds replies, which end at position output. It drops the output before confirmed, which the front port
+// has.
 func (r *record) addReplies(output uint64, replies []byte, confirmed uint64, isLasting bool) {
 	start := output - uint64(len(replies))
 	switch end := r.from + uint64(len(r.replies)); {
@@ -38,7 +47,7 @@ func (r *record) addReplies(output uint64, replies []byte, confirmed uint64, isL
 	}
 }
 
-// add takes the next receipt.
+// add appends a receipt, and drops those that a later committed receipt supersedes.
 func (r *record) add(next receipt, committed int64) {
 	superseded := 0
 	for superseded+1 < len(r.receipts) && r.receipts[superseded+1].end <= committed {
@@ -51,8 +60,8 @@ func (r *record) add(next receipt, committed int64) {
 	r.receipts = append(r.receipts, next)
 }
 
-// keepReplies reduces the replies to their rest, which begins at a position. A short rest moves to the front of a short
-// buffer, so that the next replies fit behind it and a long buffer is freed.
+// keepReplies replaces r.replies by rest, which begins at position from. A short rest is moved to the front of a small
+// buffer, so that the next replies fit after it and a large buffer is freed.
 func (r *record) keepReplies(from uint64, rest []byte) {
 	r.from = from
 	switch {
@@ -65,14 +74,14 @@ func (r *record) keepReplies(from uint64, rest []byte) {
 	}
 }
 
-// cutAt drops the receipts whose effects end beyond an offset.
+// cutAt drops the receipts whose effects end after offset.
 func (r *record) cutAt(offset int64) {
 	r.receipts = slices.DeleteFunc(r.receipts, func(each receipt) bool { return each.end > offset })
 }
 
 func (r *record) last() receipt { return r.receipts[len(r.receipts)-1] }
 
-// between returns a part of the output, and reports whether the record has all of it.
+// between returns the session's output between two positions, and reports whether the record has all of it.
 func (r *record) between(from, to uint64) (replies []byte, ok bool) {
 	if from == to {
 		return nil, true
@@ -83,7 +92,7 @@ func (r *record) between(from, to uint64) (replies []byte, ok bool) {
 	return r.replies[from-r.from : to-r.from], true
 }
 
-// copyInto adds the entries that rebuild the record.
+// copyInto adds the entries to m that rebuild the record in another table.
 func (r *record) copyInto(m *Message) {
 	at := r.from
 	var state []byte
@@ -92,7 +101,8 @@ func (r *record) copyInto(m *Message) {
 			state = each.state
 			m.state(state)
 		}
-		replies, _ := r.between(at, each.output) // An earlier receipt may end before the replies begin.
+		// An earlier receipt may end before the kept replies begin, and then gets none.
+		replies, _ := r.between(at, each.output)
 		m.receipt(each, 0, uint64(len(replies)))
 		m.bytes = append(m.bytes, replies...)
 		at = max(at, each.output)

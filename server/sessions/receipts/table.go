@@ -8,19 +8,22 @@ import (
 	"valkey/frontend/keep"
 )
 
-// Table has the receipts of the sessions of a line of primaries. The zero value is inactive: it proves nothing, and
-// takes only a message that begins with a copy of another table.
+// Table holds the sessions' receipts from a succession of primaries. The zero value is inactive: it proves nothing, and
+// accepts only a message that begins with a copy of another table.
 //
-// An active table has a receipt for every effect of a covered session that is in the server's data, unless the
-// session's front port has an anchor behind it or the receipt has expired. The caller resets the table when the data
-// gets an effect in any other way than behind the messages of a primary. Before such a stream advances the offset
-// without an effect, the caller calls Lead, or else receipts that have come early would seem to hold.
+// An active table has a receipt for every write of a covered session that is in the server's data, unless the session's
+// front port has a later anchor or the receipt has expired. The caller must reset the table when the data gets a write
+// that was not preceded by a primary's messages. Before a stream without such messages advances the offset at all, the
+// caller must call Lead. Otherwise receipts that arrived ahead of their writes would seem to be valid.
 type Table struct {
-	tenures   []tenure // The last is that of the present primary.
-	committed int64    // The table is right for data that includes this offset.
-	expired   int64    // Every receipt that has expired ends before this offset.
-	records   map[Key]*record
-	bytes     int
+	// tenures are ordered oldest first. The last is the current primary's.
+	tenures []tenure
+	// committed is the primary's committed offset. The table is valid only for data that reaches it.
+	committed int64
+	// expired is an offset above the end of every receipt that has expired.
+	expired int64
+	records map[Key]*record
+	bytes   int
 }
 
 // tenure is the part of the stream that one primary has made. It ends where the next one starts.
@@ -29,20 +32,20 @@ type tenure struct {
 	start int64
 }
 
-// Active reports whether the table follows a primary that makes receipts, or is that primary's.
+// Active reports whether the table is in use: it belongs to a primary that makes receipts, or to its replica.
 func (t *Table) Active() bool { return len(t.tenures) > 0 }
 
 // Len is how many sessions have receipts.
 func (t *Table) Len() int { return len(t.records) }
 
-// Bytes is about the memory that those take.
+// Bytes estimates the memory that the table's receipts take.
 func (t *Table) Bytes() int { return t.bytes }
 
 // Has reports whether a session has receipts.
 func (t *Table) Has(key Key) bool { return t.records[key] != nil }
 
-// Lead begins the server's own tenure, under a random id, at the end of its data. The receipts of effects that the data
-// lacks are dropped. Replicas then need a Copy.
+// Lead begins this server's tenure, with the random id, at offset, where its data ends. Receipts for writes that the
+// data lacks are dropped. Replicas then need a Copy.
 func (t *Table) Lead(id uint64, offset int64) {
 	if offset < t.committed {
 		*t = Table{}
@@ -57,8 +60,8 @@ func (t *Table) Lead(id uint64, offset int64) {
 	t.tenures = append(kept[max(len(kept)+1-tenuresMax, 0):], tenure{id, offset})
 }
 
-// Point returns the point for the anchors of the server's own tenure. It reports false before a part of that tenure
-// is committed: until then, a member may lack the table.
+// Point returns the point at offset committed in this server's tenure, for use in anchors. It reports false until a
+// part of that tenure is committed, since an in-sync replica may lack the table until then.
 func (t *Table) Point(committed int64) (p keep.Point, ok bool) {
 	if !t.Active() {
 		return p, false
@@ -67,7 +70,7 @@ func (t *Table) Point(committed int64) (p keep.Point, ok bool) {
 	return keep.Point{Tenure: own.id, Offset: uint64(committed)}, committed > own.start
 }
 
-// includes reports whether data that ends at an offset has passed through a point.
+// includes reports whether the server's data, which ends at offset, includes the stream up to point p.
 func (t *Table) includes(p keep.Point, offset int64) bool {
 	for _, each := range slices.Backward(t.tenures) {
 		if each.id == p.Tenure {
@@ -78,15 +81,19 @@ func (t *Table) includes(p keep.Point, offset int64) bool {
 	return false
 }
 
-// Finding is what a session has done behind its anchor. Its State is nil if it has had no effect.
+// Finding is what a session has done since its anchor. State is nil if it has written nothing.
 type Finding struct {
-	Ran     uint64 // So many bytes of the input have run, as keep.Outcome counts them.
-	Replies []byte // These are their replies. They are valid until the table changes.
+	// Ran is how many bytes of the input have run, as keep.Outcome counts them.
+	Ran uint64
+	// Replies are the replies to those requests. They are valid until the table changes.
+	Replies []byte
 	State   []byte
-	Offset  int64 // The session has seen the stream up to here. The finding is final once that is committed.
+	// Offset is how far the session has seen the stream. The finding is final once that is committed.
+	Offset int64
 }
 
-// Find answers a recovery on a primary whose data ends at an offset. It reports false if the table has no proof.
+// Find answers a front port's recovery q, on a primary whose data ends at offset. It reports false if the table cannot
+// prove what the session has done.
 func (t *Table) Find(key Key, q *keep.Recovery, offset int64) (found Finding, proven bool) {
 	if !t.includes(q.Point, offset) {
 		return found, false
@@ -105,7 +112,7 @@ func (t *Table) Find(key Key, q *keep.Recovery, offset int64) (found Finding, pr
 	return found, isWhole && len(last.state) > 0 && last.taken >= q.Taken
 }
 
-// Expire adds the old receipts of sessions that have ended to a message.
+// Expire adds entries to m that expire the old receipts of sessions that have ended.
 func (t *Table) Expire(m *Message, nowMs int64, isLive func(Key) bool) {
 	ageMaxMs := int64(AgeMaxMs)
 	if t.bytes >= BytesMax {
@@ -118,7 +125,7 @@ func (t *Table) Expire(m *Message, nowMs int64, isLive func(Key) bool) {
 	}
 }
 
-// Copy adds what makes another table equal to this one, which must be active.
+// Copy adds the entries to m that make another table equal to t, which must be active.
 func (t *Table) Copy(m *Message) {
 	m.add(entryCopy, uint64(t.expired), uint64(len(t.tenures)))
 	m.hasSession = false

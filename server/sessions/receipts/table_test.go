@@ -42,7 +42,7 @@ func TestABlockedRequestCountsAsInput(t *testing.T) {
 	s.settle()
 	s.recovery.Waiting = requestBytes
 	s.wantAt(s.p.offset, noEffect)
-	s.taken -= requestBytes // The request was taken before.
+	s.taken -= requestBytes // The blocked request was already counted as taken.
 	s.wantAt(s.write("element"), ran(1, "element"))
 }
 
@@ -57,7 +57,8 @@ func TestNoProofWithoutThePoint(t *testing.T) {
 	s.wantFrom(&primary{t: t, offset: p.offset}, unproven)
 }
 
-// TestATableIsAheadOfLaggingData if it has dropped a receipt for a later one, which the data lacks.
+// TestATableIsAheadOfLaggingData checks that a table proves nothing if it has dropped a receipt in favour of a later
+// one, whose write the data lacks.
 func TestATableIsAheadOfLaggingData(t *testing.T) {
 	s := newPrimary(t).open(1)
 	first := s.write("A")
@@ -67,7 +68,8 @@ func TestATableIsAheadOfLaggingData(t *testing.T) {
 	s.wantAt(first, unproven)
 }
 
-// TestATenureThatTheDataLacksIsDropped, so the one before it ends with the data.
+// TestATenureThatTheDataLacksIsDropped checks that a promotion drops a tenure that starts after the data's end, so that
+// the previous tenure ends with the data.
 func TestATenureThatTheDataLacksIsDropped(t *testing.T) {
 	p := newPrimary(t)
 	lagging := copyOf(t, &p.replica)
@@ -135,7 +137,7 @@ func TestForgetting(t *testing.T) {
 	s.wantAt(s.write("B"), ran(1, "B"))
 }
 
-// expire has the receipts of sessions expire at a time, but for one that is live.
+// expire expires the receipts that are too old at nowMs, except those of the session live.
 func (p *primary) expire(nowMs int64, live Key) {
 	p.nowMs = nowMs
 	p.table.Expire(&p.message, nowMs, func(key Key) bool { return key == live })
@@ -185,7 +187,8 @@ func TestASessionThatCannotContinueLeavesNoReplies(t *testing.T) {
 	}
 }
 
-// TestARecordShrinks once the front port has confirmed its long replies, although a short one is still outstanding.
+// TestARecordShrinks checks that a record shrinks once the front port has confirmed its long replies, although a short
+// one is still unconfirmed.
 func TestARecordShrinks(t *testing.T) {
 	s := newPrimary(t).open(1)
 	long := strings.Repeat("A", 2*bufferKept)
@@ -251,7 +254,7 @@ func TestAMalformedMessageResetsTheTable(t *testing.T) {
 	}
 }
 
-// FuzzApply holds that a table stays usable after any two messages.
+// FuzzApply checks that a table stays usable after any two messages.
 func FuzzApply(f *testing.F) {
 	f.Add([]byte(everyEntry), []byte("K\x01"+keyRest+"R\x02\xac\x02\x14\x03\x01\x02bC"), int64(250), uint64(0))
 	f.Add([]byte(everyEntry), []byte("K\x01"+keyRest+"X"), int64(1), uint64(1))

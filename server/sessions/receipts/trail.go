@@ -7,59 +7,73 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Trail is a primary's account of one covered session: its output, its receipts and its anchors. Positions in the
-// output count from the trail's beginning. The unsent writer of each call is the output that the session has produced,
-// and that Send has not been given yet.
+// Trail is a primary's record of one covered session: its output, its receipts and its anchors. Positions in the output
+// are byte counts from the trail's beginning. Where a method takes unsent, that is the output that the session has
+// produced but that has not been passed to Send yet.
 type Trail struct {
 	key Key
 
-	sent      output
-	logged    uint64 // No later receipt has to include the output before this position.
-	confirmed counts // The front port has an anchor with these.
+	sent output
+	// logged is the position before which no later receipt has to include the output.
+	logged uint64
+	// confirmed holds the counts of the last anchor that the front port has confirmed.
+	confirmed counts
 
-	receipts uint64 // The session has had so many.
-	mark     int64  // The next cut becomes an anchor once this offset is committed.
-	state    *State // The tables have this state. It is nil unless they have a record of the session.
+	// receipts counts the session's receipts.
+	receipts uint64
+	// mark is the offset that must be committed before the next cut becomes an anchor.
+	mark int64
+	// state is the session's state as the tables have it, or nil if they have no record of the session.
+	state *State
 
-	cuts        []Cut    // These wait for a commit.
-	unconfirmed []counts // These are the last anchors.
-	anchors     uint32   // The session has had so many. The number wraps around, as keep.Decoder.Anchors does.
+	// cuts lists the cuts that wait for a commit, oldest first.
+	cuts []Cut
+	// unconfirmed holds the counts of the anchors that the front port has not confirmed yet, oldest first.
+	unconfirmed []counts
+	// anchors counts the session's anchors. It wraps around, as keep.Decoder.Anchors does.
+	anchors uint32
 }
 
-// State is one description of a session. It never changes.
+// State is an immutable description of a session's state, such as its login, database and subscriptions.
 type State struct {
-	Script []byte // The front port gets this, as keep.KindState.
-	Sealed []byte // Receipts have this. It is empty if the session cannot continue elsewhere.
+	// Script holds the commands that rebuild the state. The front port gets it as keep.KindState.
+	Script []byte
+	// Sealed is the encrypted Script, for receipts. It is empty if the session cannot continue on another server.
+	Sealed []byte
 }
 
-// counts say how far a session has come.
+// counts holds a session's number of receipts and bytes of output at one moment.
 type counts struct{ receipts, output uint64 }
 
 // Cut is a moment between two requests of a session, which becomes an anchor when it is committed.
 type Cut struct {
-	Taken      uint64 // This and the next two are as in keep.Checkpoint.
-	Flags      keep.Flags
-	Replay     uint64
-	DeadlineMs int64 // The next command, or the blocked one, stops waiting at this time. With 0 it decides that itself.
+	// Taken, Flags and Replay are as in keep.Checkpoint.
+	Taken  uint64
+	Flags  keep.Flags
+	Replay uint64
+	// DeadlineMs is when the blocked command, or else the next one, times out. With 0 the command's own timeout applies.
+	DeadlineMs int64
 	State      *State
-	Waiting    []byte // This is the blocked request, with keep.Waits.
-	Offset     int64  // The stream ends here.
+	// Waiting is the blocked request, if Flags has keep.Waits.
+	Waiting []byte
+	// Offset is the replication offset at the cut.
+	Offset int64
 
 	counts
 	mark int64
 }
 
-// NewTrail begins the trail of a session that may have seen the stream up to an offset.
+// NewTrail begins the trail of a session that may have seen the stream up to offset.
 func NewTrail(key Key, offset int64) Trail { return Trail{key: key, mark: offset} }
 
-// Mark is the offset that has to be committed before the session's present position can be an anchor.
+// Mark returns the offset that must be committed before the session's current position can be an anchor.
 func (t *Trail) Mark() int64 { return t.mark }
 
-// Await raises the mark.
+// Await makes the next cut wait until offset is committed, before it becomes an anchor.
 func (t *Trail) Await(offset int64) { t.mark = max(t.mark, offset) }
 
-// Send takes output that is about to be handed to the connection, and keeps up to limit bytes that the front port has
-// not confirmed. It may replace the Done of the writer's parts.
+// Send is called with output that is about to be handed to the connection. It keeps up to limit bytes that the front
+// port has not confirmed, for later receipts. It may replace the Done of w's shared parts.
 func (t *Trail) Send(w *resp.Writer, limit uint64) {
 	t.sent.add(w, t.logged)
 	if t.sent.to-t.sent.from > limit {
@@ -67,14 +81,14 @@ func (t *Trail) Send(w *resp.Writer, limit uint64) {
 	}
 }
 
-// skipTo leaves the output before a position out of all later receipts.
+// skipTo leaves the output before position out of all later receipts.
 func (t *Trail) skipTo(position uint64) {
 	t.logged = max(t.logged, position)
 	t.sent.dropBefore(position)
 }
 
-// Write adds a receipt to the message for the next batch of a table. The command ends at the byte taken of the input,
-// its effects at the offset end, and its reply is the last in unsent.
+// Write adds a receipt for one command to m, the next message for table. The command ends at position taken of the
+// input, its effects end at offset end, and its reply is the last in unsent.
 func (t *Trail) Write(m *Message, table *Table, unsent *resp.Writer, taken uint64, end int64, state *State) {
 	t.receipts++
 	t.Await(end)
@@ -103,7 +117,7 @@ func (t *Trail) Unlogged(unsent *resp.Writer) int { return int(t.Output(unsent) 
 // Output is the position at which the session's output ends.
 func (t *Trail) Output(unsent *resp.Writer) uint64 { return t.sent.to + uint64(unsent.Len()) }
 
-// Cut notes the session's present position.
+// Cut records the session's current position, as a future anchor.
 func (t *Trail) Cut(c Cut, unsent *resp.Writer) {
 	c.counts, c.mark = counts{t.receipts, t.Output(unsent)}, t.mark
 	if len(t.cuts) == cutsMax {
@@ -112,7 +126,8 @@ func (t *Trail) Cut(c Cut, unsent *resp.Writer) {
 	t.cuts = append(t.cuts, c)
 }
 
-// Due returns the offset that has to be committed before Anchor has anything, unless no cut waits.
+// Due returns the offset that must be committed before Anchor returns the oldest cut. waits is false if there is no
+// cut.
 func (t *Trail) Due() (offset int64, waits bool) {
 	if len(t.cuts) == 0 {
 		return 0, false
@@ -120,8 +135,8 @@ func (t *Trail) Due() (offset int64, waits bool) {
 	return t.cuts[0].mark, true
 }
 
-// Anchor takes the last cut that is committed up to a point and whose output has been sent, if there is one. The caller
-// sends its state, its waiting request and the checkpoint.
+// Anchor turns the newest cut that is committed, and whose output has been sent, into an anchor. ok is false if there
+// is none. The caller sends the cut's state, its waiting request and the checkpoint to the front port.
 func (t *Trail) Anchor(committed keep.Point, nowMs int64) (c Cut, point keep.Checkpoint, ok bool) {
 	n := 0
 	for n < len(t.cuts) && uint64(t.cuts[n].mark) <= committed.Offset && t.cuts[n].output <= t.sent.to {
@@ -132,7 +147,7 @@ func (t *Trail) Anchor(committed keep.Point, nowMs int64) (c Cut, point keep.Che
 	}
 	c = t.cuts[n-1]
 	t.cuts = slices.Delete(t.cuts, 0, n)
-	if len(t.unconfirmed) == unconfirmedMax { // A confirmation of the one that goes is then ignored.
+	if len(t.unconfirmed) == unconfirmedMax { // Forget the oldest anchor. A confirmation of it is then ignored.
 		t.unconfirmed = t.unconfirmed[1:]
 	}
 	t.unconfirmed = append(t.unconfirmed, c.counts)
@@ -148,10 +163,11 @@ func (t *Trail) Anchor(committed keep.Point, nowMs int64) (c Cut, point keep.Che
 	return c, point, true
 }
 
-// DropCuts forgets the cuts that wait, as a checkpoint without an anchor is about to pass them.
+// DropCuts forgets the waiting cuts. It is called when a later checkpoint without an anchor is about to be sent.
 func (t *Trail) DropCuts() { t.cuts = nil }
 
-// Confirm takes a front port's word that it has got so many of the trail's anchors.
+// Confirm records that the front port has received the given number of the trail's anchors, and drops the output before
+// the last of them.
 func (t *Trail) Confirm(anchors uint32) {
 	behind := uint64(t.anchors - anchors)
 	if behind >= uint64(len(t.unconfirmed)) {
@@ -175,7 +191,7 @@ func (t *Trail) Forget(m *Message) {
 	t.state = nil
 }
 
-// Close gives up the output that is kept.
+// Close drops all the output that is kept.
 func (t *Trail) Close() { t.skipTo(t.sent.to) }
 
 // Trim frees the buffers that are empty.
@@ -192,11 +208,11 @@ func (t *Trail) Trim() {
 	}
 }
 
-// HasSpent reports whether TakeSpent has anything.
+// HasSpent reports whether TakeSpent would return any parts.
 func (t *Trail) HasSpent() bool { return len(t.sent.spent) > 0 }
 
-// TakeSpent returns the parts that the trail has finished with. The connection's goroutine has to call their Done.
-// The list is valid until the trail is used again.
+// TakeSpent returns the shared parts of the output that the trail has finished with. The connection's goroutine has to
+// call their Done. The list is valid until the trail is used again.
 func (t *Trail) TakeSpent() []resp.Shared {
 	spent := t.sent.spent
 	t.sent.spent = spent[:0]

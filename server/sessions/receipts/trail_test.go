@@ -10,7 +10,7 @@ import (
 
 func TestAnAnchorWaitsForTheCommit(t *testing.T) {
 	s := newPrimary(t).open(1)
-	end := s.write("") // No reply holds the anchor back.
+	end := s.write("") // The reply is empty, so no unsent output holds the anchor back.
 	s.cut()
 	if due, waits := s.trail.Due(); !waits || due != end || s.trail.Mark() != end {
 		t.Errorf("the cut is due at %d, %t", due, waits)
@@ -140,8 +140,8 @@ func TestRepliesAreLimited(t *testing.T) {
 	}
 }
 
-// steadily returns a round of a session that writes all the time. Its front port confirms each anchor so many rounds
-// late.
+// steadily returns a function that runs one round of a session that writes all the time. Its front port confirms each
+// anchor late rounds later.
 func steadily(t testing.TB, late uint32) func() {
 	t.Helper()
 	s := newPrimary(t).open(1)
