@@ -6,8 +6,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// saveAside leaves a library's value to the store's worker, which fills a line of the queue with it. The worker never
-// waits for room, since the library's clients wait for the worker.
+// saveAside hands a C module's value to the store's worker, which saves it outside the engine lock into a separate line
+// of the queue. The worker never waits for space in the queue, since the module's clients wait for the worker.
 func (j *Job) saveAside(db int, e store.Entry) {
 	line, first := j.queue.begin(), j.queue.empty()
 	j.selectDB(first, db)
@@ -23,7 +23,7 @@ func (j *Job) saveAside(db int, e store.Entry) {
 	})
 }
 
-// stepCut walks some entries further.
+// stepCut advances the walk by about the given number of entries, and reports whether more remain.
 func (j *Job) stepCut(entries int) (more bool) {
 	if j.draining {
 		return j.cut.Step(entries)
@@ -32,7 +32,8 @@ func (j *Job) stepCut(entries int) (more bool) {
 	return more
 }
 
-// awaitsWorker reports whether the walk has to wait for the store's worker, which then wakes it.
+// awaitsWorker reports whether the walk must pause until the store's worker has saved a module's values. The worker
+// then wakes it.
 func (j *Job) awaitsWorker() bool {
 	worker := j.o.Store.OpaqueWorker()
 	switch {

@@ -5,7 +5,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// Memory is what the system leaves to the process.
+// Memory tells a load how much memory the system has left for the process.
 type Memory interface {
 	// Heap reports whether n more bytes may be allocated on the Go heap. It needs no lock.
 	Heap(n int) bool
@@ -13,14 +13,19 @@ type Memory interface {
 	CanStore(n int) bool
 }
 
-// budget keeps a load within its Memory. An answer of the system is slow, so each one covers many keys.
+// budget keeps a load within its Memory. Asking the system is slow, so each answer covers many keys.
 type budget struct {
-	memory Memory // Without one there is no limit.
-	spare  int    // These bytes have to stay free.
-	credit int    // These bytes may be stored without another question. The engine lock guards the field.
+	// memory is nil if there is no limit.
+	memory Memory
+	// spare is how many bytes must stay free for clients.
+	spare int
+	// credit is how many more bytes may be stored before memory is asked again. The engine lock guards it.
+	credit int
 
-	// The other fields belong to the goroutine that decodes.
-	ampleFor int // Memory is known to be ample for this many more bytes.
+	// The remaining fields belong to the decoding goroutine.
+
+	// ampleFor is how many more bytes may be decoded before ample asks memory again.
+	ampleFor int
 	scarce   bool
 }
 
@@ -47,7 +52,8 @@ func (b *budget) spend(n int) bool {
 	return true
 }
 
-// ample reports whether there is the memory to work ahead of the next n bytes. Once it is false it stays so.
+// ample reports whether there is plenty of memory to decode ahead of storing, given a next batch of n bytes. Once it
+// has returned false, it always does.
 func (b *budget) ample(n int) bool {
 	b.ampleFor -= n
 	if b.memory != nil && !b.scarce && b.ampleFor <= 0 {

@@ -12,7 +12,7 @@ import (
 	"valkey/store/kinds"
 )
 
-// container is a snapshot.Memory in which a store may take so many bytes.
+// container is a snapshot.Memory that lets a store use up to limit bytes.
 type container struct {
 	s     *store.Store
 	limit int
@@ -21,7 +21,8 @@ type container struct {
 func (c container) Heap(n int) bool     { return n <= c.limit }
 func (c container) CanStore(n int) bool { return c.s.Used()+n <= c.limit }
 
-// templated is a small file of Redis whose hashes share one long field name, which each has to store here.
+// templated returns a small Redis RDB file whose hashes share one long field name. Loading it takes far more memory,
+// since each hash stores the name.
 func templated(hashes int) []byte {
 	file := []byte("REDIS0017\xf2\x07\x01\x60\x00" + strings.Repeat("n", 8<<10))
 	for i := range hashes {

@@ -7,11 +7,11 @@ import (
 	"valkey/internal/wake"
 )
 
-// encode is the job's goroutine.
+// encode is the job's goroutine. It writes the snapshot, finishes the Target, and sets the result.
 func (j *Job) encode() {
 	err := j.write()
 	if err != nil {
-		j.fail(err) // the spiller ends
+		j.fail(err) // This also stops the spiller.
 		err = *j.failed.Load()
 	}
 	j.spiller.end()
@@ -26,7 +26,7 @@ func (j *Job) encode() {
 	j.notify()
 }
 
-// notify has the engine lock's side look at the job.
+// notify asks for another call of Step, from Drain or through Options.Wake.
 func (j *Job) notify() {
 	wake.Up(j.progress)
 	if j.o.Wake != nil {
@@ -51,7 +51,7 @@ func (j *Job) write() error {
 			}
 			return *j.failed.Load()
 		case over:
-			_ = j.enc.Seal(&j.tail) // End returns its error too
+			_ = j.enc.Seal(&j.tail) // End returns the same error.
 			return j.enc.End()
 		case c == nil:
 			select {
@@ -65,7 +65,7 @@ func (j *Job) write() error {
 			err = j.spiller.copyTo(j.enc, c)
 		} else if err = j.enc.Seal(c.draft); err == nil {
 			j.encoded.Add(int64(c.keys))
-			if j.o.KeyDelay() != 0 { // a reader must not wait for a buffer that fills that slowly
+			if j.o.KeyDelay() != 0 { // With a key delay the buffer fills too slowly for a reader to wait for it.
 				err = j.enc.Flush()
 			}
 			slow.wait(j.o.KeyDelay, c.keys, j.quit)
@@ -77,20 +77,22 @@ func (j *Job) write() error {
 	}
 }
 
-// done takes back a chunk and wakes the walk if it waits for room.
+// done recycles a chunk that has been written, and wakes the walk if it waits for space in the queue.
 func (j *Job) done(c *chunk) {
 	j.queue.done(c)
 	j.roomMade()
 }
 
-// roomMade wakes the walk if it waits and there is room. Either goroutine may have made the last of it.
+// roomMade wakes the walk if it is paused and the queue has enough space. Both the encoder and the spiller call it,
+// since either may have freed that space.
 func (j *Job) roomMade() {
 	if j.waiting.Load() && j.roomy() && j.waiting.CompareAndSwap(true, false) {
 		j.notify()
 	}
 }
 
-// rareMicroseconds draws how many of some keys cost a microsecond, one in so many.
+// rareMicroseconds returns a random delay for a number of keys, each of which costs a microsecond with probability
+// 1/oneIn.
 func rareMicroseconds(oneIn int64, keys int) (d time.Duration) {
 	for range keys {
 		if rand.Int64N(oneIn) == 0 {

@@ -16,7 +16,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// command draws one that changes something: values in place and anew, deadlines, names, whole databases.
+// command returns a random write: it changes a value in place or replaces it, or changes TTLs, key names or whole
+// databases.
 func command(rng *rand.Rand) []string {
 	key := func() string { return fmt.Sprint("k", rng.IntN(400)) }
 	text := func() string { return strings.Repeat(string(rune('a'+rng.IntN(26))), rng.IntN(300)) }
@@ -53,12 +54,13 @@ func command(rng *rand.Rand) []string {
 	case n < 995:
 		return []string{"FLUSHALL"}
 	default:
-		return []string{"SET", key(), strings.Repeat("large", 20_000)} // pinned, not copied
+		// This value is large enough to be pinned instead of copied.
+		return []string{"SET", key(), strings.Repeat("large", 20_000)}
 	}
 }
 
-// TestEngineIsExact runs commands while the data is saved, lets time pass so that keys expire, and evicts: what is
-// loaded back is what there was at the cut.
+// TestEngineIsExact runs commands, expiry and eviction while the data is saved. Loading the snapshot must give exactly
+// the data at its start.
 func TestEngineIsExact(t *testing.T) {
 	for seed := range uint64(8) {
 		rng := rand.New(rand.NewPCG(seed, 2))

@@ -5,13 +5,13 @@ func (o *Options) SetLimits(draft, queue, spillFrom, memory, spill int64) {
 	o.limits = limits{draft: draft, queue: queue, spillFrom: spillFrom, memory: memory, spill: spill}
 }
 
-// KeptBytes is how many bytes of pinned values are kept as they were.
+// KeptBytes returns how many bytes of pinned values have been copied because writes changed them.
 func (j *Job) KeptBytes() int { return int(j.queue.kept.bytes.Load()) }
 
-// MemoryBytesMax is by how much memory may grow for a job on little data.
+// MemoryBytesMax is how much extra memory a job may use on a small data set.
 const MemoryBytesMax = memoryBytesMin
 
-// BatchWeight is how many keys and elements are stored under one hold of the lock, with the last item.
+// BatchWeight is how many keys and elements are stored under one hold of the lock. The last item may exceed it.
 const BatchWeight = batchWeight
 
 // Waiting is how many bytes wait in memory to be written.

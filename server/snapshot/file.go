@@ -8,30 +8,35 @@ import (
 	"valkey/internal/vfs"
 )
 
-// File is a snapshot's file in the making: what is written goes to a temporary file, which takes the name of the real
-// one once it is whole and on the disk. Whenever the machine stops, the name leads to the old file or to the new one.
+// File is a Target that writes a snapshot to a temporary file, and renames that once it is complete and fsynced. After
+// a crash at any point, Name is either the old file or the new one.
 type File struct {
-	FS   vfs.FS
-	Temp string // path of the temporary file
-	Name string // path of the file; in the same folder
-	// Incremental has the disk begin before the end, so that the sync at the end is short.
+	FS vfs.FS
+	// Temp is the path of the temporary file.
+	Temp string
+	// Name is the final path. It must be in the same directory as Temp.
+	Name string
+	// Incremental starts writeback to disk as the file grows, so that the final fsync is short.
 	Incremental bool
 
 	file    vfs.File
 	written int64
-	synced  int64 // where the next incremental sync begins
+	// synced is the offset at which the next incremental writeback begins.
+	synced int64
 
-	outcome sync.Once // the rename or Cancel, whichever comes first
-	err     error     // of the outcome
+	// outcome runs the rename or Cancel, whichever comes first.
+	outcome sync.Once
+	// err is the rename's error, or the reason given to Cancel.
+	err error
 }
 
-// Open makes the temporary file.
+// Open creates the temporary file.
 func (f *File) Open() (err error) {
 	f.file, err = f.FS.Create(f.Temp, 0o666)
 	return err
 }
 
-// Write adds to it.
+// Write appends to the temporary file.
 func (f *File) Write(p []byte) (int, error) {
 	n, err := f.file.Write(p)
 	f.written += int64(n)
@@ -46,7 +51,8 @@ func (f *File) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// writeBack starts writing what came since the last call to the disk, and waits for what the last one started.
+// writeBack starts writeback of the bytes written since its last call, and waits for the writeback that the last call
+// started.
 func (f *File) writeBack() error {
 	start, before := f.synced, max(f.synced-syncBytes, 0)
 	f.synced = f.written
@@ -59,7 +65,7 @@ func (f *File) writeBack() error {
 	return vfs.WaitSync(f.file, before, start-before)
 }
 
-// Finish makes the file take its name, or removes it if the snapshot was given up.
+// Finish fsyncs the file and renames it to Name. If err is not nil, or that fails, it removes the temporary file.
 func (f *File) Finish(err error) error {
 	if err == nil {
 		err = f.commit()
@@ -86,8 +92,8 @@ func (f *File) commit() error {
 	return f.FS.SyncDir(path.Dir(f.Name))
 }
 
-// Cancel keeps the file from taking its name, even if it is whole by now: a newer one may be about to. Any goroutine
-// may call it. It waits for a rename that has begun.
+// Cancel prevents the rename even if the file is complete, since it could overwrite a newer snapshot. Any goroutine may
+// call it. It waits for a rename that has begun.
 func (f *File) Cancel(why error) { f.outcome.Do(func() { f.err = why }) }
 
 func (f *File) rename() error {
@@ -101,5 +107,5 @@ func (f *File) discard() {
 		err = f.file.Close()
 		f.file = nil
 	}
-	_ = errors.Join(err, f.FS.Remove(f.Temp)) // the error that brought us here is what counts
+	_ = errors.Join(err, f.FS.Remove(f.Temp)) // Only the error that led to the discard matters.
 }

@@ -11,7 +11,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// saveTo saves a store to dir/dump.rdb.
+// saveTo saves a store with n keys to dir/dump.rdb.
 func saveTo(t *testing.T, fsys vfs.FS, n int) error {
 	t.Helper()
 	s := newStore(t, 1)
@@ -26,7 +26,7 @@ func saveTo(t *testing.T, fsys vfs.FS, n int) error {
 	return j.Drain().Err
 }
 
-// keysIn loads a file; -1 is none.
+// keysIn returns the number of keys in dir/dump.rdb, or -1 if there is no such file.
 func keysIn(t *testing.T, fsys vfs.FS) int {
 	t.Helper()
 	data, err := vfs.ReadFile(fsys, "dir/dump.rdb", 1<<30)
@@ -40,8 +40,8 @@ func keysIn(t *testing.T, fsys vfs.FS) int {
 	return int(loaded.Keys)
 }
 
-// TestFileSurvivesCrashes takes the power away before every operation of a save and after the last: there is the old
-// file or the new one, whole.
+// TestFileSurvivesCrashes cuts the power before every operation of a save, and after the last. Each time, either the
+// old file or the new one must be there, complete.
 func TestFileSurvivesCrashes(t *testing.T) {
 	m := vfs.NewMem()
 	if err := m.MkdirAll("dir", 0o755); err != nil {
@@ -95,7 +95,7 @@ func TestFileFails(t *testing.T) {
 		if !errors.Is(err, syscall.ENOSPC) {
 			t.Fatalf("fault %d was swallowed: %v", nth, err)
 		}
-		// What fails after the renaming leaves the new file, in doubt whether it is durable.
+		// A failure after the rename leaves the new file, which may not be durable.
 		if n := keysIn(t, m); n != 10 && n != 20 {
 			t.Errorf("fault %d left %d keys", nth, n)
 		}

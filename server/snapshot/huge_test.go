@@ -24,7 +24,8 @@ import (
 	"valkey/store/zsets"
 )
 
-// holds are the times that something has taken, of the thread alone: those of a busy machine hardly count.
+// holds collects the durations of lock holds. They are measured in the thread's CPU time, so that a busy machine hardly
+// affects them.
 type holds []time.Duration
 
 func (h *holds) time(f func()) {
@@ -40,15 +41,15 @@ func (h *holds) time(f func()) {
 	*h = append(*h, cpu()-start)
 }
 
-// report tells the longest, and the longest but one in a thousand.
+// report reports the maximum and the 99.9th percentile.
 func (h holds) report(b *testing.B, what string) {
 	slices.Sort(h)
 	b.ReportMetric(float64(h[len(h)-1].Microseconds()), "µs-max/"+what)
 	b.ReportMetric(float64(h[len(h)*999/1000].Microseconds()), "µs-99.9%/"+what)
 }
 
-// BenchmarkHugeValue saves, loads and frees a value of ten million elements that is written to meanwhile, and tells the
-// holds of the engine lock that each takes.
+// BenchmarkHugeValue saves, loads and frees a value of ten million elements that is written to meanwhile, and reports
+// how long each holds the engine lock.
 func BenchmarkHugeValue(b *testing.B) {
 	element := func(i int) []byte { return fmt.Append(nil, "element ", i) }
 	for _, c := range []hugeCase{
@@ -107,7 +108,7 @@ func huge(b *testing.B, kind store.Kind, add func(ed *store.Edit, i int)) {
 		add(&ed, i)
 	}
 	ed.End()
-	file, err := os.Create(filepath.Join(b.TempDir(), "dump")) // in memory it would be the collector that is measured
+	file, err := os.Create(filepath.Join(b.TempDir(), "dump")) // Saving to memory would measure the garbage collector.
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -144,7 +145,7 @@ func huge(b *testing.B, kind store.Kind, add func(ed *store.Edit, i int)) {
 	for to.Reclaimable() {
 		free.time(func() { to.Reclaim(2048) })
 	}
-	for range 10_000 { // what the machine's interruptions make of holds of exactly 300 µs
+	for range 10_000 { // As a baseline, measure how the machine's interruptions distort holds of exactly 300 µs.
 		noise.time(func() {
 			for start := time.Now(); time.Since(start) < 300*time.Microsecond; {
 				continue

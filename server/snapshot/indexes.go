@@ -1,9 +1,10 @@
 package snapshot
 
-// IndexDefinitions is the search module, as far as snapshots store it.
+// IndexDefinitions is what snapshots need from the search module to save and restore its indexes.
 type IndexDefinitions interface {
-	// Definitions returns the commands that create the indexes, in wire form.
+	// Definitions returns the RESP-encoded commands that create the indexes.
 	Definitions() []byte
-	// Restore replaces the indexes by those that such commands create, after a load that has announced no key.
+	// Restore replaces the indexes by those that definitions creates. It is called after a load, during which the module
+	// was not told of the keys.
 	Restore(definitions []byte) error
 }

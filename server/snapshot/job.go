@@ -16,33 +16,34 @@ import (
 
 // Errors that end a job.
 var (
-	// ErrAborted is the end of a job that nobody wants any more.
+	// ErrAborted means that the job or load was cancelled.
 	ErrAborted = errors.New("the snapshot was aborted")
-	// ErrBehind is the end of a job whose old values wait in memory beyond the limit.
+	// ErrBehind means that the old values waiting in memory have exceeded their limit.
 	ErrBehind = errors.New("old values come faster than they can be written")
-	// ErrNoRoom is the end of a job whose old values would take the last of the process's memory.
+	// ErrNoRoom means that more old values would take the last of the process's memory.
 	ErrNoRoom = errors.New("the process has no memory left for the old values of the snapshot")
-	// ErrSpillFull is the end of a job whose old values wait in a file beyond the limit.
+	// ErrSpillFull means that the old values in the spill file have exceeded their limit.
 	ErrSpillFull = errors.New("the file of old values that wait is at its limit")
-	// ErrFieldDeadlines refuses a job in a version of the format that has no deadlines of fields. A replica would drop
-	// its data for a copy that it then cannot load.
+	// ErrFieldDeadlines refuses a job in an RDB version that cannot store the TTLs of hash fields. Otherwise a replica
+	// would drop its data for a snapshot that it then cannot load.
 	ErrFieldDeadlines = errors.New("hash fields with a TTL need RDB version 80: " +
 		"upgrade the replica to Valkey 9, or remove the TTLs with HPERSIST")
-	// ErrImports does the same for a version that cannot say which keys are being imported.
+	// ErrImports refuses a job in an RDB version that cannot say which slots are being imported.
 	ErrImports = errors.New("slots that are being imported need RDB version 80: wait for the end of the migration")
 )
 
-// Aux is a field of the snapshot's head.
+// Aux is an auxiliary field in the snapshot's header.
 type Aux struct{ Name, Value string }
 
-// Target is where a snapshot goes. Its errors are the job's.
+// Target is where a snapshot goes. Any error from it fails the job.
 type Target interface {
-	// Open is the first thing that the job's goroutine does.
+	// Open is called first, by the job's goroutine.
 	Open() error
 	io.Writer
-	// Finish is the last: it commits what was written or, given an error, discards it.
+	// Finish is called last. It commits what was written or, given an error, discards it.
 	Finish(err error) error
-	// Cancel says that the job has failed or is aborted: a Write that waits has to let go. From any goroutine, once.
+	// Cancel says that the job has failed or was aborted, so a blocked Write must return. It is called at most once, from
+	// any goroutine.
 	Cancel(why error)
 }
 
@@ -63,41 +64,46 @@ type Options struct {
 	Store              *store.Store
 	Version            rdb.Version
 	Compress, Checksum bool
-	Codec              envelope.Codec // compresses the whole; see CompressWith
-	Aging              rdb.Aging      // what is written of the keys' ages
-	Aux                []Aux
-	Functions          [][]byte
-	Imports            []rdb.SlotImport
-	Slots              *slot.Set // whose keys it has; nil for all
-	// Rewrites says that the snapshot is turned into commands, which libraries then write themselves. It lacks their own
-	// data, as one of some slots does.
+	// Codec compresses the snapshot as a whole; see CompressWith.
+	Codec envelope.Codec
+	// Aging says whether each key's LRU idle time or LFU counter is saved.
+	Aging     rdb.Aging
+	Aux       []Aux
+	Functions [][]byte
+	Imports   []rdb.SlotImport
+	// Slots limits the snapshot to the keys of these hash slots. nil means all keys.
+	Slots *slot.Set
+	// Rewrites means that the snapshot will be translated into commands, so C modules emit commands for their values. The
+	// modules' data outside keys is then left out, as it is with Slots.
 	Rewrites bool
 
-	// Out takes the bytes, from the job's goroutine; it may block. A Target is also opened and finished.
+	// Out receives the snapshot from the job's goroutine, and may block. If it is a Target, it is also opened and
+	// finished.
 	Out io.Writer
 
-	// KeyDelay slows the goroutine down for tests: microseconds a key, or a pause every that many keys if negative; nil
-	// does not. It is asked again and again.
+	// KeyDelay slows the job down for tests, and may be nil. It returns the delay per key in microseconds, or -n for one
+	// microsecond per n keys. It is called repeatedly, so the delay can change.
 	KeyDelay func() int64
 
-	// Spill is the file for old values that wait, in FS; it is gone from the folder as soon as it is open. Without one
-	// they stay in memory.
+	// FS and Spill give the path of the spill file for old values, which is unlinked as soon as it is open. If Spill is
+	// empty, old values stay in memory.
 	FS    vfs.FS
 	Spill string
-	// Room reports whether the process may take n more bytes; nil is always.
+	// Room reports whether the process may allocate n more bytes. nil means no limit.
 	Room func(n int) bool
 
-	// Wake has Step called soon; from the job's goroutine.
+	// Wake asks for Step to be called soon. The job's goroutines call it.
 	Wake func()
 
-	limits limits // of tests; zero values are the package's
+	// limits can be set by tests. Zero values get the defaults.
+	limits limits
 }
 
 type limits struct {
 	draft, queue, spillFrom, slowFrom, memory, spill int64
 }
 
-// fill derives the limits from the bytes of the data.
+// fill sets each zero limit to its default for a data set of data bytes.
 func (l *limits) fill(data int64) {
 	set := func(v *int64, def int64) {
 		if *v == 0 {
@@ -112,61 +118,81 @@ func (l *limits) fill(data int64) {
 	set(&l.spill, max(data, spillBytesMin))
 }
 
-// CompressWith has a codec, if any, compress the snapshot as a whole. Strings that are compressed already would leave
-// it little to find.
+// CompressWith makes codec c compress the snapshot as a whole. Unless c is None, it turns off the compression of single
+// strings, which would leave the codec little to find.
 func (o *Options) CompressWith(c envelope.Codec) {
 	o.Codec, o.Compress = c, o.Compress && c == envelope.None
 }
 
 // Result is how a job ended.
 type Result struct {
-	Err          error
-	Keys         int           // in the snapshot
-	Bytes        int64         // of the snapshot
-	OldKeys      int           // keys that a write had saved before it changed them
-	OldBytes     int64         // of those
-	Spilled      int64         // bytes that went through the spill file
-	LongestStall time.Duration // the longest time that a step kept everybody waiting
+	Err error
+	// Keys is the number of keys in the snapshot.
+	Keys int
+	// Bytes is the size of the snapshot.
+	Bytes int64
+	// OldKeys counts the keys whose old value was saved because a write was about to change them.
+	OldKeys int
+	// OldBytes is the size of those old values.
+	OldBytes int64
+	// Spilled is how many bytes went through the spill file.
+	Spilled int64
+	// LongestStall is the longest time for which the job held up clients at once.
+	LongestStall time.Duration
 	Took         time.Duration
 }
 
-// Job is one snapshot being made. Its methods want the engine lock.
+// Job is one snapshot being made. Callers of its methods must hold the engine lock.
 type Job struct {
 	o     Options
 	out   Target
 	cut   *store.Cut
 	total int
 
-	pieces     pieces
-	pressure   pressure
-	draft      *rdb.Draft // being filled
-	draftKeys  int
-	entryBytes int       // the average of the last draft
-	tail       rdb.Draft // follows all keys; the goroutine's from the start
-	db         int       // that draft stands in; -1 before the first
-	announced  []bool
-	sizes      []store.CutDB
-	paced      bool // The walk hands over key by key, to keep the pace of KeyDelay. Old values still share drafts.
-	walking    bool // Step is, rather than a write
-	walked     bool // the walk is over, or given up
-	draining   bool // Everybody waits for the job, so nothing is saved aside.
-	over       bool
-	result     Result
-	started    time.Time
+	pieces   pieces
+	pressure pressure
+	// draft is the draft being filled.
+	draft     *rdb.Draft
+	draftKeys int
+	// entryBytes is the average size of an entry in the last draft.
+	entryBytes int
+	// tail is written after all keys. Start fills it, and then it belongs to the goroutine.
+	tail rdb.Draft
+	// db is the database that draft has selected, or -1 if none.
+	db        int
+	announced []bool
+	sizes     []store.CutDB
+	// paced makes the walk queue each key separately, to keep the pace of KeyDelay. Old values still share drafts.
+	paced bool
+	// walking is true while Step walks, so that save can tell the walk's keys from a write's old values.
+	walking bool
+	// walked is true once the walk has finished or was aborted.
+	walked bool
+	// draining is true in Drain, which blocks all clients, so no value is handed to the store's worker.
+	draining bool
+	over     bool
+	result   Result
+	started  time.Time
 
-	queue    queue
-	enc      *rdb.Sealer
-	wake     chan struct{} // capacity 1: there is something for the encoding goroutine
-	spiller  spiller
-	quit     chan struct{} // closed by fail
-	failed   atomic.Pointer[error]
-	encoded  atomic.Int64  // keys
-	waiting  atomic.Bool   // the walk pauses until the queue has room
-	progress chan struct{} // capacity 1: the same news as Wake's, for Drain
-	ended    chan struct{} // closed by the goroutine at its end; its fields of result are set then
+	queue queue
+	enc   *rdb.Sealer
+	// wake tells the encoding goroutine that there is work. Its capacity is 1.
+	wake    chan struct{}
+	spiller spiller
+	// quit is closed by fail.
+	quit   chan struct{}
+	failed atomic.Pointer[error]
+	// encoded counts the keys that have been encoded.
+	encoded atomic.Int64
+	// waiting is true while the walk is paused for a full queue.
+	waiting atomic.Bool
+	// progress is signalled along with Options.Wake, for Drain. Its capacity is 1.
+	progress chan struct{}
+	// ended is closed by the encoding goroutine once it has set its fields of result.
+	ended chan struct{}
 }
 
-// Start cuts the store now. The caller steps the job until Done says that it is over.
+// Start begins a snapshot of the store as it is now. The caller must call Step until Done reports that the job is over.
 func Start(o Options) (*Job, error) {
 	for db := range o.Store.Each {
 		if o.Version == rdb.V11 && db.Timed() > 0 {
@@ -198,7 +224,7 @@ func Start(o Options) (*Job, error) {
 		j.queue.room = int(o.limits.draft) * draftRoom / DraftBytes
 	}
 	j.queue.worker = o.Store.OpaqueWorker()
-	j.draftEnds() // before the cut, as a library may use keys meanwhile
+	j.draftEnds() // This precedes the cut, since a module may access keys while it saves its own data.
 	var err error
 	if j.cut, err = o.Store.CutSlots(o.Slots, j.save); err != nil {
 		return nil, err
@@ -211,22 +237,24 @@ func Start(o Options) (*Job, error) {
 	sealing.Codec, sealing.Checksum = o.Codec, o.Checksum
 	j.enc = rdb.NewSealer(o.Out, sealing)
 	if j.draft.Len() > 0 {
-		j.hand() // or a value that comes in pieces could be written before the head, where Look would miss it
+		// Queue the header now. Otherwise a value in pieces could be written before it, and Look would miss the header.
+		j.hand()
 	}
 	j.spiller.start(j)
 	o.Store.AddPacer(j)
-	go j.encode() // the job's own; it ends when everything is written, or at a failure or an abort
+	go j.encode() // The job owns this goroutine, which ends when everything is written, or at a failure or an abort.
 	return j, nil
 }
 
-// draftEnds notes what stands before the keys and behind them.
+// draftEnds drafts the parts of the snapshot that come before the keys (into j.draft) and after them (into j.tail).
 func (j *Job) draftEnds() {
 	o := &j.o
 	j.draft = j.queue.empty()
 	for _, a := range o.Aux {
 		j.draft.Aux(a.Name, a.Value)
 	}
-	if o.Slots == nil && !o.Rewrites { // both now, as only this is the moment of the keys
+	// Draft the modules' data for both ends now, so that it is from the same moment as the keys.
+	if o.Slots == nil && !o.Rewrites {
 		j.draft.OpaqueTypes(o.Store)
 		j.draft.OpaqueAux(o.Store, store.BeforeKeys)
 		j.tail.OpaqueAux(o.Store, store.AfterKeys)
@@ -239,15 +267,15 @@ func (j *Job) draftEnds() {
 	}
 }
 
-// sealOptions are what the snapshot and the spill file have in common.
+// sealOptions returns the encoding options that the snapshot and the spill file share.
 func (j *Job) sealOptions() rdb.SealOptions {
 	return rdb.SealOptions{Version: j.o.Version, Compress: j.o.Compress, Frugal: true, Read: j.queue.kept.read}
 }
 
-// unpin lets go of the values that nobody reads any more.
+// unpin releases the pinned values that the goroutines have finished with.
 func (j *Job) unpin() {
 	for _, r := range j.queue.takeReleased() {
-		if r.drop { // first, as the spiller may read a value in place until then
+		if r.drop { // Drop before unpinning, as the spiller may read the value in place until it is dropped.
 			j.queue.kept.drop(r.pin)
 		}
 		if r.unpin {
@@ -256,19 +284,19 @@ func (j *Job) unpin() {
 	}
 }
 
-// Keys is how many keys the snapshot has, Encoded how many of them are encoded.
+// Keys is how many keys the finished snapshot will have.
 func (j *Job) Keys() int { return j.total }
 
 // Encoded is how many keys have been encoded.
 func (j *Job) Encoded() int { return int(j.encoded.Load()) }
 
-// OldBytes is how many bytes of old values writes have had saved until now.
+// OldBytes is how many bytes of old values have been saved so far because of writes.
 func (j *Job) OldBytes() int64 { return j.result.OldBytes }
 
-// save takes one key: from the walk, or from a write that is about to change it.
+// save adds one key to the snapshot. It is called by the walk, or by a write that is about to change the key.
 func (j *Job) save(db int, e store.Entry) {
 	if j.failed.Load() != nil {
-		return // the cut is given up at the next step
+		return // The next Step aborts the cut.
 	}
 	if !j.o.Rewrites && j.o.Store.SavesAside(db, e) {
 		j.saveAside(db, e)
@@ -308,7 +336,7 @@ func (j *Job) selectDB(d *rdb.Draft, db int) {
 	}
 }
 
-// hand gives the draft to the goroutines and takes an empty one.
+// hand queues the current draft for the goroutines, and begins an empty one.
 func (j *Job) hand() {
 	if err := j.draft.Err(); err != nil {
 		j.fail(err)
@@ -321,8 +349,8 @@ func (j *Job) hand() {
 	wake.Up(j.wake)
 }
 
-// Step walks on for about as long as told and reports whether it could go on at once. When it is false, Wake is called
-// as soon as there is more to do.
+// Step continues the walk for about budget, and reports whether it could continue at once. If not, Wake is called as
+// soon as there is more to do.
 func (j *Job) Step(budget time.Duration) (more bool) {
 	if j.over {
 		return false
@@ -366,7 +394,7 @@ func (j *Job) walk(start time.Time, budget time.Duration) (more bool) {
 	}
 }
 
-// entries returns how many the walk takes in a step.
+// entries returns how many entries the walk takes between two checks of the clock and the queue.
 func (j *Job) entries() int {
 	if j.o.Store.HasOpaque() || j.entryBytes > queueBytesMin/2/stepEntries {
 		return bucketEntries
@@ -374,19 +402,21 @@ func (j *Job) entries() int {
 	return stepEntries
 }
 
-// full reports whether the walk has to wait. If so, the goroutine wakes it when there is room.
+// full reports whether the queue is so full that the walk must pause. If so, a goroutine wakes it when there is space.
 func (j *Job) full() bool {
 	if j.queue.ahead() < j.o.limits.queue {
 		return false
 	}
 	j.waiting.Store(true)
-	return j.queue.ahead() >= j.o.limits.queue // the goroutine may have made room before it could see that anyone waits
+	// Check again: the goroutine may have freed space before it could see j.waiting.
+	return j.queue.ahead() >= j.o.limits.queue
 }
 
-// roomy reports whether there is room enough to wake the walk.
+// roomy reports whether the queue has drained enough to wake the walk.
 func (j *Job) roomy() bool { return j.queue.ahead() <= j.o.limits.queue/2 }
 
-// Abort ends the job with an error. It is over once the goroutine has ended: Out must let go of it.
+// Abort fails the job with err. The job is over only once its goroutine has ended, so a blocked write to Out must
+// return.
 func (j *Job) Abort(err error) {
 	if j.over {
 		return
@@ -401,12 +431,12 @@ func (j *Job) Abort(err error) {
 func (j *Job) giveUp() {
 	j.cut.Abort()
 	j.walked = true
-	j.queue.push(j.draft, j.draftKeys, nil, false) // for its pins
+	j.queue.push(j.draft, j.draftKeys, nil, false) // Queue the unfinished draft so that its pinned values are released.
 	j.queue.close()
 	wake.Up(j.wake)
 }
 
-// fail ends the job; the first reason counts. Any goroutine may call it.
+// fail marks the job as failed; only the first error is kept. Any goroutine may call it.
 func (j *Job) fail(err error) {
 	if j.failed.CompareAndSwap(nil, &err) {
 		close(j.quit)
@@ -414,7 +444,7 @@ func (j *Job) fail(err error) {
 	}
 }
 
-// end takes the result once the goroutines have ended.
+// end releases the job's resources and completes its result, once the goroutines have ended.
 func (j *Job) end() {
 	j.queue.clear()
 	j.unpin()
@@ -424,15 +454,15 @@ func (j *Job) end() {
 	j.result.Took = time.Since(j.started)
 }
 
-// Done gives the result once the job is over.
+// Done returns the result, and whether the job is over.
 func (j *Job) Done() (Result, bool) {
-	if !j.over { // the goroutine may be writing the result
+	if !j.over { // The goroutine may still be writing the result.
 		return Result{}, false
 	}
 	return j.result, true
 }
 
-// Drain steps the job to its end, and keeps everybody waiting for it.
+// Drain runs the job to its end without releasing the engine lock.
 func (j *Job) Drain() Result {
 	j.draining = true
 	for {

@@ -56,7 +56,7 @@ type content struct {
 	at    int64
 }
 
-// contents are all keys of a store.
+// contents returns all keys of a store, with their values.
 func contents(s *store.Store) map[cell]content {
 	m := map[cell]content{}
 	for db := range s.Each {
@@ -91,7 +91,7 @@ func loadOptions(s *store.Store, data []byte) snapshot.LoadOptions {
 	}
 }
 
-// load reads a snapshot into a store of its own, which has another order of keys.
+// load reads a snapshot into a new store, whose hash seed gives it a different key order.
 func load(t *testing.T, data []byte, change func(*snapshot.LoadOptions)) (*store.Store, snapshot.Loaded, error) {
 	t.Helper()
 	s := newStore(t, 77)
@@ -103,7 +103,7 @@ func load(t *testing.T, data []byte, change func(*snapshot.LoadOptions)) (*store
 	return s, loaded, err
 }
 
-// late is a Target that opens when its channel is closed, as a failure of the job does.
+// late is a Target whose Open blocks until the channel opens is closed. A failure of the job closes it too.
 type late struct {
 	snapshot.Plain
 	opens chan struct{}
@@ -112,7 +112,7 @@ type late struct {
 func (l late) Open() error  { <-l.opens; return nil }
 func (l late) Cancel(error) { close(l.opens) }
 
-// told is a Target that keeps how it was finished.
+// told is a Target that records the error passed to Finish.
 type told struct {
 	snapshot.Plain
 	finished error
@@ -120,7 +120,7 @@ type told struct {
 
 func (t *told) Finish(err error) error { t.finished = err; return err }
 
-// valve is an Out that takes nothing while it is shut.
+// valve is an Out whose writes block while it is shut.
 type valve struct {
 	mu   sync.Mutex
 	out  bytes.Buffer
@@ -150,9 +150,9 @@ type writer struct {
 
 func (w *writer) value() []byte {
 	switch n := w.rng.IntN(20); {
-	case n == 0: // pinned rather than copied
+	case n == 0: // This value is large enough to be pinned instead of copied.
 		return bytes.Repeat([]byte{byte('a' + w.rng.IntN(26))}, 4*store.PinMin+w.rng.IntN(1000))
-	case n == 1 && w.rng.IntN(10) == 0: // read in several pieces; half of it can be compressed
+	case n == 1 && w.rng.IntN(10) == 0: // This value is read in several pieces, and half of it can be compressed.
 		b := make([]byte, 600_000+w.rng.IntN(100_000))
 		for i := range len(b) / (1 + w.rng.IntN(3)) {
 			b[i] = byte(w.rng.Uint32())
@@ -178,7 +178,7 @@ func (w *writer) step() {
 	case n < 700:
 		db.SetString(key, hash, w.value(), store.KeepTTL)
 	case n < 800:
-		if e := db.Find(key, hash); e.Exists() { // in place, or at the end
+		if e := db.Find(key, hash); e.Exists() { // Write into the value in place, or append to it.
 			from := w.rng.IntN(e.Len() + 1)
 			to := from + w.rng.IntN(300)
 			_, b := db.Mutable(e, max(e.Len(), to), from, to)
@@ -197,8 +197,8 @@ func (w *writer) step() {
 	}
 }
 
-// TestJobIsExact has a store written to at random while it is saved: what is loaded back is what there was at the cut,
-// whether the reader keeps up, pauses the walk, or has old values spill.
+// TestJobIsExact writes to a store at random while it is saved. Loading the snapshot must give exactly the data at its
+// start, whether Out keeps up, pauses the walk, or makes old values spill.
 func TestJobIsExact(t *testing.T) {
 	for seed := range uint64(12) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -255,7 +255,7 @@ func TestWriteIntoLargeValues(t *testing.T) {
 		fill(s, 2, size)
 		want := contents(s)
 		out := newValve(true)
-		// Larger than any buffer, so that the goroutine stands at the gate before it comes to the values.
+		// This value is larger than any buffer, so the goroutine blocks on the shut valve before it reaches the other values.
 		first := make([]byte, 1<<20)
 		for i := range first {
 			first[i] = byte(rng.Uint32())
@@ -292,7 +292,7 @@ func TestWriteIntoLargeValues(t *testing.T) {
 	}
 }
 
-// BenchmarkWriteIntoLargeValue writes one byte each into parts of a value that waits to be encoded.
+// BenchmarkWriteIntoLargeValue writes single bytes into different pieces of a value that waits to be encoded.
 func BenchmarkWriteIntoLargeValue(b *testing.B) {
 	const size = 64 << 20
 	s := newStore(b, 1)
@@ -316,7 +316,7 @@ func BenchmarkWriteIntoLargeValue(b *testing.B) {
 	j.Drain()
 }
 
-// fill stores n keys of a size.
+// fill stores n string keys whose values have the given size.
 func fill(s *store.Store, n, size int) {
 	for i := range n {
 		key := fmt.Append(nil, "k", i)
@@ -324,7 +324,7 @@ func fill(s *store.Store, n, size int) {
 	}
 }
 
-// overwrite replaces all of them.
+// overwrite replaces the values that fill has stored.
 func overwrite(s *store.Store, n, size int) { fill(s, n, size) }
 
 func TestWalkPauses(t *testing.T) {
@@ -346,13 +346,14 @@ func TestWalkPauses(t *testing.T) {
 		t.Fatal("the walk did not wait for its reader")
 	}
 	close(out.open)
-	<-woken // because there is room again
+	<-woken // The walk is woken because the queue has space again.
 	if r := j.Drain(); r.Err != nil || r.Keys != 2000 {
 		t.Errorf("%+v", r)
 	}
 }
 
-// The walk waits for room, and it is the spill file that makes it: the encoder has not begun.
+// TestSpillingWakesTheWalk checks that a paused walk resumes when only spilling has freed space, as the encoder has not
+// begun.
 func TestSpillingWakesTheWalk(t *testing.T) {
 	s := newStore(t, 1)
 	fill(s, 3000, 500)
@@ -397,7 +398,7 @@ func TestLimits(t *testing.T) {
 			s := newStore(t, 1)
 			fill(s, 3000, 500)
 			failed := make(chan struct{})
-			out := late{snapshot.Plain{Writer: newValve(false)}, failed} // nothing is taken until it is too much
+			out := late{snapshot.Plain{Writer: newValve(false)}, failed} // Out takes nothing until the job has failed.
 			o := snapshot.Options{Store: s, Version: rdb.V80, Out: out, FS: vfs.NewMem(), Spill: "spill"}
 			tt.limit(&o)
 			j, err := snapshot.Start(o)
@@ -449,7 +450,7 @@ func TestAbort(t *testing.T) {
 	for steps := range 20 {
 		s := newStore(t, 1)
 		fill(s, 1000, 500)
-		fill(s, 10, 4*store.PinMin) // pinned in drafts that nobody will encode
+		fill(s, 10, 4*store.PinMin) // These values are pinned in drafts that will never be encoded.
 		o := snapshot.Options{Store: s, Version: rdb.V80, Out: io.Discard, KeyDelay: func() int64 { return 1_000_000 }}
 		if steps%2 == 0 {
 			o.KeyDelay = nil
@@ -468,7 +469,7 @@ func TestAbort(t *testing.T) {
 	}
 }
 
-// TestDelayEnds: a job that waits an hour for a key goes on when the delay is taken away.
+// TestDelayEnds checks that a job with a delay of an hour per key continues as soon as the delay is removed.
 func TestDelayEnds(t *testing.T) {
 	s := newStore(t, 1)
 	fill(s, 10, 10)

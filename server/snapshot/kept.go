@@ -8,17 +8,22 @@ import (
 	"valkey/store"
 )
 
-// kept has pieces of pinned values as they were, each of keptBytes: those that writes have changed, and all of a value
-// that was unpinned while it was being encoded. A write to a large value thus costs the pieces that it touches, not the
-// value. The walk's side keeps, the spiller moves pieces to its file, and both goroutines of the job read.
+// kept holds the original content of pinned values, in pieces of keptBytes: the pieces that writes have changed, and
+// all pieces of a value that was unpinned while it was being encoded. A write to a large value thus copies only the
+// pieces that it touches. Writers add pieces under the engine lock, the spiller moves them to its file, and both the
+// encoder and the spiller read them.
 type kept struct {
 	mu struct {
 		sync.Mutex
-		values   map[*store.Pinned]map[int]keptPiece // pieces by their numbers
-		inMemory []pieceID                           // may name pieces of values that were dropped since
-		free     [][]byte                            // of keptBytes each
+		// values maps each value to its kept pieces, by piece number.
+		values map[*store.Pinned]map[int]keptPiece
+		// inMemory lists the pieces that are not spilled, oldest first. It may have stale entries for dropped values.
+		inMemory []pieceID
+		// free holds buffers of keptBytes for reuse.
+		free [][]byte
 	}
-	bytes    atomic.Int64 // of the pieces in memory
+	// bytes is the total size of the pieces in memory.
+	bytes    atomic.Int64
 	readFile func(dst []byte, at int64)
 }
 
@@ -27,7 +32,7 @@ type pieceID struct {
 	number int
 }
 
-// keptPiece is in memory, or else at a place of the spill file.
+// keptPiece is one piece: bytes if it is in memory, or else at offset at in the spill file.
 type keptPiece struct {
 	bytes []byte
 	at    int64
@@ -38,7 +43,7 @@ func (id pieceID) inPlace() []byte {
 	return text[id.number*keptBytes : min((id.number+1)*keptBytes, len(text))]
 }
 
-// follow begins to keep pieces of a value, which has to be pinned still.
+// follow registers p, which must still be pinned, so that its pieces can be kept.
 func (k *kept) follow(p *store.Pinned) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -71,7 +76,7 @@ func (k *kept) keep(id pieceID) (added int) {
 	return len(old)
 }
 
-// recycle takes back the memory of a piece, if it has any.
+// recycle keeps a piece's buffer for reuse, if it has one.
 func (k *kept) recycle(piece keptPiece) {
 	k.bytes.Add(-int64(len(piece.bytes)))
 	if piece.bytes != nil && len(k.mu.free) < freeBytesMax/keptBytes {
@@ -79,7 +84,8 @@ func (k *kept) recycle(piece keptPiece) {
 	}
 }
 
-// newest appends the last piece that is in memory, if there is one.
+// newest appends the most recently kept piece that is still in memory to dst, and returns its id. If there is none, dst
+// is unchanged.
 func (k *kept) newest(dst []byte) (pieceID, []byte) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -92,7 +98,8 @@ func (k *kept) newest(dst []byte) (pieceID, []byte) {
 	return pieceID{}, dst
 }
 
-// lacking appends a piece unless it is kept already. wanted is false once the value has been dropped.
+// lacking appends the content of piece id to dst, unless that piece is kept already. wanted is false once the value has
+// been dropped.
 func (k *kept) lacking(dst []byte, id pieceID) (piece []byte, wanted bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -103,7 +110,7 @@ func (k *kept) lacking(dst []byte, id pieceID) (piece []byte, wanted bool) {
 	return append(dst, id.inPlace()...), true
 }
 
-// spilled notes where a piece lies in the file.
+// spilled records that piece id is now at offset at in the spill file, and frees its memory.
 func (k *kept) spilled(id pieceID, at int64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -113,7 +120,7 @@ func (k *kept) spilled(id pieceID, at int64) {
 	}
 }
 
-// read appends n bytes of a pinned value, as they were when it was pinned.
+// read appends n bytes of p, starting at from, as they were when p was pinned.
 func (k *kept) read(dst []byte, p *store.Pinned, from, n int) []byte {
 	dst = slices.Grow(dst, n)
 	for end := from + n; from < end; {
@@ -135,7 +142,7 @@ func (k *kept) read(dst []byte, p *store.Pinned, from, n int) []byte {
 	return dst
 }
 
-// drop forgets a value that nobody reads any more.
+// drop frees the kept pieces of a value that is no longer read.
 func (k *kept) drop(p *store.Pinned) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -13,13 +13,13 @@ import (
 	"valkey/store/rdb"
 )
 
-// ErrDuplicate means that a key came twice: the data may be anything.
+// ErrDuplicate means that a snapshot has the same key twice, so its data cannot be trusted.
 var ErrDuplicate = errors.New("duplicated key")
 
 // ErrDatabases means that there are fewer databases than the snapshot has.
 var ErrDatabases = errors.New("the data has more databases than are configured")
 
-// TooFewDatabases is ErrDatabases for data that names a database which a store lacks.
+// TooFewDatabases returns ErrDatabases, with advice, for data that uses database db, which s lacks.
 func TooFewDatabases(s *store.Store, db int) error {
 	directive := "databases"
 	if s.InCluster() {
@@ -33,61 +33,71 @@ type Databases interface{ DB(i int) *store.DB }
 
 // LoadOptions say what is loaded, and how.
 type LoadOptions struct {
-	R    io.Reader
-	Size int64 // of R, 0 if not known
+	R io.Reader
+	// Size is the length of R, or 0 if unknown.
+	Size int64
 	Read rdb.ReadOptions
-	// Store is whose keys they become, Into where they go.
+	// Store is the store that will own the keys. Into is where they are put: the store itself, or a second set of its
+	// databases.
 	Store *store.Store
 	Into  Databases
-	// Memory, if any, bounds the load, which then ends with store.ErrNoMemory.
+	// Memory limits the load, which fails with store.ErrNoMemory when it runs out. nil means no limit.
 	Memory Memory
 	// Locked runs a function under the engine lock.
 	Locked func(func())
-	// Begin is called under the lock when the head of the snapshot is accepted, and nothing stored yet; Aux for every
-	// field of the head, not under the lock; Progress under it, with the bytes that have been read; Expired under it
-	// for every key that is dropped, which it must not keep. Each may be nil.
+	// Each of these callbacks may be nil. Begin is called under the lock once the header is accepted, before anything is
+	// stored. Aux is called without the lock for each aux field. Progress is called under the lock with the totals so far.
+	// Expired is called under the lock for each key that is dropped as expired, and must not retain key.
 	Begin    func()
 	Aux      func(name, value string)
 	Progress func(bytes, keys, expired int64)
 	Expired  func(db int, key []byte)
-	// Empty is called likewise for every key without an element.
+	// Empty is called like Expired, for each key that is dropped for having no elements.
 	Empty func(key []byte)
 	// Stored is called under the lock for every key whose value is complete. It may change the data.
 	Stored func(db int, key []byte)
-	// ExpiredFields is called for the fields of a hash that are dropped, and may be nil as well.
+	// ExpiredFields is called with the fields of a hash that are dropped as expired. It may be nil.
 	ExpiredFields func(db int, key []byte, fields [][]byte)
-	// Run runs a command that stands between the keys, under the lock. It may change the functions that have been
-	// loaded. Without it, a snapshot with commands is refused.
+	// Run executes a command that is stored between the keys, under the lock. It may change the functions loaded so far.
+	// If Run is nil, a snapshot with commands is refused.
 	Run func(db int, argv [][]byte, functions *[][]byte) error
 
-	KeepExpired bool       // as replicas do: their primary deletes
-	NowMs       clock.Wall // what is due by then has expired
-	Replace     bool       // keys that exist, rather than fail
-	// KeyDelay slows the load down for tests, as Options.KeyDelay does; nil does not. It is asked again and again.
+	// KeepExpired loads expired keys too, as a replica does, since its primary deletes them.
+	KeepExpired bool
+	// NowMs is the time by which keys count as expired.
+	NowMs clock.Wall
+	// Replace overwrites existing keys, instead of failing with ErrDuplicate.
+	Replace bool
+	// KeyDelay slows the load down for tests, like Options.KeyDelay. It may be nil.
 	KeyDelay func() int64
 	// Quit, when closed, ends the load with ErrAborted.
 	Quit <-chan struct{}
 
-	// Seen, if any, is told of each key by Vet.
+	// Seen is called for each key by Vet, but not by Load. It may be nil.
 	Seen func(db int, key []byte)
 }
 
-// Loaded is what a load has brought, beside the keys.
+// Loaded holds a load's statistics, and what the snapshot contained besides keys.
 type Loaded struct {
 	Version   rdb.Version
 	Aux       map[string]string
 	Functions [][]byte
 	Imports   []rdb.SlotImport
 	Keys      int64
-	Expired   int64 // dropped
-	Hollow    int64 // hashes whose fields had all expired, dropped
-	Empty     int64 // keys without an element, dropped
-	Bytes     int64 // of the snapshot
-	Unsummed  bool  // it has no checksum, and no codec that may have one
+	// Expired counts the keys that were dropped as expired.
+	Expired int64
+	// Hollow counts the hashes that were dropped because all their fields had expired.
+	Hollow int64
+	// Empty counts the keys that were dropped for having no elements.
+	Empty int64
+	// Bytes is the length of the snapshot.
+	Bytes int64
+	// Unsummed is true if the snapshot has no checksum, and no codec that may have one.
+	Unsummed bool
 }
 
-// Load reads a snapshot. A goroutine decodes, batches are stored under the lock. On an error, keys may have been stored
-// already, unless rdb.Refused says that the head was not even accepted.
+// Load reads a snapshot into o.Into. A goroutine decodes it, while the caller's stores batches under the lock. After an
+// error, keys may have been stored already, unless rdb.Refused says that the header was not even accepted.
 func Load(o LoadOptions) (Loaded, error) {
 	o.Read.Kinds, o.Read.Commands = o.Store.Kinds(), o.Run != nil
 	l := &loader{
@@ -104,17 +114,17 @@ func Load(o LoadOptions) (Loaded, error) {
 		return l.loaded, err
 	}
 	if o.Run != nil && l.loaded.Version.MayHoldCommands() {
-		l.o.KeepExpired = true // a command may find a key that has expired by now, or save it from that
+		l.o.KeepExpired = true // A command in the snapshot may read a key that has expired by now, or extend its TTL.
 	}
 	if o.Begin != nil {
 		o.Locked(o.Begin)
 	}
-	go l.decode() // Load's own, which waits for it; it ends with the input or with quit
+	go l.decode() // Load waits for this goroutine, which ends with the input or when quit is closed.
 	if err = l.storeAll(); err == nil && !l.o.KeepExpired {
 		l.sweep()
 	}
 	close(l.quit)
-	for range l.full { // until the goroutine has closed it
+	for range l.full { // Wait until decode has closed the channel.
 		continue
 	}
 	o.Locked(o.Store.ReleasePrefaulted)
@@ -123,30 +133,45 @@ func Load(o LoadOptions) (Loaded, error) {
 }
 
 type loader struct {
-	o       LoadOptions
-	r       *rdb.Reader
-	loaded  Loaded
-	budget  budget
-	filling *batch        // of the goroutine
-	skip    bool          // what follows of a value that came in pieces: its key is not wanted
-	full    chan *batch   // decoded; the goroutine waits when the lock's side is loadBatches behind
-	free    chan *batch   // to be used again
-	pace    pace          // of the goroutine
-	quit    chan struct{} // closed when nobody takes batches any more
+	o      LoadOptions
+	r      *rdb.Reader
+	loaded Loaded
+	budget budget
+	// filling is the batch that the decoding goroutine is filling.
+	filling *batch
+	// skip is true while the remaining pieces of a value are to be ignored, since its key has expired or was evicted.
+	skip bool
+	// full carries decoded batches. The decoder blocks when it is loadBatches ahead.
+	full chan *batch
+	// free returns stored batches to the decoder for reuse.
+	free chan *batch
+	// pace applies KeyDelay in the decoding goroutine.
+	pace pace
+	// quit is closed when no more batches will be stored.
+	quit chan struct{}
 }
 
-// batch is what is handed to the storing goroutine at once.
+// batch is a group of decoded items that is handed to the storing goroutine at once.
 type batch struct {
-	items  []rdb.Item
-	weight int           // keys and elements
-	limit  int           // of weight
-	demand int           // about how many bytes it takes to store the items
-	stored chan struct{} // if any, the goroutine waits until it is closed
-	hashes []uint64      // of the keys
-	offset int64         // in the snapshot, where it begins
-	read   int64         // bytes of R, behind it
-	end    int64         // the greatest End of its items
-	err    error         // that ended the input behind the batch; io.EOF is its end
+	items []rdb.Item
+	// weight counts the keys and elements in items.
+	weight int
+	// limit is the weight at which the batch is full.
+	limit int
+	// demand estimates the bytes that it takes to store the items.
+	demand int
+	// stored is nil unless memory is short. The decoder then waits until it is closed, after the batch is stored.
+	stored chan struct{}
+	// hashes holds the hash of each item's key.
+	hashes []uint64
+	// offset is where the batch begins in the snapshot.
+	offset int64
+	// read is how many bytes of LoadOptions.R had been consumed at the end of the batch.
+	read int64
+	// end is the greatest End of the items, up to which the reader's buffer can be released.
+	end int64
+	// err is the error that ended the input after this batch: io.EOF at its regular end, or nil if more follows.
+	err error
 }
 
 func (l *loader) decode() {
@@ -159,13 +184,13 @@ func (l *loader) decode() {
 		}
 		if err != nil {
 			l.filling.err = err
-			_ = l.send() // which nobody takes if that was the error
+			_ = l.send() // send fails only if the load has already been given up.
 			return
 		}
 	}
 }
 
-// begin begins a batch.
+// begin starts a new batch, reusing a stored one if it can.
 func (l *loader) begin() {
 	var b *batch
 	select {
@@ -194,11 +219,12 @@ func (l *loader) send() error {
 	b := l.filling
 	b.read = l.r.Consumed()
 	ample := l.budget.ample(b.demand)
-	// Clients are served beside a load into an Aside. The last batch, which is all of a small file, needs no huge page.
+	// Prefault memory for the keys, except during a load beside the data, when clients are being served. The last batch,
+	// which is all of a small file, needs no huge page.
 	if _, beside := l.o.Into.(*store.Aside); ample && !beside && b.err == nil {
 		l.o.Store.PrefaultForLoad()
 	}
-	if !ample && b.demand >= grantBytes { // large values must not pile up on the heap
+	if !ample && b.demand >= grantBytes { // Large values must not pile up on the heap.
 		b.stored = make(chan struct{})
 	}
 	stored := b.stored
@@ -218,7 +244,8 @@ func (l *loader) send() error {
 	}
 }
 
-// take adds an item to the batch: also, from within Next, the beginning of a large value.
+// take adds an item to the batch, and sends the batch if it is full. The reader also calls it from within Next, for the
+// pieces of a large value.
 func (l *loader) take(it rdb.Item) error {
 	b := l.filling
 	var hash uint64
@@ -257,10 +284,10 @@ func (l *loader) storeAll() error {
 		}
 		var err error
 		for next, more := 0, true; more; {
-			more = false // also where Locked no longer runs anything
+			more = false // This also ends the loop if Locked skips the function, as it does for a cancelled load.
 			l.o.Locked(func() {
 				next, err = l.store(b, next)
-				l.o.Store.KeepPace() // with what was flushed for this load
+				l.o.Store.KeepPace() // Keep freeing the data that was flushed for this load.
 				more = err == nil && next < len(b.items)
 				if l.o.Progress != nil {
 					l.o.Progress(b.read, l.loaded.Keys, l.loaded.Expired)
@@ -287,7 +314,7 @@ func (l *loader) storeAll() error {
 	}
 }
 
-// heads takes what is no key and needs no lock.
+// heads handles the items of b that need no lock, aux fields and functions, and checks the database numbers.
 func (l *loader) heads(b *batch) error {
 	for i := range b.items {
 		switch it := &b.items[i]; it.Kind {
@@ -309,7 +336,8 @@ func (l *loader) heads(b *batch) error {
 	return nil
 }
 
-// store stores a batch from an item on, for about holdTime, and returns the next item. The lock is held.
+// store stores b's items from index from on, for about holdTime, and returns the index of the next item. The lock is
+// held.
 func (l *loader) store(b *batch, from int) (next int, err error) {
 	if from == 0 && !l.budget.spend(b.demand) {
 		return 0, store.ErrNoMemory
@@ -350,7 +378,7 @@ func (l *loader) store(b *batch, from int) (next int, err error) {
 	return len(b.items), nil
 }
 
-// expected is how many keys are made room for: what a snapshot says is only believed as far as it can be true.
+// expected returns how many keys to reserve capacity for if the snapshot announces n. It caps n, which may be corrupt.
 func (l *loader) expected(n uint64) int {
 	if l.o.Size > 0 {
 		return int(min(n, uint64(l.o.Size/keyBytesMin)))
@@ -401,7 +429,7 @@ func (l *loader) tellStored(it *rdb.Item) {
 	}
 }
 
-// extend stores more of a value that comes in pieces.
+// extend stores a further piece of a large value.
 func (l *loader) extend(it *rdb.Item, hash uint64) error {
 	if l.skip {
 		return nil
@@ -410,23 +438,23 @@ func (l *loader) extend(it *rdb.Item, hash uint64) error {
 	if err != nil {
 		return fmt.Errorf("key %q in database %d: %w", it.Key, it.DB, err)
 	}
-	l.skip = !e.Exists() // it was evicted meanwhile
+	l.skip = !e.Exists() // The key is gone if it was evicted between two pieces.
 	if !l.skip {
 		l.tellStored(it)
 	}
 	return nil
 }
 
-// pace slows work on keys down. A wait that took longer than it should is made up for by the next ones.
+// pace applies a per-key delay, for tests. If one sleep overshoots, the next ones are shortened.
 type pace struct{ due time.Time }
 
-// paceLagMax is what is made up for at most.
+// paceLagMax is the most overshoot that a pace makes up for.
 const paceLagMax = 20 * time.Millisecond
 
-// paceAsks is how often a wait looks whether the delay has been changed, which ends it.
+// paceAsks is how often a wait checks whether the delay has changed, which ends the wait.
 const paceAsks = 10 * time.Millisecond
 
-// wait follows work on some keys: microseconds a key, or a microsecond every that many keys if negative.
+// wait sleeps after the given number of keys were processed. asked returns the delay, as Options.KeyDelay does.
 func (p *pace) wait(asked func() int64, keys int, quit <-chan struct{}) {
 	delay := asked()
 	d := time.Duration(delay) * time.Microsecond * time.Duration(keys)

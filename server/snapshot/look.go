@@ -8,10 +8,12 @@ import (
 	"valkey/store/rdb"
 )
 
-// EmptyStart is a field, "1", in the head of a snapshot by a server that started without data and has copied no other:
-// whatever it holds by now, what it held before is lost. SecondID and SecondOffset name the history that the writer's
-// continues, and the wire offset up to which it does. UnplacedStart is there if the writer started from a data file
-// that has no place in any history, and has copied no other server: the Unix time at which that file was saved.
+// These aux fields tell a replica where the writer's data came from.
+//
+// EmptyStart is "1" if the writer started without data and has had no full sync since, so whatever it held before is
+// lost. UnplacedStart is present if the writer started from an RDB file without a replication position, and has had no
+// full sync since; its value is the Unix time at which that file was saved. SecondID and SecondOffset are the writer's
+// previous replication id, and the offset (as in PSYNC) up to which it is valid.
 const (
 	EmptyStart    = "repl-empty-start"
 	UnplacedStart = "repl-unplaced-start"
@@ -19,45 +21,55 @@ const (
 	SecondOffset  = "repl-second-offset"
 )
 
-// Earlier is a field that lists the histories which the data includes besides, in the form of repl.FormatSpans.
+// Earlier is the aux field that lists further replication histories that the data includes, in the form of
+// repl.FormatSpans.
 const Earlier = "repl-earlier"
 
-// The fields of strict mode: the last record in the data, and the claims that the data descends from.
+// The aux fields of strict mode: the last in-sync set recorded in the data, and the sentinels' claims that the data
+// descends from.
 const (
 	SyncSet      = "repl-sync-set"
 	SyncAncestry = "repl-sync-ancestry"
 )
 
-// The fields that tell a replica what the data may need: the highest database with a key unless that is 0, and the
-// types of the built-in modules that are on, with spaces between them.
+// The aux fields that tell a replica what it needs to load the data. LastDB is the highest database with a key, and is
+// omitted if that is 0. BuiltinTypes lists the types of the loaded built-in modules, separated by spaces.
 const (
 	LastDB       = "repl-last-db"
 	BuiltinTypes = "repl-builtin-types"
 )
 
-// Head is what the beginning of a snapshot tells of its writer.
+// Head is what a snapshot's header tells about the server that wrote it.
 type Head struct {
-	Version      rdb.Version
-	Lost         bool   // its data: there is no key, or the head says so
-	Empty        bool   // there is no key
-	Unplaced     int64  // see UnplacedStart; 0 for none
-	SecondID     string // empty for none
+	Version rdb.Version
+	// Lost is true if the writer may have lost its data: there is no key, or EmptyStart is set.
+	Lost bool
+	// Empty is true if the snapshot has no key.
+	Empty bool
+	// Unplaced is the value of UnplacedStart, or 0.
+	Unplaced int64
+	// SecondID is the writer's previous replication id, or "".
+	SecondID     string
 	SecondOffset int64
 	Earlier      string
-	SyncSet      string // empty for none
+	// SyncSet is the last in-sync set in the data, or "".
+	SyncSet      string
 	SyncAncestry string
 
-	LastDB    int
-	Types     string // of the writer's modules, with spaces between them
-	UsedBytes int    // by the writer
+	LastDB int
+	// Types lists the value types of the writer's modules, separated by spaces.
+	Types string
+	// UsedBytes is the memory that the writer used.
+	UsedBytes int
 }
 
-// Look reads the beginning of a snapshot, up to the first key. The reader that it returns gives the whole snapshot. A
-// beginning of lookBytes without a key holds functions, and a server that has so many of them in a file has not lost
-// the file. An error says that the snapshot ended, or made no sense, before that was known.
+// Look reads a snapshot up to its first key, and returns what the header says. whole yields the entire snapshot,
+// including the bytes already read. If no key comes within lookBytes, those bytes must be functions, and the writer
+// does not count as having lost its data. An error means that the snapshot ended, or was invalid, before Look could
+// tell.
 func Look(r io.Reader) (whole io.Reader, h Head, err error) {
 	var head bytes.Buffer
-	// What the version is, and what the values are, is for the load to judge.
+	// Be lenient: the real load judges the version and the values.
 	in := rdb.NewReader(io.TeeReader(io.LimitReader(r, lookBytes), &head),
 		rdb.ReadOptions{Relaxed: true, IgnoreChecksum: true})
 	for keys := false; !keys; {
@@ -86,11 +98,11 @@ func (h *Head) take(name, text string) {
 	case EmptyStart:
 		h.Lost = text == "1"
 	case UnplacedStart:
-		h.Unplaced, _ = strconv.ParseInt(text, 10, 64) // else 0
+		h.Unplaced, _ = strconv.ParseInt(text, 10, 64) // An invalid number stays 0.
 	case LastDB:
-		h.LastDB, _ = strconv.Atoi(text) // else 0
+		h.LastDB, _ = strconv.Atoi(text) // An invalid number stays 0.
 	case "used-mem":
-		h.UsedBytes, _ = strconv.Atoi(text) // else 0
+		h.UsedBytes, _ = strconv.Atoi(text) // An invalid number stays 0.
 	case BuiltinTypes, rdb.AuxOpaqueTypes:
 		h.Types += " " + text
 	case Earlier:
@@ -102,6 +114,6 @@ func (h *Head) take(name, text string) {
 	case SecondID:
 		h.SecondID = text
 	case SecondOffset:
-		h.SecondOffset, _ = strconv.ParseInt(text, 10, 64) // 0 is none
+		h.SecondOffset, _ = strconv.ParseInt(text, 10, 64) // An invalid number stays 0, which means none.
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// Pieces of snapshots, as others write them.
+// Fragments of snapshots, as other servers write them.
 const (
 	lookHead     = "VALKEY080\xfa\x05ctime\x01\x31"
 	lookStart    = "\xfa\x10repl-empty-start\x01"
@@ -20,14 +20,16 @@ const (
 	lookEnd      = "\xff\x00\x00\x00\x00\x00\x00\x00\x00"
 )
 
-// TestLook knows as soon as keys are announced, reads no further than that, and gives everything back.
+// TestLook checks that Look decides as soon as keys are announced, reads no further, and returns a reader with all the
+// bytes.
 func TestLook(t *testing.T) {
 	torn := errors.New("torn")
 	for _, c := range []struct {
 		name string
 		data string
 		lost bool
-		err  error // of Look, when the snapshot breaks off with torn behind data
+		// err is Look's error if reading fails with torn after data.
+		err error
 	}{
 		{name: "nothing", data: lookHead + lookEnd, lost: true},
 		{name: "nothing, without a checksum yet", data: lookHead + "\xff", lost: true},
@@ -69,7 +71,7 @@ func TestLook(t *testing.T) {
 	}
 }
 
-// TestLookAtOurs looks at what is written here.
+// TestLookAtOurs runs Look on snapshots that this package has written.
 func TestLookAtOurs(t *testing.T) {
 	for _, n := range []int{0, 1, 1000} {
 		s := newStore(t, 3)
@@ -92,8 +94,8 @@ func TestLookAtOurs(t *testing.T) {
 	}
 }
 
-// FuzzLook compares with reading everything: what has a key, and no word about its start, is never taken for lost, and
-// the bytes are all given back.
+// FuzzLook compares Look with a full parse. A snapshot that has a key and no EmptyStart must never count as lost, and
+// the returned reader must yield all the bytes.
 func FuzzLook(f *testing.F) {
 	f.Add([]byte(lookHead + lookFunction + lookEnd))
 	f.Add([]byte(lookHead + lookStart + "1" + lookEnd))
@@ -124,7 +126,8 @@ func FuzzLook(f *testing.F) {
 	})
 }
 
-// TestHeadPrecedesPieces saves a value that comes in pieces, which do not share a draft with the head.
+// TestHeadPrecedesPieces checks that the header is written before a value in pieces, which does not share a draft with
+// it.
 func TestHeadPrecedesPieces(t *testing.T) {
 	s := newToyStore(t, -1)
 	for range 5000 {
@@ -132,7 +135,7 @@ func TestHeadPrecedesPieces(t *testing.T) {
 	}
 	g := newValve(false)
 	o := snapshot.Options{Store: s, Version: rdb.V80, Out: g, Aux: []snapshot.Aux{{Name: snapshot.SyncSet, Value: "set"}}}
-	o.SetLimits(400, 800, 1<<30, 1<<30, 1<<30) // the walk waits until the first pieces are written
+	o.SetLimits(400, 800, 1<<30, 1<<30, 1<<30) // With these limits the walk waits until the first pieces are written.
 	j, err := snapshot.Start(o)
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// library is a store with the type of a library.
+// library is a store with the value type of a fake C module.
 type library struct {
 	*kindtest.Library
 	s *store.Store
@@ -81,7 +81,7 @@ func loadInto(s *store.Store, into snapshot.Databases, file []byte) error {
 	return err
 }
 
-// change does to a random key or database what a command might.
+// change makes a random change to a key or a database, as a command might.
 func (l library) change(rng *rand.Rand) {
 	db, key := l.s.DB(rng.IntN(databases)), fmt.Append(nil, "key", rng.IntN(600))
 	e := db.Find(key, l.s.Hash(key))
@@ -107,7 +107,7 @@ func TestOpaqueValuesAreSavedAsOfTheCut(t *testing.T) {
 		from := withLibrary(t)
 		to := withLibrary(t)
 		rng := rand.New(rand.NewPCG(seed, 0))
-		from.Effort = seed % 2 // very costly, or cheap
+		from.Effort = seed % 2 // The module's values count as very costly with even seeds, and as cheap with odd ones.
 		for i := range 500 * databases {
 			from.set(i%databases, fmt.Sprint("key", i/databases), strings.Repeat(fmt.Sprint(i), i%40), int64(i%2*i-1))
 		}

@@ -8,27 +8,32 @@ import (
 	"valkey/store/rdb"
 )
 
-// pieces are the values that come in pieces and have not ended. The walk finishes them one after the other; until
-// its turn comes a value gathers what writes emit of it.
+// pieces tracks the open values: large collections that are being saved a few elements at a time. The walk finishes
+// them one after the other. Until its turn comes, an open value collects the old elements that writes are about to
+// change.
 type pieces struct {
-	open  []*piece
-	loose int // bytes that lie in their drafts since the last gather, and count as nobody's yet
-	// last has had the latest elements, run bytes of them. Only it may have a whole draft, which the others could keep
-	// nearly empty for a long time.
+	open []*piece
+	// loose is how many bytes of old elements lie in the open values' drafts, where the memory limits do not count them
+	// yet.
+	loose int
+	// last is the value that got the latest elements, and run is how many bytes it got in a row. Only last may have a
+	// full-size draft, which the others could keep nearly empty for a long time.
 	last *piece
 	run  int
 }
 
-// piece is one of them: its store.Sink.
+// piece is one open value. It implements store.Sink.
 type piece struct {
 	job   *Job
 	line  *line
 	form  store.Form
 	draft *rdb.Draft
-	whole bool // the draft is from queue.empty
+	// whole is true if draft is a full-size one from queue.empty.
+	whole bool
 }
 
-// open begins a value that comes in pieces: from the walk, or from a write that is about to change it.
+// open begins saving a large value in pieces. It is called by the walk, or by a write that is about to change the
+// value.
 func (j *Job) open(db int, e store.Entry) store.Sink {
 	p := &piece{job: j, line: j.queue.begin(), draft: j.queue.fresh()}
 	j.pieces.open = append(j.pieces.open, p)
@@ -40,11 +45,11 @@ func (j *Job) open(db int, e store.Entry) store.Sink {
 	return p
 }
 
-// Element takes an element.
+// Element adds one element of the value to the snapshot.
 func (p *piece) Element(e *store.Element) {
 	j := p.job
 	if j.failed.Load() != nil {
-		return // the cut is given up at the next step
+		return // The next Step aborts the cut.
 	}
 	p.takeTurn()
 	before := p.draft.Len()
@@ -67,7 +72,7 @@ func (p *piece) Element(e *store.Element) {
 	}
 }
 
-// takeTurn makes the piece the one that gets elements now.
+// takeTurn makes p the value that is getting elements, and queues any full-size draft of the previous one.
 func (p *piece) takeTurn() {
 	all := &p.job.pieces
 	if all.last == p {
@@ -82,10 +87,10 @@ func (p *piece) takeTurn() {
 	}
 }
 
-// runs reports whether the piece is being written out.
+// runs reports whether p has got runBytes of elements in a row, and so is evidently being written out.
 func (p *piece) runs() bool { return p.job.pieces.last == p && p.job.pieces.run >= runBytes }
 
-// End emits the last of the value.
+// End finishes the value, and queues its last draft.
 func (p *piece) End() {
 	j := p.job
 	p.draft.Close(p.form)
@@ -110,7 +115,7 @@ func (p *piece) hand(keys int, last bool) {
 	wake.Up(p.job.wake)
 }
 
-// gather emits what many values have a little of, so that it counts, and can be spilled.
+// gather queues the partly filled drafts of all open values, so that they count toward the limits and can be spilled.
 func (j *Job) gather() {
 	j.pieces.loose = 0
 	for _, p := range j.pieces.open {

@@ -36,7 +36,7 @@ func newToyStore(t testing.TB, whole int) *store.Store {
 	return s
 }
 
-// push adds an element to a list, pop takes the first away.
+// push appends an element to the list key in database i.
 func push(s *store.Store, i int, key string, text []byte) {
 	db, k := s.DB(i), []byte(key)
 	var ed store.Edit
@@ -64,7 +64,7 @@ func pop(s *store.Store, i int, key string) {
 	}
 }
 
-// lists are all lists of a store, with their elements.
+// lists returns all lists of a store, with their elements.
 func lists(s *store.Store) map[cell][]string {
 	m := map[cell][]string{}
 	for db := range s.Each {
@@ -92,7 +92,7 @@ func compareLists(t *testing.T, what string, got, want map[cell][]string) {
 	}
 }
 
-// change writes to a list at random, so many of 200 times to take something away.
+// change makes a random write to a list. pops sets how many out of 200 writes remove something.
 func change(s *store.Store, rng *rand.Rand, pops int) {
 	defer s.KeepPace()
 	db := rng.IntN(databases)
@@ -113,8 +113,8 @@ func change(s *store.Store, rng *rand.Rand, pops int) {
 	}
 }
 
-// TestPiecesStandTogether has lists written to while they are saved in pieces, with limits so small that all of them
-// wait for each other, and are spilled: what is loaded back is what there was at the cut.
+// TestPiecesStandTogether writes to lists while they are saved in pieces, with limits so small that they all wait for
+// each other and are spilled. Loading the snapshot must give exactly the data at its start.
 func TestPiecesStandTogether(t *testing.T) {
 	// The scheduler decides whether a job spills, so more seeds follow until one has.
 	const seedsMin, seedsMax = 20, 1000
@@ -129,7 +129,7 @@ func TestPiecesStandTogether(t *testing.T) {
 		shut := seed%3 == 1
 		out := newValve(shut)
 		o := snapshot.Options{Store: s, Version: rdb.V80, Checksum: true, Out: out, FS: vfs.NewMem(), Spill: "spill"}
-		if shut { // The encoder must not begin, as its buffer would take all that there is.
+		if shut { // The encoder must not begin, as its buffer would absorb the whole snapshot.
 			o.Out = late{snapshot.Plain{Writer: out}, out.open}
 		}
 		o.SetLimits(int64(1+rng.IntN(400)), 800, 1600, 1<<30, 1<<30)
@@ -162,7 +162,7 @@ func TestPiecesStandTogether(t *testing.T) {
 	}
 }
 
-// TestPiecesAtTheirLimits has writes to values that wait for their turn fill the memory, and the spill file.
+// TestPiecesAtTheirLimits writes to values in pieces that wait for their turn, until memory or the spill file is full.
 func TestPiecesAtTheirLimits(t *testing.T) {
 	for _, c := range []struct {
 		spill         string
@@ -192,8 +192,8 @@ func TestPiecesAtTheirLimits(t *testing.T) {
 	}
 }
 
-// TestLoadInPieces has a long list come back in many short holds of the lock. Its deadline counts from the end on; one
-// that has expired is dropped whole, and so is the rest of one that was evicted.
+// TestLoadInPieces checks that a long list is loaded in many short holds of the lock, and gets its TTL only with the
+// last piece. A list that has expired is dropped whole, and so is the rest of one that was evicted.
 func TestLoadInPieces(t *testing.T) {
 	const many = 50_000
 	from := newToyStore(t, -1)
@@ -211,9 +211,10 @@ func TestLoadInPieces(t *testing.T) {
 	j.Drain()
 	want := lists(from)
 	for _, c := range []struct {
-		what           string
-		nowMs          int64
-		evict          int // in which hold, 0 for none
+		what  string
+		nowMs int64
+		// evict is the hold of the lock in which the list is evicted, or 0 for none.
+		evict          int
 		loaded, lapsed int64
 	}{{"all", 5000, 0, 2, 0}, {"expired", 5001, 0, 1, 1}, {"evicted", 5000, 20, 2, 0}} {
 		to := newToyStore(t, 0)

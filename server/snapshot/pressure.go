@@ -8,17 +8,20 @@ import (
 	"valkey/store"
 )
 
-// pressure is what a job knows of the writes that add old values faster than they leave. The engine lock guards it.
+// pressure tracks how far writes have added old values faster than the job can write or spill them. The engine lock
+// guards it.
 type pressure struct {
-	debt      int   // bytes that were added above limits.slowFrom, and not waited for yet
-	overdraft int64 // all bytes that were added since the job was last below it
+	// debt is how many bytes were added above limits.slowFrom that no writer has waited for yet.
+	debt int
+	// overdraft is how many bytes were added since the job's memory was last below limits.slowFrom.
+	overdraft int64
 }
 
-// inMemory returns the bytes that the job keeps in memory and no key has.
+// inMemory returns the bytes that are in memory only for the job: queued drafts, orphans and kept pieces.
 func (j *Job) inMemory() int64 { return j.queue.bytes.Load() + j.queue.kept.bytes.Load() }
 
-// Pace implements store.Pacer. A pinned value that was deleted costs nothing until writes need its room, so they pay
-// for it as they take more.
+// Pace implements store.Pacer. A pinned value that was deleted costs nothing until writes need its memory, so writers
+// are throttled as the store grows.
 func (j *Job) Pace(grown int) {
 	if grown > 0 {
 		j.press(grown)
@@ -26,7 +29,8 @@ func (j *Job) Pace(grown int) {
 	j.unpin()
 }
 
-// changing keeps the pieces of a pinned value that a write is about to change: store.Changing.
+// changing keeps a copy of the bytes between from and to of a pinned value, which a write is about to change. It is a
+// store.Changing.
 func (j *Job) changing(p *store.Pinned, from, to int) {
 	k := &j.queue.kept
 	k.follow(p)
@@ -37,9 +41,10 @@ func (j *Job) changing(p *store.Pinned, from, to int) {
 	}
 }
 
-// pushKeys queues the draft of whole keys. Its pinned values count as old values from when their keys give them up.
+// pushKeys queues the draft of whole keys. Each of its pinned values counts as an old value once its key is deleted or
+// overwritten.
 func (j *Job) pushKeys() {
-	pins := slices.Clone(j.draft.Pins()) // the goroutines may reuse the draft at once
+	pins := slices.Clone(j.draft.Pins()) // Clone the list, since the goroutines may reuse the draft at once.
 	c := j.queue.push(j.draft, j.draftKeys, nil, false)
 	for _, p := range pins {
 		p.WhenOrphaned(func() {
@@ -50,8 +55,8 @@ func (j *Job) pushKeys() {
 	}
 }
 
-// press follows every write that adds some bytes to memory. As old values pile up, it has them spilled, then slows the
-// writer, and at last gives the job up.
+// press is called after a write has added the given number of bytes to the job's memory. As old values pile up, it
+// first starts spilling them, then slows the writer, and finally fails the job.
 func (j *Job) press(added int) {
 	l, p := &j.o.limits, &j.pressure
 	if j.walking || j.failed.Load() != nil {
@@ -76,12 +81,12 @@ func (j *Job) press(added int) {
 	switch {
 	case min(p.overdraft, j.inMemory()-j.queue.opaque.Load()) > l.memory:
 		j.fail(j.behind(ErrBehind))
-	case added > 0 && j.o.Room != nil && !j.o.Room(2*added): // the next write may be as large
+	case added > 0 && j.o.Room != nil && !j.o.Room(2*added): // Leave a margin, since the next write may be as large.
 		j.fail(j.behind(ErrNoRoom))
 	}
 }
 
-// behind adds to an error why nothing is spilled, if that is so.
+// behind adds the reason to err if the spill file could not be created.
 func (j *Job) behind(err error) error {
 	if why := j.spiller.unusable.Load(); why != nil {
 		return fmt.Errorf("%w: %w", err, *why)
@@ -89,7 +94,8 @@ func (j *Job) behind(err error) error {
 	return err
 }
 
-// awaitSpiller keeps the engine lock for a limited time, until the spiller has caught up or has nothing left to move.
+// awaitSpiller waits for up to limit, without releasing the engine lock, until the spiller has caught up or has nothing
+// left to move.
 func (j *Job) awaitSpiller(limit time.Duration) {
 	start, timer := time.Now(), time.NewTimer(limit)
 	defer timer.Stop()

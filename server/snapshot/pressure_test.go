@@ -16,14 +16,15 @@ import (
 	"valkey/store/rdb"
 )
 
-// These tests run in virtual time, where a writer's wait ends only if the spiller is stuck.
+// These tests run in virtual time (synctest), where a writer's wait times out only if the spiller is stuck.
 
 // stalled is a job whose reader has stopped, after the walk has gone as far ahead as it may.
 type stalled struct {
 	*snapshot.Job
-	s    *store.Store
-	out  *valve
-	peak int // bytes that were in memory only for the job
+	s   *store.Store
+	out *valve
+	// peak is the most bytes that were in memory only for the job.
+	peak int
 }
 
 func stall(t *testing.T, s *store.Store, change func(*snapshot.Options)) *stalled {
@@ -45,7 +46,7 @@ func stall(t *testing.T, s *store.Store, change func(*snapshot.Options)) *stalle
 	return j
 }
 
-// done ends a command.
+// done does what the engine does after each command, and updates peak.
 func (j *stalled) done() {
 	j.s.KeepPace()
 	j.peak = max(j.peak, int(j.Waiting()), j.s.Memory().Kept)
@@ -74,7 +75,8 @@ func setAll(s *store.Store, seed, keys, size int, after func()) {
 	}
 }
 
-// TestOldValuesLeaveMemory changes all strings beside a stalled reader, whatever their size and however they change.
+// TestOldValuesLeaveMemory changes all strings while Out is stalled. The job's memory must stay bounded, whatever their
+// size and however they change.
 func TestOldValuesLeaveMemory(t *testing.T) {
 	const total, allowed = 12 << 20, 5 << 20
 	inPlace := func(j *stalled, keys, size int) {
@@ -119,7 +121,8 @@ func TestOldValuesLeaveMemory(t *testing.T) {
 	}
 }
 
-// TestWalkPausesBetweenValues has many values that come in pieces, each shorter than the queue.
+// TestWalkPausesBetweenValues checks that the walk pauses among many values in pieces, although each is smaller than
+// the queue.
 func TestWalkPausesBetweenValues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, element := newToyStore(t, 0), noise(1, 200)
@@ -133,7 +136,8 @@ func TestWalkPausesBetweenValues(t *testing.T) {
 	})
 }
 
-// TestWithoutSpilling has a disk that takes nothing. The job survives as many old values as it has the memory for.
+// TestWithoutSpilling checks that a job whose spill file is unusable survives as many old values as it has the memory
+// for.
 func TestWithoutSpilling(t *testing.T) {
 	readOnly := func(o *snapshot.Options) { o.FS = vfs.NewFaulty(o.FS, 1, syscall.EROFS).Last() }
 	for name, c := range map[string]struct {
@@ -176,8 +180,8 @@ func TestWithoutSpilling(t *testing.T) {
 	}
 }
 
-// TestOldValuesShareDraftsInADelayedJob counts allocations, as a chunk for each old value takes memory that no figure
-// of the job shows.
+// TestOldValuesShareDraftsInADelayedJob counts allocations, since one chunk per old value would take memory that the
+// job's statistics do not show.
 func TestOldValuesShareDraftsInADelayedJob(t *testing.T) {
 	const keys = 10_000
 	synctest.Test(t, func(t *testing.T) {

@@ -10,67 +10,92 @@ import (
 	"valkey/store/rdb"
 )
 
-// queue stands between the engine lock's side of a job, which fills drafts, and its goroutines, which empty them. The
-// order of drafts of whole keys does not matter: each names its databases itself, and no key is in two. A value that
-// comes in pieces stands together: once its first draft is taken, nothing else is until its last.
+// queue passes filled drafts from the code under the engine lock to the job's goroutines. The order of drafts of whole
+// keys does not matter: each selects its databases itself, and no key is in two. The drafts of a value in pieces must
+// stay together: once its first is taken, nothing else is until its last.
 type queue struct {
 	mu struct {
 		sync.Mutex
-		keys      line    // whole keys
-		values    []*line // values in pieces, in the order in which the cut finishes them
-		inside    bool    // the first of values has been begun
-		free      []*rdb.Draft
-		spillable list.List // of *chunk: in memory and not taken, with the one that would wait longest last
-		current   *chunk    // that is being encoded, or nil
-		released  []release // left for the engine lock's side
-		closed    bool      // the walk is over: no more come
-		cleared   bool      // The job is over. What the worker still saves is dropped.
+		// keys is the line of drafts of whole keys.
+		keys line
+		// values has one line for each value in pieces, in the order in which the walk finishes them.
+		values []*line
+		// inside is true while the encoder is in the middle of values[0].
+		inside bool
+		free   []*rdb.Draft
+		// spillable lists each *chunk that is in memory and may be spilled. The last would wait longest for the encoder.
+		spillable list.List
+		// current is the chunk that is being encoded, or nil.
+		current *chunk
+		// released lists the pinned values that Job.unpin is to release under the engine lock.
+		released []release
+		// closed is true once the walk is over, so that no more drafts come.
+		closed bool
+		// cleared is true once the job is over. Anything that the store's worker still pushes is dropped.
+		cleared bool
 	}
-	worker   store.OpaqueWorker // It may be nil.
+	// worker is the store's worker for the values of C modules. It may be nil.
+	worker   store.OpaqueWorker
 	version  rdb.Version
 	rewrites bool
-	room     int // of a new draft, in bytes
+	// room is the initial capacity of a new draft, in bytes.
+	room     int
 	changing store.Changing
 	kept     kept
-	releases atomic.Bool  // there are some in mu.released
-	bytes    atomic.Int64 // of drafts and orphans that wait or are being encoded
-	opaque   atomic.Int64 // the part of them that libraries have written
-	pinned   atomic.Int64 // bytes of pinned values that their keys still have, likewise
+	// releases is true if mu.released is not empty, and can be read without the mutex.
+	releases atomic.Bool
+	// bytes is the size of the drafts and orphans that are queued or being encoded.
+	bytes atomic.Int64
+	// opaque is the part of bytes that C modules have written.
+	opaque atomic.Int64
+	// pinned is the size of the pinned values in those drafts that their keys still hold.
+	pinned atomic.Int64
 }
 
-// release is a pinned value that is done with in one respect, or in both.
+// release says what the goroutines no longer need of a pinned value.
 type release struct {
-	pin   *store.Pinned
-	unpin bool // it is no longer read in place
-	drop  bool // its kept pieces are not read either
+	pin *store.Pinned
+	// unpin is true if the value is no longer read in place.
+	unpin bool
+	// drop is true if the value's kept pieces are no longer read.
+	drop bool
 }
 
-// line is chunks that are taken one after the other, oldest first.
+// line is a FIFO list of chunks.
 type line struct {
-	chunks        []*chunk
-	bytes, pinned int64 // in memory, of what waits or is being encoded
-	ended         bool  // of a value: no more come
+	chunks []*chunk
+	// bytes and pinned are this line's share of queue.bytes and queue.pinned.
+	bytes, pinned int64
+	// ended is true once a value's line has its last chunk.
+	ended bool
 }
 
-// chunk is a filled draft, or where it lies in the spill file. A spilled one is small, as there may be millions.
+// chunk is a filled draft in the queue, either in memory or in the spill file. A spilled chunk is small, as there may
+// be millions.
 type chunk struct {
-	*resident       // nil once it was spilled or encoded
-	at, size  int64 // in the spill file
+	// resident is nil once the chunk has been spilled or encoded.
+	*resident
+	// at and size locate a spilled chunk in the spill file.
+	at, size int64
 }
 
-// resident is a chunk while it is in memory.
+// resident holds the fields that a chunk needs only while it is in memory.
 type resident struct {
 	line          *line
 	draft         *rdb.Draft
 	keys          int
 	bytes, pinned int64
-	place         *list.Element   // in spillable, or nil
-	orphans       []*store.Pinned // its pinned values that no key has any more
-	moved         []*store.Pinned // former orphans, of which all pieces are kept
-	spilling      bool            // the spiller has it
+	// place is the chunk's element in queue.mu.spillable, or nil.
+	place *list.Element
+	// orphans are the draft's pinned values whose keys have been deleted or overwritten.
+	orphans []*store.Pinned
+	// moved are former orphans that have been unpinned, since all their pieces are kept.
+	moved []*store.Pinned
+	// spilling is true while the spiller is writing the chunk.
+	spilling bool
 }
 
-// begin opens a line for a value that comes in pieces.
+// begin adds a line for a value that is saved in pieces.
 func (q *queue) begin() *line {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -79,7 +104,8 @@ func (q *queue) begin() *line {
 	return l
 }
 
-// push adds a draft of whole keys, or of a value's line, which may be the last one there.
+// push queues draft d on l, the line of a value in pieces, or with the whole keys if l is nil. last marks a value's
+// final draft.
 func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) *chunk {
 	pinned := 0
 	for _, p := range d.Pins() {
@@ -102,7 +128,7 @@ func (q *queue) push(d *rdb.Draft, keys int, l *line, last bool) *chunk {
 	return c
 }
 
-// count adds to what a chunk has in memory.
+// count adds to the memory that is accounted to c, to its line and to the queue.
 func (q *queue) count(c *chunk, bytes, pinned int64) {
 	c.bytes += bytes
 	c.line.bytes += bytes
@@ -112,7 +138,8 @@ func (q *queue) count(c *chunk, bytes, pinned int64) {
 	q.pinned.Add(pinned)
 }
 
-// offer makes a chunk the next to be spilled, unless that would mostly copy values that their keys still have.
+// offer makes c the next chunk to be spilled, unless that would mostly write pinned values that their keys still hold,
+// and so free little.
 func (q *queue) offer(c *chunk) {
 	q.withdraw(c)
 	if c != q.mu.current && !c.spilling && c.pinned <= c.bytes*spillWasteMax {
@@ -127,7 +154,7 @@ func (q *queue) withdraw(c *chunk) {
 	}
 }
 
-// orphan notes that a pinned value of a chunk is in memory for that chunk alone.
+// orphan records that p, a pinned value in c, has lost its key, so its memory now counts against the job.
 func (q *queue) orphan(c *chunk, p *store.Pinned) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -140,7 +167,7 @@ func (q *queue) orphan(c *chunk, p *store.Pinned) {
 	q.offer(c)
 }
 
-// currentOrphan returns an orphan of at least so many bytes from the chunk that is being encoded, or nil.
+// currentOrphan returns the chunk that is being encoded and an orphan in it of at least bytesMin, or nil.
 func (q *queue) currentOrphan(bytesMin int64) (*chunk, *store.Pinned) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -154,7 +181,7 @@ func (q *queue) currentOrphan(bytesMin int64) (*chunk, *store.Pinned) {
 	return nil, nil
 }
 
-// orphanMoved has an orphan unpinned, as all its pieces are kept.
+// orphanMoved schedules orphan p to be unpinned, once all its pieces are kept.
 func (q *queue) orphanMoved(c *chunk, p *store.Pinned) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -215,8 +242,8 @@ func (q *queue) next() (c *chunk, over bool) {
 	return c, false
 }
 
-// ahead is how many bytes the walk is ahead of the encoder. What has to wait for a value's end does not count, as it
-// must not keep the walk from that end.
+// ahead returns how many bytes the walk is ahead of the encoder. Chunks that must wait for the end of a value in pieces
+// do not count, since pausing the walk for them would keep it from reaching that end.
 func (q *queue) ahead() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -230,7 +257,8 @@ func (q *queue) ahead() int64 {
 	return bytes
 }
 
-// newest gives the chunk in memory that would wait longest, to be spilled, or nil. It keeps its place in its line.
+// newest returns the chunk that would wait longest in memory, for the spiller, or nil. The chunk keeps its position in
+// its line.
 func (q *queue) newest() *chunk {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -244,21 +272,21 @@ func (q *queue) newest() *chunk {
 	return c
 }
 
-// unspilled takes back a chunk that stays in memory after all.
+// unspilled returns c to the encoder after a failed attempt to spill it.
 func (q *queue) unspilled(c *chunk) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	c.spilling = false
 }
 
-// done takes back the draft of a chunk that was encoded, or never will be.
+// done recycles the draft of a chunk that has been encoded, or never will be.
 func (q *queue) done(c *chunk) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.recycle(c)
 }
 
-// spilled notes where a chunk lies now.
+// spilled records c's location in the spill file, and recycles its draft.
 func (q *queue) spilled(c *chunk, at, size int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -267,7 +295,7 @@ func (q *queue) spilled(c *chunk, at, size int64) {
 	c.size = size
 }
 
-// clear takes back everything, when neither goroutine runs any more.
+// clear recycles all remaining chunks, once both goroutines have ended.
 func (q *queue) clear() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -301,17 +329,18 @@ func (q *queue) recycle(c *chunk) {
 	c.resident = nil
 }
 
-// reusable reports whether a draft is worth keeping. One that has grown is, for as long as it is put to use.
+// reusable reports whether a draft is worth keeping for reuse. A draft that has grown is kept only while at least half
+// of it gets filled.
 func reusable(d *rdb.Draft) bool {
 	return d.Cap() >= draftRoom && d.Cap() <= min(2*max(draftRoom, d.Copied()), freeDraftBytesMax)
 }
 
-// fresh gives a draft without any memory, for what may stay short for a long time.
+// fresh returns a draft without a preallocated buffer, for content that may stay short for a long time.
 func (q *queue) fresh() *rdb.Draft {
 	return &rdb.Draft{Version: q.version, Changing: q.changing, Rewrites: q.rewrites}
 }
 
-// empty gives a draft to fill.
+// empty returns an empty draft of full size, reusing one if it can.
 func (q *queue) empty() *rdb.Draft {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -326,7 +355,7 @@ func (q *queue) empty() *rdb.Draft {
 	return d
 }
 
-// takeReleased takes the values that are done with.
+// takeReleased returns and clears the list of pinned values that the goroutines have finished with.
 func (q *queue) takeReleased() []release {
 	if !q.releases.Load() {
 		return nil

@@ -13,26 +13,31 @@ import (
 	"valkey/store/rdb"
 )
 
-// spiller moves old values out of memory while Out takes too little. A draft keeps its place in the queue, and is
-// copied from the file when its turn comes.
+// spiller moves old values from memory to a temporary file while Options.Out is too slow. A spilled draft keeps its
+// position in the queue, and is copied from the file when its turn comes.
 type spiller struct {
-	job      *Job
-	wake     chan struct{} // capacity 1: there is too much in memory
-	progress chan struct{} // capacity 1: something has been moved, or nothing can be
+	job *Job
+	// wake tells the goroutine that there is too much in memory. Its capacity is 1.
+	wake chan struct{}
+	// progress tells a waiting writer that something has been spilled, or that nothing can be. Its capacity is 1.
+	progress chan struct{}
 	stop     chan struct{}
 	ended    chan struct{}
 	once     sync.Once
 
-	asked, served atomic.Int64 // calls of ask, and how many of them are dealt with
-	// unusable is why the file could not be begun, or nil. Old values then stay in memory, as far as its limit allows.
+	// asked counts the calls of ask, and served counts those that have been dealt with.
+	asked, served atomic.Int64
+	// unusable is why the spill file could not be created, or nil. Old values then stay in memory, up to the job's limit.
 	unusable atomic.Pointer[error]
 
-	// Of its goroutine, and of whoever has called end.
-	file  vfs.File
-	enc   *rdb.Sealer
-	used  bool // the file has something that will be read
+	// file, enc, used and piece belong to the spiller's goroutine, and then to whichever goroutine has called end.
+	file vfs.File
+	enc  *rdb.Sealer
+	// used is true once the file holds something that will be read back.
+	used  bool
 	piece []byte
-	buf   []byte // of the encoding goroutine, to copy
+	// buf is the encoding goroutine's buffer for copyTo.
+	buf []byte
 }
 
 var errNoSpill = errors.New("there is no file for them")
@@ -43,10 +48,10 @@ func (s *spiller) start(j *Job) {
 	s.progress = make(chan struct{}, 1)
 	s.stop = make(chan struct{})
 	s.ended = make(chan struct{})
-	go s.run() // the job's own; it ends with stop, or when the job has failed
+	go s.run() // The job owns this goroutine, which ends when stop is closed or the job has failed.
 }
 
-// ask has old values moved to the file.
+// ask tells the goroutine to move old values to the file.
 func (s *spiller) ask() {
 	if s.unusable.Load() == nil {
 		s.asked.Add(1)
@@ -57,7 +62,7 @@ func (s *spiller) ask() {
 // busy reports whether waiting for the spiller may free memory.
 func (s *spiller) busy() bool { return s.served.Load() < s.asked.Load() && s.unusable.Load() == nil }
 
-// end waits for the goroutine. It may be called again.
+// end stops the goroutine and waits for it. It may be called repeatedly.
 func (s *spiller) end() {
 	s.once.Do(func() { close(s.stop) })
 	<-s.ended
@@ -83,8 +88,9 @@ func (s *spiller) run() {
 	}
 }
 
-// giveUp ends a job whose file has filled the disk, so that others get the room back. A job that could not even begin
-// its file goes on: a server without a writable folder still has to serve its replicas.
+// giveUp handles an error of the spill file. If the file is in use, the job fails, which frees its disk space. If it
+// could not even be begun, the job continues in memory: a server without a writable directory still has to serve its
+// replicas.
 func (s *spiller) giveUp(err error) {
 	if s.used || errors.Is(err, ErrSpillFull) {
 		s.job.fail(err)
@@ -100,7 +106,7 @@ func (s *spiller) drain() error {
 	j := s.job
 	for j.inMemory() > j.o.limits.spillFrom/2 && j.failed.Load() == nil {
 		moved, err := s.spillSome()
-		wake.Up(j.wake) // the encoding goroutine may wait for this very chunk
+		wake.Up(j.wake) // The encoding goroutine may be waiting for this very chunk.
 		if !moved || err != nil {
 			return err
 		}
@@ -125,7 +131,7 @@ func (s *spiller) spillSome() (moved bool, err error) {
 	return false, nil
 }
 
-// write adds to the file, and returns where that begins.
+// write calls add to append to the spill file, and returns the offset at which the new bytes begin.
 func (s *spiller) write(add func() error) (at int64, err error) {
 	if s.file == nil {
 		if err := s.open(); err != nil {
@@ -163,7 +169,8 @@ func (s *spiller) spillPiece(id pieceID, piece []byte) error {
 	return err
 }
 
-// spillOrphan moves a value that the encoder is in the middle of, and may be for as long as Out likes.
+// spillOrphan spills an orphan of the chunk that is being encoded, piece by piece. A slow Out could otherwise keep it
+// in memory indefinitely.
 func (s *spiller) spillOrphan(c *chunk, p *store.Pinned) error {
 	j := s.job
 	for id := (pieceID{of: p}); id.number*keptBytes < len(p.Bytes()) && j.failed.Load() == nil; id.number++ {
@@ -184,7 +191,7 @@ func (s *spiller) spillOrphan(c *chunk, p *store.Pinned) error {
 	return nil
 }
 
-// open makes the file and takes its name away again: it goes with the process, however that ends.
+// open creates the spill file and unlinks it at once, so that it disappears however the process ends.
 func (s *spiller) open() error {
 	fsys, name := s.job.o.FS, s.job.o.Spill
 	if name == "" {
@@ -198,7 +205,7 @@ func (s *spiller) open() error {
 	return fsys.Remove(name)
 }
 
-// copyTo adds a chunk that was spilled to the snapshot.
+// copyTo copies a spilled chunk from the file into the snapshot.
 func (s *spiller) copyTo(to *rdb.Sealer, c *chunk) error {
 	if s.buf == nil {
 		s.buf = make([]byte, rawBytes)
@@ -223,7 +230,7 @@ func (s *spiller) read(dst []byte, at int64) {
 	}
 }
 
-// written is how much has gone to the file.
+// written returns how many bytes have gone to the spill file.
 func (s *spiller) written() int64 {
 	if s.enc == nil {
 		return 0
@@ -233,7 +240,7 @@ func (s *spiller) written() int64 {
 
 func (s *spiller) close() {
 	if s.file != nil {
-		_ = s.file.Close() // it has no name any more: nothing is lost
+		_ = s.file.Close() // The file is unlinked, so nothing is lost.
 		s.file = nil
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"valkey/store"
 )
 
-// sweep drops the fields of hashes that have expired, and hashes of nothing else. It comes last, as a value may come in
-// pieces.
+// sweep drops expired hash fields, and hashes that have no other fields. It runs after the whole load, since a hash may
+// arrive in pieces.
 func (l *loader) sweep() {
 	for i := range l.o.Store.Databases() {
 		for cursor, more := uint64(0), true; more; more = cursor != 0 {

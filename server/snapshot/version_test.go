@@ -12,7 +12,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// TestOldVersion: no snapshot begins in a format that cannot hold the data.
+// TestOldVersion checks that Start refuses an RDB version that cannot hold the data.
 func TestOldVersion(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	o := snapshot.Options{Store: s.Store, Version: rdb.V11, Out: io.Discard, FS: vfs.NewMem(), Spill: "spill"}

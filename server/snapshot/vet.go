@@ -14,17 +14,17 @@ import (
 type Vetted struct {
 	Version   rdb.Version
 	Functions [][]byte
-	// PeakBytes estimates the most memory that a load takes at any time. It leaves out the values of libraries, which
-	// have OpaqueBytes in the snapshot.
+	// PeakBytes estimates the most memory that a load takes at any time. It leaves out the values of C modules, whose size
+	// in the snapshot is OpaqueBytes.
 	PeakBytes, OpaqueBytes int
-	// StoredBytes is the part of PeakBytes that the keys keep.
+	// StoredBytes is the part of PeakBytes that the keys still take after the load.
 	StoredBytes int
 }
 
-// Vet reads a whole snapshot without keeping a key, and returns the error with which Load would refuse it for its
-// format, its checksum, its modules or its databases. What a value takes in memory depends on this server's settings,
-// so a sample of the values is built, measured and dropped. Of the callbacks, Vet uses only Locked and, without the
-// lock, Seen.
+// Vet is a dry run of Load: it reads a whole snapshot without keeping a key, and returns the error with which Load
+// would refuse it for its format, its checksum, its modules or its databases. What a value takes in memory depends on
+// this server's settings, so a sample of the values is built, measured and dropped. Of the callbacks, Vet uses only
+// Locked and, without the lock, Seen.
 func Vet(o LoadOptions) (Vetted, error) {
 	v := &vetter{o: o, samples: map[store.Type]*sample{}}
 	o.Locked(func() { v.scratch = o.Store.Aside() })
@@ -66,16 +66,22 @@ type vetter struct {
 	scratch *store.Aside
 	samples map[store.Type]*sample
 
-	stored     float64 // The keys so far take about these bytes.
-	longString int     // The next item is a string of this length, whose bytes were passed over.
-	building   bool    // The scratch database has all earlier pieces of the present value.
-	built      int     // They take these bytes.
-	breakAt    int64   // At this offset the next break is due.
+	// stored estimates the bytes that the keys so far would take.
+	stored float64
+	// longString is the length of the next item if that is a long string whose bytes were skipped, and otherwise 0.
+	longString int
+	// building is true if the current value is being sampled, so scratch has all its earlier pieces.
+	building bool
+	// built is the memory that the current value takes in scratch.
+	built int
+	// breakAt is the offset in the snapshot at which takeBreak next acts.
+	breakAt int64
 }
 
-// sample relates what values of a type take in memory to their demandOf.
+// sample relates the memory that values of one type really take to their estimate by demandOf.
 type sample struct {
-	seen, tried int // These are the demands of all values, and of those that were built.
+	// seen and tried are the sums of demandOf over all values, and over those that were built.
+	seen, tried int
 	taken       int
 }
 
@@ -104,7 +110,7 @@ func (v *vetter) take(it rdb.Item) (err error) {
 	return v.takeBreak()
 }
 
-// takeBreak now and then lets a caller that has the lock yield, and looks for the order to quit.
+// takeBreak acts once every batchBytes: it lets a caller that holds the engine lock yield, and checks Quit.
 func (v *vetter) takeBreak() error {
 	if v.in.Offset() < v.breakAt {
 		return nil
@@ -119,8 +125,8 @@ func (v *vetter) takeBreak() error {
 	}
 }
 
-// tryNewer asks a library for a value that a later version of it has written. Other values are not tried, as they may
-// depend on the library's own data in the snapshot.
+// tryNewer test-loads a C module's value if a later encoding version wrote it, or its type is unknown. Other values are
+// not tried, as they may depend on the module's data elsewhere in the snapshot.
 func (v *vetter) tryNewer(it *rdb.Item) error {
 	id, _ := it.Value.Opaque()
 	if t := v.o.Store.OpaqueType(id); t != nil && id.Version() <= t.ID().Version() {
@@ -157,7 +163,8 @@ func (v *vetter) measure(it *rdb.Item) (err error) {
 	default:
 		v.stored += float64(demand) * float64(s.taken) / float64(s.tried)
 	}
-	v.found.PeakBytes = max(v.found.PeakBytes, int(v.stored)+demand) // a value is on the heap while it is stored
+	// A value is also on the Go heap while it is being stored.
+	v.found.PeakBytes = max(v.found.PeakBytes, int(v.stored)+demand)
 	return err
 }
 
