@@ -14,7 +14,7 @@ type handler = func()
 
 func nothing() {}
 
-// table is a small server: a command of every kind that rules can tell apart.
+// table is a small command table, with one command of every kind that rules can distinguish.
 var table = command.NewTable([]command.Command[handler]{
 	{Run: nothing, Spec: command.Spec{
 		Name: "get", Group: command.GroupString, Arity: 2, Flags: command.Readonly | command.Fast, Since: "1.0.0",
@@ -104,7 +104,7 @@ func argv(line string) [][]byte {
 	return out
 }
 
-// ask checks a call in a database of 16.
+// ask checks whether user may run line in database db of a server with 16 databases.
 func ask(t testing.TB, us *acl.Users, user, line string, db int) (acl.Reason, int) {
 	t.Helper()
 	args := argv(line)
@@ -245,7 +245,7 @@ func TestRefusedRules(t *testing.T) {
 }
 
 func TestDescribe(t *testing.T) {
-	const hash = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08" // of "test"
+	const hash = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08" // SHA-256 of "test"
 	tests := []struct{ rules, want string }{
 		{"", "off resetchannels -@all"},
 		{"on nopass ~* &* +@all", "on nopass ~* &* +@all"},
@@ -476,7 +476,7 @@ func TestCheckAllocatesNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkCheck is the price of a restricted user, for each command.
+// BenchmarkCheck measures the per-command cost of checking a restricted user.
 func BenchmarkCheck(b *testing.B) {
 	us := newUsers()
 	set(b, us, "u", "on +@read +@write -@dangerous ~key:* db=0")

@@ -7,11 +7,11 @@ import (
 	"valkey/internal/integer"
 )
 
-// Reason says why something was denied. Where several selectors deny a command for different reasons, the greatest is
-// told.
+// Reason says why access was denied. If several selectors deny a command for different reasons, the greatest Reason is
+// reported.
 type Reason uint8
 
-// The reasons; Allowed is none.
+// The reasons for a denial. Allowed means that nothing was denied.
 const (
 	Allowed Reason = iota
 	DeniedDatabase
@@ -20,10 +20,10 @@ const (
 	DeniedChannel
 	DeniedAuth    // a login failed
 	DeniedTLSCert // a client certificate names a user that cannot log in
-	Reasons       // how many there are
+	Reasons       // the number of Reason values
 )
 
-// String is the word of ACL LOG.
+// String returns the reason as ACL LOG shows it.
 func (r Reason) String() string {
 	switch r {
 	case DeniedDatabase:
@@ -43,22 +43,22 @@ func (r Reason) String() string {
 	return "unknown"
 }
 
-// Request is a command that someone wants to run.
+// Request is a command call whose permissions are to be checked.
 type Request struct {
 	Command   *command.Decl
-	Argv      [][]byte // satisfies the command's arity
-	DB        int      // the client's database
-	Databases int      // how many there are
+	Argv      [][]byte // already checked against the command's arity
+	DB        int      // the client's selected database
+	Databases int      // the number of databases in the server
 }
 
-// Check decides whether a user may run a command. If not it tells why, and the argument that is to blame: 0 if it is
-// the command.
+// Check decides whether u may run a command. If not, it returns the reason and the index in Argv of the denied
+// argument, which is 0 if the command itself is denied.
 func (us *Users) Check(u *User, r Request) (why Reason, at int) {
 	why, at, us.keys = u.check(&r, us.keys)
 	return why, at
 }
 
-// Allows is Check for concurrent callers. Each brings its own scratch space, and gets it back.
+// Allows is Check for concurrent callers. Each caller passes its own scratch slice, and gets it back for reuse.
 func (u *User) Allows(r Request, scratch []command.KeyRef) (bool, []command.KeyRef) {
 	why, _, scratch := u.check(&r, scratch)
 	return why == Allowed, scratch
@@ -89,16 +89,16 @@ func (u *User) check(r *Request, scratch []command.KeyRef) (why Reason, at int, 
 	return why, at, c.scratch
 }
 
-// allowsOnlyKey is against for most of all calls: those that have one key and nothing else to ask for. It tells no
-// reason, and leaves what is rare out: a call that it does not allow may still be allowed.
+// allowsOnlyKey is the fast path of checking.against for commands with one key and nothing else to check. It skips rare
+// cases, so a false result is not final: the full check may still allow the call.
 func (s *selector) allowsOnlyKey(r *Request) bool {
 	d := r.Command
 	return s.commands.has(d.ID) && s.dbAllowed(r.DB, r.Databases) && d.FirstKey < len(r.Argv) &&
 		(s.anyKey || s.keyAllowed(r.Argv[d.FirstKey], d.FirstKeyUse))
 }
 
-// CheckEveryKey decides whether a user may run a command that may, beside the keys it names, use any other key so:
-// SORT with patterns.
+// CheckEveryKey reports whether u may run a command that can access any key in the way given by use, besides the keys
+// that it names. SORT with patterns is such a command.
 func (us *Users) CheckEveryKey(u *User, r Request, use command.KeyFlag) bool {
 	if u.unlimited {
 		return true
@@ -113,8 +113,8 @@ func (us *Users) CheckEveryKey(u *User, r Request, use command.KeyFlag) bool {
 	return false
 }
 
-// CheckPrefixes decides whether a user may run a command that uses every key with one of some prefixes: those of a
-// search index. One selector must allow the command and all of them.
+// CheckPrefixes reports whether u may run a command that accesses every key that begins with one of prefixes, such as
+// the prefixes of a search index. A single selector must allow the command and all prefixes.
 func (us *Users) CheckPrefixes(u *User, r Request, prefixes []string, use command.KeyFlag) bool {
 	if u.unlimited {
 		return true
@@ -130,14 +130,16 @@ func (us *Users) CheckPrefixes(u *User, r Request, prefixes []string, use comman
 	return false
 }
 
-// checking is a request on its way through a user's selectors. The keys are found once.
+// checking is the state of one request while it is checked against a user's selectors. It caches the request's keys in
+// scratch, so that they are extracted only once.
 type checking struct {
 	Request
 	scratch []command.KeyRef
 	found   bool
 }
 
-// against asks one selector: database, command, keys, channels, in this order.
+// against checks the request against one selector, in the order database, command, keys, channels. It returns the same
+// results as Check.
 func (c *checking) against(s *selector) (Reason, int) {
 	if at := c.deniedDatabase(s); at >= 0 {
 		return DeniedDatabase, at
@@ -171,7 +173,7 @@ func (c *checking) against(s *selector) (Reason, int) {
 	return Allowed, 0
 }
 
-// keys finds the keys of the call. A call whose keys cannot be told has none: its handler refuses it.
+// keys returns the keys of the call. If they cannot be extracted it returns none, as the handler will reject the call.
 func (c *checking) keys() []command.KeyRef {
 	if !c.found {
 		c.found = true
@@ -180,12 +182,13 @@ func (c *checking) keys() []command.KeyRef {
 	return c.scratch
 }
 
-// dataCategories are those of commands that are bound to a database even if they name no key.
+// dataCategories are the categories whose commands need permission for the client's database even if they name no key.
 const dataCategories = command.CategoryKeyspace | command.CategoryRead | command.CategoryWrite
 
 func isOnData(d *command.Decl) bool { return (d.Categories|d.Withheld)&dataCategories != 0 }
 
-// deniedDatabase returns the argument to blame, 0 for the command on the client's own database, -1 if none is.
+// deniedDatabase returns the index of an argument that names a forbidden database, 0 if the command would use a
+// forbidden database without naming it, or -1 if s allows all that the call uses.
 func (c *checking) deniedDatabase(s *selector) int {
 	if s.anyDB {
 		return -1
@@ -213,8 +216,8 @@ func (c *checking) deniedDatabase(s *selector) int {
 	return -1
 }
 
-// deniedArgument asks for the databases that the call names. Unless all of them are ones, none is asked for: the
-// command will refuse the call.
+// deniedArgument returns the index of the first argument that names a forbidden database, or -1. It also returns -1 if
+// any database argument is invalid, as the command will then reject the call.
 func (c *checking) deniedArgument(s *selector) int {
 	denied := -1
 	d := &c.Command.Databases

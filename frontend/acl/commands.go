@@ -6,15 +6,15 @@ import (
 	"valkey/frontend/command"
 )
 
-// Commands are what rules speak of: all commands of a server by their declared names, whatever rename-command has made
-// of them.
+// Commands is the set of commands that ACL rules can name. Rules use the declared names, regardless of rename-command.
 type Commands struct {
 	byName     map[string]*command.Decl
 	categories *command.Categories
-	words      int // of a bit set over their IDs
+	// words is the length of a bitset that can hold every command ID.
+	words int
 }
 
-// NewCommands makes it of a server's catalog, as that is now.
+// NewCommands returns a snapshot of the commands that are currently in catalog.
 func NewCommands(catalog *command.Catalog) *Commands {
 	c := &Commands{
 		byName: make(map[string]*command.Decl), categories: catalog.Categories, words: catalog.Len()/bitsPerWord + 1,
@@ -25,7 +25,7 @@ func NewCommands(catalog *command.Catalog) *Commands {
 	return c
 }
 
-// find gives a command or subcommand ("client|list") by its full name in lower case, or nil.
+// find returns a command or subcommand ("client|list") by its full name in lower case, or nil.
 func (c *Commands) find(fullName string) *command.Decl { return c.byName[fullName] }
 
 // bitset is a set of command IDs.
@@ -33,7 +33,8 @@ type bitset []uint64
 
 const bitsPerWord = 64
 
-// has takes any ID: the set of a deleted user, whose client may still be running a transaction, does not grow.
+// has reports whether id is in the set. The id may be out of range: a deleted user's set does not grow when commands
+// are added, and its client may still be running a transaction.
 func (b bitset) has(id int) bool {
 	word := uint(id) / bitsPerWord
 	return word < uint(len(b)) && b[word]&(1<<(uint(id)%bitsPerWord)) != 0
@@ -57,7 +58,7 @@ func (b bitset) fill(on bool) {
 	}
 }
 
-// withholds reports whether a category is withheld from any command.
+// withholds reports whether any command lists category in its Spec.Withheld.
 func (c *Commands) withholds(category command.Category) bool {
 	for _, d := range c.byName {
 		if d.Withheld&category != 0 {

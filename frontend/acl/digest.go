@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Digest is equal for two sets of users that have the same names, passwords and rules, in whichever order those were
-// given. A role counts as selectors of its holders, so the users of TextWithoutRoles have the same digest. Without the
-// key it is of no help in guessing a password.
+// Digest returns a keyed hash that is equal for two sets of users with the same names, passwords and rules, in whatever
+// order they were given. A role is hashed as selectors of the users who hold it, so TextWithoutRoles preserves the
+// digest. Without key, the digest is of no help in guessing a password.
 func (us *Users) Digest(key string) []byte {
 	var all [sha256.Size]byte
 	for _, u := range us.byName {
@@ -22,8 +22,9 @@ func (us *Users) Digest(key string) []byte {
 	return mac.Sum(nil)
 }
 
-// ListDigest is the reply to ACL DIGEST: the XOR of a SHA-256 for each of Lines. A user's is that of its name and
-// rules, as in Valkey. A role's is that of its line behind a space, so that no user's can cancel it out.
+// ListDigest returns the reply to ACL DIGEST: the XOR of the SHA-256 hashes of all Lines. For a user it hashes the name
+// and rules, as Valkey does. For a role it hashes the line with a space in front, so that no user's hash can cancel it
+// out.
 func (us *Users) ListDigest() []byte {
 	all := make([]byte, sha256.Size)
 	for _, line := range us.Lines() {
@@ -37,7 +38,7 @@ func (us *Users) ListDigest() []byte {
 	return all
 }
 
-// sum is the hash of the user in a normal form.
+// sum returns the SHA-256 of the user in a normalized form.
 func (u *User) sum() []byte {
 	if u.cached.sum != nil {
 		return u.cached.sum
@@ -58,7 +59,8 @@ func (u *User) sum() []byte {
 
 func sortedWords(text string) []string { return slices.Sorted(strings.FieldsSeq(text)) }
 
-// sortedRuns sorts each run of rules that have the same sign. Only the order of the runs has a meaning.
+// sortedRuns sorts each run of consecutive rules with the same sign (+ or -). The order within a run has no effect on
+// permissions.
 func sortedRuns(rules []string) []string {
 	start := 0
 	for i := range rules {

@@ -8,35 +8,38 @@ import (
 	"strings"
 )
 
-// Fingerprint tells which of a user's passwords a connection has logged in with. It is zero if it gave none.
+// Fingerprint is a prefix of a password's hash. It identifies the password that a connection logged in with, and is
+// zero if the connection gave none.
 type Fingerprint uint64
 
-// FingerprintOf returns that of a password.
+// FingerprintOf returns the Fingerprint of password.
 func FingerprintOf(password []byte) Fingerprint {
 	return passwordHash(sha256.Sum256(password)).fingerprint()
 }
 
 func (h passwordHash) fingerprint() Fingerprint { return Fingerprint(binary.BigEndian.Uint64(h[:])) }
 
-// Login is a way in that Follow must not close.
+// Login describes the credentials and commands that a peer, such as a sentinel, depends on. Follow refuses changes that
+// would lock the peer out.
 type Login struct {
-	Owner    string // for the log, such as "a sentinel"
+	// Owner names the peer in the log, such as "a sentinel".
+	Owner    string
 	User     string
 	Password Fingerprint
-	// Commands are what the owner runs, each as a full name and its arguments. A user who may not run the first cannot
-	// be the owner's, whatever a connection claims.
+	// Commands are the commands that the peer runs, each as a full name and its arguments. A user who may not run
+	// Commands[0] is not protected as the peer's user, whatever a connection claims.
 	Commands []string
 }
 
-// Followed is what Follow has done.
+// Followed reports what Follow has changed.
 type Followed struct {
-	Removed  []*User  // their connections must be closed
-	Narrowed []*User  // their subscribers must be looked at again
-	Differs  []string // why users or roles are not as the text has them, a sentence for each
+	Removed  []*User  // deleted users, whose connections must be closed
+	Narrowed []*User  // users who lost a channel rule, whose subscriptions must be rechecked
+	Differs  []string // one sentence for each user or role that does not match the text, saying why
 }
 
-// Follow makes the roles and users those of another server's Text, one by one, as far as that closes none of some
-// logins.
+// Follow replaces the roles and users, one by one, with those in text, which is another server's Text. It skips any
+// change that would lock out one of logins.
 func (us *Users) Follow(text string, logins []Login) (done Followed) {
 	named := make(map[string]bool, len(us.byName))
 	namedRoles := make(map[string]bool)
@@ -89,7 +92,7 @@ func (f *Followed) differs(keyword, name, format string, args ...any) {
 
 const notUnderstood = "is not taken over, as this server does not understand its rules (%s)"
 
-// followRole sets one role, and reports whether that has changed anything.
+// followRole sets one role from its line of the text, and reports whether anything changed.
 func (us *Users) followRole(name, line string, logins []Login, done *Followed) (changed bool) {
 	old := us.roles[name]
 	if old != nil && old.line() == line {
@@ -113,7 +116,7 @@ func (us *Users) followRole(name, line string, logins []Login, done *Followed) (
 	return true
 }
 
-// followLine sets one user, and reports whether that has changed anything.
+// followLine sets one user from its line of the text, and reports whether anything changed.
 func (us *Users) followLine(name, line string, logins []Login, done *Followed) (changed bool) {
 	reader := us.emptied()
 	reader.roles = us.roles
@@ -145,7 +148,8 @@ func (us *Users) followLine(name, line string, logins []Login, done *Followed) (
 	return true
 }
 
-// sparePasswords adds the passwords that logins use to the new form of a user. It returns the owner of one, or "".
+// sparePasswords copies from old to draft any password that one of logins still uses and draft would not accept. It
+// returns the Owner of such a login, or "" if it copied nothing.
 func (us *Users) sparePasswords(old, draft *User, logins []Login) (owner string) {
 	for _, h := range old.passwords {
 		n := slices.IndexFunc(logins, func(l Login) bool { return l.Password == h.fingerprint() && us.serves(old, l) })
@@ -156,7 +160,8 @@ func (us *Users) sparePasswords(old, draft *User, logins []Login) (owner string)
 	return owner
 }
 
-// lockedOut returns the owner of a login that can do less with the new form of a user than with the old, or "".
+// lockedOut returns the Owner of a login that would fail, or lose one of its commands, if draft replaced old. It
+// returns "" if there is no such login.
 func (us *Users) lockedOut(old, draft *User, logins []Login) (owner string) {
 	loses := func(words string) bool { return us.Permits(old, words) && !us.Permits(draft, words) }
 	for _, l := range logins {
@@ -177,7 +182,8 @@ func (us *Users) Admits(l Login) bool {
 	return u != nil && u.enabled && u.takes(l.Password) && !slices.ContainsFunc(l.Commands, denied)
 }
 
-// serves reports whether a user is that of a login.
+// serves reports whether u is the user that l depends on: it has l's user name, is enabled, and may run l's first
+// command.
 func (us *Users) serves(u *User, l Login) bool {
 	return u.name == l.User && u.enabled && us.Permits(u, l.Commands[0])
 }

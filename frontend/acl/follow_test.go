@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/acl"
 )
 
-// usersWith makes users by lines of a name and its rules.
+// usersWith creates one user for each of lines, which holds a name followed by rules.
 func usersWith(t *testing.T, anyChannel bool, lines ...string) *acl.Users {
 	t.Helper()
 	us := acl.New(acl.NewCommands(&table.Catalog), anyChannel)
@@ -54,7 +54,7 @@ func TestFollowKeepsLogins(t *testing.T) {
 		{before, "u on >new &c +@all", "u on >new >old &c +@all"},
 		{before, "u on >old &* +@all", "u on >old &* +@all"},
 		{"u on nopass +flushall", "u on >new +flushall", "u on nopass +flushall"},
-		{"u on >old &c +publish", "u off", "u off"}, // not the owner's user
+		{"u on >old &c +publish", "u off", "u off"}, // Not protected: u cannot run the login's first command.
 	} {
 		us := usersWith(t, false, tt.before)
 		done := us.Follow(usersWith(t, false, tt.sent).Text(), logins)
@@ -77,7 +77,7 @@ func TestDigest(t *testing.T) {
 	}
 	for _, change := range []string{"off", "<a >c", "~z", "&c", "-get", "db=1", "(+get)"} {
 		us := usersWith(t, false, rules)
-		us.Digest("k") // which must not be remembered
+		us.Digest("k") // Fills the cache, which Set must invalidate.
 		if _, _, err := us.Set("u", strings.Fields(change)); err != nil || bytes.Equal(want, us.Digest("k")) {
 			t.Errorf("%s does not count (%v)", change, err)
 		}

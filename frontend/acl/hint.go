@@ -7,7 +7,7 @@ import (
 	"valkey/internal/textfile"
 )
 
-// The texts here go to the log and to clients, so they never quote a rule: it may be a password.
+// The messages in this file go to the log and to clients, so they never quote a rule: it may be a password.
 
 // refusalHint names the likely cause of a refused line of an ACL file, or returns "".
 func refusalHint(line string, words []string) string {
@@ -50,7 +50,7 @@ func doubt(line string, words []string) string {
 		word = strings.Trim(word, "\t")
 		isName := i == 0
 		if !isName && word != "" {
-			word = word[1:] // after the sign of a password or pattern
+			word = word[1:] // Skip the sign that introduces a password or pattern.
 		}
 		switch {
 		case isName && word == "":

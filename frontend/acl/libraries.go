@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/command"
 )
 
-// SetCommands applies the rules of all users and roles again, after a library has changed the commands.
+// SetCommands reapplies the rules of all users and roles, after a module library has added or removed commands.
 func (us *Users) SetCommands(c *Commands) {
 	us.commands = c
 	for s := range us.selectors {
@@ -21,7 +21,7 @@ func (us *Users) SetCommands(c *Commands) {
 	}
 }
 
-// selectors yields every selector that the ACL file has.
+// selectors yields the selectors of all roles and users, except those of unlisted users.
 func (us *Users) selectors(yield func(*selector) bool) {
 	var all selectors
 	for _, r := range us.Roles() {
@@ -33,10 +33,10 @@ func (us *Users) selectors(yield func(*selector) bool) {
 	slices.Values(all)(yield)
 }
 
-// withUnlisted is All, followed by the users of libraries.
+// withUnlisted returns All, followed by the unlisted users that module libraries have created.
 func (us *Users) withUnlisted() []*User { return slices.AppendSeq(us.All(), maps.Keys(us.unlisted)) }
 
-// rebindUnlisted gives the users of libraries, which a Load does not replace, the new roles of the same names.
+// rebindUnlisted points the unlisted users, which Load does not replace, to the newly loaded roles of the same names.
 func (us *Users) rebindUnlisted(loaded *Loaded) {
 	for u := range us.unlisted {
 		draft := *u
@@ -52,19 +52,19 @@ func (us *Users) rebindUnlisted(loaded *Loaded) {
 	}
 }
 
-// reapply derives the permitted commands from the rules, which stay as they are.
+// reapply recomputes the bit set of permitted commands from s.rules, which it leaves unchanged.
 func (s *selector) reapply(c *Commands) {
 	rules := s.rules
 	s.commands = make(bitset, c.words)
 	s.allCommands(s.future)
 	for _, rule := range rules {
-		_ = s.apply(c, rule) // a rule about what is gone decides nothing
+		_ = s.apply(c, rule) // A rule on a command or category that is gone has no effect.
 	}
 	s.rules = rules
 }
 
-// RuleOnModule returns a user's rule that names a command of a module, or "". A file with that rule would not load
-// without the module.
+// RuleOnModule returns an ACL rule that names one of module's commands, or "". An ACL file with that rule would not
+// load without the module.
 func (us *Users) RuleOnModule(module string) string {
 	return us.findRule(func(rule string) bool {
 		name, _, _ := strings.Cut(rule[1:], "|")
@@ -73,7 +73,7 @@ func (us *Users) RuleOnModule(module string) string {
 	})
 }
 
-// NamesCategory reports whether a user has a rule that names a category.
+// NamesCategory reports whether a rule of any user or role refers to the category called name.
 func (us *Users) NamesCategory(name string) bool {
 	return us.findRule(func(rule string) bool { return strings.EqualFold(rule[1:], "@"+name) }) != ""
 }
@@ -87,8 +87,8 @@ func (us *Users) findRule(matches func(rule string) bool) string {
 	return ""
 }
 
-// NewUnlisted makes a user that a library keeps: no ACL command and no file knows it. It is disabled and has no
-// permissions.
+// NewUnlisted creates a user that is private to a module library: it appears in no ACL command and no file. The user
+// starts disabled and without permissions.
 func (us *Users) NewUnlisted(name string) *User {
 	if us.unlisted == nil {
 		us.unlisted = make(map[*User]struct{})
@@ -98,13 +98,13 @@ func (us *Users) NewUnlisted(name string) *User {
 	return u
 }
 
-// IsUnlisted reports whether a user is from NewUnlisted, and not released.
+// IsUnlisted reports whether u was created by NewUnlisted and has not been released.
 func (us *Users) IsUnlisted(u *User) bool {
 	_, ok := us.unlisted[u]
 	return ok
 }
 
-// Release forgets an unlisted user. Its connections must be closed.
+// Release deletes an unlisted user. The caller must close the user's connections.
 func (us *Users) Release(u *User) { delete(us.unlisted, u) }
 
 // SetUnlisted is Set for an unlisted user.
@@ -125,7 +125,7 @@ func (us *Users) SetUnlisted(u *User, words []string) (narrowed bool, err error)
 	return narrowed, nil
 }
 
-// KeyAllowed decides whether a user may use a key in some way, whatever the command.
+// KeyAllowed reports whether u may access key in the way given by use, regardless of the command.
 func (u *User) KeyAllowed(key []byte, use command.KeyFlag) bool {
 	return slices.ContainsFunc(u.granted, func(s *selector) bool { return s.anyKey || s.keyAllowed(key, use) })
 }

@@ -8,19 +8,19 @@ import (
 	"valkey/internal/textfile"
 )
 
-// Loaded is what a Load has changed.
+// Loaded reports what Load has changed.
 type Loaded struct {
 	// Replaced maps each old user to its successor: itself for the default user, nil for one that is gone.
 	Replaced map[*User]*User
-	// Narrowed has the successors that may use fewer channels than before.
+	// Narrowed is true for each new user that lacks a channel rule of the user it replaces.
 	Narrowed map[*User]bool
 	// Warnings are about rules that were skipped, or that probably do not mean what was intended.
 	Warnings []string
 }
 
-// Load replaces all users and roles by those of an ACL file, or none if anything in the file is wrong; the error then
-// lists every bad line. file is the name that messages use. A file without the default user leaves it as a new server
-// has it.
+// Load replaces all users and roles with those in text, the contents of an ACL file. If any line is wrong, nothing
+// changes and the error lists every bad line. file is the name used in messages. If the file omits the default user,
+// that user is reset to its initial state.
 func (us *Users) Load(file, text string) (Loaded, error) {
 	fresh := us.emptied()
 	problems, warnings := fresh.readFile(file, text)
@@ -54,7 +54,8 @@ func (us *Users) Load(file, text string) (Loaded, error) {
 	return loaded, nil
 }
 
-// readFile adds the roles of a file and then its users, who may hold a role that stands further down.
+// readFile adds the roles of an ACL file and then its users, so that a user may hold a role defined further down. It
+// returns the error messages as one string, and the warnings.
 func (us *Users) readFile(file, text string) (_ string, warnings []string) {
 	var problems strings.Builder
 	for _, wantsRoles := range []bool{true, false} {
@@ -87,11 +88,11 @@ func isRoleLine(line string) bool {
 	return line == "role" || strings.HasPrefix(line, "role ") || strings.HasPrefix(line, "role\t")
 }
 
-// fileLine is the outcome of one line of an ACL file.
+// fileLine is the result of parsing one line of an ACL file.
 type fileLine struct {
-	user     *User  // nil if the line names none
-	role     *Role  // likewise
-	problems string // in Valkey's words
+	user     *User  // nil if the line defines no user
+	role     *Role  // nil if the line defines no role
+	problems string // error messages, worded as in Valkey
 	warnings []string
 }
 
@@ -155,7 +156,7 @@ func (us *Users) readRole(file string, number int, words []string) (l fileLine) 
 	return l
 }
 
-// readRules applies the rules of a line to its user or role. place begins each complaint.
+// readRules applies the rules of a line to its user or role. place is the prefix of each error message.
 func (us *Users) readRules(l *fileLine, place string, words []string, apply func(*Users, string) error) {
 	rules, unmatched := mergeSelectors(words)
 	if unmatched != "" {
@@ -168,9 +169,9 @@ func (us *Users) readRules(l *fileLine, place string, words []string, apply func
 		l.warnings = append(l.warnings, skipped...)
 		switch err := apply(us, rule); {
 		case err == nil:
-		case errors.Is(err, ErrUnknown), errors.Is(err, ErrNoRole): // which hold no secret
+		case errors.Is(err, ErrUnknown), errors.Is(err, ErrNoRole): // These rules hold no secret, so they are quoted.
 			l.complain("%s: Error in applying operation '%s': %v. ", place, rule, err)
-		case !told: // the others may follow from the first
+		case !told: // Only the first error is reported: later ones may follow from it.
 			told = true
 			l.complain("%s: %v. ", place, err)
 			if errors.Is(err, ErrSyntax) {
@@ -187,7 +188,7 @@ func (l *fileLine) grammar() string {
 	return "a password begins with >, keys with ~, commands with + or -"
 }
 
-// Configure sets up a user of a configuration file, at the start of a server. It returns warnings about skipped rules.
+// Configure creates a user from a line of the configuration file, at startup. It returns warnings about skipped rules.
 func (us *Users) Configure(name string, words []string) (warnings []string, err error) {
 	if !ValidName(name) {
 		return nil, errors.New("a user's name cannot contain white space")
@@ -204,7 +205,7 @@ func (us *Users) Configure(name string, words []string) (warnings []string, err 
 	return warnings, nil
 }
 
-// ConfigureRole is Configure for a role, which has to come before its holders.
+// ConfigureRole is Configure for a role. A role must be configured before the users who hold it.
 func (us *Users) ConfigureRole(name string, words []string) (warnings []string, err error) {
 	if err := checkRoleName(name); err != nil {
 		return nil, err

@@ -6,16 +6,17 @@ import (
 	"valkey/internal/clock"
 )
 
-// Log is what ACL LOG shows: the latest denials, the last first.
+// Log holds what ACL LOG shows: the most recent denials, newest first.
 type Log struct {
 	entries []Entry
-	next    int64 // number of the next new entry
+	// next is the ID of the next new entry.
+	next int64
 }
 
 // Context is where a denied command came from.
 type Context uint8
 
-// The contexts.
+// The contexts in which a command can be denied.
 const (
 	TopLevel Context = iota
 	InMulti
@@ -24,7 +25,7 @@ const (
 	InModule
 )
 
-// String is the word of ACL LOG.
+// String returns the context as ACL LOG shows it.
 func (c Context) String() string {
 	switch c {
 	case TopLevel:
@@ -41,26 +42,29 @@ func (c Context) String() string {
 	return "unknown"
 }
 
-// Entry is a denial, or several alike that followed one another.
+// Entry records a denial, or Count identical denials that came close together.
 type Entry struct {
-	ID        int64
-	Count     int64
-	Reason    Reason
-	Context   Context
-	Object    string // the command, key, channel or database
-	User      string
-	Client    string // the last client, as CLIENT LIST describes it
+	ID      int64
+	Count   int64
+	Reason  Reason
+	Context Context
+	// Object is the command, key, channel or database that was denied.
+	Object string
+	User   string
+	// Client describes the most recently denied client, in the format of CLIENT LIST.
+	Client    string
 	CreatedMs clock.Wall
 	UpdatedMs clock.Wall
-	SeenMs    clock.Instant // The entry's age counts from this time, that of the latest denial.
+	// SeenMs is the monotonic time of the latest denial. The entry's age counts from it.
+	SeenMs clock.Instant
 }
 
 const (
-	groupedMs    = 60_000 // denials alike within this time are one entry
-	groupedAmong = 10     // looked for among so many of the latest
+	groupedMs    = 60_000 // Identical denials at most this many ms apart share an entry.
+	groupedAmong = 10     // Only this many of the newest entries are searched for a match.
 )
 
-// Add records a denial at a time, with entry's Reason, Context, Object, User and Client. limit is acllog-max-len.
+// Add records a denial. The caller fills in Reason, Context, Object, User and Client of e. limit is acllog-max-len.
 func (l *Log) Add(e Entry, now clock.Reading, limit int) {
 	if limit <= 0 {
 		l.Reset()
@@ -91,8 +95,8 @@ func (l *Log) Add(e Entry, now clock.Reading, limit int) {
 	}
 }
 
-// Latest returns up to n entries, the last first. The slice is the log's own.
+// Latest returns up to n entries, newest first. The slice aliases the log's storage.
 func (l *Log) Latest(n int) []Entry { return l.entries[:max(0, min(n, len(l.entries)))] }
 
-// Reset forgets all entries; numbers go on.
+// Reset drops all entries. It does not restart the entry IDs.
 func (l *Log) Reset() { l.entries = nil }

@@ -12,8 +12,8 @@ import (
 	"valkey/internal/glob"
 )
 
-// naive decides from the words of the rules alone, every time anew: the last rule that says something about a command
-// holds, and so on.
+// naive is the reference model. It rereads the rules for every decision; for example, the last rule that covers a
+// command wins.
 type naive struct{ rules []string }
 
 func (n naive) command(d *command.Decl, args [][]byte) bool {
@@ -46,7 +46,7 @@ func (n naive) key(key []byte, use command.KeyFlag) bool {
 		if r[0] != '~' && r[0] != '%' || !glob.Match([]byte(pattern), key) && pattern != "*" {
 			continue
 		}
-		// Rules of the same pattern add up.
+		// Rules with the same pattern combine their access letters.
 		letters := kind
 		for _, other := range n.rules {
 			if k, p, _ := strings.Cut(other, "~"); p == pattern && (other[0] == '~' || other[0] == '%') {
@@ -167,7 +167,8 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// FuzzRules applies any words to a user: what is accepted describes itself as rules that mean the same.
+// FuzzRules applies arbitrary rules to a user. If they are accepted, the user's description must recreate an equivalent
+// user.
 func FuzzRules(f *testing.F) {
 	f.Add("on >pw ~a* %R~b &c +get -set +@read db=1,2 (+set ~x)", "get a")
 	f.Add("user (+get (", "config get x")
@@ -199,8 +200,8 @@ func FuzzRules(f *testing.F) {
 	})
 }
 
-// FuzzFile loads any text as an ACL file: either all of it is taken, and means the same when it is saved and read
-// again, or nothing.
+// FuzzFile loads arbitrary text as an ACL file. Either nothing changes, or all of it is loaded and survives a save and
+// reload.
 func FuzzFile(f *testing.F) {
 	f.Add("user default on nopass ~* &* +@all\nuser a on >pw ~a* (+set ~x db=1)\n")
 	f.Add("user a on\nuser a off")

@@ -12,7 +12,7 @@ type passwordHash [sha256.Size]byte
 
 func (h passwordHash) String() string { return hex.EncodeToString(h[:]) }
 
-// hashOf reads the password behind > or <, or the hash behind # or !.
+// hashOf returns the hash that a rule specifies: it hashes the password after > or <, or parses the hash after # or !.
 func hashOf(rule string) (h passwordHash, err error) {
 	rest := rule[1:]
 	if rule[0] == '>' || rule[0] == '<' {
@@ -27,7 +27,7 @@ func hashOf(rule string) (h passwordHash, err error) {
 	return h, nil
 }
 
-// matches compares a password with all of the user's, in a time that does not tell how far they agree.
+// matches reports whether password is one of the user's passwords. It compares the hashes in constant time.
 func (u *User) matches(password []byte) bool {
 	h := sha256.Sum256(password)
 	found := 0

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// What the rules of Redis 8 can name and this server lacks, with the modules that ship with it; and the path hash of
-// Valkey 9.2.
+// Commands and categories that an ACL file written for another server may name, but that this server lacks: those of
+// Redis 8 and its bundled modules, and the path hash of Valkey 9.2.
 var (
 	redisNames = strings.Fields(`
 		@bloom @cms @cuckoo @json @search @tdigest @timeseries @topk

@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// The reasons for which a role is refused; the texts are those of the wire.
+// The errors for an invalid role. Their texts are sent to clients.
 //
 //nolint:staticcheck // they are quoted to clients
 var (
-	// ErrNoRole means that a user is given a role that there is not.
+	// ErrNoRole means that a user is given a role that does not exist.
 	ErrNoRole = errors.New("The specified ACL role does not exist")
-	// ErrDuplicateRole means a role that is defined twice.
+	// ErrDuplicateRole means that a role is defined twice.
 	ErrDuplicateRole = errors.New("Duplicate role found. A role can only be defined once in config files")
 
 	errRoleEmpty       = errors.New("Role names can't be empty")
@@ -23,8 +23,8 @@ var (
 	errRoleQuote       = errors.New("Role names can't contain quotes or backslashes")
 )
 
-// Role is a named list of selectors. Each user who holds the role has them beside its own, so a user can add to a role
-// but cannot narrow it. Users keep pointers to it: what a rule changes, it changes in place.
+// Role is a named list of selectors. A user who holds the role has these selectors in addition to its own, so a user
+// can add to a role but cannot narrow it. Users keep pointers to their roles, so rules change a Role in place.
 type Role struct {
 	name      string
 	selectors selectors
@@ -33,13 +33,13 @@ type Role struct {
 // Name is the role's name.
 func (r *Role) Name() string { return r.name }
 
-// Permissions lists the role's own, then those of every selector in parentheses.
+// Permissions lists the role's root permissions, then those of each selector in parentheses.
 func (r *Role) Permissions() []Permissions { return r.selectors.permissions() }
 
 // line is the role as a line of an ACL file.
 func (r *Role) line() string { return "role " + r.name + " " + r.selectors.describe() }
 
-// checkRoleName refuses a name that could not be read back from a file or from a list with commas.
+// checkRoleName rejects a name that could not be parsed back from a file or from a comma-separated list.
 func checkRoleName(name string) error {
 	switch {
 	case name == "":
@@ -60,7 +60,7 @@ func (us *Users) FindRole(name []byte) *Role { return us.roles[string(name)] }
 // HasRoles reports whether there is any role.
 func (us *Users) HasRoles() bool { return len(us.roles) > 0 }
 
-// Roles lists the roles by name.
+// Roles returns all roles, sorted by name.
 func (us *Users) Roles() []*Role {
 	return slices.SortedFunc(maps.Values(us.roles), func(a, b *Role) int { return strings.Compare(a.name, b.name) })
 }
@@ -70,8 +70,8 @@ func (us *Users) Holders(r *Role) []*User {
 	return slices.DeleteFunc(us.withUnlisted(), func(u *User) bool { return !slices.Contains(u.roles, r) })
 }
 
-// SetRole applies rules to a role, which is made if it does not exist: all of them or none. It returns the users whose
-// subscribers must be looked at again, as a rule about channels is gone.
+// SetRole atomically applies rules to a role, creating it if necessary. It returns the users who have lost a channel
+// rule, and whose subscriptions must therefore be rechecked.
 func (us *Users) SetRole(name string, words []string) (narrowed []*User, err error) {
 	if err := checkRoleName(name); err != nil {
 		return nil, err
@@ -94,12 +94,13 @@ func (us *Users) SetRole(name string, words []string) (narrowed []*User, err err
 	return narrowed, nil
 }
 
-// blankRole is a role as SETROLE begins with it: without any permission.
+// blankRole returns the role that ACL SETROLE starts from, which has no permissions.
 func (us *Users) blankRole(name string) *Role {
 	return &Role{name: name, selectors: selectors{newSelector(us.commands, us.anyChannel)}}
 }
 
-// putRole adds a role, or gives its selectors to the one that has its name. It returns what SetRole does.
+// putRole adds draft, or gives its selectors to the existing role of that name. It returns the users who have lost a
+// channel rule.
 func (us *Users) putRole(draft *Role) (narrowed []*User) {
 	r := us.roles[draft.name]
 	if r == nil {
@@ -119,7 +120,7 @@ func (us *Users) putRole(draft *Role) (narrowed []*User) {
 	return narrowed
 }
 
-// DeleteRoles removes roles and counts those that there were. It removes none if a user holds one of them.
+// DeleteRoles removes the named roles and returns how many existed. It removes none if a user holds one of them.
 func (us *Users) DeleteRoles(names [][]byte) (deleted int, err error) {
 	for _, name := range names {
 		if r := us.FindRole(name); r != nil && len(us.Holders(r)) > 0 {
@@ -135,7 +136,7 @@ func (us *Users) DeleteRoles(names [][]byte) (deleted int, err error) {
 	return before - len(us.roles), nil
 }
 
-// findRoles takes names with commas between them. A role that is named twice counts once.
+// findRoles resolves a comma-separated list of role names. A role that is named twice counts once.
 func (us *Users) findRoles(list string) (roles []*Role, err error) {
 	for name := range strings.SplitSeq(list, ",") {
 		switch r := us.roles[name]; {

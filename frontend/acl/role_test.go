@@ -77,7 +77,8 @@ func TestRoleAndUserDoNotCancelOut(t *testing.T) {
 	}
 }
 
-// TestTextWithoutRoles stands for a replica of a release without roles, whose digest sentinels compare with ours.
+// TestTextWithoutRoles simulates a replica of a release without roles. Its digest must equal the primary's, since
+// sentinels compare the two.
 func TestTextWithoutRoles(t *testing.T) {
 	primary := loaded(t, `role a +get ~"x (+set ~y db=1)`+"\nrole b &c\nrole unused\nuser u on >p (~z) role=a,b")
 	replica := usersWith(t, true)
@@ -99,7 +100,8 @@ func TestFollowRoles(t *testing.T) {
 	}{
 		{sent: "role old +flushall\nuser u on nopass role=old", narrowed: 1},
 		{sent: "role new +@all &*\nuser u on nopass role=new"},
-		{sent: "role old &c\nuser u on nopass &c +flushall role=old"}, // the role can only follow the user
+		// The role can change only after the user has, so this takes two calls of Follow.
+		{sent: "role old &c\nuser u on nopass &c +flushall role=old"},
 		{sent: "role old &c\nuser u on nopass role=old", want: before},
 		{sent: "user u on nopass", want: before},
 	} {

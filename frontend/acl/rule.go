@@ -7,34 +7,34 @@ import (
 	"strings"
 )
 
-// The reasons for which a rule is refused; the texts are those of the wire.
+// The errors for an invalid rule. Their texts are sent to clients.
 //
 //nolint:staticcheck // they are quoted to clients
 var (
-	// ErrUnknown means a command or category that there is not.
+	// ErrUnknown means that a rule names a command or category that does not exist.
 	ErrUnknown = errors.New("Unknown command or category name in ACL")
-	// ErrSyntax means a word that is no rule, or a pattern with blanks.
+	// ErrSyntax means that a word is not a rule, or that a pattern contains white space.
 	ErrSyntax = errors.New("Syntax error")
-	// ErrAfterAllKeys means a key pattern after the one that permits all keys.
+	// ErrAfterAllKeys means that a key pattern follows ~* or allkeys.
 	ErrAfterAllKeys = errors.New("Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does " +
 		"not have any effect. Try 'resetkeys' to start with an empty list of patterns")
-	// ErrAfterAllChannels means a channel pattern after the one that permits all channels.
+	// ErrAfterAllChannels means that a channel pattern follows &* or allchannels.
 	ErrAfterAllChannels = errors.New("Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and " +
 		"does not have any effect. Try 'resetchannels' to start with an empty list of channels")
-	// ErrNoPassword means a password to be taken away that the user does not have.
+	// ErrNoPassword means that a rule removes a password that the user does not have.
 	ErrNoPassword = errors.New("The password you are trying to remove from the user does not exist")
-	// ErrHash means a hash that is none.
+	// ErrHash means that a password hash is malformed.
 	ErrHash = errors.New("The password hash must be exactly 64 characters and contain only lowercase hexadecimal " +
 		"characters")
-	// ErrDuplicate means a user that is defined twice.
+	// ErrDuplicate means that a user is defined twice.
 	ErrDuplicate = errors.New("Duplicate user found. A user can only be defined once in config files")
-	// ErrFirstArg means a first argument of a subcommand.
+	// ErrFirstArg means that a rule tries to allow a subcommand only with a certain first argument.
 	ErrFirstArg = errors.New("Allowing first-arg of a subcommand is not supported")
-	// ErrRange means a database number that none can have.
+	// ErrRange means that a database number is negative or too large.
 	ErrRange = errors.New("The provided database ID is out of range")
 )
 
-// apply changes a selector as one rule says. On an error it may be half changed: callers work on a copy.
+// apply applies one rule to the selector. An error may leave it half changed, so callers work on a copy.
 func (s *selector) apply(all *Commands, rule string) error {
 	switch lower := strings.ToLower(rule); {
 	case lower == "allkeys" || lower == "~*":
@@ -84,7 +84,9 @@ func (s *selector) applyCategory(all *Commands, rule string) error {
 	lifts := on && slices.Contains(s.rules, "-"+strings.ToLower(rule[1:]))
 	s.note(rule[1:], on)
 	s.permitCategory(all, c, on)
-	if lifts && all.withholds(c) { // The former rule has forbidden more than this one allows.
+	// The earlier -@category also forbade the commands from which the category is withheld, and +@category does not allow
+	// those. Rebuild the set without the earlier rule.
+	if lifts && all.withholds(c) {
 		s.reapply(all)
 	}
 	return nil
@@ -100,7 +102,8 @@ func (s *selector) forbid(all *Commands, name string) error {
 	return nil
 }
 
-// allow takes "name", "container|subcommand", or "name|first argument" of a command without subcommands.
+// allow applies a + rule. name is "command", "container|subcommand", or "command|first argument" for a command without
+// subcommands.
 func (s *selector) allow(all *Commands, name string) error {
 	bar := strings.LastIndexByte(name, '|')
 	if bar < 0 {
@@ -119,7 +122,8 @@ func (s *selector) allow(all *Commands, name string) error {
 		return ErrUnknown
 	case d.Parent != nil:
 		return ErrFirstArg
-	case arg == "", strings.ContainsAny(arg, " \n"), strings.TrimRight(arg, "\t\r") != arg: // no file could hold it
+	case arg == "", strings.ContainsAny(arg, " \n"), strings.TrimRight(arg, "\t\r") != arg:
+		// An ACL file could not represent such an argument.
 		return ErrSyntax
 	case d.IsContainer():
 		sub := all.find(name)
@@ -137,12 +141,12 @@ func (s *selector) allow(all *Commands, name string) error {
 	return nil
 }
 
-// addKeys takes "~pattern" or "%RW~pattern", with either letter or both.
+// addKeys applies a key rule: "~pattern", or "%RW~pattern" with either letter or both.
 func (s *selector) addKeys(rule string) error {
 	if s.anyKey {
 		return ErrAfterAllKeys
 	}
-	kind, pattern, _ := strings.Cut(rule, "~") // without a ~ the pattern is empty, and fits the empty key alone
+	kind, pattern, _ := strings.Cut(rule, "~") // Without a ~ the pattern is empty, and matches only the empty key.
 	p := newKeyPattern(pattern, readsAndWrites)
 	if kind != "" {
 		var ok bool
@@ -191,7 +195,7 @@ func (s *selector) addChannels(pattern string) error {
 	return nil
 }
 
-// setDatabases takes numbers with commas between them.
+// setDatabases applies a db= rule, whose value is a comma-separated list of database numbers.
 func (s *selector) setDatabases(list string) error {
 	var dbs []int
 	for word := range strings.SplitSeq(list, ",") {
@@ -216,12 +220,13 @@ func (s *selector) setDatabases(list string) error {
 	return nil
 }
 
-// hasBlanks reports whether a name or pattern could not be told from its neighbours in a line of rules.
+// hasBlanks reports whether s contains white space or NUL, which a name or pattern in a line of rules cannot contain.
 func hasBlanks(s string) bool {
 	return strings.ContainsAny(s, " \t\n\v\f\r\x00")
 }
 
-// apply changes a user as one rule says: of the user itself, or of its selectors.
+// apply applies one rule to the user. A rule that is not about the user's state, passwords or roles goes to its
+// selectors.
 func (u *User) apply(us *Users, rule string) error {
 	if rule == "" {
 		return nil
@@ -231,7 +236,7 @@ func (u *User) apply(us *Users, rule string) error {
 		u.enabled = true
 	case "off":
 		u.enabled = false
-	case "skip-sanitize-payload", "sanitize-payload": // of old files: every payload is checked
+	case "skip-sanitize-payload", "sanitize-payload": // Accepted for old files; payloads are always checked.
 	case "nopass":
 		u.noPass, u.passwords = true, nil
 	case "resetpass":
@@ -279,8 +284,8 @@ func (u *User) applyFurther(us *Users, rule string) error {
 	return nil
 }
 
-// mergeSelectors joins the words of a selector that came apart at its blanks. unmatched is the word at which one begins
-// that never ends, else empty.
+// mergeSelectors rejoins the words of each parenthesized selector, which were split at spaces. unmatched is the word
+// that opens a selector that is never closed, or "".
 func mergeSelectors(words []string) (rules []string, unmatched string) {
 	open := -1
 	for i, w := range words {

@@ -9,20 +9,25 @@ import (
 	"valkey/internal/glob"
 )
 
-// selector is one set of permissions of a user: a command must satisfy one of them as a whole.
+// selector is one set of permissions of a user. A command is allowed if a single selector permits all that it uses.
 type selector struct {
 	anyKey, anyChannel, anyDB bool
-	anyCommand                bool // every command, also those that are not there yet
-	// future is set by +@all and stays when single commands are taken away again: it is what a description begins with.
+	// anyCommand allows every command, including those that modules add later.
+	anyCommand bool
+	// future is set by +@all, and stays set when single commands are forbidden afterwards. It decides whether commands
+	// added later start out allowed, and whether the description begins with +@all or -@all.
 	future bool
 
-	commands  bitset
-	firstArgs map[int][]string // by the ID of a command that is not allowed: first arguments with which it is
+	commands bitset
+	// firstArgs maps the ID of a forbidden command to the first arguments with which it is allowed.
+	firstArgs map[int][]string
 	keys      []keyPattern
 	channels  []string
-	dbs       []int  // sorted
-	lowDBs    uint64 // the first of them, a bit each
-	// rules are the rules on commands since the last +@all or -@all, in order, none twice.
+	// dbs are the allowed databases, sorted.
+	dbs []int
+	// lowDBs is a bit set of those dbs that are below 64, for a fast check.
+	lowDBs uint64
+	// rules are the command rules given since the last +@all or -@all, in order and without duplicates.
 	rules []string
 }
 
@@ -38,8 +43,8 @@ const (
 type keyPattern struct {
 	pattern string
 	access  access
-	// prefix is the pattern without the star at its end, if there is nothing else to interpret in it: what nearly all
-	// are, and what is compared at once.
+	// prefix is the pattern without its trailing star. isPrefix is set if that star is the only special character, as in
+	// nearly all patterns; matching is then a plain prefix comparison.
 	prefix   string
 	isPrefix bool
 }
@@ -50,7 +55,7 @@ func newKeyPattern(pattern string, a access) keyPattern {
 	return keyPattern{pattern: pattern, access: a, prefix: prefix, isPrefix: ok}
 }
 
-// matches is glob.Match, which no pattern with a star lets pass an empty key.
+// matches is equivalent to glob.Match, including the quirk that a pattern with a star never matches the empty key.
 func (p *keyPattern) matches(key []byte) bool {
 	if p.isPrefix {
 		return len(key) > 0 && len(key) >= len(p.prefix) && string(key[:len(p.prefix)]) == p.prefix
@@ -69,7 +74,8 @@ func (p keyPattern) String() string {
 	}
 }
 
-// newSelector permits nothing but, as the words say, all databases and maybe all channels.
+// newSelector returns a selector that permits no commands or keys, all databases, and all channels if anyChannel is
+// set.
 func newSelector(c *Commands, anyChannel bool) *selector {
 	return &selector{anyChannel: anyChannel, anyDB: true, commands: make(bitset, c.words)}
 }
@@ -92,7 +98,7 @@ func (s *selector) clone() *selector {
 
 func (s *selector) unlimited() bool { return s.anyKey && s.anyChannel && s.anyDB && s.anyCommand }
 
-// allCommands is +@all or -@all.
+// allCommands applies +@all if on is set, or else -@all.
 func (s *selector) allCommands(on bool) {
 	s.commands.fill(on)
 	s.anyCommand, s.future = on, on
@@ -100,7 +106,7 @@ func (s *selector) allCommands(on bool) {
 	s.firstArgs = nil
 }
 
-// permit allows or forbids a command, a container with all that is in it.
+// permit allows or forbids a command, together with its subcommands.
 func (s *selector) permit(d *command.Decl, on bool) {
 	s.commands.set(d.ID, on)
 	delete(s.firstArgs, d.ID)
@@ -121,8 +127,8 @@ func (s *selector) permitCategory(all *Commands, c command.Category, on bool) {
 	}
 }
 
-// note keeps a rule on commands for the description, in place of those that it makes pointless: the same one, and
-// those on a command's subcommands or arguments.
+// note records a command rule in s.rules. It drops the earlier rules that the new one overrides: those on the same
+// name, and those on the command's subcommands or first arguments.
 func (s *selector) note(name string, on bool) {
 	name = strings.ToLower(name)
 	s.rules = slices.DeleteFunc(s.rules, func(old string) bool {
@@ -136,7 +142,7 @@ func (s *selector) note(name string, on bool) {
 	s.rules = append(s.rules, sign+name)
 }
 
-// allowsFirstArg reports whether a forbidden command is allowed for the sake of its first argument.
+// allowsFirstArg reports whether a "+command|argument" rule allows this call of an otherwise forbidden command.
 func (s *selector) allowsFirstArg(d *command.Decl, argv [][]byte) bool {
 	at := 1
 	if d.Parent != nil {
@@ -153,7 +159,7 @@ func (s *selector) allowsFirstArg(d *command.Decl, argv [][]byte) bool {
 	return false
 }
 
-// keyAllowed reports whether the key may be used as a key spec says.
+// keyAllowed reports whether a key pattern permits the access to key that use requires.
 func (s *selector) keyAllowed(key []byte, use command.KeyFlag) bool {
 	want := accessOf(use)
 	for i := range s.keys {
@@ -165,7 +171,7 @@ func (s *selector) keyAllowed(key []byte, use command.KeyFlag) bool {
 	return false
 }
 
-// everyKeyAllowed reports whether all keys there can be may be used so.
+// everyKeyAllowed reports whether the selector permits the access that use requires on every possible key.
 func (s *selector) everyKeyAllowed(use command.KeyFlag) bool {
 	want := accessOf(use)
 	return s.anyKey || slices.ContainsFunc(s.keys, func(p keyPattern) bool {
@@ -173,8 +179,8 @@ func (s *selector) everyKeyAllowed(use command.KeyFlag) bool {
 	})
 }
 
-// prefixAllowed reports whether all keys that begin with a prefix may be used so. A pattern that matches the prefix
-// and ends in a star matches whatever follows it.
+// prefixAllowed reports whether the selector permits the access that use requires on all keys that begin with prefix. A
+// pattern that matches the prefix and ends in a star matches whatever follows it.
 func (s *selector) prefixAllowed(prefix string, use command.KeyFlag) bool {
 	want := accessOf(use)
 	return s.everyKeyAllowed(use) || slices.ContainsFunc(s.keys, func(p keyPattern) bool {
@@ -182,7 +188,8 @@ func (s *selector) prefixAllowed(prefix string, use command.KeyFlag) bool {
 	})
 }
 
-// endsInStar reports whether the last byte of a pattern is a wildcard: not escaped, and not in a class left open.
+// endsInStar reports whether the last byte of pattern is a wildcard star: not escaped, and not inside an unclosed
+// [class].
 func endsInStar(pattern string) (star bool) {
 	inClass := false
 	for i := 0; i < len(pattern); i++ {
@@ -205,8 +212,8 @@ func accessOf(use command.KeyFlag) (a access) {
 	return a
 }
 
-// channelAllowed reports whether a channel may be used. A pattern of channels must be listed literally: whether one
-// pattern lies within another is not asked.
+// channelAllowed reports whether a pattern in list allows channel. If pattern is set, channel is itself a pattern and
+// must be in list literally: there is no test for whether one pattern contains another.
 func channelAllowed(list []string, channel []byte, pattern bool) bool {
 	for _, p := range list {
 		if pattern && p == string(channel) || !pattern && matches(p, channel) {
@@ -216,7 +223,7 @@ func channelAllowed(list []string, channel []byte, pattern bool) bool {
 	return false
 }
 
-// dbAllowed reports whether a database may be used, of so many that the server has.
+// dbAllowed reports whether database db may be used. databases is the number of databases in the server.
 func (s *selector) dbAllowed(db, databases int) bool {
 	if s.anyDB {
 		return true
@@ -228,10 +235,10 @@ func (s *selector) dbAllowed(db, databases int) bool {
 	return found && db < databases
 }
 
-// matches is glob.Match with a pattern that is a string, without a copy.
+// matches is glob.Match for a string pattern, without copying the pattern.
 func matches(pattern string, s []byte) bool { return glob.Match(bytesOf(pattern), s) }
 
-// describeCommands gives the rules on commands, complete.
+// describeCommands returns the command rules as text, beginning with +@all or -@all.
 func (s *selector) describeCommands() string {
 	base := "-@all"
 	if s.future {
@@ -248,7 +255,7 @@ func (s *selector) describeKeys() string {
 	for i, p := range s.keys {
 		words[i] = p.String()
 		if words[i] == "~*" && i < len(words)-1 {
-			words[i] = "%RW~*" // no pattern may follow ~*
+			words[i] = "%RW~*" // Equivalent to ~*, which no other pattern may follow.
 		}
 	}
 	return strings.Join(words, " ")
@@ -279,8 +286,8 @@ func (s *selector) describeDatabases() string {
 	return "db=" + strings.Join(words, ",")
 }
 
-// describe gives all rules, which make the same selector of a new one. All databases, the usual case, go without
-// saying, so that older servers can read it.
+// describe returns the rules that recreate the selector. It omits alldbs, the usual case, so that older servers can
+// parse the result.
 func (s *selector) describe() string {
 	var words []string
 	add := func(word string) {

@@ -7,7 +7,7 @@ import (
 	"valkey/internal/glob"
 )
 
-// TestKeyPatternIsGlob: what is compared at once gives the answers of the matcher that it stands in for.
+// TestKeyPatternIsGlob checks that the prefix fast path gives the same answers as glob.Match.
 func TestKeyPatternIsGlob(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	word := func(letters string, most int) string {

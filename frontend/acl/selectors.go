@@ -7,7 +7,8 @@ import (
 	"valkey/frontend/resp"
 )
 
-// selectors are those of a user or a role. The first is its own, the others are those in parentheses.
+// selectors lists the selectors of a user or role. The first is the root selector; the others were given in
+// parentheses.
 type selectors []*selector
 
 func (ss selectors) clone() selectors {
@@ -18,7 +19,7 @@ func (ss selectors) clone() selectors {
 	return out
 }
 
-// apply changes the list as one rule says, or else its first selector.
+// apply applies one rule. clearselectors and "(…)" change the list; any other rule goes to the root selector.
 func (ss *selectors) apply(us *Users, rule string) error {
 	switch {
 	case rule == "":
@@ -36,7 +37,7 @@ func (ss *selectors) apply(us *Users, rule string) error {
 	return nil
 }
 
-// readSelector makes a selector of what stands between parentheses.
+// readSelector parses the text between a selector's parentheses.
 func (us *Users) readSelector(text string) (*selector, error) {
 	s := newSelector(us.commands, us.anyChannel)
 	words, ok := resp.SplitWords(bytes.Clone([]byte(text)), nil)
@@ -44,7 +45,8 @@ func (us *Users) readSelector(text string) (*selector, error) {
 		return nil, ErrSyntax
 	}
 	for _, word := range words {
-		if len(word) == 0 || word[len(word)-1] == ')' { // the file could not tell that from the selector's end
+		// In an ACL file, a word that ends in ")" would look like the end of the selector.
+		if len(word) == 0 || word[len(word)-1] == ')' {
 			return nil, ErrSyntax
 		}
 		if err := s.apply(us.commands, string(word)); err != nil {
@@ -65,7 +67,7 @@ func (ss selectors) permissions() []Permissions {
 	return out
 }
 
-// describe gives the rules that make the list again.
+// describe returns the rules that recreate the list.
 func (ss selectors) describe() string {
 	words := []string{ss[0].describe()}
 	for _, s := range ss[1:] {
@@ -74,7 +76,8 @@ func (ss selectors) describe() string {
 	return strings.Join(words, " ")
 }
 
-// quoteRules quotes the rules of a selector that contain quotes: unlike others, they are unquoted when they are read.
+// quoteRules quotes the rules in text that contain quotes, tabs or carriage returns. Rules inside parentheses, unlike
+// others, are unquoted when they are parsed.
 func quoteRules(text string) string {
 	rules := strings.Split(text, " ")
 	for i, rule := range rules {

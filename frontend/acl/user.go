@@ -6,20 +6,23 @@ import (
 	"unsafe"
 )
 
-// User is someone whom connections log in as. Sessions keep pointers to it: what a rule changes, it changes in place.
+// User is an account that connections log in as. Sessions keep pointers to it, so rules change a User in place.
 type User struct {
 	name      string
 	enabled   bool
 	noPass    bool
 	passwords []passwordHash
 	selectors selectors
-	roles     []*Role   // in the order given; the list is replaced, never changed
-	granted   selectors // its own, then those of its roles
+	// roles are in the order given. The slice is replaced, never modified, so clones can share it.
+	roles []*Role
+	// granted holds the user's selectors, followed by those of its roles.
+	granted   selectors
 	unlimited bool
 	cached    cached
 }
 
-// cached is what is derived from a user at some cost, and kept until the user changes. The zero value has nothing.
+// cached holds results that are expensive to derive from a user, until the user changes. The zero value is an empty
+// cache.
 type cached struct {
 	line string
 	sum  []byte
@@ -31,7 +34,7 @@ func (u *User) Name() string { return u.name }
 // Enabled reports whether one can log in as this user.
 func (u *User) Enabled() bool { return u.enabled }
 
-// NoPass reports whether every password is right.
+// NoPass reports whether the user accepts any password.
 func (u *User) NoPass() bool { return u.noPass }
 
 // Unlimited reports whether the user may do everything: no command needs to be checked.
@@ -42,7 +45,7 @@ func (u *User) Authenticate(password []byte) bool {
 	return u.enabled && (u.noPass || u.matches(password))
 }
 
-// HasPassword reports whether a password is one of the user's. The empty one stands for none at all, as in requirepass.
+// HasPassword reports whether password is one of the user's. As in requirepass, the empty password stands for nopass.
 func (u *User) HasPassword(password string) bool {
 	return password == "" && u.noPass || u.matches([]byte(password))
 }
@@ -54,7 +57,7 @@ func (u *User) clone() *User {
 	return &out
 }
 
-// become takes over everything of another user but the name.
+// become overwrites u in place with other, keeping only u's name.
 func (u *User) become(other *User) {
 	name := u.name
 	*u = *other
@@ -62,7 +65,7 @@ func (u *User) become(other *User) {
 	u.derive()
 }
 
-// derive brings what follows from the selectors and roles up to date.
+// derive recomputes granted and unlimited from the selectors and roles, and clears the cache.
 func (u *User) derive() {
 	u.granted = slices.Clone(u.selectors)
 	for _, r := range u.roles {
@@ -71,7 +74,7 @@ func (u *User) derive() {
 	u.unlimited, u.cached = slices.ContainsFunc(u.granted, (*selector).unlimited), cached{}
 }
 
-// with is the user as it would be if one of its roles were replaced by another of that name.
+// with returns a copy of the user in which next replaces the role of the same name.
 func (u *User) with(next *Role) *User {
 	out := *u
 	out.roles = slices.Clone(u.roles)
@@ -84,7 +87,7 @@ func (u *User) with(next *Role) *User {
 	return &out
 }
 
-// Flags are the user's flags by their wire names.
+// Flags returns the user's flags as ACL GETUSER shows them.
 func (u *User) Flags() []string {
 	flags := []string{"off"}
 	if u.enabled {
@@ -105,7 +108,7 @@ func (u *User) Passwords() []string {
 	return out
 }
 
-// Permissions lists the user's own, then those of every selector in parentheses.
+// Permissions lists the user's root permissions, then those of each selector in parentheses.
 func (u *User) Permissions() []Permissions { return u.selectors.permissions() }
 
 // Granted is Permissions, followed by those of the user's roles.
@@ -120,7 +123,7 @@ func (u *User) Roles() []string {
 	return names
 }
 
-// Describe gives the user as rules that make it again, as ACL LIST and the files show it behind "user NAME".
+// Describe returns the rules that recreate the user, as they appear after "user NAME" in ACL LIST and in files.
 func (u *User) Describe() string {
 	text := u.describeLogin() + " " + u.selectors.describe()
 	if len(u.roles) > 0 {

@@ -15,16 +15,20 @@ const DefaultUser = "default"
 
 // Users are all users and roles of a server.
 type Users struct {
-	commands   *Commands
-	anyChannel bool // a new user may use all channels (acl-pubsub-default)
+	commands *Commands
+	// anyChannel says whether a new user may use all channels (acl-pubsub-default).
+	anyChannel bool
 	byName     map[string]*User
 	roles      map[string]*Role
-	unlisted   map[*User]struct{} // see NewUnlisted
+	// unlisted holds the private users of module libraries; see NewUnlisted.
+	unlisted map[*User]struct{}
 	// Default is the user of connections that have not logged in. The pointer stays the same.
 	Default *User
 
-	changed func()           // see OnChange
-	keys    []command.KeyRef // scratch of Check
+	// changed is the callback set by OnChange.
+	changed func()
+	// keys is scratch space for Check.
+	keys []command.KeyRef
 }
 
 // New makes the users of a new server: the default user, who may do everything without a password.
@@ -36,17 +40,18 @@ func New(c *Commands, anyChannel bool) *Users {
 	return us
 }
 
-// OnChange has a function called after users or roles have been set, loaded or deleted, even if they are as they were.
+// OnChange registers a callback that runs after users or roles are set, loaded or deleted, even if the result is the
+// same as before.
 func (us *Users) OnChange(changed func()) { us.changed = changed }
 
-// emptied has the settings of the users, but no user or role.
+// emptied returns a new Users with the same settings, but without users or roles.
 func (us *Users) emptied() *Users {
 	return &Users{
 		commands: us.commands, anyChannel: us.anyChannel, byName: make(map[string]*User), roles: make(map[string]*Role),
 	}
 }
 
-// freshDefault is the default user as a server begins with it.
+// freshDefault returns the default user in its initial state: enabled, without a password, and allowed everything.
 func (us *Users) freshDefault() *User {
 	s := newSelector(us.commands, true)
 	s.anyKey = true
@@ -56,7 +61,7 @@ func (us *Users) freshDefault() *User {
 	return u
 }
 
-// blank is a user as SETUSER begins with it: disabled, without any permission.
+// blank returns the user that ACL SETUSER starts from: disabled and without permissions.
 func (us *Users) blank(name string) *User {
 	return &User{name: name, selectors: selectors{newSelector(us.commands, us.anyChannel)}}
 }
@@ -67,7 +72,7 @@ func (us *Users) create(name string) *User {
 	return u
 }
 
-// SetPubSubDefault says what users that are made from now on may do with channels: everything or nothing.
+// SetPubSubDefault sets whether users created from now on may use all channels or none (acl-pubsub-default).
 func (us *Users) SetPubSubDefault(anyChannel bool) { us.anyChannel = anyChannel }
 
 // Find returns a user by name, or nil.
@@ -76,7 +81,7 @@ func (us *Users) Find(name []byte) *User { return us.byName[string(name)] }
 // Len is how many users there are.
 func (us *Users) Len() int { return len(us.byName) }
 
-// All lists the users by name.
+// All returns all users, sorted by name.
 func (us *Users) All() []*User {
 	names := slices.Sorted(maps.Keys(us.byName))
 	out := make([]*User, len(names))
@@ -89,13 +94,13 @@ func (us *Users) All() []*User {
 // ValidName reports whether a user may have this name: no blanks, no zero bytes.
 func ValidName(name string) bool { return !hasBlanks(name) }
 
-// SetPassword makes a password the only one of the default user; an empty one lets everyone in (requirepass).
+// SetPassword makes password the default user's only password (requirepass). An empty password lets everyone in.
 func (us *Users) SetPassword(password string) {
 	us.Default.setPassword(password)
 	us.changed()
 }
 
-// DefaultIsPlain reports whether the default user is what SetPassword makes of that of a new server.
+// DefaultIsPlain reports whether the default user is in its initial state, apart from SetPassword(password).
 func (us *Users) DefaultIsPlain(password string) bool {
 	plain := us.freshDefault()
 	plain.setPassword(password)
@@ -113,28 +118,29 @@ func (u *User) setPassword(password string) {
 
 // A RuleError is a rule that was refused.
 type RuleError struct {
-	Rule string // may be a secret
+	// Rule may contain a password.
+	Rule string
 	Err  error
 }
 
-// Error tells the rule and why.
+// Error returns the message for clients, which quotes the rule.
 func (e *RuleError) Error() string {
 	return fmt.Sprintf("Error in ACL SETUSER modifier '%s': %v", e.Rule, e.Err)
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the reason why the rule was refused.
 func (e *RuleError) Unwrap() error { return e.Err }
 
-// An UnmatchedError is a parenthesis that is never closed.
+// An UnmatchedError reports a selector whose parenthesis is never closed. Rule is its first word.
 type UnmatchedError struct{ Rule string }
 
-// Error tells where it begins.
+// Error returns the message for clients, which quotes the start of the selector.
 func (e *UnmatchedError) Error() string {
 	return fmt.Sprintf("Unmatched parenthesis in acl selector starting at '%s'.", e.Rule)
 }
 
-// Set applies rules to a user, which is made if it does not exist: all of them or none. narrowed says that a rule about
-// channels is gone: the user's subscribers must be looked at again (User.ChannelAllowed).
+// Set atomically applies rules to a user, creating it if necessary. narrowed reports that the user has lost a channel
+// rule, so that its subscriptions must be rechecked with User.ChannelAllowed.
 func (us *Users) Set(name string, words []string) (u *User, narrowed bool, err error) {
 	rules, unmatched := mergeSelectors(words)
 	if unmatched != "" {
@@ -161,7 +167,7 @@ func (us *Users) Set(name string, words []string) (u *User, narrowed bool, err e
 	return u, narrowed, nil
 }
 
-// narrows reports whether the new form of a user lacks a channel rule that the old one has.
+// narrows reports whether to, the new version of a user, lacks a channel rule that the old version, from, has.
 func narrows(from, to *User) bool {
 	var have []string
 	for _, s := range to.granted {
@@ -195,7 +201,7 @@ func (us *Users) Delete(name []byte) *User {
 	return u
 }
 
-// Lines gives all roles and then all users as an ACL file holds them, a line each, by name.
+// Lines returns the lines of an ACL file: all roles and then all users, each sorted by name.
 func (us *Users) Lines() []string {
 	var out []string
 	for _, r := range us.Roles() {
@@ -217,8 +223,8 @@ func (us *Users) Text() string {
 	return b.String()
 }
 
-// TextWithoutRoles is Text for a server that knows no roles. Each user has the selectors of its roles in parentheses,
-// which permit the same.
+// TextWithoutRoles is Text for a server that does not support roles. The selectors of each user's roles are inlined in
+// parentheses, which grants the same permissions.
 func (us *Users) TextWithoutRoles() string {
 	var b strings.Builder
 	for _, u := range us.All() {
