@@ -23,7 +23,7 @@ import (
 	"valkey/internal/vfs"
 )
 
-// files is a folder with an authority and what it has signed.
+// files is an in-memory folder with a test CA and the certificates that it has signed.
 type files struct {
 	*vfs.Mem
 	t   *testing.T
@@ -111,7 +111,7 @@ func settings() certs.Settings {
 	}
 }
 
-// talk makes a handshake between two configurations, and sends a byte, which proves that both sides are content.
+// talk runs a handshake between two configurations, and sends a byte to prove that both sides have accepted it.
 func talk(t *testing.T, server, client *tls.Config) error {
 	t.Helper()
 	l, err := tls.Listen("tcp", "127.0.0.1:0", server)
@@ -130,7 +130,8 @@ func talk(t *testing.T, server, client *tls.Config) error {
 	}()
 	conn, err := tls.Dial("tcp", l.Addr().String(), client)
 	if err == nil {
-		_, err = io.ReadFull(conn, make([]byte, 1)) // Read would also return the end, if that has arrived
+		// A plain Read could return EOF together with the byte.
+		_, err = io.ReadFull(conn, make([]byte, 1))
 		conn.Close()
 	}
 	return errors.Join(err, <-done)

@@ -11,12 +11,13 @@ import (
 // cipher is a suite for TLS 1.2 and older.
 type cipher struct {
 	id    uint16
-	name  string // OpenSSL's
-	words string // OpenSSL's keywords that select it
+	name  string // as OpenSSL spells it
+	words string // the OpenSSL keywords that select the suite
 }
 
-// The keywords of OpenSSL's cipher lists, by the property that they select. A keyword that is absent here selects none
-// of ciphers, so every keyword that does must be present: otherwise its exclusion would be ignored.
+// The keywords of OpenSSL's cipher lists, grouped by the property that they select. A keyword that is missing here
+// matches no entry of ciphers, so the lists must be complete: otherwise an exclusion by that keyword would be silently
+// ignored.
 const (
 	anyCipher = "ALL HIGH "
 
@@ -68,8 +69,8 @@ func (c cipher) matches(selector string) bool {
 	return true
 }
 
-// cipherRule is the next rule of a list: an optional operator and a selector. As in OpenSSL, no separator is needed
-// before an operator that cannot be part of a word.
+// cipherRule matches the next rule of a cipher list: an optional operator and a selector. As in OpenSSL, no separator
+// is needed before an operator that cannot be part of a word.
 var cipherRule = regexp.MustCompile(`^[:;, ]*(?:([-+!@]?)([\w.=-]+(?:\+[\w.=-]+)*)|$)`)
 
 // parseCiphers evaluates tls-ciphers, which is in the language of openssl-ciphers(1). It returns the suites that
@@ -83,7 +84,7 @@ func parseCiphers(list string) ([]uint16, error) {
 			}
 		}
 	}
-	rest, isDefault := strings.CutPrefix(list, "DEFAULT") // a keyword only at the start
+	rest, isDefault := strings.CutPrefix(list, "DEFAULT") // DEFAULT is a keyword only at the start of the list.
 	apply(selected, "ALL", isDefault)
 	for rest != "" {
 		rule := cipherRule.FindStringSubmatch(rest)
@@ -101,7 +102,8 @@ func parseCiphers(list string) ([]uint16, error) {
 		case operator == "!":
 			apply(banned, selector, true)
 		case operator == "+", selector == "STRENGTH": // these only change the order
-		case selector == "SECLEVEL=0", selector == "SECLEVEL=1", selector == "SECLEVEL=2": // every suite here passes
+		case selector == "SECLEVEL=0", selector == "SECLEVEL=1", selector == "SECLEVEL=2":
+			// Every supported suite meets these levels.
 		case selector == "SECLEVEL=3": // requires forward secrecy
 			apply(banned, "kRSA", true)
 		default:

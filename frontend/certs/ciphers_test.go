@@ -63,7 +63,7 @@ func TestCipherListsAgreeWithOpenSSL(t *testing.T) {
 		lists = append(lists, list)
 	}
 	for _, list := range lists {
-		out, _ := exec.Command("openssl", "ciphers", list).Output() // it fails when nothing is selected
+		out, _ := exec.Command("openssl", "ciphers", list).Output() // openssl fails if the list selects nothing.
 		theirs := strings.Split(strings.TrimSpace(string(out)), ":")
 		ours, err := namesOf(list)
 		for _, c := range ciphers {

@@ -1,6 +1,6 @@
-// Package certs makes configurations for TLS out of the files and words that the directives name, for the listeners of
-// both servers and for the connections that they open.
+// Package certs builds TLS configurations from the tls-* directives and the files that they name, for the listeners and
+// the outgoing connections of both the data server and the sentinel.
 //
-// [Load] reads everything anew: the caller keeps the old configuration when it fails, so that a certificate that was
-// renewed halfway changes nothing. Start reading there.
+// [Load] rereads all files. When it fails the caller keeps the old configuration, so that a half-finished certificate
+// renewal changes nothing. Start reading there.
 package certs

@@ -10,14 +10,15 @@ import (
 	"valkey/frontend/outlook"
 )
 
-// A certificate is due for renewal in the last of renewalParts parts of its life, but for renewalMax at most.
+// A certificate is due for renewal during the last 1/renewalParts of its lifetime, but at most renewalMax before it
+// expires.
 const (
 	renewalParts = 10
 	renewalMax   = 14 * 24 * time.Hour
 )
 
-// Expiry judges the process's own certificates and their issuers. Other authorities do not count: a bundle may well
-// hold an expired one.
+// Expiry reports the earliest expiry among the process's certificates and their issuers that are due for renewal. Other
+// CAs are ignored, since a bundle may well contain an expired one.
 func (l *Loaded) Expiry(now time.Time) (e outlook.Expiry) {
 	for _, c := range slices.Concat(l.linkChains, l.altChain) {
 		if c.NotAfter.Sub(now) > min(c.NotAfter.Sub(c.NotBefore)/renewalParts, renewalMax) {
@@ -31,8 +32,8 @@ func (l *Loaded) Expiry(now time.Time) (e outlook.Expiry) {
 	return e
 }
 
-// chainOf returns a certificate and its issuers, up to a trusted one. Of an issuer that was renewed it takes the
-// certificate that lasts longest.
+// chainOf returns the certificate of pair and its issuers, up to a trusted one. If an issuer has several certificates
+// because it was renewed, the one that expires last is used.
 func chainOf(pair tls.Certificate, authorities []certificate) []*x509.Certificate {
 	var trusted, sent []*x509.Certificate
 	for _, a := range authorities {

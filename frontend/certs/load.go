@@ -14,38 +14,52 @@ import (
 	"valkey/internal/vfs"
 )
 
-// Settings are the directives.
+// Settings holds the values of the tls-* directives.
 type Settings struct {
-	Cert, Key, KeyPass                   string // of the server, PEM files
-	AltCert, AltKey, AltKeyPass          string // of the server too, with another key algorithm
-	ClientCert, ClientKey, ClientKeyPass string // of connections that are opened, if not those of the server
-	CAFile, CADir                        string // authorities that sign peers' certificates
-	Auth                                 tls.ClientAuthType
-	Protocols                            string // such as "TLSv1.2 TLSv1.3"; empty takes the defaults
-	Ciphers                              string // for TLS 1.2, by OpenSSL's names; empty takes the defaults
-	Ciphersuites                         string // for TLS 1.3; empty allows all
-	Resume                               bool   // clients may resume sessions
-	Dials                                bool   // connections are opened, too: authorities are needed to trust them
+	// Cert and Key are the PEM files of the server's certificate and key. KeyPass is the key's passphrase.
+	Cert, Key, KeyPass string
+	// AltCert, AltKey and AltKeyPass give an optional second server certificate, with a different key algorithm.
+	AltCert, AltKey, AltKeyPass string
+	// ClientCert, ClientKey and ClientKeyPass give the certificate for outgoing connections. The default is Cert.
+	ClientCert, ClientKey, ClientKeyPass string
+	// CAFile and CADir hold the CAs that are trusted to sign peers' certificates.
+	CAFile, CADir string
+	Auth          tls.ClientAuthType
+	// Protocols lists the allowed versions, such as "TLSv1.2 TLSv1.3". Empty selects the defaults.
+	Protocols string
+	// Ciphers is an OpenSSL cipher list for TLS 1.2. Empty selects the defaults.
+	Ciphers string
+	// Ciphersuites lists the allowed TLS 1.3 suites. Empty allows all.
+	Ciphersuites string
+	// Resume lets clients resume TLS sessions.
+	Resume bool
+	// Dials says that the process also opens TLS connections, and so needs CAs to verify their servers.
+	Dials bool
 }
 
-// Certificate is what operators want to know of one.
+// Certificate summarizes a loaded certificate for operators: its serial number and expiry.
 type Certificate struct {
-	Serial   string // hexadecimal; empty if there is none
+	// Serial is in hexadecimal, or empty if there is no such certificate.
+	Serial   string
 	NotAfter time.Time
 }
 
-// Loaded is what Load makes.
+// Loaded is the result of Load: the configurations for incoming and outgoing connections, and a summary of their
+// certificates.
 type Loaded struct {
 	Server, Client                  *tls.Config
 	ServerCert, AltCert, ClientCert Certificate
-	CA                              Certificate // of the authorities, the one that expires first
-	Skipped                         string      // why the second certificate is not used, if it is not
+	// CA is the trusted CA certificate that expires first.
+	CA Certificate
+	// Skipped says why the second server certificate is ignored, or is empty.
+	Skipped string
 
-	// These are the certificates that the process shows, with their issuers.
+	// linkChains holds the server and client certificates with their issuers, and altChain the second server certificate
+	// with its issuers. Expiry checks both.
 	linkChains, altChain []*x509.Certificate
 }
 
-// Load reads the files.
+// Load reads the files named in s, and builds the TLS configurations.
 func Load(fsys vfs.FS, s Settings) (*Loaded, error) {
 	if s.Cert == "" || s.Key == "" {
 		return nil, errors.New("TLS needs both tls-cert-file and tls-key-file")
@@ -92,7 +106,7 @@ func Load(fsys vfs.FS, s Settings) (*Loaded, error) {
 	return l, nil
 }
 
-// addAlternative adds the server's second certificate, which a client gets that cannot use the first.
+// addAlternative adds the second server certificate, which is presented to clients that do not support the first.
 func (l *Loaded) addAlternative(fsys vfs.FS, s Settings, authorities []certificate) error {
 	switch {
 	case s.AltCert == "" && s.AltKey == "":
@@ -118,7 +132,8 @@ func (l *Loaded) addAlternative(fsys vfs.FS, s Settings, authorities []certifica
 	}
 	l.AltCert = describe(pair.Leaf)
 	l.altChain = chainOf(pair, authorities)
-	// crypto/tls would also choose by the name that a client asks for, which Valkey's certificates need not list.
+	// With two Certificates, crypto/tls would also choose by the client's SNI name, which Valkey's certificates need not
+	// list.
 	first := l.Server.Certificates[0]
 	l.Server.Certificates = nil
 	l.Server.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
@@ -144,8 +159,8 @@ func poolFor(usage asn1.ObjectIdentifier, authorities []certificate) *x509.CertP
 	return pool
 }
 
-// dialing returns the configuration of outgoing connections. It verifies who signed the server's certificate but not
-// the name in it, because nodes are known by addresses that no certificate lists. With nil roots any server is trusted.
+// dialing returns the configuration for outgoing connections. It verifies the server's certificate chain but not the
+// host name, because nodes are known by addresses that no certificate lists. With nil roots any server is trusted.
 func dialing(p policy, roots *x509.CertPool) *tls.Config {
 	cfg := p.config()
 	cfg.InsecureSkipVerify = true // VerifyConnection checks the chain
@@ -206,9 +221,9 @@ func authorityFiles(fsys vfs.FS, s Settings) (files []string, err error) {
 	return files, nil
 }
 
-// Fingerprint tells two states of the files apart: names, sizes and times of change.
+// Fingerprint returns a string that changes when the TLS files do. It lists their names, sizes and modification times.
 func Fingerprint(fsys vfs.FS, s Settings) string {
-	files, _ := authorityFiles(fsys, s) // a folder that is gone is a state, too
+	files, _ := authorityFiles(fsys, s) // An unreadable folder shows as missing files.
 	files = append(files, s.Cert, s.Key, s.AltCert, s.AltKey, s.ClientCert, s.ClientKey)
 	slices.Sort(files)
 	var b strings.Builder
@@ -220,9 +235,9 @@ func Fingerprint(fsys vfs.FS, s Settings) string {
 	return b.String()
 }
 
-// Client makes the configuration of a program that only opens connections: CAFile or CADir say whom it trusts, the
-// system's authorities if neither does, and with insecure it trusts everybody. As with Valkey's tools the name in a
-// certificate is not looked at.
+// Client returns the configuration for a program that only opens connections. It trusts the CAs in CAFile or CADir, or
+// the system's if neither is set; with insecure it trusts any server. As in Valkey's tools, the host name is not
+// verified.
 func Client(fsys vfs.FS, s Settings, insecure bool) (*tls.Config, error) {
 	p, err := newPolicy(s)
 	if err != nil {

@@ -11,8 +11,8 @@ var (
 	oidSubjectAlts = asn1.ObjectIdentifier{2, 5, 29, 17}
 )
 
-// CommonName is the name of whom a certificate speaks of, empty if it tells none: the first one, where x509 takes the
-// last, so that nobody who may add to a request becomes another.
+// CommonName returns the first common name of the certificate's subject, or "". x509 takes the last, which would let
+// anyone who can append to a signing request impersonate another user.
 func CommonName(c *x509.Certificate) string {
 	for _, attribute := range c.Subject.Names {
 		if attribute.Type.Equal(oidCommonName) {
@@ -23,11 +23,11 @@ func CommonName(c *x509.Certificate) string {
 	return ""
 }
 
-// uriTag is the kind of an alternative name that is a URI.
+// uriTag is the ASN.1 tag of a subject alternative name that is a URI.
 const uriTag = 6
 
-// URIs are the URIs among a certificate's alternative names, byte for byte as they were signed: x509 parses them, and
-// what it prints again may be another user's name.
+// URIs returns the URIs among a certificate's alternative names, byte for byte as they were signed. x509 normalizes
+// them, which could turn one into another user's name.
 func URIs(c *x509.Certificate) (uris []string) {
 	for _, extension := range c.Extensions {
 		if !extension.Id.Equal(oidSubjectAlts) {
@@ -35,7 +35,7 @@ func URIs(c *x509.Certificate) (uris []string) {
 		}
 		var names []asn1.RawValue
 		if _, err := asn1.Unmarshal(extension.Value, &names); err != nil {
-			continue // which x509 would not have accepted
+			continue // x509 would already have rejected such a certificate.
 		}
 		for _, n := range names {
 			if uri := string(n.Bytes); n.Class == asn1.ClassContextSpecific && n.Tag == uriTag && uri != "" &&

@@ -14,7 +14,7 @@ import (
 	"valkey/frontend/certs"
 )
 
-// named signs a certificate of a template's names and reads it back.
+// named self-signs a certificate with the names in template, and returns it parsed.
 func named(t *testing.T, template *x509.Certificate) *x509.Certificate {
 	t.Helper()
 	key := newKey(t)
@@ -34,7 +34,7 @@ func commonName(value string) pkix.AttributeTypeAndValue {
 	return pkix.AttributeTypeAndValue{Type: asn1.ObjectIdentifier{2, 5, 4, 3}, Value: value}
 }
 
-// TestNames: whom a certificate names is not open to interpretation.
+// TestNames checks that the user names taken from a certificate are unambiguous.
 func TestNames(t *testing.T) {
 	two := named(t, &x509.Certificate{
 		Subject: pkix.Name{ExtraNames: []pkix.AttributeTypeAndValue{commonName("first"), commonName("second")}},
@@ -58,7 +58,7 @@ func TestNames(t *testing.T) {
 	if got := certs.URIs(plain); !slices.Equal(got, []string{"urn:one", "urn:two"}) {
 		t.Errorf("URIs are %q", got)
 	}
-	// What x509 reads and prints again is another text.
+	// x509 would normalize this URI to a different string.
 	const odd = "HTTP://host/%7euser"
 	names, err := asn1.Marshal([]asn1.RawValue{{Class: asn1.ClassContextSpecific, Tag: 6, Bytes: []byte(odd)}})
 	if err != nil {

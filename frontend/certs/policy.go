@@ -7,11 +7,13 @@ import (
 	"strings"
 )
 
-// policy is what tls-protocols, tls-ciphers and tls-ciphersuites allow. No connection is made outside of it.
+// policy is what tls-protocols, tls-ciphers and tls-ciphersuites allow. It is enforced on every connection.
 type policy struct {
 	versions []uint16
-	ciphers  []uint16 // for TLS 1.2 and older; nil leaves the choice to crypto/tls
-	suites   []uint16 // for TLS 1.3
+	// ciphers are the allowed suites for TLS 1.2 and older. If it is nil, crypto/tls chooses.
+	ciphers []uint16
+	// suites are the allowed suites for TLS 1.3.
+	suites []uint16
 }
 
 var versionNames = map[string]uint16{
@@ -72,7 +74,7 @@ func parseSuites(list string) (suites []uint16) {
 	return suites
 }
 
-// config returns a configuration that keeps to the policy, for either side of a connection.
+// config returns a configuration that enforces the policy, for either side of a connection.
 func (p policy) config() *tls.Config {
 	return &tls.Config{
 		MinVersion: slices.Min(p.versions), MaxVersion: slices.Max(p.versions), CipherSuites: p.ciphers,
@@ -80,9 +82,9 @@ func (p policy) config() *tls.Config {
 	}
 }
 
-// narrow hides the excluded TLS 1.3 suites of a client's offer, so that the server picks an allowed one. crypto/tls has
-// no setting for these suites, but it chooses from the slice that it shows here. If a later version stops doing so,
-// verify still refuses the connection.
+// narrow overwrites the excluded TLS 1.3 suites in a client's hello, so that the server picks an allowed one.
+// crypto/tls has no setting for these suites, but it chooses from the very slice that it passes here. If a later
+// version stops doing so, verify still refuses the connection.
 func (p policy) narrow(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	const unassigned = 0x0a0a // reserved by RFC 8701, never negotiated
 	for i, id := range hello.CipherSuites {
@@ -97,7 +99,8 @@ func (p policy) excludesSuite(id uint16) bool {
 	return slices.Contains(allSuites, id) && !slices.Contains(p.suites, id)
 }
 
-// verify refuses what tls.Config cannot rule out: a gap between versions, and a TLS 1.3 suite that a server has chosen.
+// verify rejects what tls.Config cannot rule out: an excluded version between two allowed ones, and an excluded TLS 1.3
+// suite that the server has chosen.
 func (p policy) verify(state tls.ConnectionState) error {
 	if !slices.Contains(p.versions, state.Version) {
 		return fmt.Errorf("the peer uses %s, which tls-protocols excludes", tls.VersionName(state.Version))

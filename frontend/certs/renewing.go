@@ -6,16 +6,17 @@ import (
 	"valkey/internal/vfs"
 )
 
-// Renewing is a configuration that is kept up to date with its files. It belongs to one goroutine.
+// Renewing is a TLS configuration that is reloaded when its files change. It belongs to one goroutine.
 type Renewing struct {
-	fsys        vfs.FS
-	settings    Settings
-	fingerprint string // of the files that config was made of
+	fsys     vfs.FS
+	settings Settings
+	// fingerprint is the Fingerprint of the files from which config was loaded.
+	fingerprint string
 	config      *tls.Config
 	load        func() (*tls.Config, error)
 }
 
-// NewRenewing reads the files of a Client for the first time.
+// NewRenewing loads a configuration for outgoing connections, as Client does, and returns it as a Renewing.
 func NewRenewing(fsys vfs.FS, s Settings) (*Renewing, error) {
 	return newRenewing(fsys, s, func() (*tls.Config, error) { return Client(fsys, s, false) })
 }
@@ -39,10 +40,11 @@ func newRenewing(fsys vfs.FS, s Settings, load func() (*tls.Config, error)) (*Re
 	return r, nil
 }
 
-// Current reads the files again if they have changed. While they cannot be used, as when a certificate has come before
-// its key, it returns the last good configuration together with the error.
+// Current returns the configuration, reloading the files if they have changed. While they are unusable, as when a new
+// certificate has been written but not yet its key, it returns the last good configuration together with the error.
 func (r *Renewing) Current() (*tls.Config, error) {
-	fingerprint := Fingerprint(r.fsys, r.settings) // before the files are read: what changes meanwhile is seen later
+	// The fingerprint is taken first, so that the next call notices a change made during the load.
+	fingerprint := Fingerprint(r.fsys, r.settings)
 	if r.config != nil && fingerprint == r.fingerprint {
 		return r.config, nil
 	}
