@@ -1,9 +1,9 @@
 package command
 
-// ChannelArgs says which arguments of a command are channels of pub/sub, as far as access control asks.
+// ChannelArgs says which arguments of a command are pub/sub channels that ACL must check.
 type ChannelArgs uint8
 
-// The ways of naming channels. Giving up a subscription asks nobody's permission.
+// The ways in which a command names channels. Unsubscribing needs no permission, so it has no value here.
 const (
 	NoChannels        ChannelArgs = iota
 	PublishesTo                   // the first argument is a channel
@@ -13,14 +13,14 @@ const (
 
 // A ChannelRef is a channel that a call publishes or subscribes to.
 type ChannelRef struct {
-	Index   int // in argv
+	Index   int // index in argv
 	Pattern bool
 }
 
-// A ChannelFinder finds the channels of a call that satisfies the arity.
+// A ChannelFinder returns the channels of a call, which has already passed the arity check.
 type ChannelFinder func(argv [][]byte) []ChannelRef
 
-// Count returns how many arguments from the first on are channels in a call of n words.
+// Count returns how many arguments, starting at argv[1], are channels in a call with len(argv) == n.
 func (a ChannelArgs) Count(n int) int {
 	switch a {
 	case PublishesTo:
@@ -32,19 +32,20 @@ func (a ChannelArgs) Count(n int) int {
 	}
 }
 
-// DatabaseArgs says which arguments of a command are numbers of databases. A command that names databases so is not
-// bound to the client's own, unless it has keys.
+// DatabaseArgs says which arguments of a command are database numbers. ACL checks such a command against those
+// databases, and against the client's selected database only if the command has keys.
 type DatabaseArgs struct {
-	At [2]int // positions of arguments, 0 for none
-	// After is a token, in lower case, behind which such a number stands, as often as it comes from argument From on.
+	// At holds fixed indexes in argv. Unused elements are 0.
+	At [2]int
+	// After is a keyword, in lower case, that precedes a database number. Every occurrence from argv[From] on counts.
 	After string
 	From  int
 }
 
-// Any reports whether there are any.
+// Any reports whether the command has database arguments.
 func (a *DatabaseArgs) Any() bool { return a.At[0] > 0 || a.After != "" }
 
-// Each yields the positions of the numbers in a call.
+// Each yields the index in argv of each database number.
 func (a *DatabaseArgs) Each(argv [][]byte, yield func(at int) bool) {
 	for _, at := range a.At {
 		if at > 0 && at < len(argv) && !yield(at) {

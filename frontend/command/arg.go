@@ -3,7 +3,7 @@ package command
 // An ArgType is the kind of value that an argument takes.
 type ArgType uint8
 
-// The kinds of arguments; the zero ArgType is none of them and refused by NewTable.
+// The kinds of arguments. The zero ArgType is invalid, and NewTable rejects it.
 const (
 	_ ArgType = iota
 	ArgString
@@ -31,7 +31,7 @@ func (t ArgType) String() string {
 	return argTypeNames[t]
 }
 
-// NoKeySpec is the KeySpec of an Arg that no key spec finds.
+// NoKeySpec is the value of Arg.KeySpec for an argument that no key spec covers.
 const NoKeySpec = -1
 
 // An Arg is a node of a command's argument grammar. It is made by the functions below and refined by its methods,
@@ -39,7 +39,8 @@ const NoKeySpec = -1
 type Arg struct {
 	Name string
 	Type ArgType
-	// Token is the word itself for ArgToken (MIGRATE's is empty), else a word that precedes the value, or empty.
+	// Token is the keyword itself for ArgToken (MIGRATE has an empty one). For other types it is an optional keyword that
+	// precedes the value.
 	Token string
 	// KeySpec is the index in Spec.Keys of the rule that finds this argument, or NoKeySpec.
 	KeySpec int
@@ -75,7 +76,7 @@ func Pattern(name string) Arg { return Arg{Name: name, Type: ArgPattern, KeySpec
 // UnixTime is a point in time, in seconds or milliseconds since 1970.
 func UnixTime(name string) Arg { return Arg{Name: name, Type: ArgUnixTime, KeySpec: NoKeySpec} }
 
-// Token is a fixed word, known to readers by name.
+// Token is a fixed keyword. name is its name in COMMAND DOCS.
 func Token(name, token string) Arg {
 	return Arg{Name: name, Type: ArgToken, Token: token, KeySpec: NoKeySpec}
 }
@@ -85,7 +86,7 @@ func OneOf(name string, args ...Arg) Arg {
 	return Arg{Name: name, Type: ArgOneOf, KeySpec: NoKeySpec, Args: args}
 }
 
-// Block is several arguments in order, as one.
+// Block groups a sequence of arguments into one.
 func Block(name string, args ...Arg) Arg {
 	return Arg{Name: name, Type: ArgBlock, KeySpec: NoKeySpec, Args: args}
 }
@@ -114,35 +115,35 @@ func (a Arg) Tok(token string) Arg {
 	return a
 }
 
-// Spec names the key spec that finds an argument which is not of type key itself.
+// Spec sets the index of the key spec that covers an argument whose type is not ArgKey.
 func (a Arg) Spec(index int) Arg {
 	a.KeySpec = index
 	return a
 }
 
-// From says since which version the argument exists.
+// From sets the version that introduced the argument.
 func (a Arg) From(version string) Arg {
 	a.Since = version
 	return a
 }
 
-// Until says since which version the argument should not be used any more.
+// Until sets the version that deprecated the argument.
 func (a Arg) Until(version string) Arg {
 	a.DeprecatedSince = version
 	return a
 }
 
-// Shown replaces the name in a synopsis.
+// Shown sets the text that a synopsis displays in place of the name.
 func (a Arg) Shown(text string) Arg {
 	a.Display = text
 	return a
 }
 
-// Says adds a sentence about the argument.
+// Says sets the argument's one-sentence summary.
 func (a Arg) Says(summary string) Arg {
 	a.Summary = summary
 	return a
 }
 
-// IsToken reports whether what a client sent is a fixed word of the grammar; case does not matter.
+// IsToken reports whether the argument that a client sent equals the keyword token, ignoring case.
 func IsToken(sent []byte, token string) bool { return equalFold(sent, token) }

@@ -5,18 +5,19 @@ import (
 	"strings"
 )
 
-// A Catalog is the declarations of a server's commands, whatever runs them: what COMMAND and ACL show.
+// A Catalog holds the declarations of a server's commands, without their handlers. COMMAND and ACL work on it.
 type Catalog struct {
-	decls []*Decl // by ID: the commands by name, each followed by its subcommands by name; then those of libraries
-	top   []*Decl // the commands, in the order in which they were added
+	// decls is indexed by ID. The built-in commands come first, sorted by name and each followed by its sorted
+	// subcommands; then come the commands of module libraries.
+	decls []*Decl
+	// top holds the top-level commands, in the order in which they were added.
+	top   []*Decl
 	index nameIndex
 
 	Categories *Categories
 }
 
-// find gives the ID of a call's command, in any case, or of its subcommand if it is a container. Without regard to
-// arity it returns: -1 for an unknown command (or an empty call); a container with false if argv[1] is none of its
-// subcommands; else what is to run and true, which for a container's bare name is the container itself.
+// find is Find with an ID in place of the declaration. It returns -1 for an unknown command or an empty call.
 func (c *Catalog) find(argv [][]byte) (id int32, ok bool) {
 	if len(argv) == 0 {
 		return -1, false
@@ -35,8 +36,9 @@ func (c *Catalog) find(argv [][]byte) (id int32, ok bool) {
 	return id, false
 }
 
-// Find finds the command of a call, in any case, and its subcommand if it is a container. It returns nil for an unknown
-// command, and a container with false if argv[1] is none of its subcommands; arity does not matter.
+// Find looks up the command or subcommand that argv calls, ignoring case and arity. For an unknown command it returns
+// nil. For a container, such as CONFIG, it returns the container with false if argv[1] is not one of its subcommands,
+// and with true if there is no argv[1].
 func (c *Catalog) Find(argv [][]byte) (d *Decl, ok bool) {
 	id, ok := c.find(argv)
 	if id < 0 {
@@ -45,7 +47,7 @@ func (c *Catalog) Find(argv [][]byte) (d *Decl, ok bool) {
 	return c.decls[id], ok
 }
 
-// ByFullName finds a command or subcommand ("client|list") by its full name, in any case; nil if there is none.
+// ByFullName returns the command or subcommand ("client|list") with a full name, ignoring case, or nil.
 func (c *Catalog) ByFullName(name []byte) *Decl {
 	var argv [2][]byte
 	n := 0
@@ -80,13 +82,13 @@ func (c *Catalog) NameOf(declared string) string {
 // Len is one more than the largest ID. It never shrinks.
 func (c *Catalog) Len() int { return len(c.decls) }
 
-// Decl returns the command or subcommand with an ID, which may be Dropped.
+// Decl returns the command or subcommand with the given ID. The result may be marked as Dropped.
 func (c *Catalog) Decl(id int) *Decl { return c.decls[id] }
 
-// Commands lists the commands without subcommands: those are in Decl.Subs.
+// Commands lists the top-level commands. Their subcommands are in Decl.Subs.
 func (c *Catalog) Commands() []*Decl { return c.top }
 
-// All yields every command and subcommand by ID, whatever Rename has done to it.
+// All yields every command and subcommand in ID order, including those that Rename has renamed or disabled.
 func (c *Catalog) All(yield func(*Decl) bool) {
 	for _, d := range c.decls {
 		if !d.Dropped && !yield(d) {
@@ -95,7 +97,7 @@ func (c *Catalog) All(yield func(*Decl) bool) {
 	}
 }
 
-// The reasons to refuse a change of a table.
+// The errors for an invalid change to a table.
 var (
 	// ErrNoSuchCommand means that the table has no command of that name.
 	ErrNoSuchCommand = errors.New("no such command")

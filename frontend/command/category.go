@@ -47,7 +47,7 @@ var categoryNames = []string{
 	"json", "bloom", "search",
 }
 
-// topics are the categories that a group can imply.
+// topics are the categories that a command's Group can imply, such as CategoryList for GroupList.
 const topics = CategoryKeyspace | CategorySet | CategorySortedSet | CategoryList | CategoryHash | CategoryString |
 	CategoryBitmap | CategoryHyperloglog | CategoryGeo | CategoryStream | CategoryConnection | CategoryTransaction |
 	CategoryScripting
@@ -60,12 +60,15 @@ var ErrCategoriesFull = errors.New("the server has as many ACL categories as it 
 
 // Categories are the categories that a server has.
 type Categories struct {
-	names  [categoriesMax]string // by bit; empty for one that does not exist
-	owners [categoriesMax]string // the loaded library that has added it, if any
-	added  Category              // by libraries, loaded or not
+	// names is indexed by bit number. It is empty for a category that does not exist.
+	names [categoriesMax]string
+	// owners names, for each bit, the loaded library that added the category, if any.
+	owners [categoriesMax]string
+	// added is the set of categories that libraries have added, even if they have since been unloaded.
+	added Category
 }
 
-// use makes built-in categories exist.
+// use registers the built-in categories in c as existing on this server.
 func (cs *Categories) use(c Category) {
 	for i, name := range categoryNames {
 		if c&(1<<i) != 0 {
@@ -79,7 +82,7 @@ func (cs *Categories) Names() []string {
 	return slices.DeleteFunc(slices.Clone(cs.names[:]), func(name string) bool { return name == "" })
 }
 
-// ByName finds a category by its wire name without the @, in any case; zero if the server has none such.
+// ByName returns the category with a name (without the @), ignoring case, or zero if there is none.
 func (cs *Categories) ByName(name []byte) Category {
 	for i, n := range &cs.names {
 		if n != "" && equalFold(name, n) {
@@ -89,8 +92,8 @@ func (cs *Categories) ByName(name []byte) Category {
 	return 0
 }
 
-// Add adds a category for a library, or gives it one that an unloaded library has left behind. The error is
-// ErrNameTaken or ErrCategoriesFull.
+// Add creates a category for a module library, or hands it the category of that name that an unloaded library has left
+// behind. The error is ErrNameTaken or ErrCategoriesFull.
 func (cs *Categories) Add(module, name string) (Category, error) {
 	c := cs.ByName([]byte(name))
 	if c == 0 {
@@ -107,7 +110,8 @@ func (cs *Categories) Add(module, name string) (Category, error) {
 	return c, nil
 }
 
-// release gives up the categories of a library. Of those without a library, only the needed ones stay.
+// release ends module's ownership of its categories. It then deletes every ownerless library category for which needed
+// returns false.
 func (cs *Categories) release(module string, needed func(c Category, name string) bool) {
 	for i := range categoriesMax {
 		if cs.owners[i] == module {
@@ -130,8 +134,8 @@ func (c Category) String() string {
 	return ""
 }
 
-// deriveCategories adds to a spec's extras what its group and flags imply. A container runs nothing itself, so its
-// group implies no topic.
+// deriveCategories returns s.Categories plus the categories that its group and flags imply. A container runs nothing
+// itself, so its group implies no category.
 func deriveCategories(s *Spec, container bool) Category {
 	c := s.Categories
 	if c&topics == 0 && !container {
@@ -150,7 +154,7 @@ func deriveCategories(s *Spec, container bool) Category {
 			c |= implied.cat
 		}
 	}
-	// A read-only script still runs arbitrary commands: it is no read.
+	// A read-only script still runs arbitrary commands, so it is not in @read.
 	if s.Flags.Has(Readonly) && c&CategoryScripting == 0 {
 		c |= CategoryRead
 	}

@@ -15,8 +15,8 @@ var tips = []string{
 	"response_policy:all_succeeded", "response_policy:one_succeeded", "response_policy:special",
 }
 
-// Check reports what is wrong with a declaration by itself. It is the first rung of what makes declarations true;
-// package commandtest has the next.
+// Check reports the inconsistencies within a declaration. Package commandtest goes further, and tests declarations
+// against their handlers.
 func (s *Spec) Check() error {
 	if s.Library {
 		return s.checkLibrary()
@@ -68,7 +68,7 @@ func (s *Spec) Check() error {
 	return errors.Join(errs...)
 }
 
-// checkLibrary asks of a library's declaration only what the server relies on.
+// checkLibrary validates a module library's declaration, but only the properties that the server relies on.
 func (s *Spec) checkLibrary() error {
 	switch {
 	case !IsLibraryName(s.Name):
@@ -83,7 +83,8 @@ func (s *Spec) checkLibrary() error {
 	return nil
 }
 
-// IsLibraryName reports whether a library may give a command this name: ACL rules and INFO have to be able to hold it.
+// IsLibraryName reports whether a module library may give a command this name, which must be representable in ACL rules
+// and INFO.
 func IsLibraryName(name string) bool { return name != "" && !strings.ContainsAny(name, " \r\n|@=,") }
 
 // checkKeys reports key specs that contradict themselves, the flags or the arguments.

@@ -1,35 +1,37 @@
 package command
 
-// A Decl is a Spec as NewTable completed it: what every table's entries have in common, whatever their handlers.
-// Access control and the COMMAND replies work on it.
+// A Decl is a Spec plus the fields that NewTable derives from it. It is independent of the handler type, so access
+// control and the COMMAND replies work on it.
 type Decl struct {
-	// ID is dense over the commands and subcommands of a table, for statistics and bit sets. It stands here with what
-	// else every call reads, so that a call touches two cache lines of a large struct.
+	// ID numbers the commands and subcommands of a table densely, for statistics and bit sets. It is grouped with the
+	// other fields that every call reads, so that a call touches only two cache lines of this large struct.
 	ID int
-	// FirstKey is the index of the only key of a command whose calls all have exactly one, at the same place; else 0.
+	// FirstKey is the index of the key if every call has exactly one key at a fixed position, and 0 otherwise.
 	FirstKey int
-	// OnlyKey says that access control has nothing to ask for but FirstKey, used in the way of FirstKeyUse: the call
+	// OnlyKey says that the only argument ACL must check is the key at FirstKey, with the access in FirstKeyUse. The call
 	// names no channel and no database.
 	OnlyKey bool
 	// Dropped says that the table has removed or replaced this declaration. Only the owner of the table may read it.
 	Dropped bool
-	// Element is the index of the member or field that a call names right after FirstKey, or 0.
+	// Element is the index of the member or field argument that directly follows the key, as in HGET, or 0.
 	Element     int
 	FirstKeyUse KeyFlag
-	// Subs are a container's subcommands by name, else empty; Parent is a subcommand's container, else nil.
-	Subs   []*Decl
-	Spec   // with MovableKeys set in Flags where it applies, and Categories complete
+	// Subs are a container's subcommands, sorted by name. Parent is a subcommand's container, and nil otherwise.
+	Subs []*Decl
+	// Spec has its derived parts filled in: the flag MovableKeys, and the complete Categories.
+	Spec
 	Parent *Decl
-	// FullName is the name, for a subcommand after its container's: "client|list". Built-in modules spell theirs
-	// in upper case.
+	// FullName is the name, prefixed with the container's for a subcommand: "client|list". It is in upper case for the
+	// commands of built-in modules.
 	FullName string
-	// Legacy is the first key, the last (negative from the end) and the step, of old clients; see MovableKeys.
+	// Legacy is the key range that COMMAND INFO shows for clients that do not know key specs. A negative Last counts from
+	// the end. See MovableKeys.
 	Legacy struct{ First, Last, Step int }
 
 	subs nameIndex
 }
 
-// ArityOK reports whether a call of n words, names included, has as many as the command takes.
+// ArityOK reports whether a call of n words, command and subcommand names included, satisfies the arity.
 func (d *Decl) ArityOK(n int) bool {
 	if d.Arity >= 0 {
 		return n == d.Arity
@@ -37,7 +39,7 @@ func (d *Decl) ArityOK(n int) bool {
 	return n >= -d.Arity
 }
 
-// Takes is ArityOK for a call, and also minds LastWord.
+// Takes reports whether argv satisfies the arity, and the restriction of Spec.LastWord.
 func (d *Decl) Takes(argv [][]byte) bool {
 	return len(argv) == d.Arity || d.takesVarying(argv)
 }
@@ -53,7 +55,7 @@ func (d *Decl) takesVarying(argv [][]byte) bool {
 // IsContainer reports whether the command has subcommands.
 func (d *Decl) IsContainer() bool { return len(d.Subs) > 0 }
 
-// Is reports whether the command has a name in lower case, and is not a subcommand.
+// Is reports whether d is the top-level command called name, which must be in lower case.
 func (d *Decl) Is(name string) bool { return d.Parent == nil && d.Name == name }
 
 // HasKeys reports whether a call can name keys.
@@ -79,7 +81,8 @@ func (d *Decl) complete(container bool) {
 		d.Flags |= OfModule
 	}
 	d.deriveLegacy()
-	if d.Library && d.FindKeys != nil { // which may name any arguments, whatever the key specs say
+	// A library's FindKeys may return any arguments, whatever the key specs say.
+	if d.Library && d.FindKeys != nil {
 		d.Flags |= MovableKeys
 		return
 	}
@@ -94,7 +97,7 @@ func (d *Decl) complete(container bool) {
 	}
 }
 
-// element returns where a member or field follows the key.
+// element computes Decl.Element from the argument grammar.
 func (d *Decl) element() int {
 	if d.Library || len(d.Args) < 2 || d.Args[0].Type != ArgKey {
 		return 0
@@ -109,8 +112,8 @@ func (d *Decl) element() int {
 	return 0
 }
 
-// deriveLegacy makes one range of the key specs for clients that know nothing else: a single range as it is, else
-// those that follow each other in steps of one. Whatever does not fit makes the command's keys movable.
+// deriveLegacy computes Decl.Legacy from the key specs. A single range is taken as it is; several are merged as far as
+// they are adjacent and have step 1. Any spec that does not fit sets MovableKeys.
 func (d *Decl) deriveLegacy() {
 	if len(d.Keys) == 1 && d.Keys[0].isPlainRange() {
 		k := &d.Keys[0]
@@ -140,7 +143,8 @@ func (d *Decl) deriveLegacy() {
 
 func (k *KeySpec) isPlainRange() bool { return k.Begin == BeginIndex && k.Find == FindRange }
 
-// absoluteLast is LastKey counted from the command's name; from the end it stays as it is.
+// absoluteLast returns LastKey as an index in argv. A negative LastKey, which counts from the end, is returned
+// unchanged.
 func (k *KeySpec) absoluteLast() int {
 	if k.LastKey >= 0 {
 		return k.Index + k.LastKey

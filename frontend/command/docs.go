@@ -2,8 +2,8 @@ package command
 
 import "valkey/frontend/resp"
 
-// WriteDocs writes the reply of COMMAND DOCS: a map from name to documentation, of the given commands as far as they
-// exist; with no names of all commands.
+// WriteDocs writes the reply of COMMAND DOCS: a map from command name to documentation. Unknown names are skipped, and
+// an empty names selects all commands.
 func (c *Catalog) WriteDocs(w *resp.Writer, names [][]byte) {
 	if len(names) == 0 {
 		w.Map(len(c.top))
@@ -27,7 +27,7 @@ func (d *Decl) writeNamedDocs(w *resp.Writer) {
 	d.WriteDocs(w)
 }
 
-// WriteDocs writes one command as COMMAND DOCS has it.
+// WriteDocs writes one command's entry in the reply of COMMAND DOCS.
 func (d *Decl) WriteDocs(w *resp.Writer) {
 	m := mapWriter{w: w, mark: w.Later()}
 	m.text("summary", d.Summary)
@@ -117,7 +117,7 @@ func (a *Arg) flags() (set uint64) {
 	return set
 }
 
-// A mapWriter counts the fields of a map that leaves out what is empty.
+// A mapWriter writes a map reply that omits empty fields, and counts the fields for the map's header.
 type mapWriter struct {
 	w      *resp.Writer
 	mark   resp.Mark

@@ -1,10 +1,10 @@
 package command
 
-// A Flag is a property of a command that dispatch, clients and proxies act on. The order of the bits is the order
-// in which COMMAND INFO lists those that it shows.
+// A Flag is a property of a command that dispatch, clients and proxies act on. The bits are in the order in which
+// COMMAND INFO lists them.
 type Flag uint32
 
-// The flags of a command.
+// The flags of a command. NewTable sets those marked "derived"; COMMAND INFO omits those marked "hidden".
 const (
 	Write                Flag = 1 << iota // may change the data
 	Readonly                              // reads keys and changes nothing
@@ -12,7 +12,7 @@ const (
 	OfModule                              // derived: a module declares it
 	Admin                                 // for operators: implies the categories admin and dangerous
 	Pubsub                                // belongs to pub/sub
-	NoScript                              // not from scripts
+	NoScript                              // not allowed in scripts
 	Blocking                              // may block the client
 	Loading                               // permitted while the data set loads
 	Stale                                 // permitted on a replica with stale data
@@ -22,21 +22,21 @@ const (
 	Fast                                  // O(1) or O(log N), never delays others
 	NoAuth                                // permitted before authentication
 	NoMandatoryKeys                       // its keys are optional
-	NoAsyncLoading                        // refused while a replica loads beside its old data
+	NoAsyncLoading                        // refused while a replica loads a full sync beside its old data
 	NoMulti                               // not inside MULTI
 	MovableKeys                           // derived: the legacy key range does not cover all keys
 	AllowBusy                             // permitted while a script is running too long
 	MayReplicate                          // hidden: not a write, yet may produce effects
-	SentinelToo                           // hidden: Sentinel has it as well
-	SentinelOnly                          // hidden: only Sentinel has it
-	Protected                             // hidden: needs enable-debug-command or its like
+	SentinelToo                           // hidden: exists in Sentinel as well as in the data server
+	SentinelOnly                          // hidden: exists only in Sentinel
+	Protected                             // hidden: needs enable-debug-command or a similar directive
 	TouchesArbitraryKeys                  // hidden: may touch, and so expire, keys that it does not name
 	AllDBs                                // hidden: works on every database
 	DynamicKeys                           // hidden: reaches keys whose names are not in its arguments but in data
-	NoMandatoryReply                      // hidden: may end without a reply, as servers among themselves do
-	NotesReaders                          // hidden: notes at the keys that it reads who has read them, as XREADGROUP does
-	Yields                                // hidden: may let others be served in its middle
-	Parallel                              // hidden: a read whose handler may run beside others, under the shared lock
+	NoMandatoryReply                      // hidden: may send no reply, like some server-to-server commands
+	NotesReaders                          // hidden: records its reader in the keys that it reads, as XREADGROUP does
+	Yields                                // hidden: may let other clients be served while it runs
+	Parallel                              // hidden: a read that may run concurrently with others, under the shared lock
 	flagEnd
 )
 

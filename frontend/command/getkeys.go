@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// The reasons of WriteKeys to refuse a call, beside ErrNoSuchCommand and ErrKeys.
+// The errors of WriteKeys, besides ErrNoSuchCommand and ErrKeys.
 var (
 	// ErrNoKeys means that calls of the command never name keys.
 	ErrNoKeys = errors.New("has no key arguments")
@@ -21,13 +21,14 @@ func (c *Catalog) WriteKeys(w *resp.Writer, argv [][]byte, flags bool) error {
 	switch {
 	case !ok:
 		return ErrNoSuchCommand
-	case !d.HasKeys(), d.Is("exec") && len(argv) == 1: // only its conditions name keys
+	case !d.HasKeys(), d.Is("exec") && len(argv) == 1: // EXEC has keys only if it is given conditions.
 		return ErrNoKeys
 	case !d.Takes(argv):
 		return ErrArity
 	}
 	keys, err := d.AppendKeys(argv, nil)
-	if err != nil && d.FindKeys != nil && !d.Library { // the call would fail, but Valkey tells what its key specs find
+	// The call itself would fail, but Valkey still reports the keys that the key specs find.
+	if err != nil && d.FindKeys != nil && !d.Library {
 		bySpecs := *d
 		bySpecs.FindKeys = nil
 		keys, err = bySpecs.AppendKeys(argv, nil)

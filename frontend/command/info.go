@@ -10,8 +10,8 @@ func (c *Catalog) WriteAll(w *resp.Writer) {
 	}
 }
 
-// WriteInfos writes the reply of COMMAND INFO: one element a name, null where there is no such command; with no
-// names all commands.
+// WriteInfos writes the reply of COMMAND INFO: one element per name, which is null for an unknown command. An empty
+// names selects all commands.
 func (c *Catalog) WriteInfos(w *resp.Writer, names [][]byte) {
 	if len(names) == 0 {
 		c.WriteAll(w)
@@ -27,7 +27,7 @@ func (c *Catalog) WriteInfos(w *resp.Writer, names [][]byte) {
 	}
 }
 
-// writeInfo writes one command as COMMAND INFO has it.
+// writeInfo writes one command's entry in the reply of COMMAND INFO.
 func (d *Decl) writeInfo(w *resp.Writer, categories *Categories) {
 	w.Array(10)
 	w.BulkString(d.FullName)
@@ -51,7 +51,7 @@ func (d *Decl) writeInfo(w *resp.Writer, categories *Categories) {
 	}
 }
 
-// writeNames writes the set of the names of those bits that have one.
+// writeNames writes a set reply with prefix+names[i] for each bit i in set. Bits beyond names are ignored.
 func writeNames(w *resp.Writer, set uint64, names []string, prefix string) {
 	n := 0
 	for bit := range names {
@@ -109,7 +109,7 @@ func (k *KeySpec) writeInfo(w *resp.Writer) {
 	}
 }
 
-// writeRule opens the map of one half of a key spec; its parameters follow.
+// writeRule begins the begin_search or find_keys map of a key spec. The caller then writes the parameters.
 func writeRule(w *resp.Writer, kind string, parameters int) {
 	w.Map(2)
 	w.BulkString("type")

@@ -2,17 +2,17 @@ package command
 
 import "errors"
 
-// A KeyRef is a key of a call.
+// A KeyRef identifies a key among a call's arguments, and says how the command uses it.
 type KeyRef struct {
-	Index int // in argv
+	Index int // index in argv
 	Flags KeyFlag
 }
 
-// A KeyFinder finds the keys of a call in its own way. It gets calls of any shape that satisfies the arity, appends
-// to dst, and reports ErrKeys for calls whose keys cannot be told.
+// A KeyFinder extracts keys for a command whose key specs cannot. It must handle any call that satisfies the arity. It
+// appends the keys to dst, and returns ErrKeys if they cannot be determined.
 type KeyFinder func(argv [][]byte, dst []KeyRef) ([]KeyRef, error)
 
-// ErrKeys says that the keys of a call cannot be told: the handler will find a syntax error in it.
+// ErrKeys means that the keys of a call cannot be determined. The handler will reject such a call as a syntax error.
 var ErrKeys = errors.New("keys cannot be found")
 
 // AppendKeys appends the keys of a call to dst, in the order of the key specs. On ErrKeys nothing is appended; for a
@@ -66,7 +66,7 @@ func (s *Spec) AppendPresentKeys(argv [][]byte, dst []KeyRef) []KeyRef {
 	return dst
 }
 
-// begins reports whether a range of keys begins at an argument.
+// begins reports whether the spec is a key range that starts at the fixed index at.
 func (k *KeySpec) begins(at int) bool {
 	return k.Begin == BeginIndex && k.Find == FindRange && k.Index == at
 }
@@ -86,8 +86,8 @@ func (k *KeySpec) appendKeys(argv [][]byte, dst []KeyRef) ([]KeyRef, error) {
 	return dst, nil
 }
 
-// span returns where the spec expects its first and last key, which may be beyond the call. first is 0 if its keyword
-// is absent.
+// span returns the indexes of the spec's first and last key, which may lie beyond the end of argv. first is 0 if the
+// spec's keyword is absent.
 func (k *KeySpec) span(argv [][]byte) (first, last int, err error) {
 	first = k.Index
 	switch k.Begin {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// findLast stands for a finder: the last argument, if there is one beyond the name.
+// findLast is a KeyFinder that takes the last argument as the key.
 func findLast(argv [][]byte, dst []KeyRef) ([]KeyRef, error) {
 	if len(argv) < 2 {
 		return dst, ErrKeys
@@ -20,7 +20,8 @@ func TestAppendKeys(t *testing.T) {
 		name string
 		spec Spec
 		call string
-		want string // indices, "error" for ErrKeys
+		// want lists the keys' indices, or is "error" for ErrKeys.
+		want string
 	}{
 		{"one", Spec{Keys: []KeySpec{KeyAt(1, RO, Access)}}, "get k", "1:RO|access"},
 		{"one missing", Spec{Keys: []KeySpec{KeyAt(1, RO, Access)}}, "get", "error"},

@@ -1,9 +1,10 @@
 package command
 
-// A KeyFlag says what a command does with a key: one of the four accesses, any of the four uses, and remarks.
+// A KeyFlag is a set of flags that say what a command does with a key: one of RO, RW, OW and RM, any of Access, Update,
+// Insert and Delete, and remarks on the key spec.
 type KeyFlag uint16
 
-// The access to the entry at a key; each key spec has exactly one, fake keys none or one.
+// How the command accesses the key. Each key spec has exactly one of these flags; a NotKey spec may have none.
 const (
 	RO KeyFlag = 1 << iota // reads the value
 	RW                     // changes the value in place
@@ -11,9 +12,9 @@ const (
 	RM                     // removes the key
 )
 
-// The use of the user's data under a key, and remarks on the spec.
+// What the command does with the user's data in the value, followed by remarks on the key spec.
 const (
-	Access        KeyFlag = 1 << (iota + 4) // user data is returned, copied or decided upon
+	Access        KeyFlag = 1 << (iota + 4) // user data is returned or copied, or influences the result
 	Update                                  // user data is changed
 	Insert                                  // user data is added, none changed
 	Delete                                  // user data is removed explicitly
@@ -34,17 +35,17 @@ type Begin uint8
 
 // The ways to find the first key.
 const (
-	BeginUnknown Begin = iota // not to be told by a rule
+	BeginUnknown Begin = iota // no rule can find it
 	BeginIndex                // at a fixed position
 	BeginKeyword              // after a keyword
 )
 
-// A Find is the way a key spec goes on from its first key.
+// A Find is the way a key spec finds the remaining keys after the first.
 type Find uint8
 
-// The ways to go on from the first key.
+// The ways to find the remaining keys.
 const (
-	FindUnknown Find = iota // not to be told by a rule
+	FindUnknown Find = iota // no rule can find them
 	FindRange               // up to a last key, in steps
 	FindKeyNum              // as many as an argument says
 )
@@ -57,19 +58,20 @@ type KeySpec struct {
 	Begin Begin
 	// Index is where BeginIndex finds the first key; the command's name is at 0.
 	Index int
-	// Keyword, in upper case, is sought by BeginKeyword from StartFrom on; a negative StartFrom counts from the
-	// end and seeks backwards.
+	// Keyword, in upper case, is what BeginKeyword searches for, starting at index StartFrom. A negative StartFrom counts
+	// from the end and searches backwards.
 	Keyword   string
 	StartFrom int
 
 	Find Find
 	// LastKey is FindRange's last key, relative to the first if not negative, else from the end (-1 is the last
 	// argument). MaxFraction, if above 1, ends a range with LastKey -1 after that fraction of the arguments left.
-	LastKey     int
-	Step        int // also of FindKeyNum
+	LastKey int
+	// Step is the distance between two keys, for both FindRange and FindKeyNum.
+	Step        int
 	MaxFraction int
-	// NumIndex is where FindKeyNum reads the number of keys and FirstKey where the first of them stands, both
-	// relative to what Begin found.
+	// NumIndex is the index of the key count for FindKeyNum, and FirstKey the index of the first key. Both are relative to
+	// the position that Begin found.
 	NumIndex int
 	FirstKey int
 }
@@ -77,26 +79,26 @@ type KeySpec struct {
 // KeyAt is a single key at a fixed position.
 func KeyAt(index int, access, use KeyFlag) KeySpec { return KeyRange(index, 0, 1, access, use) }
 
-// KeyRange is keys from index on to last, each step-th argument; see KeySpec.LastKey.
+// KeyRange describes the keys from index up to last, step arguments apart. See KeySpec.LastKey for the meaning of last.
 func KeyRange(index, last, step int, access, use KeyFlag) KeySpec {
 	return KeySpec{
 		Flags: access | use, Begin: BeginIndex, Index: index, Find: FindRange, LastKey: last, Step: step,
 	}
 }
 
-// KeyNum is as many keys as the argument at index says, directly after it.
+// KeyNum describes a key count at index, directly followed by the keys.
 func KeyNum(index int, access, use KeyFlag) KeySpec {
 	return KeySpec{
 		Flags: access | use, Begin: BeginIndex, Index: index, Find: FindKeyNum, NumIndex: 0, FirstKey: 1, Step: 1,
 	}
 }
 
-// KeyAfter is the one key after a keyword, which is sought from argument from on.
+// KeyAfter describes a single key that follows keyword. The search for the keyword starts at index from.
 func KeyAfter(keyword string, from int, access, use KeyFlag) KeySpec {
 	return KeyRangeAfter(keyword, from, 0, 1, access, use)
 }
 
-// KeyRangeAfter is keys after a keyword; see KeyAfter and KeyRange.
+// KeyRangeAfter describes a range of keys that follows keyword; see KeyAfter and KeyRange.
 func KeyRangeAfter(keyword string, from, last, step int, access, use KeyFlag) KeySpec {
 	return KeySpec{
 		Flags: access | use, Begin: BeginKeyword, Keyword: keyword, StartFrom: from,
@@ -104,16 +106,17 @@ func KeyRangeAfter(keyword string, from, last, step int, access, use KeyFlag) Ke
 	}
 }
 
-// KeyUnknown is keys that no rule finds: Spec.FindKeys does.
+// KeyUnknown describes keys that only Spec.FindKeys can find.
 func KeyUnknown(access, use KeyFlag) KeySpec { return KeySpec{Flags: access | use} }
 
-// Half ends a range to the end of the call after half of the arguments left (XREAD's keys, then as many ids).
+// Half limits an open-ended range to the first half of the remaining arguments (XREAD's keys are followed by as many
+// ids).
 func (k KeySpec) Half() KeySpec {
 	k.MaxFraction = 2
 	return k
 }
 
-// Every makes the keys stand step apart (MSETEX's keys, each with its value).
+// Every puts the keys step arguments apart (each key of MSETEX is followed by its value).
 func (k KeySpec) Every(step int) KeySpec {
 	k.Step = step
 	return k

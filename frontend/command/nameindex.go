@@ -6,18 +6,21 @@ import (
 	"slices"
 )
 
-// A nameIndex finds a number by name, without regard to ASCII case. It is on the path of every call a client makes,
-// so a name becomes three words compared at once instead of bytes compared one by one, and the table they are
-// probed in is a few cache lines of small numbers.
+// A nameIndex is a hash table from command name to ID that ignores ASCII case. Every call of a client goes through it,
+// so names are compared as three 64-bit words instead of byte by byte, and the slots are small enough to fit in a few
+// cache lines.
 type nameIndex struct {
-	slots []uint16 // position in keys plus one; 0 is empty; the length is a power of two
-	shift uint     // takes a hash's top bits to a slot
+	// slots holds indexes into keys plus one, or 0 for an empty slot. Its length is a power of two.
+	slots []uint16
+	// shift turns a hash into a slot index by keeping its top bits.
+	shift uint
 	keys  []nameKey
-	names []string // of the keys, for those longer than their words
+	// names parallels keys. It is compared only for names longer than wordsLen.
+	names []string
 }
 
-// A nameKey is a name in lower case as words. The words overlap where the name is not a multiple of eight bytes
-// long; with the length they are unambiguous up to wordsLen.
+// A nameKey is a lower-case name packed into three 64-bit words, which overlap if the length is not a multiple of
+// eight. Together with len, they identify any name of up to wordsLen bytes.
 type nameKey struct {
 	a, b, c uint64
 	len     int32
@@ -27,10 +30,10 @@ type nameKey struct {
 // wordsLen is the length up to which three words hold a whole name. Few names are longer.
 const wordsLen = 24
 
-// indexLoad is how many slots there are for each name at least: collisions cost more than a few kilobytes.
+// indexLoad is the minimum number of slots per name. Avoiding collisions is worth a few kilobytes.
 const indexLoad = 4
 
-// nameWords reads a name as words in lower case.
+// nameWords packs name, in lower case, into the three words of a nameKey.
 func nameWords(name []byte) (a, b, c uint64) {
 	switch n := len(name); {
 	case n >= 8:
@@ -61,7 +64,7 @@ func hashWords(a, b, c uint64, n int) uint64 {
 	return ((a ^ bits.RotateLeft64(b, 29) ^ bits.RotateLeft64(c, 47)) + uint64(n)) * 0x9e3779b97f4a7c15
 }
 
-// find returns the number stored for a name, or -1.
+// find returns the ID stored for name, or -1.
 func (x *nameIndex) find(name []byte) int32 {
 	if len(x.slots) == 0 {
 		return -1
@@ -83,7 +86,7 @@ func (x *nameIndex) find(name []byte) int32 {
 
 func (x *nameIndex) has(name string) bool { return x.find([]byte(name)) >= 0 }
 
-// add stores a number for a name that the index does not have.
+// add stores id for name, which must not be in the index yet.
 func (x *nameIndex) add(name string, id int32) {
 	a, b, c := nameWords([]byte(name))
 	x.keys = append(x.keys, nameKey{a: a, b: b, c: c, len: int32(len(name)), id: id})
@@ -98,12 +101,12 @@ func (x *nameIndex) remove(name string) {
 	x.rebuild()
 }
 
-// clone returns an index that can be changed without a trace in this one.
+// clone returns a copy that can be modified without affecting x.
 func (x *nameIndex) clone() nameIndex {
 	return nameIndex{slots: x.slots, shift: x.shift, keys: slices.Clone(x.keys), names: slices.Clone(x.names)}
 }
 
-// rebuild makes new slots.
+// rebuild rehashes all keys into a newly allocated slots, so that clones can keep sharing the old one.
 func (x *nameIndex) rebuild() {
 	width := bits.Len(uint(len(x.keys)*indexLoad)) + 1
 	x.slots, x.shift = make([]uint16, 1<<width), uint(64-width)

@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// replyTable has one command with everything and one container.
+// replyTable returns a table with one command that sets every field, and one container.
 func replyTable() *Table[handler] {
 	full := cmd("xget", -2)
 	full.Spec = Spec{
@@ -34,7 +34,7 @@ func replyTable() *Table[handler] {
 	return NewTable([]Command[handler]{full, cmd("config", -2, cmd("set", 4), cmd("get", 2)), cmd("time", 1)})
 }
 
-// flat shows a reply with blanks instead of line ends.
+// flat returns a reply with spaces in place of line ends.
 func flat(w *resp.Writer) string {
 	return strings.TrimSpace(strings.ReplaceAll(string(w.Buf), "\r\n", " "))
 }

@@ -1,32 +1,32 @@
 package command
 
-// A Spec declares one command or subcommand. What follows from other fields is left out: see Decl.
+// A Spec declares one command or subcommand. It omits whatever can be derived from its fields; see Decl.
 type Spec struct {
 	// Name is in lower case; for a subcommand, without its container's.
 	Name string
 	// Arity counts the words of a call, the command's name (and the subcommand's) included;
 	// negative means that many or more.
 	Arity int
-	// LastWord, unless empty, is the only word that may follow the least that a negative Arity asks for. The command had
-	// a fixed arity before it got that option, so any other surplus is still an error of arity, and aborts a transaction.
+	// LastWord, if not empty, is the only argument that may follow the minimum number that a negative Arity requires. The
+	// command had a fixed arity before it gained that option, so any other extra argument is still an arity error, and
+	// aborts a transaction.
 	LastWord string
 	Flags    Flag
-	// Categories lists only what neither Group nor Flags imply. Naming a topic (CategoryList, say) here
-	// replaces the topic that Group would have implied.
+	// Categories lists only the categories that neither Group nor Flags imply. A category of the kind that groups imply
+	// (CategoryList, say) replaces the one that Group would have implied.
 	Categories Category
-	// Withheld takes away categories that Flags imply. A rule that allows one of them passes the command over, but a rule
-	// that forbids it still holds.
+	// Withheld removes categories that Flags imply. For such a category, +@category does not allow the command, but
+	// -@category still forbids it.
 	Withheld Category
 	Group    Group
 	// Module is the name of the module that declares the command; it is empty for the core.
 	Module string
 
 	Keys []KeySpec
-	// FindKeys replaces Keys for finding keys where key specs cannot tell them or their flags apart
-	// (KeySpec flags VariableFlags and Incomplete, unknown searches), or would take other arguments for keys.
+	// FindKeys extracts the keys in place of Keys, if the key specs cannot determine the keys or their flags
+	// (VariableFlags, Incomplete, KeyUnknown), or would mistake other arguments for keys.
 	FindKeys KeyFinder
-	// Channels says which arguments are channels of pub/sub, Databases which are numbers of databases: access control
-	// asks.
+	// Channels says which arguments are pub/sub channels, and Databases which are database numbers. ACL checks both.
 	Channels  ChannelArgs
 	Databases DatabaseArgs
 	Args      []Arg
@@ -42,21 +42,21 @@ type Spec struct {
 	DeprecatedSince string
 	ReplacedBy      string
 
-	// Library says that a loaded library has made the declaration, which is then taken as it is: the name keeps its case,
-	// no category is implied, and keys that a short call lacks are no error.
+	// Library marks a declaration made by a loaded module library, which is taken as it is: the name keeps its case, no
+	// category is implied, and it is no error if a short call lacks some keys.
 	Library bool
 	// FindChannels replaces Channels for a library's command.
 	FindChannels ChannelFinder
 }
 
-// A Change is one entry of a command's history: since which version what is different.
+// A Change is one entry of a command's history: a version, and what changed in it.
 type Change struct {
 	Version string
 	Text    string
 }
 
-// A Command is a declaration with its handler. A container (CONFIG, CLIENT…) has Sub; its own Run answers the bare
-// name and stays nil where that is a wrong number of arguments.
+// A Command is a declaration with its handler. A container (CONFIG, CLIENT…) has subcommands in Sub. Its Run handles a
+// call without a subcommand, and is nil if such a call is an arity error.
 type Command[H any] struct {
 	Spec
 	Run H
@@ -77,7 +77,7 @@ var docFlagNames = []string{"deprecated", "syscmd"}
 // A Group is the chapter of the documentation that a command belongs to.
 type Group uint8
 
-// The groups; the zero Group is none of them and refused by NewTable.
+// The groups. The zero Group is invalid, and NewTable rejects it.
 const (
 	_ Group = iota
 	GroupGeneric

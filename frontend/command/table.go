@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// commandsMax is how many different commands and subcommands a table can have during its life: IDs are not given to
-// other names again.
+// commandsMax limits the distinct commands and subcommands over a table's lifetime, since an ID is never reused for
+// another name.
 const commandsMax = 8192
 
 // An Entry is a declared command in a Table, with its handler.
@@ -18,13 +18,13 @@ type Entry[H any] struct {
 	Decl
 }
 
-// A Snapshot is a Table as it was between two changes.
+// A Snapshot is one version of a Table's contents.
 type Snapshot[H any] struct {
 	Catalog
-	entries []*Entry[H] // by ID
+	entries []*Entry[H] // indexed by Decl.ID
 }
 
-// Lookup is Catalog.Find with what runs the command.
+// Lookup is Catalog.Find, but returns the Entry, which includes the handler.
 func (s *Snapshot[H]) Lookup(argv [][]byte) (e *Entry[H], ok bool) {
 	id, ok := s.find(argv)
 	if id < 0 {
@@ -33,14 +33,14 @@ func (s *Snapshot[H]) Lookup(argv [][]byte) (e *Entry[H], ok bool) {
 	return s.entries[id], ok
 }
 
-// A Table is all commands of a server: the declarations, and what runs each. A change builds new slices, and writes to
-// no entry but to mark it as Dropped.
+// A Table holds all commands of a server, with their declarations and handlers. Changes are copy-on-write: the only
+// write to an existing entry marks it as Dropped.
 type Table[H any] struct {
 	Snapshot[H]
 	shared atomic.Pointer[Snapshot[H]]
 }
 
-// NewTable makes a table of a server's families. It panics if a declaration is wrong: see Spec.Check.
+// NewTable builds a table from a server's command families. It panics if a declaration is wrong; see Spec.Check.
 func NewTable[H any](families ...[]Command[H]) *Table[H] {
 	t := &Table[H]{}
 	t.Categories = &Categories{}
@@ -54,7 +54,7 @@ func NewTable[H any](families ...[]Command[H]) *Table[H] {
 // Shared returns the latest snapshot, in which any goroutine may look commands up while the owner changes the table.
 func (t *Table[H]) Shared() *Snapshot[H] { return t.shared.Load() }
 
-// Add adds commands with their subcommands, all or none. A name that is taken gives ErrNameTaken.
+// Add adds commands with their subcommands, all or none. It returns ErrNameTaken if a name is in use.
 func (t *Table[H]) Add(commands []Command[H]) error {
 	next := t.draft()
 	for _, c := range sortedByName(commands) {
@@ -81,8 +81,8 @@ func (t *Table[H]) Replace(c Command[H]) error {
 	return nil
 }
 
-// Remove removes the commands of a library, and its categories unless a command has them or named says that they are
-// still referred to.
+// Remove removes the commands of a module library. It also removes the library's categories, except those that a
+// remaining command has, or for which named reports that an ACL rule still refers to them.
 func (t *Table[H]) Remove(module string, named func(category string) bool) {
 	next := t.draft()
 	for _, d := range t.top {
@@ -98,8 +98,8 @@ func (t *Table[H]) Remove(module string, named func(category string) bool) {
 	t.Categories.release(module, func(c Category, name string) bool { return used&c != 0 || named(name) })
 }
 
-// Rename lets a command be called by another name only, and not at all if that is empty. Its replies keep the declared
-// name.
+// Rename implements rename-command: the command can be called only as to, or not at all if to is empty. Replies keep
+// using the declared name.
 func (t *Table[H]) Rename(from, to string) error {
 	id := t.index.find([]byte(from))
 	if id < 0 {
@@ -122,7 +122,8 @@ func (t *Table[H]) Rename(from, to string) error {
 // draft is the next snapshot of a table, while it is being built.
 type draft[H any] struct {
 	Snapshot[H]
-	ids     map[string]int // of every full name that the table has ever had, in lower case
+	// ids maps every full name that the table has ever had, in lower case, to its ID.
+	ids     map[string]int
 	dropped []*Decl
 }
 
@@ -175,7 +176,7 @@ func (n *draft[H]) add(c *Command[H]) error {
 	return nil
 }
 
-// place completes a declaration and gives it an ID: the one that its name had before, if any.
+// place completes a declaration and stores it under an ID. A name that was in the table before gets its old ID back.
 func (n *draft[H]) place(c *Command[H], parent *Decl) (*Decl, error) {
 	e := &Entry[H]{Run: c.Run, Decl: Decl{Spec: c.Spec, FullName: c.Name, Parent: parent}}
 	d := &e.Decl
@@ -210,7 +211,7 @@ func (n *draft[H]) place(c *Command[H], parent *Decl) (*Decl, error) {
 	return d, nil
 }
 
-// drop takes a command out with its subcommands.
+// drop removes a command and its subcommands.
 func (n *draft[H]) drop(d *Decl) {
 	n.index.remove(d.Name)
 	n.unlist(d)

@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/command"
 )
 
-// These have the forms that grammars come in.
+// These sample commands cover the shapes that grammars can have.
 var (
 	set = declare("set", -3,
 		command.KeyArg("key", 0), command.Str("value"),
@@ -142,7 +142,8 @@ func TestInvalid(t *testing.T) {
 				t.Errorf("%q is inside the grammar, or too short or long", call)
 			}
 		}
-		// The rest of eval's words are its arguments, whatever they are; one more word is too many for time.
+		// No invalid call exists for eval, which takes any further words as arguments, or for time, where an extra word
+		// breaks the arity.
 		if none := d == eval || d == time; (found == 0) != none {
 			t.Errorf("%s: %d calls outside the grammar", d.FullName, found)
 		}
@@ -192,7 +193,7 @@ func TestCheckGrammar(t *testing.T) {
 	}
 }
 
-// FuzzGrammar: whatever the seed makes up of a grammar is inside it, and no call makes the matcher panic.
+// FuzzGrammar checks that every generated valid call matches its grammar, and that no call makes the matcher panic.
 func FuzzGrammar(f *testing.F) {
 	f.Add(uint64(1), "set k v nx")
 	f.Fuzz(func(t *testing.T, seed uint64, line string) {

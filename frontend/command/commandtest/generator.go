@@ -9,29 +9,30 @@ import (
 )
 
 const (
-	// repeatMax is how often a generated call repeats an argument at most.
+	// repeatMax is the maximum number of times that a generated call repeats an argument.
 	repeatMax = 3
-	// mutationsMax is how many ways Invalid tries to spoil a call.
+	// mutationsMax is how many attempts Valid and Invalid make to produce a suitable call.
 	mutationsMax = 8
 	// alien is a word that no grammar has as a token.
 	alien = "no-such-token"
-	// someday is a Unix time far ahead, read as seconds or as milliseconds.
+	// someday is a Unix time for generated calls. It lies far in the future if read as seconds, and is also valid as
+	// milliseconds.
 	someday = "4102444800000"
 )
 
-// A Generator makes up calls. The same seed makes up the same calls.
+// A Generator generates random calls from a command's grammar. The same seed yields the same calls.
 type Generator struct {
-	// Word, unless nil, may replace the word that was made up for an argument that is no token.
+	// Word, unless nil, can replace the value generated for any argument that is not a token.
 	Word func(a *command.Arg, word string) string
 
 	rand *rand.Rand
 }
 
-// NewGenerator makes a generator of a seed.
+// NewGenerator returns a generator with the given seed.
 func NewGenerator(seed uint64) *Generator { return &Generator{rand: rand.New(rand.NewPCG(seed, 0))} }
 
-// Valid makes up a call inside the command's grammar, its names included. Some grammars allow fewer words than the
-// command takes, as that of GEOSEARCH, whose options need each other.
+// Valid generates a call that matches the command's grammar, command name included. It retries if the call fails the
+// arity check: some grammars allow too few words, such as that of GEOSEARCH, whose options require each other.
 func (g *Generator) Valid(d *command.Decl) [][]byte {
 	words := g.sequence(nameWords(d), d.Args)
 	for range mutationsMax {
@@ -47,8 +48,8 @@ func (g *Generator) Valid(d *command.Decl) [][]byte {
 	return argv
 }
 
-// Invalid makes up a call with the right number of words that has a word outside the command's grammar: one too many
-// or one in place of a token. For many commands there is none; then ok is false.
+// Invalid generates a call that satisfies the arity but not the grammar: an unknown word is appended, or replaces a
+// token. For many commands no such call exists, and ok is false.
 func (g *Generator) Invalid(d *command.Decl) (argv [][]byte, ok bool) {
 	for range mutationsMax {
 		argv = g.Valid(d)
@@ -80,7 +81,7 @@ func isToken(args []command.Arg, word []byte) bool {
 	return false
 }
 
-// sequence appends the words of arguments in order, except that options change places as clients may change them.
+// sequence appends words for args in order, but shuffles the options that clients may give in any order.
 func (g *Generator) sequence(words []string, args []command.Arg) []string {
 	for i := 0; i < len(args); {
 		run := optionRun(args[i:])
@@ -103,8 +104,8 @@ func (g *Generator) sequence(words []string, args []command.Arg) []string {
 	return words
 }
 
-// optionRun is how many arguments from the first on are options whose order is free: each begins with a token, and
-// none can swallow the next.
+// optionRun returns how many leading elements of args are options that may come in any order: each begins with a token,
+// and none can swallow the next.
 func optionRun(args []command.Arg) (n int) {
 	for n < len(args) && args[n].Optional && leadsWithToken(&args[n]) && !(args[n].Multiple && !args[n].MultipleToken) {
 		n++
@@ -129,8 +130,8 @@ func leadsWithToken(a *command.Arg) bool {
 	return false
 }
 
-// counts reports whether args[i] says how often the next argument is given (numkeys, numfields…). The grammar has no
-// notion of that beyond the name.
+// counts reports whether args[i] says how often the next argument is given (numkeys, numfields…). Only the argument's
+// name reveals that.
 func counts(args []command.Arg, i int) bool {
 	return args[i].Type == command.ArgInteger && strings.HasPrefix(args[i].Name, "num") &&
 		i+1 < len(args) && args[i+1].Multiple && args[i+1].Token == ""

@@ -6,8 +6,8 @@ import (
 	"valkey/frontend/command"
 )
 
-// Accepts reports whether a call is inside the command's grammar, as to its form: what is a string can be any word,
-// an integer must look like one, and options that begin with a token can change places.
+// Accepts reports whether a call matches the command's grammar. It checks only the form: a string can be any word, an
+// integer must parse as one, and options that begin with a token can come in any order.
 func Accepts(d *command.Decl, argv [][]byte) bool {
 	names := nameWords(d)
 	if len(argv) < len(names) {
@@ -22,11 +22,11 @@ func Accepts(d *command.Decl, argv [][]byte) bool {
 	return m.sequence(d.Args, 0, len(names), func(at int) bool { return at == len(argv) })
 }
 
-// A matcher finds a way through a grammar by trying all: each method matches at a place and hands every place where
-// the match can end to next, until next is content.
+// A matcher matches argv against a grammar by backtracking. Each method starts at index at, and calls next with every
+// index at which its match can end, until next returns true.
 type matcher struct{ argv [][]byte }
 
-// sequence matches args; used has a bit for each option of the run at the front that is matched already.
+// sequence matches args. used has a bit for each of the leading options (see optionRun) that is already matched.
 func (m *matcher) sequence(args []command.Arg, used uint64, at int, next func(int) bool) bool {
 	if len(args) == 0 {
 		return next(at)
@@ -50,7 +50,7 @@ func (m *matcher) sequence(args []command.Arg, used uint64, at int, next func(in
 	return m.repeated(&args[0], at, rest) || args[0].Optional && rest(at)
 }
 
-// counted matches a number and as many of the argument after it.
+// counted matches a count, that many repetitions of args[1], and then the rest of args.
 func (m *matcher) counted(args []command.Arg, at int, next func(int) bool) bool {
 	if at >= len(m.argv) {
 		return false
@@ -69,7 +69,7 @@ func (m *matcher) counted(args []command.Arg, at int, next func(int) bool) bool 
 	return times(n, at+1)
 }
 
-// repeated matches an argument as often as it may be given, once at least.
+// repeated matches an argument once, or several times if it is Multiple.
 func (m *matcher) repeated(a *command.Arg, at int, next func(int) bool) bool {
 	return m.withToken(a, at, func(at int) bool {
 		return m.value(a, at, func(end int) bool { return next(end) || a.Multiple && end > at && m.again(a, end, next) })

@@ -1,11 +1,11 @@
-// Package commandtest proves declarations of package command true. From a command's argument grammar it generates
-// calls inside and outside of it, derives the arity, and tells whether a given call is inside; the honesty tests of
-// the servers run those calls against the handlers.
+// Package commandtest checks that the declarations of package command are accurate. From a command's argument grammar
+// it generates matching and non-matching calls, derives the arity, and tells whether a given call matches. The servers'
+// tests run those calls against the handlers.
 //
-// Promises: everything is derived from the seed that a Generator is made of, so a failure can be repeated. Nothing
-// here is safe for several goroutines at once.
+// Promises: everything is derived from a Generator's seed, so a failure can be reproduced. Nothing here is safe for
+// concurrent use.
 //
-// Start reading at CheckArity and CheckGrammar, the rungs.
+// Start reading at CheckArity and CheckGrammar.
 package commandtest
 
 import (
@@ -41,19 +41,20 @@ func CheckArity(d *command.Decl) error {
 	return nil
 }
 
-// An Outcome is what became of a call.
+// An Outcome classifies a handler's reply to a call.
 type Outcome uint8
 
 // The outcomes of a call.
 const (
-	Done    Outcome = iota // it was carried out
-	Failed                 // an error, but none about the call's form: a value, a type, a state was wrong
+	Done    Outcome = iota // success
+	Failed                 // an error about a value, a type or a state, not about the syntax
 	Refused                // a syntax error, an unknown option or a wrong number of arguments
 )
 
-// CheckGrammar runs n generated calls inside the command's grammar, which must not be refused, and as many outside of
-// it as can be told, which must not be done: an error about a value may come before the one about the form. The
-// generated values are arbitrary, so strings that have to be of a kind (a command's name, a category) make exceptions.
+// CheckGrammar runs n generated calls that match the command's grammar, and up to n that do not. The former must not be
+// Refused. The latter must not be Done, but may be Failed, since an error about a value can come before the syntax
+// error. Generated values are arbitrary, so commands that need particular strings (a command name, a category) need
+// exceptions.
 func CheckGrammar(g *Generator, d *command.Decl, n int, run func(argv [][]byte) Outcome) error {
 	var errs []error
 	for range n {
@@ -67,7 +68,7 @@ func CheckGrammar(g *Generator, d *command.Decl, n int, run func(argv [][]byte) 
 	return errors.Join(errs...)
 }
 
-// shortest is the fewest words that a sequence of arguments takes, and whether it can take more.
+// shortest returns the fewest words that a sequence of arguments takes, and whether it can take more.
 func shortest(args []command.Arg) (n int, open bool) {
 	for i := range args {
 		if args[i].Optional {
@@ -81,7 +82,8 @@ func shortest(args []command.Arg) (n int, open bool) {
 	return n, open
 }
 
-// shortestGiven is the same of one argument that is given; an alternative is, optional or not.
+// shortestGiven is shortest for a single argument that is assumed to be present. The alternatives of a OneOf count as
+// present even if they are marked optional.
 func shortestGiven(a *command.Arg) (n int, open bool) {
 	switch a.Type {
 	case command.ArgToken:
