@@ -5,39 +5,56 @@ import "encoding/binary"
 // Flags describe a session at a checkpoint.
 type Flags byte
 
-// The flags.
+// The flags of a checkpoint.
 const (
-	Idle     Flags = 1 << iota // Every request that was taken is answered, and the last state is all there is to lose.
-	Moved                      // The server has handed the session over, and takes nothing more.
-	LoggedIn                   // The client may send large requests.
-	Caches                     // The client relies on invalidations, so it must not stay without a server for long.
-	Listens                    // The session would be idle but for its subscriptions.
-	Covered                    // The checkpoint has an Anchor.
-	Waits                      // The last request that was taken is blocked, and KindWaiting has brought it.
+	// Idle means that every consumed request is answered, so the last KindState frame is enough to rebuild the session.
+	Idle Flags = 1 << iota
+	// Moved means that the server has handed the session over, and consumes no more requests.
+	Moved
+	// LoggedIn means that the client is authenticated, and so may send large requests.
+	LoggedIn
+	// Caches means that the client relies on invalidation messages, so it must not stay without a server for long.
+	Caches
+	// Listens means that the session would be Idle if it had no subscriptions.
+	Listens
+	// Covered means that the checkpoint includes an Anchor.
+	Covered
+	// Waits means that the last consumed request is blocked, and that a KindWaiting frame has carried a copy of it.
+	Waits
 )
 
-// Has reports whether any of some flags is set.
+// Has reports whether any of the flags in some is set.
 func (f Flags) Has(some Flags) bool { return f&some != 0 }
 
-// Checkpoint follows each batch of a session.
+// Checkpoint is the progress report that the server sends after each batch of a session's requests.
 type Checkpoint struct {
-	Taken uint64 // The server has taken so many bytes since the handshake. They end with a whole request.
+	// Taken is the number of request bytes that the server has consumed since the handshake. It always falls on a request
+	// boundary.
+	Taken uint64
 	Flags Flags
 	Anchor
 }
 
-// Anchor is what a checkpoint adds if the session can continue from there without its server. The requests that were
-// taken are answered and committed, and every later effect has a receipt.
+// Anchor is the extra part of a checkpoint from which the session can recover if its server crashes. All consumed
+// requests are answered and committed, and every later write has a receipt on the replicas.
 type Anchor struct {
-	Point    Point  // The data includes this point, and no effect of a later request.
-	Receipts uint64 // The session has had so many receipts.
-	Output   uint64 // Its output, as the server counts it, ends here.
-	Ahead    uint64 // So many bytes of output precede the frame, but belong to later requests.
-	Replay   uint64 // So many bytes at the end of what was taken are a transaction's, and complete the state.
-	WaitMs   uint64 // The next command, or the blocked one, may wait so much longer. With 0 the command decides.
+	// Point is a replication position that the committed data includes. No write of a later request precedes it.
+	Point Point
+	// Receipts is the number of receipts that the session has had so far.
+	Receipts uint64
+	// Output is the offset in the session's output, as the server counts it, at which the consumed requests' replies end.
+	Output uint64
+	// Ahead is the number of output bytes that were sent before this frame, but belong to later requests.
+	Ahead uint64
+	// Replay is the number of bytes at the end of Taken that belong to an open transaction. They must be sent again after
+	// the state to rebuild the session.
+	Replay uint64
+	// WaitMs is the remaining timeout of the blocked command, or else of the next one. With 0, the command's own timeout
+	// applies.
+	WaitMs uint64
 }
 
-// Point is a committed offset in the stream of one primary's tenure.
+// Point is a committed replication offset, qualified by the tenure (one primary's period in that role) it belongs to.
 type Point struct {
 	Tenure uint64 `json:"tenure"`
 	Offset uint64 `json:"offset"`
@@ -68,7 +85,7 @@ func (c Checkpoint) Append(b []byte) []byte {
 	return b
 }
 
-// parseCheckpoint reads the body of a frame, which has checkpointBytes at least.
+// parseCheckpoint parses the body of a checkpoint frame. b must have at least checkpointBytes.
 func parseCheckpoint(b []byte) (c Checkpoint, ok bool) {
 	c.Taken, c.Flags = binary.BigEndian.Uint64(b), Flags(b[checkpointBytes-1])
 	b = b[checkpointBytes:]

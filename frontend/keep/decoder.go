@@ -2,29 +2,38 @@ package keep
 
 import "encoding/binary"
 
-// Decoder takes a server's output apart, in pieces of any size. A state, a waiting request and a ticket count from the
-// next checkpoint on, so the exported fields always belong together.
+// Decoder parses a server's frames incrementally, from pieces of any size. A new State, Waiting or Ticket becomes
+// visible only with the next checkpoint, so the exported fields are always consistent with each other.
 type Decoder struct {
-	Checkpoint Checkpoint // It loses Idle and Listens as soon as anything follows it.
+	// Checkpoint is the latest checkpoint. Its flags Idle and Listens are cleared as soon as any byte follows it.
+	Checkpoint Checkpoint
 	State      []byte
 	Waiting    []byte
-	Ticket     Ticket // It is zero until the server has sent one.
+	// Ticket is zero until the server has sent one.
+	Ticket Ticket
 
-	Unanchored uint64 // So many of the last bytes for the client lie behind the anchor. It is 0 without one.
-	Anchors    uint32 // So many anchors have come. The number wraps around.
+	// Unanchored is the number of client bytes decoded after the last anchor, or 0 if there is no anchor.
+	Unanchored uint64
+	// Anchors counts the anchors received. It wraps around.
+	Anchors uint32
 
 	HasCheckpoint bool
 	Raw           bool
 	Lost          bool
 
-	state, waiting, ticket []byte // These have come since the last checkpoint.
+	// state, waiting and ticket hold the frames received since the last checkpoint.
+	state, waiting, ticket []byte
 
-	head [headerBytes + checkpointBytes + anchorBytesMax]byte // A checkpoint's body stays behind its header.
-	have int                                                  // So many bytes of head are filled.
-	left uint64                                               // So many bytes of the body have yet to come.
+	// head collects the current frame's header and, for a checkpoint, its body.
+	head [headerBytes + checkpointBytes + anchorBytesMax]byte
+	// have is the number of bytes in head.
+	have int
+	// left is the number of body bytes still to come.
+	left uint64
 }
 
-// Decode takes the next piece, and returns the client's bytes in it. They are gathered in the piece itself.
+// Decode consumes the next piece of the server's output, and returns the bytes in it that are meant for the client. It
+// compacts them in place, overwriting piece.
 func (d *Decoder) Decode(piece []byte) (data []byte, err error) {
 	data = piece[:0]
 	for len(piece) > 0 && !d.Checkpoint.Flags.Has(Moved) && !d.Lost {
@@ -51,7 +60,7 @@ func (d *Decoder) Decode(piece []byte) (data []byte, err error) {
 	return data, nil
 }
 
-// begin reports whether the header is valid.
+// begin starts a frame whose header is complete, and reports whether the header is valid.
 func (d *Decoder) begin() bool {
 	d.left = binary.BigEndian.Uint64(d.head[1:])
 	switch Kind(d.head[0]) {
@@ -81,7 +90,7 @@ func (d *Decoder) body(data, part []byte) []byte {
 		if d.Checkpoint.Flags.Has(Covered) {
 			d.Unanchored += uint64(len(part))
 		}
-		if len(data) == 0 { // Most pieces have one such frame, which then stays where it is.
+		if len(data) == 0 { // Most pieces have a single data frame, which then needs no copy.
 			return part
 		}
 		return append(data, part...)
@@ -102,7 +111,7 @@ func (d *Decoder) body(data, part []byte) []byte {
 	return data
 }
 
-// end follows the last byte of a frame, and reports whether that is valid.
+// end finishes a frame after its last byte, and reports whether the frame is valid.
 func (d *Decoder) end() bool {
 	frame := d.head[:d.have]
 	d.have = 0

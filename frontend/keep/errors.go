@@ -6,10 +6,10 @@ import (
 	"valkey/frontend/resp"
 )
 
-// ErrFrame says that a server's output is not made of frames.
+// ErrFrame means that the server's output has a malformed frame.
 var ErrFrame = errors.New("the server has sent a malformed frame")
 
-// Refusals of a session. Only ErrNotPrimary may pass.
+// The errors with which a server refuses a session. Only ErrNotPrimary is temporary.
 const (
 	ErrNotPrimary = resp.Error("READONLY This server takes no session now")
 	ErrClosed     = resp.Error("NOSESSION This server has closed the session")

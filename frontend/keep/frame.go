@@ -18,18 +18,18 @@ type Kind byte
 
 // The kinds of frames.
 const (
-	KindData       Kind = 'D' // The client gets these bytes.
-	KindState      Kind = 'S' // These requests rebuild the session on another server.
-	KindWaiting    Kind = 'W' // The server has taken this request, but leaves it to the next.
-	KindCheckpoint Kind = 'C' // This is a Checkpoint.
-	KindRaw        Kind = 'R' // The client has become a replica, and gets all that follows without frames.
-	KindTicket     Kind = 'T' // This is the Ticket of the anchors that follow.
-	KindLost       Kind = 'L' // The server gives the session up. Only its successor knows what follows the anchor.
+	KindData       Kind = 'D' // bytes to forward to the client
+	KindState      Kind = 'S' // the requests that rebuild the session on another server
+	KindWaiting    Kind = 'W' // a blocked request that was consumed, and that the next server must run
+	KindCheckpoint Kind = 'C' // a Checkpoint
+	KindRaw        Kind = 'R' // The client has become a replica; all further output is unframed.
+	KindTicket     Kind = 'T' // the Ticket for the anchors that follow
+	KindLost       Kind = 'L' // The server abandons the session; only its successor knows what ran after the anchor.
 )
 
 const headerBytes = 1 + 8
 
-// AppendHeader appends what precedes n bytes of a frame.
+// AppendHeader appends the header of a frame whose body has n bytes.
 func AppendHeader(b []byte, kind Kind, n int) []byte {
 	return binary.BigEndian.AppendUint64(append(b, byte(kind)), uint64(n))
 }

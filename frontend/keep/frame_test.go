@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/keep"
 )
 
-// decode feeds a decoder pieces of one size.
+// decode feeds stream to a decoder in pieces of size bytes.
 func decode(stream []byte, size int) (d keep.Decoder, data []byte, err error) {
 	for piece := range slices.Chunk(slices.Clone(stream), size) {
 		piece, err = d.Decode(piece)
@@ -21,7 +21,7 @@ func decode(stream []byte, size int) (d keep.Decoder, data []byte, err error) {
 	return d, data, err
 }
 
-// version1 is the form that every later release has to read.
+// version1 is the encoding of protocol version 1, which every later release must be able to read.
 const version1 = "D\x00\x00\x00\x00\x00\x00\x00\x05+OK\r\n" + "S\x00\x00\x00\x00\x00\x00\x00\x05state" +
 	"C\x00\x00\x00\x00\x00\x00\x00\x09\x00\x00\x00\x00\x00\x00\x01\x00\x05"
 

@@ -1,5 +1,5 @@
 package keep
 
-// CarriedMax is how many bytes a session's state may have, and so may the requests and the replies that it
-// takes to another server.
+// CarriedMax limits the size in bytes of a session's state. It also limits the requests, and the replies, that a
+// session carries to another server.
 const CarriedMax = 64 << 20

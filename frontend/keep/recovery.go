@@ -13,17 +13,21 @@ const TicketBytes = 16
 // Ticket is the secret by which a front port gets a session's receipts. Each server gives the session a new one.
 type Ticket [TicketBytes]byte
 
-// Terms end the greeting of a session that takes receipts. They are JSON, so that releases can add to them.
+// Terms are the last argument of the greeting of a session that supports receipts. They are JSON, so that later
+// releases can add fields.
 type Terms struct {
-	WaitMs int64 `json:"wait_ms"` // A request may wait so long for a primary that serves.
+	// WaitMs is how long a request may wait for a primary that can serve it.
+	WaitMs int64 `json:"wait_ms"`
 
-	// Sent is how many of the next bytes of input a lost server may have run, unless a receipt says more.
+	// Sent is how many bytes at the start of the coming input were already sent to a lost server, and so may have run
+	// there. A receipt can show that more have run.
 	Sent uint64 `json:"sent,omitempty"`
 
 	Recovery *Recovery `json:"recovery,omitempty"`
 }
 
-// Recovery asks what a session has done behind its last anchor. Most fields are that checkpoint's.
+// Recovery asks a new primary what a session did after its last anchor. Most fields are copied from the anchor's
+// Checkpoint.
 type Recovery struct {
 	Ticket   Ticket `json:"ticket"`
 	Point    Point  `json:"point"`
@@ -31,11 +35,13 @@ type Recovery struct {
 	Taken    uint64 `json:"taken"`
 	Output   uint64 `json:"output"`
 	WaitMs   uint64 `json:"wait_ms,omitempty"`
-	Waiting  uint64 `json:"waiting,omitempty"` // The blocked request, which now precedes the input, has so many bytes.
-	Idle     bool   `json:"idle,omitempty"`    // Nothing was outstanding, so the session needs no proof.
+	// Waiting is the length of the blocked request, which is sent again ahead of the remaining input.
+	Waiting uint64 `json:"waiting,omitempty"`
+	// Idle means that no request was outstanding, so the server need not prove which requests have run.
+	Idle bool `json:"idle,omitempty"`
 }
 
-// RecoveryOf returns the question about the anchor on which a decoder stands.
+// RecoveryOf returns the Recovery for the last anchor that d has decoded.
 func RecoveryOf(d *Decoder) *Recovery {
 	c := d.Checkpoint
 	return &Recovery{
@@ -46,20 +52,22 @@ func RecoveryOf(d *Decoder) *Recovery {
 
 // Greeting returns the first request of a session. The word is New or Resume.
 func (t Terms) Greeting(word string) []byte {
-	text, _ := json.Marshal(t) // Numbers cannot fail.
+	text, _ := json.Marshal(t) // Marshaling numbers cannot fail.
 	return resp.AppendCommand(nil, Command, Version, word, string(text))
 }
 
-// ParseTerms reads the last word of such a greeting.
+// ParseTerms parses the last argument of a request made by Terms.Greeting.
 func ParseTerms(text []byte) (t Terms, ok bool) {
 	err := json.Unmarshal(text, &t)
 	return t, err == nil && t.WaitMs >= 0
 }
 
-// Outcome answers a Recovery. It is zero if the session has had no effect behind its anchor.
+// Outcome answers a Recovery. It is zero if the session has written nothing after its anchor.
 type Outcome struct {
-	Ran        uint64 // So many bytes of the input have run. Their replies follow the handshake.
-	StateBytes uint64 // The state that they have left follows this line.
+	// Ran is the number of input bytes that have already run. Their replies follow the handshake.
+	Ran uint64
+	// StateBytes is the length of the session's state after those requests. The state follows the outcome's line.
+	StateBytes uint64
 }
 
 const outcomeFormat = "+OK %d %d\r\n"
@@ -67,7 +75,7 @@ const outcomeFormat = "+OK %d %d\r\n"
 // Append appends the outcome as a line.
 func (o Outcome) Append(b []byte) []byte { return fmt.Appendf(b, outcomeFormat, o.Ran, o.StateBytes) }
 
-// ParseOutcome reads such a line, with its end.
+// ParseOutcome parses a line made by Outcome.Append, including its CRLF.
 func ParseOutcome(line string) (o Outcome, ok bool) {
 	_, err := fmt.Sscanf(line, outcomeFormat, &o.Ran, &o.StateBytes)
 	return o, err == nil && o.StateBytes <= CarriedMax && string(o.Append(nil)) == line

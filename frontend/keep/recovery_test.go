@@ -10,7 +10,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// termsText is the form that every later release has to read.
+// termsText is an encoding of Terms that every later release must be able to read.
 const termsText = `{"wait_ms":1,"sent":2,"recovery":{"ticket":[48,49,50,51,52,53,54,55,56,57,97,98,99,100,101,102],` +
 	`"point":{"tenure":18446744073709551615,"offset":3},"receipts":4,"taken":5,"output":6,"wait_ms":7,"waiting":8,` +
 	`"idle":true}}`
@@ -58,7 +58,7 @@ func TestOutcome(t *testing.T) {
 	}
 }
 
-// FuzzHandshake holds that whatever is accepted as terms or as an outcome means the same when it is written again.
+// FuzzHandshake checks that any input accepted as Terms or as an Outcome survives a round trip.
 func FuzzHandshake(f *testing.F) {
 	f.Add(termsText)
 	f.Add("+OK 1 2\r\n")

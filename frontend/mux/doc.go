@@ -1,10 +1,10 @@
-// Package mux carries many byte streams over one connection, a link (docs/adr/0023-shared-links.md). It is pure, and
-// both ends use it: a front port, which opens the streams, and a server.
+// Package mux multiplexes many byte streams over one connection, called a link (docs/adr/0023-shared-links.md). It is
+// pure, and both ends use it: a front port, which opens the streams, and a server.
 //
-// A frame is a Kind, the number of a stream, and a value; the two numbers are big-endian and have 32 bits. KindOpen,
-// KindData and KindNote are followed by as many bytes as the value says. Each new stream has a higher number than all
-// before it, so a frame for an unknown number is for a stream that its receiver has closed, and is dropped.
+// A frame is a Kind, a stream ID and a value; the two numbers are 32-bit big-endian. KindOpen, KindData and KindNote
+// are followed by as many bytes as the value says. Stream IDs only increase, so a frame with an unknown ID is for a
+// stream that the receiver has closed, and is dropped.
 //
-// Each end may send InitialWindow bytes on a new stream, and further ones only for credit. An end must therefore always
-// be able to take what a link brings.
+// Each end may send InitialWindow bytes on a new stream, and more only when the receiver grants credit. A receiver must
+// therefore always be able to buffer whatever arrives on the link.
 package mux

@@ -11,16 +11,16 @@ type Kind byte
 // The kinds of frames. Only a front port sends KindOpen, KindEnd, KindConfirm and KindNote, and only a server KindAbort
 // and KindRefuse.
 const (
-	KindOpen   Kind = 'O' // A stream begins. The bytes are the address of its client.
-	KindData   Kind = 'D' // These are the next bytes of the stream.
-	KindCredit Kind = 'C' // The other end may send so many more bytes.
-	KindEnd    Kind = 'E' // The client sends no more, and may await replies. The value is an Ending.
-	KindClose  Kind = 'X' // The sender has forgotten the stream.
-	KindAbort  Kind = 'A' // This is KindClose by a server that has dropped the client, which gets no more of its replies.
-	KindRefuse Kind = 'R' // The link takes no new stream any more, and has not taken this one.
+	KindOpen   Kind = 'O' // opens a stream; the body is its client's address
+	KindData   Kind = 'D' // the next bytes of the stream
+	KindCredit Kind = 'C' // lets the other end send Value more bytes
+	KindEnd    Kind = 'E' // the client has stopped sending, but may await replies; Value is an Ending
+	KindClose  Kind = 'X' // the sender has closed and forgotten the stream
+	KindAbort  Kind = 'A' // KindClose for a killed client, whose pending replies are to be discarded
+	KindRefuse Kind = 'R' // rejects a KindOpen, because the link accepts no more streams
 
-	KindConfirm Kind = 'K' // The value says how far the front port has come with the stream, in the terms of its session.
-	KindNote    Kind = 'N' // The bytes are for the server itself, and the stream is 0.
+	KindConfirm Kind = 'K' // Value is the number of anchors that the front port has received for the session
+	KindNote    Kind = 'N' // the body is for the server itself; the stream ID is 0
 )
 
 // Ending says how a client's input has ended.
@@ -28,24 +28,25 @@ type Ending uint32
 
 // The endings.
 const (
-	Complete Ending = iota // The end has come with the last request.
-	GivenUp                // It has come after a silence, so the client may be repeating its requests elsewhere.
+	Complete Ending = iota // EOF came right after the last request.
+	GivenUp                // EOF came after a silence, so the client may have timed out and be retrying elsewhere.
 )
 
 const (
 	headerBytes = 1 + 4 + 4
-	originBytes = 16 + 2 // An IPv4 address is mapped.
+	originBytes = 16 + 2 // an IPv6 or IPv4-mapped address, and a port
 
-	// NoteBytes is the length of a note.
+	// NoteBytes is the length of the body of a KindNote frame.
 	NoteBytes = 16
 )
 
-// Frame is a frame, or a part of one of KindData.
+// Frame is a decoded frame. A KindData frame may be delivered as several Frames, each with a part of the body.
 type Frame struct {
 	Kind   Kind
 	Stream uint32
 	Value  uint32
-	Bytes  []byte // They are valid until the next call of Decoder.Next.
+	// Bytes is the body. It is valid until the next call of Decoder.Next.
+	Bytes []byte
 }
 
 // Origin returns the address in a frame of KindOpen.
@@ -64,15 +65,17 @@ func appendOpen(b []byte, stream uint32, origin netip.AddrPort) []byte {
 	return binary.BigEndian.AppendUint16(b, origin.Port())
 }
 
-// Decoder takes a link's input apart, in pieces of any size. It allocates nothing.
+// Decoder parses a link's input into frames, from pieces of any size. It allocates nothing.
 type Decoder struct {
 	frame Frame
 	head  [headerBytes + max(originBytes, NoteBytes)]byte
-	have  int // So many bytes of head are filled.
-	left  int // So many bytes of a frame of KindData have yet to come.
+	// have is the number of bytes in head.
+	have int
+	// left is the number of body bytes of the current KindData frame still to come.
+	left int
 }
 
-// Next returns the next frame of a piece, and what follows it. The frame is nil if the piece has ended before it.
+// Next returns the next frame in piece, and the rest of piece. The frame is nil if more input is needed.
 func (d *Decoder) Next(piece []byte) (f *Frame, rest []byte, err error) {
 	if d.left == 0 {
 		var whole bool
@@ -107,7 +110,7 @@ func (d *Decoder) Next(piece []byte) (f *Frame, rest []byte, err error) {
 	return &d.frame, piece[n:], nil
 }
 
-// collect fills the first n bytes of the head.
+// collect copies from piece until head has n bytes. It returns the rest of piece, and whether head has them all.
 func (d *Decoder) collect(piece []byte, n int) (rest []byte, whole bool) {
 	if d.have >= n {
 		return piece, true

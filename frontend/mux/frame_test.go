@@ -11,7 +11,7 @@ import (
 	"valkey/frontend/mux"
 )
 
-// decode feeds a decoder pieces of one size, and describes each frame or byte of data.
+// decode feeds input to a decoder in pieces of size bytes, and returns a description of each frame or data byte.
 func decode(input []byte, size int) (seen []string, err error) {
 	var d mux.Decoder
 	for piece := range slices.Chunk(input, size) {
@@ -35,7 +35,7 @@ func decode(input []byte, size int) (seen []string, err error) {
 	return seen, nil
 }
 
-// version1 is the form that every later release has to read.
+// version1 is the encoding of protocol version 1, which every later release must be able to read.
 const version1 = "O\x00\x00\x00\x07\x00\x00\x00\x12" +
 	"\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xc0\x00\x02\x01\x1f\x90" +
 	"C\x00\x00\x00\x07\x00\x03\x00\x00" + "E\x00\x00\x00\x07\x00\x00\x00\x01" + "X\x00\x00\x00\x07\x00\x00\x00\x00" +

@@ -5,17 +5,23 @@ import (
 	"net/netip"
 )
 
-// Outbox makes a link's output. It asks the streams for their bytes only when the batch before has been sent, so a
-// stream with little to say never waits behind more than a batch or two of the others. The zero value is ready for use.
+// Outbox assembles a link's output in batches. It asks the streams for their bytes only once the previous batch has
+// been sent, so a stream with little data never waits for more than a batch or two. The zero value is ready for use.
 type Outbox struct {
-	buf       []byte
-	sent      int  // So many bytes of buf have been written.
-	hasData   bool // Streams have had their turns for this batch.
-	wasHeldUp bool // The socket was full during this batch.
-	extra     int  // The share is so much larger than shareMin.
+	buf []byte
+	// sent is the number of bytes of buf that have been written.
+	sent int
+	// hasData says that the current batch already contains stream data.
+	hasData bool
+	// wasHeldUp says that the socket was full during the current batch.
+	wasHeldUp bool
+	// extra is the amount by which the share (bytes per turn) exceeds shareMin.
+	extra int
 
-	short      turns // These streams have little to send, and go first.
-	backlogged turns // These have more, or have used up their last turn.
+	// short queues the streams with little to send, which go first.
+	short turns
+	// backlogged queues the streams with more than shareMin to send, or that used up their last turn.
+	backlogged turns
 }
 
 // Open begins a stream for a client.
@@ -24,27 +30,28 @@ func (o *Outbox) Open(s *Stream, origin netip.AddrPort) { o.buf = appendOpen(o.b
 // End tells the server that a stream's source has ended.
 func (o *Outbox) End(s *Stream, how Ending) { o.buf = appendHeader(o.buf, KindEnd, s.id, uint32(how)) }
 
-// Confirm tells the server how far a stream's session has come. It precedes the stream's next bytes.
+// Confirm tells the server that n anchors of a stream's session have arrived. The frame precedes the stream's next
+// bytes.
 func (o *Outbox) Confirm(s *Stream, n uint32) { o.buf = appendHeader(o.buf, KindConfirm, s.id, n) }
 
-// Note sends the server something that concerns no stream.
+// Note sends the server a message that belongs to no stream.
 func (o *Outbox) Note(note [NoteBytes]byte) {
 	o.buf = append(appendHeader(o.buf, KindNote, 0, NoteBytes), note[:]...)
 }
 
-// Close ends a stream. What its source still has is not sent.
+// Close ends a stream. Bytes that are still in its Source are not sent.
 func (o *Outbox) Close(s *Stream) {
 	s.Forget()
 	o.buf = appendHeader(o.buf, KindClose, s.id, 0)
 }
 
-// Abort is Close for a client that need not get the bytes which have been sent.
+// Abort is Close, but lets the front port discard the bytes that it has not yet delivered to the client.
 func (o *Outbox) Abort(s *Stream) {
 	s.Forget()
 	o.buf = appendHeader(o.buf, KindAbort, s.id, 0)
 }
 
-// Reject answers the opening of a stream with some last words, and closes it.
+// Reject answers the KindOpen of stream id with a final message, words, and closes the stream.
 func (o *Outbox) Reject(id uint32, words []byte) {
 	if words = words[:min(len(words), InitialWindow)]; len(words) > 0 {
 		o.buf = append(appendHeader(o.buf, KindData, id, uint32(len(words))), words...)
@@ -52,11 +59,11 @@ func (o *Outbox) Reject(id uint32, words []byte) {
 	o.buf = appendHeader(o.buf, KindClose, id, 0)
 }
 
-// Refuse answers the opening of a stream on a link that takes no more.
+// Refuse answers the KindOpen of stream id on a link that accepts no more streams.
 func (o *Outbox) Refuse(id uint32) { o.buf = appendHeader(o.buf, KindRefuse, id, 0) }
 
-// Replenish grants credit once half of a stream's window is used, and reports whether it has. The receiver still holds
-// some of the stream's bytes, which count against the window.
+// Replenish grants the sender more credit once half of window is free, and reports whether it did. held is the number
+// of the stream's bytes that the receiver still buffers, which count against the window.
 func (o *Outbox) Replenish(s *Stream, held, window int) (granted bool) {
 	free := window - held - int(s.allowed)
 	if free < window/2 {
@@ -67,7 +74,7 @@ func (o *Outbox) Replenish(s *Stream, held, window int) (granted bool) {
 	return true
 }
 
-// Credit takes the value of a frame of KindCredit.
+// Credit handles a KindCredit frame that lets s send n more bytes.
 func (o *Outbox) Credit(s *Stream, n uint32) error {
 	if int64(s.credit)+int64(n) > creditMax {
 		return ErrWindow
@@ -80,7 +87,7 @@ func (o *Outbox) Credit(s *Stream, n uint32) error {
 	return nil
 }
 
-// Schedule gives a stream a turn, as its source has about so many bytes.
+// Schedule queues s for a turn to send. bytes is roughly how much its Source has, and selects the queue.
 func (o *Outbox) Schedule(s *Stream, bytes int) {
 	switch {
 	case s.queued:
@@ -99,7 +106,7 @@ func (o *Outbox) Next(limit int) []byte {
 	return o.buf[o.sent:min(len(o.buf), o.sent+limit)]
 }
 
-// Sent takes n bytes off what Next has returned.
+// Sent records that n of the bytes returned by Next have been written.
 func (o *Outbox) Sent(n int) {
 	o.sent += n
 	if o.sent < len(o.buf) {
@@ -112,14 +119,15 @@ func (o *Outbox) Sent(n int) {
 	o.hasData, o.wasHeldUp = false, false
 }
 
-// Congested notes that the socket is full, and how many bytes it sends in a second. It returns the TCP_NOTSENT_LOWAT
-// that suits this rate.
+// Congested records that the socket is full, and adapts the batch size to its send rate, in bytes per second. It
+// returns the TCP_NOTSENT_LOWAT that suits this rate.
 func (o *Outbox) Congested(rate uint64) (unsent int) {
 	o.extra, o.wasHeldUp = int(min(max(rate/batchesPerSecond, shareMin), shareMax))-shareMin, true
 	return min(o.share(), UnsentMax)
 }
 
-// Len is the length of the present batch. It grows with each frame of this end's own until all of it has been sent.
+// Len returns the length of the current batch, including the part already sent. Control frames keep adding to the batch
+// until all of it has been sent.
 func (o *Outbox) Len() int { return len(o.buf) }
 
 // Trim frees the buffer of a link that has nothing to send.
@@ -131,7 +139,7 @@ func (o *Outbox) Trim() {
 
 func (o *Outbox) share() int { return shareMin + o.extra }
 
-// fill makes a batch. One backlogged stream is always part of it, or the others could starve them all.
+// fill builds the next batch. It always includes one backlogged stream, or the short streams could starve them all.
 func (o *Outbox) fill() {
 	full := len(o.buf) + o.share()
 	for o.short.first != nil && len(o.buf) < full {

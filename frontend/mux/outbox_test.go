@@ -9,7 +9,8 @@ import (
 	"valkey/frontend/mux"
 )
 
-// flow is both ends of a stream. Its byte number n is n times its id, so each byte says where it belongs.
+// flow holds both ends of a stream. The byte at offset n is n times the stream's ID, so that misplaced bytes are
+// detected.
 type flow struct {
 	sender, receiver     mux.Stream
 	made, sent, received int
@@ -125,7 +126,7 @@ func TestStreamsArriveWholeBesideOneThatIsNotRead(t *testing.T) {
 func TestShortMessageOvertakesBacklogs(t *testing.T) {
 	p := newPair(t, 21)
 	short, bulks := p.flows[0], p.flows[1:]
-	for range 100 { // Short messages say nothing of the network's speed.
+	for range 100 { // Small batches must not grow the share: they say nothing about the network's speed.
 		p.produce(short, 10)
 		p.carry(math.MaxInt32)
 	}

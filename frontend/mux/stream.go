@@ -1,24 +1,24 @@
 package mux
 
-// Source has what a stream is to send.
+// Source supplies the bytes that a stream sends.
 type Source interface {
-	// AppendNext appends up to limit bytes. Fewer say that there are no more for now.
+	// AppendNext appends up to limit bytes to b. Appending fewer means that there are no more for now.
 	AppendNext(b []byte, limit int) []byte
-	// Served follows each turn of the stream. It may add frames to the outbox.
+	// Served is called after each turn of the stream. It may add frames to the outbox.
 	Served()
 }
 
-// Stream is one end's account of a stream.
+// Stream is the flow-control and scheduling state of a stream at one end of a link.
 type Stream struct {
-	source  Source // It is nil once the stream is closed.
+	source  Source // nil once the stream is closed
 	next    *Stream
 	id      uint32
-	credit  int32 // This end may send so many bytes.
-	allowed int32 // The other end may send so many.
-	queued  bool  // The stream waits for a turn.
+	credit  int32 // bytes that this end may still send
+	allowed int32 // bytes that the other end may still send
+	queued  bool  // the stream is in one of the outbox's queues
 }
 
-// NewStream returns the account of a stream that has just been opened.
+// NewStream returns the state of a newly opened stream.
 func NewStream(id uint32, source Source) Stream {
 	return Stream{source: source, id: id, credit: InitialWindow, allowed: InitialWindow}
 }
@@ -29,7 +29,7 @@ func (s *Stream) ID() uint32 { return s.id }
 // Stalled reports whether the stream has to wait for credit.
 func (s *Stream) Stalled() bool { return s.credit == 0 }
 
-// Receive counts bytes that have come.
+// Receive accounts for n received bytes. It returns ErrWindow if they exceed the credit granted.
 func (s *Stream) Receive(n int) error {
 	if n > int(s.allowed) {
 		return ErrWindow
@@ -38,7 +38,7 @@ func (s *Stream) Receive(n int) error {
 	return nil
 }
 
-// Forget has the stream send nothing more, and tells the other end nothing.
+// Forget stops the stream from sending, without telling the other end.
 func (s *Stream) Forget() { s.source = nil }
 
 // turns is a queue of streams.
