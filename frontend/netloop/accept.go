@@ -25,7 +25,7 @@ func (s *Server) accept(l *Loop, fd int) {
 		case unix.EMFILE, unix.ENFILE, unix.ENOBUFS, unix.ENOMEM:
 			s.rest(l, err)
 			return
-		default: // EAGAIN: nobody is left
+		default: // EAGAIN: no more pending connections
 			return
 		}
 		s.accepted.Add(1)
@@ -59,13 +59,13 @@ func (s *Server) newConn(fd int, sa unix.Sockaddr, ln listener) *Conn {
 			c.local = local
 		}
 	}
-	// Either fails only when the peer has gone, which the first read tells.
+	// Setting these options fails only if the peer has gone, which the first read will report.
 	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
 	setKeepAlive(fd, time.Duration(s.keepAlive.Load()))
 	return c
 }
 
-// setKeepAlive has the kernel probe a peer that has been silent for idle: three times, a third of idle apart.
+// setKeepAlive makes the kernel probe a peer that has been silent for the duration idle: three probes, idle/3 apart.
 func setKeepAlive(fd int, idle time.Duration) {
 	seconds := int(idle / time.Second)
 	if seconds <= 0 {
@@ -77,8 +77,8 @@ func setKeepAlive(fd int, idle time.Duration) {
 	_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPCNT, 3)
 }
 
-// rest stops watching the listeners for a while. The kernel would go on reporting connections that cannot be accepted,
-// and the loop would spin.
+// rest stops watching the listeners for acceptPause, after accept has run out of descriptors or memory. Otherwise epoll
+// would keep reporting the pending connections, and the loop would spin.
 func (s *Server) rest(l *Loop, cause error) {
 	s.resting = true
 	s.restUntil = l.now + acceptPause
@@ -86,13 +86,13 @@ func (s *Server) rest(l *Loop, cause error) {
 	s.eachListener(func(ln listener) { _ = unix.EpollCtl(l.epfd, unix.EPOLL_CTL_DEL, ln.fd, nil) })
 }
 
-// retryAccept ends a rest whose time is over.
+// retryAccept watches the listeners again once the pause begun by rest is over.
 func (s *Server) retryAccept(l *Loop) {
 	if l.Index != 0 || !s.resting || l.now < s.restUntil {
 		return
 	}
 	s.resting = false
-	// One that was opened meanwhile is watched already; the error says nothing new.
+	// A listener opened during the pause is already watched, so the error is ignored.
 	s.eachListener(func(ln listener) { _ = epollAdd(l.epfd, ln.fd, unix.EPOLLIN, listenerEvent) })
 }
 

@@ -12,8 +12,9 @@ import (
 
 // bindAddress is one word of the directive `bind`.
 type bindAddress struct {
-	host     string
-	optional bool // was written with a dash: may be missing on this machine
+	host string
+	// optional is set by a leading dash: the address may be missing on this machine.
+	optional bool
 }
 
 func parseBind(word string) bindAddress {
@@ -21,10 +22,10 @@ func parseBind(word string) bindAddress {
 	return bindAddress{host, optional}
 }
 
-// isV6 tells the family: whatever has a colon is IPv6, names are looked up as IPv4, as Valkey does.
+// isV6 reports whether the address is IPv6, that is, contains a colon. As in Valkey, host names are resolved as IPv4.
 func (b bindAddress) isV6() bool { return strings.Contains(b.host, ":") }
 
-// resolve gives the address to bind.
+// resolve returns the socket address to bind.
 func (b bindAddress) resolve(port int) (unix.Sockaddr, error) {
 	switch b.host {
 	case "*":
@@ -55,11 +56,11 @@ func zoneID(zone string) uint32 {
 	if ifc, err := net.InterfaceByName(zone); err == nil {
 		return uint32(ifc.Index)
 	}
-	n, _ := strconv.ParseUint(zone, 10, 32) // no such zone: 0, and bind says so
+	n, _ := strconv.ParseUint(zone, 10, 32) // An unknown zone yields 0, and bind reports the error.
 	return uint32(n)
 }
 
-// tcpAddress writes "ip:port" or "[ip]:port"; "?:0" when the kernel does not tell.
+// tcpAddress formats sa as "ip:port" or "[ip]:port", or as "?:0" if it is not an IP address.
 func tcpAddress(sa unix.Sockaddr) string {
 	switch sa := sa.(type) {
 	case *unix.SockaddrInet4:
@@ -70,6 +71,6 @@ func tcpAddress(sa unix.Sockaddr) string {
 	return "?:0"
 }
 
-// unixAddress is what both ends of a Unix socket are called on the wire: Valkey formats "path:0" once more as a host
-// with a colon, and clients have seen it that way ever since.
+// unixAddress returns the address that clients are shown for both ends of a Unix socket. Valkey formats "path:0" a
+// second time, as if it were a host with a colon, and clients know it in that form.
 func unixAddress(path string) string { return "[" + path + ":0]:0" }

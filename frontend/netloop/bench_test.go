@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// One client, so many PINGs a write. The client's half of the work is in the figure.
+// BenchmarkEcho has a single client that pipelines PINGs at several depths. The result includes the client's work.
 func BenchmarkEcho(b *testing.B) {
 	for _, depth := range []int{1, 16, 128} {
 		b.Run(fmt.Sprintf("pipeline=%d", depth), func(b *testing.B) {

@@ -13,42 +13,56 @@ import (
 
 // Conn is one client's connection. Fields and methods belong to its loop unless they say otherwise.
 type Conn struct {
-	// State is the handler's. For a link, which the handler does not know, it is the *link.
+	// State is for the handler's use. For a link, which the handler never sees, it holds the *link.
 	State any
 
-	loop   *Loop
-	fd     int32
-	events uint32 // what epoll watches for
+	loop *Loop
+	fd   int32
+	// events is the set of events that epoll currently watches for.
+	events uint32
 	flow   flow.Flow
 	lists  lists
 
-	sourceFull bool // The source has more than the socket, or the round, takes.
+	// sourceFull says that the Source may have more, but the socket is full or the round's write budget is used up.
+	sourceFull bool
 
 	notified atomic.Bool
 	pulled   atomic.Bool
 	source   atomic.Pointer[sourceBox]
-	tap      atomic.Pointer[tap] // It is set with the first source.
-	limits   atomic.Pointer[resp.Limits]
+	// tap lets other loops write the Source's bytes. It is set together with the first Source.
+	tap    atomic.Pointer[tap]
+	limits atomic.Pointer[resp.Limits]
 
-	// Received and not executed: in[start:]. The buffer is nil while it is not needed; see query.go.
-	in        []byte
-	start     int
-	loan      *loan // that in lies in, or nil
-	parser    resp.Parser
-	taken     int    // bytes of this round's commands that were executed
-	passed    uint64 // Earlier rounds have taken or skipped so many bytes.
-	peak      int    // most bytes held in `in` since the last sweep
-	activeAt  uint32 // the loop's sweep number when the last bytes came
-	bufferPos int32  // place in Loop.buffered, -1 for none
-	servedIn  uint32 // the pacer's window in which it last had something to read
-	heardMs   uint32 // Loop.wokeMs when the last bytes came
+	// in is the query buffer, and in[start:] is the input that has not been executed. in is nil while it is not needed;
+	// see query.go.
+	in    []byte
+	start int
+	// loan is the handler's memory that backs in, or nil.
+	loan   *loan
+	parser resp.Parser
+	// taken is the number of input bytes that have been executed in the current round.
+	taken int
+	// passed is the number of input bytes that earlier rounds have executed or skipped.
+	passed uint64
+	// peak is the most bytes held in the query buffer since the last sweep.
+	peak int
+	// activeAt is the value of Loop.sweeps when input last arrived.
+	activeAt uint32
+	// bufferPos is the connection's index in Loop.buffered, or -1.
+	bufferPos int32
+	// servedIn is the number of the pacer window in which the connection last had an event.
+	servedIn uint32
+	// heardMs is the value of Loop.wokeMs when input last arrived.
+	heardMs uint32
 
 	out outQueue
-	tls *secure // nil without TLS
+	// tls is nil for a connection without TLS.
+	tls *secure
 
-	stream *stream // It is nil unless a link carries the connection. Its fd is then the link's.
+	// stream is nil unless a link carries the connection, in which case fd is the link's socket.
+	stream *stream
 
-	// The same numbers for other goroutines.
+	// Buffer sizes and traffic counters, published for other goroutines.
 	queryUsed, queryCap     atomic.Int64
 	unsentBytes             atomic.Int64
 	sharedBytes             atomic.Int64
@@ -56,18 +70,18 @@ type Conn struct {
 	bytesReceived, bytesOut atomic.Uint64
 	unsentChunks            atomic.Int32
 
-	// These belong to the query buffer, and stand here to fill a gap.
-	mapped   bool // The query buffer is a mapping.
+	// Flags of the query buffer, placed here to fill padding.
+	mapped   bool // The query buffer is allocated with mmap.
 	hadBig   bool // The query buffer has received a big argument.
-	skipping bool // The request under way is thrown away as it comes.
+	skipping bool // The current request is discarded as it arrives, for lack of memory.
 
 	// Set once, before the handler sees the connection.
 	unix          bool
 	remote, local string
 }
 
-// Send queues a filled buffer of replies, to be written when Run returns; the connection owns it from then on. The
-// returned buffer is empty and the caller's, one that has been written before, or nil.
+// Send queues buf, a buffer of replies, to be written when Run returns, and takes ownership of it. It returns an empty
+// recycled buffer for the caller's next replies, or nil.
 func (c *Conn) Send(buf []byte) (empty []byte) {
 	if len(buf) == 0 {
 		return buf
@@ -87,7 +101,7 @@ func (c *Conn) Send(buf []byte) (empty []byte) {
 	return empty
 }
 
-// SendShared is Send of a buffer that has parts elsewhere. Their Done is called on the loop, after Run.
+// SendShared is Send for replies that also have parts outside buf. Each part's Done is called on the loop, after Run.
 func (c *Conn) SendShared(buf []byte, parts []resp.Shared) (empty []byte) {
 	l := c.loop
 	if !c.flow.Writes() {
@@ -96,7 +110,7 @@ func (c *Conn) SendShared(buf []byte, parts []resp.Shared) (empty []byte) {
 	}
 	at := 0
 	for i, p := range parts {
-		if len(p.Bytes) == 0 { // of a reply that was taken back
+		if len(p.Bytes) == 0 { // left over from a reply that was cut (resp.Writer.Cut)
 			c.Discard(parts[i : i+1])
 			continue
 		}
@@ -115,13 +129,13 @@ func (c *Conn) SendShared(buf []byte, parts []resp.Shared) (empty []byte) {
 	return l.recycled()
 }
 
-// Recycle leaves a reply buffer that the caller no longer needs to the connection's loop.
+// Recycle gives a reply buffer that the caller no longer needs to the connection's loop, for reuse.
 func (c *Conn) Recycle(buf []byte) { c.loop.recycle(chunk{bytes: buf}) }
 
 // Recycled returns an empty reply buffer that the connection's loop has kept, or nil.
 func (c *Conn) Recycled() []byte { return c.loop.recycled() }
 
-// Discard ends the use of parts that will not be sent. Their Done is called on the loop, after Run.
+// Discard releases parts that will not be sent. Each part's Done is called on the loop, after Run.
 func (c *Conn) Discard(parts []resp.Shared) {
 	for _, p := range parts {
 		if p.Done != nil {
@@ -131,7 +145,7 @@ func (c *Conn) Discard(parts []resp.Shared) {
 }
 
 // Notify asks the connection's loop to call Run with this connection in Round.Notified. Any goroutine may call it, at
-// any time; many calls before that Run are one.
+// any time. Repeated calls before that Run are coalesced.
 func (c *Conn) Notify() {
 	if c.notified.CompareAndSwap(false, true) {
 		c.loop.inbox.notify(c)
@@ -151,23 +165,23 @@ func (c *Conn) CloseAfterFlush() {
 	c.loop.queueChanged(c)
 }
 
-// Hold stops the execution of commands for a reason, which replaces an earlier one. With flow.NotHeld, the commands
-// that were kept back are executed from the next round on.
+// Hold suspends the execution of the connection's commands, replacing any earlier reason with why. With flow.NotHeld,
+// the waiting commands are executed from the next round on.
 func (c *Conn) Hold(why flow.Hold) {
 	if c.flow.SetHold(why) {
 		c.loop.queueChanged(c)
 	}
 }
 
-// Withhold says whether the handler keeps replies back. While it does, the connection stays open for them.
+// Withhold sets whether the handler is holding back replies. While it is, the connection stays open for them.
 func (c *Conn) Withhold(replies bool) {
 	if c.flow.SetWithholding(replies) {
 		c.loop.queueChanged(c)
 	}
 }
 
-// Taken is how many bytes of the input the handler has taken as commands. It is not ok in the middle of a request that
-// is being thrown away.
+// Taken returns how many bytes of input the handler has consumed as commands. ok is false in the middle of a request
+// that is being discarded.
 func (c *Conn) Taken() (n uint64, ok bool) {
 	n = c.passed
 	if c.flow.InRound() {
@@ -176,8 +190,8 @@ func (c *Conn) Taken() (n uint64, ok bool) {
 	return n, !c.skipping
 }
 
-// SetLimits changes what requests may look like, from the next one parsed. Any goroutine may call it; lim must not be
-// written to afterwards.
+// SetLimits sets the parser's limits, starting with the next request. Any goroutine may call it; lim must not be
+// modified afterwards.
 func (c *Conn) SetLimits(lim *resp.Limits) {
 	invariant.Check(lim != nil, "netloop: a connection needs limits")
 	if c.limits.Load() != lim {
@@ -185,7 +199,7 @@ func (c *Conn) SetLimits(lim *resp.Limits) {
 	}
 }
 
-// Unsent gives what was queued and the socket has not taken. Any goroutine may call it.
+// Unsent describes the output that is queued but not yet written to the socket. Any goroutine may call it.
 func (c *Conn) Unsent() resp.Unsent {
 	u := resp.Unsent{Bytes: int(c.unsentBytes.Load()), Chunks: int(c.unsentChunks.Load())}
 	if shared := int(c.sharedBytes.Load()); shared > 0 {
@@ -195,8 +209,8 @@ func (c *Conn) Unsent() resp.Unsent {
 	return u
 }
 
-// QueryBuffer gives the bytes received and not executed, and the size of the buffer that holds them: 0 for an idle
-// client. Any goroutine may call it.
+// QueryBuffer returns the number of received bytes not yet parsed, and the capacity of the query buffer, which is 0 for
+// an idle client. Any goroutine may call it.
 func (c *Conn) QueryBuffer() (used, capacity int) {
 	return int(c.queryUsed.Load()), int(c.queryCap.Load())
 }
@@ -207,19 +221,19 @@ func (c *Conn) NetIn() uint64 { return c.bytesReceived.Load() }
 // NetOut is how many bytes were sent. Any goroutine may call it.
 func (c *Conn) NetOut() uint64 { return c.bytesOut.Load() }
 
-// Traffic is the two together. Any goroutine may call it.
+// Traffic is the sum of NetIn and NetOut. Any goroutine may call it.
 func (c *Conn) Traffic() uint64 { return c.NetIn() + c.NetOut() }
 
-// SetNoDelay has the kernel send small writes at once, or gather them. Any goroutine may call it.
+// SetNoDelay sets TCP_NODELAY on the socket. Any goroutine may call it.
 func (c *Conn) SetNoDelay(on bool) {
-	if c.stream != nil { // The socket is not its own.
+	if c.stream != nil { // A stream shares its link's socket.
 		return
 	}
 	value := 0
 	if on {
 		value = 1
 	}
-	// It fails only on a Unix socket, or when the peer has gone, which the next read tells.
+	// This fails only on a Unix socket, or if the peer has gone, which the next read will report.
 	_ = unix.SetsockoptInt(int(c.fd), unix.IPPROTO_TCP, unix.TCP_NODELAY, value)
 }
 
@@ -235,7 +249,7 @@ func (c *Conn) Local() string { return c.local }
 // IsUnix reports whether the connection came over a Unix socket. Any goroutine may call it.
 func (c *Conn) IsUnix() bool { return c.unix }
 
-// Loop is the loop that the connection belongs to, for good. Any goroutine may call it.
+// Loop returns the connection's loop, which never changes. Any goroutine may call it.
 func (c *Conn) Loop() *Loop { return c.loop }
 
 // sentAll reports whether nothing that was queued is left to write.
@@ -255,7 +269,7 @@ func (c *Conn) publishUnsent() {
 	if c.out.shared != 0 || c.sharedBytes.Load() != 0 {
 		held := 0
 		if c.out.first.shared {
-			held = c.out.sent // all of a value is held until its last byte is sent
+			held = c.out.sent // A shared value stays in memory until its last byte is sent.
 		}
 		c.sharedBytes.Store(int64(c.out.shared + held))
 		c.offeredBytes.Store(int64(c.out.offered + held))

@@ -9,13 +9,13 @@ import (
 	"valkey/internal/sockets"
 )
 
-// Detach takes the connection away from its loop once all replies are written: the handler is told that it is closed,
-// and heir, called by the loop, which it must not hold up, gets it to read and write as it likes. A peer that sends
-// more before it has the reply of the command that did this is closed instead, as one that has gone, and so is a stream
-// of a link. It belongs to the handler's Run.
+// Detach removes the connection from its loop once all replies are written. The handler is told that it is closed, and
+// the loop calls heir with a net.Conn for the socket; heir must not block. The connection is closed instead if it is a
+// stream of a link, or if its peer has gone or sends more before it has the reply. Call Detach only from the handler's
+// Run.
 func (c *Conn) Detach(heir func(net.Conn)) { c.bequeath(func() { c.loop.release(c, heir) }) }
 
-// bequeath closes the connection after its replies, and has a function take its socket over in place of closing that.
+// bequeath closes the connection after its replies, but calls heir to take over the socket instead of closing it.
 func (c *Conn) bequeath(heir func()) {
 	l := c.loop
 	if c.stream == nil {
@@ -27,10 +27,11 @@ func (c *Conn) bequeath(heir func()) {
 	c.CloseAfterFlush()
 }
 
-// release gives a connection that the loop has forgotten to its heir.
+// release passes the socket of a dropped connection to heir as a net.Conn. If any input or output is still pending, it
+// closes the socket instead.
 func (l *Loop) release(c *Conn, heir func(net.Conn)) {
-	_ = unix.EpollCtl(l.epfd, unix.EPOLL_CTL_DEL, int(c.fd), nil) // its copies would keep it watched
-	f := os.NewFile(uintptr(c.fd), "detached")                    // which polls it, since it does not block
+	_ = unix.EpollCtl(l.epfd, unix.EPOLL_CTL_DEL, int(c.fd), nil) // A duplicate of the descriptor would keep it watched.
+	f := os.NewFile(uintptr(c.fd), "detached")                    // non-blocking, so the runtime's poller handles it
 	if !c.sentAll() || c.queued() > 0 {
 		_ = f.Close()
 		return
@@ -45,7 +46,7 @@ func (l *Loop) release(c *Conn, heir func(net.Conn)) {
 		return
 	}
 	conn, err := net.FileConn(f)
-	_ = f.Close() // of two descriptors of one socket
+	_ = f.Close() // FileConn has duplicated the descriptor.
 	if err == nil {
 		heir(sockets.Quiet(conn))
 	}

@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// leaver is an echo that gives a connection away when it says LEAVE.
+// leaver is an echo handler that detaches a connection on the command LEAVE.
 type leaver struct {
 	echo
 	heirs chan net.Conn
@@ -27,8 +27,8 @@ func (h *leaver) Run(r *Round) {
 	h.echo.Run(r)
 }
 
-// A connection that is given away has its reply first, is closed for the handler, and carries bytes both ways; with TLS
-// it goes on in its session.
+// A detached connection gets its reply first, is reported closed to the handler, and then carries bytes both ways. With
+// TLS it keeps its session.
 func TestDetach(t *testing.T) {
 	h := &leaver{heirs: make(chan net.Conn, 1)}
 	s := startSecured(t, Config{}, h)
@@ -56,7 +56,7 @@ func TestDetach(t *testing.T) {
 			c.expectEnd()
 		})
 	}
-	hasty := dial(t, s.Server) // does not wait for the answer
+	hasty := dial(t, s.Server) // This client sends more without waiting for the reply.
 	hasty.send("LEAVE\r\nPING\r\n")
 	hasty.expect("+OK")
 	hasty.expectEnd()

@@ -18,10 +18,10 @@ import (
 	"valkey/testenv"
 )
 
-// echo is a handler with a handful of commands. What is guarded by mu may be looked at by tests.
+// echo is a handler with a handful of commands. Tests may inspect the fields under mu.
 type echo struct {
-	spare  []byte // one loop only uses it under mu
-	synced bool   // what it says of its rounds
+	spare  []byte // reply buffer; used only under mu
+	synced bool   // the value for Round.Synced
 
 	mu struct {
 		sync.Mutex
@@ -34,10 +34,10 @@ type echo struct {
 		parked   *Conn
 	}
 	commands atomic.Int64
-	runs     atomic.Int64 // that have begun
+	runs     atomic.Int64 // calls of Run that have begun
 	onOpen   func(c *Conn) []byte
 	onGrow   func() // runs under mu, and is set under it
-	outMax   int    // unsent bytes that close a connection
+	outMax   int    // a connection with more unsent bytes is closed
 }
 
 type echoState struct{ w resp.Writer }
@@ -131,11 +131,11 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 	case "PUSHBACK":
 		w.OK()
 		c.PushBack(true)
-	case "WORK": // as HOLD, for the server's own reasons
+	case "WORK": // like HOLD, but with flow.ForServer
 		w.OK()
 		h.mu.parked = c
 		c.Hold(flow.ForServer)
-	case "LATER": // once
+	case "LATER": // postponed once, and then executed
 		if h.mu.parked != c {
 			h.mu.parked = c
 			r.Postpone(i, flow.ForServer)
@@ -154,7 +154,7 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 	case "AUTH":
 		c.SetLimits(&resp.Limits{})
 		w.OK()
-	case "SWEEP": // as after so much time
+	case "SWEEP": // runs enough sweeps for a connection to count as idle
 		for range idleSweeps + 1 {
 			c.loop.sweep()
 		}
@@ -171,7 +171,7 @@ func (h *echo) command(r *Round, i int, c *Conn, w *resp.Writer) {
 	}
 }
 
-// echoHandler is an echo or what embeds one.
+// echoHandler is an echo, or a handler that embeds one.
 type echoHandler interface {
 	Handler
 	opened() int
@@ -264,7 +264,7 @@ func (c *client) expect(lines ...string) {
 	}
 }
 
-// expectEnd wants the server to have closed the connection.
+// expectEnd fails the test unless the server has closed the connection.
 func (c *client) expectEnd() {
 	c.t.Helper()
 	if b, err := c.in.ReadByte(); err == nil {

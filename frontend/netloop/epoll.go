@@ -17,7 +17,7 @@ const (
 	mergedEvent // The event carries the index of a merged loop.
 )
 
-// newPoller makes an epoll, and an eventfd that it watches.
+// newPoller creates an epoll instance, and an eventfd that it watches for wake-ups.
 func newPoller() (epfd, eventfd int, err error) {
 	if epfd, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
 		return 0, 0, fmt.Errorf("create epoll: %w", err)
@@ -35,7 +35,7 @@ func newPoller() (epfd, eventfd int, err error) {
 	return epfd, eventfd, nil
 }
 
-// rawWritev is a call as those of package sockets are.
+// rawWritev calls writev as a raw system call, bypassing the Go scheduler like the calls of package sockets.
 func rawWritev(fd int32, iov []unix.Iovec) (n int, errno unix.Errno) {
 	r, _, errno := unix.RawSyscall(unix.SYS_WRITEV, uintptr(fd), uintptr(unsafe.Pointer(&iov[0])), uintptr(len(iov)))
 	return int(r), errno

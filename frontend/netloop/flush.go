@@ -6,18 +6,18 @@ import (
 	"valkey/internal/sockets"
 )
 
-// queueFlush has c written to at the end of the round.
+// queueFlush schedules c's output to be written at the end of the round.
 func (l *Loop) queueFlush(c *Conn) {
 	if c.lists.add(inFlush) {
 		l.flushes = append(l.flushes, c)
 	}
 }
 
-// flushAll writes what the round has left to write.
+// flushAll writes the output of all connections and links that were queued during the round.
 func (l *Loop) flushAll() {
 	for i, c := range l.flushes {
 		l.flushes[i] = nil
-		if c.lists.has(inFlush) { // else it was written to already
+		if c.lists.has(inFlush) { // Otherwise it has been flushed since it was queued.
 			l.flushNow(c)
 		}
 	}
@@ -25,7 +25,7 @@ func (l *Loop) flushAll() {
 	l.flushLinks()
 }
 
-// flushNow writes to c, unless its socket is known to be full: then epoll says when it no longer is.
+// flushNow writes c's output, unless its socket is known to be full; epoll then reports when it is writable again.
 func (l *Loop) flushNow(c *Conn) {
 	c.lists.remove(inFlush)
 	if c.events&unix.EPOLLOUT == 0 {
@@ -36,7 +36,8 @@ func (l *Loop) flushNow(c *Conn) {
 	}
 }
 
-// flush writes until queue and source are empty, the socket full, or the connection has had its share of the round.
+// flush writes until c's queue and Source are empty, the socket is full, or c has used up its write budget for the
+// round.
 func (l *Loop) flush(c *Conn) {
 	if !c.flow.Writes() {
 		return
@@ -90,7 +91,8 @@ func (l *Loop) write(c *Conn) (n int, errno unix.Errno) {
 	return n, errno
 }
 
-// recycle keeps a reply buffer for reuse if it is of a usual size and there is room, and ends the use of a shared one.
+// recycle disposes of a finished chunk. It schedules the chunk's done callback, and keeps its buffer for reuse within
+// the limits recycledMax and recycledBytes.
 func (l *Loop) recycle(c chunk) {
 	if c.done != nil {
 		l.done = append(l.done, c.done)
@@ -102,7 +104,7 @@ func (l *Loop) recycle(c chunk) {
 	}
 }
 
-// endShared ends the use of what has been sent, or never will be.
+// endShared runs the callbacks in l.done, which release the shared chunks that were sent or dropped.
 func (l *Loop) endShared() {
 	for i, done := range l.done {
 		l.done[i] = nil
@@ -111,7 +113,7 @@ func (l *Loop) endShared() {
 	l.done = l.done[:0]
 }
 
-// recycled returns a kept buffer, or nil.
+// recycled returns a spare reply buffer, or nil.
 func (l *Loop) recycled() []byte {
 	last := len(l.spares) - 1
 	if last < 0 {

@@ -6,10 +6,10 @@ import (
 	"valkey/frontend/netloop/flow"
 )
 
-// This file carries out what package flow decides. Everything that changes a connection's flow or its buffers ends in
-// follow, at once or through the loop's list of changed connections.
+// This file carries out the decisions of package flow. Every change to a connection's flow or buffers leads to a call
+// of follow, either directly or through Loop.changed.
 
-// plan asks the flow what is to be done with c.
+// plan asks c's flow what to do next, and adds the back pressure of streams and links.
 func (c *Conn) plan() flow.Plan {
 	plan := c.flow.Next(flow.Buffers{InputFull: c.queued()+c.parser.Want() >= readAheadMax, Unsent: !c.sentAll()})
 	streamIsFull := c.stream != nil && plan.Intake == flow.Queue && c.stream.isFull()
@@ -19,14 +19,14 @@ func (c *Conn) plan() flow.Plan {
 	return plan
 }
 
-// queueChanged has c's plan followed at the end of the round, after its replies have been written.
+// queueChanged schedules follow(c) for the end of the round, after the replies have been written.
 func (l *Loop) queueChanged(c *Conn) {
 	if c.lists.add(inChanged) {
 		l.changed = append(l.changed, c)
 	}
 }
 
-// followChanged follows the plans of all connections that have changed.
+// followChanged calls follow for every connection in l.changed.
 func (l *Loop) followChanged() {
 	for i := 0; i < len(l.changed); i++ { // The handler's Closed may add others.
 		c := l.changed[i]
@@ -37,8 +37,8 @@ func (l *Loop) followChanged() {
 	l.changed = l.changed[:0]
 }
 
-// dropKilled closes the connections that wait for no output. It runs before replies are written: once CLIENT KILL has
-// answered, a pool that checks the victim's socket must find it closed.
+// dropKilled closes the killed connections. It runs before replies are written: once CLIENT KILL has answered, a pool
+// that checks the victim's socket must find it closed.
 func (l *Loop) dropKilled() {
 	for _, c := range l.changed {
 		if c.flow.Killed() {
@@ -47,7 +47,8 @@ func (l *Loop) dropKilled() {
 	}
 }
 
-// follow closes c, or sees to it that the loop comes back to c for whatever it waits for.
+// follow carries out c's plan. It closes c, or sets the epoll events and work lists so that the loop returns to c when
+// it can make progress.
 func (l *Loop) follow(c *Conn) {
 	if c.flow.Closed() {
 		return
@@ -78,7 +79,7 @@ func (l *Loop) follow(c *Conn) {
 	}
 }
 
-// watch changes the events that epoll reports of c.
+// watch sets the events that epoll reports for c.
 func (l *Loop) watch(c *Conn, want uint32) {
 	if c.tls != nil && want&^c.events&unix.EPOLLIN != 0 {
 		l.queueReread(c) // epoll does not report the bytes that TLS has already buffered.
@@ -93,30 +94,33 @@ func (l *Loop) watch(c *Conn, want uint32) {
 	}
 }
 
-// endInput notes that nothing more comes from c. A blocked client is closed before this turn's commands can serve it.
+// endInput handles EOF on c. It acts at once, so that a blocked client is closed before this turn's commands can serve
+// it.
 func (l *Loop) endInput(c *Conn) {
 	how := flow.GivenUp
-	if c.flow.Held() && l.justHeard(c) { // Without a hold, nothing is left to run.
+	if c.flow.Held() && l.justHeard(c) { // Without a hold no request is waiting, so the kind of end does not matter.
 		how = flow.Complete
 	}
 	c.flow.EndInput(how)
 	l.follow(c)
 }
 
-// justHeard reports whether c's last request has certainly arrived a moment ago. The loop's clock alone would miss the
-// time that the request lay in the socket during a stall. The kernel's alone would count the alert with which TLS ends.
+// justHeard reports whether c's last request certainly arrived within the last silenceMsMax. It checks two clocks: the
+// loop's misses the time that the request spent in the socket during a stall, and the kernel's counts TLS's closing
+// alert as data.
 func (l *Loop) justHeard(c *Conn) bool {
 	if l.wokeMs-c.heardMs > silenceMsMax {
 		return false
 	}
 	info, err := unix.GetsockoptTCPInfo(int(c.fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-	if err != nil { // A Unix socket has none, but reports a peer that has closed both sides as gone.
+	// A Unix socket has no TCP_INFO, but a peer that has closed both directions is detected as gone anyway.
+	if err != nil {
 		return c.unix
 	}
 	return info.Last_data_recv <= silenceMsMax
 }
 
-// losePeer gives up the output of a connection whose socket has failed. What it has received is still read.
+// losePeer drops the output of a connection whose socket has failed. Input that has already arrived is still read.
 func (l *Loop) losePeer(c *Conn) {
 	if t := c.hold(); t != nil {
 		defer t.letGo()
@@ -133,7 +137,7 @@ func (l *Loop) losePeer(c *Conn) {
 	l.follow(c)
 }
 
-// lists is the set of a loop's lists that have a connection, each of which has it once at most.
+// lists is a bit set of the loop's work lists that contain a connection. It prevents duplicate entries.
 type lists uint8
 
 const (
@@ -144,7 +148,7 @@ const (
 	inReread                    // Loop.rereads
 )
 
-// add reports whether the connection was not in the list yet.
+// add sets the bit for list, and reports whether it was clear before.
 func (s *lists) add(list lists) bool {
 	was := *s
 	*s |= list

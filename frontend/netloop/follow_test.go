@@ -10,7 +10,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// beyondSockets is more bytes than the two sockets of a connection on loopback hold.
+// beyondSockets is more bytes than the kernel buffers of a loopback connection can hold.
 const beyondSockets = 24 << 20
 
 func lengthRequests(total int) (requests []byte, count int) {
@@ -28,7 +28,7 @@ func awaitParked(t *testing.T, h *echo, what string, holds func(*Conn) bool) {
 	})
 }
 
-// passTurns lets the loop see all that has happened to other connections.
+// passTurns makes a few round trips on c, so that the loop has handled all earlier events of other connections.
 func passTurns(c *client) {
 	for range 3 {
 		c.send("PING\r\n")

@@ -9,67 +9,70 @@ import (
 	"valkey/internal/invariant"
 )
 
-// Handler is what the loops serve. With several loops its methods are called from several goroutines at once, though
-// never two at a time for one connection.
+// Handler executes the requests that the loops receive. With several loops its methods are called from several
+// goroutines at once, though never concurrently for one connection.
 type Handler interface {
-	// Open is told of a new connection, on its loop, and sets c.State. A non-nil reject is written and the connection
-	// closed; Closed is then not called.
+	// Open is called for a new connection, on its loop, and sets c.State. If reject is not nil, it is written and the
+	// connection is closed, without a call of Closed.
 	Open(c *Conn) (reject []byte)
 
-	// Run executes r.Commands in order, asking r.Take before each, and queues the replies with Conn.Send. It is
-	// also called without commands when connections were notified or have got a larger query buffer.
+	// Run executes r.Commands in order, calling r.Take before each, and queues the replies with Conn.Send. It is also
+	// called without commands when connections were notified or their query buffers have grown.
 	Run(r *Round)
 
-	// Closed is told, exactly once and on c's loop, that c is gone. What was not sent is lost.
+	// Closed is called exactly once, on c's loop, when c is gone. Unsent output is lost.
 	Closed(c *Conn)
 
-	// Tick runs timers, on loop 0 only. It returns when it wants to be called again, which happens within 100 ms in any
-	// case. 0 is at once.
+	// Tick runs timers, on loop 0 only. It returns the time at which it wants the next call, or 0 for at once. The next
+	// call comes within 100 ms in any case.
 	Tick() clock.Instant
 }
 
-// NoteHandler is a Handler that takes the notes of links. Any client can send one.
+// NoteHandler is a Handler that also receives the mux.KindNote frames of links. Any client can send such a frame.
 type NoteHandler interface {
 	Note(note [mux.NoteBytes]byte)
 }
 
-// ErrQueryBuffer is the Err of a Command whose connection has sent more than the query buffer limit allows without
-// making a request of it.
+// ErrQueryBuffer is the Err of a Command whose connection has exceeded the query buffer limit.
 var ErrQueryBuffer = errors.New("query buffer limit reached")
 
-// ErrNoMemory is the Err of a Command that was thrown away as it came, for lack of memory. The connection stays open.
+// ErrNoMemory is the Err of a Command that was discarded as it arrived, for lack of memory. The connection stays open.
 var ErrNoMemory = errors.New("no memory for the request")
 
-// Command is one request. Args are slices of a read buffer that dies with the round: what is kept is copied.
+// Command is one request. Args are slices of a read buffer that is reused after the round, so the handler must copy
+// what it keeps.
 type Command struct {
 	Conn *Conn
 	Args [][]byte
 	Size int // bytes on the wire
 
-	// Err is set when the stream cannot be read on: a *resp.ProtocolError, to be replied to, with what cannot be read as
-	// the only one of Args, or ErrQueryBuffer. The loop closes the connection once the replies are written. Or it
-	// is ErrNoMemory.
+	// Err is ErrNoMemory, ErrQueryBuffer, a *resp.ProtocolError, or nil. A protocol error must be replied to, and Args
+	// then has one element: the unparsable input. After any error but ErrNoMemory, the loop closes the connection once the
+	// replies are written.
 	Err error
 }
 
-// Round is what a loop has collected: requests, and connections that were notified. It is valid until Run returns.
+// Round is the batch of work for one call of Handler.Run: requests, and connections that were notified. It is valid
+// until Run returns.
 type Round struct {
 	Loop     *Loop
 	Commands []Command
 	Notified []*Conn
-	Grown    []*Conn // have got a larger query buffer, for a handler that limits the memory of its clients
+	// Grown lists the connections whose query buffers have grown, for a handler that limits its clients' memory.
+	Grown []*Conn
 
 	// Synced is set by a handler that ends each round with an fsync. The next round then collects more requests.
 	Synced bool
 }
 
-// Take reports whether command i is to be executed now and, if so, counts it as executed. It must be asked exactly once
-// for each command that the handler executes, in order. It says no when the connection is held, closing, or had an
-// earlier command refused in this round; the command then comes again later, or never.
+// Take reports whether command i may be executed now and, if so, counts it as executed. The handler must call it
+// exactly once for each command that it executes, in order. It returns false if the connection is held or closing, or
+// if an earlier command of the connection was refused in this round; the command then returns in a later round, or
+// never.
 func (r *Round) Take(i int) bool {
 	cmd := &r.Commands[i]
 	c := cmd.Conn
-	// A held connection is the one that outgrows its query buffer, so that error does not wait for a release.
+	// ErrQueryBuffer is reported even during a hold, since held connections are the ones that outgrow their query buffers.
 	if !c.flow.Runs() && !errors.Is(cmd.Err, ErrQueryBuffer) {
 		c.flow.Refuse()
 		return false
@@ -85,7 +88,7 @@ func (r *Round) Take(i int) bool {
 	return true
 }
 
-// Ready reports whether Take would say yes to a command without an error. It counts nothing.
+// Ready reports whether Take would accept command i, assuming that it has no Err. It changes nothing.
 func (r *Round) Ready(i int) bool { return r.Commands[i].Conn.flow.Runs() }
 
 // Last reports whether command i is the last one of its connection, whose replies can then be sent.
@@ -93,8 +96,8 @@ func (r *Round) Last(i int) bool {
 	return i+1 == len(r.Commands) || r.Commands[i+1].Conn != r.Commands[i].Conn
 }
 
-// Postpone gives back command i, the last one taken of its connection, and holds the connection. The command comes
-// again when the hold ends.
+// Postpone undoes Take for command i, which must be the last one taken of its connection, and holds the connection. The
+// command is delivered again when the hold ends.
 func (r *Round) Postpone(i int, why flow.Hold) {
 	cmd := &r.Commands[i]
 	c := cmd.Conn

@@ -14,30 +14,32 @@ import (
 	"valkey/internal/sockets"
 )
 
-// handshaker makes TLS handshakes, all that it has at a time, in one goroutine beside the loops: a handshake computes
-// for milliseconds, which no loop may. Each is a coroutine that runs on when its socket is ready, so that a connection
-// costs no goroutine of the scheduler, no second descriptor and no wake-up of another thread: with those, a machine
-// with few cores made a third fewer connections a second.
+// handshaker runs many TLS handshakes in one goroutine outside the loops, because a handshake computes for milliseconds
+// and would stall a loop. Each handshake is a coroutine that is resumed when its socket is ready. A connection
+// therefore costs no scheduled goroutine, no second descriptor and no wake-up of another thread, all of which would
+// lower the connection rate on a machine with few cores.
 type handshaker struct {
-	server  *Server
-	epfd    int
-	waiter  sockets.Waiter
-	inbox   inbox
-	events  []unix.EpollEvent
-	running map[int32]*handshake // by descriptor
+	server *Server
+	epfd   int
+	waiter sockets.Waiter
+	inbox  inbox
+	events []unix.EpollEvent
+	// running holds the handshakes in progress, by descriptor.
+	running map[int32]*handshake
 	sweepAt time.Time
 }
 
-// handshake is one connection's.
+// handshake is the state of one connection's TLS handshake.
 type handshake struct {
 	conn  *Conn
 	until time.Time
 	cfg   *tls.Config
-	// resume runs it until its socket must be waited for, and tells the events; nil until the first bytes have come:
-	// whoever connects and says nothing costs next to nothing.
+	// resume runs the handshake until it must wait for the socket, and returns the epoll events to wait for. It is nil
+	// until the first bytes arrive, so that a silent connection costs almost nothing.
 	resume func() (events uint32, more bool)
 	cancel func()
-	events uint32 // that are waited for
+	// events are the epoll events that the handshake waits for.
+	events uint32
 	err    error
 }
 
@@ -48,7 +50,7 @@ var (
 	errShakeConfig  = errors.New("TLS is not configured")
 )
 
-// ErrFull tells Config.Refused that there were as many connections as there may be.
+// ErrFull is passed to Config.Refused when a connection is turned away because of the connection limit.
 var ErrFull = errors.New("maxclients is reached")
 
 func newShaker(s *Server) (*handshaker, error) {
@@ -74,7 +76,7 @@ func (k *handshaker) serve() {
 			ev := &k.events[i]
 			if eventKind(ev.Pad) == wakeEvent {
 				var count [8]byte
-				_, _ = unix.Read(int(ev.Fd), count[:]) // only to empty it
+				_, _ = unix.Read(int(ev.Fd), count[:]) // only to reset the eventfd
 			} else if h := k.running[ev.Fd]; h != nil {
 				k.step(h)
 			}
@@ -84,7 +86,7 @@ func (k *handshaker) serve() {
 	k.end()
 }
 
-// wait returns the number of events.
+// wait blocks in epoll, and returns the number of events.
 func (k *handshaker) wait() int {
 	timeout := time.Hour // Without a handshake, only a wake-up brings work.
 	if len(k.running) > 0 {
@@ -98,7 +100,7 @@ func (k *handshaker) wait() int {
 	return k.waiter.Wait(k.epfd, k.events, timeout)
 }
 
-// take begins to wait for a connection's first bytes.
+// take registers a new connection, and watches its socket for the first bytes.
 func (k *handshaker) take(c *Conn, now time.Time) {
 	h := &handshake{
 		conn: c, until: now.Add(k.server.handshakeMax), cfg: k.server.tls.Load(), events: unix.EPOLLIN,
@@ -111,7 +113,7 @@ func (k *handshaker) take(c *Conn, now time.Time) {
 	}
 }
 
-// step runs a handshake as far as what has come allows.
+// step runs a handshake until it finishes or must wait for its socket.
 func (k *handshaker) step(h *handshake) {
 	if h.resume == nil {
 		h.begin()
@@ -131,7 +133,7 @@ func (k *handshaker) step(h *handshake) {
 	}
 }
 
-// begin makes the coroutine.
+// begin creates the coroutine that runs the handshake.
 func (h *handshake) begin() {
 	t := &secure{fd: h.conn.fd, config: h.cfg}
 	t.conn = tls.Server(t, h.cfg)
@@ -147,11 +149,11 @@ func (h *handshake) begin() {
 	})
 }
 
-// finish passes a connection to its loop, or closes it.
+// finish ends a handshake. It passes the connection to its loop, or closes it if err is not nil.
 func (k *handshaker) finish(h *handshake, err error) {
 	delete(k.running, h.conn.fd)
 	if h.cancel != nil {
-		h.cancel() // which does nothing to one that has ended
+		h.cancel() // a no-op if the coroutine has ended
 	}
 	_ = unix.EpollCtl(k.epfd, unix.EPOLL_CTL_DEL, int(h.conn.fd), nil) // it may not have been watched
 	if err != nil {
@@ -163,7 +165,7 @@ func (k *handshaker) finish(h *handshake, err error) {
 	h.conn.loop.inbox.adopt(h.conn)
 }
 
-// sweep ends the handshakes whose time is over.
+// sweep aborts the handshakes that have timed out.
 func (k *handshaker) sweep(now time.Time) {
 	if now.Before(k.sweepAt) {
 		return

@@ -7,20 +7,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inbox is how other goroutines reach a loop. Its lists are bounded by the number of connections: each stands in any of
-// them at most once.
+// inbox is how other goroutines pass work to a loop. Its lists are bounded by the number of connections, since none is
+// in a list twice.
 type inbox struct {
 	eventfd int
-	// The loop says that it is about to wait, then looks at full; a sender sets full, then looks whether the loop
-	// waits. One of them sees the other, so no message sleeps, and the eventfd is written only when somebody sleeps.
+	// waiting and full prevent lost wake-ups. The loop sets waiting and then checks full; a sender sets full and then
+	// checks waiting. At least one sees the other's flag, and the eventfd is written only if the loop is waiting.
 	waiting atomic.Bool
 	full    atomic.Bool
 	mu      struct {
 		sync.Mutex
 		fresh    []*Conn // accepted, not yet opened
 		notified []*Conn
-		pulled   []*Conn // their sources may have more
-		shut     bool    // eventfd is closed
+		pulled   []*Conn // their Source may have more to send
+		shut     bool    // no more wake-ups, as the eventfd is being closed
 	}
 }
 
@@ -71,7 +71,7 @@ func (b *inbox) shut() []*Conn {
 	return fresh
 }
 
-// closeFresh closes the connections that were never opened, when nobody will.
+// closeFresh closes the connections that were never opened, after the loop has ended.
 func (b *inbox) closeFresh() {
 	for _, c := range b.shut() {
 		_ = unix.Close(int(c.fd))
@@ -90,7 +90,7 @@ func (b *inbox) takeNotified(dst []*Conn) []*Conn {
 	b.mu.notified = b.mu.notified[:0]
 	b.lookLocked()
 	b.mu.Unlock()
-	// From here on a Notify makes a new entry, so nothing that changes after this moment is missed.
+	// Once the flag is cleared, Notify queues the connection again, so no later change is missed.
 	open := dst[:from]
 	for _, c := range dst[from:] {
 		c.notified.Store(false)
@@ -128,7 +128,7 @@ func (b *inbox) takePulled(dst []*Conn) []*Conn {
 	return dst
 }
 
-// lookLocked notes that nothing is left.
+// lookLocked clears full if all lists are empty.
 func (b *inbox) lookLocked() {
 	if len(b.mu.fresh) == 0 && len(b.mu.notified) == 0 && len(b.mu.pulled) == 0 {
 		b.full.Store(false)

@@ -11,23 +11,28 @@ import (
 	"valkey/internal/sockets"
 )
 
-// link is a connection that carries others as streams (package mux). Its own Conn reads and writes the socket as any
-// other does, with the outbox as its source, and the handler does not know it.
+// link is a connection from a front port that carries other connections as streams (package mux). Its Conn reads and
+// writes the socket like any other, with outbox as its Source, but the handler never sees it.
 type link struct {
 	conn    *Conn
 	frames  mux.Decoder
 	outbox  mux.Outbox
 	streams map[uint32]*stream
-	lastID  uint32 // The last stream was opened with this number.
-	window  int    // A stream whose client has logged in has this window.
+	// lastID is the ID of the most recently opened stream.
+	lastID uint32
+	// window is the flow-control window of a stream whose client has logged in.
+	window int
 
-	peer       netip.Addr
-	validUntil time.Time     // The peer's certificate expires then. It is zero without one.
-	emptySince time.Duration // The link has had no stream since this time of its loop.
-	isDue      bool          // It is in Loop.dueLinks.
+	peer netip.Addr
+	// validUntil is the expiry of the peer's certificate, or zero if it has none.
+	validUntil time.Time
+	// emptySince is the loop time since which the link has had no stream.
+	emptySince time.Duration
+	// isDue says that the link is in Loop.dueLinks.
+	isDue bool
 }
 
-// link returns nil unless the connection carries others.
+// link returns the link that c implements, or nil for an ordinary connection.
 func (c *Conn) link() *link {
 	k, _ := c.State.(*link)
 	return k
@@ -36,14 +41,14 @@ func (c *Conn) link() *link {
 // MayShare reports whether Share may be called: the connection has a TCP socket of its own.
 func (c *Conn) MayShare() bool { return c.stream == nil && !c.unix }
 
-// Share makes a link of the connection once its replies are written. The handler is told that the connection is closed,
-// and is given each stream of the link as a new one. Links with consecutive numbers go to different loops. Share
-// belongs to the handler's Run.
+// Share turns the connection into a link once its replies are written. The handler is told that the connection is
+// closed, and gets each stream of the link as a new connection. Links with consecutive numbers go to different loops.
+// Call Share only from the handler's Run.
 func (c *Conn) Share(number uint32) {
 	c.bequeath(func() { c.loop.convert(c, number) })
 }
 
-// convert gives the socket of a connection that the loop has forgotten to a new link.
+// convert creates a link on the socket of old, a connection that the loop has dropped.
 func (l *Loop) convert(old *Conn, number uint32) {
 	peer, err := netip.ParseAddrPort(old.remote)
 	if err != nil || !old.sentAll() || old.queued() > 0 {
@@ -64,7 +69,8 @@ func (l *Loop) convert(old *Conn, number uint32) {
 	c.source.Store(&sourceBox{&k.outbox})
 	sockets.LimitUnsent(c.fd, mux.UnsentMax)
 	s.emptyLinks.Add(1)
-	l.done = append(l.done, func() { c.loop.inbox.adopt(c) }) // By then this loop no longer uses the TLS layer.
+	// The hand-over is deferred to the end of the turn, when this loop no longer uses the TLS layer.
+	l.done = append(l.done, func() { c.loop.inbox.adopt(c) })
 }
 
 // EmptyLinks is the number of links that carry no stream. Each holds a descriptor that no client accounts for. Any
@@ -76,16 +82,17 @@ func (l *Loop) EmptyLinks() int {
 	return int(l.server.emptyLinks.Load())
 }
 
-// ActiveLoops is the number of loops that new connections and links are dealt out to. Any goroutine may call it.
+// ActiveLoops is the number of loops to which new connections and links are assigned. Any goroutine may call it.
 func (l *Loop) ActiveLoops() int { return int(l.server.active.Load()) }
 
-// readLink reads a link once, and gives each stream its part.
+// readLink reads a link once, and dispatches the frames to its streams.
 func (l *Loop) readLink(k *link) {
 	if l.linkInput == nil {
 		l.linkInput = make([]byte, linkReadMax)
 	}
 	piece := l.linkInput[:l.read(k.conn, l.linkInput)]
-	for len(piece) > 0 && !k.conn.flow.Closed() { // A full round is executed on the way, which may close anything.
+	// A frame can fill the round and trigger its execution, which may close any connection, including this link.
+	for len(piece) > 0 && !k.conn.flow.Closed() {
 		frame, rest, err := k.frames.Next(piece)
 		if frame != nil {
 			err = l.takeFrame(k, frame)
@@ -97,7 +104,8 @@ func (l *Loop) readLink(k *link) {
 	}
 }
 
-// dropBrokenLink closes a link whose peer has broken the protocol. Any client can do that, so it is logged rarely.
+// dropBrokenLink closes a link whose peer has violated the protocol. Any client can do that, so the warning is
+// rate-limited.
 func (l *Loop) dropBrokenLink(k *link, why error) {
 	if l.now >= l.nextLinkWarning {
 		l.nextLinkWarning = l.now + linkWarningEvery
@@ -134,7 +142,7 @@ func (l *Loop) takeFrame(k *link, f *mux.Frame) error {
 	return nil
 }
 
-// queueLink has a link written to at the end of the round, once all of its streams have their replies.
+// queueLink schedules a write to the link for the end of the round, when all of its streams have their replies.
 func (l *Loop) queueLink(k *link) {
 	if !k.isDue {
 		k.isDue = true
@@ -142,7 +150,7 @@ func (l *Loop) queueLink(k *link) {
 	}
 }
 
-// flushLinks writes to the links that have something new.
+// flushLinks writes to the links that queueLink has scheduled.
 func (l *Loop) flushLinks() {
 	for i := 0; i < len(l.dueLinks); i++ {
 		k := l.dueLinks[i]
@@ -153,20 +161,22 @@ func (l *Loop) flushLinks() {
 	l.dueLinks = l.dueLinks[:0]
 }
 
-// noteFullSocket fits the batches of a link to the network that has held it up.
+// noteFullSocket is called when c's socket is full. If c is a link, it adapts the batch size to the network's send
+// rate.
 func (c *Conn) noteFullSocket() {
 	if k := c.link(); k != nil {
 		sockets.LimitUnsent(c.fd, k.outbox.Congested(sockets.SendRate(c.fd)))
 	}
 }
 
-// isBlocked reports whether the link waits for room in its socket.
+// isBlocked reports whether the link waits for its socket to become writable.
 func (k *link) isBlocked() bool { return k.conn.events&unix.EPOLLOUT != 0 }
 
-// isBehind reports whether the peer sends frames that need an answer, and does not read the answers.
+// isBehind reports whether the link's output has piled up, because the peer sends frames that need an answer but does
+// not read the answers.
 func (k *link) isBehind() bool { return k.outbox.Len() > linkBacklogMax && k.conn.flow.Writes() }
 
-// endLink follows the closing of a link's socket. What its streams have received is still executed.
+// endLink fails the streams of a link whose socket has closed. The requests that they have received are still executed.
 func (l *Loop) endLink(k *link) {
 	if len(k.streams) == 0 {
 		l.server.emptyLinks.Add(-1)
@@ -176,7 +186,7 @@ func (l *Loop) endLink(k *link) {
 	}
 }
 
-// sweepLinks closes the links that have had no stream for long, and frees the buffers of idle ones.
+// sweepLinks closes the links that have had no stream for mux.EmptyMax, and frees the buffers of idle links.
 func (l *Loop) sweepLinks() {
 	l.links = slices.DeleteFunc(l.links, func(k *link) bool { return k.conn.flow.Closed() && len(k.streams) == 0 })
 	for _, k := range l.links {
@@ -189,7 +199,8 @@ func (l *Loop) sweepLinks() {
 	}
 }
 
-// admits reports whether the peer could make the link's connection again now, as far as this server decides that.
+// admits reports whether the link may open new streams. That is so if its connection would still be accepted now: the
+// listener exists, the TLS configuration is unchanged, and the peer's certificate has not expired.
 func (k *link) admits() bool {
 	c, s := k.conn, k.conn.loop.server
 	if c.tls != nil && c.tls.config != s.tls.Load() || !k.validUntil.IsZero() && time.Now().After(k.validUntil) {

@@ -24,7 +24,8 @@ type frontPort struct {
 type farStream struct {
 	got    []byte
 	credit int
-	endBy  mux.Kind // It is 0 while the stream is open.
+	// endBy is the kind of frame that ended the stream, or 0 while it is open.
+	endBy mux.Kind
 }
 
 func dialLink(t testing.TB, s *Server, number int) *frontPort {
@@ -64,7 +65,7 @@ func (p *frontPort) offer(id uint32, text string) int {
 	return n
 }
 
-// await takes frames until a condition holds.
+// await reads frames until done returns true.
 func (p *frontPort) await(done func() bool) {
 	p.t.Helper()
 	buf := make([]byte, 64<<10)
@@ -88,7 +89,7 @@ func (p *frontPort) await(done func() bool) {
 	}
 }
 
-// ask sends a request on a stream, and wants a reply.
+// ask sends request on stream id, and expects the reply want.
 func (p *frontPort) ask(id uint32, request, want string) {
 	p.t.Helper()
 	s := p.streams[id]
@@ -157,7 +158,7 @@ func TestHeldStreamPushesBackOnlyIfItMay(t *testing.T) {
 		pings, sent := strings.Repeat("PING\r\n", 100_000), 0
 		for n := 1; n > 0 && sent < plenty; sent += n {
 			n = p.offer(1, pings)
-			for range 10 { // Each is a turn of the loop, in which the other stream reads what has waited.
+			for range 10 { // Each PING forces a turn of the loop, in which stream 1 reads its buffered input.
 				p.ask(2, "PING\r\n", "+PONG\r\n")
 			}
 		}
@@ -188,7 +189,7 @@ func TestLinkOfAnUnrulyPeerIsClosed(t *testing.T) {
 		})
 	}
 	c := dial(t, s)
-	c.send("KILL\r\n") // The stream that waits for the server has outlived its link.
+	c.send("KILL\r\n") // The stream that is held ForServer has outlived its link.
 	c.expect("+OK")
 }
 
@@ -197,7 +198,7 @@ func TestLinkAdmitsOnlyWhatANewConnectionWould(t *testing.T) {
 	p := dialLink(t, s, 0)
 	p.open(1)
 	p.ask(1, "PING\r\n", "+PONG\r\n")
-	s.SetTLS(&tls.Config{}) // That does not concern a plain link.
+	s.SetTLS(&tls.Config{}) // A new TLS configuration does not affect a plain link.
 	p.open(2)
 	p.ask(2, "PING\r\n", "+PONG\r\n")
 	s.CloseListeners()
@@ -258,7 +259,7 @@ func TestStreamPortsAreDistinctUntilNoneIsLeft(t *testing.T) {
 	}
 }
 
-// FuzzLink wants the server to survive any input on a link, and to close all that it has opened.
+// FuzzLink checks that the server survives any input on a link, and closes every connection that it has opened.
 func FuzzLink(f *testing.F) {
 	f.Add([]byte(openFrame(1) + dataFrame(1, "PING\r\nQUIT\r\n") + openFrame(2) + dataFrame(2, "HOLD\r\n*1\r\n$")))
 	f.Add([]byte(openFrame(1) + frameOf(mux.KindClose, 1, 0, "") + frameOf(mux.KindCredit, 1, 5, "")))

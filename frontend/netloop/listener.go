@@ -13,20 +13,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// listener is a socket that accepts.
+// listener is a listening socket.
 type listener struct {
-	fd     int
-	host   string // as in `bind`, without the dash; with port what it is known by
-	port   int
-	path   string // of a Unix socket
-	addr   string // what it is really bound to
-	secure bool   // every connection begins with a TLS handshake
+	fd int
+	// host is the address as written in `bind`, without the dash. With port, it identifies the listener.
+	host string
+	port int
+	// path is set for a Unix socket.
+	path string
+	// addr is the address to which the socket is actually bound.
+	addr string
+	// secure says that every connection begins with a TLS handshake.
+	secure bool
 }
 
-// Listen opens a TCP socket for each word of a `bind` list and begins to accept from them: all of them or, with an
-// error, none. A word is an IPv4 or IPv6 address, a host name, `*` or `::*` for every address of a family; with a dash
-// before it the address may be missing. Families that the kernel does not have are passed over. Port 0 lets the kernel
-// choose.
+// Listen opens a TCP socket for each word of a `bind` list and starts accepting. After an error none of them is open. A
+// word is an IPv4 or IPv6 address, a host name, or `*` or `::*` for every address of a family; a leading dash allows
+// the address to be missing. Families that the kernel lacks are skipped. Port 0 lets the kernel choose.
 func (s *Server) Listen(binds []string, port int) error { return s.listen(binds, port, false) }
 
 func (s *Server) listen(binds []string, port int, secure bool) error {
@@ -37,8 +40,8 @@ func (s *Server) listen(binds []string, port int, secure bool) error {
 	return s.install(opened)
 }
 
-// Rebind makes the TCP listeners those of binds and port: what stays is left alone, what is new is opened, then what is
-// no longer wanted is closed. After an error everything is as it was.
+// Rebind changes the TCP listeners to binds and port. It keeps those that match, opens the new ones, and then closes
+// the rest. After an error the listeners are unchanged.
 func (s *Server) Rebind(binds []string, port int) error { return s.rebind(binds, port, false) }
 
 func (s *Server) rebind(binds []string, port int, secure bool) error {
@@ -65,7 +68,7 @@ func (s *Server) rebind(binds []string, port int, secure bool) error {
 	if !errors.Is(err, unix.EADDRINUSE) || !slices.ContainsFunc(drop, onPort) {
 		return err
 	}
-	// One of our own may stand in the way: `*` and 127.0.0.1 cannot listen on one port at a time.
+	// An old listener may be in the way, since `*` and 127.0.0.1 cannot share a port. Close the old ones first, and retry.
 	s.remove(drop)
 	if opened, err = s.openAll(binds, port, keep, secure); err == nil {
 		return s.install(opened)
@@ -78,8 +81,8 @@ func (s *Server) rebind(binds []string, port int, secure bool) error {
 	return err
 }
 
-// ListenUnix accepts from a Unix socket at path, in place of whatever stands there. perm 0 leaves the mode to the
-// umask; group may be empty.
+// ListenUnix listens on a Unix socket at path, replacing any file there. perm 0 leaves the mode to the umask; group may
+// be empty.
 func (s *Server) ListenUnix(path string, perm fs.FileMode, group string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("cannot replace the Unix socket: %w", err)
@@ -112,7 +115,7 @@ func (s *Server) bindUnix(fd int, path string, perm fs.FileMode, group string) e
 	return unix.Listen(fd, int(s.backlog.Load()))
 }
 
-// setGroup gives a file to a group. A sandbox may forbid any chown, so a file that has the group is left alone.
+// setGroup changes a file's group. A sandbox may forbid any chown, so it does nothing if the group is already right.
 func setGroup(path, group string) error {
 	g, err := user.LookupGroup(group)
 	if err != nil {
@@ -153,7 +156,7 @@ func (s *Server) Addrs() []string {
 
 // listensOn reports whether a new connection to a local TCP address would be accepted, with or without TLS.
 func (s *Server) listensOn(local string, secure bool) bool {
-	to, _ := netip.ParseAddrPort(local) // No listener has the zero value.
+	to, _ := netip.ParseAddrPort(local) // On an error, the zero address matches no listener.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.ContainsFunc(s.mu.listeners, func(ln listener) bool {
@@ -163,7 +166,7 @@ func (s *Server) listensOn(local string, secure bool) bool {
 	})
 }
 
-// openAll opens a socket for each bind that none of have serves; all or none.
+// openAll opens a socket for each of binds that is not already in have. After an error it leaves none of them open.
 func (s *Server) openAll(binds []string, port int, have []listener, secure bool) (opened []listener, err error) {
 	for _, word := range binds {
 		b := parseBind(word)
@@ -249,7 +252,7 @@ func (s *Server) bindTCP(fd int, sa unix.Sockaddr, v6 bool) error {
 	return nil
 }
 
-// install has loop 0 accept from sockets that listen.
+// install registers the opened listeners with loop 0, which accepts all connections.
 func (s *Server) install(opened []listener) error {
 	s.mu.Lock()
 	s.mu.listeners = append(s.mu.listeners, opened...)
@@ -268,14 +271,14 @@ func (s *Server) remove(gone []listener) {
 	s.mu.listeners = slices.DeleteFunc(s.mu.listeners, func(ln listener) bool { return slices.Contains(gone, ln) })
 	s.mu.Unlock()
 	for _, ln := range gone {
-		_ = unix.Close(ln.fd) // epoll forgets it by itself
+		_ = unix.Close(ln.fd) // Closing also removes it from epoll.
 		if ln.path != "" {
 			_ = os.Remove(ln.path) // it may be gone already
 		}
 	}
 }
 
-// listenerOf finds the listener of an event; it may have been closed since.
+// listenerOf returns the listener with descriptor fd. ok is false if it was closed after epoll reported it.
 func (s *Server) listenerOf(fd int) (ln listener, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

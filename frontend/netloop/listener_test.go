@@ -102,7 +102,7 @@ func TestRebind(t *testing.T) {
 	if hosts() != "127.0.0.1" || s.mu.listeners[0].port != other {
 		t.Errorf("listening on %v", s.Addrs())
 	}
-	must(s.Rebind([]string{"*"}, other)) // our own 127.0.0.1 is in the way
+	must(s.Rebind([]string{"*"}, other)) // conflicts with the server's listener on 127.0.0.1
 	if hosts() != "*" {
 		t.Errorf("listening on %v", s.Addrs())
 	}
@@ -122,7 +122,7 @@ func TestUnixSocket(t *testing.T) {
 	h := &echo{}
 	s := start(t, Config{}, h)
 	path := filepath.Join(t.TempDir(), "s")
-	if err := os.WriteFile(path, nil, 0o600); err != nil { // what an earlier server left
+	if err := os.WriteFile(path, nil, 0o600); err != nil { // a stale file from an earlier server
 		t.Fatal(err)
 	}
 	if err := s.ListenUnix(path, 0o700, ""); err != nil {
@@ -168,7 +168,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// Without descriptors the loop does not spin, says so once, and accepts again when there are some.
+// When descriptors run out, the loop does not spin, warns once, and accepts again when some are free.
 func TestNoDescriptorsLeft(t *testing.T) {
 	warned := make(chan string, 100)
 	h := &echo{}
@@ -183,7 +183,7 @@ func TestNoDescriptorsLeft(t *testing.T) {
 	}
 	defer unix.Close(fd)
 	low := limit
-	low.Cur = 0 // no new descriptor fits below it; the open ones stay
+	low.Cur = 0 // No new descriptor can be opened; existing ones stay valid.
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &low); err != nil {
 		t.Fatal(err)
 	}

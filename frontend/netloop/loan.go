@@ -1,12 +1,12 @@
 package netloop
 
-// Lender gives memory for a request whose argument of n bytes begins behind head bytes, so that the handler can keep
-// the argument without a copy. The buffer has room for a little more. It returns nil if it has none to give. Neither it
-// nor giveBack is called during the handler's Run.
+// Lender provides the query buffer for a request with a big argument, so that the handler can keep the argument without
+// copying it. The argument has n bytes and starts at offset head; buf must be a little longer than that, or nil if
+// there is no memory to lend. Neither the Lender nor giveBack is called during the handler's Run.
 type Lender func(head, n int) (buf []byte, giveBack func())
 
-// loan is the memory of a query buffer that a Lender has given. The buffer begins with the request that it was taken
-// for. Once that has run the memory may be the handler's, and is not written to any more.
+// loan is a query buffer provided by a Lender. It begins with the request for which it was borrowed. Once that request
+// has run, the handler may own the memory, so the loop must not write to it any more.
 type loan struct {
 	buf      []byte
 	giveBack func()
@@ -27,7 +27,7 @@ func (l *Loop) borrow(c *Conn) {
 	c.in, c.loan = buf[:n:n], &loan{buf, giveBack}
 }
 
-// endLoan gives c's loan back and keeps what lies behind its first n bytes.
+// endLoan returns c's loan to the Lender, after copying the input beyond its first n bytes to an ordinary query buffer.
 func (l *Loop) endLoan(c *Conn, n int) {
 	rest := c.in[n:]
 	giveBack := l.takeBuffer(c)
@@ -37,7 +37,7 @@ func (l *Loop) endLoan(c *Conn, n int) {
 	giveBack()
 }
 
-// takeBuffer leaves c without its query buffer, which is a loan or a mapping, and returns what frees that.
+// takeBuffer detaches c's query buffer, which must be a loan or an mmap region, and returns the function that frees it.
 func (l *Loop) takeBuffer(c *Conn) (free func()) {
 	mapping := c.in[:cap(c.in)]
 	free = func() { unmap(mapping) }

@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// bank lends from the heap, and spoils what it gets back.
+// bank is a Lender backed by the heap. It overwrites the buffers that it gets back, to expose later use.
 type bank struct{ lent, out atomic.Int64 }
 
 func (b *bank) lend(head, n int) ([]byte, func()) {
@@ -30,7 +30,7 @@ func TestBigArgumentsArriveInLoans(t *testing.T) {
 	big := strings.Repeat("0123456789", 300_000)
 	c.send(request("PING") + request("ECHO", big, "tail") + request("PING"))
 	c.expect("+PONG", "$3000000", big, "+PONG")
-	c.send(request("ECHO", big, big) + request("LEN", big) + request("PING")) // the first one outgrows its loan
+	c.send(request("ECHO", big, big) + request("LEN", big) + request("PING")) // the first request outgrows its loan
 	c.expect("$3000000", big, ":3000000", "+PONG")
 	eventually(t, "all loans are given back", func() bool { return b.out.Load() == 0 })
 	if n := b.lent.Load(); n < 2 {

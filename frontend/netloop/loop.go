@@ -12,90 +12,90 @@ import (
 	"valkey/internal/sockets"
 )
 
-// Loop serves a part of the connections in one goroutine.
+// Loop is an event loop: one goroutine that serves a subset of the connections.
 type Loop struct {
 	// Index is the loop's number, from 0.
 	Index int
-	// State is the handler's, for what it keeps per loop.
+	// State is for the handler's per-loop data.
 	State any
 
 	server *Server
 	epfd   int
 	waiter sockets.Waiter
-	parker *parker // nil if the system has refused one
+	parker *parker // nil if its timer could not be created
 	inbox  inbox
 	events []unix.EpollEvent
-	conns  []*Conn          // by descriptor
+	conns  []*Conn          // indexed by descriptor
 	heirs  map[*Conn]func() // See Conn.bequeath.
 
-	// The round that is being collected.
+	// The state of the round that is being collected.
 	round      Round
-	shared     []byte // connections read into it, one behind the other
+	shared     []byte // the read buffer of all connections, filled one after another
 	sharedUsed int
 	argv       [][]byte
-	argvUsedAt uint32 // the sweep after which it last had more than argvKept
+	argvUsedAt uint32 // value of sweeps when a round last used more than argvKept slots
 	commands   []Command
-	roundMax   int // commands from which the round is executed at once
+	roundMax   int // number of commands at which the round is executed at once
 	touched    []touch
 	notified   []*Conn
-	late       []*Conn // notified during Run
-	pulled     []*Conn // whose source may have more
-	growing    []*Conn // have got a larger query buffer before Run
-	grown      []*Conn // have got one since
+	late       []*Conn // connections notified during Run
+	pulled     []*Conn // connections whose Source may have more
+	growing    []*Conn // connections whose query buffers grew before the current Run
+	grown      []*Conn // connections whose query buffers have grown since
 
-	flushes   []*Conn // have something to write at the end of the round
-	changed   []*Conn // have a plan that is yet to be followed
-	backlog   []*Conn // have unexecuted bytes that need no read
-	parsing   []*Conn // the backlog that is being worked off
-	rereads   []*Conn // may have something that no event tells of
-	rereading []*Conn // those that are being read
-	sealed    []byte  // TLS connections receive into it, each for the time of one read
-	sealing   []byte  // They borrow this empty buffer for the records that they send.
-	waste     []byte  // Connections that are closing read into it.
+	flushes   []*Conn // connections with output to write at the end of the round
+	changed   []*Conn // connections for which follow is due
+	backlog   []*Conn // connections with buffered requests that can run without a read
+	parsing   []*Conn // the previous backlog, while it is being parsed
+	rereads   []*Conn // connections with input in their TLS layer or stream, unseen by epoll
+	rereading []*Conn // the previous rereads, while they are being read
+	sealed    []byte  // scratch buffer for the ciphertext of one TLS read
+	sealing   []byte  // empty buffer that TLS connections borrow for outgoing records
+	waste     []byte  // scratch buffer for the discarded input of closing connections
 	iov       []unix.Iovec
 
-	links     []*link        // These are open, or still have streams.
-	dueLinks  []*link        // These have something to write at the end of the round.
-	linkInput []byte         // Links receive into it, each for the time of one read.
-	blocks    bytequeue.Pool // Streams keep the input in them that they cannot read yet.
+	links     []*link        // links that are open or still have streams
+	dueLinks  []*link        // links with output to write at the end of the round
+	linkInput []byte         // scratch buffer for one read from a link
+	blocks    bytequeue.Pool // memory for the input that streams cannot read yet
 
 	nextLinkWarning time.Duration
 
 	spares     [][]byte // reply buffers for reuse
-	done       []func() // end the use of shared chunks that were sent
+	done       []func() // callbacks to run at the end of the turn, mostly to release shared chunks
 	spareBytes int
 
-	buffered  []*Conn // have a query buffer
+	buffered  []*Conn // connections that have a query buffer
 	sweeps    uint32
 	sweepPos  int
-	started   time.Time // the loop's times count from here: the monotonic clock alone is cheaper to read
+	started   time.Time // origin of the loop's times; time.Since reads only the monotonic clock, which is cheaper
 	nextSweep time.Duration
-	nextTick  time.Duration // loop 0
-	now       time.Duration // of the last look at the clock
-	wokeMs    uint32        // when the present turn began; it wraps around
+	nextTick  time.Duration // when Handler.Tick is due; loop 0 only
+	now       time.Duration // time of the last clock reading
+	wokeMs    uint32        // start of the current turn; wraps around
 	pacer     pacer
-	turns     [2]int // that had something to do: since the last sweep, and between the two before
-	ready     int    // connections that the last turn had something to read from
+	turns     [2]int // non-idle turns in the current and in the previous sweep interval
+	ready     int    // number of events in the last turn
 
-	turnBegan atomic.Int64 // a time of the loop, or 0 while it waits
+	turnBegan atomic.Int64 // loop time at which the current turn began, or 0 between turns
 
-	// See merge.go.
-	spent       atomic.Int64  // All turns so far have taken this many nanoseconds.
-	parted      chan struct{} // Loop 0 sends one value here to give a merged loop back.
-	ended       chan struct{} // It is closed after the last turn that the loop's goroutine runs.
-	hasEvents   bool          // Loop 0 has found the merged loop's epoll ready.
-	keepsThread bool          // The system has refused to merge the loop.
+	// The state for merging into loop 0; see merge.go.
+	spent       atomic.Int64  // total duration of all turns so far, in nanoseconds
+	parted      chan struct{} // loop 0 sends one value to release this loop from the merge
+	ended       chan struct{} // closed after the last turn that the loop's goroutine runs
+	hasEvents   bool          // loop 0 has found this merged loop's epoll ready
+	keepsThread bool          // merging has failed, and is not tried again
 
-	tid        atomic.Int64 // of the thread on which the loop has last found itself; 0 until it has looked
+	tid        atomic.Int64 // ID of the thread on which the loop last ran; 0 before the first check
 	nextFollow time.Duration
 
 	tally  tally
 	totals totals
-	// receivedBefore has tally.received from the beginnings of this turn and of the one before it.
+	// receivedBefore holds tally.received as of the start of this turn and of the previous turn.
 	receivedBefore [2]uint64
 }
 
-// tally counts in the loop's goroutine, totals is its copy for others.
+// tally holds a loop's I/O counters, for its goroutine only. totals is the copy published for other goroutines.
 type tally struct{ received, written, reads, writes, polls uint64 }
 
 type totals struct{ received, written, reads, writes, polls atomic.Uint64 }
@@ -115,7 +115,7 @@ func newLoop(s *Server, index int) (*Loop, error) {
 		inbox:   inbox{eventfd: eventfd},
 		events:  make([]unix.EpollEvent, eventsMax),
 		shared:  make([]byte, sharedBytes),
-		// Room that is not used is not resident, where growing step by step would leave garbage that is.
+		// Unused capacity is not resident, whereas growing step by step would leave resident garbage.
 		commands: make([]Command, 0, commandsMax+commandsPerConnMax),
 		argv:     make([][]byte, 0, 4*commandsPerConnMax),
 		roundMax: commandsMax,
@@ -142,7 +142,8 @@ func (l *Loop) serve() {
 	l.end()
 }
 
-// turn serves the first n of the loop's events: it collects, executes, and looks at the clock.
+// turn is one iteration of the loop. It handles the first n entries of l.events, executes the requests, and runs the
+// periodic work that is due.
 func (l *Loop) turn(n int) {
 	woke := time.Since(l.started)
 	l.wokeMs = uint32(woke.Milliseconds())
@@ -167,7 +168,7 @@ func (l *Loop) turn(n int) {
 	l.spent.Add(int64(now - woke))
 	if l.Index == 0 && (now >= l.nextTick || l.server.tickNow.Load()) {
 		l.server.tickNow.Store(false)
-		began := clock.Read() // before l.now, so that the wait does not end early
+		began := clock.Read() // read before l.now, so that the wait does not end early
 		l.now = time.Since(l.started)
 		l.nextTick = l.now + began.Until(l.server.handler.Tick(), waitMax)
 	}
@@ -181,7 +182,7 @@ func (l *Loop) turn(n int) {
 	l.turnBegan.Store(0)
 }
 
-// wait returns the number of events. It does not wait when there is work that no event will announce.
+// wait waits for events and returns their number. It only polls if there is work that no event would announce.
 func (l *Loop) wait() int {
 	timeout := waitMax
 	if l.Index == 0 {
@@ -209,7 +210,8 @@ func (l *Loop) hasWork() bool {
 		len(l.dueLinks) > 0
 }
 
-// maySleep reports whether an event will announce the loop's next work. It tells the inbox to send one.
+// maySleep reports whether the loop has no pending work, and so may block. It sets inbox.waiting, so that new work
+// wakes the loop.
 func (l *Loop) maySleep() bool {
 	if l.hasWork() {
 		return false
@@ -218,7 +220,7 @@ func (l *Loop) maySleep() bool {
 	return !l.inbox.full.Load() && !l.server.stopping.Load()
 }
 
-// poll waits in the way that costs least under the present load.
+// poll waits for events in the way that costs least under the current load: parked if idle, or else in a system call.
 func (l *Loop) poll(timeout time.Duration) int {
 	idle := l.server.park || max(l.turns[0], l.turns[1]) <= idleTurns
 	if idle && l.parker != nil && l.parker.enter() {
@@ -244,13 +246,13 @@ func (l *Loop) dispatch(ev *unix.EpollEvent) {
 	case listenerEvent:
 		l.server.accept(l, int(ev.Fd))
 	case connEvent:
-		if c := l.conns[ev.Fd]; c != nil { // or else it was closed earlier in this turn
+		if c := l.conns[ev.Fd]; c != nil { // nil if it was closed earlier in this turn
 			l.serveEvents(c, ev.Events)
 		}
 	}
 }
 
-// serveEvents writes to and reads from a connection, as far as epoll has found it ready.
+// serveEvents handles the epoll events of one connection.
 func (l *Loop) serveEvents(c *Conn, events uint32) {
 	if events&(unix.EPOLLHUP|unix.EPOLLERR) != 0 && c.flow.Writes() {
 		l.losePeer(c)
@@ -293,7 +295,8 @@ func (l *Loop) open(c *Conn) {
 	}
 }
 
-// reject says why a connection is turned away, as far as the empty socket takes it.
+// reject writes why to a connection that is being turned away. It makes a single attempt, without waiting for the
+// socket.
 func (l *Loop) reject(c *Conn, why []byte) {
 	if len(why) == 0 {
 		return
@@ -302,11 +305,11 @@ func (l *Loop) reject(c *Conn, why []byte) {
 		_, _ = sockets.Write(c.fd, why)
 		return
 	}
-	_, _ = c.tls.conn.Write(why) // to a buffer
+	_, _ = c.tls.conn.Write(why) // cannot fail: it only appends to a buffer
 	c.tls.bye(c.fd)
 }
 
-// drop closes c's socket and tells the handler. Lists that c may stand in pass over closed connections.
+// drop closes c's socket and tells the handler. c may remain in the loop's work lists, which skip closed connections.
 func (l *Loop) drop(c *Conn) {
 	if c.flow.Closed() {
 		return
@@ -332,7 +335,8 @@ func (l *Loop) drop(c *Conn) {
 	}
 }
 
-// closeSocket closes the socket of a connection that has just been dropped, or leaves it to its heir.
+// closeSocket closes the socket of a connection that has just been dropped, or passes it to the callback set by
+// Conn.bequeath.
 func (l *Loop) closeSocket(c *Conn, writes, killed bool) {
 	l.conns[c.fd] = nil
 	l.server.open.Add(-1)
@@ -345,7 +349,7 @@ func (l *Loop) closeSocket(c *Conn, writes, killed bool) {
 		c.tls.bye(c.fd)
 		fallthrough
 	default:
-		_ = unix.Close(int(c.fd)) // epoll forgets it by itself
+		_ = unix.Close(int(c.fd)) // Closing also removes it from epoll.
 	}
 	if c.tls != nil {
 		l.countSecure(c.tls, 0)
@@ -363,7 +367,7 @@ func (l *Loop) publish() {
 	}
 }
 
-// end closes everything. What replies the sockets take at once still goes out.
+// end closes all connections and the loop's descriptors. Pending replies are written as far as that needs no waiting.
 func (l *Loop) end() {
 	for _, c := range l.conns {
 		if c != nil {
@@ -371,7 +375,8 @@ func (l *Loop) end() {
 			l.drop(c)
 		}
 	}
-	for _, k := range l.links { // A front port is told of the end of no single stream, so it keeps their sessions.
+	// The links are closed first, so that a front port sees no individual stream end, and keeps their sessions.
+	for _, k := range l.links {
 		for _, s := range k.streams {
 			l.drop(s.conn)
 		}

@@ -9,13 +9,14 @@ import (
 	"valkey/internal/sockets"
 )
 
-// Under a light load, each further thread that waits and wakes costs more than the requests that it serves. So the
-// other loops then merge into loop 0: their goroutines sleep, their epolls join its epoll, and it runs their turns.
-// Connections stay with their loops, and each loop still belongs to one goroutine at a time.
+// Under a light load, waking another thread costs more than the requests that it serves. So the other loops then merge
+// into loop 0: their goroutines sleep, their epolls are added to its epoll, and it runs their turns. Connections stay
+// with their loops, and each loop still belongs to one goroutine at a time.
 
-// merger is loop 0's side of that.
+// merger is loop 0's state for running merged loops.
 type merger struct {
-	// invited asks the other loops to merge, which they do through arrivals. Only these two fields are shared.
+	// invited asks the other loops to merge, which they do by sending themselves on arrivals. Only these two fields are
+	// shared between goroutines.
 	invited  atomic.Bool
 	arrivals chan *Loop
 
@@ -26,11 +27,14 @@ type merger struct {
 // loadGauge decides when one thread is enough for all loops.
 type loadGauge struct {
 	light bool
-	since time.Duration // The present window began then.
-	spent time.Duration // The loops had spent this long in their turns when it began.
+	// since is the start of the current measuring window.
+	since time.Duration
+	// spent is the total busy time of all loops at the start of the window.
+	spent time.Duration
 }
 
-// due reports whether the present window is over. Loops part quickly and merge slowly.
+// due reports whether the current window is over. It is short under a light load, so that loops separate quickly and
+// merge slowly.
 func (g *loadGauge) due(now time.Duration) bool {
 	if g.light {
 		return now-g.since >= partWindow
@@ -38,7 +42,7 @@ func (g *loadGauge) due(now time.Duration) bool {
 	return now-g.since >= mergeWindow
 }
 
-// judge ends a window. spent is the time of all turns of all loops so far.
+// judge ends a window, and sets light from the load during it. spent is the total busy time of all loops so far.
 func (g *loadGauge) judge(now, spent time.Duration) {
 	busy, elapsed := spent-g.spent, now-g.since
 	if g.light {
@@ -49,7 +53,7 @@ func (g *loadGauge) judge(now, spent time.Duration) {
 	g.since, g.spent = now, spent
 }
 
-// merge lends the loop to loop 0 if that has asked for it, and returns when loop 0 has given it back.
+// merge hands this loop over to loop 0 if merger.invited is set, and blocks until loop 0 releases it or ends.
 func (l *Loop) merge() {
 	m, first := &l.server.merger, l.server.Loops()[0]
 	if !m.invited.Load() || l.keepsThread {
@@ -68,7 +72,8 @@ func (l *Loop) merge() {
 	}
 }
 
-// tendMerged follows each turn of loop 0. It runs the turns that merged loops need, and lets loops come and go.
+// tendMerged runs after each turn of loop 0. It runs the turns of the merged loops, admits newly arrived loops, and
+// releases all of them when the load rises.
 func (l *Loop) tendMerged() {
 	m, loops := &l.server.merger, l.server.Loops()
 	if len(loops) == 1 {
@@ -97,7 +102,7 @@ func (l *Loop) tendMerged() {
 	}
 }
 
-// admit has loop 0 watch another loop's epoll.
+// admit merges other into loop 0, by adding its epoll to loop 0's.
 func (l *Loop) admit(other *Loop) {
 	ev := unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(other.Index), Pad: int32(mergedEvent)}
 	if err := unix.EpollCtl(l.epfd, unix.EPOLL_CTL_ADD, other.epfd, &ev); err != nil {
@@ -122,7 +127,7 @@ func (l *Loop) turnMerged(now time.Duration) {
 	}
 }
 
-// maySleep is Loop.maySleep for all merged loops, and for those that are about to be.
+// maySleep reports whether Loop.maySleep holds for all merged loops, and no loop is waiting to be admitted.
 func (m *merger) maySleep() bool {
 	for _, l := range m.merged {
 		if !l.maySleep() {

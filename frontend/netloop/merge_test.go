@@ -30,7 +30,7 @@ func TestLoadGauge(t *testing.T) {
 	}
 }
 
-// mergedLoops asks the kernel how many other loops' epolls that of loop 0 watches.
+// mergedLoops asks the kernel how many other loops' epolls are registered in loop 0's epoll.
 func mergedLoops(t *testing.T, s *Server) (n int) {
 	t.Helper()
 	info, err := os.ReadFile("/proc/self/fdinfo/" + strconv.Itoa(s.Loops()[0].epfd))
@@ -44,7 +44,7 @@ func mergedLoops(t *testing.T, s *Server) (n int) {
 	return n
 }
 
-// Loops merge, serve, part under load, and merge again. The server then stops while they are merged.
+// Loops merge, serve, separate under load, and merge again. The server then stops while they are merged.
 func TestLoopsMergeAndPart(t *testing.T) {
 	const loops = 3
 	h := &echo{onGrow: func() { <-time.After(partWindow) }}

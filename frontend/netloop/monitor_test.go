@@ -72,7 +72,8 @@ func TestSocketsAreServedBesideLongWork(t *testing.T) {
 				if origin == "command" {
 					handler.onGrow = work
 				} else {
-					working.Add(procs) // here, since raw system calls do not order the loop's goroutine before Wait
+					// Add is called here, since raw system calls create no happens-before edge from the loop's goroutine to Wait.
+					working.Add(procs)
 				}
 				c := dial(t, start(t, Config{Loops: 1}, handler))
 				socket, err := sockets.NewTicker(50 * time.Millisecond)
@@ -80,7 +81,7 @@ func TestSocketsAreServedBesideLongWork(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer socket.Stop()
-				socket.Wait() // the monitor falls asleep
+				socket.Wait() // Meanwhile the runtime's monitor thread falls asleep.
 				request, reply := "GROW\r\n", "+OK"
 				if origin == "goroutines of a link" {
 					workOnEveryP()

@@ -1,15 +1,16 @@
 package netloop
 
-// Offline stands in for a loop where a benchmark drives a Handler without sockets. No program uses it.
+// Offline stands in for a loop in benchmarks that drive a Handler without sockets. Production code does not use it.
 type Offline struct {
 	loop    Loop
 	handler Handler
 }
 
-// NewOffline returns the stand-in for the loop with an index.
+// NewOffline returns an Offline whose Loop has the given index.
 func NewOffline(h Handler, index int) *Offline { return &Offline{loop: Loop{Index: index}, handler: h} }
 
-// Open gives the handler a connection, as from a Unix socket. It returns nil if the handler rejects that.
+// Open gives the handler a new connection that looks like one from a Unix socket. It returns nil if the handler rejects
+// it.
 func (o *Offline) Open() *Conn {
 	c := &Conn{loop: &o.loop, fd: -1, bufferPos: -1, unix: true}
 	if o.handler.Open(c) != nil {
@@ -18,7 +19,7 @@ func (o *Offline) Open() *Conn {
 	return c
 }
 
-// Run has the handler execute a round, and drops the replies. It returns their length.
+// Run makes the handler execute commands as one round. It discards the replies, and returns their length.
 func (o *Offline) Run(commands []Command) (replyBytes int) {
 	l := &o.loop
 	l.notified = l.inbox.takeNotified(l.notified[:0])

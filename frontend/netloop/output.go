@@ -6,28 +6,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// outQueue holds what a socket has not taken, as chunks in order. The first one, nearly always the only one, has a
-// field of its own, so that most connections have no list.
+// outQueue holds a connection's unwritten output, as a sequence of chunks. The first chunk, nearly always the only one,
+// has a separate field, so that most connections need no slice.
 type outQueue struct {
 	first   chunk
-	sent    int // bytes of first that are written
+	sent    int // bytes of first that are already written
 	rest    []chunk
-	bytes   int // unsent in all
-	shared  int // of them in shared chunks
-	offered int // of these what the last write offered to the socket
+	bytes   int // total unsent bytes
+	shared  int // unsent bytes in shared chunks
+	offered int // shared bytes that the last write offered to the socket
 }
 
-// chunk is a buffer that the connection owns, or a piece of a reply, which has no room behind it.
+// chunk is a run of output: either a whole buffer that the connection owns, or a piece of a reply, which must not be
+// appended to.
 type chunk struct {
 	bytes   []byte
-	done    func() // ends the use of a piece that is not on the heap
-	piece   bool   // it is not recycled
+	done    func() // releases a piece that is not on the heap
+	piece   bool   // not a whole buffer, and so not recycled
 	shared  bool   // others hold the same bytes
-	message bool   // see resp.Shared
+	message bool   // see resp.Shared.Message
 }
 
-// append copies a short buffer behind the last chunk if that has room, so that a slow reader of many small messages
-// costs what they hold and not a chunk each.
+// append copies a short buf into the spare capacity of the last chunk, and reports whether it did. A slow reader of
+// many small messages then costs only their bytes, not a chunk each.
 func (q *outQueue) append(buf []byte) bool {
 	last := &q.first.bytes
 	if len(q.rest) > 0 {
@@ -41,8 +42,8 @@ func (q *outQueue) append(buf []byte) bool {
 	return true
 }
 
-// tighten copies the last chunk into a smaller buffer if most of its own is unused. A short reply may come in a large
-// recycled buffer, which a slow reader would keep without its being counted.
+// tighten copies the last chunk into a smaller buffer if much of its capacity is unused. Otherwise a slow reader could
+// pin a large recycled buffer that holds a short reply, and output limits would not count it.
 func (q *outQueue) tighten(recycle func(chunk)) {
 	last := &q.first
 	if len(q.rest) > 0 {
@@ -88,7 +89,7 @@ func (q *outQueue) vectors(iov []unix.Iovec) []unix.Iovec {
 	return iov
 }
 
-// offer notes that the first n chunks are offered to the socket.
+// offer records in q.offered the shared bytes among the first n chunks, which are about to be written.
 func (q *outQueue) offer(n int) {
 	q.offered = 0
 	if q.shared == 0 {
@@ -110,7 +111,7 @@ func vector(b []byte) unix.Iovec {
 	return v
 }
 
-// advance takes n written bytes off the front and gives the chunks that are done with to recycle.
+// advance removes n written bytes from the front of the queue, and passes each finished chunk to recycle.
 func (q *outQueue) advance(n int, recycle func(chunk)) {
 	q.bytes -= n
 	for n >= len(q.first.bytes)-q.sent {
@@ -128,7 +129,8 @@ func (q *outQueue) advance(n int, recycle func(chunk)) {
 	q.sent += n
 }
 
-// shift takes the first chunk off rest. A list that just holds a reply with one large value stays for the next.
+// shift removes the first chunk of rest. It keeps a small backing array, enough for a reply with one large value, for
+// reuse.
 func (q *outQueue) shift() {
 	const chunksKept = 2
 	if cap(q.rest) <= chunksKept {
@@ -139,12 +141,12 @@ func (q *outQueue) shift() {
 	q.rest = q.rest[1:]
 	if len(q.rest) == 0 {
 		q.rest = nil
-	} else if cap(q.rest) <= chunksKept { // The end of a long list would keep all of its memory.
+	} else if cap(q.rest) <= chunksKept { // The tail of a long slice would pin its whole array.
 		q.rest = slices.Clone(q.rest)
 	}
 }
 
-// took counts n bytes of the first chunk as sent.
+// took updates the counts of shared bytes after n bytes of the first chunk were written.
 func (q *outQueue) took(n int) {
 	if q.first.shared {
 		q.shared -= n
@@ -152,7 +154,7 @@ func (q *outQueue) took(n int) {
 	}
 }
 
-// drop gives up all chunks.
+// drop empties the queue, passing each chunk to recycle.
 func (q *outQueue) drop(recycle func(chunk)) {
 	if q.bytes > 0 {
 		recycle(q.first)

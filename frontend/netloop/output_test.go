@@ -11,7 +11,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// The queue holds what a plain buffer would, however it is written: every partial write is a cut at some byte.
+// The queue must yield the same bytes as a plain buffer, wherever partial writes split them.
 func TestOutQueueAgainstBuffer(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var q outQueue
@@ -82,7 +82,8 @@ func TestOutQueueCoalescesSmallReplies(t *testing.T) {
 	}
 }
 
-// TestPartOfSharedValue: others cannot free a value of which a part is sent, so all of it counts for its reader.
+// TestPartOfSharedValue checks that all of a partly sent shared value counts for its reader, since none of it can be
+// freed yet.
 func TestPartOfSharedValue(t *testing.T) {
 	var c Conn
 	c.out.push(chunk{bytes: make([]byte, 100), shared: true})
@@ -104,7 +105,8 @@ func TestPartOfSharedValue(t *testing.T) {
 	}
 }
 
-// TestQueueKeepsOnlyShortLists sends replies with one large value, and then one with many.
+// TestQueueKeepsOnlyShortLists checks that the queue reuses its slice for replies with one large value, but frees it
+// after a reply with many.
 func TestQueueKeepsOnlyShortLists(t *testing.T) {
 	var q outQueue
 	piece := chunk{bytes: []byte("piece"), piece: true}

@@ -7,23 +7,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pacer lets requests gather. A loop that is faster than its clients finds one or two of them ready whenever it looks,
-// and pays for a sleep and a wake-up each time, as the clients do for replies that come one by one. Once the loop is
-// busy with many clients it waits a moment before it looks: what it then finds is a dozen. Network cards moderate their
-// interrupts for the same reason.
+// pacer delays a busy loop briefly, so that requests accumulate. A loop that is faster than its clients finds only one
+// or two of them ready at each poll. It pays for a sleep and a wake-up each time, and so do the clients, whose replies
+// come one by one. After a short pause the loop finds a dozen instead. Network cards moderate their interrupts for the
+// same reason.
 //
-// The pause is a small part of the time after which each client's turn comes anyway, so nobody sees it: it holds up
-// neither a lone client, which would wait for nothing, nor a loop that has time enough.
+// The pause is a small fraction of the interval at which each client is served anyway, so clients do not notice it. A
+// loop with a single client, or with time to spare, never pauses.
 type pacer struct {
-	// Of the present window.
+	// Measurements of the current window.
 	begun  time.Duration
-	busy   time.Duration // not spent in waiting
-	turns  int           // of connections that had something to read
-	conns  int           // different ones among them
-	window uint32        // its number, which connections are stamped with
+	busy   time.Duration // time spent in turns, not waiting
+	turns  int           // number of times that a connection had an event
+	conns  int           // number of distinct connections among them
+	window uint32        // the window's number, for Conn.servedIn
 
-	crowd int           // conns of the last window
-	pause time.Duration // that the last window asks for, 0 for none
+	crowd int           // conns of the previous window
+	pause time.Duration // the pause computed from the previous window; 0 for none
 }
 
 // serve counts a connection that has something to read.
@@ -35,7 +35,8 @@ func (p *pacer) serve(c *Conn) {
 	}
 }
 
-// end adds a turn of the loop that took until now, and judges the window when that is over.
+// end records a turn of the loop that lasted for took and ended at now. At the end of a window it computes the next
+// pause.
 func (p *pacer) end(now, took time.Duration) {
 	p.busy += took
 	elapsed := now - p.begun
@@ -44,7 +45,7 @@ func (p *pacer) end(now, took time.Duration) {
 	}
 	p.pause = 0
 	if elapsed < 2*paceWindow && p.busy >= elapsed/paceBusyShare {
-		// A connection's turn comes round every elapsed × conns / turns.
+		// Each connection is served once every elapsed × conns / turns.
 		round := elapsed * time.Duration(p.conns) / time.Duration(max(p.turns, 1))
 		if pause := min(round/paceRoundShare, pauseMax); pause >= pauseMin {
 			p.pause = pause
@@ -54,13 +55,14 @@ func (p *pacer) end(now, took time.Duration) {
 	*p = pacer{begun: now, window: p.window + 1, crowd: p.crowd, pause: p.pause}
 }
 
-// wait gives requests time to come after a turn that served few connections of those that are active.
+// wait sleeps for the current pause, if the last turn served at most a quarter of the active connections.
 func (p *pacer) wait(served int) {
 	if p.pause == 0 || served == 0 || served > p.crowd/4 {
 		return
 	}
-	// By default the kernel adds 50 µs to a short sleep; the setting is the thread's, and the loop may have changed it.
+	// By default the kernel adds 50 µs of slack to a short sleep. The setting is per thread, and the loop may have moved
+	// to another thread, so it is set every time.
 	_, _, _ = unix.RawSyscall6(unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, 1, 0, 0, 0, 0)
 	ts := unix.NsecToTimespec(int64(p.pause))
-	_, _, _ = unix.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&ts)), 0, 0) // a signal may end it
+	_, _, _ = unix.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&ts)), 0, 0) // a signal may cut it short
 }

@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-// Windows of a loop under various loads: connections that take turns, and how much of the time the loop is busy.
+// TestPacer checks the pause after one window, for various numbers of connections and turns, and various busy times.
 func TestPacer(t *testing.T) {
 	tests := []struct {
 		name         string
 		conns, turns int
-		took         time.Duration // of the window of a millisecond
-		elapsed      time.Duration
-		want         time.Duration
+		// took is the busy time within the window of one millisecond.
+		took    time.Duration
+		elapsed time.Duration
+		want    time.Duration
 	}{
 		{"fifty clients that wait for replies", 50, 80, 700 * time.Microsecond, time.Millisecond, 50 * time.Microsecond},
 		{"thirty-two", 32, 80, 700 * time.Microsecond, time.Millisecond, 33333 * time.Nanosecond},
@@ -42,7 +43,7 @@ func TestPacer(t *testing.T) {
 	}
 }
 
-// What was served in the window before counts anew.
+// A connection that was served in the previous window is counted again in the next.
 func TestPacerCountsEachWindow(t *testing.T) {
 	var c Conn
 	p := pacer{window: 1}

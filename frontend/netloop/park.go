@@ -12,20 +12,28 @@ import (
 	"valkey/internal/sockets"
 )
 
-// parker lets a loop wait in the Go runtime's poller, like any goroutine that reads a socket. A loop that waits in a
-// system call of its own answers sooner, but keeps the runtime's monitor thread awake: a hundred wake-ups a second.
+// parker lets a loop wait in the Go runtime's poller, like any goroutine that reads a socket. A loop that blocks in
+// epoll_wait itself answers sooner, but keeps the runtime's monitor thread awake, at a hundred wake-ups a second.
 type parker struct {
-	epfd     int
-	events   []unix.EpollEvent
-	timerfd  int       // in the loop's epoll, and ends a wait: a timer of the runtime would wake its monitor thread too
-	due      time.Time // the timer is set to
-	file     *os.File  // a second descriptor of the loop's epoll, which is readable while that has events; see enter
-	raw      syscall.RawConn
-	poll     func(uintptr) bool // made once, so that a wait allocates nothing
-	ready    int                // events that poll has found
-	yielding bool               // the next poll is to park the loop, whatever is ready
-	parked   bool               // the wait under way has
-	resumed  time.Time          // the loop last came back from being parked
+	epfd   int
+	events []unix.EpollEvent
+	// timerfd is in the loop's epoll, and ends a wait. A runtime timer would also wake the runtime's monitor thread.
+	timerfd int
+	// due is the time to which timerfd is set.
+	due time.Time
+	// file is a duplicate of the loop's epoll descriptor, which is readable while the epoll has events; see enter.
+	file *os.File
+	raw  syscall.RawConn
+	// poll is the callback for raw.Read. It is built once, so that a wait allocates nothing.
+	poll func(uintptr) bool
+	// ready is the number of events that poll has found.
+	ready int
+	// yielding makes the next poll park the goroutine even if events are ready.
+	yielding bool
+	// parked says that the current wait has parked the goroutine.
+	parked bool
+	// resumed is when the loop last woke from being parked.
+	resumed time.Time
 }
 
 func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
@@ -42,7 +50,7 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 		if p.yielding {
 			p.yielding = false
 			one := [8]byte{1}
-			_, _ = unix.Write(eventfd, one[:]) // a new event, which ends the wait at the poller's next look
+			_, _ = unix.Write(eventfd, one[:]) // The new event wakes the loop at the poller's next check.
 		} else {
 			p.ready = sockets.Poll(epfd, events)
 		}
@@ -55,21 +63,23 @@ func newParker(epfd, eventfd int, events []unix.EpollEvent) (*parker, error) {
 const (
 	// parkMax bounds a wait under Config.Park, so that the loop's own periodic work is done.
 	parkMax = 2 * time.Second
-	// busyMax is how long a loop runs without parking. The runtime looks at other goroutines' sockets only when a P has
-	// nothing to run, and there may be a single P.
+	// busyMax is the longest that a loop runs without parking. The runtime polls other goroutines' sockets only when a P
+	// has nothing to run, and there may be a single P.
 	busyMax = time.Millisecond
-	// idleTurns is how many turns an idle loop has between two sweeps. Beyond that, parking costs more than it saves.
+	// idleTurns is the most turns between two sweeps for which a loop counts as idle. Beyond that, parking costs more than
+	// it saves.
 	idleTurns = 8
 )
 
-// wait returns the number of events. If there are none it waits, for the timeout at most.
+// wait waits up to timeout for events, and returns their number.
 func (p *parker) wait(timeout time.Duration) int {
 	now := time.Now()
 	p.ready = 0
 	p.parked = false
 	p.yielding = now.Sub(p.resumed) > busyMax
 	if p.yielding {
-		// A loop that is ready again at once wakes no other thread by parking, so the timers of an idle P would not fire.
+		// If the loop is ready again at once, parking wakes no other thread. Without this yield, the timers of an idle P
+		// would then not fire.
 		runtime.Gosched()
 	}
 	if due := now.Add(timeout); timeout > 0 && (!now.Before(p.due) || due.Before(p.due)) {
@@ -79,20 +89,20 @@ func (p *parker) wait(timeout time.Duration) int {
 	if timeout == 0 && !p.yielding {
 		p.poll(0)
 	} else {
-		_ = p.raw.Read(p.poll) // it has no deadline, and the file is open
+		_ = p.raw.Read(p.poll) // cannot fail: the file is open and has no deadline
 		if p.parked {
 			p.resumed = time.Now()
 		}
 	}
 	onlyTimer := p.ready == 1 && eventKind(p.events[0].Pad) == timerEvent
 	if p.ready > 0 && !onlyTimer {
-		wakeMonitor() // a request may start long work, beside which others are to be served without delay
+		wakeMonitor() // A request may start long work, which must be preemptible so that others are served.
 	}
 	return p.ready
 }
 
-// enter has the runtime's poller watch the loop's epoll, unless it does, and reports whether wait may be called. That
-// fails without a free descriptor.
+// enter registers the loop's epoll with the runtime's poller, if it is not yet registered, and reports whether wait may
+// be called. It fails if no descriptor is free.
 func (p *parker) enter() bool {
 	if p.file != nil {
 		return true
@@ -101,10 +111,10 @@ func (p *parker) enter() bool {
 	if err != nil {
 		return false
 	}
-	err = unix.SetNonblock(fd, true) // which has os.NewFile register it
+	err = unix.SetNonblock(fd, true) // os.NewFile registers only non-blocking descriptors.
 	p.file = os.NewFile(uintptr(fd), "epoll")
 	if err == nil {
-		err = p.file.SetReadDeadline(time.Time{}) // fails unless it is registered
+		err = p.file.SetReadDeadline(time.Time{}) // fails unless the poller has registered the file
 	}
 	if err == nil {
 		p.raw, err = p.file.SyscallConn()
@@ -115,13 +125,13 @@ func (p *parker) enter() bool {
 	return err == nil
 }
 
-// leave undoes enter. While the poller watches, each request wakes a thread of the runtime, which costs a busy loop a
-// quarter more.
+// leave undoes enter. While the epoll is registered, each request also wakes a runtime thread, which adds a quarter to
+// a busy loop's cost.
 func (p *parker) leave() {
 	if p == nil || p.file == nil {
 		return
 	}
-	_ = p.file.Close() // nothing was written
+	_ = p.file.Close() // nothing was written, so the error does not matter
 	p.file = nil
 }
 

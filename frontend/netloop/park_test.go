@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestParkedLoopsServe has loops wait in the runtime's poller, on the one P that their clients need too.
+// TestParkedLoopsServe makes the loops wait in the runtime's poller, with a single P that their clients need too.
 func TestParkedLoopsServe(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	s := start(t, Config{Loops: 2, Park: true}, &echo{})
@@ -26,7 +26,7 @@ func TestParkedLoopsServe(t *testing.T) {
 	}
 }
 
-// TestBusyLoopParks gives a parker an event that never goes away: it has to leave its P all the same.
+// TestBusyLoopParks gives a parker an event that stays ready forever, and checks that it still yields its P.
 func TestBusyLoopParks(t *testing.T) {
 	epfd, eventfd, err := newPoller()
 	if err != nil {
@@ -50,7 +50,7 @@ func TestBusyLoopParks(t *testing.T) {
 	}
 }
 
-// TestOnlyAnIdleLoopParks, and its timer ends the wait.
+// TestOnlyAnIdleLoopParks checks that a busy loop does not park, and that an idle loop's timer ends its wait.
 func TestOnlyAnIdleLoopParks(t *testing.T) {
 	s, err := New(Config{}, &echo{})
 	if err != nil {

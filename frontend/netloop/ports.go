@@ -5,9 +5,9 @@ import (
 	"net/netip"
 )
 
-// The streams of a link would all have the link's address, and CLIENT KILL of that would end them all. So each gets a
-// port that no other stream from its host has. The ports lie below those that Linux gives to outgoing connections, for
-// as long as there are any.
+// The streams of a link would all share the link's address, and CLIENT KILL of that address would end them all. So each
+// gets a made-up port that no other stream from its host has. Ports below Linux's ephemeral range are used first, to
+// avoid clashes with real connections.
 const (
 	streamPortMin    = 1024
 	ephemeralPortMin = 32768
@@ -16,10 +16,11 @@ const (
 // noPortText turns a stream away if its host has used up all ports.
 const noPortText = "-ERR max number of clients reached\r\n"
 
-// streamPorts are the ports of all streams.
+// streamPorts tracks the made-up ports of all streams, by host.
 type streamPorts struct {
 	used map[netip.Addr]map[uint16]struct{}
-	last int // Ports are given in rotation, so an address names one client for as long as possible.
+	// last is the port assigned last. Ports rotate, so that an address is reused as late as possible.
+	last int
 }
 
 // takePort returns a port for a new stream from a host.

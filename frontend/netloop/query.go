@@ -7,15 +7,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A connection's query buffer, Conn.in, holds what was received and is not executed: the part of a torn request, or
-// what a held connection goes on receiving. A client whose requests arrive whole never has one: they are parsed where
-// the loop's shared buffer received them. A buffer once made is kept, because a client that tears one request tears
-// others, until the sweep finds the client idle or the buffer larger than it needs.
+// A connection's query buffer, Conn.in, holds input that has not been executed: an incomplete request, or whatever
+// arrives while the connection is held. A client whose requests arrive whole never has one, since they are parsed in
+// the loop's shared buffer. A client that splits one request tends to split others, so the buffer is kept until a sweep
+// finds the client idle or the buffer oversized.
 //
-// A large one is mapped and not on the heap: it grows without being copied and, when it goes, is gone at once instead
-// of at the collector's leisure. One for a big argument is a loan, if the handler has one to give.
+// A large buffer is allocated with mmap, so that it grows without copying and is freed at once, without waiting for the
+// garbage collector. A buffer for a big argument is borrowed from the handler (a loan) if possible.
 
-// keep makes rest, which lies in the shared buffer, the contents of c's query buffer.
+// keep copies rest, which lies in the shared buffer, into c's query buffer, replacing its contents.
 func (l *Loop) keep(c *Conn, rest []byte) {
 	c.in, c.start = c.in[:0], 0
 	if !l.reserve(c, len(rest), c.parser.Want()) {
@@ -38,11 +38,11 @@ func (l *Loop) consume(c *Conn, n int) {
 	l.publishQuery(c)
 }
 
-// reserve sees to room in c's query buffer for used bytes and some of what is expected behind them: want bytes, or an
-// amount that nobody knows if want is 0. An announced length is believed up to queryTrusted; beyond it the buffer is at
-// most twice what was received, so a lie about 512 MB costs its sender the sending. Room that is there is used up
-// before the buffer grows, so that the work is linear however large the request becomes. It reports false if there is
-// no memory for that.
+// reserve makes c's query buffer large enough for used bytes plus some of the want bytes expected next; want is 0 if
+// the amount is unknown. An announced length is trusted up to queryTrusted. Beyond that the buffer is at most twice
+// what was received, so a client must send much of 512 MB to get that much allocated. Existing capacity is used before
+// the buffer grows, which keeps the work linear in the size of the request. reserve returns false if there is no
+// memory.
 func (l *Loop) reserve(c *Conn, used, want int) bool {
 	l.borrow(c)
 	some, size := min(want, readMax), used+want
@@ -67,7 +67,7 @@ func (l *Loop) reserve(c *Conn, used, want int) bool {
 	return true
 }
 
-// mayMap reports whether the allowance has room for c's query buffer to grow to a size.
+// mayMap reports whether Config.Allowance lets c's query buffer grow to size bytes.
 func (l *Loop) mayMap(c *Conn, size int) bool {
 	if size < mappedMin || l.server.allowance == nil {
 		return true
@@ -78,7 +78,8 @@ func (l *Loop) mayMap(c *Conn, size int) bool {
 	return size <= l.server.allowance()
 }
 
-// resize moves what c's query buffer holds into one of another size, which must have room for it; 0 frees it.
+// resize changes the capacity of c's query buffer to size, which must be enough for its contents. A size of 0 frees the
+// buffer.
 func (l *Loop) resize(c *Conn, size int) {
 	old := c.in
 	if c.start > 0 {
@@ -104,8 +105,8 @@ func (l *Loop) resize(c *Conn, size int) {
 	l.publishQuery(c)
 }
 
-// moved returns a buffer of the wanted size with the contents of old, which is used no more. Conn.mapped tells which
-// kind of memory c has.
+// moved returns a buffer of capacity size with the contents of old, which it frees. It updates c.mapped and c.loan to
+// match the new memory.
 func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 	if ln := c.loan; ln != nil {
 		if size > 0 && size <= len(ln.buf) {
@@ -128,7 +129,7 @@ func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 			c.mapped = true
 			return b[:len(old)]
 		}
-		// No mappings left, perhaps: the heap will do.
+		// Mapping failed, perhaps at the limit on mappings. Fall back to the heap.
 	}
 	var b []byte
 	if size > 0 {
@@ -141,9 +142,9 @@ func (l *Loop) moved(c *Conn, old []byte, size int) []byte {
 	return b
 }
 
-// Retain keeps the arguments of the command that was taken last valid until release is called, from any goroutine: the
-// connection gives up its query buffer. size is the command's. Retain returns nil where a copy of the arguments is
-// cheaper. It belongs to the handler's Run.
+// Retain keeps the arguments of the most recently taken command valid until release is called, from any goroutine. It
+// does so by detaching the connection's query buffer. size is the command's Size. Retain returns nil if copying the
+// arguments is cheaper. Call it only from the handler's Run.
 func (c *Conn) Retain(size int) (release func()) {
 	l := c.loop
 	if size < mappedMin || !c.mapped && c.loan == nil {
@@ -153,9 +154,9 @@ func (c *Conn) Retain(size int) (release func()) {
 	if !t.own || len(t.data)-c.taken > size {
 		return nil
 	}
-	t.own = false // carryOver copies what follows the command
+	t.own = false // makes carryOver copy the input that follows the command
 	free := l.takeBuffer(c)
-	var released atomic.Bool // by one of the two: the caller and the round
+	var released atomic.Bool // The caller and the loop each call release; the second call frees the buffer.
 	release = func() {
 		if released.Swap(true) {
 			l.server.group.Go(free) // owned by Run; ends by itself, after some 50 µs per MB
@@ -166,11 +167,11 @@ func (c *Conn) Retain(size int) (release func()) {
 }
 
 func unmap(mapping []byte) {
-	_ = unix.Munmap(mapping) // cannot fail: it is ours and whole
+	_ = unix.Munmap(mapping) // cannot fail: it is a whole mapping that we made
 }
 
-// publishQuery stores what other goroutines may ask for; mostly nothing has changed. What they see as used is what
-// nobody has understood yet; the arguments before it are the client's memory, too, and count in the capacity.
+// publishQuery publishes the query buffer's sizes for Conn.QueryBuffer, storing only what has changed. Only unparsed
+// bytes count as used; the parsed arguments before them are still counted in the capacity.
 func (l *Loop) publishQuery(c *Conn) {
 	c.peak = max(c.peak, c.queued())
 	used := c.queued() - min(c.parser.Parsed(), c.queued())
@@ -178,7 +179,7 @@ func (l *Loop) publishQuery(c *Conn) {
 		c.queryUsed.Store(int64(used))
 	}
 	capacity := int64(cap(c.in))
-	if c.stream != nil { // A socket's unread bytes are the kernel's, but these are ours.
+	if c.stream != nil { // A stream's unread input is in our memory, not in the kernel's.
 		capacity += int64(c.stream.waiting.Unread())
 	}
 	if capacity != c.queryCap.Load() {
@@ -186,8 +187,8 @@ func (l *Loop) publishQuery(c *Conn) {
 	}
 }
 
-// sweep takes memory back from query buffers: all that is not needed from a connection that has been idle, and from a
-// busy one what its last peak did not come near.
+// sweep shrinks query buffers. An idle connection's buffer shrinks to its contents; a busy connection's shrinks to its
+// recent peak, if that was less than half of the capacity.
 func (l *Loop) sweep() {
 	l.sweeps++
 	if cap(l.argv) > argvKept && l.sweeps-l.argvUsedAt > 2 {
@@ -208,7 +209,7 @@ func (l *Loop) sweep() {
 			}
 		}
 		c := l.buffered[l.sweepPos]
-		// An argument that is on its way needs the room that was made for it.
+		// Keep the capacity that was reserved for an argument that is still arriving.
 		peak := max(c.peak, min(c.queued()+c.parser.Want(), cap(c.in)))
 		c.peak = c.queued()
 		switch {

@@ -23,7 +23,7 @@ func (l *Loop) readable(c *Conn) {
 	}
 }
 
-// readRequests reads in the way that suits the request under way.
+// readRequests reads from c, choosing the buffer that suits the request in progress.
 func (l *Loop) readRequests(c *Conn) {
 	switch {
 	case c.link() != nil:
@@ -37,8 +37,8 @@ func (l *Loop) readRequests(c *Conn) {
 	}
 }
 
-// readWaste reads what will never be executed. It keeps up with the writes, because closing a socket with unread input
-// resets it, and the peer then loses the last replies.
+// readWaste reads and discards the input of a closing connection. It must keep up with the writes, because closing a
+// socket with unread input resets it, and the peer then loses the last replies.
 func (l *Loop) readWaste(c *Conn) {
 	if l.waste == nil {
 		l.waste = make([]byte, readMax)
@@ -51,10 +51,10 @@ func (l *Loop) readWaste(c *Conn) {
 	}
 }
 
-// readShared reads into the loop's buffer, behind what is left of a torn request.
+// readShared reads into the loop's shared buffer, after first copying any incomplete request of c there.
 func (l *Loop) readShared(c *Conn) {
 	most := readMax
-	if c.hadBig { // its next big argument may then come whole, and is not copied
+	if c.hadBig { // Its next big argument may then arrive in one read, and need no copy.
 		most = readBigMax
 	}
 	if len(l.shared)-l.sharedUsed < carryMax+most {
@@ -73,25 +73,25 @@ func (l *Loop) readShared(c *Conn) {
 		l.consume(c, carried)
 	}
 	end := carried + n
-	l.sharedUsed += (end + 63) &^ 63 // whole cache lines
+	l.sharedUsed += (end + 63) &^ 63 // rounded up to whole cache lines
 	l.parse(c, space[:end:end], false)
 	if cap(c.in) >= queryLarge && c.queued() == 0 && c.parser.Want() == 0 && !c.hadBig {
 		l.resize(c, 0)
 	}
 }
 
-// readOwn reads onto c's query buffer: into the exact place of a big argument, or behind many small ones.
+// readOwn reads into c's query buffer, for a big argument or a request with many small ones, and parses the result.
 func (l *Loop) readOwn(c *Conn) {
 	if l.readOnto(c) {
 		l.parse(c, c.in[c.start:], true)
 	}
 }
 
-// readOnto reads once and reports whether there are new bytes to look at.
+// readOnto reads once, appending to c's query buffer, and reports whether there are new bytes to parse.
 func (l *Loop) readOnto(c *Conn) bool {
 	want := c.parser.Want()
 	if c.parser.Awaited() < bigArgument {
-		want = 0 // the end of a small argument says nothing of what is behind it
+		want = 0 // For a small argument, read on past its end.
 	}
 	if !l.reserve(c, c.queued(), want) {
 		l.starve(c)
@@ -99,7 +99,8 @@ func (l *Loop) readOnto(c *Conn) bool {
 	}
 	room := c.in[len(c.in):cap(c.in)]
 	if want > 0 {
-		// Not a byte more: the buffer is the argument's then, and what follows can be parsed where it arrives.
+		// Stop at the end of the argument. The buffer then holds only this request, and later input can be parsed in the
+		// shared buffer.
 		room = room[:min(want, len(room), readBigMax)]
 		c.hadBig = true
 	} else {
@@ -119,7 +120,7 @@ func (l *Loop) readOnto(c *Conn) bool {
 	if c.limits.Load().Unauthenticated {
 		limit = min(limit, queryUnauthMax)
 	}
-	// The overhead counts, as eight million empty arguments cost more than their bytes.
+	// Per-argument overhead counts toward the limit, since millions of empty arguments cost far more than their bytes.
 	if c.queued()+c.parser.Overhead() > queryAllowance(limit, c.parser.Parsed()) {
 		l.report(Command{Conn: c, Err: ErrQueryBuffer})
 		return false
@@ -127,7 +128,7 @@ func (l *Loop) readOnto(c *Conn) bool {
 	return true
 }
 
-// report makes a Command with an Err the part of its connection in this round.
+// report adds cmd, which carries an Err, to the round as its connection's only command.
 func (l *Loop) report(cmd Command) {
 	c := cmd.Conn
 	c.flow.BeginRound()
@@ -136,7 +137,8 @@ func (l *Loop) report(cmd Command) {
 	l.touched = append(l.touched, touch{conn: c, data: c.in[c.start:], own: true, again: c.queued() > 0})
 }
 
-// starve gives up the request that c has no memory for. If others wait in front of it, the connection has to end.
+// starve discards c's current request, for which there is no memory. If other requests wait ahead of it, or it is not
+// an array, the connection is closed instead.
 func (l *Loop) starve(c *Conn) {
 	if c.flow.Held() || !c.parser.InArray() {
 		l.report(Command{Conn: c, Err: ErrQueryBuffer})
@@ -146,7 +148,7 @@ func (l *Loop) starve(c *Conn) {
 	l.discard(c)
 }
 
-// skip reads more of a request that was given up.
+// skip reads more of a request that starve has decided to discard.
 func (l *Loop) skip(c *Conn) {
 	if cap(c.in)-len(c.in) < queryMin {
 		l.resize(c, c.queued()+readMax)
@@ -157,7 +159,8 @@ func (l *Loop) skip(c *Conn) {
 	}
 }
 
-// discard takes what belongs to that request out of c's query buffer, and reports the request when it has ended.
+// discard removes the bytes of the request being skipped from c's query buffer. At the end of the request it reports
+// ErrNoMemory.
 func (l *Loop) discard(c *Conn) {
 	n, done, err := c.parser.Skip(c.in[c.start:], c.limits.Load())
 	l.consume(c, n)
@@ -169,17 +172,17 @@ func (l *Loop) discard(c *Conn) {
 	case err != nil:
 		c.skipping = false
 		l.report(Command{Conn: c, Err: err, Args: [][]byte{c.in[c.start:]}})
-	case done: // Round.Take ends the skipping
+	case done: // Round.Take clears c.skipping
 		l.report(Command{Conn: c, Err: ErrNoMemory})
 	}
 }
 
-// queryAllowance is how many bytes a connection may hold under a query buffer limit. Valkey moves complete arguments
-// out of its buffer, so a request may be larger than the limit. Here their parsed bytes are added to the limit, up to
-// its default: a request without an end is still bounded.
+// queryAllowance returns how many bytes a connection may buffer under the query buffer limit. Valkey moves complete
+// arguments out of its buffer, so a request may be larger than the limit. To match that, the parsed bytes are added to
+// limit, but only up to queryBufferMax, so that an endless request is still bounded.
 func queryAllowance(limit, parsed int) int { return limit + min(parsed, max(0, queryBufferMax-limit)) }
 
-// read returns how many bytes came. With 0, the connection may have been closed.
+// read reads c's input into room, and returns the number of bytes. After 0, the connection may have been closed.
 func (l *Loop) read(c *Conn, room []byte) int {
 	if c.stream != nil {
 		return l.readStream(c.stream, room)
@@ -214,7 +217,8 @@ func (c *Conn) noteReceived(n int) {
 	c.bytesReceived.Add(uint64(n))
 }
 
-// parse takes the requests out of data, which is c's query buffer (own) or a part of the shared one.
+// parse adds the requests in data to the round. data is c's query buffer if own is set, and otherwise a part of the
+// shared buffer.
 func (l *Loop) parse(c *Conn, data []byte, own bool) {
 	c.flow.BeginRound()
 	c.taken = 0
@@ -224,8 +228,8 @@ func (l *Loop) parse(c *Conn, data []byte, own bool) {
 	for count < commandsPerConnMax {
 		args, n, err := c.parser.Next(data[t.seen:], l.argv, lim)
 		if err != nil {
-			// What is wrong may be right when the requests before it have run: AUTH lifts limits. So it is reported
-			// when it comes first.
+			// The error may disappear once the earlier requests have run, since AUTH lifts limits. So it is reported only if no
+			// request precedes it.
 			if t.again = count > 0; !t.again {
 				l.commands = append(l.commands, Command{Conn: c, Err: err, Args: [][]byte{data[t.seen:]}})
 			}
@@ -240,7 +244,8 @@ func (l *Loop) parse(c *Conn, data []byte, own bool) {
 		}
 		own := args[len(l.argv):len(args):len(args)]
 		l.argv = args
-		l.commands = append(l.commands, Command{}) // and filled in place: a copy would wait for the stores that built it
+		// The Command is filled in place, since copying one would stall on the stores that built it.
+		l.commands = append(l.commands, Command{})
 		cmd := &l.commands[len(l.commands)-1]
 		cmd.Conn = c
 		cmd.Args = own

@@ -7,16 +7,16 @@ const (
 	secureBaseBytes = 8 << 10
 )
 
-// records finds the ends of the records that a TLS connection receives. tls.Conn reads as much as its buffer holds,
-// doubles the buffer when that tears a record, and never shrinks it. Given one record at a time, it needs room for only
-// the longest.
+// records tracks the record boundaries in a TLS connection's input. tls.Conn reads as much as its buffer holds, doubles
+// the buffer when that splits a record, and never shrinks it. Fed one record at a time, it needs space for only the
+// longest.
 type records struct {
-	header  int // So many bytes of the present record's header have passed.
-	body    int // So many bytes of its body are still to come, once the header is whole.
-	longest int // The longest body so far had so many bytes.
+	header  int // bytes of the current record's header seen so far
+	body    int // bytes of its body still to come, once the header is complete
+	longest int // length of the longest body so far
 }
 
-// pass returns how many of the next bytes belong to the present record, and moves past them.
+// pass returns how many bytes at the start of b belong to the current record, and advances past them.
 func (r *records) pass(b []byte) (n int) {
 	for ; r.header < recordHeaderBytes; r.header++ {
 		if n == len(b) {
@@ -47,7 +47,7 @@ func (s *Server) SecureBytes() uint64 { return uint64(s.secureBytes.Load()) }
 // footprint estimates the memory of an open connection's TLS layer, in bytes.
 func (s *secure) footprint() int { return secureBaseBytes + s.records.longest + cap(s.out) }
 
-// countSecure makes bytes a connection's share of SecureBytes.
+// countSecure sets t's contribution to Server.SecureBytes to bytes.
 func (l *Loop) countSecure(t *secure, bytes int) {
 	if bytes != t.counted {
 		l.server.secureBytes.Add(int64(bytes - t.counted))

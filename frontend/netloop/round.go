@@ -6,17 +6,18 @@ import (
 	"valkey/internal/invariant"
 )
 
-// touch is one connection's part in a round.
+// touch records one connection's input in the current round, so that carryOver can keep what was not executed.
 type touch struct {
 	conn   *Conn
-	data   []byte // what was parsed, from the first byte not executed
-	parsed int    // bytes that the round's commands take
-	seen   int    // bytes parsed, empty requests at the end included
-	own    bool   // data is the connection's query buffer
+	data   []byte // the input given to the parser, from the first unexecuted byte
+	parsed int    // length of the commands that joined the round
+	seen   int    // like parsed, but including trailing empty requests
+	own    bool   // data is the connection's query buffer, not the shared one
 	again  bool   // there is more to parse without reading
 }
 
-// run executes what has been collected, writes what sources have and then the replies, and closes what is to be closed.
+// run executes the collected round. It then writes the Sources' data and the replies, in that order, and closes the
+// connections that are finished.
 func (l *Loop) run() {
 	l.notified = l.inbox.takeNotified(l.notified[:0])
 	l.growing, l.grown = l.grown, l.growing[:0]
@@ -35,7 +36,7 @@ func (l *Loop) run() {
 	for i := range l.touched {
 		l.carryOver(&l.touched[i])
 	}
-	l.flushPulled() // before any reply: what it acknowledges is on its way to the replicas
+	l.flushPulled() // before any reply, so that acknowledged writes are already on their way to the replicas
 	l.flushTaps()
 	l.dropKilled()
 	l.flushAll()
@@ -43,7 +44,8 @@ func (l *Loop) run() {
 	l.reset()
 }
 
-// carryOver keeps what a connection's part in the round has left: a torn request, and commands that were not executed.
+// carryOver saves a connection's unexecuted input after a round: an incomplete request, and any commands that the
+// handler did not take.
 func (l *Loop) carryOver(t *touch) {
 	c := t.conn
 	c.flow.EndRound(t.again)
@@ -52,7 +54,7 @@ func (l *Loop) carryOver(t *touch) {
 	if c.taken != t.parsed {
 		invariant.Check(c.taken >= 0 && c.taken < t.parsed, "netloop: %d of %d bytes executed", c.taken, t.parsed)
 		consumed = c.taken
-		c.parser.Reset() // its position was behind what now comes first
+		c.parser.Reset() // The parser is past the commands that must be parsed again.
 	}
 	c.passed += uint64(consumed)
 	switch rest := t.data[consumed:]; {
@@ -63,7 +65,7 @@ func (l *Loop) carryOver(t *touch) {
 	}
 }
 
-// reset forgets the round. Slots are cleared where they would keep something large or dead alive.
+// reset clears the round's state. Slice elements are zeroed where they could keep large or dead objects alive.
 func (l *Loop) reset() {
 	clear(l.touched)
 	l.touched = l.touched[:0]
@@ -77,7 +79,7 @@ func (l *Loop) reset() {
 	clear(l.notified)
 	clear(l.late)
 	clear(l.growing)
-	if invariant.Enabled { // an argument that was kept is found out
+	if invariant.Enabled { // Poison the buffer, to expose a handler that has kept an argument.
 		for i := range l.shared[:l.sharedUsed] {
 			l.shared[i] = 0xdb
 		}
@@ -86,14 +88,14 @@ func (l *Loop) reset() {
 	l.round = Round{}
 }
 
-// queueBacklog has c's query buffer parsed in the next round, without waiting for its socket.
+// queueBacklog schedules c's query buffer to be parsed in the next round, without waiting for its socket.
 func (l *Loop) queueBacklog(c *Conn) {
 	if c.lists.add(inBacklog) {
 		l.backlog = append(l.backlog, c)
 	}
 }
 
-// parseBacklog parses what was left over and may be executed now.
+// parseBacklog parses the buffered requests of the connections in l.backlog that may run now.
 func (l *Loop) parseBacklog() {
 	l.backlog, l.parsing = l.parsing[:0], l.backlog
 	for i, c := range l.parsing {

@@ -16,31 +16,40 @@ import (
 	"valkey/internal/sockets"
 )
 
-// TLS on an event loop. The handshake, which computes for milliseconds and waits for the peer, is a handshaker's. After
-// it the connection belongs to its loop like any other: tls.Conn reads records out of what the loop has read, and is
-// told that there is no more for now by an error that it knows to be temporary; it writes records to a buffer that the
-// loop sends.
+// TLS on an event loop. A handshaker runs the handshake, which computes for milliseconds and waits for the peer.
+// Afterwards the connection belongs to its loop like any other. tls.Conn then reads records from what the loop has
+// received, and gets a temporary error when that is used up. It writes records to a buffer that the loop sends.
 
-// secure is the TLS layer of a connection, and below it what tls.Conn takes for its network connection. While the
-// handshake runs it belongs to a handshaker, afterwards to the connection's loop.
+// secure is the TLS layer of a connection. It is also the net.Conn underneath its tls.Conn. It belongs to a handshaker
+// during the handshake, and to the connection's loop afterwards.
 type secure struct {
-	conn   *tls.Conn
-	config *tls.Config              // The handshake was made with it.
-	fd     int32                    // for the handshake
-	await  func(events uint32) bool // waits for the socket during the handshake, false if it is given up; nil afterwards
-	in     []byte                   // received, not yet taken by conn
-	ended  bool                     // the peer has closed its side
-	heir   *os.File                 // what Detach has it read and write; nil before
-	out    []byte                   // records for the socket, from sent on
-	sent   int
+	conn *tls.Conn
+	// config is the configuration that the handshake used.
+	config *tls.Config
+	// fd is the socket, used directly only during the handshake.
+	fd int32
+	// await suspends the handshake until the socket is ready, and returns false if it is aborted. It is nil after the
+	// handshake.
+	await func(events uint32) bool
+	// in holds the ciphertext that was received and that conn has not yet read.
+	in []byte
+	// ended says that the peer has closed its side.
+	ended bool
+	// heir is the socket to use directly after Conn.Detach, and nil before.
+	heir *os.File
+	// out[sent:] holds the records that have yet to be written to the socket.
+	out  []byte
+	sent int
 
-	divert *[]byte // While another loop writes through the tap, records go here instead of to out.
+	// divert receives the records in place of out while another loop writes through the connection's tap.
+	divert *[]byte
 
 	records records
-	counted int // The server's secureBytes includes so many bytes for this connection.
+	// counted is this connection's contribution to Server.secureBytes.
+	counted int
 }
 
-// errNoMore tells tls.Conn that nothing is there for now.
+// errNoMore tells tls.Conn that no input is available yet.
 var errNoMore net.Error = wouldBlock{}
 
 type wouldBlock struct{}
@@ -84,7 +93,7 @@ func (s *secure) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Close ends a connection that was detached; the loop closes its own.
+// Close closes the socket of a detached connection. Otherwise it does nothing, since the loop owns the socket.
 func (s *secure) Close() error {
 	if s.heir != nil {
 		return s.heir.Close()
@@ -92,7 +101,7 @@ func (s *secure) Close() error {
 	return nil
 }
 
-// SetDeadline bounds what waits for the peer of a detached connection; on the loop nothing does.
+// SetDeadline sets the deadline of a detached connection. On a loop no call blocks, so it does nothing there.
 func (s *secure) SetDeadline(t time.Time) error { return s.deadline(t, (*os.File).SetDeadline) }
 
 // SetReadDeadline is SetDeadline for reads.
@@ -110,7 +119,7 @@ func (s *secure) deadline(t time.Time, set func(*os.File, time.Time) error) erro
 	return nil
 }
 
-// LocalAddr and RemoteAddr make it a net.Conn. Nobody asks them anything.
+// LocalAddr and RemoteAddr only complete net.Conn, and are never called.
 func (s *secure) LocalAddr() net.Addr  { return nil }
 func (s *secure) RemoteAddr() net.Addr { return nil }
 
@@ -123,7 +132,7 @@ func (s *Server) SetTLS(cfg *tls.Config) { s.tls.Store(cfg) }
 // ListenTLS is Listen for a port where every connection begins with a TLS handshake, under the configuration of SetTLS.
 func (s *Server) ListenTLS(binds []string, port int) error { return s.listen(binds, port, true) }
 
-// RebindTLS is Rebind for those listeners.
+// RebindTLS is Rebind for the TLS listeners.
 func (s *Server) RebindTLS(binds []string, port int) error { return s.rebind(binds, port, true) }
 
 // shake hands a connection that has just been accepted to a handshaker.
@@ -144,7 +153,7 @@ func (s *Server) shake(c *Conn) {
 	s.handshakers[int(c.fd)%len(s.handshakers)].inbox.adopt(c)
 }
 
-// refuse closes a connection that never came to be a client.
+// refuse closes a TLS connection whose handshake has failed or was not allowed, and calls Config.Refused.
 func (s *Server) refuse(c *Conn, err error) {
 	s.handshakes.Add(-1)
 	_ = unix.Close(int(c.fd))
@@ -156,8 +165,8 @@ func (s *Server) refuse(c *Conn, err error) {
 // Secure reports whether the connection, or the link that carries it, speaks TLS. Any goroutine may call it.
 func (c *Conn) Secure() bool { return c.tls != nil || c.stream != nil && c.stream.link.conn.tls != nil }
 
-// PeerCertificate is the certificate that the peer has shown and that was verified, or nil. That of a link is not its
-// streams'. Any goroutine may call it.
+// PeerCertificate returns the peer's verified certificate, or nil. A stream does not inherit its link's certificate.
+// Any goroutine may call it.
 func (c *Conn) PeerCertificate() *x509.Certificate {
 	if c.tls == nil {
 		return nil
@@ -168,7 +177,8 @@ func (c *Conn) PeerCertificate() *x509.Certificate {
 	return nil
 }
 
-// readSecure reads c's socket once, or takes what was left over, and returns how many bytes came out of the records.
+// readSecure decrypts c's input into room, and returns the number of plaintext bytes. It reads the socket once, unless
+// ciphertext is left over from before.
 func (l *Loop) readSecure(c *Conn, room []byte) int {
 	if tap := c.hold(); tap != nil { // Reading can make TLS write.
 		defer tap.letGo()
@@ -180,7 +190,7 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 		}
 		n, errno := sockets.Read(c.fd, l.sealed)
 		switch {
-		case errno == unix.EAGAIN || errno == unix.EINTR: // there may be more in records that came before
+		case errno == unix.EAGAIN || errno == unix.EINTR: // Records received earlier may still hold data.
 		case errno != 0: // The records that came before are still decrypted.
 			t.ended = true
 			l.losePeer(c)
@@ -208,17 +218,17 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 				l.endInput(c)
 				return 0
 			}
-			l.queueReread(c) // which tells the error again
+			l.queueReread(c) // The next read reports the error again.
 		}
 		break
 	}
 	if total == len(room) {
-		l.queueReread(c) // no event tells of what is buffered
+		l.queueReread(c) // epoll does not report data that is already buffered.
 	}
-	t.in = append([]byte(nil), t.in...) // sealed is every connection's
+	t.in = append([]byte(nil), t.in...) // Copy the rest, since all connections share l.sealed.
 	l.countSecure(t, t.footprint())
 	if len(t.unsent()) > 0 {
-		l.queueFlush(c) // of the protocol's own
+		l.queueFlush(c) // TLS itself has produced output, such as an alert.
 	}
 	if total > 0 {
 		l.countReceived(c, total)
@@ -226,7 +236,7 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 	return total
 }
 
-// queueReread has c read in the next turn without waiting for an event.
+// queueReread schedules a read of c for the next turn, without waiting for an event.
 func (l *Loop) queueReread(c *Conn) {
 	if c.lists.add(inReread) {
 		l.rereads = append(l.rereads, c)
@@ -247,7 +257,7 @@ func (l *Loop) reread() {
 	}
 }
 
-// flushSecure is flush for a connection with TLS: what is to be sent becomes records, some of it at a time.
+// flushSecure is flush for a TLS connection. It encrypts and writes the output one portion at a time.
 func (l *Loop) flushSecure(c *Conn) {
 	t := c.tls
 	if t.out == nil {
@@ -296,7 +306,8 @@ func (l *Loop) flushSecure(c *Conn) {
 	l.follow(c)
 }
 
-// seal makes records of what c has to send, once the ones before are on their way. It returns the bytes that went in.
+// seal encrypts the next portion of c's output, unless earlier records are still unsent. It returns the number of
+// plaintext bytes consumed; ok is false after a TLS error.
 func (l *Loop) seal(c *Conn) (n int, ok bool) {
 	t := c.tls
 	c.sourceFull = false
@@ -327,11 +338,11 @@ func (l *Loop) seal(c *Conn) (n int, ok bool) {
 		return 0, false
 	}
 	box.Sent(len(b))
-	c.sourceFull = true // it may have more; epoll brings it back at once
+	c.sourceFull = true // The Source may have more; watching for EPOLLOUT resumes it at once.
 	return len(b), true
 }
 
-// bye ends the TLS session as politely as the socket's buffer allows.
+// bye sends TLS's close_notify alert, if the socket accepts it without waiting.
 func (s *secure) bye(fd int32) {
 	if s.conn.CloseWrite() == nil && len(s.unsent()) > 0 {
 		_, _ = sockets.Write(fd, s.unsent())

@@ -90,7 +90,7 @@ func startSecured(t testing.TB, cfg Config, h echoHandler, prepare ...func(*Serv
 	return s
 }
 
-// over makes a client of a connection to the TLS port, through wrap if that is not nil.
+// over returns a client connected to the TLS port. wrap, unless nil, wraps the TCP connection.
 func (s *secured) over(t testing.TB, wrap func(net.Conn) net.Conn) *client {
 	t.Helper()
 	raw, err := net.Dial("tcp", s.Addrs()[1])
@@ -160,7 +160,7 @@ func TestTLSBulk(t *testing.T) {
 	go func() { // ends when everything is sent, or the connection closed
 		for range 2 {
 			request := "*2\r\n$4\r\nECHO\r\n$9437184\r\n" + string(big) + "\r\n*1\r\n$4\r\nPING\r\n"
-			_, _ = c.Write([]byte(request)) // what fails shows in the replies
+			_, _ = c.Write([]byte(request)) // a failure shows in the replies
 		}
 	}()
 	got := make([]byte, size)
@@ -188,7 +188,7 @@ func TestTLSPipeline(t *testing.T) {
 	c := s.over(t, nil)
 	const count = 50_000
 	go func() { // ends when everything is sent
-		_, _ = c.Write([]byte(strings.Repeat("ECHO 0123456789\r\n", count))) // what fails shows in the replies
+		_, _ = c.Write([]byte(strings.Repeat("ECHO 0123456789\r\n", count))) // a failure shows in the replies
 	}()
 	for range count {
 		c.expect("$10", "0123456789")
@@ -246,7 +246,7 @@ func TestTLSCertificates(t *testing.T) {
 		Certificates: []tls.Certificate{other.sign(t, "server")}, ClientCAs: other.pool,
 		ClientAuth: tls.RequireAndVerifyClientCert,
 	})
-	ping(first) // whoever is in stays in
+	ping(first) // An established connection is not affected.
 	if _, err := s.over(t, nil).Write([]byte("PING\r\n")); err == nil {
 		t.Error("an unknown authority is trusted")
 	}
@@ -263,7 +263,7 @@ func TestTLSCertificates(t *testing.T) {
 	}
 }
 
-// TestTLSRefusals: what is no handshake is closed and told, what turns a client away arrives.
+// TestTLSRefusals checks that a failed handshake is closed and reported, and that a rejected client receives its error.
 func TestTLSRefusals(t *testing.T) {
 	refused := make(chan error, 1)
 	var full atomic.Bool
@@ -300,10 +300,10 @@ func TestTLSRefusals(t *testing.T) {
 	turned.expectEnd()
 }
 
-// TestTLSLongFlight has a certificate with a chain that the socket does not take at once; another client comes
+// TestTLSLongFlight uses a certificate chain too long for the socket's buffer, and checks that another client is served
 // meanwhile.
 func TestTLSLongFlight(t *testing.T) {
-	const chain, room = 100, 4 << 10 // certificates of half a kilobyte; bytes of the socket's buffer
+	const chain, room = 100, 4 << 10 // chain counts certificates of 0.5 KB; room is the socket's buffer size
 	s := startSecured(t, Config{}, &echo{})
 	long := s.authority.sign(t, "server")
 	for range chain {
@@ -339,7 +339,8 @@ func TestTLSLongFlight(t *testing.T) {
 	c.expect("+PONG")
 }
 
-// TestTLSHandshakeEndsWithServer has a client that never says a word; start's cleanup proves that Run ends.
+// TestTLSHandshakeEndsWithServer leaves a silent client in its handshake. The cleanup of start proves that Run still
+// ends.
 func TestTLSHandshakeEndsWithServer(t *testing.T) {
 	s := startSecured(t, Config{}, &echo{})
 	raw, err := net.Dial("tcp", s.Addrs()[1])
@@ -350,7 +351,8 @@ func TestTLSHandshakeEndsWithServer(t *testing.T) {
 	eventually(t, "the handshake begins", func() bool { return s.handshakes.Load() == 1 })
 }
 
-// TestTLSConnsMax makes no handshake for a connection that is one too many, and makes one again when another has gone.
+// TestTLSConnsMax checks that a connection over the limit gets no handshake, and that handshakes resume once another
+// connection has closed.
 func TestTLSConnsMax(t *testing.T) {
 	refused := make(chan error, 1)
 	s := startSecured(t, Config{Refused: func(_ string, err error) { refused <- err }}, &echo{})
@@ -373,7 +375,7 @@ func TestTLSConnsMax(t *testing.T) {
 	again.expect("+PONG")
 }
 
-// TestTLSIdleHandshakeEnds closes a connection that does not finish its handshake in time, with a word or without one.
+// TestTLSIdleHandshakeEnds checks that an unfinished handshake times out, whether or not the client has sent anything.
 func TestTLSIdleHandshakeEnds(t *testing.T) {
 	refused := make(chan error, 2)
 	s := startSecured(t, Config{
@@ -401,7 +403,7 @@ func TestTLSIdleHandshakeEnds(t *testing.T) {
 	}
 }
 
-// TestAcceptTLSMax takes no more connections in one turn than it may, however many wait: with and without TLS.
+// TestAcceptTLSMax checks the limits on connections accepted per turn, with and without TLS.
 func TestAcceptTLSMax(t *testing.T) {
 	refused := make(chan error, 8)
 	s, err := New(Config{
@@ -435,8 +437,8 @@ func TestAcceptTLSMax(t *testing.T) {
 	}
 }
 
-// TestTLSReloadUnderConnections changes the certificate all the time while clients come and talk: each handshake ends
-// well, with one certificate or the other, and nobody who is in is disturbed.
+// TestTLSReloadUnderConnections keeps swapping the certificate while clients connect and send requests. Every handshake
+// must succeed, with either certificate, and established connections must not be disturbed.
 func TestTLSReloadUnderConnections(t *testing.T) {
 	const clients, connections, loops = 4, 12, 2
 	s := startSecured(t, Config{Loops: loops, AcceptTLSMax: 4}, &echo{})
@@ -445,7 +447,7 @@ func TestTLSReloadUnderConnections(t *testing.T) {
 		{Certificates: []tls.Certificate{s.authority.sign(t, "server")}, SessionTicketsDisabled: true},
 		{Certificates: []tls.Certificate{s.authority.sign(t, "server")}, MaxVersion: tls.VersionTLS12},
 	}
-	s.client.ClientSessionCache = tls.NewLRUClientSessionCache(clients) // who resumes must not be surprised either
+	s.client.ClientSessionCache = tls.NewLRUClientSessionCache(clients) // Session resumption must work too.
 	stay := s.over(t, nil)
 	done, stop := make(chan struct{}), make(chan struct{})
 	go func() { // ends with stop
@@ -490,7 +492,8 @@ func TestTLSReloadUnderConnections(t *testing.T) {
 	<-done
 }
 
-// TestTLSWithoutConfiguration closes connections as long as nobody has set one, and counts them as no handshakes.
+// TestTLSWithoutConfiguration checks that connections are closed while no TLS configuration is set, and are not counted
+// as handshakes.
 func TestTLSWithoutConfiguration(t *testing.T) {
 	refused := make(chan error, 1)
 	s := startSecured(t, Config{Refused: func(_ string, err error) { refused <- err }}, &echo{})

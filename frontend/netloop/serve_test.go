@@ -50,7 +50,7 @@ func TestLoopsComeAndGo(t *testing.T) {
 	}
 }
 
-// One request arrives in two pieces, cut at each place in turn, then a byte at a time.
+// One request arrives in two pieces, split at each offset in turn, and then a byte at a time.
 func TestTornAtEveryByte(t *testing.T) {
 	c := dial(t, start(t, Config{}, &echo{}))
 	in := string(resp.AppendCommand(nil, "ECHO", "hello\r\nworld"))
@@ -81,7 +81,7 @@ func TestMillionCommandPipeline(t *testing.T) {
 	other := dial(t, s)
 	for i := range count {
 		if i%100_000 == 0 {
-			other.send("PING\r\n") // somebody else is served meanwhile
+			other.send("PING\r\n") // another client is served meanwhile
 			other.expect("+PONG")
 		}
 		c.expect("+PONG")
@@ -96,7 +96,8 @@ func TestMillionCommandPipeline(t *testing.T) {
 	}
 }
 
-// TestRoundsThatSyncAreLarger lets requests pile up behind a round that cannot run.
+// TestRoundsThatSyncAreLarger lets requests pile up while a round is blocked, and checks the size of the rounds with
+// and without Round.Synced.
 func TestRoundsThatSyncAreLarger(t *testing.T) {
 	const clients, each = 8, commandsMax / 2
 	for synced, want := range map[bool]int{false: commandsMax, true: clients * each} {
@@ -142,7 +143,7 @@ func TestTenThousandConnections(t *testing.T) {
 		case 1:
 			_, _ = conn.Write([]byte("*2\r\n$100000000\r\nx")) // half a request
 		case 2:
-			_ = conn.(*net.TCPConn).SetLinger(0) // reset
+			_ = conn.(*net.TCPConn).SetLinger(0) // makes Close reset the connection
 		}
 		_ = conn.Close()
 	}
@@ -260,7 +261,7 @@ func TestClientThatWaitsForTheServerIsSlowedNotClosed(t *testing.T) {
 		sent <- err
 	}()
 	awaitParked(t, h, "the server has read ahead", func(c *Conn) bool { return c.NetIn() >= readAheadMax })
-	for range 2 * requests { // rounds in which it could read on
+	for range 2 * requests { // Force rounds in which the loop could read further.
 		other.send("PING\r\n")
 		other.expect("+PONG")
 	}
@@ -274,7 +275,8 @@ func TestClientThatWaitsForTheServerIsSlowedNotClosed(t *testing.T) {
 	}
 }
 
-// TestRequestMayExceedQueryBufferLimit: as in Valkey, the limit is on one argument and not on their sum.
+// TestRequestMayExceedQueryBufferLimit checks that, as in Valkey, the limit applies to each argument and not to their
+// sum.
 func TestRequestMayExceedQueryBufferLimit(t *testing.T) {
 	c := dial(t, start(t, Config{QueryBufferMax: 1 << 20}, &echo{}))
 	c.send("*4001\r\n$5\r\nCOUNT\r\n" + strings.Repeat("$1000\r\n"+strings.Repeat("x", 1000)+"\r\n", 4000))
@@ -291,11 +293,12 @@ func TestQueryAllowanceIsBounded(t *testing.T) {
 	}
 }
 
-// TestManyArgumentsAreCounted shows that arguments count by what they cost: empty ones have hardly a byte of their own.
+// TestManyArgumentsAreCounted checks that per-argument overhead counts toward the query buffer limit, using empty
+// arguments.
 func TestManyArgumentsAreCounted(t *testing.T) {
 	h := &echo{}
 	c := dial(t, start(t, Config{QueryBufferMax: 1 << 20}, h))
-	c.send("*100000\r\n" + strings.Repeat("$0\r\n\r\n", 30_000)) // 180 kB, and 720 kB of slots
+	c.send("*100000\r\n" + strings.Repeat("$0\r\n\r\n", 30_000)) // 180 kB of input, and 720 kB of slice headers
 	_, _ = c.Write([]byte(strings.Repeat("$0\r\n\r\n", 60_000))) // may be cut off in the middle
 	c.expectEnd()
 	eventually(t, "the connection is closed", func() bool { return h.opened() == 0 })
@@ -459,7 +462,7 @@ func TestTickAndWake(t *testing.T) {
 	<-h.ticks
 }
 
-// ticker never wants to be called again, so only the bound of 100 ms and Wake bring it on.
+// ticker never asks for another Tick, so only the 100 ms bound and Wake cause one.
 type ticker struct {
 	echo
 	ticks chan time.Time
@@ -468,7 +471,7 @@ type ticker struct {
 func (h *ticker) Tick() clock.Instant {
 	select {
 	case h.ticks <- time.Now():
-	default: // nobody counts any more
+	default: // the test has stopped receiving
 	}
 	return clock.Never
 }

@@ -13,38 +13,39 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Config is how a Server begins. What is zero gets its default; what can change later has a method.
+// Config holds a Server's initial settings. Zero fields get their defaults. Settings that can change later have setters
+// on Server.
 type Config struct {
-	Loops          int           // event loops, 1 by default
-	Backlog        int           // accepted by the kernel and not by us, 511 by default; it may allow less
-	AcceptMax      int           // connections accepted in one turn of a loop, 10 by default
-	KeepAlive      time.Duration // idle time before TCP asks whether the peer lives; 0 never
-	QueryBufferMax int           // unparsed bytes that close a connection, 1 GB by default; see queryAllowance
-	Limits         *resp.Limits  // of new connections
+	Loops          int           // number of event loops; 1 by default
+	Backlog        int           // listen backlog, 511 by default; the kernel may cap it
+	AcceptMax      int           // connections accepted per turn of a loop; 10 by default
+	KeepAlive      time.Duration // idle time before TCP keepalive probes; 0 disables them
+	QueryBufferMax int           // query buffer limit in bytes, 1 GB by default; see queryAllowance
+	Limits         *resp.Limits  // initial parser limits of new connections
 	MPTCP          bool          // accept multipath TCP
-	SocketMark     int           // SO_MARK of what listens, 0 none
-	AcceptTLSMax   int           // connections with TLS accepted in one turn of a loop, 1 by default
-	HandshakeMax   time.Duration // how long a TLS handshake may take, 10 s by default
-	Affinity       *Affinity     // nil leaves the CPUs of threads alone
+	SocketMark     int           // SO_MARK of the listeners; 0 for none
+	AcceptTLSMax   int           // TLS connections accepted per turn of a loop; 1 by default
+	HandshakeMax   time.Duration // timeout of a TLS handshake; 10 s by default
+	Affinity       *Affinity     // nil leaves threads unpinned
 
 	// Lend, unless nil, is asked for the memory of requests with a big argument.
 	Lend Lender
 	// Allowance, unless nil, says how many more bytes query buffers may map. A request beyond that becomes ErrNoMemory.
 	Allowance func() int
-	// MayReceive, unless nil, is asked before a read makes n more bytes of a long query buffer resident. A refusal has the
-	// same effect. It is not called during the handler's Run.
+	// MayReceive, unless nil, is asked before a read makes n more bytes of a long query buffer resident. If it refuses,
+	// the request becomes ErrNoMemory. It is not called during the handler's Run.
 	MayReceive func(n int) bool
 	// Park is for a server that is mostly idle: loops wait in the Go runtime's poller under any load, and Handler.Tick
 	// is called up to two seconds late.
 	Park bool
 
-	// Warn is told what an operator should know and what the server goes on after. It is called from any loop.
+	// Warn receives the non-fatal problems that an operator should know of. It is called from any loop.
 	Warn func(msg string, err error)
-	// Refused is told of a connection whose TLS handshake failed. It is called from any goroutine.
+	// Refused is called, from any goroutine, for a connection whose TLS handshake failed or was not allowed.
 	Refused func(remote string, err error)
 }
 
-// Server owns the loops and what listens for them.
+// Server owns the event loops and the listeners.
 type Server struct {
 	handler    Handler
 	warn       func(msg string, err error)
@@ -56,7 +57,7 @@ type Server struct {
 	park       bool
 	threads    threads
 	merger     merger
-	started    time.Time // The times of all loops count from here.
+	started    time.Time // origin of the times of all loops
 	stopping   atomic.Bool
 	tickNow    atomic.Bool
 
@@ -66,27 +67,27 @@ type Server struct {
 	acceptTLSMax atomic.Int64
 	tls          atomic.Pointer[tls.Config]
 	taps         tapList
-	handshakes   atomic.Int64 // that run
+	handshakes   atomic.Int64 // TLS handshakes in progress
 	secureBytes  atomic.Int64 // See SecureBytes.
-	open         atomic.Int64 // connections that loops serve
+	open         atomic.Int64 // sockets that the loops serve
 	emptyLinks   atomic.Int64 // See Loop.EmptyLinks.
-	connsMax     atomic.Int64 // see SetConnsMax
+	connsMax     atomic.Int64 // See SetConnsMax.
 	reserve      atomic.Pointer[Reserve]
 	keepAlive    atomic.Int64
 	backlog      atomic.Int64
 	sweepPaused  atomic.Bool
-	active       atomic.Int64 // loops that get new connections, from the first
+	active       atomic.Int64 // number of loops, counted from loop 0, that get new connections
 
-	handshakers []*handshaker // one from the beginning, more from Run on
+	handshakers []*handshaker // New creates one, and Run may add more
 
 	mptcp        bool
 	mark         int
 	handshakeMax time.Duration
 
 	accepted atomic.Uint64
-	secured  atomic.Uint64 // handshakes that succeeded
+	secured  atomic.Uint64 // successful TLS handshakes
 
-	// Loop 0's: where the next connection goes, and whether and until when listeners are not watched.
+	// Only loop 0 uses these: the loop that gets the next connection, and whether and until when accepting is paused.
 	nextLoop  int
 	resting   bool
 	restUntil time.Duration
@@ -98,9 +99,9 @@ type Server struct {
 		ports      streamPorts
 	}
 
-	// loops is replaced, not changed, when it grows; nobody ever leaves it.
+	// loops only grows, and is replaced as a whole, so that readers need no lock.
 	loops atomic.Pointer[[]*Loop]
-	group sync.WaitGroup // the loops that run
+	group sync.WaitGroup // the goroutines that Run waits for
 }
 
 // Stats are totals since the start.
@@ -108,9 +109,9 @@ type Stats struct {
 	NetIn, NetOut uint64 // bytes
 	Reads, Writes uint64 // system calls that moved bytes
 	Accepted      uint64 // connections
-	Handshakes    uint64 // of TLS that succeeded
+	Handshakes    uint64 // successful TLS handshakes
 
-	// Of the loops beyond the first.
+	// ThreadReads, ThreadWrites and ThreadPolls count only the loops other than loop 0.
 	ThreadReads, ThreadWrites, ThreadPolls uint64
 }
 
@@ -151,8 +152,8 @@ func New(cfg Config, h Handler) (*Server, error) {
 	return s, nil
 }
 
-// SetLoops changes how many loops new connections are dealt out to (io-threads). Loops beyond that go on with the
-// connections that they have. It may be called before Run, and while it runs from within a handler's methods.
+// SetLoops sets how many loops get new connections (io-threads). Surplus loops keep serving their existing connections.
+// It may be called before Run, or during Run from within a handler's methods.
 func (s *Server) SetLoops(n int) error {
 	n = max(n, 1)
 	s.mu.Lock()
@@ -165,14 +166,16 @@ func (s *Server) SetLoops(n int) error {
 		more := append(slices.Clone(s.Loops()), l)
 		s.loops.Store(&more)
 		if s.mu.running {
-			s.group.Go(l.serve) // as those of Run, which cannot have ended: this loop's caller has not
+			// Owned by Run, like the other loops. Run cannot have returned, since the caller is running on a loop.
+			s.group.Go(l.serve)
 		}
 	}
 	s.active.Store(int64(n))
 	return nil
 }
 
-// Run serves until ctx ends. Then every connection is closed, the handler told, and all goroutines are gone.
+// Run serves until ctx ends. When it returns, every connection has been closed and reported to the handler, and all
+// goroutines have ended.
 func (s *Server) Run(ctx context.Context) error {
 	if s.stopping.Load() {
 		return fmt.Errorf("run: %w", context.Canceled)
@@ -191,7 +194,7 @@ func (s *Server) Run(ctx context.Context) error {
 	defer stop()
 	s.group.Wait()
 	for _, l := range s.Loops() {
-		l.inbox.closeFresh() // a handshake may have ended after its loop
+		l.inbox.closeFresh() // A handshake may have finished after its loop ended.
 	}
 	s.CloseListeners()
 	return nil
@@ -201,8 +204,8 @@ func (s *Server) start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.running = true
-	// What the loops leave of the processors may compute for handshakes. One P stays idle, or the runtime's monitor
-	// thread would spin, taking theirs from those that wait.
+	// Add a handshaker for each P that the loops leave free, but keep one P idle. Otherwise the runtime's monitor thread
+	// would spin, retaking Ps from the goroutines that wait in system calls.
 	for len(s.handshakers) < runtime.GOMAXPROCS(0)-len(s.Loops())-1 {
 		k, err := newShaker(s)
 		if err != nil {
@@ -219,7 +222,7 @@ func (s *Server) start() {
 	}
 }
 
-// Wake has loop 0 call Tick as soon as it can. Any goroutine may call it.
+// Wake makes loop 0 call Tick as soon as it can. Any goroutine may call it.
 func (s *Server) Wake() {
 	s.tickNow.Store(true)
 	s.Loops()[0].inbox.wake()
@@ -228,8 +231,8 @@ func (s *Server) Wake() {
 // Loops returns the event loops, whose State may be set before Run. Any goroutine may call it.
 func (s *Server) Loops() []*Loop { return *s.loops.Load() }
 
-// LongestTurn is how long the slowest loop has been in its present turn, during which none of its connections is
-// served. Any goroutine may call it.
+// LongestTurn returns how long the slowest loop has been in its current turn, during which its other connections must
+// wait. Any goroutine may call it.
 func (s *Server) LongestTurn() (longest time.Duration) {
 	for _, l := range s.Loops() {
 		now := time.Since(l.started)
@@ -257,34 +260,35 @@ func (s *Server) Stats() Stats {
 	return st
 }
 
-// SetQueryBufferMax changes how many unparsed bytes close a connection (client-query-buffer-limit).
+// SetQueryBufferMax sets how many unparsed bytes a connection may buffer before it is closed
+// (client-query-buffer-limit).
 func (s *Server) SetQueryBufferMax(n int) { s.queryMax.Store(int64(orDefault(n, queryBufferMax))) }
 
 // SetAcceptMax changes how many connections are accepted in one turn (max-new-connections-per-cycle).
 func (s *Server) SetAcceptMax(n int) { s.acceptMax.Store(int64(orDefault(n, acceptMax))) }
 
-// SetAcceptTLSMax changes how many connections with TLS are accepted in one turn (max-new-tls-connections-per-cycle):
-// their handshakes compute.
+// SetAcceptTLSMax sets how many TLS connections are accepted in one turn (max-new-tls-connections-per-cycle). They have
+// a separate limit because handshakes are expensive.
 func (s *Server) SetAcceptTLSMax(n int) { s.acceptTLSMax.Store(int64(orDefault(n, acceptTLSMax))) }
 
-// SetConnsMax changes how many connections there may be before another one that would begin with a handshake is closed
-// instead (maxclients); 0 sets no limit. Without TLS it is up to Handler.Open, which can say why.
+// SetConnsMax sets the number of connections (maxclients) beyond which a new TLS connection is closed without a
+// handshake; 0 means no limit. Plain connections are left to Handler.Open, which can send an error.
 func (s *Server) SetConnsMax(n int) { s.connsMax.Store(int64(n)) }
 
-// Reserve says how many connections are kept free for other peers than this one. It is called without any lock.
+// Reserve returns how many connection slots must stay free for peers other than remote. It is called without any lock.
 type Reserve func(remote string) int64
 
-// SetReserve has handshakes leave a part of SetConnsMax free. Otherwise those of peers that Handler.Open will turn away
-// could take the place of one that it would admit.
+// SetReserve keeps a part of the SetConnsMax limit free of handshakes. Otherwise the handshakes of peers that
+// Handler.Open will reject could crowd out a peer that it would admit.
 func (s *Server) SetReserve(r Reserve) { s.reserve.Store(&r) }
 
 // SetKeepAlive changes the TCP keepalive of connections accepted from now on (tcp-keepalive).
 func (s *Server) SetKeepAlive(d time.Duration) { s.keepAlive.Store(int64(d)) }
 
-// SetBacklog changes the backlog of what listens from now on (tcp-backlog).
+// SetBacklog sets the backlog of listeners opened from now on (tcp-backlog).
 func (s *Server) SetBacklog(n int) { s.backlog.Store(int64(orDefault(n, backlogDefault))) }
 
-// PauseSweep stops, or lets go on, the release of query buffers that are not needed (DEBUG PAUSE-CRON).
+// PauseSweep pauses or resumes the shrinking of query buffers (DEBUG PAUSE-CRON).
 func (s *Server) PauseSweep(paused bool) { s.sweepPaused.Store(paused) }
 
 func orDefault(n, def int) int {

@@ -5,7 +5,8 @@ import (
 	"unsafe"
 )
 
-// Ten thousand idle clients should not be noticed. Beside the struct there are the peer's address and a table slot.
+// Ten thousand idle clients should take little memory. Besides its Conn, each costs only its address and a slot in
+// Loop.conns.
 func TestIdleConnectionIsSmall(t *testing.T) {
 	if n := unsafe.Sizeof(Conn{}); n > 416 {
 		t.Errorf("a connection takes %d bytes", n)

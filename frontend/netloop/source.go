@@ -6,23 +6,23 @@ import (
 	"valkey/internal/sockets"
 )
 
-// Source feeds a connection bytes that are not its own: those of a stream that many connections send, each from its
-// own place in it. One loop at a time pulls from it, outside the handler's locks, whenever nothing that was queued
-// with Send is left to write, so a byte is copied once, by the kernel, however many connections send it.
+// Source supplies output that the connection does not own, such as the replication stream, which many connections send
+// from different offsets. One loop at a time pulls from it, outside the handler's locks, whenever the output queued
+// with Send is all written. So the only copy of a byte is the kernel's, however many connections send it.
 type Source interface {
-	// Next gives what is to be written next, at most limit bytes; nothing if there is none now. The bytes stay as they
-	// are until Sent takes them.
+	// Next returns up to limit bytes to write next, or none if there are none now. The bytes must stay unchanged until
+	// Sent consumes them.
 	Next(limit int) []byte
 
-	// Sent takes n bytes off what Next gave.
+	// Sent consumes the first n bytes that Next has returned.
 	Sent(n int)
 }
 
-// sourceBox lets an interface be changed in one step.
+// sourceBox wraps a Source, so that it can be stored in an atomic.Pointer.
 type sourceBox struct{ Source }
 
-// SetSource has the connection send what a source has, from now on; nil ends that. Any goroutine may call it; the loop
-// may be in the middle of a pull from the source that was set before.
+// SetSource makes the connection send the bytes of s from now on; nil stops that. Any goroutine may call it, but the
+// loop may still be in the middle of a pull from the previous source.
 func (c *Conn) SetSource(s Source) {
 	if s == nil {
 		c.source.Store(nil)
@@ -33,7 +33,7 @@ func (c *Conn) SetSource(s Source) {
 	c.Pull()
 }
 
-// Pull says that the source may have more. Any goroutine may call it.
+// Pull tells the loop that the connection's Source may have more. Any goroutine may call it.
 func (c *Conn) Pull() {
 	if t := c.tap.Load(); t != nil {
 		t.pulls.Add(1)
@@ -48,16 +48,17 @@ func (l *Loop) flushPulled() {
 	l.pulled = l.inbox.takePulled(l.pulled[:0])
 	for i, c := range l.pulled {
 		l.pulled[i] = nil
-		c.pulled.Store(false) // before the source is asked: what comes later makes a new entry
+		c.pulled.Store(false) // cleared before the Source is read, so that a later Pull queues c again
 		l.flushNow(c)
 	}
 }
 
-// sourceShare is how much of a source the loop writes to one socket in a round. What the loop has just received may
-// all have entered the source, so with a fixed share a replica would fall behind large writes on any network.
+// sourceShare returns how many bytes of a Source the loop may write to one socket in a round. It grows with the input
+// just received, all of which may have entered the replication stream. With a fixed budget, a replica would fall behind
+// large writes on any network.
 func (l *Loop) sourceShare() int { return flushMax + int(l.tally.received-l.receivedBefore[1]) }
 
-// flushSource writes what c's source has, up to a budget. It returns false if the socket has failed.
+// flushSource writes up to budget bytes from c's Source. It returns false if the socket has failed.
 func (l *Loop) flushSource(c *Conn, budget int) bool {
 	c.sourceFull = false
 	box := c.source.Load()
@@ -85,6 +86,6 @@ func (l *Loop) flushSource(c *Conn, budget int) bool {
 			return false
 		}
 	}
-	c.sourceFull = true // it has had its share of the round; epoll brings it back at once
+	c.sourceFull = true // The round's budget is used up; watching for EPOLLOUT resumes it at once.
 	return true
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// counter is a source whose byte i is byte(i), as far as end goes. It is not safe for two loops, and need not be.
+// counter is a Source whose byte at offset i is byte(i), up to offset end. Only one loop at a time may read it.
 type counter struct {
 	end   atomic.Int64
 	at    int64
@@ -35,7 +35,7 @@ func (s *counter) Next(limit int) []byte {
 
 func (s *counter) Sent(n int) { s.at += int64(n) }
 
-// ordered is a counter that notes what another connection had been sent when it was asked.
+// ordered is a counter that records how many bytes had been sent to other when it was read.
 type ordered struct {
 	*counter
 	other *Conn
@@ -83,7 +83,7 @@ func TestSourceShareCoversWhatTwoTurnsHaveReceived(t *testing.T) {
 	}
 }
 
-// served opens connections to h and gives their ends: the clients', and those of the server in the same order.
+// served opens count connections to h, and returns their client ends and their server ends, in the same order.
 func served(t *testing.T, h *echo, loops, count int) (clients []*client, conns []*Conn) {
 	t.Helper()
 	var mu sync.Mutex
@@ -97,7 +97,7 @@ func served(t *testing.T, h *echo, loops, count int) (clients []*client, conns [
 	for range count {
 		c := dial(t, s)
 		c.send("PING\r\n")
-		c.expect("+PONG") // so they are opened in this order
+		c.expect("+PONG") // Waiting for the reply keeps both lists in the same order.
 		clients = append(clients, c)
 	}
 	mu.Lock()
@@ -118,7 +118,7 @@ func wantCount(t *testing.T, r *bufio.Reader, from, n int) {
 	}
 }
 
-// Connections of several loops are fed from their sources, each from where it is, as the sources grow.
+// Connections on several loops are fed from their Sources, each from its own offset, as the Sources grow.
 func TestSourceIsPulledAsItGrows(t *testing.T) {
 	clients, conns := served(t, &echo{}, 3, 6)
 	sources := make([]*counter, len(conns))
@@ -144,8 +144,8 @@ func TestSourceIsPulledAsItGrows(t *testing.T) {
 	}
 }
 
-// A peer that does not read costs nothing while it does not, is served in full when it does, and what is sent to it
-// besides does not land inside what is already being written.
+// A peer that does not read costs no CPU, and gets everything once it reads. A reply to it never lands inside bytes
+// that are already being written.
 func TestSourceWaitsForRoom(t *testing.T) {
 	clients, conns := served(t, &echo{}, 1, 2)
 	const total = 24 << 20
@@ -167,7 +167,7 @@ func TestSourceWaitsForRoom(t *testing.T) {
 	clients[0].expect("+PONG")
 }
 
-// A source goes on behind a reply, and a connection that is closed is not pulled from any more.
+// A Source resumes after a reply, and is no longer read once its connection is closed.
 func TestSourceAfterReply(t *testing.T) {
 	clients, conns := served(t, &echo{}, 1, 1)
 	s := newCounter()

@@ -10,27 +10,31 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// stream is what a connection on a link has in place of a socket.
+// stream replaces the socket of a connection that is carried by a link.
 type stream struct {
 	account mux.Stream
 	conn    *Conn
 	link    *link
 
-	// The input that the connection has not read is waiting, and behind it arriving, which lies in the loop's linkInput.
-	// The window bounds it, as the kernel does a socket's.
+	// waiting holds the input that the connection has not read yet. arriving is the input that follows it, still in
+	// Loop.linkInput. The flow-control window bounds both, as the kernel bounds a socket's buffer.
 	waiting  bytequeue.Queue
 	arriving []byte
-	end      flow.End // This end follows the input. It is 0 until the front port has sent one.
+	// end says how the input ends after these bytes. It is 0 until the front port has ended or lost the stream.
+	end flow.End
 
-	mayPushBack bool          // See Conn.PushBack.
-	confirmed   atomic.Uint32 // See Conn.Confirmed.
+	// mayPushBack is set by Conn.PushBack.
+	mayPushBack bool
+	// confirmed is the value that Conn.Confirmed returns.
+	confirmed atomic.Uint32
 
-	port   uint16 // This is the port in the connection's address.
+	// port is the made-up port in the connection's remote address; see ports.go.
+	port   uint16
 	origin netip.AddrPort
 }
 
-// Origin is the address that a front port has given for its client. Nothing vouches for it. It is not valid for a
-// connection with a socket of its own. Any goroutine may call it.
+// Origin returns the client address that a front port has reported, which is not verified. It is the zero value unless
+// the connection is a stream. Any goroutine may call it.
 func (c *Conn) Origin() netip.AddrPort {
 	if c.stream == nil {
 		return netip.AddrPort{}
@@ -80,7 +84,7 @@ func (l *Loop) openStream(k *link, f *mux.Frame) error {
 	return nil
 }
 
-// closeStream is the closing of a socket, for a stream.
+// closeStream is the counterpart of closeSocket for a stream. It tells the front port, and frees the stream.
 func (l *Loop) closeStream(s *stream, killed bool) {
 	switch k := s.link; {
 	case k.conn.flow.Closed():
@@ -104,7 +108,7 @@ func (l *Loop) removeStream(s *stream) {
 	}
 }
 
-// receive takes bytes that a link has brought. Usually the connection reads them at once, and none have to wait.
+// receive handles the data of a frame for s. Usually the connection reads it at once; any rest is copied to s.waiting.
 func (l *Loop) receive(s *stream, b []byte) error {
 	if s.end != 0 {
 		return mux.ErrFrame
@@ -136,7 +140,7 @@ func (l *Loop) endStream(s *stream, how mux.Ending) {
 	l.queueReread(s.conn)
 }
 
-// loseStream is the failure of a socket, for a stream.
+// loseStream treats s like a connection whose socket has failed.
 func (l *Loop) loseStream(s *stream) {
 	if s.end == 0 {
 		s.end = flow.GivenUp
@@ -176,12 +180,12 @@ func (l *Loop) readStream(s *stream, room []byte) int {
 	return n
 }
 
-// hasInput reports whether a read would bring bytes that have waited, or the end.
+// hasInput reports whether a read would return buffered bytes or EOF.
 func (s *stream) hasInput() bool { return s.waiting.Unread() > 0 || s.end != 0 }
 
-// PushBack says whether a connection whose requests are held may stop its peer from sending. That must not be so if the
-// hold could last for ever: the peer's end would never come through. Only a stream pushes back, since the session on it
-// has to stay small enough to move.
+// PushBack sets whether the loop may stop reading a held connection, to slow its peer down. That must be off if the
+// hold can last forever, since the peer's EOF would never be seen. It affects only streams, whose sessions must stay
+// small enough to move to another server.
 func (c *Conn) PushBack(may bool) {
 	if s := c.stream; s != nil && s.mayPushBack != may {
 		s.mayPushBack = may
@@ -189,12 +193,12 @@ func (c *Conn) PushBack(may bool) {
 	}
 }
 
-// isFull reports whether a stream whose requests are held should not be read on.
+// isFull reports whether a held stream has buffered so much that the loop should stop reading it.
 func (s *stream) isFull() bool {
 	return s.mayPushBack && s.conn.queued() >= streamAheadMax && s.end == 0
 }
 
-// flushStream has the link ask for the stream's output.
+// flushStream schedules the stream's output for its link's next batch.
 func (l *Loop) flushStream(s *stream) {
 	s.link.outbox.Schedule(&s.account, s.conn.out.bytes)
 	l.queueLink(s.link)
@@ -213,7 +217,8 @@ func (s *stream) AppendNext(b []byte, limit int) []byte {
 		b = append(b, next[:n]...)
 		c.out.advance(n, l.recycle)
 	}
-	c.out.offer(min(max(c.out.chunks(), 1), chunksPerWrite)) // Output limits count what one write would have offered.
+	// For the output limits, count the chunks that one write to a socket would have offered.
+	c.out.offer(min(max(c.out.chunks(), 1), chunksPerWrite))
 	c.bytesOut.Add(uint64(len(b) - start))
 	l.tally.written += uint64(len(b) - start)
 	for box := c.source.Load(); box != nil && c.flow.Streams() && len(b) < end; {

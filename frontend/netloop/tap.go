@@ -10,25 +10,30 @@ import (
 	"valkey/internal/sockets"
 )
 
-// tap lets every loop write a connection's source to its socket. A loop does so before it sends replies, so what those
-// acknowledge is in the sockets of all replicas, whichever loops serve them. Waiting for those loops instead would cost
-// each round two wake-ups. Errors and full sockets are left to the connection's own loop, which Pull has woken.
+// tap lets any loop write a connection's Source to its socket. A loop does so before it sends replies, so that the
+// writes they acknowledge are already in the sockets of all replicas, whichever loops serve those. Waiting for the
+// other loops instead would cost two wake-ups per round. Errors and full sockets are left to the connection's own loop,
+// which Pull wakes.
 type tap struct {
 	conn *Conn
-	// Pull counts in pulls. The bytes of the first served pulls have been offered to the socket.
+	// pulls counts the calls of Conn.Pull. served is the value of pulls as of the last drain; if the two are equal, there
+	// is nothing new to write.
 	pulls, served atomic.Uint64
 
-	// Only the connection's loop uses these.
+	// Only the connection's loop uses held and listed.
 	held   bool // The loop holds mu.
 	listed bool // The tap is in Server.taps.
 
 	// mu guards the source, the writing side of the socket and of TLS, and the fields below.
-	mu      sync.Mutex
-	open    bool   // The socket is open, and nothing has to be written before the source's bytes.
-	records []byte // Another loop has made these TLS records, for which the socket had no room.
+	mu sync.Mutex
+	// open says that other loops may write: the socket is alive, and no other output must go before the Source's bytes.
+	open bool
+	// records holds the TLS records that another loop has encrypted but could not write, because the socket was full.
+	records []byte
 }
 
-// hold keeps other loops from writing to c until letGo. It returns nil for a connection that has never had a source.
+// hold locks c's tap, to keep other loops from writing to c until letGo. It returns nil for a connection that has never
+// had a Source.
 func (c *Conn) hold() *tap {
 	t := c.tap.Load()
 	if t == nil || t.held {
@@ -43,13 +48,13 @@ func (c *Conn) hold() *tap {
 	return t
 }
 
-// letGo ends hold, unless that has been done since.
+// letGo unlocks the tap after hold. It does nothing if a nested call has already unlocked it.
 func (t *tap) letGo() {
 	if !t.held {
 		return
 	}
 	c := t.conn
-	alive := c.flow.Streams() && c.stream == nil // Only its own loop can write to a link.
+	alive := c.flow.Streams() && c.stream == nil // Only its own loop can write to a stream's link.
 	t.open, t.held = alive && c.sentAll(), false
 	t.mu.Unlock()
 	if alive != t.listed {
@@ -58,7 +63,7 @@ func (t *tap) letGo() {
 	}
 }
 
-// tapList is a set that is replaced as a whole, so that each round reads it without a lock.
+// tapList is a copy-on-write set of taps, so that each round can read it without a lock.
 type tapList struct{ all atomic.Pointer[[]*tap] }
 
 func (l *tapList) set(t *tap, listed bool) {
@@ -77,7 +82,7 @@ func (l *tapList) set(t *tap, listed bool) {
 	}
 }
 
-// flushTaps writes what the sources of other loops' connections have, if this loop is about to send replies.
+// flushTaps writes the pending Source data of other loops' connections, if this loop is about to send replies.
 func (l *Loop) flushTaps() {
 	all := l.server.taps.all.Load()
 	if all == nil || len(l.flushes) == 0 {
@@ -90,7 +95,7 @@ func (l *Loop) flushTaps() {
 	}
 }
 
-// drain writes the source's share of a round, and returns the number of system calls.
+// drain writes up to budget bytes from the Source, and returns the number of system calls.
 func (t *tap) drain(budget int) (writes uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -114,7 +119,7 @@ func (t *tap) drain(budget int) (writes uint64) {
 	return writes
 }
 
-// write takes the first n bytes of b, and reports whether the socket may have room for more.
+// write writes a prefix of b, and returns its length. whole is false if the socket is full or has failed.
 func (t *tap) write(b []byte) (n int, whole bool) {
 	c := t.conn
 	if c.tls == nil {
@@ -128,7 +133,7 @@ func (t *tap) write(b []byte) (n int, whole bool) {
 	return n, err == nil && len(t.records) == 0
 }
 
-// writeOnce returns how many bytes a socket has taken, which is 0 after an error.
+// writeOnce makes one write to a socket, and returns the number of bytes written, which is 0 after an error.
 func writeOnce(fd int32, b []byte) int {
 	for len(b) > 0 {
 		if n, errno := sockets.Write(fd, b); errno == 0 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// stuck is a source that keeps its loop from doing anything else.
+// stuck is a Source that blocks its loop until release is closed.
 type stuck struct {
 	entered func()
 	release chan struct{}
@@ -62,14 +62,14 @@ func TestSourceOfABusyLoopGoesBeforeTheReply(t *testing.T) {
 				clients[1].expect("+OK")
 			}
 			conns[0].SetSource(source)
-			clients[0].send("PING\r\n") // Other loops write to a connection only after its own has seen the source.
+			clients[0].send("PING\r\n") // Other loops write to a connection only after its own loop has seen the Source.
 			clients[0].expect("+PONG")
 			resume := stall(conns[2])
 			defer resume()
 			grow(100)
 			wantCount(t, clients[0].in, 0, 100)
 
-			// The connection's own loop continues where a full socket has stopped the other.
+			// The connection's own loop continues where a full socket has stopped the other loop.
 			const rounds, each = 64, 128 << 10
 			for range rounds {
 				grow(each)

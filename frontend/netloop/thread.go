@@ -9,16 +9,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A loop cannot be locked to a thread, because the engine's coroutines are resumed by any loop. The runtime seldom
-// moves a busy goroutine, though. So a loop looks every few milliseconds at which thread it is on, and takes its name
-// and its CPUs along.
+// A loop cannot be locked to an OS thread, because any loop may resume the engine's coroutines. The runtime seldom
+// moves a busy goroutine, though. So a loop checks every few milliseconds which thread it is on, and moves its thread
+// name and CPU affinity there.
 
 const (
-	// followEvery is as often as a busy loop yields, which is when it may move.
+	// followEvery is how often a loop checks its thread. It matches how often a busy loop yields, which is when it may
+	// move.
 	followEvery = 8 * time.Millisecond
-	// followLightEvery takes its place where only the name would follow, and the load is too light for it to matter.
+	// followLightEvery replaces followEvery under a light load without CPU affinity, where only the thread's name is at
+	// stake.
 	followLightEvery = time.Second
-	// unpinEvery is how often other threads are freed of the loops' CPUs, which a new thread inherits from its parent.
+	// unpinEvery is how often the affinity of all threads is reset, since a new thread may have inherited the loops' CPUs
+	// from its parent.
 	unpinEvery = time.Second
 )
 
@@ -28,10 +31,12 @@ type Affinity struct{ Loops, Others unix.CPUSet }
 // Affinity returns the CPUs of the server's threads, or nil if they are not pinned.
 func (s *Server) Affinity() *Affinity { return s.threads.affinity }
 
-// threads is what the loops of a server do to the threads that they run on.
+// threads holds the settings for naming and pinning the threads that run the loops.
 type threads struct {
-	affinity  *Affinity // nil leaves the CPUs alone
-	name      []byte    // of the process, and of every thread that runs no loop
+	// affinity is nil if threads are not pinned.
+	affinity *Affinity
+	// name is the process's name, which every thread that runs no loop has.
+	name      []byte
 	nextUnpin time.Duration
 }
 
@@ -40,8 +45,8 @@ func newThreads(affinity *Affinity) threads {
 	return threads{affinity: affinity, name: slices.DeleteFunc(name, func(b byte) bool { return b == '\n' })}
 }
 
-// followThread marks the loop's present thread, and unmarks the one that it has left. A single loop that is not pinned
-// needs no name to be told apart.
+// followThread names and pins the loop's current thread, and resets the thread that it has left. It does nothing for a
+// single unpinned loop, which needs no distinguishing name.
 func (l *Loop) followThread() {
 	s := l.server
 	if l.now < l.nextFollow || s.threads.affinity == nil && len(s.Loops()) == 1 {
@@ -68,7 +73,7 @@ func (s *Server) runsLoop(tid int) bool {
 	return slices.ContainsFunc(s.Loops(), func(l *Loop) bool { return l.tid.Load() == int64(tid) })
 }
 
-// pinAll gives every thread its CPUs.
+// pinAll sets the CPU affinity of every thread in the process.
 func (s *Server) pinAll() {
 	tasks, _ := os.ReadDir("/proc/self/task")
 	for _, task := range tasks {

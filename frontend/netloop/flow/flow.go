@@ -14,20 +14,22 @@
 // after that round, and once both replies are written.
 package flow
 
-// Hold is the reason for which a connection's requests wait. It decides what becomes of them if the input ends.
+// Hold is the reason why a connection's requests are suspended. It decides what becomes of them if the input ends.
 type Hold uint8
 
 const (
 	// NotHeld lets requests run.
 	NotHeld Hold = iota
-	// ForServer is a wait that Valkey does not have, such as a sliced task or a commit in strict mode. It ends by itself,
-	// and the requests then run whatever has become of the peer. The peer is slowed down meanwhile.
+	// ForServer is a wait that Valkey does not have, such as for a long command that runs in slices, or for a commit in
+	// strict mode. It ends by itself, and the requests then run even if the peer has left. Meanwhile the peer gets back
+	// pressure.
 	ForServer
-	// ForPause is a wait that the peer has not asked for, and in which Valkey drops the requests of a peer that leaves.
-	// They run if the input was Complete. A peer that has given up may be repeating them, so then they are dropped.
+	// ForPause is a wait that the peer has not asked for, such as CLIENT PAUSE, in which Valkey drops the requests of a
+	// peer that leaves. Here they still run if the input was Complete. They are dropped if it was GivenUp, since the peer
+	// may be retrying them.
 	ForPause
-	// ForClient is a wait that the peer has asked for, such as BLPOP's. It ends with the input, so that nothing is popped
-	// for a peer that has left.
+	// ForClient is a wait that the peer has asked for, such as BLPOP's. EOF cancels it, so that nothing is popped for a
+	// peer that has left.
 	ForClient
 )
 
@@ -36,55 +38,57 @@ type End uint8
 
 const (
 	notEnded End = iota
-	// Complete input has ended together with its last bytes: the peer has sent all that it had, and may await replies.
+	// Complete means that EOF came right after the last bytes: the peer has sent all that it had, and may await replies.
 	Complete
-	// GivenUp input may have ended after a silence, as that of a client does whose timeout has run out.
+	// GivenUp means that EOF may have followed a silence, as when a client closes after its timeout.
 	GivenUp
 )
 
-// phase is how far a connection is on its way to being closed. It only grows.
+// phase is a connection's progress toward being closed. It only increases.
 type phase uint8
 
 const (
 	open    phase = iota
-	closing       // No request runs any more, and the replies are still written.
-	killed        // Nothing is written either.
+	closing       // No more requests run, but the replies are still written.
+	killed        // No more requests run, and nothing is written.
 	closed
 )
 
-// work is where the requests are that have been received and have not run.
+// work is the state of the requests that have been received but have not run.
 type work uint8
 
 const (
-	idle    work = iota // There is at most a part of a request.
+	idle    work = iota // At most an incomplete request is buffered.
 	queued              // The query buffer may have whole requests.
-	running             // Requests are in the loop's present round.
-	refused             // One of those was not executed, so none behind it may be.
+	running             // Requests are in the loop's current round.
+	refused             // A request in the current round was refused, so the later ones must wait too.
 )
 
 // Flow is the state of one connection. The zero value is that of a new one.
 type Flow struct {
-	phase       phase
-	work        work
-	hold        Hold
-	end         End
-	withholding bool // The handler keeps replies back, and will send them or fail them by itself.
-	peerGone    bool // The socket has failed: nothing can be written, but what it has received can still be read.
+	phase phase
+	work  work
+	hold  Hold
+	end   End
+	// withholding says that the handler is holding back replies, which it will eventually send or fail.
+	withholding bool
+	// peerGone says that the socket has failed. Nothing can be written, but received input can still be read.
+	peerGone bool
 }
 
 // Received notes bytes that were added to the query buffer without being parsed.
 func (f *Flow) Received() { f.work = queued }
 
-// Dequeue notes that the query buffer is being worked off, as Plan.Parse has asked.
+// Dequeue notes that the query buffer is being parsed, as Plan.Parse has asked.
 func (f *Flow) Dequeue() { f.work = idle }
 
 // BeginRound notes that requests have joined the loop's round.
 func (f *Flow) BeginRound() { f.work = running }
 
-// Refuse notes that a request of the round was not executed. It comes again in a later round, with all behind it.
+// Refuse notes that a request of the round was not executed. It and all later requests return in a later round.
 func (f *Flow) Refuse() { f.work = refused }
 
-// EndRound notes the end of the round. With more, there may be whole requests that did not fit into it.
+// EndRound notes the end of the round. more says that there may be complete requests that did not fit into it.
 func (f *Flow) EndRound(more bool) {
 	if more || f.work == refused {
 		f.work = queued
@@ -125,10 +129,10 @@ func (f *Flow) Close() { f.phase = closed }
 // Runs reports whether the connection's next request may be executed now.
 func (f *Flow) Runs() bool { return f.phase == open && f.hold == NotHeld && f.work != refused }
 
-// InRound reports whether the loop's present round has requests of the connection.
+// InRound reports whether the loop's current round has requests of the connection.
 func (f *Flow) InRound() bool { return f.work >= running }
 
-// Held reports whether requests wait for a release.
+// Held reports whether the connection's requests are on hold.
 func (f *Flow) Held() bool { return f.hold != NotHeld }
 
 // Writes reports whether output can still reach the peer.

@@ -5,23 +5,23 @@ import (
 	"testing"
 )
 
-// This test explores every order of events between one peer, a loop and a handler. The peer is the least polite one:
-// it sends its whole script before it reads a reply, and each direction of the socket has room for one message.
+// This test explores every order of events between one peer, a loop and a handler. The peer is the worst case: it sends
+// its whole script before it reads a reply, and each direction of the socket holds only one message.
 
 // request is what a request makes the handler do.
 type request uint8
 
 const (
 	plain    request = iota
-	withheld         // Its reply waits for a commit.
-	sliced           // It waits for the server.
-	paused           // It waits for the end of a pause.
-	blocking         // It waits for data that never comes.
+	withheld         // a request whose reply waits for a commit
+	sliced           // a request that waits for the server (ForServer)
+	paused           // a request that waits for the end of a pause (ForPause)
+	blocking         // a request that waits for data that never comes (ForClient)
 	quit
 	requestKinds
 )
 
-// farewell is how the peer ends, once it has sent its script.
+// farewell is how the peer ends the connection, once it has sent its script.
 type farewell uint8
 
 const (
@@ -40,12 +40,15 @@ type world struct {
 	script   [scriptLength]request
 	farewell farewell
 
-	sent, read, kept, begun int8 // sent by the peer; read from the socket; of those not discarded; taken by the handler
-	ended                   bool // The peer has said its farewell.
-	waits                   bool // The request begun last has not finished.
-	finished                int8
+	// Counts of requests: sent by the peer, read from the socket, kept (read and not discarded), and begun by the handler.
+	sent, read, kept, begun int8
+	// ended says that the peer has carried out its farewell.
+	ended bool
+	// waits says that the request begun last has not finished.
+	waits    bool
+	finished int8
 
-	// A reply passes these stages in turn.
+	// The numbers of replies at each stage, in the order in which a reply passes them.
 	withheld, unsent, inSocket, received int8
 }
 
@@ -55,7 +58,7 @@ func (w *world) plan() Plan {
 
 func (w *world) wasReset() bool { return w.ended && w.farewell == resets }
 
-// moves each change a world if they can, and report whether they could.
+// moves are the model's transitions. Each changes the world if it is enabled, and reports whether it was.
 var moves = []func(*world) bool{
 	(*world).peerSends, (*world).peerEnds, (*world).peerReads,
 	(*world).loopReads, (*world).loopParses, (*world).loopWrites, (*world).loopSeesReset, (*world).roundEnds,
@@ -137,7 +140,7 @@ func (w *world) loopSeesReset() bool {
 	return true
 }
 
-// roundEnds may come before all requests have had their turn, as a round has room for only so many.
+// roundEnds may happen before all requests have been offered, since a round has a limited size.
 func (w *world) roundEnds() bool {
 	if !w.flow.InRound() {
 		return false
@@ -198,7 +201,7 @@ func (w *world) commits() bool {
 	return true
 }
 
-// due returns how many requests of the script must have finished in the end, and how many may have.
+// due returns the fewest and the most requests of the script that may have finished in a final state.
 func (w *world) due() (least, most int8) {
 	least = scriptLength
 	for i, r := range w.script {
@@ -214,7 +217,7 @@ func (w *world) due() (least, most int8) {
 	return least, scriptLength
 }
 
-// fault says what is wrong with a world in which nothing moves any more.
+// fault describes what is wrong with a final state, in which no move is enabled.
 func (w *world) fault() string {
 	least, most := w.due()
 	switch closed := w.flow.Closed(); {
@@ -269,7 +272,8 @@ func TestEveryOrderOfEventsKeepsTheInvariants(t *testing.T) {
 	}
 }
 
-// TestAWaitOfValkeyEndsWithItsClient covers what the model leaves open: these requests must not run.
+// TestAWaitOfValkeyEndsWithItsClient covers cases that the model allows either way: the held requests of a blocked or
+// paused client that leaves must not run.
 func TestAWaitOfValkeyEndsWithItsClient(t *testing.T) {
 	for name, leave := range map[string]func(*Flow){
 		"a blocked client closes":      func(f *Flow) { f.SetHold(ForClient); f.EndInput(Complete) },

@@ -1,8 +1,8 @@
 package flow
 
-// Buffers is what a decision needs to know of a connection's buffers.
+// Buffers is what Flow.Next needs to know about a connection's buffers.
 type Buffers struct {
-	// InputFull says that the query buffer has as much as is read ahead during a hold ForServer.
+	// InputFull says that the query buffer has reached the read-ahead limit for a ForServer hold.
 	InputFull bool
 	// Unsent says that there is output which the socket has not taken.
 	Unsent bool
@@ -12,15 +12,15 @@ type Buffers struct {
 type Intake uint8
 
 const (
-	// Ignore leaves them in the socket, which is not watched for input.
+	// Ignore leaves the input in the socket, and stops watching for more.
 	Ignore Intake = iota
-	// Defer leaves them there until earlier requests have had their round. The socket stays watched.
+	// Defer leaves the input in the socket until earlier requests have had their round. The socket stays watched.
 	Defer
-	// Execute reads them, and their requests join the round.
+	// Execute reads the input, and adds its requests to the round.
 	Execute
-	// Queue reads them into the query buffer, where they wait for the end of a hold.
+	// Queue reads the input into the query buffer, where it waits for the end of a hold.
 	Queue
-	// Discard reads them and throws them away, since a peer may not read its replies until it has sent everything.
+	// Discard reads the input and throws it away, since a peer might not read its replies until it has sent everything.
 	Discard
 )
 
@@ -58,7 +58,7 @@ func (f *Flow) intake(b Buffers) Intake {
 
 // finished reports whether the connection has nothing left to run or to write.
 func (f *Flow) finished(b Buffers) bool {
-	if f.phase == closed || f.InRound() { // The round refers to the connection.
+	if f.phase == closed || f.InRound() { // The round still refers to the connection.
 		return false
 	}
 	hasReplies := f.Writes() && (b.Unsent || f.withholding)
