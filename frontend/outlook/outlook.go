@@ -1,5 +1,6 @@
-// Package outlook is what a process tells the sentinels about troubles that only a failover would bring out, because
-// that needs new connections and may need a full sync. It also has the messages of a rehearsal. The package is pure.
+// Package outlook is what a process reports to the sentinels so that they can warn early of problems that only a
+// failover would expose, since a failover needs new connections and may need a full sync. It also defines the messages
+// of a rehearsal, a trial run of those connections. The package is pure.
 package outlook
 
 import (
@@ -8,53 +9,58 @@ import (
 	"strings"
 )
 
-// Field is the name of an Outlook in a server's INFO, where only sentinels see it.
+// Field is the INFO field that carries a server's Outlook. Only sentinels are shown it.
 const Field = "failover_outlook"
 
-// NeedsRoom is replica_copy_needs in the INFO of a replica that refuses a full sync because it cannot set its data
-// aside.
+// NeedsRoom is the value of the INFO field replica_copy_needs on a replica that refuses a full sync because it cannot
+// first save its data to a set-aside file.
 const NeedsRoom = "set-aside-room"
 
-// Outlook is one process's. The zero value, which stands for a process that tells none, has no trouble.
+// Outlook is one process's report. The zero value stands for a process that sends none, and shows no problem.
 type Outlook struct {
 	Expiry
 
-	Databases   int64 // It is 0 if it is not known.
-	MemoryBytes int64 // The system lets the process have this much; 0 if that is not known.
-	MinReplicas int64 // As a primary it refuses writes with fewer replicas, by min-replicas-to-write.
+	// Databases is the number of databases, or 0 if unknown.
+	Databases int64
+	// MemoryBytes is the memory that the system allows the process, or 0 if unknown.
+	MemoryBytes int64
+	// MinReplicas is min-replicas-to-write: as a primary, the server would refuse writes with fewer replicas.
+	MinReplicas int64
 
-	// These are the quartiles of its recent fsyncs under appendfsync always. The upper one is rounded up, so it is 0
-	// only if they are not known.
+	// FsyncLowerMs and FsyncUpperMs are the quartiles of the recent fsync durations under appendfsync always. The upper
+	// one is rounded up, so it is 0 only if they are unknown.
 	FsyncLowerMs, FsyncUpperMs int64
 
-	// Rehearses says that the server takes an Order.
+	// Rehearses says that the server supports rehearsals; see Order.
 	Rehearses bool
-	// Changes grows whenever its settings or certificates change.
+	// Changes increases whenever the process's settings or certificates change.
 	Changes uint64
-	// Refusal is DiskError or OutOfMemory if it would refuse writes as a primary, however many replicas it had.
+	// Refusal is DiskError or OutOfMemory if the server would refuse writes as a primary, however many replicas it had.
 	Refusal string
 	// Missed says that a replica shows priority 0 only because a command of its primary has failed on it.
 	Missed bool
-	// Restored says that its present history began with a restore, and so continues no earlier one.
+	// Restored says that the server's current replication history began with a restore, and so continues no earlier one.
 	Restored bool
 
 	Settings Settings
-	Reach    Reach // Only sentinels tell it.
+	// Reach is reported only by sentinels.
+	Reach Reach
 }
 
-// The refusals are the first words of the errors that writers would get.
+// The values of Outlook.Refusal, which are the error codes that writing clients would get.
 const (
 	DiskError   = "MISCONF"
 	OutOfMemory = "OOM"
 )
 
-// Expiry describes the first to end of the certificates that are due for renewal, by the process's own clock.
+// Expiry describes the certificate that expires first among those due for renewal, by the process's own clock.
 type Expiry struct {
-	EndsAt  int64 // It is a Unix time in seconds, or 0 if no certificate is due.
+	// EndsAt is the expiry as a Unix time in seconds, or 0 if no certificate is due.
+	EndsAt  int64
 	Expired bool
 }
 
-// String is a list of name=value with commas between them.
+// String encodes the outlook as a comma-separated list of name=value items.
 func (o Outlook) String() string {
 	text := fmt.Sprintf("cert_ends=%d,cert_expired=%t,databases=%d,memory=%d", o.EndsAt, o.Expired, o.Databases,
 		o.MemoryBytes)
@@ -83,7 +89,7 @@ func (o Outlook) String() string {
 func Parse(text string) (o Outlook) {
 	for item := range strings.SplitSeq(text, ",") {
 		name, value, _ := strings.Cut(item, "=")
-		n, _ := strconv.ParseInt(value, 10, 64) // else 0
+		n, _ := strconv.ParseInt(value, 10, 64) // 0 if the value is not a number
 		switch on := value == "true"; name {
 		case "cert_ends":
 			o.EndsAt = n

@@ -6,49 +6,50 @@ import (
 	"strings"
 )
 
-// A rehearsal has two messages. A sentinel sends a server "SLAVEOF SYNC rehearse:<name>:<host:port>,...", and repeats
-// that until it has all results. At the first order with a name, the server logs in to each address as its replica
-// would. There it sends "REPLCONF capa rehearsal", which any server accepts. One that knows the word answers
-// "OK <run id>" if the login may run PSYNC, and with PSYNC's refusal otherwise.
+// A rehearsal has two messages. A sentinel sends a server the order "SLAVEOF SYNC rehearse:<name>:<host:port>,...", and
+// repeats it until it has all results. On the first order with a new name, the server logs in to each address as if it
+// were that server's replica, and sends "REPLCONF capa rehearsal", which any server accepts. A server that knows this
+// capability answers "OK <run id>" if the login may run PSYNC, and with PSYNC's error otherwise.
 //
-// The order is a form of "SLAVEOF" because it discloses primaryauth to the addresses, and so needs the same right.
+// The order is a form of "SLAVEOF" because it discloses primaryauth to the addresses, and so needs the same permission.
 const (
 	orderPrefix = "rehearse:"
-	// Capability is the word of REPLCONF.
+	// Capability is the argument of "REPLCONF capa" that marks a rehearsal.
 	Capability = "rehearsal"
 	// TargetsMax is how many addresses an order may have.
 	TargetsMax = 8
-	// orderBytesMax holds that many of the longest host names.
+	// orderBytesMax limits the length of an order. It is enough for TargetsMax host names of the maximum length.
 	orderBytesMax = 4 << 10
 )
 
-// The server answers an order with one string for each address: the run id that it met there, a minus sign and the
-// error, Pending or Unchecked.
+// The server answers an order with one string for each address: the run id of the server found there, a minus sign
+// followed by the error, Pending, or Unchecked.
 const (
 	// Pending says that the server is still trying.
 	Pending = ""
-	// Unchecked says that the login works, at a server that does not tell whether PSYNC would.
+	// Unchecked says that the login works, but the target does not support rehearsals, so PSYNC's permission is unknown.
 	Unchecked = "?"
-	// Silence is the error of a connection that was made, and got no reply in time.
+	// Silence is the error for a connection that was established but got no reply in time.
 	Silence = "no reply on a new connection"
 )
 
-// TurnsAway reports whether an error is one with which a server closes a new connection before its first command.
+// TurnsAway reports whether why is an error with which a server closes a new connection before its first command.
 func TurnsAway(why string) bool {
 	return strings.HasPrefix(why, "DENIED") || strings.HasPrefix(why, "ERR max number of clients")
 }
 
 var errTargets = errors.New("a rehearsal takes 1 to " + strconv.Itoa(TargetsMax) + " addresses of the form host:port")
 
-// Order is the command that has a server rehearse its links to some addresses. The name has no colon.
+// Order returns the command that makes a server rehearse replication links to addresses. name identifies the rehearsal,
+// and must not contain a colon.
 func Order(name string, addresses []string) []string {
 	return []string{"SLAVEOF", "SYNC", orderPrefix + name + ":" + strings.Join(addresses, ",")}
 }
 
-// IsOrder reports whether the last word of "SLAVEOF SYNC" is meant as such an order.
+// IsOrder reports whether word, the last argument of "SLAVEOF SYNC", is a rehearsal order.
 func IsOrder(word string) bool { return strings.HasPrefix(word, orderPrefix) }
 
-// ParseOrder returns the addresses in that word.
+// ParseOrder returns the addresses in word, the last argument of a rehearsal order.
 func ParseOrder(word string) ([]string, error) {
 	_, list, _ := strings.Cut(strings.TrimPrefix(word, orderPrefix), ":")
 	addresses := strings.SplitN(list, ",", TargetsMax+1)
@@ -65,19 +66,22 @@ func ParseOrder(word string) ([]string, error) {
 	return addresses, nil
 }
 
-// Reach is what a sentinel reports to the others about its own new connections. Servers are named by Tag.
+// Reach is a sentinel's report to the other sentinels on which servers it can open new connections to. Servers are
+// named by Tag.
 type Reach struct {
-	Unreached []string // The last rehearsal could not use these servers.
-	Reached   []string // It could use these, which another sentinel lists as unreached.
+	// Unreached lists the servers that the last rehearsal could not use.
+	Unreached []string
+	// Reached lists the servers that the rehearsal could use, but that another sentinel reports as unreached.
+	Reached []string
 }
 
-// ReachMax is how many servers each list of a Reach names.
+// ReachMax limits the number of servers in each list of a Reach.
 const ReachMax = 512
 
-// Tag is a short name for a server's process.
+// Tag returns a short name for a server process: the last eight characters of its run id.
 func Tag(runID string) string { return runID[max(len(runID)-8, 0):] }
 
-// tagsItem is a list's part of Outlook.String.
+// tagsItem encodes a list of tags as an item of Outlook.String, or returns "" for an empty list.
 func tagsItem(name string, tags []string) string {
 	if len(tags) == 0 {
 		return ""

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// compared are the directives that clients notice when a replica with another value is promoted. Their digests travel
-// in this order, so names are only ever appended.
+// compared lists the directives for which clients would notice a different value after a failover. Their digests are
+// sent in this order, so new names must be appended.
 var compared = [...]string{
 	"maxmemory", "maxmemory-policy", "maxmemory-clients", "appendonly", "appendfsync", "save",
 	"stop-writes-on-bgsave-error", "min-replicas-to-write", "min-replicas-max-lag", "min-sync-replicas",
@@ -15,10 +15,10 @@ var compared = [...]string{
 	"client-output-buffer-limit", "busy-reply-threshold",
 }
 
-// Settings has a digest of each compared directive, or 0 where a server tells none.
+// Settings holds a digest of each directive in compared, or 0 for one that the server does not report.
 type Settings [len(compared)]uint32
 
-// SettingsOf takes the values as CONFIG GET shows them.
+// SettingsOf computes the digests. value must return a directive's value as CONFIG GET shows it.
 func SettingsOf(value func(directive string) string) (s Settings) {
 	for i, name := range compared {
 		s[i] = max(crc32.ChecksumIEEE([]byte(value(name))), 1)
@@ -26,7 +26,7 @@ func SettingsOf(value func(directive string) string) (s Settings) {
 	return s
 }
 
-// Differences names the directives that both servers tell, and with different values.
+// Differences lists the directives that both servers report, but with different values.
 func (s *Settings) Differences(other *Settings) (names []string) {
 	for i, name := range compared {
 		if s[i] != 0 && other[i] != 0 && s[i] != other[i] {
@@ -36,7 +36,7 @@ func (s *Settings) Differences(other *Settings) (names []string) {
 	return names
 }
 
-// item is the part of Outlook.String.
+// item encodes the settings as an item of Outlook.String, or returns "" if there are none.
 func (s *Settings) item() string {
 	if *s == (Settings{}) {
 		return ""
