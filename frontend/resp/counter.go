@@ -7,20 +7,21 @@ import (
 	"valkey/internal/integer"
 )
 
-// Counter counts the replies of a stream without keeping them, for those who send many commands and only want to know
-// that they were answered. It takes the stream in pieces of any length and allocates only for a line that was torn.
+// Counter counts the replies in a stream without keeping them, for callers that send many commands and only need to
+// know that they were answered. It accepts the stream in pieces of any length, and allocates only for a line that spans
+// two pieces.
 type Counter struct {
-	// Refusal is the text of the first reply that was an error, "" while there was none.
+	// Refusal is the text of the first error reply, or "" if there has been none.
 	Refusal string
 
-	values int    // still to come before the reply under way is whole
-	skip   int    // bytes of a string, its CRLF included, that are still to come
-	line   []byte // the beginning of a line that was torn
-	push   bool   // what is under way is no reply
+	values int    // values still needed to complete the current reply
+	skip   int    // bytes of the current string still to come, CRLF included
+	line   []byte // the start of a line that spans pieces
+	push   bool   // the current value is a push message, not a reply
 }
 
-// Count takes the next piece and returns how many replies it completes. The error is an ErrReply; nothing sensible
-// follows it.
+// Count consumes the next piece of the stream, and returns how many replies it completes. An error wraps ErrReply, and
+// the stream is unusable after it.
 func (c *Counter) Count(b []byte) (replies int, err error) {
 	for len(b) > 0 {
 		if c.skip > 0 {
@@ -59,8 +60,8 @@ func (c *Counter) Count(b []byte) (replies int, err error) {
 	return replies, nil
 }
 
-// head takes the line that begins a value, and reports whether the line is all there is of it, or its elements have
-// taken its place.
+// head handles the first line of a value. whole is false if a string's body follows. For an aggregate it is true, and
+// the elements are added to c.values.
 func (c *Counter) head(kind Kind, text []byte) (whole bool, err error) {
 	top := c.values == 0
 	if top {
@@ -89,7 +90,7 @@ func (c *Counter) head(kind Kind, text []byte) (whole bool, err error) {
 	case KindMap:
 		n *= 2
 	case KindAttribute:
-		n = 2*n + 1 // the value that it describes belongs to it
+		n = 2*n + 1 // An attribute also includes the value that it describes.
 	case KindArray, KindSet, KindPush:
 	default:
 		return false, check(false, "kind")
@@ -98,7 +99,7 @@ func (c *Counter) head(kind Kind, text []byte) (whole bool, err error) {
 	return true, nil
 }
 
-// end takes note of the end of a value, and returns 1 when that was the end of a reply.
+// end records the end of a value. It returns 1 if that completes a reply, and otherwise 0.
 func (c *Counter) end() int {
 	c.values--
 	if c.values > 0 || c.push {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// replyStreams are replies and how many of them a client waits for.
+// replyStreams are sample streams, each with the number of replies in it and its first error.
 var replyStreams = []struct {
 	in      string
 	replies int
@@ -72,7 +72,7 @@ func TestQuotedWordsAreReadBack(t *testing.T) {
 	}
 }
 
-// FuzzCounter compares the counter with the reader on replyStreams that the reader takes.
+// FuzzCounter compares Counter with Reader on all streams that Reader accepts.
 func FuzzCounter(f *testing.F) {
 	for _, s := range replyStreams {
 		f.Add([]byte(s.in), 3)

@@ -1,39 +1,42 @@
 package resp
 
 const (
-	// longReply is the length from which the Writer makes parts, or else grows Buf itself. append adds a quarter, and so
-	// would copy a reply of a million elements five times over.
+	// longReply is the length from which the Writer moves a reply into parts (parts.go), or else grows Buf itself. append
+	// grows by only a quarter, and so would copy a reply of a million elements five times over.
 	longReply = 64 << 10
 
-	// forecastMin is the fewest elements of an aggregate whose length is forecast.
+	// forecastMin is the number of elements from which the size of an aggregate is estimated in advance.
 	forecastMin = 256
-	// sampleMin is the fewest strings that a forecast rests on, growthMax how many times Buf grows at most by one.
+	// sampleMin is the fewest strings that a forecast is based on. growthMax limits the factor by which a forecast grows
+	// Buf in one step.
 	sampleMin = 8
 	growthMax = 32
 )
 
-// forecast estimates the length of a long aggregate from its first strings. A buffer that doubles leaves as much
-// garbage as it holds; one that is sized ahead leaves next to none, and room that is not used is never touched.
+// forecast estimates the size of a long aggregate from its first strings. A buffer that keeps doubling leaves as much
+// garbage as it holds. One that is sized in advance leaves almost none, and its unused capacity is never touched.
 type forecast struct {
-	left int // strings that may still come
-	seen int // strings since Buf had the length from
+	// left is the number of strings that may still come.
+	left int
+	// seen is the number of strings written since len(Buf) was equal to from.
+	seen int
 	from int
 }
 
-// expect notes the header of an aggregate of n strings.
+// expect starts a forecast for an aggregate of n strings, if n is large enough.
 func (w *Writer) expect(n int) {
 	if n >= forecastMin {
 		w.long = forecast{left: n}
 	}
 }
 
-// reserve makes room for a string of n bytes and for the headers around it. It reports false if Space has none.
+// reserve grows Buf for a string of n bytes and the headers around it. It returns false if Space has no memory.
 func (w *Writer) reserve(n int) bool {
 	const headers = 64
 	f, used := &w.long, len(w.Buf)
 	if f.seen == 0 {
 		f.from = used
-	} else if used < f.from { // another reply, in another buffer
+	} else if used < f.from { // Buf has been replaced, so this is another reply.
 		*f = forecast{from: used}
 	}
 	if need := used + n + headers; need > cap(w.Buf) {
@@ -47,8 +50,8 @@ func (w *Writer) reserve(n int) bool {
 	return true
 }
 
-// capacity returns the next size for a buffer with so many bytes used. It approaches the estimate in steps of which the
-// last is the longest, and each is estimated again.
+// capacity returns the next capacity for a buffer that holds used bytes, or 0 if there is no estimate. A large estimate
+// is approached in several steps, the last being the largest, and is revised at each.
 func (f *forecast) capacity(used int) int {
 	if f.seen < sampleMin || f.left <= 0 {
 		return 0

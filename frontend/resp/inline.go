@@ -2,7 +2,7 @@ package resp
 
 import "bytes"
 
-// inline takes a request typed by hand: words on a line that ends with LF or CRLF.
+// inline parses an inline request: words on a line that ends with LF or CRLF.
 func (p *Parser) inline(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n int, err error) {
 	lf := p.lineFeed(buf)
 	if lf < 0 {
@@ -26,8 +26,8 @@ func (p *Parser) inline(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, 
 	return args, lf + 1, nil
 }
 
-// lineFeed returns the place of the LF that ends the line at the start of buf, or -1. A NUL hides everything behind it:
-// such a line never ends, so binary garbage is refused once it has grown to the limit and none of it is executed.
+// lineFeed returns the index of the LF that ends the line at the start of buf, or -1. A line with a NUL never ends, so
+// binary garbage is refused once it reaches the limit, and none of it is executed.
 func (p *Parser) lineFeed(buf []byte) int {
 	fresh := buf[p.seen:]
 	i := bytes.IndexByte(fresh, '\n')
@@ -35,7 +35,7 @@ func (p *Parser) lineFeed(buf []byte) int {
 		fresh = fresh[:i]
 	}
 	if nul := bytes.IndexByte(fresh, 0); nul >= 0 {
-		p.seen += nul // and stays there
+		p.seen += nul // Every later call stops at this NUL again.
 		return -1
 	}
 	if i < 0 {
@@ -103,8 +103,8 @@ func quotedWord(line []byte, i int, word []byte) (unquoted []byte, next int) {
 	return word, i
 }
 
-// unescape reads the escape at line[i]. An escape needs one more byte behind it on the line, if only the closing quote;
-// a backslash without that room stands for itself.
+// unescape decodes the escape sequence at line[i]. At least one byte must follow the sequence, if only the closing
+// quote; otherwise the backslash is literal.
 func unescape(line []byte, i int, quote byte) (c byte, next int) {
 	if i+2 >= len(line) {
 		return '\\', i + 1

@@ -2,8 +2,8 @@ package resp
 
 import "slices"
 
-// These begin the annotations that our releases write between the commands of an append-only file. Package aof has
-// their forms. As a request such a line is blank, so that the file can be piped into a server.
+// The prefixes of the annotations that our releases write between the commands of an append-only file. Package aof
+// defines their formats. The request parser treats such a line as blank, so that the file can be piped into a server.
 const (
 	TimeNote           = "#TS:"
 	ChecksumNote       = "#CK:"
@@ -22,7 +22,7 @@ var notes = []string{
 	AncestryMoreNote,
 }
 
-// IsNote reports whether a line is such an annotation. Any other that begins with # is a command, as in Valkey.
+// IsNote reports whether line is an AOF annotation. Any other line that begins with # is a command, as in Valkey.
 func IsNote(line []byte) bool {
 	begins := func(prefix string) bool { return len(line) >= len(prefix) && string(line[:len(prefix)]) == prefix }
 	return begins("#") && slices.ContainsFunc(notes, begins)

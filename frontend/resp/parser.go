@@ -10,12 +10,12 @@ import (
 
 // Limits bounds what a Parser accepts. Zero fields mean the defaults of the constants below.
 type Limits struct {
-	InlineMax int // longest line without an end: an inline request, or the header of an array or a string
+	InlineMax int // longest unterminated line: an inline request, or an array or string header
 	ArgsMax   int // most arguments of one request
 	BulkMax   int // longest argument (proto-max-bulk-len)
 
-	// Unauthenticated adds UnauthArgsMax and UnauthBulkMax, so that a client who has not shown a password cannot make
-	// the server hold much; those two are answered with texts of their own.
+	// Unauthenticated also enforces UnauthArgsMax and UnauthBulkMax, so that a client cannot make the server buffer much
+	// before it has logged in. These two limits have their own error messages.
 	Unauthenticated bool
 }
 
@@ -32,25 +32,25 @@ const (
 	UnauthBulkMax = 16 << 10
 )
 
-// Parser takes requests out of a query buffer. The zero value is ready. It remembers how far it came in a request that
-// is not complete, so a request that arrives byte by byte costs time linear in its size. It keeps nothing for each
-// argument: when the last one is there, a second walk from header to header finds them.
+// Parser parses requests from a query buffer. The zero value is ready for use. It remembers its position in an
+// incomplete request, so a request that arrives byte by byte costs linear time. It stores nothing per argument: once
+// the request is complete, a second pass over the headers collects the arguments.
 type Parser struct {
-	first int // length of the incomplete request's own header
-	count int // arguments of it
-	pos   int // bytes of it that are parsed for good
-	seen  int // bytes from pos on that are known not to end the line
+	first int // length of the incomplete request's array header
+	count int // number of arguments that it announces
+	pos   int // bytes of the request that are already parsed
+	seen  int // bytes after pos already searched for the end of the line
 	left  int // arguments still to come; 0 between requests
-	bulk  int // length of the argument at pos, -1 while its header is not complete
+	bulk  int // length of the argument at pos; -1 while its header is incomplete
 	want  int
 }
 
-// Next takes the request at the start of buf. It appends the arguments, which are slices of buf (quoted words of an
-// inline request excepted), to argv and returns the grown slice and the number of bytes the request takes.
+// Next parses the request at the start of buf. It appends the arguments, which are slices of buf (except the quoted
+// words of an inline request), to argv, and returns the grown slice and the length of the request.
 //
-// n = 0 means that buf ends inside the request: call again with the same bytes and more behind them; they may have
-// moved. n > 0 without a new argument is an empty request (a blank line, an array of length 0 or less), to be passed
-// over. An error is a *ProtocolError; calling again gives it again, unless the limits have changed.
+// n = 0 means that the request is incomplete: call again with the same bytes, which may have moved, followed by more. n
+// > 0 without a new argument is an empty request (a blank line, or an array of length 0 or less), to be skipped. An
+// error is a *ProtocolError; another call returns it again, unless the limits have changed.
 func (p *Parser) Next(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n int, err error) {
 	if p.left == 0 {
 		if len(buf) == 0 {
@@ -94,17 +94,17 @@ func (p *Parser) collect(buf []byte, argv [][]byte) [][]byte {
 	return argv
 }
 
-// ArgumentBytes is what a slot of an argument costs beside its bytes.
+// ArgumentBytes is the memory overhead of one argument: the size of its slice header.
 const ArgumentBytes = 24
 
-// Overhead is what the arguments of the request under way cost beside their bytes, as far as they are here.
+// Overhead returns the memory overhead of the arguments received so far in the incomplete request.
 func (p *Parser) Overhead() int { return (p.count - p.left) * ArgumentBytes }
 
-// Want returns how many bytes are missing until the argument under way is complete, as of the last call of Next. It is
-// 0 when the parser waits for a header or a line, whose length nobody knows.
+// Want returns how many bytes the current argument still lacks, as of the last call of Next. It is 0 while the parser
+// waits for a header or a line, whose length is unknown.
 func (p *Parser) Want() int { return p.want }
 
-// Awaited is the length of the argument that is not complete, 0 when none is begun.
+// Awaited returns the announced length of the incomplete argument, or 0 if there is none.
 func (p *Parser) Awaited() int {
 	if p.want == 0 {
 		return 0
@@ -112,14 +112,14 @@ func (p *Parser) Awaited() int {
 	return p.bulk
 }
 
-// Parsed is how many bytes at the front of the next call's buffer are understood already: arguments that wait for
-// others.
+// Parsed returns how many bytes of the incomplete request are already parsed: its headers and complete arguments.
 func (p *Parser) Parsed() int { return p.pos }
 
 // InArray reports whether the request under way is an array whose header has been read.
 func (p *Parser) InArray() bool { return p.left > 0 }
 
-// Skip is Next for such a request if it is not wanted. The first n bytes of buf belong to it and must not come again.
+// Skip is Next for a request that is being discarded; InArray must hold. The caller must remove the first n bytes of
+// buf before the next call. done reports the end of the request.
 func (p *Parser) Skip(buf []byte, lim *Limits) (n int, done bool, err error) {
 	if done, err = p.arguments(buf, lim); err != nil {
 		return 0, false, err
@@ -137,8 +137,8 @@ func (p *Parser) Skip(buf []byte, lim *Limits) (n int, done bool, err error) {
 // Reset forgets a half-parsed request; the next call of Next starts at the first byte of its buffer.
 func (p *Parser) Reset() { *p = Parser{} }
 
-// whole is the fast way for what nearly every request is: a complete array in its shortest form and within the limits.
-// It keeps no state and returns n = 0 for everything else, errors too, which then go the exact way.
+// whole is the fast path for nearly all requests: a complete array in canonical form and within the limits. It keeps no
+// state, and returns n = 0 for anything else, including errors, which the slow path then handles.
 func whole(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n int) {
 	bulkMax, argsMax := lim.bulkMax(), lim.argsMax()
 	count, i := short(buf, 1)
@@ -167,7 +167,7 @@ func whole(buf []byte, argv [][]byte, lim *Limits) (args [][]byte, n int) {
 	return args, i
 }
 
-// short is number for one or two digits, as most lengths have, read in one word. Other input gives -1.
+// short is a fast path of number for one or two digits, as most lengths have. It returns -1 for any other input.
 func short(buf []byte, i int) (value, next int) {
 	const crlf = '\r' | '\n'<<8
 	if i+4 <= len(buf) {
@@ -183,8 +183,8 @@ func short(buf []byte, i int) (value, next int) {
 	return -1, i
 }
 
-// number reads digits and CRLF from buf[i:] and returns what stands after them; value is -1 unless it has one to nine
-// digits without a leading zero and the line is complete.
+// number parses digits and CRLF at buf[i:], and returns the value and the index after the line. value is -1 unless
+// there are one to nine digits without a leading zero, and the line is complete.
 func number(buf []byte, i int) (value, next int) {
 	start := i
 	for ; i < len(buf) && i-start < 9; i++ {
@@ -227,7 +227,7 @@ func (p *Parser) arrayHeader(buf []byte, lim *Limits) (n int, err error) {
 	return 0, nil
 }
 
-// arguments reads on until the request is complete (done) or buf ends.
+// arguments advances over the request's arguments until the request is complete (done) or buf ends.
 func (p *Parser) arguments(buf []byte, lim *Limits) (done bool, err error) {
 	p.want = 0
 	for p.left > 0 {
@@ -254,7 +254,8 @@ func (p *Parser) arguments(buf []byte, lim *Limits) (done bool, err error) {
 	return true, nil
 }
 
-// shortHeader is the fast way for the header of a short argument. It does nothing and reports false for any other.
+// shortHeader is the fast path for the header of a short argument. For any other header it does nothing and returns
+// false.
 func (p *Parser) shortHeader(buf []byte, lim *Limits) bool {
 	length, start := short(buf, p.pos+1)
 	if length < 0 || buf[p.pos] != '$' || length > lim.bulkMax() {
@@ -286,7 +287,8 @@ func (p *Parser) bulkHeader(buf []byte, cr int, lim *Limits) error {
 	return nil
 }
 
-// line finds the CR that ends the line at p.pos and has one more byte behind it; -1 when buf ends before.
+// line returns the index of the CR that ends the line at p.pos, or -1 if that CR and the byte after it have not both
+// arrived.
 func (p *Parser) line(buf []byte, lim *Limits, tooBig error) (cr int, err error) {
 	from := p.pos + p.seen
 	i := bytes.IndexByte(buf[from:], '\r')

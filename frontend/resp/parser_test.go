@@ -16,7 +16,8 @@ type parsed struct {
 	used     int
 }
 
-// parseStream feeds stream to one parser, cut at the given places, as a server does: what is taken leaves the buffer.
+// parseStream feeds stream to one parser, split at the offsets in cuts. Like a server, it removes parsed requests from
+// the buffer.
 func parseStream(stream []byte, cuts []int, lim *Limits) parsed {
 	var p Parser
 	var out parsed
@@ -154,7 +155,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// An error is asked for again after the requests before it have run; by then the limits may allow what they refused.
+// The server parses a bad request again after the requests before it have run. By then the limits may allow it.
 func TestErrorIsRepeatedUntilLimitsChange(t *testing.T) {
 	in := []byte("*11\r\n" + strings.Repeat("$1\r\na\r\n", 11))
 	var p Parser
@@ -190,7 +191,7 @@ func TestWant(t *testing.T) {
 	}
 }
 
-// Time is linear: a million arguments, a byte at a time, would take hours if each call began from the front.
+// Parsing takes linear time: a million arguments, a byte at a time, would take hours if each call started over.
 func TestMillionArgumentsDrippingIn(t *testing.T) {
 	const count = 1_000_000
 	in := append(fmt.Appendf(nil, "*%d\r\n", count), bytes.Repeat([]byte("$1\r\na\r\n"), count)...)
@@ -279,7 +280,7 @@ func FuzzParser(f *testing.F) {
 			}
 		}
 		if len(in) > 64 {
-			return // a line that grows beyond the limit is refused when torn and may be taken when whole
+			return // An overlong line is refused if it is split, but may be accepted if it arrives whole.
 		}
 		every := make([]int, len(in))
 		for i := range every {

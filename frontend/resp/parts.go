@@ -1,33 +1,34 @@
 package resp
 
-// A long reply leaves Buf in parts as it is written. So it is never copied to grow, takes no more memory than its
-// length, and each part is freed as soon as it is sent. Only bytes behind every Mark leave, so offsets stay valid.
-// The first and the last byte of a reply stay too, so that each part lies between the offsets of its own reply.
+// A long reply is moved out of Buf into parts (Writer.Shared) as it is written. So it is never copied to grow, takes no
+// more memory than its length, and each part is freed as soon as it is sent. Only bytes after every open Mark are
+// moved, so that marks stay valid. The first and the last byte of a reply also stay in Buf, so that each part lies
+// strictly between the offsets of its own reply.
 
-// partMin is the shortest part.
+// partMin is the minimum length of a part.
 const partMin = longReply / 2
 
 // Space is where a Writer gets the memory for long replies.
 type Space interface {
-	// Terms says what may happen to the reply under way.
+	// Terms returns the conditions for the current reply.
 	Terms() Terms
-	// Part returns n bytes, and what frees them unless they are on the heap; nil if the process has no memory.
+	// Part allocates n bytes, or returns nil if the process has no memory. free releases them, and is nil for heap memory.
 	Part(n int) (part []byte, free func())
 	// HasRoom reports whether the process may allocate n bytes on the heap.
 	HasRoom(n int) bool
 }
 
-// Terms are a Space's conditions for one reply. The zero value keeps it in Buf, whatever that takes.
+// Terms are a Space's conditions for one reply. The zero value keeps the reply in Buf, however large it gets.
 type Terms struct {
-	Start     int  // of the reply in Buf
-	InParts   bool // the reply goes to a connection, and nothing reads it before
+	Start     int  // offset of the reply in Buf
+	InParts   bool // parts are allowed: the reply goes straight to a connection, unread
 	Refusable bool // if memory runs out, Refused is set and the rest of the reply is dropped
 }
 
 // HasRoom reports whether the process may allocate n bytes for building a reply.
 func (w *Writer) HasRoom(n int) bool { return w.Space == nil || w.Space.HasRoom(n) }
 
-// Share appends a part that lies elsewhere.
+// Share appends s, a part of the output that lies outside Buf.
 func (w *Writer) Share(s Shared) {
 	s.allBefore, s.ownBefore = 0, 0
 	if last := len(w.Shared) - 1; last >= 0 {
@@ -36,7 +37,7 @@ func (w *Writer) Share(s Shared) {
 	w.Shared = append(w.Shared, s)
 }
 
-// through returns the running totals that include the part.
+// through returns the running totals up to and including s.
 func (s *Shared) through() (all, own int) {
 	if s.Own {
 		return s.allBefore + len(s.Bytes), s.ownBefore + len(s.Bytes)
@@ -44,7 +45,7 @@ func (s *Shared) through() (all, own int) {
 	return s.allBefore + len(s.Bytes), s.ownBefore
 }
 
-// Outside returns the length of all parts, and of those that are the writer's own.
+// Outside returns the total length of the parts outside Buf, and of those among them that are marked Own.
 func (w *Writer) Outside() (all, own int) {
 	if len(w.Shared) == 0 {
 		return 0, 0
@@ -53,13 +54,14 @@ func (w *Writer) Outside() (all, own int) {
 	return all - w.Shared[0].allBefore, own - w.Shared[0].ownBefore
 }
 
-// OwnLen is the length of what was written, without the parts that others hold too.
+// OwnLen is the length of the output, without the parts that are shared with others.
 func (w *Writer) OwnLen() int {
 	_, own := w.Outside()
 	return len(w.Buf) + own
 }
 
-// Cut takes back all that was written from Buf[at] on. Its parts stay, empty, as their Done may take locks.
+// Cut discards all that was written from Buf[at] on. Discarded parts with a Done stay as empty entries, since Done may
+// take locks and cannot be called here.
 func (w *Writer) Cut(at int) {
 	n := len(w.Shared)
 	for n > 0 && w.Shared[n-1].At > at {
@@ -76,8 +78,8 @@ func (w *Writer) Cut(at int) {
 	}
 }
 
-// Spill moves the end of a reply that is made of many short ones into a part, once that is long. It reports false if
-// there is no memory for it.
+// Spill moves the tail of the current reply into a part, once many short elements have made it long. It returns false
+// if there is no memory for the part.
 func (w *Writer) Spill() bool {
 	if len(w.Buf) < longReply || w.Space == nil {
 		return true
@@ -95,8 +97,8 @@ func (w *Writer) Spill() bool {
 	return ok
 }
 
-// Stow moves all of Buf into parts, so that output which waits takes no more memory than its length. No offset into Buf
-// stays valid. It reports false, and changes nothing, if Space has no memory. Buf must not be empty.
+// Stow moves all of Buf into parts, so that waiting output takes no more memory than its length. It invalidates all
+// offsets into Buf. It returns false, and changes nothing, if Space has no memory. Buf must not be empty.
 func (w *Writer) Stow() bool {
 	stowed, free := w.Space.Part(len(w.Buf))
 	if stowed == nil {
@@ -134,8 +136,8 @@ func (w *Writer) Long(b []byte) {
 	w.Raw(b)
 }
 
-// movable returns from where on bytes may leave Buf. One byte stays behind each offset that others hold, which tells
-// the parts behind it from those in front.
+// movable returns the first offset in Buf from which bytes may move into a part. One byte stays after start and after
+// the last Mark, so that the parts after such an offset can be told from those before it.
 func (w *Writer) movable(start int) int {
 	from := max(start, w.marked) + 1
 	if last := len(w.Shared) - 1; last >= 0 {
@@ -144,7 +146,8 @@ func (w *Writer) movable(start int) int {
 	return from
 }
 
-// appendLong appends text to a buffer that is long, or becomes so.
+// appendLong appends text to a reply that is or becomes long. It moves the text into a part if Space allows that, and
+// otherwise grows Buf. If memory runs out, it may set Refused.
 func appendLong[S []byte | string](w *Writer, text S) {
 	var terms Terms
 	if w.Space != nil {

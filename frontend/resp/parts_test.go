@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// budget is a Space with so many bytes.
+// budget is a Space with a limited number of bytes left.
 type budget struct {
 	terms Terms
 	left  int

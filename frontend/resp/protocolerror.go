@@ -1,10 +1,10 @@
 package resp
 
-// ProtocolError says why a request cannot be parsed. The stream cannot be trusted any more after it: the peer gets the
-// text as an error reply and is cut off.
+// ProtocolError says why a request cannot be parsed. The rest of the stream is then unusable: the peer gets the text as
+// an error reply, and is disconnected.
 type ProtocolError struct{ Reason string }
 
-// Error returns the text as it goes over the wire behind the code ERR.
+// Error returns the text that follows "ERR " in the reply.
 func (e *ProtocolError) Error() string { return "Protocol error: " + e.Reason }
 
 var (
@@ -19,7 +19,7 @@ var (
 	errCRLF         = &ProtocolError{"invalid CRLF in request"}
 )
 
-// errNotBulk quotes the byte that stands where a string header should.
+// errNotBulk returns the error for a byte other than '$' at the start of an argument.
 func errNotBulk(got byte) error {
 	return &ProtocolError{"expected '$', got '" + string([]byte{got}) + "'"}
 }

@@ -39,23 +39,24 @@ type Value struct {
 	// Str is the text of simple strings, errors, strings, big numbers and doubles (as sent), and of a verbatim string
 	// with its format ("txt:...").
 	Str string
-	// Int is an integer, or 1 for true.
+	// Int is the value of an integer. For a boolean it is 1 or 0.
 	Int int64
-	// Double is a double.
+	// Double is the parsed value of a KindDouble.
 	Double float64
-	// Elems are the elements of an aggregate; of a map and an attribute keys and values in turn.
+	// Elems are the elements of an aggregate. For a map or an attribute, keys and values alternate.
 	Elems []Value
 }
 
 // IsError reports whether the value is an error reply, whose text is v.Str.
 func (v Value) IsError() bool { return v.Kind == KindError || v.Kind == KindBulkError }
 
-// Reader takes replies of either protocol version from a stream. What is read is bounded: a line by LineMax, a string
-// by BulkMax, elements in all by ElemsMax, and nesting by DepthMax. Bound sets narrower limits.
+// Reader parses replies of either protocol version from a stream. It limits a line to LineMax, a string to BulkMax, a
+// reply's total elements to ElemsMax, and nesting to DepthMax. Bound sets lower limits.
 type Reader struct {
 	in                 *bufio.Reader
 	elemsMax, bytesMax int
-	elems, bytes       int // left for the value under way
+	// elems and bytes are the remaining budgets for the current reply.
+	elems, bytes int
 }
 
 const (
@@ -65,29 +66,29 @@ const (
 	ElemsMax = 16 << 20
 	// DepthMax is how deep aggregates nest.
 	DepthMax = 64
-	// readStep is how much memory an announced length is worth before its bytes come.
+	// readStep is how much of a string's announced length is allocated before the bytes arrive.
 	readStep = 1 << 20
 )
 
-// ErrReply says that the stream is no valid reply, or a larger one than the reader takes. Nothing sensible follows it.
+// ErrReply means that a reply is malformed or exceeds the reader's limits. The stream is unusable after it.
 var ErrReply = errors.New("malformed reply")
 
 // NewReader reads replies from r.
 func NewReader(r io.Reader) *Reader { return NewReaderSize(r, readerBuffer) }
 
-// NewReaderSize reads replies from r through a buffer of so many bytes: a small one for a connection that is one of
-// many and says little. A string that is longer is read past it.
+// NewReaderSize reads replies from r through a buffer of size bytes. A small buffer suits many connections with little
+// traffic, and does not limit the length of strings.
 func NewReaderSize(r io.Reader, size int) *Reader {
 	return &Reader{in: bufio.NewReaderSize(r, size), elemsMax: ElemsMax, bytesMax: math.MaxInt}
 }
 
-// Bound limits what the peer of the stream can make the reader keep of one reply. More elements are an ErrReply; text
-// beyond so many bytes in all is read and dropped, so that a long reply costs neither memory nor the connection.
+// Bound limits the memory that one reply can take. More than elems elements are an ErrReply. Text beyond a total of
+// bytes is read and dropped, so that a long reply costs neither memory nor the connection.
 func (r *Reader) Bound(elems, bytes int) { r.elemsMax, r.bytesMax = elems, bytes }
 
 const readerBuffer = 16 << 10
 
-// Buffered is the reader under the Reader, for a protocol that changes in the middle of the stream.
+// Buffered returns the underlying bufio.Reader, for a protocol that changes in the middle of the stream.
 func (r *Reader) Buffered() *bufio.Reader { return r.in }
 
 // Read returns the next value. An attribute is a value of its own, before the one that it describes. The error is
@@ -164,7 +165,7 @@ func (r *Reader) aggregate(v Value, n int64, depth int) (Value, error) {
 		return Value{}, err
 	}
 	r.elems -= int(n)
-	for range n { // grown as elements come, not as announced
+	for range n { // Elems grows as elements arrive, since the announced count is not trusted.
 		elem, err := r.value(depth + 1)
 		if err != nil {
 			return Value{}, err
@@ -192,7 +193,7 @@ func (r *Reader) line() ([]byte, error) {
 	return line[:max(n, 0)], check(err == nil && n >= 0 && line[n] == '\r', "line")
 }
 
-// keep takes from the bytes that are left as many of n as there are.
+// keep deducts up to n bytes from the reply's text budget, and returns how many of them may be kept.
 func (r *Reader) keep(n int) int {
 	n = min(n, r.bytes)
 	r.bytes -= n
@@ -221,7 +222,7 @@ func (r *Reader) text(n int64) (string, error) {
 		return "", unexpected(err)
 	}
 	err = check(end[0] == '\r' && end[1] == '\n', "end of string")
-	_, _ = r.in.Discard(2) // they were there
+	_, _ = r.in.Discard(2) // cannot fail after Peek
 	return string(text), err
 }
 

@@ -78,8 +78,8 @@ func TestReaderTruncated(t *testing.T) {
 	}
 }
 
-// TestReaderBound reads replies that are larger than what is kept: text is cut, elements are refused, and the next
-// reply is read as if nothing had been.
+// TestReaderBound reads replies that exceed the bounds. Long text is truncated without disturbing the next reply, and
+// too many elements are an error.
 func TestReaderBound(t *testing.T) {
 	long := strings.Repeat("x", 3*readerBuffer)
 	r := NewReader(strings.NewReader(fmt.Sprintf("$%d\r\n%s\r\n*2\r\n$3\r\nabc\r\n$%d\r\n%s\r\n-%s\r\n+OK\r\n"+

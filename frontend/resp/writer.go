@@ -8,43 +8,56 @@ import (
 	"valkey/internal/double"
 )
 
-// Writer appends replies to Buf in the protocol version Proto (2 or 3). It allocates only when Buf has to grow.
-// A Writer is a plain value: whoever owns Buf may take it, cut it or put another one in its place between two replies.
+// Writer appends replies to Buf in the protocol version Proto (2 or 3). It allocates only when Buf has to grow. A
+// Writer is a plain value: its owner may take, truncate or replace Buf between two replies.
 type Writer struct {
-	Buf    []byte
-	Shared []Shared // parts of the replies that lie elsewhere, in order
+	Buf []byte
+	// Shared lists the parts of the output that lie outside Buf, in order.
+	Shared []Shared
 	Proto  int
-	Late   bool // a header was put in afterwards (see Later); the owner clears it
+	// Late is set when a header is inserted after its elements (see Later). The owner clears it.
+	Late bool
 
-	Space   Space // nil keeps every reply in Buf
-	Refused bool  // Space had no memory, and the reply under way is incomplete: the owner has to Cut it
+	// Space provides memory for long replies. If it is nil, every reply stays in Buf.
+	Space Space
+	// Refused says that Space had no memory, so the current reply is incomplete. The owner must Cut it.
+	Refused bool
 
-	marked int // the highest Mark that may be open
+	// marked is the highest Mark that may still be open.
+	marked int
 	long   forecast
 }
 
-// Shared is a part of the replies that is not in Buf, mostly since others hold the same bytes: it stands in front of
-// Buf[At]. It is added with Share.
+// Shared is a part of the output that lies outside Buf, mostly because others hold the same bytes. It is sent just
+// before Buf[At]. Writer.Share adds one.
 type Shared struct {
-	At      int
-	Bytes   []byte
-	Message bool   // pub/sub: limits count it when it is the next to be sent
-	Own     bool   // a part of a long reply, which counts as Buf does
-	Done    func() // ends the use of Bytes, once; it may take locks. Nil if the connection owns them
+	At    int
+	Bytes []byte
+	// Message marks a pub/sub message, which output limits count only when it is the next to be sent.
+	Message bool
+	// Own marks a part of a long reply, which is not shared and counts like Buf.
+	Own bool
+	// Done releases Bytes. It is called once, and may take locks. It is nil if the connection owns Bytes.
+	Done func()
 
-	allBefore, ownBefore int // running totals of the parts in front of it
+	// allBefore and ownBefore are the total lengths of all earlier parts, and of those marked Own.
+	allBefore, ownBefore int
 }
 
-// Unsent is what a connection was handed and its peer has not taken.
+// Unsent describes the output that a connection has queued but not yet written.
 type Unsent struct {
-	Bytes   int // the connection's own
-	Offered int // in shared values of which the socket was offered some last; all of them, as they are held until sent
-	Waiting int // shared, and behind that
+	// Bytes is the length of the output that is not shared.
+	Bytes int
+	// Offered is the length of the shared values included in the last write. They count in full, since they are held until
+	// completely sent.
+	Offered int
+	// Waiting is the length of the remaining shared values.
+	Waiting int
 	Chunks  int
 }
 
-// SharedMin is the length from which sharing a string costs less than copying it: Valkey's, so that output limits count
-// the same replies.
+// SharedMin is the length from which a string is shared instead of copied. It matches Valkey's threshold, so that
+// output limits count the same replies.
 const SharedMin = 16 << 10
 
 // Len is the length of all that was written.
@@ -53,7 +66,7 @@ func (w *Writer) Len() int {
 	return len(w.Buf) + all
 }
 
-// Joined gives what was written from Buf[from] on in one piece: for checks and tests.
+// Joined returns the output from Buf[from] on, including its parts, as one slice. It is for checks and tests.
 func (w *Writer) Joined(from int) []byte {
 	if len(w.Shared) == 0 {
 		return w.Buf[from:]
@@ -68,7 +81,7 @@ func (w *Writer) Joined(from int) []byte {
 	return append(all, w.Buf[from:]...)
 }
 
-// Split takes what was written before Buf[at] into a writer of its own. Offsets into Buf stay good.
+// Split moves the output before Buf[at] into a new writer. w.Buf is left as it is, so offsets into it stay valid.
 func (w *Writer) Split(at int) Writer {
 	n := 0
 	for n < len(w.Shared) && w.Shared[n].At < at {
@@ -79,7 +92,7 @@ func (w *Writer) Split(at int) Writer {
 	return first
 }
 
-// Join appends what another writer has from Buf[at] on.
+// Join appends the output of o from o.Buf[at] on, including its parts.
 func (w *Writer) Join(o *Writer, at int) {
 	for _, s := range o.Shared {
 		s.At += len(w.Buf) - at
@@ -88,14 +101,14 @@ func (w *Writer) Join(o *Writer, at int) {
 	w.Buf = append(w.Buf, o.Buf[at:]...)
 }
 
-// BulkShared is Bulk of bytes that stay as they are until done is called.
+// BulkShared is Bulk without a copy. b must stay unchanged until done is called.
 func (w *Writer) BulkShared(b []byte, done func()) {
 	w.header('$', len(b))
 	w.Share(Shared{At: len(w.Buf), Bytes: b, Done: done})
 	w.crlf()
 }
 
-// BulkParts is Bulk of a string in parts that are not empty. The connection owns them from then on.
+// BulkParts is Bulk for a string given as non-empty parts. The connection takes ownership of them.
 func (w *Writer) BulkParts(parts [][]byte) {
 	n := 0
 	for _, p := range parts {
@@ -108,7 +121,7 @@ func (w *Writer) BulkParts(parts [][]byte) {
 	w.crlf()
 }
 
-// Mark remembers where the header of an aggregate belongs whose length is known only after its elements. See Later.
+// Mark is the offset in Buf at which an aggregate's header will be inserted, once its length is known. See Later.
 type Mark int
 
 // OK writes the status reply OK.
@@ -157,7 +170,7 @@ func (w *Writer) Bulk(b []byte) {
 	w.crlf()
 }
 
-// BulkKept is Bulk that leaves the string in Buf. It returns that copy, which is valid until the next write.
+// BulkKept is Bulk that always copies b into Buf. It returns that copy, which is valid until the next write.
 func (w *Writer) BulkKept(b []byte) []byte {
 	w.header('$', len(b))
 	at := len(w.Buf)
@@ -238,7 +251,7 @@ func (w *Writer) Double(f float64) {
 	w.DoubleText(double.Append(text[:0], f))
 }
 
-// DoubleText is Double for a number that is written out already, and may have more digits than a double.
+// DoubleText is Double for a number that is already formatted, and may have more digits than a double.
 func (w *Writer) DoubleText(s []byte) {
 	if w.Proto != 3 {
 		w.Bulk(s)
@@ -314,7 +327,7 @@ func (w *Writer) Command(argv [][]byte) {
 	}
 }
 
-// CommandWithout is Command without the bytes of one argument. It returns where in Buf they belong.
+// CommandWithout is Command, but omits the bytes of argv[missing]. It returns the offset in Buf where they belong.
 func (w *Writer) CommandWithout(argv [][]byte, missing int) (at int) {
 	w.Array(len(argv))
 	for _, a := range argv[:missing] {
@@ -329,11 +342,11 @@ func (w *Writer) CommandWithout(argv [][]byte, missing int) (at int) {
 	return at
 }
 
-// Raw appends bytes that are protocol already.
+// Raw appends bytes that are already RESP-encoded.
 func (w *Writer) Raw(b []byte) { w.Buf = append(w.Buf, b...) }
 
-// Later marks the place of an aggregate whose length is not known yet. Write its elements, then call EndArray, EndMap
-// or EndSet with the mark: the header is put in place and the elements move behind it, so nested marks end inside out.
+// Later marks the start of an aggregate whose length is not known yet. Write its elements, then call EndArray, EndMap
+// or EndSet with the mark. That inserts the header and shifts the elements, so nested marks must end innermost first.
 func (w *Writer) Later() Mark {
 	w.marked = len(w.Buf)
 	return Mark(w.marked)
@@ -371,7 +384,7 @@ func (w *Writer) insertHeader(m Mark, kind byte, n int) {
 	w.Insert(m, appendHeader(space[:0], kind, n))
 }
 
-// Insert puts protocol at a mark, in front of what was written since.
+// Insert inserts head, which is RESP-encoded, at m, before all that was written since.
 func (w *Writer) Insert(m Mark, head []byte) {
 	end := len(w.Buf)
 	w.marked = int(m)
@@ -387,7 +400,7 @@ func (w *Writer) header(kind byte, n int) { w.Buf = appendHeader(w.Buf, kind, n)
 
 func (w *Writer) crlf() { w.Buf = append(w.Buf, '\r', '\n') }
 
-// headerLenMax is a kind, the 19 digits and the sign of a number, CR and LF.
+// headerLenMax is the longest header: a type byte, a sign and 19 digits, and CRLF.
 const headerLenMax = 1 + 20 + 2
 
 func appendHeader(b []byte, kind byte, n int) []byte {

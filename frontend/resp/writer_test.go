@@ -26,9 +26,10 @@ func TestSplitWriter(t *testing.T) {
 
 func TestWriter(t *testing.T) {
 	cases := []struct {
-		name         string
-		write        func(w *Writer)
-		resp2, resp3 string // resp3 empty: the same
+		name  string
+		write func(w *Writer)
+		// An empty resp3 means the same as resp2.
+		resp2, resp3 string
 	}{
 		{"ok", func(w *Writer) { w.OK() }, "+OK\r\n", ""},
 		{"simple", func(w *Writer) { w.Simple("PONG") }, "+PONG\r\n", ""},
@@ -134,7 +135,7 @@ func TestSplitWordsLeavesTheLineAlone(t *testing.T) {
 	}
 }
 
-// A string that is shared stands where it was written, also when a header is put before it later.
+// A shared string keeps its position in the output, even when a header is inserted before it later.
 func TestSharedStrings(t *testing.T) {
 	w := Writer{Proto: 2}
 	w.Int(7)
