@@ -6,69 +6,79 @@ import (
 	"valkey/internal/clock"
 )
 
-// BlockKind says what a client waits for.
+// BlockKind says what a blocked client waits for.
 type BlockKind uint8
 
-// The kinds of waiting.
+// The things that a client can wait for.
 const (
 	BlockNone      BlockKind = iota
 	BlockKeys                // data at one of its keys
 	BlockReplicas            // acknowledgements (WAIT, WAITAOF)
-	BlockPostponed           // the end of CLIENT PAUSE; the command runs again then
-	BlockShutdown            // the end of a SHUTDOWN that waits
-	BlockMigrate             // that its keys have been taken elsewhere (MIGRATE)
-	BlockMoving              // for another's MIGRATE of its keys; the command runs again then
-	BlockAnswer              // what a sentinel's group or disk says
-	BlockYield               // for its own command, which has yielded to other clients
-	BlockTask                // for the long part of its own command; the command runs again then
-	BlockLibrary             // for a loaded library to answer
+	BlockPostponed           // the end of CLIENT PAUSE; the command then runs again
+	BlockShutdown            // the end of a SHUTDOWN that is waiting
+	BlockMigrate             // the transfer of the keys of its own MIGRATE
+	BlockMoving              // another client's MIGRATE of its keys; the command then runs again
+	BlockAnswer              // in a sentinel, an answer from the group or the disk
+	BlockYield               // its own command, which has yielded to other clients
+	BlockTask                // the long-running part of its own command; the command then runs again
+	BlockLibrary             // an answer from a module library
 )
 
-// Block is a client that waits. It is made by engine.Call.Block and ended by the engine.
+// Block is the state of a blocked client. engine.Call.Block creates it, and the engine ends it.
 type Block struct {
-	Kind     BlockKind
-	Argv     [][]byte      // the command, copied; runs again when what it waits for has come
-	Release  func()        // frees the memory of Argv; nil on the heap, and for a task, which does that itself
-	Deadline clock.Instant // 0 waits for ever
+	Kind BlockKind
+	// Argv is a copy of the command, which runs again when the wait is over.
+	Argv [][]byte
+	// Release frees the memory of Argv. It is nil if Argv is on the heap, and for a BlockTask, which frees Argv itself.
+	Release func()
+	// Deadline is when the wait times out, or 0 for never.
+	Deadline clock.Instant
 
-	Strict bool  // strict mode has postponed the command
-	Mark   int64 // in strict mode, the offset that has to be committed before the wait may end with a reply
+	// Strict says that strict mode has postponed the command.
+	Strict bool
+	// Mark is the replication offset that strict mode must commit before the wait may end with a reply.
+	Mark int64
 
 	// Droppable says that Valkey has this wait too, and drops the command if its client leaves: see Client.Awaits.
 	Droppable bool
 
-	// Alone says that the command waits for keys and was sent by itself; see Call.WaitsAlone.
+	// Alone says that the command blocks on keys, and follows no write in its pipeline; see Call.WaitsAlone.
 	Alone bool
 
-	Uninterruptible bool  // CLIENT UNBLOCK does not end the wait
-	Muted           uint8 // the effects.Sinks that get none of the command's effects when it runs again
+	// Uninterruptible says that CLIENT UNBLOCK cannot end the wait.
+	Uninterruptible bool
+	// Muted is the effects.Sinks (AOF, replicas) to which the command is not propagated when it runs again.
+	Muted uint8
 
-	// Where the wait stands in the engine's tables: among the deadlines, and among the waits for replicas.
+	// Place is the index in the engine's deadline heap, and Slot the index in its list of BlockReplicas waits.
 	Place int
 	Slot  int
-	// KeyBytes is the memory that it has added to the queues of its keys.
+	// KeyBytes is the memory that this wait has added to its keys' queues of blocked clients.
 	KeyBytes int
 
-	// TimedOut writes the reply of a wait that ended without success (deadline, CLIENT UNBLOCK). Never nil where a
+	// TimedOut writes the reply for a wait that ends without success (deadline, CLIENT UNBLOCK). It must not be nil if a
 	// deadline may be set.
 	TimedOut func(w *resp.Writer)
-	// OnTimeout, unless nil, ends the wait in place of TimedOut. OnEnd, unless nil, is told when the wait ends, for
-	// whatever reason; it must not change anything of the engine.
+	// OnTimeout, unless nil, ends the wait in place of TimedOut. OnEnd, unless nil, is called when the wait ends for any
+	// reason; it must not change the engine's state.
 	OnTimeout, OnEnd func()
-	// Ready reports whether a BlockReplicas wait is over and then writes the reply.
-	Ready     func(w *resp.Writer) bool
-	StartedNs int64 // monotonic, for the command's statistics
+	// Ready reports whether a BlockReplicas wait is over and, if so, writes the reply.
+	Ready func(w *resp.Writer) bool
+	// StartedNs is a reading of Clock.Monotonic, for the command's statistics.
+	StartedNs int64
 }
 
-// WaitsAlone reports whether a call is a command such as BLPOP that follows no write in its pipeline. Closing its
-// connection then hides no outcome, and a library that repeats the pipeline doubles nothing.
+// WaitsAlone reports whether the call is a blocking command on keys, such as BLPOP, that follows no write in its
+// pipeline. Closing its connection then hides no write's outcome, and a client library that retries the pipeline runs
+// no write twice.
 func (c *Call) WaitsAlone() bool {
 	followsWrite := c.Client.W.Len() > 0 && c.Client.WriteMs != 0
 	return c.Cmd != nil && c.Cmd.Flags.Has(command.Blocking) && c.Cmd.HasKeys() && !followsWrite
 }
 
-// OnlyWaits reports whether a client is blocked in such a command, with nothing else outstanding. When the primary
-// moves, it is closed without an error: workers reconnect after that, whereas an error reply ends some.
+// OnlyWaits reports whether the client is blocked in a command for which Call.WaitsAlone holds, with nothing else
+// outstanding. In a failover such a client is closed without an error reply: workers reconnect after a close, whereas
+// an error makes some of them exit.
 func (c *Client) OnlyWaits() bool {
 	if c.Block == nil || !c.Block.Alone || c.Link == nil || c.Holding() {
 		return false

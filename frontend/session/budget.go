@@ -2,40 +2,45 @@ package session
 
 import "slices"
 
-// The kernel ends a process that exceeds its limit, whatever maxmemory-clients says. So whenever clients have grown by
-// a step, the server asks whether it still has a margin, and otherwise closes the largest of them.
+// The kernel kills a process that exceeds its memory limit, whatever maxmemory-clients says. So whenever the clients'
+// memory has grown by guardStep, the server checks that guardMargin is still free, and otherwise closes the largest
+// clients.
 
-// Budget is what the server knows of the process's memory.
+// Budget tells the Front how close the process is to its memory limit.
 type Budget interface {
-	// HasMargin reports whether margin more bytes may become resident, after clients have taken some.
+	// HasMargin reports whether margin more bytes may become resident. taken is how much clients have grown since the last
+	// check.
 	HasMargin(taken, margin int) bool
-	// Abandoned returns the bytes of the values that only replies still hold.
+	// Abandoned returns the size of the values that have left the data set, but are still held by unsent replies.
 	Abandoned() int
 }
 
 const (
-	// guardStep is by how many bytes clients may grow between two checks, and guardMargin how many must be free at each.
+	// guardStep is how many bytes clients may grow by between two checks. guardMargin is how many must be free at each
+	// check.
 	guardStep   = 1 << 20
 	guardMargin = 4 * guardStep
 	// guardPeriodMs is the longest time between two checks.
 	guardPeriodMs = 1000
 
-	// Replies leave the heap once a client has stowClientMin bytes unsent, or all clients stowAllMin. Less than that
-	// mostly waits only for the end of the round, in buffers that are reused.
+	// Replies are moved off the heap (see Stow) once a client has stowClientMin bytes unsent, or all clients together
+	// stowAllMin. Smaller amounts mostly wait only for the end of the round, in buffers that are reused.
 	stowClientMin = 1 << 20
 	stowAllMin    = 8 << 20
-	// stowMin is the shortest output that is worth it. The link packs shorter ones together.
+	// stowMin is the shortest output that is worth stowing. The connection coalesces shorter ones.
 	stowMin = 4 << 10
 )
 
-// GuardMemory checks the process's margin if clients have grown by a step. No command may be running.
+// GuardMemory checks the process's free memory if clients have grown by guardStep, and may close some of them. No
+// command may be running.
 func (f *Front) GuardMemory() {
 	if f.Budget != nil && f.hasGrown() {
 		f.checkMargin()
 	}
 }
 
-// guardAtRest checks the margin once a second while clients hold enough to matter, as the data may have grown instead.
+// guardAtRest checks the process's free memory once a second, even if clients have not grown, since the data set may
+// have. It does nothing while clients hold less than guardMargin.
 func (f *Front) guardAtRest() {
 	due := f.Budget != nil && f.Now().MsSince(f.memory.checked) >= guardPeriodMs
 	if due && f.ClientMemory()+f.Budget.Abandoned() >= guardMargin {
@@ -43,8 +48,8 @@ func (f *Front) guardAtRest() {
 	}
 }
 
-// hasGrown reports whether clients have taken a step more since the last check. What others have let go meanwhile is
-// not set against that, as it may still be resident.
+// hasGrown reports whether clients have taken guardStep more bytes since the last check. Memory freed meanwhile is not
+// subtracted, as it may still be resident.
 func (f *Front) hasGrown() bool {
 	m := &f.memory
 	shared := m.waits + int(m.messages.Load()) + f.Budget.Abandoned()
@@ -75,11 +80,12 @@ func (f *Front) awaitsClosing() bool {
 // a check of the margin.
 func (f *Front) NoteRefusal() { f.memory.short, f.memory.refused = true, true }
 
-// ShortOfMemory reports whether the batch should leave its other commands to the next one. What closed clients and
-// refused replies hold is freed only between two batches.
+// ShortOfMemory reports whether the batch should defer its remaining commands to the next batch. The memory of closed
+// clients and refused replies is freed only between batches.
 func (f *Front) ShortOfMemory() bool { return f.memory.short }
 
-// RelieveShortage begins a batch of clients' commands.
+// RelieveShortage is called at the start of a batch. It clears ShortOfMemory, after checking the free memory if a
+// client was refused some.
 func (f *Front) RelieveShortage() {
 	if f.memory.refused {
 		f.checkMargin()
@@ -87,8 +93,8 @@ func (f *Front) RelieveShortage() {
 	f.memory.short, f.memory.refused = false, false
 }
 
-// closeLargest closes clients until that frees the margin, and reports whether it has. If all of them together hold
-// less, they are not the cause, and stay.
+// closeLargest closes the largest clients until that frees guardMargin, and reports whether it did. If all clients
+// together hold less, they are not the cause, and none is closed.
 func (f *Front) closeLargest(evenNoEvict bool) bool {
 	var holders []*Client
 	total := 0
@@ -109,7 +115,8 @@ func (f *Front) closeLargest(evenNoEvict bool) bool {
 	return true
 }
 
-// mayBeClosedForMemory is false for the links between servers, which have limits of their own.
+// mayBeClosedForMemory is true only for ordinary clients and subscribers. Connections between servers have separate
+// limits.
 func (c *Client) mayBeClosedForMemory() bool {
 	return !c.CloseASAP && c.Link != nil && (c.Class() == ClassNormal || c.Class() == ClassPubSub)
 }
@@ -118,7 +125,7 @@ func (c *Client) mayBeClosedForMemory() bool {
 func (f *Front) freedBy(c *Client) int {
 	n := c.Memory - clientBaseBytes - c.ReplyCapacity
 	if shared := f.Budget.Abandoned() + int(f.memory.messages.Load()); shared < c.lent {
-		n -= c.lent - shared // the rest stays in the data set
+		n -= c.lent - shared // The other lent values remain in the data set, and would not be freed.
 	}
 	if c.Block != nil {
 		n += c.Block.KeyBytes
@@ -136,8 +143,8 @@ func (f *Front) CloseForMemory(c *Client) {
 	c.Kill()
 }
 
-// Stow precedes the handing over of a client's replies to its link. If they are likely to wait, it moves them out of
-// W.Buf into parts, and reports true. A client is closed if there is no memory for that.
+// Stow is called before a client's replies are handed to its connection. If they are likely to wait there, it moves
+// them from W.Buf into exactly sized parts, and returns true. It closes the client if there is no memory for the parts.
 func (f *Front) Stow(c *Client) bool {
 	w := &c.W
 	if len(w.Buf) < stowMin && (len(w.Shared) == 0 || len(w.Buf) == 0 || cap(w.Buf) < replyBufferMax) {
@@ -152,7 +159,7 @@ func (f *Front) Stow(c *Client) bool {
 	}
 	if f.memory.output < stowAllMin && c.Link.Unsent().Bytes < stowClientMin {
 		_, own := w.Outside()
-		return own > 0 && w.Stow() // The rest of a long reply would keep all of W.Buf from being reused.
+		return own > 0 && w.Stow() // Otherwise the short rest of a long reply would keep all of W.Buf from being reused.
 	}
 	f.AccountMemory(c)
 	f.GuardMemory()

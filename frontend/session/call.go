@@ -11,18 +11,18 @@ type Call struct {
 	Front  *Front
 	Client *Client
 	Cmd    *command.Decl
-	Argv   [][]byte // Argv[0] is the command's name; the slices die with the batch
+	Argv   [][]byte // Argv[0] is the command's name; valid only during the batch
 	Reply  *resp.Writer
 
-	Size    int   // of the request on the wire
-	StartNs int64 // the monotonic time at which it began
-	Failed  bool  // it replied with an error; those of commands inside it are not its own
+	Size    int   // length of the request on the wire
+	StartNs int64 // Clock.Monotonic when the command began
+	Failed  bool  // the command replied with an error; errors of nested commands do not count
 
-	pushes   bool      // its reply is made of messages, which CLIENT REPLY OFF does not hold back
+	pushes   bool      // the reply consists of push messages, which CLIENT REPLY OFF does not suppress
 	redacted redaction // arguments that must not be logged
 }
 
-// redaction is a set of arguments: bit i is argument i, the last bit all from there on.
+// redaction is a bit set of argument indexes. The top bit stands for all indexes from redactionTop on.
 type redaction uint64
 
 const redactionTop = 63
@@ -37,7 +37,7 @@ type Handler = func(*Call) error
 // Command is a declaration with its handler.
 type Command = command.Command[Handler]
 
-// Arg gives argument i.
+// Arg returns argument i.
 func (c *Call) Arg(i int) []byte { return c.Argv[i] }
 
 // Int parses argument i as a 64-bit integer.
@@ -49,10 +49,10 @@ func (c *Call) Int(i int) (int64, error) {
 	return n, nil
 }
 
-// Is reports whether argument i is a word, in any case; the word is given in lower case.
+// Is reports whether argument i equals word, ignoring case. word must be in lower case.
 func (c *Call) Is(i int, word string) bool { return EqualFold(c.Argv[i], word) }
 
-// EqualFold reports whether b is an ASCII word in any case; word is in lower case.
+// EqualFold reports whether b equals word, ignoring ASCII case. word must be in lower case.
 func EqualFold(b []byte, word string) bool {
 	if len(b) != len(word) {
 		return false
@@ -75,9 +75,9 @@ func (c *Call) Redact(i int) { c.redacted.add(i) }
 // Redacted reports whether argument i is kept out of logs.
 func (c *Call) Redacted(i int) bool { return c.redacted.has(i) }
 
-// Pushes reports whether the reply is made of messages, one for each channel.
+// Pushes reports whether the reply consists of push messages, as SUBSCRIBE's does with one for each channel.
 func (c *Call) Pushes() bool { return c.pushes }
 
-// MayBlock is false where a command must answer at once instead of waiting: inside EXEC, and for a replay client,
-// whose next command would wait as well.
+// MayBlock is false where a command must answer at once instead of waiting: inside EXEC, and for a client that replays
+// the replication stream or the AOF, which a wait would stall.
 func (c *Call) MayBlock() bool { return !c.Client.DenyBlocking && !c.Client.Replays }

@@ -9,13 +9,13 @@ import (
 	"valkey/internal/hosts"
 )
 
-// Link is the connection below a client. All methods may be called from any goroutine.
+// Link is a client's network connection. All methods may be called from any goroutine.
 type Link interface {
-	// Notify asks the connection's owner to look at the client again: it has replies to send, or its state changed.
+	// Notify asks the connection's event loop to service the client, which has replies to send or has changed state.
 	Notify()
-	// Unsent gives what was queued and the peer has not taken yet.
+	// Unsent describes the output that is queued but not yet written to the socket.
 	Unsent() resp.Unsent
-	// QueryBuffer gives the bytes received and not executed yet, and the capacity that holds them.
+	// QueryBuffer returns the number of bytes received but not yet executed, and the capacity of the query buffer.
 	QueryBuffer() (used, capacity int)
 	// FD is the socket's descriptor, -1 for a link without one.
 	FD() int
@@ -38,7 +38,7 @@ func IsLocal(l Link) bool {
 // ReplyMode is what CLIENT REPLY set.
 type ReplyMode uint8
 
-// The reply modes: all, none, and all but the next command's.
+// The reply modes. CLIENT REPLY SKIP sets ReplySkipNext, which becomes ReplySkip for the command that follows.
 const (
 	ReplyOn ReplyMode = iota
 	ReplyOff
@@ -61,84 +61,125 @@ const (
 
 // Client is one connected client.
 type Client struct {
-	ID   uint64
-	Link Link        // nil for a client that the server made for itself
-	W    resp.Writer // replies not yet handed to the link; W.Proto is the protocol version, 2 or 3
+	ID uint64
+	// Link is nil for a client that the server has created for itself.
+	Link Link
+	// W holds the replies not yet handed to Link. W.Proto is the protocol version, 2 or 3.
+	W resp.Writer
 
 	Name, LibName, LibVersion string
-	// User is whom the client has logged in as, or the default user before it has; nil for a client that the server made
-	// for itself, which may do everything.
-	User              *acl.User
-	Password          acl.Fingerprint // that it has last logged in with
+	// User is the user that the client has logged in as, or the default user before a login. It is nil for a client
+	// that the server has created for itself, which may do everything.
+	User *acl.User
+	// Password identifies the password of the last login.
+	Password          acl.Fingerprint
 	Authenticated     bool
 	EverAuthenticated bool
 	DB                int
-	LastCommand       string // full name; empty before the first one, and after one that does not exist
+	// LastCommand is the full name of the last command. It is empty before the first command, and after an unknown one.
+	LastCommand string
 
-	CreatedMs    clock.Instant // when it connected
-	ActiveMs     clock.Instant // when bytes last came from it or went to it
-	BytesIn      uint64
-	BytesOut     uint64
-	Commands     uint64 // executed so far
-	ArgvBytes    int    // arguments of the command that is executing or that waits
-	QueuedBytes  int    // arguments queued in the transaction
+	// CreatedMs is when the client connected.
+	CreatedMs clock.Instant
+	// ActiveMs is when the client last sent or was sent anything.
+	ActiveMs clock.Instant
+	BytesIn  uint64
+	BytesOut uint64
+	// Commands counts the commands executed so far.
+	Commands uint64
+	// ArgvBytes is the size of the arguments of the executing or blocked command.
+	ArgvBytes int
+	// QueuedBytes is the size of the arguments queued in the transaction.
+	QueuedBytes  int
 	WatchedBytes int
 
-	// Memory is the client's share of maxmemory-clients as last accounted by the engine; Counted says whether it is
-	// in the total.
+	// Memory is the client's memory usage, as of the last AccountMemory. Counted says that it is part of the total that
+	// maxmemory-clients may evict.
 	Memory  int
 	Counted bool
-	lent    int  // part of Memory: values of the data set that it is being sent
-	output  int  // part of Memory: replies beyond the reply buffer
-	sending bool // is in the list of RecountSent
+	// lent is the part of Memory that is shared: values of the data set, and messages, that the client is being sent.
+	lent int
+	// output is the part of Memory that is unsent replies beyond ReplyCapacity.
+	output int
+	// sending says that the client is in clientMemory.sending; see RecountSent.
+	sending bool
 
-	Multi     *Transaction // nil outside MULTI
-	Watched   []*Watch
-	DirtyCAS  bool // a watched key was touched: EXEC must fail
-	MultiUsed bool // has sent MULTI or WATCH at some time, which CLIENT LIST tells
+	// Multi is the open transaction, or nil outside MULTI.
+	Multi   *Transaction
+	Watched []*Watch
+	// DirtyCAS says that a watched key was touched, so EXEC must fail.
+	DirtyCAS bool
+	// MultiUsed says that the client has ever sent MULTI or WATCH, which CLIENT LIST shows.
+	MultiUsed bool
 
-	Subs  Subscriptions
-	Route Route // in cluster mode
+	Subs Subscriptions
+	// Route is the routing state of the current command, in cluster mode.
+	Route Route
 
-	Block *Block // what it waits for; nil when it runs
+	// Block is nil unless the client is blocked.
+	Block *Block
 
-	Replica     *Replica      // what it told with REPLCONF, and its state as a replica; nil for others
-	WriteOffset int64         // The replication stream ended here after the client's last write.
-	WriteMs     clock.Instant // when that command ran; 0 once its pipeline is known to have ended
-	Held        Held
+	// Replica holds the client's REPLCONF settings and its state as a replica. It is nil for other clients.
+	Replica *Replica
+	// WriteOffset is the replication offset after the client's last write.
+	WriteOffset int64
+	// WriteMs is when the last write ran, or 0 once its pipeline is known to have ended.
+	WriteMs clock.Instant
+	Held    Held
 
-	Kept *Kept // It is nil unless a front port keeps the session.
+	// Kept is nil unless a front port keeps the session across failovers.
+	Kept *Kept
 
-	Tracking *Tracking // nil: no keys are tracked for it
-	tracked  bool      // Trackers.Known counts it
+	// Tracking is nil unless CLIENT TRACKING is on.
+	Tracking *Tracking
+	// tracked says that Trackers.Known counts this client.
+	tracked bool
 
-	Reply         ReplyMode
-	SlotLink      SlotLink
-	Priority      bool // came from priority-subnets, as those were when it connected
-	NoEvict       bool
-	NoTouch       bool
-	ImportSource  bool
-	ReadOnly      bool
-	Redirect      bool // CLIENT CAPA redirect
-	KnowsCluster  bool // It has asked which nodes serve the slots.
-	IsMonitor     bool
-	DenyBlocking  bool // inside EXEC: a blocking command must not wait
-	CloseASAP     bool // to be closed without sending what is pending
-	CloseAfter    bool // to be closed once the pending replies are sent
-	Replays       bool // This is a replay client: it applies the primary's stream or the append-only file.
-	Internal      bool // a loaded library runs commands on it, and reads their replies
-	Executing     bool // a command of it is on the stack: pushes wait until its reply is complete
-	SoftLimitMs   clock.Instant
-	waiting       int           // what of its output no limit counted when the cron last came by
-	stuck         int           // visits of the cron since that has become less
-	traffic       uint64        // The link had moved this many bytes at the cron's last visit, or was idle if 0.
-	ReplyPeak     int           // largest reply buffer use since ReplyPeakMs
-	ReplyPeakMs   clock.Instant // when the peak was last taken
-	ReplyCapacity int           // the adaptive size of the reply buffer, bytes
+	Reply    ReplyMode
+	SlotLink SlotLink
+	// Priority says that the client came from priority-subnets, as configured when it connected.
+	Priority     bool
+	NoEvict      bool
+	NoTouch      bool
+	ImportSource bool
+	ReadOnly     bool
+	// Redirect is set by CLIENT CAPA redirect.
+	Redirect bool
+	// KnowsCluster says that the client has asked which nodes serve the slots.
+	KnowsCluster bool
+	IsMonitor    bool
+	// DenyBlocking keeps blocking commands from waiting, as inside EXEC.
+	DenyBlocking bool
+	// CloseASAP marks the client to be closed without sending its pending replies.
+	CloseASAP bool
+	// CloseAfter marks the client to be closed once its pending replies are sent.
+	CloseAfter bool
+	// Replays marks a replay client, which applies the primary's stream or the append-only file.
+	Replays bool
+	// Internal marks a client on which a module library runs commands and reads their replies.
+	Internal bool
+	// Executing says that one of the client's commands is running. Pushes wait until its reply is complete.
+	Executing   bool
+	SoftLimitMs clock.Instant
+	// waiting is the value of waitingBytes at the cron's last visit.
+	waiting int
+	// stuck counts the cron's visits since waiting last decreased.
+	stuck int
+	// traffic is the connection's byte count at the cron's last visit, or 0 if it was idle then.
+	traffic uint64
+	// ReplyPeak is the largest use of the reply buffer since ReplyPeakMs.
+	ReplyPeak int
+	// ReplyPeakMs is when ReplyPeak was last reset.
+	ReplyPeakMs clock.Instant
+	// ReplyCapacity is the nominal size of the reply buffer in bytes, which adapts to ReplyPeak.
+	ReplyCapacity int
 
-	pendingPush, pendingInvalid []byte // kept back while Executing: news of its own cache comes last, as in Valkey
+	// pendingPush holds the messages deferred while Executing. pendingInvalid holds the invalidations for the client's own
+	// cache, which are sent after them, as in Valkey.
+	pendingPush, pendingInvalid []byte
 
-	prev, next *Client // registry order
+	// prev and next link the Registry's list of clients.
+	prev, next *Client
 }
 
 // Class is the client's class for output limits.
@@ -159,8 +200,8 @@ func (c *Client) Class() Class {
 	return ClassNormal
 }
 
-// Push appends a message that belongs to no command, encoded for the client's protocol version. While a command of this
-// very client is executing it is kept back, so that it never lands inside the command's reply.
+// Push appends an out-of-band message, already encoded for the client's protocol version. While one of this client's
+// commands is executing the message is deferred, so that it never lands inside the command's reply.
 func (c *Client) Push(message []byte) {
 	switch {
 	case c.CloseASAP:
@@ -174,12 +215,11 @@ func (c *Client) Push(message []byte) {
 	}
 }
 
-// Silenced reports whether CLIENT REPLY holds back what the client would be sent now: replies, and MONITOR's lines.
-// Messages come all the same.
+// Silenced reports whether CLIENT REPLY currently suppresses replies and MONITOR lines. Push messages are still sent.
 func (c *Client) Silenced() bool { return c.Reply == ReplyOff || c.Reply == ReplySkip }
 
-// pushPart is Push of a message that others get as well. It reports whether the client refers to the message's bytes;
-// otherwise it has copied or dropped them.
+// pushPart is Push for a message whose bytes are shared with other clients. It reports whether the client keeps a
+// reference to the bytes; otherwise it has copied or dropped them.
 func (c *Client) pushPart(message resp.Shared) (refers bool) {
 	if c.CloseASAP || c.Executing || c.Link == nil {
 		c.Push(message.Bytes)
@@ -191,10 +231,11 @@ func (c *Client) pushPart(message resp.Shared) (refers bool) {
 	return true
 }
 
-// pendingKept is the largest buffer that a client keeps for the next messages that Push keeps back.
+// pendingKept is the largest capacity at which a client's buffers for deferred messages are kept for reuse.
 const pendingKept = 4 << 10
 
-// FlushPushes appends what Push kept back. The engine calls it when the reply of the outermost command is complete.
+// FlushPushes appends the messages that Push has deferred. The engine calls it when the reply of the outermost command
+// is complete.
 func (c *Client) FlushPushes() {
 	if len(c.pendingPush)+len(c.pendingInvalid) == 0 {
 		return
@@ -210,14 +251,14 @@ func (c *Client) FlushPushes() {
 	}
 }
 
-// Pending is what the client's link has not been given yet.
+// Pending returns the length of the output not yet handed to the connection, without shared values.
 func (c *Client) Pending() int { return c.W.OwnLen() + len(c.pendingPush) + len(c.pendingInvalid) }
 
-// chunkBytes is what a link keeps for each chunk behind the first.
+// chunkBytes is the connection's overhead for each chunk of output after the first.
 const chunkBytes = 40
 
-// OutputBytes is what the client's pending replies hold, here and in its link, as limits count it: large values and
-// messages that others hold, too, count from when the socket was offered them, as in Valkey.
+// OutputBytes returns the size of the client's unsent output, here and in its connection, as output limits count it. As
+// in Valkey, shared values and messages count only once a write has offered them to the socket.
 func (c *Client) OutputBytes() int {
 	n := c.Pending()
 	if c.Link != nil {
@@ -227,7 +268,8 @@ func (c *Client) OutputBytes() int {
 	return n
 }
 
-// Wake has the client's link send new output, and continue with the requests that it has received during a wait.
+// Wake makes the client's connection send new output, and resume the requests that arrived while the client was
+// blocked.
 func (c *Client) Wake() {
 	if c.Link != nil {
 		c.Link.Notify()

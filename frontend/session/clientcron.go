@@ -2,8 +2,8 @@ package session
 
 import "valkey/frontend/resp"
 
-// ClientsCron looks at a share of the clients each tick, hz of them a second, so that each is seen about once a second:
-// idle ones are closed (timeout), memory is accounted, reply buffers adapt.
+// ClientsCron runs hz times a second, and visits enough clients each time to see each about once a second. It closes
+// idle clients (timeout), accounts memory, and resizes reply buffers.
 func (f *Front) ClientsCron(hz int64) {
 	n := f.Clients.Len()
 	share := max(min(n, clientsPerTickMin), n/int(hz))
@@ -43,8 +43,8 @@ func (f *Front) clientCron(c *Client) {
 // meter is a Link that counts the bytes that it has received and sent.
 type meter interface{ Traffic() uint64 }
 
-// transfers reports whether a request or a reply that takes long has moved since the cron last came by. Commands and
-// replies mark a client as active only for one moment.
+// transfers reports whether a slow request or reply has made progress since the cron's last visit. That keeps a long
+// transfer from counting as idle time, since commands and replies update ActiveMs only once.
 func (c *Client) transfers() bool {
 	m, ok := c.Link.(meter)
 	if !ok {

@@ -9,24 +9,37 @@ import (
 	"valkey/internal/clock"
 )
 
-// clientMemory is what all clients hold, and the part of it that maxmemory-clients may take back.
+// clientMemory accounts the memory of all clients. all is the total in bytes, and evictable the part held by clients
+// that maxmemory-clients may evict.
 type clientMemory struct {
 	all, evictable int
-	lent           int       // part of all that is no client's own: the values and shared messages that they are sent
-	queue          []*Client // of EvictClients, kept for reuse
-	sending        []*Client // accounted with output that may have been sent since
-	// messages is the bytes of the shared messages that some client has yet to be sent. Loops lower it without the lock.
+	// lent is the part of all that is shared: values of the data set, and messages, that are being sent.
+	lent int
+	// queue is scratch space for EvictClients.
+	queue []*Client
+	// sending lists the clients that had output when last accounted, which may have been sent since.
+	sending []*Client
+	// messages is the total size of the shared messages that some client has yet to be sent. Event loops decrease it
+	// without the lock.
 	messages atomic.Int64
 
-	output    int // part of all: the clients' own replies beyond their reply buffers
-	waits     int // beside all: see SetWaitBytes
-	unguarded int // in a lane: the replies that its batch has left on the heap
+	// output is the part of all that is unshared replies beyond the reply buffers.
+	output int
+	// waits is the size of the tables of blocked clients, and is not part of all; see SetWaitBytes.
+	waits int
+	// unguarded is used only in a Lane. It is the size of the replies that the batch has left on the heap.
+	unguarded int
 
-	checked        clock.Instant // when the process's margin was last checked
-	grown          int           // what clients have taken since
-	shared         int           // what no single client held when hasGrown last looked
-	closed         []uint64      // the ids of the clients that were closed for memory; most have gone
-	short, refused bool          // see ShortOfMemory and NoteRefusal
+	// checked is when the process's free memory was last checked.
+	checked clock.Instant
+	// grown is how many bytes clients have taken since that check.
+	grown int
+	// shared is the memory that belonged to no single client at the last call of hasGrown.
+	shared int
+	// closed lists the ids of the clients that were closed for memory. Most of them are already gone.
+	closed []uint64
+	// short is set for ShortOfMemory, and refused by NoteRefusal.
+	short, refused bool
 }
 
 func (m *clientMemory) drop(c *Client) {
@@ -42,14 +55,15 @@ func (m *clientMemory) drop(c *Client) {
 	c.Counted = false
 }
 
-// mustShrink reports whether a client has to be evicted. If those that may not be fill the limit by themselves, the
-// others still have clientLimitMin, or each new client would be closed at its first command and free next to nothing.
+// mustShrink reports whether a client has to be evicted. The evictable clients may always keep clientLimitMin.
+// Otherwise, if unevictable clients filled the limit, each new client would be closed at its first command and free
+// almost nothing.
 func (m *clientMemory) mustShrink(limit int) bool {
 	return m.all > limit && m.evictable > clientLimitMin
 }
 
-// ClientMemory gives the bytes that clients have taken. Values that they are being sent count for each client's limits,
-// but the store counts them for maxmemory. A shared message counts once.
+// ClientMemory returns the total memory of all clients. It excludes the values that they are being sent, which count
+// for each client's limits but which the store counts for maxmemory. A shared message counts once.
 func (f *Front) ClientMemory() int {
 	return max(f.memory.all-f.memory.lent+f.memory.waits+int(f.memory.messages.Load()), 0)
 }
@@ -65,18 +79,21 @@ const (
 	sliceBytes = 24
 	// subscriptionBytes is what a subscription costs in the tables of both sides, beside its name.
 	subscriptionBytes = 160
-	// prefixBytes is what a prefix of CLIENT TRACKING counts, as in Valkey, and prefixFree how long it may be for that.
+	// prefixBytes is the memory counted for a CLIENT TRACKING prefix, as in Valkey. Bytes beyond the first prefixFree
+	// count extra.
 	prefixBytes, prefixFree = 24, 64
 	// streamBlockBytes is what a block of the replication stream costs beside its bytes.
 	streamBlockBytes = 64
-	// BigRequest is the size from which a request counts before it runs, and not only while it waits.
+	// BigRequest is the size from which a request counts toward its client's memory before it runs, and not only while it
+	// is blocked.
 	BigRequest = 16 << 10
-	// clientLimitMin is the least that maxmemory-clients can mean: with less, nobody could talk to the server.
+	// clientLimitMin is the lowest effective maxmemory-clients. With less, no client could talk to the server.
 	clientLimitMin = 128 << 10
 )
 
-// output is where a client's unsent replies lie: the first bytes count as its reply buffer, which is its own from the
-// start, the rest as memory that it has taken. What a replica has not taken of the stream is shared with others.
+// output breaks down a client's unsent output, for limits and CLIENT LIST. buffered is the part that fits the reply
+// buffer, which is counted anyway, and beyond is the rest. shared is the replication stream that a replica has yet to
+// be sent, and chunks is the number of list nodes (oll).
 type output struct{ buffered, beyond, shared, chunks int }
 
 func (f *Front) outputOf(c *Client) output {
@@ -86,7 +103,8 @@ func (f *Front) outputOf(c *Client) output {
 	}
 	o := output{buffered: min(n, c.ReplyCapacity)}
 	o.beyond = n - o.buffered
-	if n > 0 && (f.replies.list || c.W.Late && o.beyond > 0) { // Valkey keeps no reply of unknown length in the buffer
+	// Valkey keeps a reply with a deferred length in the reply list, not in the buffer.
+	if n > 0 && (f.replies.list || c.W.Late && o.beyond > 0) {
 		o.buffered, o.beyond = 0, max(n, replyBufferMax)
 	}
 	if o.beyond > 0 {
@@ -105,7 +123,7 @@ func (f *Front) outputOf(c *Client) output {
 
 // memoryOf is the memory that a client holds now.
 func (f *Front) memoryOf(c *Client) int {
-	if c.SlotLink == SlotExport { // whose owner counts its queue
+	if c.SlotLink == SlotExport { // The slot migration counts its queue itself.
 		return clientBaseBytes
 	}
 	n := clientBaseBytes + c.ReplyCapacity + f.outputOf(c).beyond + c.waitingBytes() + f.inputBytesOf(c) +
@@ -129,10 +147,10 @@ func (f *Front) inputBytesOf(c *Client) int {
 		return query + c.ArgvBytes
 	}
 	argv := f.current.Argv
-	if f.current.Size == 0 { // A command that has waited is a copy.
+	if f.current.Size == 0 { // A command that was blocked has a copy of its arguments.
 		return query + ArgvBytes(argv) + len(argv)*resp.ArgumentBytes
 	}
-	// The arguments lie where they were received: in the query buffer, or in the loop's.
+	// The arguments still lie where they were received: in the query buffer, or in the event loop's shared buffer.
 	return max(query, ArgvBytes(argv)) + len(argv)*resp.ArgumentBytes
 }
 
@@ -152,7 +170,8 @@ func ArgvBytes(argv [][]byte) int {
 	return n
 }
 
-// AccountMemory brings a client's share up to date: after its commands, after it got messages, and once a second.
+// AccountMemory updates a client's Memory and the totals. It runs after the client's commands, after it gets messages,
+// and once a second.
 func (f *Front) AccountMemory(c *Client) {
 	before := c.Memory - c.lent
 	f.memory.drop(c)
@@ -176,8 +195,8 @@ func (f *Front) AccountMemory(c *Client) {
 	}
 }
 
-// RecountSent updates the shares of the clients that had output when they were last accounted. Whoever evicts keys
-// asks for it first: clients are told of keys that go, and to evict for what they have read would tell them more.
+// RecountSent accounts again the clients that had output when they were last accounted. Key eviction calls it first:
+// evicting keys sends clients notifications, so evicting because of output that is already sent would feed on itself.
 func (f *Front) RecountSent() {
 	for i, c := range f.memory.sending {
 		f.memory.sending[i], c.sending = nil, false
@@ -192,14 +211,14 @@ func (f *Front) noteSending(c *Client) {
 	if c.sending || c.OutputBytes() < sendingMin {
 		return
 	}
-	if len(f.memory.sending) > 2*f.Clients.Len() { // most of them have gone
+	if len(f.memory.sending) > 2*f.Clients.Len() { // Most entries are for clients that have disconnected.
 		f.RecountSent()
 	}
 	c.sending = true
 	f.memory.sending = append(f.memory.sending, c)
 }
 
-// sendingMin is the output from which a client is worth a second look.
+// sendingMin is the amount of output from which a client is listed for RecountSent.
 const sendingMin = 256
 
 // clientLimit is maxmemory-clients in bytes; 0 is no limit.
@@ -211,9 +230,9 @@ func (f *Front) clientLimit() int {
 	return max(v, clientLimitMin)
 }
 
-// EvictClients disconnects the largest clients while all together hold more than maxmemory-clients. Sockets take output
-// without the engine's knowledge, so shares are counted again before anyone is closed: first the few that are likely to
-// have shrunk, and then all.
+// EvictClients disconnects the largest clients while all together hold more than maxmemory-clients. Sockets drain
+// output without the engine's knowledge, so clients are accounted again before any is closed: first the few that are
+// likely to have shrunk, and then all.
 func (f *Front) EvictClients() {
 	limit := f.clientLimit()
 	if limit == 0 || !f.memory.mustShrink(limit) {
@@ -247,11 +266,12 @@ func (f *Front) EvictClients() {
 	}
 }
 
-// stuckMax is after how many visits of the cron, one per second, all output of a client counts that does not get less.
-// Valkey never counts what waits behind a full socket, so one stuck subscriber can make it keep any number of messages.
+// stuckMax is the number of cron visits (one per second) without progress after which a client's waiting shared output
+// counts toward its limits. Valkey never counts shared output behind a full socket, so one stuck subscriber can make it
+// keep any number of messages.
 const stuckMax = 10
 
-// noteProgress sees whether a client takes the large values and messages that wait for it.
+// noteProgress updates c.stuck, by checking whether the client's waiting shared values and messages have decreased.
 func (c *Client) noteProgress() {
 	was := c.waiting
 	c.waiting = c.waitingBytes()
@@ -262,13 +282,14 @@ func (c *Client) noteProgress() {
 	c.stuck++
 }
 
-// Shares reports whether a string of n bytes is sent from where it lies, and not copied for each client.
+// Shares reports whether a string of n bytes is sent by reference, instead of being copied for each client.
 func (f *Front) Shares(n int) bool {
 	least := f.Config.MinStringSizeAvoidCopyReply
 	return least > 0 && n >= max(int(least), resp.SharedMin)
 }
 
-// waitingBytes is the output that OutputBytes leaves out.
+// waitingBytes returns the size of the shared output that no write has offered to the socket yet, which OutputBytes
+// leaves out.
 func (c *Client) waitingBytes() (n int) {
 	n = c.W.Len() - c.W.OwnLen()
 	if c.Link != nil {
@@ -277,11 +298,10 @@ func (c *Client) waitingBytes() (n int) {
 	return n
 }
 
-// unauthenticatedOutputMax is what a client may leave unread that has never shown a password.
+// unauthenticatedOutputMax is the output limit of a client that has never authenticated.
 const unauthenticatedOutputMax = 1 << 10
 
-// CheckOutput enforces client-output-buffer-limit on a client that got output. A replay client is in none of its
-// classes.
+// CheckOutput enforces client-output-buffer-limit on a client that got output. Replay clients have no limit.
 func (f *Front) CheckOutput(c *Client) {
 	if c.Replays {
 		return
@@ -303,10 +323,10 @@ func (f *Front) CheckOutput(c *Client) {
 		"Client "+f.ClientForLog(c)+" is closed now for overcoming of output buffer limits.")
 	f.Stats.OutputLimitClosed++
 	f.memory.drop(c)
-	c.Kill() // not Front.Kill: this may happen in the middle of a walk over subscribers
+	c.Kill() // Not Front.Kill, which unsubscribes: a caller may be iterating over subscribers.
 }
 
-// OutputLimit is the client-output-buffer-limit of a client: none for a replay client. A Class is no index of that
+// OutputLimit returns the client-output-buffer-limit of a client; a replay client has none. Class cannot index that
 // directive, as there are more classes than limits.
 func (f *Front) OutputLimit(c *Client) configs.OutputLimit {
 	switch limits := &f.Config.ClientOutputBufferLimit; c.Class() {
@@ -326,7 +346,8 @@ func (f *Front) overLimit(c *Client, used int64) bool {
 		return true
 	}
 	l := f.OutputLimit(c)
-	if c.IsReplica() { // less than the backlog would part it from what is kept for it anyway
+	// A limit below the backlog's size would disconnect a replica over data that is kept anyway.
+	if c.IsReplica() {
 		backlog := f.Config.ReplBacklogSize
 		l.Hard, l.Soft = atLeast(l.Hard, backlog), atLeast(l.Soft, backlog)
 	}
@@ -344,7 +365,7 @@ func (f *Front) overLimit(c *Client, used int64) bool {
 	return false
 }
 
-// atLeast raises a limit; 0 is none.
+// atLeast raises limit to least, unless it is 0, which means no limit.
 func atLeast(limit, least int64) int64 {
 	if limit == 0 {
 		return 0
@@ -352,8 +373,8 @@ func atLeast(limit, least int64) int64 {
 	return max(limit, least)
 }
 
-// OutputGrew looks after a client that got a message, or a part of a reply, before its link looks itself. Below
-// outputCheckBytes that cannot take it over any sensible limit.
+// OutputGrew checks the output limit of a client that got a message or a part of a reply, without waiting for its
+// connection to do so. It skips the check below outputCheckBytes, which is under any sensible limit.
 func (f *Front) OutputGrew(c *Client) {
 	if c.Pending() > outputCheckBytes {
 		f.CheckOutput(c)
@@ -362,8 +383,8 @@ func (f *Front) OutputGrew(c *Client) {
 
 const outputCheckBytes = 16 << 10
 
-// CloseForQuery closes a client that holds more of what has not been executed than client-query-buffer-limit allows: in
-// its query buffer or in its transaction.
+// CloseForQuery closes a client whose unexecuted input, in its query buffer or its transaction, exceeds
+// client-query-buffer-limit.
 func (f *Front) CloseForQuery(c *Client) {
 	f.Stats.QueryLimitClosed++
 	f.Host.Log(LogWarning, "Closing a client whose input exceeds client-query-buffer-limit",
@@ -385,23 +406,25 @@ func (f *Front) Replied(c *Client, n int) {
 	c.ReplyPeak = min(max(c.ReplyPeak, n), c.ReplyCapacity)
 }
 
-// replySettings are what DEBUG changed of reply buffers, for tests.
+// replySettings holds the reply buffer settings that DEBUG can change, for tests.
 type replySettings struct {
 	peakMs int64 // REPLYBUFFER PEAK-RESET-TIME; 0 is the default period
 	fixed  bool  // REPLYBUFFER RESIZING 0
 	list   bool  // CLIENT-ENFORCE-REPLY-LIST
 }
 
-// SetReplyResizing lets reply buffers adapt their size, or not.
+// SetReplyResizing turns the adaptive resizing of reply buffers on or off.
 func (f *Front) SetReplyResizing(on bool) { f.replies.fixed = !on }
 
-// SetReplyList counts all unsent replies of a client as memory beyond its reply buffer, or not.
+// SetReplyList sets whether all unsent replies count as being beyond the reply buffer (DEBUG
+// CLIENT-ENFORCE-REPLY-LIST).
 func (f *Front) SetReplyList(on bool) { f.replies.list = on }
 
-// SetReplyPeakPeriod sets how long a reply buffer's peak is remembered, milliseconds; negative: for ever.
+// SetReplyPeakPeriod sets how long a reply buffer's peak is remembered, in milliseconds. A negative value means
+// forever.
 func (f *Front) SetReplyPeakPeriod(ms int64) { f.replies.peakMs = ms }
 
-// replyPeakPeriod is the default of it.
+// replyPeakPeriod is the default for SetReplyPeakPeriod, in milliseconds.
 const replyPeakPeriod = 5000
 
 func (f *Front) replyPeakPeriodMs() int64 {
@@ -411,8 +434,8 @@ func (f *Front) replyPeakPeriodMs() int64 {
 	return f.replies.peakMs
 }
 
-// MayKeepBuffer reports whether a client's empty reply buffer is in proportion to the size that it is counted with, or
-// to the bytes that it has just been sent.
+// MayKeepBuffer reports whether a client's empty reply buffer is small enough to keep: at most twice ReplyCapacity, or
+// twice the bytes just sent.
 func (c *Client) MayKeepBuffer(sent int) bool { return cap(c.W.Buf) <= 2*max(c.ReplyCapacity, sent) }
 
 // resizeReply adapts the reply buffer's size once a second.

@@ -18,8 +18,8 @@ func comesFrom(subnets *configs.Subnets, remote string) bool {
 	return err == nil && subnets.Contains(ip)
 }
 
-// Reserve returns a function that counts the unused connections of maxclients-reserved that a peer may not take. It
-// keeps the present directives, so any goroutine may call it.
+// Reserve returns a function that counts the unused slots of maxclients-reserved that a peer may not take. The function
+// captures the current settings, so any goroutine may call it.
 func (f *Front) Reserve() func(remote string) int64 {
 	subnets := f.Config.PrioritySubnets
 	reserved := f.Config.MaxclientsReserved
@@ -32,8 +32,8 @@ func (f *Front) Reserve() func(remote string) int64 {
 	}
 }
 
-// HasRoom reports whether another client may connect. Those with priority may use all of maxclients, and leave the
-// others their share for as long as there is any room. Each of some empty links takes the place of a client.
+// HasRoom reports whether another client may connect. Priority clients may use all of maxclients; other clients must
+// leave maxclients-reserved to them. Each of emptyLinks, the front port links without a stream, counts as a client.
 func (f *Front) HasRoom(priority bool, emptyLinks int) bool {
 	c, all := f.Config, int64(f.Clients.Len()+emptyLinks)
 	if all >= c.Maxclients {
@@ -57,14 +57,15 @@ func (f *Front) Connect(c *Client) {
 	f.AccountMemory(c)
 }
 
-// LogIn makes a connection a user's.
+// LogIn authenticates a client as user.
 func (f *Front) LogIn(c *Client, user *acl.User) {
 	f.endLogin(c)
 	c.User = user
 	c.Authenticated, c.EverAuthenticated = true, true
 }
 
-// LogInDefault gives a connection the user that it has without logging in, who needs a password or not.
+// LogInDefault resets a client to the default user. The client counts as authenticated only if that user is enabled and
+// needs no password.
 func (f *Front) LogInDefault(c *Client) {
 	f.endLogin(c)
 	if c.Kept != nil {
@@ -75,13 +76,14 @@ func (f *Front) LogInDefault(c *Client) {
 	c.EverAuthenticated = c.EverAuthenticated || c.Authenticated
 }
 
-// MustAuthenticate is true for a client that has to log in first. A default user that needs no password frees it.
+// MustAuthenticate reports whether a client has to log in first. None has to while the default user is enabled and
+// needs no password.
 func (f *Front) MustAuthenticate(c *Client) bool {
 	return !c.Authenticated && !(f.Users.Default.NoPass() && f.Users.Default.Enabled())
 }
 
-// Kill closes a client's connection without waiting for its output. It is forgotten at once, except by a command of its
-// own that is on the stack.
+// Kill closes a client's connection without waiting for its output. The client is also removed from the server's state
+// at once, unless one of its commands is executing.
 func (f *Front) Kill(c *Client) {
 	c.Kill()
 	if c.Executing {
@@ -91,7 +93,7 @@ func (f *Front) Kill(c *Client) {
 	}
 }
 
-// Forget takes a client out of everything that is known of clients here. It may be called again.
+// Forget removes a client from all of the Front's state. It is idempotent.
 func (f *Front) Forget(c *Client) {
 	f.endLogin(c)
 	f.UnsubscribeAll(c)
@@ -104,11 +106,10 @@ func (f *Front) Forget(c *Client) {
 	f.memory.drop(c)
 }
 
-// AgeSeconds is how long ago a client connected, IdleSeconds how long ago it had traffic: differences of whole
-// seconds.
+// AgeSeconds returns how long ago a client connected, as a difference of whole seconds.
 func (f *Front) AgeSeconds(c *Client) int64 { return f.Now().SecondsSince(c.CreatedMs) }
 
-// IdleSeconds is how long ago a client last sent or was sent something; see AgeSeconds.
+// IdleSeconds returns how long ago a client last sent or was sent anything, as a difference of whole seconds.
 func (f *Front) IdleSeconds(c *Client) int64 { return f.Now().SecondsSince(c.ActiveMs) }
 
 // AccountClient updates a client's memory usage and checks its output limits, after its share of a batch.
@@ -117,13 +118,15 @@ func (f *Front) AccountClient(c *Client) {
 	if f.Config.Maxmemory > 0 || f.Config.MaxmemoryClients != 0 {
 		f.noteSending(c)
 	}
-	if !c.IsReplica() { // what it gets is looked at when the stream grows: it may have come for more than its limit
+	// A replica is checked when the stream grows instead, since it may have resumed with a backlog above its limit.
+	if !c.IsReplica() {
 		f.CheckOutput(c)
 	}
 	f.GuardMemory()
 }
 
-// WriteError sends an error to a client outside of any command, unless CLIENT REPLY holds it back, and counts it.
+// WriteError sends an error to a client outside of any command, unless CLIENT REPLY suppresses it, and counts the
+// error.
 func (f *Front) WriteError(c *Client, err error) {
 	if !c.Silenced() {
 		c.W.Error(err.Error())

@@ -6,21 +6,25 @@ import (
 	"valkey/internal/clock"
 )
 
-// Clock is a server's idea of the time. Both clocks are read once a batch; inside it time advances by a stopwatch,
-// which is read once a command, at its end.
+// Clock is the time that commands see. The wall and monotonic clocks are read once per batch. Within a batch, time
+// advances by a cheaper stopwatch (Monotonic), which is read once per command, at its end.
 type Clock struct {
 	// LastNs is the last reading of the stopwatch: where one command ends, the next one of the batch begins.
 	LastNs int64
-	// BatchNs is its reading at which the batch began.
+	// BatchNs is the stopwatch's reading at the start of the batch.
 	BatchNs int64
 
-	read  func() int64  // Options.Monotonic
-	base  time.Time     // The stopwatch counts from this time if read is nil.
-	batch clock.Reading // The batch began at this time, which matches BatchNs.
-	now   clock.Reading // The current command sees this time throughout, also in nested calls.
+	// read is Options.Monotonic.
+	read func() int64
+	// base is the stopwatch's origin if read is nil.
+	base time.Time
+	// batch is the time at the start of the batch, and corresponds to BatchNs.
+	batch clock.Reading
+	// now is the time that the current command sees throughout, also in nested calls.
+	now clock.Reading
 }
 
-// Begin starts a batch at a time.
+// Begin starts a batch at the time now.
 func (k *Clock) Begin(now clock.Reading) {
 	if k.read == nil && k.base.IsZero() {
 		k.base = time.Now()

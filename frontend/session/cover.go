@@ -2,61 +2,72 @@ package session
 
 import "valkey/frontend/resp"
 
-// Coverage is the part of a kept session that receipts need (docs/adr/0025-receipts.md). Positions count the bytes of
-// its input since the handshake.
+// Coverage is the state that a kept session needs for receipts, the replicated records that let it survive a crash of
+// the primary (docs/adr/0025-receipts.md). Positions are byte offsets in the session's input since the handshake.
 type Coverage struct {
-	WaitMs int64 // This is keep.Terms.WaitMs. It is 0 for a session that takes no receipts.
+	// WaitMs is keep.Terms.WaitMs, or 0 for a session that does not support receipts.
+	WaitMs int64
 
-	Cover   Cover   // It is nil unless the session is live, and each of its effects gets a receipt.
-	Arrival Arrival // It is nil once the handshake is over.
+	// Cover is non-nil while the session is live and each of its writes gets a receipt.
+	Cover Cover
+	// Arrival is the pending handshake, or nil once that is over.
+	Arrival Arrival
 
-	RequestStart, RequestEnd uint64 // The last request that the exclusive lock has run lies between these positions.
-	MultiStart               uint64 // The open transaction, if there is one, begins here or on an earlier server.
-	Doubtful                 uint64 // A lost server may have run the requests before this position.
+	// RequestStart and RequestEnd delimit the last request that ran under the exclusive lock.
+	RequestStart, RequestEnd uint64
+	// MultiStart is the position at which the open transaction, if any, begins, unless it began on an earlier server.
+	MultiStart uint64
+	// Doubtful is the position up to which a lost server may already have run the requests.
+	Doubtful uint64
 
-	// Exposed says that a command which has blocked may have effects without a receipt. The next anchor ends that.
+	// Exposed says that a blocked command may have had effects without a receipt. The next anchor clears it.
 	Exposed bool
 
-	Anchors uint32        // Earlier covers have sent so many.
-	Spent   []resp.Shared // An earlier cover has kept these parts. The connection has to discard them.
+	// Anchors is the number of anchors that the session's earlier Covers have sent.
+	Anchors uint32
+	// Spent holds the reply parts that an earlier Cover retained, and that the connection must release.
+	Spent []resp.Shared
 }
 
-// Cover makes the receipts and anchors of one session. Send and AppendAnchor run on the connection's loop, and need
-// only the shared lock for a client that is Plain.
+// Cover writes the receipts and anchors (recovery points) of one session. Send and AppendAnchor run on the connection's
+// loop, and need only the shared lock for a client that is Plain.
 type Cover interface {
-	// Begins precedes a command that is not declared as fast.
+	// Begins is called before a command that is not declared as fast.
 	Begins()
-	// Finished follows each command that the exclusive lock runs, once its reply is in the client's writer.
+	// Finished is called after each command that runs under the exclusive lock, once its reply is in the client's writer.
 	Finished()
-	// Send sees all output before the connection does.
+	// Send is called with all output before it goes to the connection.
 	Send(w *resp.Writer)
-	// AppendAnchor ends a batch. It reports false if the session needs a checkpoint without an anchor instead.
+	// AppendAnchor appends the frames that end a batch to b. isDone is false if the session needs a checkpoint without an
+	// anchor instead.
 	AppendAnchor(b []byte, taken uint64) (frames []byte, isDone bool)
 	// Tend is called about once a second.
 	Tend()
-	// End ends the cover. The session cannot continue from its anchors any more.
+	// End stops covering the session, which can then no longer recover from its anchors.
 	End()
 }
 
 // Arrival is a handshake that may have to wait for the server.
 type Arrival interface {
-	// Continue answers the greeting if that is due, on the connection's loop.
+	// Continue answers the session's greeting if the server is now ready to. It runs on the connection's loop.
 	Continue()
 }
 
-// Covered reports whether the client is a session with receipts. It outlasts a crash, so it may wait for one to end.
+// Covered reports whether the client is a kept session with receipts. Such a session survives a crash, so its commands
+// may wait for a failover instead of failing.
 func (c *Client) Covered() bool { return c.Kept != nil && c.Kept.Cover != nil }
 
-// Description says which state Front.KeptState has described.
+// Description identifies the state that Front.KeptState has encoded, so that Fits can detect a change.
 type Description struct {
 	settings settings
-	multi    *Transaction // The state includes a part of this transaction, unless it is nil.
+	// multi is the open transaction, of which the state includes a prefix, or nil.
+	multi *Transaction
 }
 
-// Describe returns the description of the state that a kept session has now.
+// Describe returns the Description of a kept session's current state.
 func (c *Client) Describe() Description { return Description{c.settings(), c.Multi} }
 
-// Fits reports whether the session still has that state, but for commands that it has queued since.
+// Fits reports whether the session still has the described state, apart from commands that it has queued since.
 func (d *Description) Fits(c *Client) bool {
 	return (d.multi == nil || d.multi == c.Multi) && d.settings == c.settings()
 }

@@ -11,7 +11,7 @@ func (f *Front) DescribeClient(b []byte, c *Client) []byte {
 	return f.describe(b, c, c.Name, userName(c))
 }
 
-// userName is what stands for the user of a client: clients of the server's own have none.
+// userName returns the name of a client's user, or a placeholder if the client has none.
 func userName(c *Client) string {
 	if c.User == nil {
 		return "(superuser)"
@@ -19,7 +19,8 @@ func userName(c *Client) string {
 	return c.User.Name()
 }
 
-// ClientForLog is the line for the server's log, which may have to leave out what users have chosen.
+// ClientForLog is DescribeClient for the server's log. It hides the client's name and user under
+// hide-user-data-from-log.
 func (f *Front) ClientForLog(c *Client) string {
 	name, user := c.Name, userName(c)
 	if f.Config.HideUserDataFromLog {
@@ -90,12 +91,13 @@ func bytesOut(c *Client) uint64 {
 	return c.BytesOut + c.Replica.Stream.Taken()
 }
 
-// facts are what the link tells, with the values of a client that has none.
+// facts holds the fields of CLIENT LIST that come from the client's Link, or placeholders if it has none.
 type facts struct {
 	remote, local   string
 	fd              int
 	query, queryCap int
-	events          string // what its owner waits for: r to read, w to write
+	// events says what the event loop waits for: r to read, w to write.
+	events string
 }
 
 func linkFacts(c *Client) facts {
@@ -117,11 +119,11 @@ func lastCommand(c *Client) string {
 	return c.LastCommand
 }
 
-// ClientFlagLetters are all letters that the flags of a client may have, now or in a server with more features.
+// ClientFlagLetters are the flag letters that CLIENT filters accept, including some that this server never sets.
 const ClientFlagLetters = "OSMPxbtRBdcuAUreTIiEN"
 
-// HasClientFlag reports whether a client has a flag: one of ClientFlagLetters. N stands for having none. S, which marks
-// replicas, is true for clients in MONITOR mode, too, though it is not shown for them.
+// HasClientFlag reports whether a client has the flag letter, one of ClientFlagLetters. N stands for having no flag. S,
+// which marks replicas, also holds for clients in MONITOR mode, though it is not shown for them.
 func HasClientFlag(c *Client, letter byte) bool {
 	switch letter {
 	case 'M':

@@ -2,7 +2,7 @@ package session
 
 import "valkey/frontend/command"
 
-// Enter opens a client's command: its time, and what CLIENT LIST shows of it.
+// Enter begins a client's command. It sets the command's time, and marks the client as active and executing.
 func (f *Front) Enter(c *Call) {
 	cl := c.Client
 	c.StartNs = f.LastNs
@@ -12,27 +12,28 @@ func (f *Front) Enter(c *Call) {
 	f.current = c
 }
 
-// Leave closes it: a reply, which begins at mark, is cut off if it is not wanted, and kept-back pushes follow.
+// Leave ends the command begun by Enter. It drops the reply, which starts at offset mark, if CLIENT REPLY suppresses
+// it, and then appends the deferred pushes.
 func (f *Front) Leave(c *Call, mark int) {
 	cl := c.Client
 	if cl.Block == nil {
 		Suppress(cl, mark, c.pushes)
 	}
 	if t := cl.Tracking; t != nil && t.Caching && cl.Multi == nil && cl.Block == nil && !ofClient(c.Cmd) {
-		t.Caching = false // it was about this command, or this transaction
+		t.Caching = false // CLIENT CACHING applies to one command or transaction.
 	}
 	cl.Executing = false
 	f.current = nil
 	cl.FlushPushes()
 }
 
-// ofClient reports whether a command is one of CLIENT's.
+// ofClient reports whether cmd is a subcommand of CLIENT.
 func ofClient(cmd *command.Decl) bool {
 	return cmd != nil && cmd.Parent != nil && cmd.Parent.Name == "client"
 }
 
-// Suppress does what CLIENT REPLY asked for: it takes back the reply that begins at mark, unless that is made of
-// messages.
+// Suppress applies CLIENT REPLY after a command. If replies are off or skipped, it drops the reply that starts at
+// offset mark, unless that consists of push messages.
 func Suppress(cl *Client, mark int, messages bool) {
 	if cl.Reply != ReplyOn && !messages {
 		cl.W.Cut(mark)
@@ -46,10 +47,10 @@ func Suppress(cl *Client, mark int, messages bool) {
 	}
 }
 
-// Current is the call that is executing, nil between commands; Resume makes one that another interrupted it again.
+// Current returns the call that is executing, or nil between commands.
 func (f *Front) Current() *Call { return f.current }
 
-// Resume is for commands that run others for another client; see Current.
+// Resume makes c the current call again, after it was interrupted to run commands of another client.
 func (f *Front) Resume(c *Call) { f.current = c }
 
 // Fail writes an error reply and counts it.
@@ -63,8 +64,8 @@ func (f *Front) Fail(c *Call, err error) {
 	f.Stats.CountError(text)
 }
 
-// CheckCommand refuses a call that names no command, or has the wrong number of arguments. A client that has to
-// log in first is told nothing else. known is what Catalog.Find said.
+// CheckCommand rejects a call with an unknown command or the wrong number of arguments. A client that has to log in
+// first gets only NOAUTH. known is the second result of Catalog.Find.
 func (f *Front) CheckCommand(c *Call, known bool) error {
 	c.Client.LastCommand = ""
 	if known {
@@ -79,7 +80,7 @@ func (f *Front) CheckCommand(c *Call, known bool) error {
 		return ErrArity(c.Cmd)
 	case c.Cmd != nil:
 		container := c.Cmd.FullName
-		c.Cmd = nil // it is the container's
+		c.Cmd = nil // Cmd was only the container of the unknown subcommand.
 		return ErrSubcommand(container, c.Argv[1])
 	case EqualFold(c.Argv[0], "host:") || EqualFold(c.Argv[0], "post"):
 		f.Host.Log(LogWarning, "SECURITY: a client speaks HTTP. A web page may be made to send commands here "+
@@ -89,8 +90,8 @@ func (f *Front) CheckCommand(c *Call, known bool) error {
 	return ErrUnknown(c.Argv)
 }
 
-// CheckSubscribed refuses what a RESP2 connection with subscriptions may not send: it carries messages only, as replies
-// could not be told from them.
+// CheckSubscribed rejects the commands that a RESP2 connection may not send while subscribed, because their replies
+// could not be told from messages.
 func CheckSubscribed(c *Call) error {
 	if c.Client.Subs.Count() == 0 || c.Reply.Proto != 2 || allowedWhileSubscribed(c.Cmd) {
 		return nil

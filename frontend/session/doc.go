@@ -1,13 +1,13 @@
-// Package session is the part of a server that its clients meet, whatever the server does for them: who is connected,
-// under which user and with which protocol, their open transactions and subscriptions, what they wait for, and the
-// replies that are on their way to them.
+// Package session is the client-facing part of a server, shared by the data server and the sentinel: who is connected,
+// as which user and with which protocol, their open transactions and subscriptions, what they are blocked on, and their
+// pending replies.
 //
-// Client is one of them. Front has all, with what commands about clients, users and messages need, and the steps of
-// dispatch that every server has; the data engine and the sentinel each contain one. Those commands stand in the
-// folders below, written against Call. They know nothing of data: a server with a Call of its own, which contains this
-// one, lifts them into its table.
+// Client is the state of one connection. Front holds all clients, the state that commands about clients, users and
+// pub/sub need, and the dispatch steps that both servers share; the data engine and the sentinel each contain one.
+// Those commands are in the subpackages, and take a Call. They know nothing of data: a server whose own call type
+// embeds Call wraps them for its command table.
 //
-// Nothing has a lock of its own: every field is guarded by the Front's, which the data server calls the engine lock.
-// What the network owns (socket, unsent bytes, query buffer) is reached through Link, whose methods may be called from
-// any goroutine. Start reading at Client, then Front.
+// Every field is guarded by the Front's lock, which the data server calls the engine lock. What the network layer owns
+// (socket, unsent bytes, query buffer) is reached through Link, whose methods may be called from any goroutine. Start
+// reading at Client, then Front.
 package session

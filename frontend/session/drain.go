@@ -7,26 +7,27 @@ import (
 	"valkey/internal/clock"
 )
 
-// A client library that loses its connection in the middle of a pipeline repeats all of it, also the commands that were
-// executed. So before a failover pauses or disconnects a client, the server drains it: it executes what the client
-// sends, and withholds the replies until the input has dried up. The protocol does not mark the end of a pipeline, but
-// a client that waits for its replies cannot have begun the next one.
+// A client library that loses its connection in the middle of a pipeline resends all of it, including the commands that
+// were executed. So before a failover pauses or disconnects a client, the server drains it: it executes what the client
+// sends, and withholds the replies until the input stops. The protocol does not mark the end of a pipeline, but a
+// client that waits for its replies cannot have begun the next one.
 
 const (
 	// drainRecentMs is how long after a write its client may still be in the same pipeline.
 	drainRecentMs = 250
 	// drainQuietMs is the silence that ends a drain.
 	drainQuietMs = 25
-	// drainBusyMs is when a drain stops waiting for silence, and ends between any two requests. Clients that share one
-	// connection among independent callers are never silent.
+	// drainBusyMs is the age at which a drain stops waiting for silence, and ends between any two requests. Clients that
+	// share one connection among independent callers are never silent.
 	drainBusyMs = 250
 	// FinishPipelinesMs is the longest that a failover waits for pipelines.
 	FinishPipelinesMs = 750
-	// drainToCloseMs is the longest that a dismissed client stays. It outlasts a command's wait for strict mode's lease.
+	// drainToCloseMs is the longest that a client stays connected after Dismiss. It outlasts a command's wait for strict
+	// mode's lease.
 	drainToCloseMs = 3000
 )
 
-// drain is the state of a client that is being drained; zero for all others.
+// drain is the state of a client whose pipeline is being drained. It is zero for all other clients.
 type drain struct {
 	goal    drainGoal
 	sinceMs clock.Instant
@@ -45,7 +46,8 @@ const (
 // Draining reports whether the client's replies are withheld until its pipeline has ended.
 func (c *Client) Draining() bool { return c.Held.drain.goal != notDraining }
 
-// FinishesPipeline reports whether the client may go on writing although a failover has paused writes.
+// FinishesPipeline reports whether the client may keep writing, to finish its pipeline, although a failover has paused
+// writes.
 func (c *Client) FinishesPipeline() bool { return c.Held.drain.goal == drainToPause }
 
 // Dismissed reports whether the client is closed once its pipeline has ended.
@@ -77,7 +79,7 @@ func (c *Client) hasInput() bool {
 func (f *Front) FinishPipelines() {
 	for c := range f.Clients.All {
 		switch {
-		case c.Executing, c.Draining(), c.Kept != nil: // A kept session takes the rest of its pipeline along.
+		case c.Executing, c.Draining(), c.Kept != nil: // A kept session carries the rest of its pipeline to the next primary.
 		case f.MidPipeline(c):
 			f.startDrain(c, drainToPause)
 		default:
@@ -91,7 +93,7 @@ func (f *Front) PipelinesFinished() bool {
 	return !slices.ContainsFunc(f.draining, (*Client).FinishesPipeline)
 }
 
-// Dismiss closes a client's connection once every command of its present pipeline is answered.
+// Dismiss closes a client's connection once every command of its current pipeline is answered.
 func (f *Front) Dismiss(c *Client) { f.startDrain(c, drainToClose) }
 
 func (f *Front) startDrain(c *Client, goal drainGoal) {
@@ -102,7 +104,7 @@ func (f *Front) startDrain(c *Client, goal drainGoal) {
 	c.Held.drain.goal = goal
 }
 
-// EndDrains ends the drains that are over. It returns when to look again, or 0.
+// EndDrains ends the drains that are over. It returns when to call it again, or 0 if there were none.
 func (f *Front) EndDrains() (nextMs clock.Instant) {
 	if len(f.draining) == 0 {
 		return 0

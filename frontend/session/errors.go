@@ -26,8 +26,8 @@ const (
 	errNoDatabase   = resp.Error("NOPERM No permissions to access database")
 )
 
-// Errorf makes a wire error with the code ERR. A client's words stand in its text byte by byte, as far as their first
-// zero byte, where Valkey's strings end; line ends become spaces, as they would tear the reply, or go at its end.
+// Errorf returns a wire error with the code ERR. Arguments of type []byte are cut at their first NUL, like Valkey's C
+// strings. Line ends would break the reply, so they are trimmed from the end and otherwise become spaces.
 func Errorf(format string, args ...any) resp.Error {
 	for i, a := range args {
 		if b, ok := a.([]byte); ok {
@@ -55,8 +55,8 @@ func ErrSubcommand(container string, sub []byte) resp.Error {
 	return Errorf("unknown subcommand '%s'. Try %s HELP.", clip(sub), strings.ToUpper(container))
 }
 
-// ErrSubcommandSyntax refuses a subcommand that is unknown to a command that reads its subcommands itself, such as
-// DEBUG, or whose arguments are of a wrong number that the declaration cannot rule out.
+// ErrSubcommandSyntax is the reply to an unknown subcommand of a command that parses its subcommands itself, such as
+// DEBUG. It is also the reply to a wrong number of arguments that the declared arity cannot rule out.
 func (c *Call) ErrSubcommandSyntax() resp.Error {
 	return Errorf("unknown subcommand or wrong number of arguments for '%s'. Try %s HELP.", clip(c.Argv[1]),
 		strings.ToUpper(string(c.Argv[0])))
@@ -86,5 +86,5 @@ func ErrUnknown(argv [][]byte) resp.Error {
 
 func clip(b []byte) []byte { return b[:min(len(b), errorTextMax)] }
 
-// ErrUncommitted takes the place of a reply that strict mode has held in vain.
+// ErrUncommitted replaces a reply that strict mode withheld for a write that the replicas then did not confirm.
 const ErrUncommitted = resp.Error("UNCOMMITTED The replicas have not confirmed the command: its outcome is unknown")

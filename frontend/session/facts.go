@@ -6,26 +6,26 @@ import (
 	"valkey/internal/clock"
 )
 
-// RedisVersion is the Redis that this server is compatible with, told to clients that ask for no Valkey.
+// RedisVersion is the Redis version that this server reports, for clients that do not know Valkey.
 const RedisVersion = "7.2.4"
 
-// Facts are facts of the process for HELLO, INFO, LATENCY DOCTOR and CLIENT LIST.
+// Facts describes the process, for HELLO, INFO, LATENCY DOCTOR and CLIENT LIST.
 type Facts struct {
 	Mode       string // standalone or sentinel
 	RunID      string
-	OS         string // name, release and machine
-	Version    string // of Valkey that we are compatible with
-	Build      string // of this program
+	OS         string // name, release and architecture, as from uname
+	Version    string // the Valkey version that this server is compatible with
+	Build      string // the build id of this program
 	GoVersion  string
 	Port       int
 	PID        int
 	Executable string
 	ConfigFile string
-	Supervisor string // who is told what becomes of the process; no for nobody
+	Supervisor string // process_supervised: the supervisor that is notified, or "no"
 	StartedMs  clock.Instant
 	Loops      int
 	FileLimit  int
-	ShutdownMs clock.Instant // when a shutdown stops waiting for replicas; 0: none is under way
+	ShutdownMs clock.Instant // when a shutdown stops waiting for replicas; 0 if none is under way
 	Listeners  []Listener
 }
 
@@ -36,19 +36,22 @@ type Listener struct {
 	Port  int
 }
 
-// Usage is what the process has taken of the machine's processors.
+// Usage is the CPU time that the process has used.
 type Usage struct {
 	CPU, ThreadCPU CPUTime
-	ChildrenCPU    CPUTime // of those that have ended: a sentinel's scripts
+	// ChildrenCPU counts the child processes that have ended, such as a sentinel's scripts.
+	ChildrenCPU CPUTime
 }
 
 // CPUTime is time spent by a process or thread, in the kernel and outside of it.
 type CPUTime struct{ System, User time.Duration }
 
-// Traffic counts bytes received and sent, and the calls that it took.
+// Traffic counts the bytes received and sent, and the system calls that moved them.
 type Traffic struct {
 	In, Out, Reads, Writes uint64
-	Handshakes             uint64 // of TLS, which run beside the event loops
+	// Handshakes counts TLS handshakes, which run outside the event loops.
+	Handshakes uint64
 
-	ThreadReads, ThreadWrites, ThreadPolls uint64 // of the event loops beyond the first
+	// ThreadReads, ThreadWrites and ThreadPolls count only the event loops other than the first.
+	ThreadReads, ThreadWrites, ThreadPolls uint64
 }

@@ -11,12 +11,15 @@ import (
 	"valkey/internal/clock"
 )
 
-// Front is what a server knows of its clients, and what commands about clients, users and messages work on. It is a
-// part of the data engine, and of a sentinel. All exported fields and methods are guarded by its lock.
+// Front is a server's client-facing state: its clients, users, subscriptions and statistics. The data engine and the
+// sentinel each contain one. All exported fields and methods are guarded by its lock.
 type Front struct {
-	lock    sync.RWMutex // only lanes share it
-	writers atomic.Int32 // lanes that wait for the exclusive lock, to which the others give way
-	merging sync.Mutex   // orders the lanes' writes to Stats and memory, which they make under the shared lock
+	// lock is the server's lock. Only a Lane takes it in shared mode.
+	lock sync.RWMutex
+	// writers counts the lanes that wait for the exclusive lock. Other lanes give way to them.
+	writers atomic.Int32
+	// merging serializes the lanes' writes to Stats and memory, which they make under the shared lock.
+	merging sync.Mutex
 	Clock
 
 	Config   *configs.Config
@@ -29,58 +32,64 @@ type Front struct {
 	PubSub   PubSub
 	Trackers Trackers
 
-	// Listed are the built-in modules that are on. Libraries returns the loaded ones, unless it is nil. See Modules.
+	// Listed are the built-in modules that are enabled. Libraries, unless nil, returns the modules loaded from libraries.
+	// See Modules.
 	Listed    []Module
 	Libraries func() []Module
 
-	// Logins is nil unless the server loads libraries.
+	// Logins lets module libraries take part in authentication. It is nil unless the server can load libraries.
 	Logins Logins
 
-	// ReplySpace gives a client the memory for long replies; nil leaves that to the heap.
+	// ReplySpace returns a client's allocator for long replies. If it is nil, they stay on the heap.
 	ReplySpace func(*Client) resp.Space
-	// Generation returns the number, below 2048, that tells a primary from those before it. It is nil in a sentinel.
+	// Generation returns a number below 2048 that distinguishes a primary from its predecessors. It is nil in a sentinel.
 	Generation func() uint64
-	// Budget is nil where clients are never closed for the process's limit: in a sentinel, and in a lane.
+	// Budget guards the process's memory limit. It is nil in a sentinel and in a Lane, which never close clients for that
+	// limit.
 	Budget Budget
 
-	// Owner is the server that this is a part of.
+	// Owner is the server that contains this Front.
 	Owner Owner
 
-	current *Call // a client's that is executing; nil between commands
+	// current is the client call that is executing, or nil between commands.
+	current *Call
 	memory  clientMemory
 	replies replySettings
-	traffic Traffic // at the last reset of the statistics
-	next    *Client // whose turn it is in ClientsCron
+	// traffic is Host.Traffic as of the last reset of the statistics.
+	traffic Traffic
+	// next is the client that ClientsCron visits next.
+	next *Client
 
 	draining []*Client
 }
 
-// Owner is the server that a Front is a part of, as commands about clients need it.
+// Owner is what a Front and the commands about clients need from the server that contains it.
 type Owner interface {
-	// Disconnect forgets a client whose link is gone or going: what the owner itself knows of it, then Forget.
+	// Disconnect removes a client whose connection is closed or closing from the owner's state, and then calls
+	// Front.Forget.
 	Disconnect(c *Client)
-	// Pause holds clients back until a time, Unpause ends that.
+	// Pause suspends clients' writes, or all of their commands if all is set, until untilMs or a call of Unpause.
 	Pause(untilMs clock.Instant, all bool)
 	Unpause()
-	// Unblock ends a client's wait, as if its time were over or with an error. It returns false if the client does not
-	// wait in a way that can be ended so.
+	// Unblock ends a client's wait with the error with, or as a timeout if that is nil. It returns false if the client is
+	// not in a wait that can be ended this way.
 	Unblock(c *Client, with error) bool
 	// FindsPrimaryItself reports whether a client learns of a failover from redirections, so that sentinels need not
 	// close its connection.
 	FindsPrimaryItself(c *Client) bool
-	// Role is what HELLO tells of it; empty for a server that has none.
+	// Role returns the role that HELLO reports, or "" for a server that has none.
 	Role() string
 }
 
-// Host is what commands about clients ask of the process around the server: its shell implements it.
+// Host is what a Front needs from the process around the server. The server's shell implements it.
 type Host interface {
 	// Log writes a line to the server's log. level is one of LogDebug to LogWarning.
 	Log(level int, message string, fields ...LogField)
-	// Facts are what only the process knows: ports, run id, start time, loops, descriptors.
+	// Facts returns what only the process knows: ports, run id, start time, loops, descriptors.
 	Facts() Facts
-	// Usage is what the process has taken of the machine until now. It asks the system: not for the hot path.
+	// Usage returns the CPU time used so far. It makes system calls, so it is not for the hot path.
 	Usage() Usage
-	// Traffic is what went over clients' connections since the start.
+	// Traffic returns the totals of all client connections since the start.
 	Traffic() Traffic
 	// LoadUsers reads all users from the ACL file, SaveUsers writes them to it.
 	LoadUsers() error
@@ -93,11 +102,12 @@ type Options struct {
 	Commands *command.Catalog
 	Host     Host
 	Owner    Owner
-	// Monotonic reads a clock that never goes back, in nanoseconds; nil is that of the process. Tests bring their own.
+	// Monotonic reads a clock that never goes back, in nanoseconds. If it is nil, the process's clock is used. Tests
+	// substitute their own.
 	Monotonic func() int64
 }
 
-// Open makes a zero Front ready: without clients, and with the users that the configuration has from the start.
+// Open initializes a zero Front. It has no clients, and only the default user, with the password of requirepass.
 func (f *Front) Open(o Options) {
 	f.Config = o.Config
 	f.Commands = o.Commands
@@ -110,11 +120,11 @@ func (f *Front) Open(o Options) {
 	f.read = o.Monotonic
 }
 
-// Lock takes the lock; every other method wants it held.
+// Lock takes the server's lock, which must be held for every other method.
 func (f *Front) Lock() { f.lock.Lock() }
 
-// TryLock takes the engine lock if it is free.
+// TryLock takes the server's lock if it is free, and reports whether it did.
 func (f *Front) TryLock() bool { return f.lock.TryLock() }
 
-// Unlock releases it.
+// Unlock releases the server's lock.
 func (f *Front) Unlock() { f.lock.Unlock() }

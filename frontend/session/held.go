@@ -2,22 +2,27 @@ package session
 
 import "valkey/frontend/netloop/flow"
 
-// Hold keeps a client's output from W.Buf[From] on in W, until the replication stream is committed up to Mark.
+// Hold withholds a client's output from offset From in W.Buf on, until the replication stream is committed up to offset
+// Mark.
 type Hold struct {
 	From int
-	To   int // the end of the one reply that depends on Mark, or OpenEnded
+	// To is the offset at which the one reply that depends on Mark ends, or OpenEnded.
+	To   int
 	Mark int64
 }
 
-// OpenEnded is the To of a hold that is not about one reply: it covers keyspace events, MONITOR's lines, or a command
-// whose reply is switched off. No error can stand in for those, so the connection ends if the hold fails.
+// OpenEnded is the To of a hold that covers something other than one reply: keyspace events, MONITOR lines, or a
+// command whose reply is switched off. No error can replace those, so the connection is closed if the hold fails.
 const OpenEnded = -1
 
-// Held is what the server keeps back of a client's output. Strict mode adds holds and releases them from the front; the
-// code that sends the output moves their positions along.
+// Held describes the withheld part of a client's output. Strict mode appends holds and releases the oldest first; the
+// code that sends the output adjusts their offsets.
 type Held struct {
-	Holds  []Hold // by From, ascending
-	Failed []Hold // never committed: each reply is sent as ErrUncommitted. They precede Holds
+	// Holds are the pending holds, sorted by From.
+	Holds []Hold
+	// Failed are the holds that will never commit; each of their replies is replaced by ErrUncommitted. They precede
+	// Holds.
+	Failed []Hold
 	drain  drain
 }
 
@@ -36,8 +41,8 @@ func (c *Client) Withholding() bool { return c.Holding() || len(c.Held.Failed) >
 // Owed reports whether strict mode or a drain has put off a reply or a command, and will answer soon.
 func (c *Client) Owed() bool { return c.Withholding() || c.Block != nil && c.Block.Strict }
 
-// Awaits returns the reason for which the client's further commands wait, or flow.NotHeld. A kind of wait that is not
-// listed here counts as the server's own, so that a new one loses no command.
+// Awaits returns why the client's further commands must wait, or flow.NotHeld. A kind of wait that is not listed here
+// counts as flow.ForServer, so that a newly added kind drops no command.
 func (c *Client) Awaits() flow.Hold {
 	switch b := c.Block; {
 	case c.HasLeft():
@@ -46,7 +51,8 @@ func (c *Client) Awaits() flow.Hold {
 		return flow.ForServer
 	case b == nil:
 		return flow.NotHeld
-	case c.SlotLink == SlotImport: // The end of this link cancels the import, and a takeover must not follow late.
+	case c.SlotLink == SlotImport:
+		// EOF on this connection cancels the import, so a waiting takeover must not run afterwards.
 		return flow.ForClient
 	case b.Kind == BlockKeys, b.Kind == BlockReplicas, b.Kind == BlockShutdown, b.Kind == BlockLibrary:
 		return flow.ForClient

@@ -2,8 +2,8 @@ package session
 
 import "strings"
 
-// WriteHelp answers HELP of a container: a heading, the lines (a call, then its description indented by four blanks)
-// and how to get this help, as status replies.
+// WriteHelp writes the reply to a container's HELP subcommand: a heading, lines, and an entry for HELP itself. In
+// lines, each synopsis is followed by its description, indented by four spaces.
 func (c *Call) WriteHelp(lines ...string) {
 	name := c.Cmd.Name
 	if c.Cmd.Parent != nil {

@@ -8,19 +8,24 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Trackers are the clients that hear of changed keys. Those who hear of the keys that they have read are the business
-// of the server that has keys; here are those who hear of all keys with a prefix, and the messages for both.
+// Trackers holds the broadcast side of client-side caching: the clients that track all keys with a prefix (BCAST). The
+// data server keeps the table of keys that individual clients have read. This file builds the invalidation messages for
+// both modes.
 type Trackers struct {
-	// Known counts the connected clients that have, or once had, tracking switched on: while there are none, a change
-	// has nobody to be told to.
+	// Known counts the connected clients that have, or once had, tracking switched on. While it is 0, a change needs no
+	// invalidation.
 	Known int
 
 	prefixes Topics
-	lengths  []prefixLength                // of the prefixes
-	changed  map[*topic]map[string]*Client // keys since the last messages, with who changed each last, if a client did
+	// lengths lists the distinct lengths of the prefixes, ascending.
+	lengths []prefixLength
+	// changed maps each prefix to its keys that have changed since the last Broadcast, and each key to the client that
+	// changed it last, or nil.
+	changed map[*topic]map[string]*Client
 }
 
-// prefixLength is how many prefixes have so many bytes: a key is looked up once for each length, not for each prefix.
+// prefixLength counts the tracked prefixes of one length. A key is looked up once for each length, not once for each
+// prefix.
 type prefixLength struct{ bytes, count int }
 
 // Prefixes is how many prefixes clients listen to.
@@ -30,7 +35,7 @@ func (t *Trackers) lengthAt(n int) (at int, found bool) {
 	return slices.BinarySearchFunc(t.lengths, n, func(l prefixLength, n int) int { return l.bytes - n })
 }
 
-// join has a client hear of a prefix, which it does not yet; it returns the text as the table keeps it.
+// join subscribes c to a prefix that it does not track yet, and returns the table's shared copy of the string.
 func (t *Trackers) join(c *Client, prefix string) string {
 	if t.prefixes.byName[prefix] == nil {
 		at, found := t.lengthAt(len(prefix))
@@ -56,7 +61,8 @@ func (t *Trackers) leave(c *Client, prefix string) {
 	}
 }
 
-// Changed notes a changed key for those who hear of its prefix. by is the client that changed it, nil for the server.
+// Changed records a changed key for the next Broadcast, under each tracked prefix that it has. by is the client that
+// changed it, or nil for the server.
 func (t *Trackers) Changed(key []byte, by *Client) {
 	for _, l := range t.lengths {
 		if l.bytes > len(key) {
@@ -78,8 +84,8 @@ func (t *Trackers) Changed(key []byte, by *Client) {
 	}
 }
 
-// Broadcast sends what Changed has noted: a message for each prefix. The end of a batch calls it, so that the messages
-// come behind the replies.
+// Broadcast sends the invalidations that Changed has recorded, one message per prefix. It is called at the end of a
+// batch, so that the messages follow the replies.
 func (f *Front) Broadcast() {
 	t := &f.Trackers
 	if len(t.changed) == 0 {
@@ -107,26 +113,29 @@ func (f *Front) Broadcast() {
 	clear(t.changed)
 }
 
-// InvalidationChannel is where a connection that speaks RESP2 gets the messages of those who redirect to it.
+// InvalidationChannel is the channel on which a RESP2 connection receives the invalidations that other clients redirect
+// to it.
 const InvalidationChannel = "__redis__:invalidate"
 
-// Invalidation tells clients that what they know of some keys is out of date. It can be used for one message after the
-// other.
+// Invalidation is a message that tells clients that their cached copies of some keys are stale. One value can be reused
+// for successive messages.
 type Invalidation struct {
-	keys    resp.Writer // in wire form
-	encoded [4][]byte   // the whole message, by protocol version; made when it is first needed
-	// shared has those of encoded that a client has been sent without a copy.
+	// keys is the RESP-encoded list of keys.
+	keys resp.Writer
+	// encoded caches the whole message, indexed by protocol version. Each is built on first use.
+	encoded [4][]byte
+	// shared holds the entries of encoded that were sent to clients by reference.
 	shared [4]*sharedMessage
 }
 
-// OfKey makes it the message about a key.
+// OfKey sets m to invalidate one key.
 func (m *Invalidation) OfKey(name []byte) {
 	m.reset()
 	m.keys.Array(1)
 	m.keys.Bulk(name)
 }
 
-// OfKeys makes it the message about some keys.
+// OfKeys sets m to invalidate several keys.
 func (m *Invalidation) OfKeys(names []string) {
 	m.reset()
 	m.keys.Array(len(names))
@@ -135,14 +144,14 @@ func (m *Invalidation) OfKeys(names []string) {
 	}
 }
 
-// OfAll makes it the message that nothing is known any more, for a client of a protocol version.
+// OfAll sets m to invalidate all keys, for a client with protocol version proto.
 func (m *Invalidation) OfAll(proto int) {
 	m.reset()
 	m.keys.Proto = proto
 	m.keys.Null()
 }
 
-// reset forgets the message before. Clients may still refer to a large one.
+// reset clears the previous message. Large buffers are not reused, since clients may still refer to them.
 func (m *Invalidation) reset() {
 	clear(m.shared[:])
 	for _, b := range [...]*[]byte{&m.keys.Buf, &m.encoded[2], &m.encoded[3]} {
@@ -169,8 +178,8 @@ func (m *Invalidation) in(proto int) []byte {
 	return m.encoded[proto]
 }
 
-// Invalidate sends a message to a client that tracks, or to whom it redirects. A connection that speaks RESP2 can only
-// get it as a subscriber to whom another one redirects.
+// Invalidate sends m to the tracking client c, or to the target of its redirection. A RESP2 connection gets it only if
+// it is such a target, and is subscribed.
 func (f *Front) Invalidate(c *Client, m *Invalidation) {
 	to, t := c, c.Tracking
 	if t.Redirect != 0 {
@@ -208,7 +217,7 @@ func (f *Front) redirectionBroken(c *Client) {
 	c.Push(w.Buf)
 }
 
-// InvalidateAll tells the client that gets a cache's invalidations to empty it.
+// InvalidateAll sends the client to, which receives a cache's invalidations, the message that flushes that cache.
 func (f *Front) InvalidateAll(to *Client) {
 	if to.W.Proto == 3 || to.Subs.Count() > 0 {
 		var m Invalidation

@@ -5,20 +5,23 @@ import (
 	"slices"
 )
 
-// Journal keeps the messages that a new primary publishes while its predecessor's subscribers are on their way.
+// Journal keeps the messages that a new primary publishes while its predecessor's subscribers are still moving over, so
+// that Replay can deliver them.
 type Journal struct {
 	messages []journaled
-	byName   map[string][]int // These are the places in messages of each channel's.
-	bytes    int
+	// byName maps each channel to the indexes of its messages.
+	byName map[string][]int
+	bytes  int
 }
 
 type journaled struct {
-	kind             Kind // It is Channel or Shard.
+	// kind is Channel or Shard.
+	kind             Kind
 	channel, message []byte
 }
 
 const (
-	// journalBytesMax ends a journal. Subscribers that arrive later are closed.
+	// journalBytesMax is the size at which a journal is discarded. Subscribers that arrive after that are closed.
 	journalBytesMax = 32 << 20
 	// journaledBytes is what a message costs beside its text.
 	journaledBytes = 96

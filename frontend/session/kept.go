@@ -9,30 +9,40 @@ import (
 
 // Kept is the state of a client whose session a front port keeps from one primary to the next; see package keep.
 type Kept struct {
-	Phase   KeptPhase
-	Process uint64 // This random number names the server's process.
-	Start   uint64 // The handshake has taken so many bytes of the connection.
+	Phase KeptPhase
+	// Process is a random number that identifies this server process.
+	Process uint64
+	// Start is the number of input bytes that the handshake has consumed.
+	Start uint64
 
-	// Origin is the client's own address, if the session has come over a link. Any client can forge it, so it is only
-	// shown.
+	// Origin is the real client's address, if the session has come over a front port's link. Any client can forge it, so
+	// it is only displayed.
 	Origin netip.AddrPort
 
-	Login      *Login // It is nil unless the client has logged in with a password.
-	KnowsHello bool   // The client has used HELLO, so its state may show that command's name.
+	// Login is nil unless the client has logged in with a password.
+	Login *Login
+	// KnowsHello says that the client has used HELLO, so its state may reveal that command's name even if it is renamed.
+	KnowsHello bool
 
-	Pinned bool // The session has state that cannot move.
-	Failed bool // A command has failed. That matters only while the session resumes.
-	Target bool // Another client has redirected its invalidations to this one.
-	Unsure bool // It has written to a former primary, and this server may lack those writes.
+	// Pinned says that the session has state that cannot move to another server.
+	Pinned bool
+	// Failed says that a command has failed, which matters only while the session resumes.
+	Failed bool
+	// Target says that another client has redirected its invalidations to this one.
+	Target bool
+	// Unsure says that the session has written to a former primary, and that this server may lack those writes.
+	Unsure bool
 
-	// DeadlineMs is the time at which the command that came with the session stops waiting, or 0.
+	// DeadlineMs is the timeout of the blocked command that the session brought from its previous server, or 0.
 	// DeadlineUsed says that this command has begun.
 	DeadlineMs   clock.Instant
 	DeadlineUsed bool
 
-	Farewell []byte // These frames hand the session over, in the phase KeptLeaving.
+	// Farewell holds the frames that hand the session over, in the phase KeptLeaving.
+	Farewell []byte
 
-	described settings // The front port has the state with these settings.
+	// described holds the settings of the state that was last sent to the front port.
+	described settings
 
 	Coverage
 }
@@ -40,47 +50,54 @@ type Kept struct {
 // KeptPhase is where a kept session stands on this server.
 type KeptPhase uint8
 
-// The phases.
+// The phases of a kept session.
 const (
-	KeptResuming KeptPhase = iota // The commands of its state are running, and their replies are dropped.
+	KeptResuming KeptPhase = iota // The commands that rebuild its state are running, and their replies are dropped.
 	KeptLive
-	KeptLeaving // It is handed over, and the front port has yet to be told.
-	KeptLosing  // It is given up behind its last anchor, and the front port has yet to be told.
+	KeptLeaving // The session is handed over, and the front port has yet to be told.
+	// KeptLosing means that the session must recover from its last anchor, and the front port has yet to be told.
+	KeptLosing
 	KeptLeft
 )
 
-// Residue is the part of a session that no command sets. It is the last request of the state, as JSON, so that releases
-// can add to it. Any client can forge one, so nothing in it may grant a right.
+// Residue is the part of a session's state that no command can set. It is sent as JSON in the last request of the
+// state, so that later releases can add fields. Any client can forge one, so nothing in it may grant a permission.
 type Residue struct {
-	Process  uint64    `json:"process"`
-	ID       uint64    `json:"id"`
-	Reply    ReplyMode `json:"reply,omitempty"`
-	Watched  bool      `json:"watched,omitempty"`
-	Wrote    bool      `json:"wrote,omitempty"`
-	Unsure   bool      `json:"unsure,omitempty"`
-	Target   bool      `json:"target,omitempty"`
-	Redirect uint64    `json:"redirect,omitempty"` // This and Caching are those of Tracking.
-	Caching  bool      `json:"caching,omitempty"`
-	Aborted  bool      `json:"aborted,omitempty"` // This is Transaction.Dirty.
+	Process uint64    `json:"process"`
+	ID      uint64    `json:"id"`
+	Reply   ReplyMode `json:"reply,omitempty"`
+	Watched bool      `json:"watched,omitempty"`
+	Wrote   bool      `json:"wrote,omitempty"`
+	Unsure  bool      `json:"unsure,omitempty"`
+	Target  bool      `json:"target,omitempty"`
+	// Redirect and Caching are the fields of Tracking with those names.
+	Redirect uint64 `json:"redirect,omitempty"`
+	Caching  bool   `json:"caching,omitempty"`
+	// Aborted is Transaction.Dirty.
+	Aborted bool `json:"aborted,omitempty"`
 
 	HandOver
 }
 
-// HandOver says where a session has left its server. It is zero if the session was not handed over.
+// HandOver is the replication position at which a session left its server. It is zero if the session was not handed
+// over.
 type HandOver struct {
 	History string `json:"history,omitempty"`
 	Offset  int64  `json:"offset,omitempty"`
-	WaitMs  int64  `json:"wait_ms,omitempty"` // Its blocked command may wait so much longer. With 0 the command decides.
+	// WaitMs is the remaining timeout of the session's blocked command. With 0, the command's own timeout applies.
+	WaitMs int64 `json:"wait_ms,omitempty"`
 }
 
-// settings is all that an idle session consists of. It is compared after each batch, so no command has to report a
-// change.
+// settings is the complete state of an idle session, in comparable form. It is compared after each batch, so no command
+// has to report a change.
 type settings struct {
-	login                     *Login
-	tracking                  *Tracking // CLIENT TRACKING always makes a new one.
+	login *Login
+	// tracking is compared by pointer, since CLIENT TRACKING always allocates a new one.
+	tracking                  *Tracking
 	name, libName, libVersion string
 	db, proto                 int
-	subscriptions             uint32 // This is Subscriptions.changes.
+	// subscriptions is Subscriptions.changes.
+	subscriptions uint32
 
 	noEvict, noTouch, importSource, readOnly, redirect bool
 
@@ -112,22 +129,23 @@ func (c *Client) Origin() string {
 	return c.Kept.Origin.String()
 }
 
-// Pin notes that the client has state which no other server could continue.
+// Pin marks a kept session as having state that cannot move to another server.
 func (c *Client) Pin() {
 	if c.Kept != nil {
 		c.Kept.Pinned = true
 	}
 }
 
-// Movable reports whether a kept session consists only of what its state describes, and is not about to be closed.
+// Movable reports whether a kept session can be handed over: KeptState captures all of it, and it is not about to be
+// closed.
 func (c *Client) Movable() bool {
 	return !c.Kept.Pinned && !c.IsMonitor && c.Replica == nil && !c.CloseAfter && !c.CloseASAP && !c.Draining()
 }
 
-// HasLeft reports whether the client's session has been handed over, so that none of its requests may be taken.
+// HasLeft reports whether the client's session has been handed over, so that none of its requests may run here.
 func (c *Client) HasLeft() bool { return c.Kept != nil && c.Kept.Phase >= KeptLeaving }
 
-// KeptFlags are the flags of a checkpoint at which all of a session's output has been sent.
+// KeptFlags returns the flags for a checkpoint of c's session, assuming that all of its output has been sent.
 func (f *Front) KeptFlags(c *Client) (flags keep.Flags) {
 	if !f.MustAuthenticate(c) {
 		flags |= keep.LoggedIn
@@ -144,13 +162,15 @@ func (f *Front) KeptFlags(c *Client) (flags keep.Flags) {
 	return flags | keep.Idle
 }
 
-// AppendCheckpoint appends the frames that end a batch of a kept session, whose connection has taken so many bytes.
+// AppendCheckpoint appends the frames that end a batch of a kept session. taken is the number of input bytes that its
+// connection has consumed.
 func (f *Front) AppendCheckpoint(b []byte, c *Client, taken uint64) []byte {
 	k := c.Kept
 	if k.Cover != nil {
 		var isDone bool
 		if b, isDone = k.Cover.AppendAnchor(b, taken-k.Start); isDone {
-			k.described.residue.ID = 0 // The front port may have another state by now.
+			// The Cover may have sent another state, so force the next plain checkpoint to send it again.
+			k.described.residue.ID = 0
 			return b
 		}
 	}

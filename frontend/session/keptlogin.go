@@ -2,13 +2,14 @@ package session
 
 import "slices"
 
-// Login is what a kept session has logged in with. It never changes.
+// Login holds the credentials with which a kept session has logged in. It is immutable.
 type Login struct {
 	User, Password string
-	ByHello        bool // The command was HELLO, and not AUTH.
+	// ByHello says that the login used HELLO, not AUTH.
+	ByHello bool
 
-	// former are the session's earlier logins as other users, the oldest first. They may have made settings that this user
-	// may not make.
+	// former are the session's earlier logins as other users, oldest first. They are kept because they may have changed
+	// settings that this user may not change.
 	former []Login
 }
 
@@ -19,7 +20,7 @@ func (k *Kept) LogIn(login Login) {
 	k.Login = &login
 }
 
-// logins returns a new list of the session's logins, which ends with the present one.
+// logins returns a new list of the session's logins, which ends with the current one.
 func (k *Kept) logins() []Login {
 	if k.Login == nil {
 		return nil

@@ -9,9 +9,10 @@ import (
 	"valkey/frontend/resp"
 )
 
-// KeptState returns the requests that rebuild a kept session on another server. That server admits them like any
-// others, so they take the client's own way: each command has the name that it has here, and follows a login that may
-// run it. Any client can read its state, so a renamed command appears only if the client has used it.
+// KeptState returns the requests that rebuild a kept session on another server. That server checks them like any
+// others, so they must be requests that the client could send itself: each command has its name after rename-command,
+// and follows a login that may run it. Any client can read its state, so a renamed command appears only if the client
+// has used it.
 func (f *Front) KeptState(c *Client, at HandOver) []byte {
 	s := c.settings()
 	state := f.newKeptScript(c)
@@ -40,21 +41,24 @@ func (f *Front) KeptState(c *Client, at HandOver) []byte {
 		}
 	}
 	s.residue.HandOver = at
-	residue, _ := json.Marshal(s.residue) // Numbers and strings cannot fail.
+	residue, _ := json.Marshal(s.residue) // Marshaling numbers and strings cannot fail.
 	return resp.AppendCommand(w.Buf, keep.Command, string(residue))
 }
 
-// keptScript sorts the settings of a session by the logins that may make them.
+// keptScript builds the requests that restore a session's settings, grouped by the login that may run each.
 type keptScript struct {
 	front  *Front
 	client *Client
-	parts  []scriptPart // The first needs no login, and the last has the present one.
+	// parts has one entry per login. The first is for the unauthenticated connection, and the last for the current login.
+	parts []scriptPart
 }
 
-// scriptPart is the requests of one login.
+// scriptPart holds the requests to run under one login.
 type scriptPart struct {
-	login    *Login    // It is nil for the default user of a new connection.
-	user     *acl.User // It is nil if the login no longer works.
+	// login is nil for the default user of a new connection.
+	login *Login
+	// user is nil if the login no longer works.
+	user     *acl.User
 	requests resp.Writer
 }
 
@@ -74,21 +78,23 @@ func (f *Front) newKeptScript(c *Client) *keptScript {
 	return s
 }
 
-// add adds a setting. If no login may make it any longer, it goes to the present one, and the next server decides.
+// add adds the request words if wanted is set. If no login may run it any longer, it goes under the current login, and
+// the next server decides.
 func (s *keptScript) add(wanted bool, words ...string) {
 	if wanted && !s.addPermitted(words) {
 		s.parts[len(s.parts)-1].requests.Command(s.spell(words...))
 	}
 }
 
-// addLabel adds a setting that only describes the client, and so is not worth the session.
+// addLabel is add for a setting that only describes the client, such as its name. If no login may run it, it is dropped
+// rather than risk the session.
 func (s *keptScript) addLabel(wanted bool, words ...string) {
 	if wanted {
 		s.addPermitted(words)
 	}
 }
 
-// addPermitted gives a request to the latest login that may run it, and reports whether there is one.
+// addPermitted adds a request under the latest login that may run it, and reports whether there is such a login.
 func (s *keptScript) addPermitted(words []string) bool {
 	r := acl.Request{Argv: s.spell(words...), DB: s.client.DB, Databases: int(s.front.Config.Databases)}
 	if r.Command, _ = s.front.Commands.Find(r.Argv); r.Command == nil {
@@ -107,7 +113,8 @@ func (s *keptScript) addPermitted(words []string) bool {
 	return false
 }
 
-// join returns the present login and those that have requests, each before its requests. HELLO follows the first.
+// join encodes the parts, each as its login followed by its requests. It omits former logins without requests. If
+// greets is set, HELLO follows the first login.
 func (s *keptScript) join(greets bool) []byte {
 	var w resp.Writer
 	proto := strconv.Itoa(s.client.W.Proto)
@@ -131,7 +138,7 @@ func (s *keptScript) join(greets bool) []byte {
 	return w.Buf
 }
 
-// spell turns a request with a command's declared name into one that this server understands.
+// spell converts words to argv, replacing the command's declared name with its name after rename-command.
 func (s *keptScript) spell(words ...string) [][]byte {
 	argv := [][]byte{[]byte(s.front.Commands.NameOf(words[0]))}
 	for _, word := range words[1:] {
@@ -140,7 +147,8 @@ func (s *keptScript) spell(words ...string) [][]byte {
 	return argv
 }
 
-// request is the command that sets the tracking up, without its redirection: that client may arrive later.
+// request returns the CLIENT TRACKING command that recreates t. It omits REDIRECT, since the target client may reach
+// the new server later.
 func (t *Tracking) request() []string {
 	words := []string{"client", "TRACKING", "ON"}
 	switch {

@@ -10,15 +10,16 @@ import (
 	"valkey/internal/clock"
 )
 
-// Lane is the Front of one event loop while that holds the shared lock. It has its own clock, and collects counts and
-// changes of the clients' memory until Unlock adds them to the server's Front. It has no subscriptions and no tracking.
+// Lane is an event loop's private Front, used while the loop runs reads under the shared lock, in parallel with other
+// loops. It has its own clock, and collects counters and changes of client memory until Unlock adds them to the
+// server's Front. It has no subscriptions and no tracking.
 type Lane struct {
 	Front
 	main *Front
 }
 
-// NewLane returns a lane for one event loop. monotonic is as in Options, but the lane's own: lanes read their clocks at
-// the same time, and use only the differences of the readings.
+// NewLane returns a lane for one event loop. monotonic is as in Options, but must be private to the lane: lanes read
+// their clocks concurrently, and use only the differences between readings.
 func (f *Front) NewLane(monotonic func() int64) *Lane {
 	return &Lane{main: f, Front: Front{
 		Clock: Clock{read: monotonic}, Config: f.Config, Commands: f.Commands, Clients: f.Clients, Host: f.Host,
@@ -26,8 +27,8 @@ func (f *Front) NewLane(monotonic func() int64) *Lane {
 	}}
 }
 
-// spinMax is how long a lane spins for the lock before it sleeps. The lock is idle while a sleeper wakes, which takes
-// longer than most rounds, so that the other loops would fall asleep too.
+// spinMax is how long a lane spins for the lock before it sleeps. Waking a sleeper takes longer than most rounds, and
+// the lock is unused meanwhile, so one sleeping loop would put the others to sleep too.
 const spinMax = 300 * time.Microsecond
 
 // Lock takes the server's lock in shared mode. Unless wait is set, it fails rather than wait.
@@ -43,7 +44,7 @@ func (l *Lane) Lock(wait bool) bool {
 
 func (l *Lane) tryShared() bool { return l.main.writers.Load() == 0 && l.main.lock.TryRLock() }
 
-// LockExclusive is the server's Lock, for the loop of this lane.
+// LockExclusive takes the server's lock in exclusive mode. It spins first, and makes other lanes give way.
 func (l *Lane) LockExclusive() {
 	l.main.writers.Add(1)
 	if !l.spin(l.main.lock.TryLock) {
@@ -52,8 +53,8 @@ func (l *Lane) LockExclusive() {
 	l.main.writers.Add(-1)
 }
 
-// spin tries something until it succeeds, for spinMax at most. Between tries it offers its core to other threads: where
-// there are fewer cores than loops, the lock's holder may be waiting for that very core.
+// spin calls try until it succeeds, for spinMax at most, and reports whether it did. Between tries it yields its core:
+// with fewer cores than loops, the lock's holder may be waiting for that very core.
 func (l *Lane) spin(try func() bool) bool {
 	if try() {
 		return true
@@ -67,21 +68,21 @@ func (l *Lane) spin(try func() bool) bool {
 	return false
 }
 
-// Begin starts a batch at a time, with the server's present settings.
+// Begin starts a batch at the time now, with the server's current settings.
 func (l *Lane) Begin(now clock.Reading) {
 	l.Users, l.replies = l.main.Users, l.main.replies
 	l.Clock.Begin(now)
 }
 
-// Serialize runs f, which may write to the server's statistics, apart from all other lanes.
+// Serialize runs f in mutual exclusion with the other lanes, so that it may write to the server's statistics.
 func (l *Lane) Serialize(f func()) {
 	l.main.merging.Lock()
 	defer l.main.merging.Unlock()
 	f()
 }
 
-// Unlock ends the batch as a cycle of a loop, and releases the shared lock. It reports whether the clients hold more
-// than maxmemory-clients, or have grown enough for GuardMemory.
+// Unlock merges the lane's counters into the server's, counts the batch as an event loop cycle, and releases the shared
+// lock. It reports whether the clients hold more than maxmemory-clients, or have grown enough for GuardMemory.
 func (l *Lane) Unlock(loop, commands int) (overLimit bool) {
 	busy := l.Duration(l.BatchNs)
 	l.Serialize(func() {
@@ -95,13 +96,14 @@ func (l *Lane) Unlock(loop, commands int) (overLimit bool) {
 	return overLimit
 }
 
-// Saturated reports whether a client, or the batch, has queued so many replies that more have to be stowed and checked
-// against the process's limit, which needs the exclusive lock.
+// Saturated reports whether c, or the whole batch, has queued too much output for the lane to continue. Further replies
+// must go through Stow and the check of the process's memory, which need the exclusive lock.
 func (l *Lane) Saturated(c *Client) bool {
 	return c.output >= stowClientMin || l.memory.unguarded > guardMargin/2
 }
 
-// mergeStats moves every counter that reads and their replies can raise.
+// mergeStats adds to the server's Stats every counter that reads and their replies can increase, and zeroes it in the
+// lane.
 func (l *Lane) mergeStats() {
 	all, own := &l.main.Stats, &l.Stats
 	move(&all.Commands, &own.Commands)
@@ -113,7 +115,7 @@ func (l *Lane) mergeStats() {
 	move(&all.OutputLimitClosed, &own.OutputLimitClosed)
 }
 
-// mergeMemory moves the differences that accounting the lane's clients has made.
+// mergeMemory adds the lane's changes in client memory to the server's totals.
 func (l *Lane) mergeMemory() {
 	all, own := &l.main.memory, &l.memory
 	move(&all.all, &own.all)
@@ -123,7 +125,7 @@ func (l *Lane) mergeMemory() {
 	move(&all.grown, &own.grown)
 	own.unguarded = 0
 	all.sending = append(all.sending, own.sending...)
-	if len(all.sending) > 2*l.Clients.Len() { // most of them have gone
+	if len(all.sending) > 2*l.Clients.Len() { // Most entries are for clients that have disconnected.
 		all.sending = slices.DeleteFunc(all.sending, func(c *Client) bool { return l.Clients.ByID(c.ID) != c })
 	}
 	clear(own.sending)
@@ -135,14 +137,16 @@ func move[N int | int64 | uint64](to, from *N) {
 	*from = 0
 }
 
-// Plain reports whether a client only sends commands and gets their replies at once, so that a lane can serve it.
+// Plain reports whether a client is in the simple request-reply state (no transaction, block, subscription, tracking
+// and so on), so that a Lane can serve it.
 func (c *Client) Plain() bool {
 	return c.Multi == nil && c.Block == nil && c.Tracking == nil && c.Replica == nil &&
 		c.Reply == ReplyOn && !c.Replays && !c.IsMonitor && !c.CloseASAP && !c.CloseAfter && !c.Withholding() &&
 		c.Subs.Count() == 0 && (c.Kept == nil || c.Kept.Phase == KeptLive && c.Kept.DeadlineMs == 0 && !c.Kept.Exposed)
 }
 
-// Allows is Denied for a lane: it logs nothing, and finds keys in the caller's scratch space, which it returns.
+// Allows is the ACL check of Denied for a Lane. It logs nothing, and extracts keys into scratch, which it returns for
+// reuse.
 func (f *Front) Allows(c *Call, scratch []command.KeyRef) (bool, []command.KeyRef) {
 	r := acl.Request{Command: c.Cmd, Argv: c.Argv, DB: c.Client.DB, Databases: int(f.Config.Databases)}
 	return c.Client.User.Allows(r, scratch)

@@ -1,16 +1,17 @@
 package session
 
-// Limits of what clients are told and of what is kept for them. Each has a test at the limit.
+// Limits on replies and on what is kept for clients. Each has a test at the limit.
 const (
-	// errorTextMax bounds what an error reply repeats of a client's own bytes.
+	// errorTextMax limits how many bytes of a client's input an error reply quotes.
 	errorTextMax = 128
-	// errorKindsMax is how many error codes INFO errorstats counts before scripts' own go into one overflow counter.
+	// errorKindsMax is how many distinct error codes INFO errorstats counts. Beyond it, new codes from scripts share one
+	// overflow counter.
 	errorKindsMax = 128
 	// scratchMax is the largest buffer that is kept for reuse.
 	scratchMax = 64 << 10
 )
 
-// Emptied makes a buffer ready for reuse, or forgets it if it has grown too large to be kept.
+// Emptied returns b truncated for reuse, or nil if it has grown beyond scratchMax.
 func Emptied(b []byte) []byte {
 	if cap(b) > scratchMax {
 		return nil
@@ -18,5 +19,5 @@ func Emptied(b []byte) []byte {
 	return b[:0]
 }
 
-// formerLoginsMax is how many logins as other users a kept session remembers beside its present one.
+// formerLoginsMax is how many earlier logins as other users a kept session remembers.
 const formerLoginsMax = 4

@@ -6,16 +6,16 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Module is a module that is on, as clients see it.
+// Module describes an enabled module, as clients see it.
 type Module struct {
 	Name    string
 	Version int
 	Path    string
 	Args    []string
 
-	// What INFO shows besides.
-	Filters       int      // how many command filters it has
-	UsedBy, Using []string // the modules that call functions which it exports, and those whose functions it calls
+	// The fields below appear only in INFO.
+	Filters       int      // number of command filters
+	UsedBy, Using []string // modules that call its exported functions, and those whose functions it calls
 	Options       []string // such as "handle-io-errors"
 }
 
@@ -46,14 +46,14 @@ func WriteModules(w *resp.Writer, modules []Module) {
 	}
 }
 
-// Logins is the part that libraries have in authentication.
+// Logins is the set of hooks by which module libraries take part in authentication.
 type Logins interface {
-	// Attempt is asked before the password is checked. If a library has decided, it has logged the client in or err says
-	// why not. If it needs time, the client is now blocked, and the command runs again later.
+	// Attempt is called before the password is checked. If decided is true, a library has logged the client in, or has
+	// refused with err, or needs time and has blocked the client, whose command then runs again later.
 	Attempt(c *Call, user, password []byte) (decided bool, err error)
-	// Checked is told the outcome of an attempt that the password has decided.
+	// Checked is called with the outcome of a login that the password check has decided.
 	Checked(cl *Client, user []byte, granted bool)
-	// Ending is told before a client gets another user, or the same again, and before it is forgotten.
+	// Ending is called before a client logs in again, as any user, and before it is removed.
 	Ending(cl *Client)
 }
 

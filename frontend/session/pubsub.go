@@ -10,13 +10,16 @@ import (
 // PubSub finds the subscribers of channels, patterns and shard channels.
 type PubSub struct {
 	Channels, Patterns, Shards Topics
-	Clients                    int      // clients with any subscription
-	Journal                    *Journal // It is nil except shortly after a planned failover with kept sessions.
-	Recorder                   Recorder // It is nil unless the server keeps recent messages for a crash.
-	encoded                    [4][]byte
+	// Clients counts the clients with any subscription.
+	Clients int
+	// Journal is nil except shortly after a planned failover with kept sessions.
+	Journal *Journal
+	// Recorder is nil unless the server keeps recent messages, for subscribers that recover from a crash.
+	Recorder Recorder
+	encoded  [4][]byte
 }
 
-// Recorder sees each message but for events. Its kind is Channel or Shard.
+// Recorder is called for each published message, except keyspace events. kind is Channel or Shard.
 type Recorder interface {
 	Record(kind Kind, channel, message []byte)
 }
@@ -24,14 +27,17 @@ type Recorder interface {
 // Topics maps names to their subscribers.
 type Topics struct {
 	byName map[string]*topic
-	list   []*topic // in the order in which they came, but that the last one takes the place of one that goes
+	// list is in insertion order, except that a removal moves the last topic into the gap.
+	list []*topic
 }
 
-// topic is a name that somebody listens to.
+// topic is a channel or pattern that has at least one subscriber.
 type topic struct {
-	name        string
-	at          int // in Topics.list
-	literal     int // bytes of a pattern that every channel that matches begins with
+	name string
+	// at is the index in Topics.list.
+	at int
+	// literal is the length of a pattern's prefix without wildcards, with which every matching channel begins.
+	literal     int
 	subscribers Set[*Client]
 }
 
@@ -92,17 +98,17 @@ func literal(pattern []byte) int {
 	return len(pattern)
 }
 
-// Kind of subscription.
+// Kind is the kind of a subscription.
 type Kind int
 
-// The kinds.
+// The kinds of subscription.
 const (
 	Channel Kind = iota
 	Pattern
 	Shard
 )
 
-// words are the message heads of a kind: on subscription, on its end, and of a message.
+// words holds, for each Kind, the first element of a subscribe confirmation, an unsubscribe confirmation and a message.
 var words = [...]struct{ subscribe, unsubscribe, message string }{
 	Channel: {"subscribe", "unsubscribe", "message"},
 	Pattern: {"psubscribe", "punsubscribe", "pmessage"},
@@ -136,7 +142,8 @@ func (c *Call) Unsubscribe(k Kind, name []byte) {
 	c.confirm(k, words[k].unsubscribe, name)
 }
 
-// UnsubscribeAll ends all subscriptions of a kind and confirms each, or that there is none.
+// UnsubscribeAll ends all of the caller's subscriptions of kind k, and confirms each. If there are none, it sends one
+// confirmation with a null name.
 func (c *Call) UnsubscribeAll(k Kind) {
 	n := names(c.Client, k)
 	if n.Len() == 0 {
@@ -170,8 +177,8 @@ func (f *Front) UnsubscribeAll(c *Client) {
 	}
 }
 
-// confirm writes one confirmation; a nil name is none. Shard channels are counted apart from channels and patterns.
-// Confirmations are messages: CLIENT REPLY OFF does not hold them back.
+// confirm writes one confirmation; a nil name is sent as null. Shard channels are counted separately from channels and
+// patterns. Confirmations are push messages, so CLIENT REPLY OFF does not suppress them.
 func (c *Call) confirm(k Kind, word string, name []byte) {
 	c.pushes = true
 	w, subs := c.Reply, &c.Client.Subs
@@ -198,7 +205,7 @@ func (f *Front) Publish(channel, message []byte) int {
 	return f.PublishEvent(channel, message)
 }
 
-// PublishEvent is Publish for a keyspace event, which each server makes by itself.
+// PublishEvent is Publish for a keyspace event. Each server generates its own events, so they bypass the Recorder.
 func (f *Front) PublishEvent(channel, message []byte) int {
 	f.PubSub.record(Channel, channel, message)
 	n := f.deliver(Channel, f.PubSub.Channels.byName[string(channel)], channel, message)
@@ -219,14 +226,15 @@ func (f *Front) PublishShard(channel, message []byte) int {
 	return f.deliver(Shard, f.PubSub.Shards.byName[string(channel)], channel, message)
 }
 
-// A message of fanOutBytesMin for fanOutSubscribersMin clients is cheaper to send from one buffer than to copy for
-// each. Output limits still count it as a copy, as Valkey's do.
+// A message of at least fanOutBytesMin bytes for at least fanOutSubscribersMin clients is cheaper to send from one
+// buffer than to copy for each. Output limits still count it as a copy, as Valkey's do.
 const (
 	fanOutBytesMin       = 1000
 	fanOutSubscribersMin = 8
 )
 
-// deliver encodes a message once for each protocol version that a subscriber speaks.
+// deliver sends a message to the subscribers of t, and returns their number. It encodes the message only once per
+// protocol version.
 func (f *Front) deliver(k Kind, t *topic, channel, message []byte) int {
 	if t == nil {
 		return 0
@@ -235,7 +243,7 @@ func (f *Front) deliver(k Kind, t *topic, channel, message []byte) int {
 	shared := f.Shares(len(message))
 	fansOut := len(message) >= fanOutBytesMin && t.subscribers.Len() >= fanOutSubscribersMin
 	defer func() {
-		if shared || fansOut { // the subscribers have the buffers now
+		if shared || fansOut { // The subscribers refer to the buffers, which therefore cannot be reused.
 			encoded[2], encoded[3] = nil, nil
 		}
 		encoded[2], encoded[3] = Emptied(encoded[2]), Emptied(encoded[3])
@@ -294,7 +302,7 @@ func (p *PubSub) Listeners(channel []byte, visit func(*Client)) {
 	}
 }
 
-// matches reports whether a pattern fits a channel.
+// matches reports whether the topic, as a pattern, matches channel.
 func (t *topic) matches(channel []byte) bool {
 	n := t.literal
 	return len(channel) >= n && string(channel[:n]) == t.name[:n] && glob.Match([]byte(t.name), channel)

@@ -5,25 +5,28 @@ import (
 	"slices"
 )
 
-// Queue holds the commands of a transaction. They are packed into chunks without pointers, which the collector need
-// not scan, and which may lie outside the heap. A command is its number of arguments, then each one's length and bytes.
+// Queue holds the commands of a transaction. They are packed into chunks without pointers, which the garbage collector
+// need not scan, and which may lie outside the heap. A command is encoded as its number of arguments, then each
+// argument's length and bytes.
 type Queue struct {
 	chunks []queueChunk
 	// bytes is the memory of all chunks.
 	bytes int
-	// run is the bytes of the commands since the last long one. The next chunk is that large, so little stays unused.
+	// run is the size of the commands queued since the last long one. It sizes the next chunk, so that little stays
+	// unused.
 	run int
 }
 
 type queueChunk struct {
 	packed []byte
-	// argv takes the place of packed for a huge request that stays where it was received.
+	// argv replaces packed for a huge request that stays in the buffer where it was received.
 	argv [][]byte
 	// free is nil for a chunk on the heap.
 	free func()
 }
 
-// Allocator returns n bytes, and what frees them unless they are on the heap; nil if the process has no memory.
+// Allocator allocates n bytes, or returns nil if the process has no memory. free releases them, and is nil for heap
+// memory.
 type Allocator func(n int) (buf []byte, free func())
 
 const (
@@ -63,7 +66,7 @@ func (q *Queue) Push(argv [][]byte, alloc Allocator) bool {
 	return true
 }
 
-// PushInPlace appends a command whose arguments stay valid until release is called.
+// PushInPlace appends a command without copying its arguments. They must stay valid until the queue calls release.
 func (q *Queue) PushInPlace(argv [][]byte, release func()) {
 	q.chunks = append(q.chunks, queueChunk{argv: slices.Clone(argv), free: release})
 	q.bytes += ArgvBytes(argv) + len(argv)*sliceBytes
@@ -89,8 +92,8 @@ func (q *Queue) All(yield func(argv [][]byte) bool) {
 	}
 }
 
-// Drain is All that frees each chunk behind it, so that what the commands store can take its place. It leaves the queue
-// empty, also if it is stopped early.
+// Drain is like All, but frees each chunk once its commands have been yielded, so that the data they store can reuse
+// the memory. It leaves the queue empty, even if it is stopped early.
 func (q *Queue) Drain(yield func(argv [][]byte) bool) {
 	defer q.Free()
 	var scratch [][]byte

@@ -7,7 +7,8 @@ type Registry struct {
 	first, last *Client
 	byID        map[uint64]*Client
 	nextID      uint64
-	priority    atomic.Int64 // how many have Client.Priority
+	// priority counts the clients that have Client.Priority.
+	priority atomic.Int64
 }
 
 // NewRegistry returns an empty registry; ids start at 1 and are never used twice.
@@ -30,7 +31,7 @@ func (r *Registry) Add(c *Client) {
 	r.last = c
 }
 
-// Renumber gives a client another id, unless that is in use.
+// Renumber changes a client's id. It returns false if id is in use.
 func (r *Registry) Renumber(c *Client, id uint64) bool {
 	if r.byID[id] != nil {
 		return false
@@ -40,7 +41,7 @@ func (r *Registry) Renumber(c *Client, id uint64) bool {
 	return true
 }
 
-// Remove takes the client out.
+// Remove removes the client, if it is registered.
 func (r *Registry) Remove(c *Client) {
 	if r.byID[c.ID] != c {
 		return

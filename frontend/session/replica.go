@@ -6,18 +6,18 @@ import (
 	"valkey/internal/clock"
 )
 
-// ReplicaState is how far a client has come that copies this server.
+// ReplicaState is a replica's progress in synchronizing with this server.
 type ReplicaState uint8
 
-// The states, in the order in which a full copy goes through them.
+// The states, in the order in which a full sync goes through them.
 const (
-	ReplicaNone        ReplicaState = iota // it has told about itself and copies nothing
+	ReplicaNone        ReplicaState = iota // has sent REPLCONF, but does not replicate yet
 	ReplicaWaitStart                       // waits for a snapshot to begin
-	ReplicaWaitEnd                         // its snapshot is being made; the stream from there on is kept for it
-	ReplicaSendBulk                        // is sent the file of its snapshot
+	ReplicaWaitEnd                         // its snapshot is being made; the stream from that point on is kept for it
+	ReplicaSendBulk                        // is being sent its snapshot file
 	ReplicaOnline                          // follows the stream
-	ReplicaTransmitted                     // wanted the snapshot only, and has it
-	ReplicaLoads                           // follows the stream while its snapshot still comes over another connection
+	ReplicaTransmitted                     // wanted only the snapshot, and has it
+	ReplicaLoads                           // follows the stream while its snapshot still arrives on another connection
 )
 
 var replicaStates = [...]string{
@@ -27,68 +27,85 @@ var replicaStates = [...]string{
 // String is the state's name in INFO.
 func (s ReplicaState) String() string { return replicaStates[s] }
 
-// Replica is what a client has told about itself as a replica (REPLCONF), and how far it is.
+// Replica holds what a client has announced with REPLCONF, and its progress as a replica.
 type Replica struct {
 	State ReplicaState
 
-	Address string // that it announces, "" for the connection's
-	Port    int    // that it announces, 0 if it did not
-	NodeID  string // in a cluster, "" if it did not tell
-	Version int    // three bytes: major, minor, patch; 0 if it did not tell
+	// Address is the announced address, or "" to use the connection's.
+	Address string
+	// Port is the announced port, or 0.
+	Port int
+	// NodeID is the announced cluster node id, or "".
+	NodeID string
+	// Version is the announced version, with one byte each for major, minor and patch, or 0.
+	Version int
 
-	// Capabilities: a snapshot whose length is told by a mark at its end, a changed history id in the answer to PSYNC,
-	// the snapshot over a connection of its own, no checksum of it where the connection has one.
+	// The capabilities of REPLCONF capa. EOF: a snapshot may end with a marker instead of announcing its length. PSync2:
+	// the answer to PSYNC may carry a new replication id. DualChannel: the snapshot may use a separate connection.
+	// NoChecksum: the snapshot needs no checksum if the connection has its own.
 	EOF, PSync2, DualChannel, NoChecksum bool
-	// The codecs in which it takes the snapshot and the stream.
+	// LZ4 and Zstd are the codecs that the replica accepts for the snapshot and the stream.
 	LZ4, Zstd bool
-	// TakesUsers is the capability of replicate-acl. AwaitsUsers says that the replica was told that they will come.
+	// TakesUsers says that the replica supports replicate-acl. AwaitsUsers says that it was told that users will be sent.
 	TakesUsers, AwaitsUsers bool
-	KnowsRoles              bool // it understands roles among the users
+	// KnowsRoles says that the replica understands ACL roles in the replicated users.
+	KnowsRoles bool
 	// TakesReceipts says that the receipts of kept sessions may come between the commands of the stream.
 	TakesReceipts bool
-	// HasReceipts says that it has a table of them, which a full sync would cost it.
+	// HasReceipts says that the replica has a table of receipts, which it would lose in a full sync.
 	HasReceipts bool
-	// TakesStale says that a snapshot of a replica without a link will do, if no stream is to follow it.
+	// TakesStale says that the client accepts a snapshot from a replica whose link is down, if no stream is to follow it.
 	TakesStale bool
-	// ShortLeases says that it understands a beat that asks for a lease of some length.
+	// ShortLeases says that the replica understands a strict mode heartbeat that asks for a lease of a specific length.
 	ShortLeases bool
 	// Bus is where a node of a strict cluster listens for other nodes. It is zero for any other replica.
 	Bus BusAddress
 
-	RDBOnly                  bool          // wants no stream after the snapshot
-	RDBChannel               bool          // is the second connection of a replica that gets its snapshot over it
-	NoData, NoFunctions      bool          // what it does not want in the snapshot
-	RDBClient                uint64        // the client over which its snapshot comes, 0 for none
-	OldSync                  bool          // came with SYNC and acknowledges nothing
-	AckOffset, AckFileOffset int64         // what it has executed, and what its append-only file holds for good
-	AckMs                    clock.Instant // when it said so last
-	Run                      string        // its run id, if it is in strict mode
-	SyncOffset               int64         // what it has acknowledged as a member of a set
-	SyncLease                time.Duration // the lease that it has granted with that
+	// RDBOnly says that the client wants no stream after the snapshot.
+	RDBOnly bool
+	// RDBChannel marks the second connection of a dual-channel replica, which carries the snapshot.
+	RDBChannel bool
+	// NoData and NoFunctions exclude keys and functions, respectively, from the snapshot.
+	NoData, NoFunctions bool
+	// RDBClient is the id of this replica's RDBChannel client, or 0.
+	RDBClient uint64
+	// OldSync says that the replica used SYNC, not PSYNC, and sends no acknowledgements.
+	OldSync bool
+	// AckOffset is the offset that the replica has executed, and AckFileOffset the offset that its AOF has fsynced.
+	AckOffset, AckFileOffset int64
+	// AckMs is the time of the last acknowledgement.
+	AckMs clock.Instant
+	// Run is the replica's run id, if it is in strict mode.
+	Run string
+	// SyncOffset is the offset that the replica has acknowledged as a member of an in-sync set.
+	SyncOffset int64
+	// SyncLease is the length of the lease that the replica granted with that acknowledgement.
+	SyncLease time.Duration
 
-	// Stream is its place in what it is sent, nil before that begins.
+	// Stream is the replica's cursor in the replication stream, or nil before the stream is sent.
 	Stream Stream
 }
 
 // BusAddress is an address on the cluster bus.
 type BusAddress struct {
-	IP   string // An empty one is that of the connection.
+	// IP is empty if it is the same as the connection's.
+	IP   string
 	Port int
 }
 
-// WouldIgnoreMap reports whether the replica is a server of this project, which sentinels could promote, and no node of
-// a strict cluster. It would then serve every key of a shard's data, whatever the shard's slots are.
+// WouldIgnoreMap reports whether the replica is one of our servers, which sentinels could promote, but is not a node of
+// a strict cluster. Once promoted, it would ignore the shard's slot map, and serve every key in the data.
 func (r *Replica) WouldIgnoreMap() bool {
 	return (r.TakesUsers || r.Run != "") && r.Bus.Port == 0 && !r.RDBOnly && !r.RDBChannel
 }
 
-// Stream is a place in bytes that many clients are sent. The engine lock is held.
+// Stream is a replica's cursor in the shared replication stream. Its methods need the engine lock.
 type Stream interface {
-	// Behind gives the bytes that wait for the client and the blocks that hold them.
+	// Behind returns the number of bytes not yet sent to the replica, and of the blocks that hold them.
 	Behind() (bytes, blocks int)
 	// Taken is how many bytes were sent.
 	Taken() uint64
 }
 
-// IsReplica reports whether a client copies this server.
+// IsReplica reports whether the client replicates from this server.
 func (c *Client) IsReplica() bool { return c.Replica != nil && c.Replica.State != ReplicaNone }

@@ -6,28 +6,32 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Route is what a cluster node keeps of a client's command until it is answered.
+// Route is the routing state that a cluster node keeps for a client's command until it is answered.
 type Route struct {
-	Slot    int // of the command's keys, if Keyed
-	Keyed   bool
-	Asking  bool // ASKING came before the command, or before its transaction
-	BytesIn int  // of the request
-	// Replicated says that the replicas have run the command, for which it has waited: now this node does.
+	// Slot is the hash slot of the command's keys, if Keyed is set.
+	Slot  int
+	Keyed bool
+	// Asking says that ASKING preceded the command or its transaction.
+	Asking bool
+	// BytesIn is the size of the request.
+	BytesIn int
+	// Replicated says that the command (CLUSTER SETSLOT) has waited for the replicas to run it first, and that this node
+	// now runs it.
 	Replicated bool
 }
 
 // SlotLink says which end of an atomic slot migration a client stands for.
 type SlotLink uint8
 
-// The ends.
+// The ends of a slot migration.
 const (
 	NoSlotLink SlotLink = iota
-	SlotImport          // the source's connection, at the target
-	SlotExport          // the same at the source
+	SlotImport          // on the target, the connection from the source
+	SlotExport          // on the source, the connection to the target
 )
 
-// DropShardChannels ends the subscriptions to the shard channels that lost selects, and tells each subscriber as if it
-// had sent SUNSUBSCRIBE.
+// DropShardChannels ends all subscriptions to the shard channels for which lost returns true, and notifies each
+// subscriber as if it had sent SUNSUBSCRIBE.
 func (f *Front) DropShardChannels(lost func(channel []byte) bool) {
 	for _, t := range slices.Clone(f.PubSub.Shards.list) {
 		if !lost([]byte(t.name)) {

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// SentinelID is the beginning of the id of the sentinel whose command connection this is, "" for other clients.
-// Sentinels, ours and Valkey's, name that connection sentinel-<8 characters of the id>-cmd. Any client can take such a
-// name, so it must grant nothing.
+// SentinelID returns the first 8 characters of a sentinel's id if this is that sentinel's command connection, and
+// otherwise "". Sentinels, ours and Valkey's, name that connection sentinel-<8 characters>-cmd. Any client can take
+// such a name, so it must grant nothing.
 func (c *Client) SentinelID() string {
 	rest, prefixed := strings.CutPrefix(c.Name, "sentinel-")
 	if id, suffixed := strings.CutSuffix(rest, "-cmd"); prefixed && suffixed && len(id) == 8 {
@@ -27,7 +27,8 @@ func (f *Front) OrderedBySentinel() bool {
 	return f.current != nil && f.current.Client.SentinelID() != ""
 }
 
-// DisconnectSentinels has the sentinels read INFO now, as they do on every new link, instead of up to 10 s later.
+// DisconnectSentinels closes the sentinels' connections. They read INFO on every new connection, and so see a change
+// now instead of up to 10 s later.
 func (f *Front) DisconnectSentinels() {
 	for _, c := range slices.Collect(f.Clients.All) {
 		if c.SentinelID() != "" {
@@ -36,7 +37,8 @@ func (f *Front) DisconnectSentinels() {
 	}
 }
 
-// Listens reports whether a client that is no sentinel relies on messages or invalidations.
+// Listens reports whether the client relies on invalidations or pub/sub messages. A sentinel's hello subscription does
+// not count.
 func (c *Client) Listens() bool {
 	return c.Tracking != nil || c.Subs.Count() > 0 && !c.Subs.Channels.Has(HelloChannel)
 }

@@ -6,12 +6,13 @@ import (
 	"valkey/frontend/resp"
 )
 
-// sharedMessage is a large message that all its receivers are sent from one buffer, which stays as it is. It counts as
-// memory of clients until the last of them has taken it, or has gone.
+// sharedMessage is a large message that is sent to all its receivers from one immutable buffer. It counts as client
+// memory until the last receiver has been sent it, or has gone.
 type sharedMessage struct {
 	part      resp.Shared
 	receivers atomic.Int32
-	total     *atomic.Int64 // This is clientMemory.messages.
+	// total points to clientMemory.messages.
+	total *atomic.Int64
 }
 
 func (f *Front) newSharedMessage(encoded []byte) *sharedMessage {

@@ -2,7 +2,7 @@ package session
 
 import "valkey/frontend/command"
 
-// Commands that every server has with a handler of its own.
+// The declarations of commands that both servers have, but with different handlers.
 var (
 	// InfoSpec declares INFO.
 	InfoSpec = command.Spec{

@@ -8,51 +8,51 @@ import (
 	"valkey/internal/clock"
 )
 
-// Stats are the server-wide counters behind INFO. They are plain fields: one writer, under the lock. INFO has one list
-// of them for every server, so they stand together: those about data remain at zero where there is none.
+// Stats are the server-wide counters behind INFO. They are plain fields, written under the lock. Both servers show the
+// same INFO fields, so the counters about data are here too, and stay zero in a sentinel.
 type Stats struct {
 	Connections             uint64
 	RejectedConnections     uint64
-	RejectedPriority        uint64 // those of them that came from priority-subnets
+	RejectedPriority        uint64 // rejected connections that came from priority-subnets
 	Commands                uint64
 	KeyspaceHits            uint64
 	KeyspaceMisses          uint64
 	ExpiredKeys             uint64
-	ExpiredFields           uint64 // of hashes
+	ExpiredFields           uint64 // hash fields
 	ExpiredTimeCapped       uint64
 	ExpiredStalePerc        float64
 	ExpireCycleCPUNs        int64
-	CompactNs               int64 // spent on activedefrag
+	CompactNs               int64 // time spent on activedefrag
 	EvictedKeys             uint64
 	EvictedClients          uint64
-	EvictedScripts          uint64 // from the cache of EVAL
+	EvictedScripts          uint64 // scripts evicted from EVAL's cache
 	EvictionExceeded        int64  // total ns spent above maxmemory
-	EvictionSinceNs         int64  // monotonic start of the current stay above maxmemory, 0 when below
+	EvictionSinceNs         int64  // Clock.Monotonic when memory rose above maxmemory; 0 while below
 	UnexpectedErrors        uint64
 	ErrorReplies            uint64
-	Denied                  [acl.Reasons]uint64 // by reason
-	FullSyncs               uint64              // begun
-	PartialSyncs            uint64              // granted
+	Denied                  [acl.Reasons]uint64 // ACL denials, by reason
+	FullSyncs               uint64              // full syncs begun
+	PartialSyncs            uint64              // partial resyncs granted
 	PartialSyncsRefused     uint64
-	ReserveDropped          uint64 // blocks of a primary's stream whose copy failed, left to the collector
+	ReserveDropped          uint64 // buffered blocks of the primary's stream left to the GC by a failed full sync
 	SlotImportBytes         uint64
 	SlotExportBytes         uint64
 	QueryLimitClosed        uint64
 	OutputLimitClosed       uint64
-	ReplyShrinks            uint64 // of reply buffers
+	ReplyShrinks            uint64 // times that a reply buffer has shrunk
 	ReplyExpands            uint64
-	PayloadsChecked         uint64 // by RESTORE
-	PrefetchBatches         uint64 // by the event loops beyond the first
-	PrefetchCommands        uint64 // in those batches
+	PayloadsChecked         uint64 // payloads validated by RESTORE
+	PrefetchBatches         uint64 // batches prefetched by the event loops other than the first
+	PrefetchCommands        uint64 // commands in those batches
 	PeakMemory              uint64
 	EventLoopCycles         uint64
 	EventLoopNs             int64
 	Loops                   []LoopStats // never reset
 	EventLoopCommandsNs     int64
-	EventLoopNsMax          int64  // of one cycle
-	LoopCommandsMax         uint64 // of one cycle
+	EventLoopNsMax          int64  // duration of the longest cycle
+	LoopCommandsMax         uint64 // most commands in one cycle
 	CronNs                  int64
-	Errors                  map[string]uint64 // by code
+	Errors                  map[string]uint64 // error replies, by code
 	OpsPerSecond            Rate
 	InputPerSecond          Rate
 	OutputPerSecond         Rate
@@ -64,11 +64,13 @@ type Stats struct {
 
 // LoopStats are the counters of one event loop.
 type LoopStats struct {
-	BusyNs   int64
-	ActiveMs clock.Instant // when it last had a command
+	BusyNs int64
+	// ActiveMs is when the loop last ran a command.
+	ActiveMs clock.Instant
 }
 
-// ResetStats sets back what CONFIG RESETSTAT promises; refusals by access control are not among it.
+// ResetStats resets the counters for CONFIG RESETSTAT. It keeps the ACL denials, the peak memory and the per-loop
+// counters.
 func (f *Front) ResetStats() {
 	old := f.Stats
 	f.Stats = Stats{
@@ -78,7 +80,7 @@ func (f *Front) ResetStats() {
 	f.traffic = f.Host.Traffic()
 }
 
-// Traffic is what went over clients' connections since the last reset of the statistics.
+// Traffic returns the totals of all client connections since the last reset of the statistics.
 func (f *Front) Traffic() Traffic {
 	now, then := f.Host.Traffic(), f.traffic
 	return Traffic{
@@ -124,10 +126,10 @@ type Rate struct {
 
 const rateSamples = 16
 
-// Sample reads the counter at a time, for a rate per second.
+// Sample records the counter's value at the time nowMs, for a rate per second.
 func (r *Rate) Sample(value uint64, nowMs clock.Instant) { r.SampleBy(value, int64(nowMs), 1000) }
 
-// SampleBy reads the counter, and what its growth is to be divided by; the quotient is multiplied by a factor.
+// SampleBy records one sample: the growth of value, divided by the growth of base, times factor.
 func (r *Rate) SampleBy(value uint64, base int64, factor float64) {
 	if d := base - r.lastBase; r.lastBase != 0 && d > 0 {
 		r.samples[r.at] = float64(value-min(value, r.lastValue)) * factor / float64(d)
@@ -152,7 +154,8 @@ func (s *Stats) CountError(text string) {
 	s.Errors[code]++
 }
 
-// CountScriptError is CountError for what a script has made up: the codes of such errors may be endless.
+// CountScriptError is CountError for an error that a script has created. Scripts can invent any number of codes, so it
+// enforces errorKindsMax.
 func (s *Stats) CountScriptError(text string) {
 	code, _, _ := strings.Cut(text, " ")
 	if _, known := s.Errors[code]; !known && len(s.Errors) >= errorKindsMax {

@@ -9,7 +9,8 @@ import (
 type Subscriptions struct {
 	Channels, Patterns, Shards Set[string]
 
-	changes uint32 // It counts the subscriptions that have begun or ended, and wraps around.
+	// changes counts the subscriptions that have begun or ended, and wraps around.
+	changes uint32
 }
 
 // Count is the number of all subscriptions of every kind.
@@ -26,20 +27,21 @@ func (s *Subscriptions) MayGetEvents() bool {
 	return slices.ContainsFunc(s.Channels.List(), isEvent) || slices.ContainsFunc(s.Patterns.List(), mayMatch)
 }
 
-// Set holds values in the order in which they were added; the last one takes the place of one that is removed. Most
-// sets have a single value, and there may be a million sets, so only long ones have a map.
+// Set is a set that keeps insertion order, except that a removal moves the last value into the gap. Most sets have a
+// single value, and there may be a million sets, so only large ones have a map.
 type Set[K comparable] struct {
 	list []K
-	at   map[K]int // in list; nil while no more than setScanMax values were in it
+	// at maps each value to its index in list. It is nil until the set grows beyond setScanMax.
+	at map[K]int
 }
 
-// setScanMax is how many values are compared one by one.
+// setScanMax is the largest set that is searched linearly.
 const setScanMax = 16
 
 // Len is the number of values.
 func (s *Set[K]) Len() int { return len(s.list) }
 
-// List gives the values; it is valid until the next change.
+// List returns the values. The slice is valid until the next change.
 func (s *Set[K]) List() []K { return s.list }
 
 // Has reports whether the value is in the set.
@@ -55,7 +57,7 @@ func (s *Set[K]) find(k K) int {
 	return -1
 }
 
-// add puts in a value that is not there.
+// add inserts k, which must not be in the set yet.
 func (s *Set[K]) add(k K) {
 	s.list = append(s.list, k)
 	switch n := len(s.list); {

@@ -7,24 +7,24 @@ import (
 
 // Tracking is what CLIENT TRACKING has set for a client.
 type Tracking struct {
-	Redirect  uint64 // who gets the messages; 0: the client itself
+	Redirect  uint64 // id of the client that gets the invalidations; 0 for the client itself
 	Broadcast bool
 	OptIn     bool
 	OptOut    bool
 	NoLoop    bool
-	Caching   bool     // CLIENT CACHING came before
-	Broken    bool     // there was a message for Redirect, which is gone
-	Prefixes  []string // of the keys that Broadcast tells of, sorted; none begins with another but the empty one
+	Caching   bool     // CLIENT CACHING preceded the current command
+	Broken    bool     // an invalidation could not be sent, because the Redirect client is gone
+	Prefixes  []string // BCAST prefixes, sorted; none is a prefix of another, except ""
 
-	bytes int // that Prefixes takes
+	bytes int // memory counted for Prefixes
 }
 
-// Remembers reports whether the client wants to hear of changes of the keys that it reads now.
+// Remembers reports whether the keys that the client's current command reads are to be tracked.
 func (t *Tracking) Remembers() bool {
 	return !t.Broadcast && (!t.OptIn || t.Caching) && (!t.OptOut || !t.Caching)
 }
 
-// Redirection is the client that gets the invalidation messages of this one: 0 itself, -1 none.
+// Redirection returns the id of the client that gets c's invalidations: 0 for c itself, and -1 if tracking is off.
 func (c *Client) Redirection() int64 {
 	if c.Tracking == nil {
 		return -1
@@ -32,7 +32,8 @@ func (c *Client) Redirection() int64 {
 	return int64(c.Tracking.Redirect)
 }
 
-// Track switches tracking on for a client, or changes it. The prefixes come to those that it has; none are all keys.
+// Track switches tracking on for a client, or changes its options. prefixes are added to the client's existing ones; in
+// broadcast mode, an empty list means all keys.
 func (f *Front) Track(c *Client, t *Tracking, prefixes []string) {
 	if old := c.Tracking; old != nil {
 		t.Caching = old.Caching
@@ -42,9 +43,9 @@ func (f *Front) Track(c *Client, t *Tracking, prefixes []string) {
 	c.Tracking = t
 	if to := f.Clients.ByID(t.Redirect); to != nil && to.Kept != nil {
 		to.Kept.Target = true
-		to.Wake() // Its front port needs the new state.
+		to.Wake() // The target's front port needs its changed state.
 	} else if to != nil {
-		c.Pin() // On another server that id would be another client's.
+		c.Pin() // The target cannot move along, and on another server its id would be another client's.
 	}
 	if !c.tracked {
 		c.tracked = true
@@ -71,8 +72,9 @@ func (f *Front) Untrack(c *Client) {
 	c.Tracking = nil
 }
 
-// Overlap finds the first of some prefixes that begins with another one or begins it, and that other one: one that
-// the client has, or one that comes later in the list. A key would be told twice.
+// Overlap finds the first of prefixes that overlaps another, which would report a key twice. Two prefixes overlap if
+// one begins with the other. other is one of the client's existing prefixes if had is set, and otherwise a later
+// element of prefixes.
 func (t *Tracking) Overlap(prefixes []string) (prefix, other string, had, found bool) {
 	first := firstOverlap(prefixes)
 	if t != nil {
@@ -90,8 +92,8 @@ func (t *Tracking) Overlap(prefixes []string) (prefix, other string, had, found 
 	return prefix, prefixes[first+1+at], false, true
 }
 
-// overlapping is the place of the first prefix of the client that overlaps with another one, or -1. As none of them
-// begins with another, it is a neighbor of that one's place, or the empty prefix.
+// overlapping returns the index of the first of t.Prefixes that overlaps p, or -1. They are sorted and do not overlap
+// each other, so only the empty prefix and the neighbors of p's sorted position can.
 func (t *Tracking) overlapping(p string) int {
 	at, _ := slices.BinarySearch(t.Prefixes, p)
 	for _, i := range [...]int{0, at - 1, at} {
@@ -102,8 +104,8 @@ func (t *Tracking) overlapping(p string) int {
 	return -1
 }
 
-// firstOverlap is the place of the first prefix that overlaps with a later one, or behind the end. There may be very
-// many, so they are not compared with one another: in their order, what begins a text stands before it.
+// firstOverlap returns the index of the first prefix that overlaps a later one, or len(prefixes). The list may be very
+// long, so it avoids comparing all pairs: in sorted order, a string comes after all of its prefixes.
 func firstOverlap(prefixes []string) int {
 	order := make([]int, len(prefixes))
 	for i := range order {
@@ -111,10 +113,11 @@ func firstOverlap(prefixes []string) int {
 	}
 	slices.SortStableFunc(order, func(i, j int) int { return strings.Compare(prefixes[i], prefixes[j]) })
 	type link struct {
-		text  string
-		least int // the first place in the list of this one and those that begin it
+		text string
+		// least is the lowest index in prefixes among text and the strings that are its prefixes.
+		least int
 	}
-	first, chain := len(prefixes), []link(nil) // each of the chain begins with the one before
+	first, chain := len(prefixes), []link(nil) // Each text in chain is a prefix of the next.
 	for _, i := range order {
 		p := prefixes[i]
 		for len(chain) > 0 && !strings.HasPrefix(p, chain[len(chain)-1].text) {

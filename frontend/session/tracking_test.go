@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// slowOverlap is what Overlap promises, by comparing everything with everything.
+// slowOverlap is the reference for Overlap, and compares all pairs.
 func slowOverlap(have, prefixes []string) (prefix, other string, had, found bool) {
 	overlap := func(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
 	for i, p := range prefixes {

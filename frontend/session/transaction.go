@@ -5,11 +5,15 @@ import "slices"
 // Transaction is an open MULTI.
 type Transaction struct {
 	Queue Queue
-	Len   int    // of the queue, also while EXEC has taken it
-	DB    int    // in which the next command will run: SELECT is queued like others
-	Dirty bool   // a command was refused while queueing: EXEC must fail
-	Flags uint64 // the union of the queued commands' flags, as command.Flag bits
-	// Lacks are the flags that at least one queued command has not.
+	// Len is the number of queued commands. It stays valid while EXEC drains Queue.
+	Len int
+	// DB is the database in which the next queued command will run, taking queued SELECTs into account.
+	DB int
+	// Dirty says that a command was refused while queueing, so EXEC must fail.
+	Dirty bool
+	// Flags is the union of the queued commands' flags, as command.Flag bits.
+	Flags uint64
+	// Lacks is the set of flags that at least one queued command does not have.
 	Lacks uint64
 }
 
@@ -20,7 +24,7 @@ func (t *Transaction) Add(flags uint64) {
 	t.Lacks |= ^flags
 }
 
-// Forget drops what is queued; the transaction stays open, to fail.
+// Forget drops the queued commands. The transaction stays open, so that EXEC can fail.
 func (t *Transaction) Forget() {
 	t.Queue.Free()
 	t.Len = 0
@@ -35,7 +39,8 @@ type Watch struct {
 	Key    string
 	// Expired is true when the key had already expired at WATCH time: its deletion must not fail EXEC then.
 	Expired bool
-	Place   int // among the watches of its key: the engine's
+	// Place is the index in the engine's list of watches on this key.
+	Place int
 }
 
 // CopyArgv copies arguments out of a read buffer: one allocation for the bytes, one for the slices.
@@ -46,7 +51,8 @@ func CopyArgv(argv [][]byte) ([][]byte, int) {
 	return out, n
 }
 
-// MoveArgv replaces arguments by copies in buf, which has room for them, and returns the rest of it.
+// MoveArgv copies the arguments into buf, which must be large enough, and points argv at the copies. It returns the
+// unused rest of buf.
 func MoveArgv(buf []byte, argv [][]byte) (rest []byte) {
 	for i, a := range argv {
 		n := copy(buf, a)

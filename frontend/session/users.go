@@ -6,12 +6,13 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Denied asks whether a command may run in a database, and logs it if not.
+// Denied checks the client's permission to run c in database db, and logs a denial. It returns acl.Allowed or the
+// reason.
 func (f *Front) Denied(c *Call, db int, context acl.Context) acl.Reason {
 	return f.DeniedAs(c.Client.User, c, db, context)
 }
 
-// DeniedAs is Denied for a command that a client runs with the permissions of some user.
+// DeniedAs is Denied with the permissions of u instead of the client's user.
 func (f *Front) DeniedAs(u *acl.User, c *Call, db int, context acl.Context) acl.Reason {
 	if u == nil || u.Unlimited() {
 		return acl.Allowed
@@ -37,7 +38,7 @@ func (f *Front) LogDenial(cl *Client, d acl.Entry) {
 	f.ACLLog.Add(d, f.Clocks(), int(f.Config.AcllogMaxLen))
 }
 
-// Permission describes a denial as ACL DRYRUN does; argument is the one to blame.
+// Permission describes a denial as ACL DRYRUN does. argument is the denied key, channel or database.
 func Permission(u *acl.User, cmd *command.Decl, why acl.Reason, argument []byte) string {
 	text := "User " + u.Name() + " has no permissions to "
 	switch why {
@@ -52,7 +53,8 @@ func Permission(u *acl.User, cmd *command.Decl, why acl.Reason, argument []byte)
 	}
 }
 
-// ErrPermission is the answer to a client, which tells no names of keys.
+// ErrPermission returns the NOPERM error for a denial. Unlike Permission, it does not name the key, channel or
+// database.
 func ErrPermission(u *acl.User, cmd *command.Decl, why acl.Reason) resp.Error {
 	switch why {
 	case acl.DeniedKey:
@@ -66,7 +68,8 @@ func ErrPermission(u *acl.User, cmd *command.Decl, why acl.Reason) resp.Error {
 	}
 }
 
-// SetUser changes a user or makes one. Subscribers that the user's new rules keep from their channels are disconnected.
+// SetUser creates or changes a user. It disconnects the user's clients that have subscriptions which the new rules
+// forbid.
 func (f *Front) SetUser(name string, rules []string) error {
 	u, narrowed, err := f.Users.Set(name, rules)
 	if narrowed {
@@ -75,7 +78,7 @@ func (f *Front) SetUser(name string, rules []string) error {
 	return err
 }
 
-// SetRole changes a role or makes one, and disconnects subscribers as SetUser does.
+// SetRole creates or changes a role, and disconnects subscribers as SetUser does.
 func (f *Front) SetRole(name string, rules []string) error {
 	narrowed, err := f.Users.SetRole(name, rules)
 	for _, u := range narrowed {
@@ -84,7 +87,7 @@ func (f *Front) SetRole(name string, rules []string) error {
 	return err
 }
 
-// DeleteUser removes a user and disconnects everyone who has logged in as it. It reports whether there was one.
+// DeleteUser removes a user and disconnects all clients logged in as it. It reports whether the user existed.
 func (f *Front) DeleteUser(name []byte) bool {
 	u := f.Users.Delete(name)
 	if u == nil {
@@ -94,7 +97,7 @@ func (f *Front) DeleteUser(name []byte) bool {
 	return true
 }
 
-// SetUnlistedUser is SetUser for a user that a library keeps.
+// SetUnlistedUser is SetUser for a module library's private user.
 func (f *Front) SetUnlistedUser(u *acl.User, rules []string) error {
 	narrowed, err := f.Users.SetUnlisted(u, rules)
 	if narrowed {
@@ -103,7 +106,7 @@ func (f *Front) SetUnlistedUser(u *acl.User, rules []string) error {
 	return err
 }
 
-// DeleteUnlistedUser is DeleteUser for a user that a library keeps.
+// DeleteUnlistedUser is DeleteUser for a module library's private user.
 func (f *Front) DeleteUnlistedUser(u *acl.User) {
 	f.Users.Release(u)
 	f.expelAll(u)
@@ -154,14 +157,14 @@ func (f *Front) LoadUsers(file, text string) (warnings []string, err error) {
 	return loaded.Warnings, nil
 }
 
-// Expel disconnects a client that has lost its user. Until then it is not logged in.
+// Expel disconnects a client whose user is gone. The client is logged out at once.
 func (f *Front) Expel(cl *Client) {
 	f.endLogin(cl)
 	cl.User, cl.Authenticated = f.Users.Default, false
 	f.killOrClose(cl)
 }
 
-// killOrClose disconnects a client; the one whose command is executing, once its reply is sent.
+// killOrClose disconnects a client. If its command is executing, the reply is sent first.
 func (f *Front) killOrClose(cl *Client) {
 	if cl.Executing {
 		cl.CloseAfter = true

@@ -1,7 +1,7 @@
-// Package channels holds the commands that subscribe to messages, end that, and look at who is subscribed: SUBSCRIBE,
-// UNSUBSCRIBE, those of patterns and of shard channels, and the container PUBSUB. What publishes is each server's own.
+// Package channels holds the commands that subscribe, unsubscribe and inspect subscriptions: SUBSCRIBE, UNSUBSCRIBE,
+// their variants for patterns and shard channels, and the container PUBSUB. Each server has its own PUBLISH.
 //
-// Who listens to what, and how a message reaches them, is session.PubSub.
+// session.PubSub keeps the subscriptions and delivers the messages.
 //
 // Start reading at Commands.
 package channels
@@ -13,7 +13,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// Commands are the commands of the family.
+// Commands lists the package's commands, for a server's table.
 var Commands = slices.Concat(
 	[]session.Command{Pubsub},
 	subscription(session.Channel, "", "channels", command.Str("channel")),

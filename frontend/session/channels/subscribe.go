@@ -5,7 +5,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// subscription declares the two commands of a kind of subscription.
+// subscription declares the subscribe and unsubscribe commands for kind k.
 func subscription(k session.Kind, prefix, noun string, arg command.Arg) []session.Command {
 	s := command.Spec{
 		Name: prefix + "unsubscribe", Group: command.GroupPubsub, Since: "2.0.0",
@@ -32,8 +32,8 @@ func subscription(k session.Kind, prefix, noun string, arg command.Arg) []sessio
 	return []session.Command{{Spec: s, Run: func(c *session.Call) error { return subscribe(c, k) }}, end}
 }
 
-// subscribe subscribes to each argument; every one is confirmed by a message of its own, which is all of the reply.
-// SSUBSCRIBE refuses what the older commands allow: confirmations inside the reply of EXEC.
+// subscribe subscribes to each argument, and replies only with one confirmation message for each. Unlike the older
+// commands, SSUBSCRIBE is refused inside EXEC, where the confirmations would land in EXEC's reply.
 func subscribe(c *session.Call, k session.Kind) error {
 	if k == session.Shard && !c.MayBlock() {
 		return errSsubscribeBlocks

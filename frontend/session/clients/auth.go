@@ -24,7 +24,8 @@ var Auth = session.Command{
 }
 
 func auth(c *session.Call) error {
-	for i := 1; i < len(c.Argv); i++ { // one too many may be a password with a blank in it
+	// Redact every argument, since an extra one may be a part of a password that contains a space.
+	for i := 1; i < len(c.Argv); i++ {
 		c.Redact(i)
 	}
 	if len(c.Argv) > 3 {
@@ -47,7 +48,7 @@ func logInOK(c *session.Call, user, password []byte) error {
 	return nil
 }
 
-// logIn makes the connection a user's, or blocks it while a library decides.
+// logIn authenticates the client as user, or blocks it while a module library decides.
 func logIn(c *session.Call, user, password []byte) error {
 	err := checkLogin(c, user, password)
 	if k := c.Client.Kept; k != nil && err == nil && c.Client.Block == nil {

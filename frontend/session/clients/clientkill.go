@@ -68,8 +68,9 @@ func kill(c *session.Call) error {
 		killed++
 		switch {
 		case cl == c.Client:
-			cl.CloseAfter = true // it is to read the reply yet
-		case endsFailover(c) && cl.Kept != nil: // Its front port follows the primary.
+			cl.CloseAfter = true // The caller must still get the reply.
+		case endsFailover(c) && cl.Kept != nil:
+			// A kept session stays connected: its front port moves it to the new primary.
 		case endsFailover(c) && c.Client.SentinelID() != "" && c.Front.Owner.FindsPrimaryItself(cl):
 		case endsFailover(c) && c.Front.MidPipeline(cl):
 			c.Front.Dismiss(cl)
@@ -88,8 +89,8 @@ func kill(c *session.Call) error {
 	return nil
 }
 
-// endsFailover reports whether a call is the one with which sentinels send clients to look for the primary again:
-// CLIENT KILL TYPE normal or pubsub, in a transaction.
+// endsFailover reports whether c is the call with which sentinels make clients reconnect after a failover: CLIENT KILL
+// TYPE normal or pubsub, in a transaction.
 func endsFailover(c *session.Call) bool {
 	return c.Client.Multi != nil && len(c.Argv) == 4 && c.Is(2, "type") && (c.Is(3, "normal") || c.Is(3, "pubsub"))
 }

@@ -78,7 +78,7 @@ var clientCapa = session.Command{
 	Run: capa,
 }
 
-// capa ignores what it does not know: a client may be newer than the server.
+// capa ignores unknown capabilities, since a client may be newer than the server.
 func capa(c *session.Call) error {
 	for i := 2; i < len(c.Argv); i++ {
 		if c.Is(i, "redirect") {

@@ -42,7 +42,7 @@ func setName(c *session.Call) error {
 	if !printable(c.Argv[2]) {
 		return errName
 	}
-	c.Client.Name = string(c.Argv[2]) // empty: no name any more
+	c.Client.Name = string(c.Argv[2]) // An empty name removes the name.
 	c.Reply.OK()
 	return nil
 }

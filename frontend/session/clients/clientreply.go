@@ -23,7 +23,7 @@ var clientReply = session.Command{
 	Run: setReply,
 }
 
-// setReply answers always; the engine takes away what the mode, old or new, does not let through.
+// setReply always writes OK. session.Suppress drops it afterwards if the new mode allows no reply.
 func setReply(c *session.Call) error {
 	cl := c.Client
 	switch {

@@ -142,7 +142,7 @@ func parseTracking(c *session.Call) (t *session.Tracking, prefixes []string, err
 	return t, prefixes, nil
 }
 
-// compatible says why a client's tracking cannot become another.
+// compatible returns the error for invalid tracking options in next, or for a change from old that is not allowed.
 func compatible(old, next *session.Tracking, prefixes []string) error {
 	switch {
 	case !next.Broadcast && len(prefixes) > 0:

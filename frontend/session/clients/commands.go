@@ -2,5 +2,5 @@ package clients
 
 import "valkey/frontend/session"
 
-// Commands are the commands of the family.
+// Commands lists the package's commands, for a server's table.
 var Commands = []session.Command{Auth, Client, Command, Echo, Hello, Ping, Quit}

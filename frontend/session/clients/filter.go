@@ -27,8 +27,8 @@ const (
 	byFlags
 	byCapa
 	byDB
-	byIdle   // without a NOT- form, like the one that follows
-	byMaxAge // at least as old, despite its name
+	byIdle   // byIdle and byMaxAge have no NOT- form.
+	byMaxAge // Despite its name, MAXAGE selects clients of at least that age.
 	criteria
 )
 
@@ -36,10 +36,13 @@ var criterionWords = [criteria]string{
 	"id", "type", "user", "addr", "laddr", "ip", "name", "lib-name", "lib-ver", "flags", "capa", "db", "idle", "maxage",
 }
 
-// filter selects clients: those that pass every test of is and none of not. The zero filter lets all through.
+// filter selects the clients that pass every test in the field is and no test in the field not. The zero filter matches
+// all clients.
 type filter struct {
-	is, not        [criteria]func(*session.Client) bool
-	ids, otherIDs  []uint64 // ID and NOT-ID add up, where every other criterion given again replaces the one before
+	is, not [criteria]func(*session.Client) bool
+	// ids and otherIDs accumulate the values of ID and NOT-ID. Any other criterion that is repeated replaces its earlier
+	// value.
+	ids, otherIDs  []uint64
 	leaveOutCaller bool
 }
 
@@ -55,7 +58,7 @@ func (f *filter) matches(c *session.Call, cl *session.Client) bool {
 	return true
 }
 
-// parseFilter reads filters from argument 2 on; skipMe is what SKIPME is if it is not given.
+// parseFilter parses the filters from argument 2 on. skipMe is the default of SKIPME.
 func parseFilter(c *session.Call, skipMe bool) (filter, error) {
 	f := filter{leaveOutCaller: skipMe}
 	for i := 2; i < len(c.Argv); {
@@ -129,7 +132,7 @@ func (f *filter) parseIDs(argv [][]byte, negated bool) (n int, err error) {
 	return n, nil
 }
 
-// test makes the test of a criterion other than byID.
+// test returns the predicate for a criterion other than byID, with the value arg.
 func (by criterion) test(c *session.Call, arg []byte, negated bool) (func(*session.Client) bool, error) {
 	text := string(arg)
 	switch by {
@@ -193,12 +196,12 @@ func remote(cl *session.Client) string {
 	return cl.Link.Remote()
 }
 
-// hasIP compares a client's address without its port; a Unix socket has none.
+// hasIP reports whether ip is the host part of the client's address. A client on a Unix socket never matches.
 func hasIP(cl *session.Client, ip string) bool {
 	return cl.Link != nil && !cl.Link.IsUnix() && hosts.Of(cl.Link.Remote()) == ip
 }
 
-// lettersTest is true for clients that have all of the letters.
+// lettersTest returns a predicate that matches the clients for which has is true of every one of letters.
 func lettersTest(what, letters, allowed string, negated bool, has func(*session.Client, byte) bool) (
 	func(*session.Client) bool, error,
 ) {
@@ -249,7 +252,8 @@ func ageTest(c *session.Call, by criterion, arg []byte) (func(*session.Client) b
 	return func(cl *session.Client) bool { return c.Front.AgeSeconds(cl) >= seconds }, nil
 }
 
-// newerFilters declares the filters that CLIENT KILL and CLIENT LIST have had since 9.0. types are those of NOT-TYPE.
+// newerFilters declares the filters that CLIENT KILL and CLIENT LIST have had since 9.0. types are the values of
+// NOT-TYPE.
 func newerFilters(types ...string) []command.Arg {
 	var tokens []command.Arg
 	for _, t := range types {

@@ -11,8 +11,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// FuzzFilter holds the filters of CLIENT LIST and KILL to what they promise: no text makes them panic, what is accepted
-// decides about any client, and a filter turned round decides the other way.
+// FuzzFilter checks the filters of CLIENT LIST and KILL: no input causes a panic, an accepted filter works on any
+// client, and the NOT- form of a filter gives the opposite answer.
 func FuzzFilter(f *testing.F) {
 	for _, seed := range []string{
 		"ID 1 2 NOT-ID 3", "type normal not-type pubsub", "USER default", "NAME me NOT-NAME you", "FLAGS NO capa r",
@@ -37,14 +37,14 @@ func FuzzFilter(f *testing.F) {
 		}
 		by, negated, _ := findCriterion(argv[min(2, len(argv)-1)])
 		if len(argv) != 4 || negated || by == byID && len(parsed.ids) == 0 {
-			return // not one criterion alone
+			return // Only a single criterion can be negated.
 		}
 		turned := slices.Clone(argv)
 		turned[2] = append([]byte("not-"), argv[2]...)
 		c.Argv = turned
 		other, err := parseFilter(c, false)
 		if err != nil {
-			return // SKIPME, IDLE and MAXAGE have no other side
+			return // SKIPME, IDLE and MAXAGE have no NOT- form.
 		}
 		for _, cl := range clients {
 			if parsed.matches(c, cl) == other.matches(c, cl) {
@@ -54,7 +54,7 @@ func FuzzFilter(f *testing.F) {
 	})
 }
 
-// FuzzHello: whatever HELLO accepts is a version and a name that can be shown.
+// FuzzHello checks that HELLO accepts only a valid protocol version and a printable name.
 func FuzzHello(f *testing.F) {
 	for _, seed := range []string{"3", "2 AUTH a b SETNAME c", "3 setname x setname y", "4", "3 AUTH a", "x"} {
 		f.Add([]byte(seed))

@@ -29,9 +29,10 @@ var Hello = session.Command{
 	Run: hello,
 }
 
-// helloOptions are what HELLO asks for; nothing of it is done before all of it is understood.
+// helloOptions holds HELLO's parsed arguments. None is applied until all have been parsed.
 type helloOptions struct {
-	protocol       int // 0: stay
+	// protocol is 0 to keep the current version.
+	protocol       int
 	user, password []byte
 	name           []byte
 }
@@ -63,7 +64,8 @@ func hello(c *session.Call) error {
 }
 
 func parseHello(c *session.Call) (o helloOptions, err error) {
-	for i := range c.Argv { // first, as what is wrong before it must not make a password public
+	// Redact first, so that an error in an earlier argument cannot expose the password.
+	for i := range c.Argv {
 		if c.Is(i, "auth") {
 			c.Redact(i + 1)
 			c.Redact(i + 2)
@@ -98,7 +100,7 @@ func parseHello(c *session.Call) (o helloOptions, err error) {
 	return o, nil
 }
 
-// writeHello says who the server is.
+// writeHello writes HELLO's reply, which describes the server and the connection.
 func writeHello(c *session.Call) {
 	facts := c.Front.Host.Facts()
 	server, version := "valkey", facts.Version

@@ -25,7 +25,8 @@ func ping(c *session.Call) error {
 	}
 	subscribed := c.Client.Subs.Count() > 0 && c.Reply.Proto == 2
 	switch {
-	case subscribed: // looks like a message, which is all that such a connection carries
+	case subscribed:
+		// A subscribed RESP2 connection carries only messages, so the reply is shaped like one.
 		c.Reply.Array(2)
 		c.Reply.BulkString("pong")
 		c.Reply.Bulk(lastOr(c.Argv, 1))

@@ -30,7 +30,7 @@ var clientFields = []Field[*Reading]{
 	{"paused_timeout_milliseconds", func(r *Reading) any { return r.Extra.PausedMs }},
 }
 
-// counted is a field of the census.
+// counted returns the Value function for a field that comes from the census of all clients. A Glance omits such fields.
 func counted(value func(*census) int) func(*Reading) any {
 	return func(r *Reading) any { return Unless(r.glance, value(&r.clients)) }
 }

@@ -1,5 +1,6 @@
-// Package report makes the text of INFO: fields in rows, rows in sections. It has the sections that every server shows
-// (Server, Clients, Statistics, CPU), made from a Reading; a server adds its own over a reading of its own.
+// Package report builds the text of INFO, as sections of fields. It has the sections that every server shows (Server,
+// Clients, Statistics, CPU), which are computed from a Reading. A server adds further sections, based on its own
+// reading type.
 //
 // Start reading at Write.
 package report

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// Field is one row: a name, and where in what was read its value comes from. A nil value leaves the row out.
+// Field is one row of INFO: a name, and a function that takes its value from a reading. A nil value omits the row.
 type Field[R any] struct {
 	Name  string
 	Value func(R) any
 }
 
-// Values that are written in a form of their own; numbers, strings and truth values (1 and 0) need none.
+// Value types with a special format. Integers, strings and booleans (1 and 0) need no such type.
 type (
 	// Percent is written as 12.34%.
 	Percent float64
@@ -24,7 +24,8 @@ type (
 	Human uint64
 )
 
-// Rows appends the rows of some fields, which may be of a server's own type of the same form.
+// Rows appends a row for each of fields, with values taken from r. F may be any struct type with the same fields as
+// Field.
 func Rows[R any, F ~struct {
 	Name  string
 	Value func(R) any
@@ -72,12 +73,14 @@ func appendHundredths(b []byte, f float64) []byte { return strconv.AppendFloat(b
 func appendSeconds(b []byte, d time.Duration) []byte {
 	b = strconv.AppendInt(b, int64(d/time.Second), 10)
 	point := len(b)
-	b = strconv.AppendInt(b, (time.Second + d%time.Second).Microseconds(), 10) // the 1 keeps the leading zeros
+	// Adding a second preserves the leading zeros; the point then overwrites its 1.
+	b = strconv.AppendInt(b, (time.Second + d%time.Second).Microseconds(), 10)
 	b[point] = '.'
 	return b
 }
 
-// appendText writes a text that may be a client's or an operator's: it cannot end its line and begin another field.
+// appendText appends text that may come from a client or an operator. It replaces control characters, so that the text
+// cannot end its line and inject a field.
 func appendText(b []byte, v string) []byte {
 	at := len(b)
 	b = append(b, v...)
@@ -103,10 +106,10 @@ func appendHuman(b []byte, n uint64) []byte {
 	return b
 }
 
-// Constant is the value of a field that is always the same here: what it counts does not exist in this server.
+// Constant returns a Value function that always yields v, for a field that does not vary in this server.
 func Constant[R any](v any) func(R) any { return func(R) any { return v } }
 
-// Unless leaves a field out.
+// Unless returns v, or nil if out is set, which omits the field.
 func Unless(out bool, v any) any {
 	if out {
 		return nil

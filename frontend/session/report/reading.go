@@ -6,8 +6,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// Reading is the state that one report is made from, as far as every server has it. Each section takes what it needs
-// when it is written, so a report costs no more than its sections do.
+// Reading is the state from which one INFO report is made, as far as both servers share it. Each section gathers its
+// data when it is written, so only the requested sections cost anything.
 type Reading struct {
 	*session.Front
 	Extra Extra
@@ -16,46 +16,48 @@ type Reading struct {
 	usage   session.Usage
 	traffic session.Traffic
 	clients census
-	glance  bool // no census is taken
+	// glance says that no census is taken; see Glance.
+	glance bool
 }
 
-// Extra are figures of the common sections that only a server with data has; elsewhere they are zero.
+// Extra holds the figures in the common sections that only a data server has. They are zero in a sentinel.
 type Extra struct {
 	Replicas     int // connections that are replicas
-	ClusterLinks int // two for each other node
+	ClusterLinks int // cluster bus connections, two for each other node
 
-	Blocked, Deadlines          int // clients that wait, and those that wait until a deadline
-	BlockingKeys, KeysOnGone    int // keys that are waited for, and those whose end is
+	Blocked, Deadlines          int // blocked clients, and those of them with a timeout
+	BlockingKeys, KeysOnGone    int // keys that clients block on, and those whose deletion unblocks a client
 	PausedReason, PausedActions string
 	PausedMs                    int64
 
 	ReplicationIn, ReplicationOut uint64 // bytes
 	StalePercent                  float64
-	StaleElementsPercent          float64       // keys with elements that have expired
+	StaleElementsPercent          float64       // estimated share of keys with expired elements
 	AboveLimit                    time.Duration // how long memory has been above its limit
 	LatestStallUs, Snapshots      int64
 	MigrationLinks                int
-	Moved, Stayed                 uint64 // allocations that compaction has looked at
-	KeysMoved, KeysStayed         uint64 // and keys
+	Moved, Stayed                 uint64 // allocations that activedefrag has moved, and has left in place
+	KeysMoved, KeysStayed         uint64 // the same two counts for keys
 	CompactingMs                  int64  // how long the current round of activedefrag has run
-	OwnDeadlines                  int    // keys that a replica itself has to expire
-	ReadKeys, Readers             int    // keys that clients hear of as they have read them, and those clients for each
+	OwnDeadlines                  int    // keys that a writable replica must expire itself
+	ReadKeys, Readers             int    // keys tracked for client-side caching, and the sum of their clients
 }
 
-// Read begins a reading; what Extra has is still to be filled in.
+// Read begins a reading. The caller then fills in Extra.
 func Read(f *session.Front) Reading {
 	const none = "none"
 	return Reading{Front: f, Extra: Extra{PausedReason: none, PausedActions: none}}
 }
 
-// Glance is Read in a time that does not grow with the number of clients. Its report lacks the fields of the census.
+// Glance is like Read, but its report takes constant time however many clients there are. It omits the fields that need
+// a census of all clients.
 func Glance(f *session.Front) Reading {
 	r := Read(f)
 	r.glance = true
 	return r
 }
 
-// census is what a look at every client gives.
+// census holds the figures that require visiting every client.
 type census struct {
 	inputMax, outputMax int // bytes
 	pubsub, watching    int

@@ -2,26 +2,27 @@ package report
 
 import "strings"
 
-// Section is a heading and what stands below it.
+// Section is one section of INFO: a heading and its rows.
 type Section struct {
 	Name, Title string
 	Alias       string
 	Usage       Usage
-	Rows        func(b []byte) []byte // nil for none
+	// Rows appends the section's rows. It is nil for an empty section.
+	Rows func(b []byte) []byte
 }
 
-// Usage says when a section is shown.
+// Usage says which arguments of INFO show a section, besides its name.
 type Usage int
 
-// The usages.
+// The values of Usage.
 const (
 	ByDefault   Usage = iota
-	InAll             // also when all or everything is asked for
-	WithModules       // also when everything or modules is asked for
-	ByName            // only when its name is
+	InAll             // shown by "all" and "everything"
+	WithModules       // shown by "modules" and "everything"
+	ByName            // shown only by its name
 )
 
-// Names reports whether the arguments of INFO name any of these sections or sets of sections.
+// Names reports whether args, the arguments of INFO, include any of names, ignoring case.
 func Names(args [][]byte, names ...string) bool {
 	for _, arg := range args {
 		for _, name := range names {
@@ -36,7 +37,7 @@ func Names(args [][]byte, names ...string) bool {
 // Write writes the sections that were asked for, each once, in their order.
 func Write(sections []Section, names [][]byte) []byte { return Append(nil, sections, names) }
 
-// Append is Write that continues a report.
+// Append is like Write, but appends to the report in b.
 func Append(b []byte, sections []Section, names [][]byte) []byte {
 	shown := [ByName + 1]bool{
 		ByDefault:   len(names) == 0 || Names(names, "default", "all", "everything"),

@@ -30,7 +30,7 @@ var serverFields = []Field[*Reading]{
 	{"arch_bits", Constant[*Reading](strconv.IntSize)},
 	{"monotonic_clock", Constant[*Reading]("POSIX clock_gettime")},
 	{"multiplexing_api", Constant[*Reading]("epoll")},
-	{"gcc_version", Constant[*Reading]("0.0.0")}, // what Valkey shows when another compiler made it
+	{"gcc_version", Constant[*Reading]("0.0.0")}, // what Valkey shows if it was not built with GCC
 	{"process_id", func(r *Reading) any { return r.facts.PID }},
 	{"process_supervised", func(r *Reading) any { return r.facts.Supervisor }},
 	{"run_id", func(r *Reading) any { return r.facts.RunID }},
@@ -53,7 +53,7 @@ var serverFields = []Field[*Reading]{
 
 func uptime(r *Reading) int64 { return r.Now().MsSince(r.facts.StartedMs) / 1000 }
 
-// listeners has a line for each kind of socket that the server listens on.
+// listeners appends a line for each kind of socket that the server listens on.
 func listeners(r *Reading, b []byte) []byte {
 	for i, l := range r.facts.Listeners {
 		b = fmt.Appendf(b, "listener%d:name=%s", i, l.Name)
@@ -68,7 +68,7 @@ func listeners(r *Reading, b []byte) []byte {
 	return b
 }
 
-// CPU is the section about the processor's time.
+// CPU is the section about CPU time.
 func (r *Reading) CPU() Section {
 	return Section{Name: "cpu", Title: "CPU", Rows: func(b []byte) []byte {
 		r.facts, r.usage = r.Host.Facts(), r.Host.Usage()
@@ -86,7 +86,7 @@ var cpuFields = []Field[*Reading]{
 	{"used_active_time_main_thread", func(r *Reading) any { return CPU(loopTime(r, 0)) }},
 }
 
-// loopTimes has a line for each event loop beside the first: how long it was busy.
+// loopTimes appends a line with the busy time of each event loop other than the first.
 func loopTimes(r *Reading, b []byte) []byte {
 	for i := 1; i < r.facts.Loops; i++ {
 		b = append(strconv.AppendInt(append(b, "used_active_time_io_thread_"...), int64(i), 10), ':')
@@ -102,7 +102,7 @@ func loopTime(r *Reading, i int) time.Duration {
 	return time.Duration(r.Stats.Loops[i].BusyNs)
 }
 
-// activeLoops counts the event loops that have had a command lately. One that has none sleeps.
+// activeLoops counts the event loops that have run a command within the last latelyMs. The others are asleep.
 func activeLoops(r *Reading) (n int) {
 	for i := range r.Stats.Loops {
 		if r.Now()-r.Stats.Loops[i].ActiveMs < latelyMs {

@@ -1,4 +1,4 @@
-// Package users holds the command ACL: who may do what, as operators change and read it.
+// Package users holds the command ACL, with which operators read and change users and their permissions.
 package users
 
 import (
@@ -6,10 +6,10 @@ import (
 	"valkey/frontend/session"
 )
 
-// Commands are the family's commands.
+// Commands lists the package's commands, for a server's table.
 var Commands = []session.Command{ACL}
 
-// ACL contains everything about users.
+// ACL is the container ACL.
 var ACL = session.Command{
 	Spec: command.Spec{
 		Name: "acl", Group: command.GroupServer, Since: "6.0.0",
@@ -24,7 +24,7 @@ var ACL = session.Command{
 	},
 }
 
-// open are the flags of what everyone may ask, closed those of what only operators may.
+// open holds the flags of the subcommands that any client may run, and closed those of the subcommands for operators.
 const (
 	open   = command.NoScript | command.Loading | command.Stale | command.SentinelToo
 	closed = open | command.Admin

@@ -23,7 +23,7 @@ var aclLog = session.Command{
 	Run: showLog,
 }
 
-// logShown is how many entries ACL LOG shows if it is not told.
+// logShown is how many entries ACL LOG shows by default.
 const logShown = 10
 
 func showLog(c *session.Call) error {

@@ -120,7 +120,7 @@ var aclSave = session.Command{
 	},
 }
 
-// file reads or writes the ACL file.
+// file implements ACL LOAD and ACL SAVE. It calls do and replies OK, or fails if no ACL file is configured.
 func file(c *session.Call, do func() error) error {
 	if c.Front.Config.Aclfile == "" {
 		return errNoFile
