@@ -17,8 +17,8 @@ import (
 // cpusMax is how many CPUs a unix.CPUSet holds.
 const cpusMax = 1024
 
-// affinity returns the CPUs of server-cpulist and bio-cpulist, or nil if neither is set. As in Valkey, a list that
-// cannot be used does not stop the start.
+// affinity returns the CPUs of server-cpulist and bio-cpulist, or nil if neither is set. As in Valkey, an unusable list
+// does not prevent startup.
 func affinity(log zerolog.Logger, c *configs.Config) *netloop.Affinity {
 	if c.ServerCpulist == "" && c.BioCpulist == "" {
 		return nil
@@ -44,8 +44,9 @@ func affinity(log zerolog.Logger, c *configs.Config) *netloop.Affinity {
 	}
 }
 
-// usableCPUs returns the CPUs that the process has inherited, and all that it may ask for. Those include CPUs that were
-// set aside with isolcpus or systemd's CPUAffinity. The kernel names them only by granting a request for all.
+// usableCPUs returns the CPUs that the process has inherited, and all that it may request. The latter include CPUs set
+// aside with isolcpus or systemd's CPUAffinity. The only way to learn them is to request all CPUs and see which the
+// kernel grants.
 func usableCPUs() (inherited, allowed unix.CPUSet, err error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

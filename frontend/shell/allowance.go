@@ -10,12 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The Go runtime ends the process if the system refuses it memory, so a share of each limit is left to it.
+// The Go runtime aborts the process if the system refuses it memory, so a share of each limit is reserved for it.
 const (
-	// runtimeShare, and one part in runtimeShareParts of the limit, but no more than a quarter of it.
+	// The runtime's share is runtimeShare plus 1/runtimeShareParts of the limit, but at most a quarter of the limit.
 	runtimeShare      = 48 << 20
 	runtimeShareParts = 16
-	// runtimeAddresses more of a limit on address space: the heap reserves 64 MiB at a time, and twice that to align it.
+	// runtimeAddresses is reserved in addition under a limit on address space: the heap reserves 64 MiB at a time, and
+	// twice that to align it.
 	runtimeAddresses = 128 << 20
 )
 
@@ -23,7 +24,7 @@ const (
 // strict overcommit. It is math.MaxInt without a limit, and may be negative.
 func DataAllowance() int { return allowance(1) }
 
-// BufferAllowance is DataAllowance for requests, which may take half of what is left to the runtime.
+// BufferAllowance is DataAllowance for request buffers, which may also take half of the runtime's share.
 func BufferAllowance() int { return allowance(2) }
 
 func allowance(divisor int) int {
@@ -47,7 +48,7 @@ func allowance(divisor int) int {
 	return left
 }
 
-// heapIdle returns the bytes that the Go heap has mapped and does not use: a part of its share that it has already.
+// heapIdle returns the bytes that the Go heap has mapped but does not use. They count toward the runtime's share.
 func heapIdle() int {
 	s := []metrics.Sample{{Name: "/memory/classes/heap/free:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(s)
@@ -62,13 +63,14 @@ func resourceLimit(resource int) (bytes int, limited bool) {
 	return int(l.Cur), true
 }
 
-// strictOvercommit reports whether the machine refused to overcommit when the process first asked.
+// strictOvercommit reports whether vm.overcommit_memory is 2 (never overcommit). The setting is read only once.
 var strictOvercommit = sync.OnceValue(func() bool {
 	text, err := os.ReadFile("/proc/sys/vm/overcommit_memory")
 	return err == nil && string(bytes.TrimSpace(text)) == "2"
 })
 
-// commitLimit reads from /proc/meminfo how much the machine can commit, and how much of that a process cannot have.
+// commitLimit parses /proc/meminfo. It returns how many bytes the machine can commit, and how many of them are already
+// committed or reserved.
 func commitLimit(meminfo []byte) (limit, used int) {
 	// The kernel holds this much back for the administrator and for other processes, by default.
 	const reserves = (8 + 128) << 20

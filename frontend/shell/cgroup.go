@@ -10,12 +10,16 @@ import (
 	"sync"
 )
 
-// cgroupFiles are the names under which a version of cgroups reports memory.
+// cgroupFiles are the file and row names under which one version of cgroups reports memory.
 type cgroupFiles struct {
-	limits      []string // files: where the kernel kills, and where it begins to throttle
-	usage       string   // file
-	reclaimable []string // rows of memory.stat: what the kernel frees before it kills
-	// kernel is the file with all of the kernel's memory, where no row tells the reclaimable part of it.
+	// limits are the files with the limits at which the kernel kills or throttles.
+	limits []string
+	// usage is the file with the current usage.
+	usage string
+	// reclaimable are the rows of memory.stat for memory that the kernel frees before it kills.
+	reclaimable []string
+	// kernel is the file with the group's total kernel memory. It is set only for version 1, which has no row for the
+	// reclaimable part.
 	kernel string
 }
 
@@ -36,13 +40,14 @@ type memoryGroup struct {
 	files *cgroupFiles
 }
 
-// memoryGroups returns the process's cgroup and its visible ancestors. A process can be moved, so they are not kept.
+// memoryGroups returns the process's cgroup and its visible ancestors. A process can be moved, so they are not cached.
 func memoryGroups() []memoryGroup {
-	membership, _ := os.ReadFile("/proc/self/cgroup") // without it there are no groups
+	membership, _ := os.ReadFile("/proc/self/cgroup") // Without the file there are no groups.
 	return findGroups(string(membership), cgroupMounts())
 }
 
-// findGroups reads the text of /proc/self/cgroup. Version 1 has the memory controller if it names it.
+// findGroups parses membership, the text of /proc/self/cgroup. It uses version 1 if a line names the memory controller,
+// and otherwise version 2.
 func findGroups(membership string, mounts []cgroupMount) (groups []memoryGroup) {
 	own, files := "", &cgroupV2
 	for line := range strings.Lines(membership) {
@@ -68,15 +73,15 @@ func findGroups(membership string, mounts []cgroupMount) (groups []memoryGroup) 
 	return nil
 }
 
-// cgroupMount says that the group root can be seen at dir.
+// cgroupMount is a mount that shows the cgroup path root at the directory dir.
 type cgroupMount struct {
 	root, dir string
 	files     *cgroupFiles
 }
 
-// cgroupMounts are read once: a host may have thousands of mounts.
+// cgroupMounts returns the cgroup mounts. They are read only once, since a host may have thousands of mounts.
 var cgroupMounts = sync.OnceValue(func() []cgroupMount {
-	text, _ := os.ReadFile("/proc/self/mountinfo") // without it there are none
+	text, _ := os.ReadFile("/proc/self/mountinfo") // Without the file there are no mounts.
 	return findMounts(string(text))
 })
 
@@ -101,11 +106,12 @@ func findMounts(mountinfo string) (mounts []cgroupMount) {
 	return mounts
 }
 
-// room reads a group's figures. Its statistics are slow to read, and are skipped if it has enough free without them.
+// room returns the group's limit and free memory. memory.stat is slow to read, so reclaimable memory is counted only if
+// fewer than enough bytes are free without it.
 func (g memoryGroup) room(enough int) room {
 	limit := unlimited.limit
 	for _, file := range g.files.limits {
-		if n, limited := g.number(file); limited { // "max" is no number
+		if n, limited := g.number(file); limited { // "max" does not parse, and means no limit
 			limit = min(limit, n)
 		}
 	}
@@ -114,7 +120,7 @@ func (g memoryGroup) room(enough int) room {
 	}
 	usage, _ := g.number(g.files.usage)
 	if limit-usage < enough {
-		stat, _ := os.ReadFile(path.Join(g.dir, "memory.stat")) // without it nothing counts as reclaimable
+		stat, _ := os.ReadFile(path.Join(g.dir, "memory.stat")) // Without the file nothing counts as reclaimable.
 		for _, row := range g.files.reclaimable {
 			usage -= figure(stat, row)
 		}
@@ -123,15 +129,15 @@ func (g memoryGroup) room(enough int) room {
 	return room{limit, limit - usage}
 }
 
-// The kernel cannot give up stacks, sockets and page tables. They are taken to be kernelFixed bytes, one part in
-// kernelFixedParts of the limit, and kernelPerDescriptor bytes for each slot in the table of descriptors.
+// The kernel cannot reclaim stacks, sockets and page tables. They are estimated as kernelFixed bytes, plus
+// 1/kernelFixedParts of the limit, plus kernelPerDescriptor bytes for each slot in the descriptor table.
 const (
 	kernelFixed         = 4 << 20
 	kernelFixedParts    = 64
 	kernelPerDescriptor = 4 << 10
 )
 
-// kernelCaches estimates the bytes in the kernel's caches of names and inodes that memory.stat does not show.
+// kernelCaches estimates the size of the kernel's dentry and inode caches, where memory.stat does not show it.
 func (g memoryGroup) kernelCaches(limit int) int {
 	if g.files.kernel == "" {
 		return 0
@@ -140,9 +146,10 @@ func (g memoryGroup) kernelCaches(limit int) int {
 	return max(all-kernelFixed-limit/kernelFixedParts-descriptorSlots()*kernelPerDescriptor, 0)
 }
 
-// descriptorSlots returns the size of the process's table of descriptors, which is cheaper to learn than their number.
+// descriptorSlots returns the size of the process's descriptor table, which is cheaper to get than the number of open
+// descriptors.
 func descriptorSlots() int {
-	status, _ := os.ReadFile("/proc/self/status") // without it there are none
+	status, _ := os.ReadFile("/proc/self/status") // Without the file the result is 0.
 	return figure(status, "FDSize:")
 }
 
@@ -152,7 +159,8 @@ func (g memoryGroup) number(file string) (n int, ok bool) {
 	return n, err == nil
 }
 
-// figure returns the number in the row of a kernel's table that begins with a name; 0 if there is none.
+// figure returns the number in the row of table, a file such as /proc/meminfo, that begins with name, or 0 if there is
+// no such row.
 func figure(table []byte, name string) int {
 	for line := range bytes.Lines(table) {
 		if rest, ok := bytes.CutPrefix(line, []byte(name)); ok {

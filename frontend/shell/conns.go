@@ -11,16 +11,21 @@ import (
 	"valkey/frontend/session"
 )
 
-// Conns is what lies between connections and clients, but for the execution of commands: a connection's State is its
-// client. Its methods need the Front's lock.
+// Conns connects netloop connections to session clients. It does everything but execute commands: it admits
+// connections, sets parser limits and sends replies. A connection's State is its client. The methods need the Front's
+// lock.
 type Conns struct {
-	front  *session.Front
-	parser *parserLimits // shared with those of ForLoop
-	spare  []byte        // a reply buffer for the next client that needs one: one at rest has none
-	frames []byte        // This buffer for the frames of kept sessions is empty between calls.
+	front *session.Front
+	// parser is shared with the Conns that ForLoop returns.
+	parser *parserLimits
+	// spare is a reply buffer for the next client that needs one. Idle clients have none.
+	spare []byte
+	// frames is a scratch buffer for the frames of kept sessions. It is empty between calls.
+	frames []byte
 }
 
-// parserLimits are what the parser accepts. Loops read what the fields point to.
+// parserLimits holds the parser limits for clients after and before authentication. The event loops read the Limits
+// concurrently, so they are replaced, never modified.
 type parserLimits struct{ authenticated, unauthenticated *resp.Limits }
 
 // Open begins to serve the clients of a Front.
@@ -32,10 +37,12 @@ func (k *Conns) Open(f *session.Front) {
 // ForLoop returns a Conns with its own spare buffer, for the rounds of one event loop.
 func (k *Conns) ForLoop() Conns { return Conns{front: k.front, parser: k.parser} }
 
-// AccountTo names the Front whose lock is held from now on. That of a session.Lane serves only plain clients.
+// AccountTo switches k to f, whose lock the caller holds from now on. The Front of a session.Lane serves only clients
+// that are Plain.
 func (k *Conns) AccountTo(f *session.Front) { k.front = f }
 
-// Connect makes a client of a new connection, or says why it is turned away. Limit follows, once it is known who it is.
+// Connect creates the client for a new connection, or returns the error with which to reject it. The caller calls Limit
+// afterwards, once the client's user is known.
 func (k *Conns) Connect(c *netloop.Conn) (cl *session.Client, reject []byte) {
 	f := k.front
 	priority := f.HasPriority(c)
@@ -57,18 +64,18 @@ func (k *Conns) Connect(c *netloop.Conn) (cl *session.Client, reject []byte) {
 	return nil, reject
 }
 
-// rejected counts a connection that came while there were as many as may be. It takes the lock.
+// rejected counts a connection that was refused because of maxclients. It takes the lock.
 func (k *Conns) rejected() {
 	k.front.Lock()
 	defer k.front.Unlock()
 	k.front.Stats.RejectedConnections++
 }
 
-// Unauthenticated is what the parser accepts of a client before anything is known of it.
+// Unauthenticated returns the parser limits for a client that has not logged in.
 func (k *Conns) Unauthenticated() *resp.Limits { return k.parser.unauthenticated }
 
-// SetLimits makes new limits, after a change of proto-max-bulk-len or of who needs a password, instead of changing
-// those that the loops are reading. They hold for every client's next request.
+// SetLimits rebuilds the parser limits, after a change of proto-max-bulk-len or of who needs a password. It allocates
+// new ones, since the loops are reading the old. They apply from every client's next request.
 func (k *Conns) SetLimits() {
 	bulkMax := int(k.front.Config.ProtoMaxBulkLen)
 	k.parser.authenticated = &resp.Limits{BulkMax: bulkMax}
@@ -80,7 +87,7 @@ func (k *Conns) SetLimits() {
 	}
 }
 
-// Limit sets what the parser accepts from a client: very little while it has to show a password first.
+// Limit sets a client's parser limits, which are very low while it still has to authenticate.
 func (k *Conns) Limit(c *netloop.Conn, cl *session.Client) {
 	l := k.parser.authenticated
 	if k.front.MustAuthenticate(cl) {
@@ -94,7 +101,7 @@ func (k *Conns) Limit(c *netloop.Conn, cl *session.Client) {
 // importLimits are for the source of a slot import, whose values were accepted under its own proto-max-bulk-len.
 var importLimits = resp.Limits{BulkMax: math.MaxInt32}
 
-// Lend gives a client a reply buffer that another has returned, if it has none.
+// Lend gives a client a recycled reply buffer, if it has none.
 func (k *Conns) Lend(c *netloop.Conn, cl *session.Client) {
 	switch {
 	case cl.W.Buf != nil:
@@ -105,7 +112,8 @@ func (k *Conns) Lend(c *netloop.Conn, cl *session.Client) {
 	}
 }
 
-// After looks at a client once its command is done, before its next one of the same round.
+// After is called between two commands of a client in one round. It sends large replies early, and starts a close or a
+// hold that the command has caused.
 func (k *Conns) After(c *netloop.Conn, cl *session.Client) {
 	switch {
 	case cl.CloseASAP, cl.Block != nil && !cl.CloseAfter:
@@ -130,7 +138,8 @@ const replyChunk = 64 << 10
 // spareMax is the largest reply buffer that is kept for another client.
 const spareMax = 2 * replyChunk
 
-// Flush queues a connection's replies and lets its state follow the client's.
+// Flush queues a client's replies on its connection, accounts its memory, and updates the connection's hold and close
+// state.
 func (k *Conns) Flush(c *netloop.Conn) {
 	cl, ok := c.State.(*session.Client)
 	if !ok {
@@ -145,10 +154,11 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	cl.W.Late = false
 	switch {
 	case len(cl.W.Buf) > 0:
-	case cap(cl.W.Buf) > spareMax: // of a reply that was stowed or taken back
+	case cap(cl.W.Buf) > spareMax: // left over from a large reply that was stowed or cut
 		c.Recycle(cl.W.Buf)
 		cl.W.Buf = nil
-	case (cl.Subs.Count() > 0 || cl.Block != nil) && cl.MayKeepBuffer(sent): // Another client's command will fill it.
+	case (cl.Subs.Count() > 0 || cl.Block != nil) && cl.MayKeepBuffer(sent):
+		// Keep the buffer: another client's command will write to it.
 	case cl.W.Buf != nil:
 		if k.spare != nil {
 			c.Recycle(k.spare)
@@ -160,7 +170,7 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	k.Limit(c, cl)
 }
 
-// FlushAll is Flush of several connections.
+// FlushAll calls Flush for every connection in lists.
 func (k *Conns) FlushAll(lists ...[]*netloop.Conn) {
 	for _, list := range lists {
 		for _, c := range list {
@@ -169,7 +179,7 @@ func (k *Conns) FlushAll(lists ...[]*netloop.Conn) {
 	}
 }
 
-// Send hands a client's replies to its connection, up to the first that is held.
+// Send hands a client's replies to its connection, up to the first one that is withheld.
 func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 	n := cl.W.Len()
 	switch {
@@ -188,7 +198,7 @@ func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 	case len(cl.W.Shared) > 0:
 		k.announce(c, cl, &cl.W, n)
 		cl.W.Buf = c.SendShared(cl.W.Buf, cl.W.Shared)
-		if cap(cl.W.Shared) == 1 { // A client that gets one large value at a time keeps the list.
+		if cap(cl.W.Shared) == 1 { // Keep the slice for a client that gets one large value at a time.
 			cl.W.Shared = slices.Delete(cl.W.Shared, 0, 1)
 		} else {
 			cl.W.Shared = nil
@@ -202,7 +212,8 @@ func (k *Conns) Send(c *netloop.Conn, cl *session.Client) {
 	k.front.Replied(cl, n)
 }
 
-// ProtocolError answers a request that cannot be parsed, or that has outgrown the query buffer, and closes.
+// ProtocolError handles a request that cannot be parsed, or that has outgrown the query buffer, and closes the client.
+// Only the former gets an error reply.
 func (k *Conns) ProtocolError(cmd *netloop.Command) {
 	cl := cmd.Conn.State.(*session.Client)
 	f := k.front

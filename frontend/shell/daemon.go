@@ -21,7 +21,7 @@ import (
 const (
 	// daemonVariable tells a process that Daemonize has started it.
 	daemonVariable = "VALKEY_DAEMON"
-	// daemonPidfile is written by a process in the background whose configuration names no other.
+	// daemonPidfile is the default pidfile of a daemonized process.
 	daemonPidfile = "/var/run/valkey.pid"
 	// daemonWait bounds how long the starting process waits for the server to be ready. Loading data can take minutes,
 	// and init scripts expect the command to return.
@@ -30,8 +30,8 @@ const (
 	daemonReady = '\x00'
 )
 
-// InheritedTexts gives a process that Daemonize or BecomeHost has started what its predecessor has read of the
-// configuration. For any other they are empty.
+// InheritedTexts returns the configuration texts that the previous process has read, if Daemonize or BecomeHost has
+// started this one. Otherwise the result is empty.
 func InheritedTexts() (configs.Texts, error) {
 	texts := configs.Texts{}
 	from := passedTexts()
@@ -49,17 +49,17 @@ func InheritedTexts() (configs.Texts, error) {
 	return texts, nil
 }
 
-// Daemonize does what the directive asks for, unless there is a supervisor. The runtime cannot fork, so the program is
-// started again, in a session of its own and without a terminal; it gets the texts that the configuration was loaded
-// from. Daemonize reports whether this process has thereby done its work; the error is then the one that kept the
-// server from starting. It must be called in the folder that the program was started in.
+// Daemonize implements the daemonize directive, unless there is a supervisor. The Go runtime cannot fork, so it starts
+// the program again, in a new session without a terminal, and passes it the configuration texts. done is true in the
+// parent, which should then exit; err is then the error that kept the server from starting. It must be called in the
+// folder that the program was started in.
 func Daemonize(c *configs.Config, texts configs.Texts) (done bool, err error) {
 	if !c.Daemonize || supervisor(c) != "" {
 		return false, nil
 	}
 	if os.Getenv(daemonVariable) != "" {
 		c.Pidfile, c.Detached = cmp.Or(c.Pidfile, daemonPidfile), true
-		return false, os.Unsetenv(daemonVariable) // scripts may start servers of their own
+		return false, os.Unsetenv(daemonVariable) // Child processes may start servers of their own.
 	}
 	cmd, stderr, err := startAgain(texts)
 	if err != nil {
@@ -94,7 +94,7 @@ func startAgain(texts configs.Texts) (cmd *exec.Cmd, stderr io.Reader, err error
 // awaitReady returns when the server is ready or has exited, or after daemonWait.
 func awaitReady(cmd *exec.Cmd, stderr io.Reader) error {
 	outcome := make(chan error, 1)
-	go func() { // ends with the outcome, or with this process
+	go func() { // ends once the server is ready or has exited, or with this process
 		said, err := bufio.NewReader(stderr).ReadString(daemonReady)
 		if err != nil {
 			if err = cmd.Wait(); err != nil {
@@ -111,9 +111,10 @@ func awaitReady(cmd *exec.Cmd, stderr io.Reader) error {
 	}
 }
 
-// releaseParent tells the starting process that the server is ready, and leaves the pipe to it.
+// releaseParent tells the parent process that the server is ready, and redirects standard error from the parent's pipe
+// to /dev/null.
 func releaseParent() error {
-	_, _ = os.Stderr.Write([]byte{daemonReady}) // it may have stopped waiting
+	_, _ = os.Stderr.Write([]byte{daemonReady}) // The parent may have stopped waiting.
 	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
 	if err != nil {
 		return err

@@ -8,11 +8,11 @@ import (
 	"net"
 )
 
-// errSource means that the address to connect from is none.
+// errSource means that bind-source-addr is not an IP address.
 var errSource = errors.New("bind-source-addr is no address")
 
-// Dial connects to another server: from an address of this machine unless source is empty, and over TLS unless secured
-// is nil. The end of ctx ends that, and does nothing to a connection that is there.
+// Dial connects to another server, from the local address source unless that is empty, and over TLS unless secured is
+// nil. ctx bounds the dial and the handshake, but does not affect the established connection.
 func Dial(ctx context.Context, address, source string, secured *tls.Config) (net.Conn, error) {
 	d := net.Dialer{}
 	if source != "" {
@@ -29,14 +29,14 @@ func Dial(ctx context.Context, address, source string, secured *tls.Config) (net
 	return Secure(ctx, conn, secured)
 }
 
-// Secure makes the client's TLS handshake on a connection, unless secured is nil. An error closes the connection.
+// Secure runs the client side of a TLS handshake on conn, unless secured is nil. It closes conn on an error.
 func Secure(ctx context.Context, conn net.Conn, secured *tls.Config) (net.Conn, error) {
 	if secured == nil {
 		return conn, nil
 	}
 	c := tls.Client(conn, secured)
 	if err := c.HandshakeContext(ctx); err != nil {
-		_ = conn.Close() // the first error is the one to tell
+		_ = conn.Close() // The handshake's error is the one to report.
 		return nil, fmt.Errorf("TLS handshake: %w", err)
 	}
 	return c, nil

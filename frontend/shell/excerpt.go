@@ -5,10 +5,10 @@ import (
 	"fmt"
 )
 
-// excerptBytes is how much of a request that cannot be read goes into the log.
+// excerptBytes is how much of a malformed request goes into the log.
 const excerptBytes = 128
 
-// Excerpt shows the beginning and the end of what a client sent, unless clients' data is to stay out of the log.
+// Excerpt formats the beginning and the end of a client's input for the log, or a placeholder if hide is set.
 func Excerpt(b []byte, hide bool) string {
 	if hide {
 		return "*redacted*"

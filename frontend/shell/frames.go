@@ -7,7 +7,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// announce precedes a client's output of n bytes. A kept session gets it as a frame.
+// announce must precede the sending of n bytes of output from w. For a kept session it queues the header of a data
+// frame, and shows the output to the session's Cover.
 func (k *Conns) announce(c *netloop.Conn, cl *session.Client, w *resp.Writer, n int) {
 	if cl.Covered() {
 		cl.Kept.Cover.Send(w)
@@ -17,10 +18,11 @@ func (k *Conns) announce(c *netloop.Conn, cl *session.Client, w *resp.Writer, n 
 	}
 }
 
-// gatheredMax is the longest output of a kept session that is copied between its frames, and queued with them.
+// gatheredMax is the longest output of a kept session that is copied into one buffer with its frames, instead of being
+// queued separately.
 const gatheredMax = 1 << 10
 
-// sendKept is Send at the end of a kept session's part in a round. A checkpoint follows the replies.
+// sendKept is Send for a kept session at the end of its batch. It follows the replies with a checkpoint.
 func (k *Conns) sendKept(c *netloop.Conn, cl *session.Client) {
 	kept := cl.Kept
 	if kept.Arrival != nil {
@@ -41,7 +43,8 @@ func (k *Conns) sendKept(c *netloop.Conn, cl *session.Client) {
 		k.Send(c, cl)
 	}
 	switch taken, exact := c.Taken(); {
-	case cl.Replica != nil: // Its stream goes to the socket without passing here.
+	case cl.Replica != nil:
+		// The client has become a replica. Its stream bypasses this code, so framing must end.
 		if kept.Cover != nil {
 			kept.Cover.End()
 			k.discardSpent(c, kept)

@@ -9,28 +9,32 @@ import (
 )
 
 const (
-	// Between two readings of the system's figures a Headroom hands out creditUsual bytes, but at most a quarter of what
-	// is free. Where one part in creditParts of that is more, it hands that out, up to creditMax.
+	// A Headroom's credit is what it may grant before it reads the system's figures again. The credit is creditUsual
+	// bytes, but at most a quarter of the free memory. If 1/creditParts of the free memory is more, it is that, up to
+	// creditMax.
 	creditUsual = 8 << 20
 	creditParts = 32
 	creditMax   = 256 << 20
-	// One part in reserveParts of a limit is never handed out, but at least reserveMin and at most reserveMax bytes.
+	// A reserve of 1/reserveParts of a limit, between reserveMin and reserveMax bytes, is never granted.
 	reserveParts = 64
 	reserveMin   = 3 << 20
 	reserveMax   = 64 << 20
-	// The heap may always grow by garbageMin bytes, and by one part in garbageParts, which the runtime keeps in hand. With
-	// less it would collect without a pause.
+	// The garbage collector's limit always lets the heap grow by garbageMin bytes, plus 1/garbageParts of its size, which
+	// the runtime keeps as its own margin. With less it would collect continuously.
 	garbageMin   = 2 << 20
 	garbageParts = 32
 )
 
 // Headroom says whether the process can take more memory for the work of a request: a script, a query, a reply. The
-// kernel ends a process that exceeds its cgroup's limit, and the Go runtime one whose mapping is refused, so such work
-// asks first. The answers rest on the kernel's figures, so nothing has to be given back. Any goroutine may use it.
+// kernel kills a process that exceeds its cgroup's limit, and the Go runtime aborts if a mapping is refused, so such
+// work asks first. The answers are based on the kernel's figures, so callers need not report what they free. Any
+// goroutine may use it.
 type Headroom struct {
-	heapCredit, pageCredit atomic.Int64 // bytes that can be granted without a new reading
+	// heapCredit and pageCredit are the bytes that Heap and Pages can grant without a new reading.
+	heapCredit, pageCredit atomic.Int64
 	strained               atomic.Bool
-	tight                  atomic.Bool // see Tight; the collector then has a limit
+	// tight is the result of Tight. While it is set, the garbage collector has a memory limit.
+	tight atomic.Bool
 }
 
 // Heap reports whether n more bytes may be allocated on the Go heap.
@@ -47,8 +51,8 @@ func (h *Headroom) Tight() bool { return h.tight.Load() }
 // Mappable returns how many more bytes may be mapped outside the heap; math.MaxInt without a limit.
 func (*Headroom) Mappable() int { return BufferAllowance() }
 
-// Age forgets the last reading, as the data may have grown since. It reports whether memory has been short since the
-// last call, so that garbage should not wait.
+// Age discards the credit from the last reading, as the data set may have grown since. It reports whether memory has
+// been short since the last call, in which case garbage should be collected soon.
 func (h *Headroom) Age() (strained bool) {
 	h.limitCredit(0)
 	if h.Tight() {
@@ -63,8 +67,8 @@ func (h *Headroom) read() room {
 	return r
 }
 
-// confine has the collector keep the heap's garbage within a room that has become tight, as nobody asks for garbage.
-// GOMEMLIMIT takes precedence.
+// confine sets the garbage collector's memory limit while r is tight, and lifts it afterwards, since garbage grows
+// without asking the Headroom. GOMEMLIMIT takes precedence.
 func (h *Headroom) confine(r room) {
 	tight := r.free < r.limit/4
 	if was := h.tight.Swap(tight); !was && !tight || os.Getenv("GOMEMLIMIT") != "" {
@@ -80,14 +84,15 @@ func (h *Headroom) confine(r room) {
 	debug.SetMemoryLimit(int64(held + max(r.free-r.reserve(), garbageMin+held/garbageParts)))
 }
 
-// limitCredit lowers both credits, which draw on the same memory.
+// limitCredit caps both credits at most, since they draw on the same memory.
 func (h *Headroom) limitCredit(most int64) {
 	h.heapCredit.Store(min(h.heapCredit.Load(), most))
 	h.pageCredit.Store(min(h.pageCredit.Load(), most))
 }
 
-// grant collects garbage before it refuses. It then wants the reserve twice, so that work at the limit does not collect
-// for every allocation.
+// grant takes n bytes from credit, refilling it from a new reading if necessary. Before it refuses, it collects
+// garbage. It then requires twice the reserve, so that work near the limit does not trigger a collection for every
+// allocation.
 func (h *Headroom) grant(credit *atomic.Int64, n int, read func() room) bool {
 	if credit.Add(-int64(n)) >= 0 {
 		return true
@@ -122,7 +127,7 @@ var unlimited = room{math.MaxInt / 2, math.MaxInt / 2}
 
 func (r room) reserve() int { return min(max(r.limit/reserveParts, reserveMin), reserveMax) }
 
-// within returns the tighter of two rooms.
+// within returns whichever of r and other has less free memory above its reserve.
 func (r room) within(other room) room {
 	if other.free-other.reserve() < r.free-r.reserve() {
 		return other
@@ -130,7 +135,7 @@ func (r room) within(other room) room {
 	return r
 }
 
-// residentRoom is the room under the machine's memory and the limits of the process's cgroups.
+// residentRoom returns the tightest limit on resident memory, among the machine's memory and the process's cgroups.
 func residentRoom() room {
 	r := unlimited
 	if text, err := os.ReadFile("/proc/meminfo"); err == nil {
@@ -144,7 +149,7 @@ func residentRoom() room {
 
 // MemoryLimit returns the most bytes that the machine and the cgroups let the process have resident; 0 if unknown.
 func MemoryLimit() int {
-	text, _ := os.ReadFile("/proc/meminfo") // without it the machine sets no limit
+	text, _ := os.ReadFile("/proc/meminfo") // Without the file the machine sets no limit.
 	limit := machineRoom(text).limit
 	for _, group := range memoryGroups() {
 		limit = min(limit, group.room(0).limit)
@@ -164,8 +169,8 @@ func machineRoom(meminfo []byte) room {
 	return room{figure(meminfo, "MemTotal:") << 10, (available + figure(meminfo, "SwapFree:")) << 10}
 }
 
-// heapRoom is the room under the limits on mappings. The runtime never unmaps its heap, so the heap gets at most half
-// of what the data has left: one script must not take the rest from the data for good.
+// heapRoom returns the Go heap's budget under the limits on mappings. The runtime never unmaps its heap, so the heap
+// gets at most half of what the data set has left: one script must not permanently take the rest.
 func heapRoom() room {
 	unmapped := BufferAllowance()
 	if unmapped == math.MaxInt {

@@ -68,7 +68,8 @@ func TestRoomOfAGroup(t *testing.T) {
 	}
 }
 
-// TestGrantsStayWithinTheRoom takes memory in steps until it is refused, and reads the system only now and then.
+// TestGrantsStayWithinTheRoom takes memory in steps until it is refused. It checks that the limit holds, and that the
+// system's figures are read only occasionally.
 func TestGrantsStayWithinTheRoom(t *testing.T) {
 	const limit, step = 256 << 20, 64 << 10
 	var h Headroom

@@ -7,7 +7,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// sendReleased is Send for a client with withheld output: it queues what stands before the first hold.
+// sendReleased is Send for a client with withheld output. It queues the output before the first hold.
 func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 	held, w := &cl.Held, &cl.W
 	if cl.Draining() || len(held.Failed) == 0 && held.Holds[0].From == 0 {
@@ -39,8 +39,8 @@ func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 	}
 }
 
-// replaceFailed copies output with an error in place of each failed reply, and returns the shared parts of those
-// replies as dropped. The copy ends at a hold that is open-ended.
+// replaceFailed copies w with ErrUncommitted in place of each failed reply. dropped lists the shared parts of those
+// replies. The copy ends at the first open-ended hold.
 func replaceFailed(w resp.Writer, failed []session.Hold) (out resp.Writer, dropped []resp.Shared) {
 	out.Proto = w.Proto
 	at, parts := 0, w.Shared
@@ -53,12 +53,13 @@ func replaceFailed(w resp.Writer, failed []session.Hold) (out resp.Writer, dropp
 		out.Buf = append(out.Buf, w.Buf[at:end]...)
 	}
 	for _, h := range failed {
-		if h.To == session.OpenEnded { // a part at From may be the event that it covers
+		// A part exactly at From may be the event that this hold covers, so it is dropped.
+		if h.To == session.OpenEnded {
 			keepUpTo(h.From, h.From-1)
 			out.Error(session.ErrUncommitted.Error())
 			return out, append(dropped, parts...)
 		}
-		keepUpTo(h.From, h.From) // a part at either end of a reply is a message
+		keepUpTo(h.From, h.From) // A part at either end of a reply is a separate message, and is kept.
 		out.Error(session.ErrUncommitted.Error())
 		for ; len(parts) > 0 && parts[0].At < h.To; parts = parts[1:] {
 			dropped = append(dropped, parts[0])
@@ -69,7 +70,8 @@ func replaceFailed(w resp.Writer, failed []session.Hold) (out resp.Writer, dropp
 	return out, dropped
 }
 
-// dropFront takes n bytes off the front of a writer that has no shared part before them.
+// dropFront removes the first n bytes of w.Buf, and adjusts the offsets of its parts and of holds. No part may lie
+// before n.
 func dropFront(w *resp.Writer, holds []session.Hold, n int) {
 	w.Buf = w.Buf[:copy(w.Buf, w.Buf[n:])]
 	for i := range w.Shared {
@@ -84,7 +86,7 @@ func dropFront(w *resp.Writer, holds []session.Hold, n int) {
 	}
 }
 
-// Discard forgets the output that is not queued for sending yet, and ends the use of the values in it.
+// Discard drops a client's output that is not yet queued for sending, and releases the shared values in it.
 func (k *Conns) Discard(c *netloop.Conn, cl *session.Client) {
 	if cl.Kept != nil {
 		k.discardSpent(c, cl.Kept)
@@ -96,7 +98,7 @@ func (k *Conns) Discard(c *netloop.Conn, cl *session.Client) {
 	cl.Held.Failed = nil
 }
 
-// follow lets a connection's flow follow the state of its client.
+// follow updates a connection's hold and close state to match its client.
 func (k *Conns) follow(c *netloop.Conn, cl *session.Client) {
 	c.Withhold(cl.Withholding())
 	if cl.Kept != nil {
@@ -112,8 +114,9 @@ func (k *Conns) follow(c *netloop.Conn, cl *session.Client) {
 	}
 }
 
-// holdOf returns the reason for which a client's connection is held. Clients that send and leave would use up
-// maxclients during a long pause, and lock the operator out. So from half of it on, a pause keeps none of them.
+// holdOf returns the hold for a client's connection. During a long pause, clients that send a request and leave would
+// use up maxclients and lock the operator out. So above half of maxclients, a paused client is dropped as soon as it
+// leaves.
 func (k *Conns) holdOf(cl *session.Client) flow.Hold {
 	why := cl.Awaits()
 	if why == flow.ForPause && int64(k.front.Clients.Len()) > k.front.Config.Maxclients/2 {

@@ -16,13 +16,13 @@ import (
 	"valkey/configs"
 )
 
-// textsVariable has the number of a descriptor from which a process that BecomeHost has started reads the texts of its
-// configuration.
+// textsVariable is the environment variable with the descriptor from which a process started by BecomeHost reads its
+// configuration texts.
 const textsVariable = "VALKEY_CONFIG_FD"
 
-// BecomeHost replaces the process with the build that loads libraries, if the configuration needs that and it is
-// installed. The process id, the arguments and the standard streams stay. It must be called in the folder that the
-// program was started in, and returns nil if this process continues.
+// BecomeHost replaces the process with the build that can load module libraries, if the configuration needs that build
+// and it is installed. The process id, the arguments and the standard streams are preserved. It must be called in the
+// folder that the program was started in, and returns nil if this process continues.
 func BecomeHost(c *configs.Config, texts configs.Texts) error {
 	needed := slices.ContainsFunc(c.Libraries, func(l configs.Library) bool {
 		return l.Without == "" || exists(c.Dir, l.Path)
@@ -32,7 +32,7 @@ func BecomeHost(c *configs.Config, texts configs.Texts) error {
 	}
 	host := findHost()
 	if host == "" {
-		return nil // the server says what to install
+		return nil // The server will later say what to install.
 	}
 	fd, err := passTexts(texts)
 	if err == nil {
@@ -49,7 +49,8 @@ func exists(dir, path string) bool {
 	return err == nil
 }
 
-// findHost looks beside this program, then on PATH. It passes over a link to this program, which would never end.
+// findHost searches for the build that loads libraries, next to this program and then on PATH. It skips a link to this
+// program, which would exec itself forever.
 func findHost() string {
 	self, err := os.Executable()
 	if err != nil {
@@ -69,7 +70,8 @@ func sameFile(a, b string) bool {
 	return errX == nil && errY == nil && os.SameFile(x, y)
 }
 
-// passTexts puts the texts into a file without a name, which outlives exec. Pipes cannot be read a second time.
+// passTexts writes texts to an anonymous file that survives exec. The new process cannot reread the configuration
+// itself, since that may have come from a pipe.
 func passTexts(texts configs.Texts) (fd int, err error) {
 	data, err := json.Marshal(texts)
 	if err != nil {
@@ -91,6 +93,6 @@ func passedTexts() *os.File {
 	if err != nil {
 		return nil
 	}
-	_ = os.Unsetenv(textsVariable) // which cannot fail; a restart reads the files again
+	_ = os.Unsetenv(textsVariable) // cannot fail; unset so that a restart reads the files again
 	return os.NewFile(uintptr(fd), "configuration")
 }

@@ -14,7 +14,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// Network is the configuration as event loops want it.
+// Network converts the configuration to a netloop.Config.
 func Network(log zerolog.Logger, c *configs.Config, conns *Conns) netloop.Config {
 	return netloop.Config{
 		Loops: int(c.IoThreads), Backlog: int(c.TcpBacklog), AcceptMax: int(c.MaxNewConnectionsPerCycle),
@@ -31,7 +31,7 @@ func Network(log zerolog.Logger, c *configs.Config, conns *Conns) netloop.Config
 	}
 }
 
-// Listen listens wherever the configuration says.
+// Listen opens the configured TCP, TLS and Unix listeners.
 func Listen(log zerolog.Logger, c *configs.Config, loops *netloop.Server) error {
 	if c.Port != 0 {
 		if err := loops.Listen(c.Bind, int(c.Port)); err != nil {
@@ -60,7 +60,7 @@ func Listen(log zerolog.Logger, c *configs.Config, loops *netloop.Server) error 
 	return nil
 }
 
-// withRemedy adds what to do about the usual reasons why a TCP port cannot be opened.
+// withRemedy adds advice to the common errors of opening a TCP port.
 func withRemedy(err error) error {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):

@@ -10,7 +10,8 @@ import (
 	"valkey/configs"
 )
 
-// WarnOfLocale warns if Valkey would take an order of strings from the environment that is not that of their bytes.
+// WarnOfLocale warns if the locale would make Valkey collate strings other than by their bytes, as this server always
+// does.
 func WarnOfLocale(log zerolog.Logger, c *configs.Config) {
 	locale := cmp.Or(c.LocaleCollate, os.Getenv("LC_ALL"), os.Getenv("LC_COLLATE"), os.Getenv("LANG"), "C")
 	if name, _, _ := strings.Cut(locale, "."); name != "C" && name != "POSIX" {

@@ -20,8 +20,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// Log is a server's log: structured inside, on the outside the line format that log-format asks for, which existing
-// tools parse.
+// Log is a server's log. Code logs structured events, which are written in the line format that log-format selects, so
+// that existing tools can parse them.
 type Log struct {
 	zerolog.Logger
 	format logFormat
@@ -41,8 +41,8 @@ func OpenLog(c *configs.Server, role byte) (*Log, error) {
 	return l, nil
 }
 
-// LogFatal writes the error that ends the process to the log file and the system log, if there are any: standard
-// error, where it goes too, is often lost.
+// LogFatal writes the error that ends the process to the log file and the system log, if they are configured. The error
+// also goes to standard error, but that is often lost.
 func LogFatal(c *configs.Config, err error) {
 	if c.Logfile == "" && !c.SyslogEnabled {
 		return
@@ -54,12 +54,12 @@ func LogFatal(c *configs.Config, err error) {
 	if c.Sentinel != nil {
 		role = 'X'
 	}
-	if l, openErr := OpenLog(&settings, role); openErr == nil { // if not, that may be the very error
+	if l, openErr := OpenLog(&settings, role); openErr == nil { // Failing to open the log may be the fatal error itself.
 		l.Error().Msg("Exiting: " + err.Error())
 	}
 }
 
-// SetFormat follows a change of loglevel, log-format or log-timestamp-format.
+// SetFormat applies a change of loglevel, log-format or log-timestamp-format.
 func (l *Log) SetFormat(c *configs.Server) { l.format.set(c) }
 
 // SetRole changes the letter that legacy lines show.
@@ -89,7 +89,7 @@ func zerologLevel(level int) zerolog.Level {
 	return zerolog.WarnLevel
 }
 
-// logFormat is how lines look; CONFIG SET changes it while lines are written.
+// logFormat holds the log's settings. They are atomic, since CONFIG SET changes them while lines are written.
 type logFormat struct {
 	level     atomic.Int32 // configs.Loglevel
 	shape     atomic.Int32 // configs.LogFormat
@@ -109,7 +109,7 @@ type logWriter struct {
 	format *logFormat
 }
 
-// zerolog's levels in the order of Valkey's four, with the character that a legacy line shows.
+// levels maps zerolog's levels to Valkey's four, with the character that a legacy line shows and the syslog severity.
 var levels = []struct {
 	zero   string
 	name   string
@@ -128,7 +128,7 @@ var levels = []struct {
 func (w *logWriter) Write(event []byte) (int, error) {
 	var fields map[string]any
 	d := json.NewDecoder(bytes.NewReader(event))
-	d.UseNumber() // a large number is to be shown as it is
+	d.UseNumber() // so that large integers keep all their digits
 	if err := d.Decode(&fields); err != nil {
 		return 0, fmt.Errorf("decode a log event: %w", err)
 	}
@@ -168,7 +168,8 @@ func (w *logWriter) line(level int, message string, fields map[string]any) strin
 	}
 }
 
-// oneLine escapes what would end or disturb a line: messages may have in them what clients and other servers sent.
+// oneLine escapes the characters that would end or corrupt a log line. Messages may contain text from clients and other
+// servers.
 func oneLine(text string) string {
 	if strings.IndexFunc(text, disturbs) < 0 {
 		return text
@@ -184,7 +185,7 @@ func oneLine(text string) string {
 	return b.String()
 }
 
-// disturbs tells whether a rune is not to be written to a log as it is. A tab is harmless.
+// disturbs reports whether r must be escaped in a log line. A tab is harmless.
 func disturbs(r rune) bool { return !unicode.IsPrint(r) && r != '\t' }
 
 // jsonText quotes a text for JSON.

@@ -11,7 +11,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// TestLogLinesStayWhole logs what a stranger may have chosen: in no format does it begin a line of its own.
+// TestLogLinesStayWhole logs text that an attacker could choose, and checks that it cannot start a new line in any
+// format.
 func TestLogLinesStayWhole(t *testing.T) {
 	const said = "hello\r\n1:M 01 Jan 2026 00:00:00.000 # forged\x1b[2J\x00 é \xff"
 	c := configs.Defaults()

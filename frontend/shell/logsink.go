@@ -12,7 +12,8 @@ import (
 	"valkey/configs"
 )
 
-// logSink is where the log goes: standard output, or a file that CONFIG SET logfile may change; and the system log.
+// logSink is the log's destination: standard output, or a file that CONFIG SET logfile may change. It also holds the
+// connection to the system log.
 type logSink struct {
 	mu struct {
 		sync.Mutex // held while a line is written, so that lines never mix
@@ -51,13 +52,13 @@ func (l *logSink) reopenLocked(name string) (err error) {
 	return err
 }
 
-// Write writes one line, to the file that has the log's name now. Valkey opens its log for every line, so the tools
-// that rotate it send no signal.
+// Write writes one line, first reopening the log file if it was rotated. Valkey opens its log for every line, so the
+// tools that rotate it send no signal.
 func (l *logSink) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if f := l.mu.file; f != nil && !hasItsName(f) {
-		_ = l.reopenLocked(f.Name()) // if there can be no new file, the old one is better than none
+		_ = l.reopenLocked(f.Name()) // If reopening fails, keep writing to the old file.
 	}
 	return l.mu.out.Write(line)
 }
@@ -71,7 +72,7 @@ func (l *logSink) toSystem(level severity, message string) {
 	}
 }
 
-// hasItsName reports whether the name by which a file was opened still leads to it.
+// hasItsName reports whether the path by which f was opened still refers to f.
 func hasItsName(f *os.File) bool {
 	open, openErr := f.Stat()
 	named, err := os.Stat(f.Name())

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestPanicReachesTheLog: a panic in any goroutine is in the log file, after a change of the file in the new one.
+// TestPanicReachesTheLog checks that a panic in any goroutine is written to the current log file, also after logfile
+// has changed.
 func TestPanicReachesTheLog(t *testing.T) {
 	if name := os.Getenv("PANIC_LOG"); name != "" {
 		var l logSink
@@ -36,7 +37,8 @@ func TestPanicReachesTheLog(t *testing.T) {
 	}
 }
 
-// TestLogIsRotated: lines go to the log's name after the file has been moved away, whether or not a new one was made.
+// TestLogIsRotated checks that lines go to the log's path after the file has been moved away, whether or not a new file
+// was created there.
 func TestLogIsRotated(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "log")
 	var l logSink

@@ -12,18 +12,20 @@ import (
 	"valkey/configs"
 )
 
-// OOMScore is how soon the kernel ends this process when memory runs out, as far as oom-score-adj sets it.
+// OOMScore applies oom-score-adj, which sets how readily the kernel kills this process when memory runs out.
 type OOMScore struct {
-	file string // /proc/self/oom_score_adj, or a test's
-	base int    // the score from before set
+	// file is /proc/self/oom_score_adj, unless a test has set it.
+	file string
+	// base is the original score, which is restored when oom-score-adj is turned off.
+	base int
 	set  bool
 }
 
 // The least and the greatest score that the kernel takes.
 const oomScoreMin, oomScoreMax = -1000, 1000
 
-// Apply sets the score that the configuration has for a primary or a replica, or puts back the one from before. The
-// error is for a client; the cause is in the log.
+// Apply sets the configured score for a primary or a replica, or restores the original one. The error is worded for a
+// client; the cause goes to the log.
 func (o *OOMScore) Apply(log zerolog.Logger, c *configs.Config, replica bool) error {
 	if !o.set && c.OomScoreAdj == configs.OomScoreNo {
 		return nil

@@ -8,23 +8,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Pause is a place at which the process can stop itself, until somebody continues it: for tests of what others do
-// meanwhile.
+// Pause is a point at which the process can stop itself until it gets SIGCONT. Tests use it to observe what other
+// processes do meanwhile.
 type Pause struct {
 	Log *Log
 	on  atomic.Bool
 }
 
-// Set turns that on or off.
+// Set enables or disables the pause.
 func (p *Pause) Set(on bool) { p.on.Store(on) }
 
-// Here stops the process if that is wanted.
+// Here stops the process if the pause is enabled.
 func (p *Pause) Here() {
 	if !p.on.Load() {
 		return
 	}
 	p.Log.Info().Msg("Suspending this process until it receives SIGCONT")
-	runtime.LockOSThread() // a signal to the own thread is there when the call returns
+	runtime.LockOSThread() // A signal sent to the calling thread takes effect before Tgkill returns.
 	if err := unix.Tgkill(os.Getpid(), unix.Gettid(), unix.SIGSTOP); err != nil {
 		p.Log.Warn().Err(err).Msg("The process cannot stop itself")
 	}

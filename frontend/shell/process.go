@@ -19,7 +19,7 @@ import (
 	"valkey/internal/clock"
 )
 
-// Identify gathers what a process can say about itself from the start on.
+// Identify returns the facts about the process that are known at startup.
 func Identify(c *configs.Config, mode, version, build string) session.Facts {
 	exe, err := os.Executable()
 	if err != nil {
@@ -39,7 +39,7 @@ func Identify(c *configs.Config, mode, version, build string) session.Facts {
 	}
 }
 
-// RandomID is 40 hexadecimal digits that no other process has.
+// RandomID returns a unique id of 40 random hexadecimal digits.
 func RandomID() string {
 	var id [20]byte
 	rand.Read(id[:]) // never fails
@@ -64,8 +64,8 @@ func Greet(log zerolog.Logger, c *configs.Config, f session.Facts) {
 	}
 }
 
-// EnterDir makes dir the working directory. From then on dir names it without symbolic links, as in Valkey: files stay
-// together when a link is pointed elsewhere.
+// EnterDir makes c.Dir the working directory, and resolves the symbolic links in it, as Valkey does. The server's files
+// then stay together even if a link is later pointed elsewhere.
 func EnterDir(c *configs.Config) error {
 	dir, err := filepath.EvalSymlinks(c.Dir)
 	if err != nil {
@@ -90,8 +90,8 @@ func CheckDir(c *configs.Config) error {
 	return nil
 }
 
-// PathInDir is the path of a file in dir. If that folder has been renamed under the process, the path follows it, as
-// Valkey's relative ones do.
+// PathInDir returns the path of a file in c.Dir. If that folder has been renamed while the process runs, the path
+// follows it, as Valkey's relative paths do.
 func PathInDir(c *configs.Config, name string) string {
 	if c.InDir {
 		if _, err := os.Stat(c.Dir); err != nil {
@@ -103,7 +103,7 @@ func PathInDir(c *configs.Config, name string) string {
 	return filepath.Join(c.Dir, name)
 }
 
-// WritePidfile writes the file that the configuration wants, and RemovePidfile removes it.
+// WritePidfile writes the configured pidfile, if there is one.
 func WritePidfile(c *configs.Config) error {
 	if c.Pidfile == "" {
 		return nil
@@ -114,18 +114,18 @@ func WritePidfile(c *configs.Config) error {
 // RemovePidfile removes what WritePidfile has written.
 func RemovePidfile(c *configs.Config) {
 	if c.Pidfile != "" {
-		_ = os.Remove(c.Pidfile) // it may be gone, and nobody would be helped by an error at the end
+		_ = os.Remove(c.Pidfile) // It may already be gone, and an error at exit would not help.
 	}
 }
 
-// reservedFiles are descriptors for other things than clients: listeners, logs, files, links.
+// reservedFiles is the number of descriptors reserved for listeners, logs, files and connections to other servers.
 const reservedFiles = 32
 
 // HTTPConnsMax is how many connections http-port keeps open. Their descriptors are reserved as well.
 const HTTPConnsMax = 128
 
-// RaiseFileLimit asks for enough descriptors for maxclients and gives what there is; what it cannot have lowers
-// maxclients, loudly.
+// RaiseFileLimit raises the limit on open files as far as maxclients needs, and returns the resulting limit. If it
+// cannot, it lowers maxclients and logs a warning.
 func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 	reserved := int64(reservedFiles)
 	if c.HttpPort != 0 {
@@ -158,15 +158,17 @@ func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 	return int(got)
 }
 
-// CatchSignals takes the signals over, before anybody can see the server: from here on none ends the process by itself.
+// CatchSignals returns a channel for SIGTERM and SIGINT, which then no longer end the process by themselves. Call it
+// before the server is visible to others.
 func CatchSignals() chan os.Signal {
-	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // neither a terminal that closes nor a reader of the log ends a server
+	// The server survives a closed terminal, and a log reader that has gone.
+	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
 	ch := make(chan os.Signal, 2)
 	signal.Notify(ch, syscall.SIGTERM, syscall.SIGINT)
 	return ch
 }
 
-// TellSignal logs that a signal wants the process to end.
+// TellSignal logs that the server is shutting down because of sig.
 func TellSignal(log zerolog.Logger, sig os.Signal) {
 	name := "SIGTERM"
 	if sig == syscall.SIGINT {
@@ -185,7 +187,7 @@ func TellReady(log zerolog.Logger, c *configs.Config) {
 	tell(log, c, "READY=1\nSTATUS=Ready to accept connections\n")
 }
 
-// TellStopping tells it that the process is about to end.
+// TellStopping tells systemd that the process is about to end.
 func TellStopping(log zerolog.Logger, c *configs.Config) {
 	tell(log, c, "STOPPING=1\nSTATUS=Shutting down\n")
 }
@@ -200,7 +202,7 @@ func tell(log zerolog.Logger, c *configs.Config, state string) {
 	}
 }
 
-// supervisor is the socket of systemd, where the configuration says that it supervises the process; empty if not.
+// supervisor returns systemd's notification socket, or "" if the process is not configured to be supervised by it.
 func supervisor(c *configs.Config) string {
 	if c.Supervised != configs.SupervisedSystemd && c.Supervised != configs.SupervisedAuto {
 		return ""
@@ -208,7 +210,8 @@ func supervisor(c *configs.Config) string {
 	return os.Getenv("NOTIFY_SOCKET")
 }
 
-// notify sends a state to systemd's socket; a leading "@" is one without a file, as net has it too.
+// notify sends a state to systemd's socket. A leading "@" in name means an abstract socket, both to systemd and to
+// package net.
 func notify(name, state string) error {
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: name, Net: "unixgram"})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"valkey/configs"
 )
 
-// The supervisor is told once, and only where the configuration names it.
+// The supervisor is notified once, and only if the configuration asks for that.
 func TestTellReady(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})
@@ -20,7 +20,7 @@ func TestTellReady(t *testing.T) {
 	defer l.Close()
 	t.Setenv("NOTIFY_SOCKET", name)
 	c := configs.New()
-	TellReady(zerolog.Nop(), c) // says nothing
+	TellReady(zerolog.Nop(), c) // sends nothing, as supervised is off
 	c.Supervised = configs.SupervisedSystemd
 	TellReady(zerolog.Nop(), c)
 	b := make([]byte, 100)

@@ -9,9 +9,9 @@ import (
 	"valkey/frontend/netloop"
 )
 
-// FitProcs gives the runtime one P more than there are event loops: without an idle P it takes a loop's away at nearly
-// every wait, which is slow. It does so only where nothing limits the process but the CPUs that it runs on: the
-// environment variable GOMAXPROCS and a container's CPU limit stand. The affinity is nil if no thread is pinned.
+// FitProcs raises GOMAXPROCS to one more than the number of event loops. Without an idle P, the runtime takes a loop's
+// P away at nearly every wait, which is slow. The environment variable GOMAXPROCS and a container's CPU limit take
+// precedence. pinned is nil if no thread is pinned.
 func FitProcs(loops int, pinned *netloop.Affinity) {
 	if os.Getenv("GOMAXPROCS") != "" {
 		return
@@ -27,8 +27,8 @@ func FitProcs(loops int, pinned *netloop.Affinity) {
 	}
 }
 
-// fixProcs sets the runtime's default for the CPUs of all threads together, and returns their number. The runtime
-// counts the CPUs of whichever thread asks, so it must not ask again by itself.
+// fixProcs sets GOMAXPROCS to the runtime's default for the union of all threads' CPUs, and returns the number of those
+// CPUs. It also turns off automatic updates, which would count only the CPUs of whichever thread happens to check.
 func fixProcs(pinned *netloop.Affinity) (cpus int) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -44,7 +44,8 @@ func fixProcs(pinned *netloop.Affinity) (cpus int) {
 	return all.Count()
 }
 
-// wantedProcs decides by the runtime's default, which is below the number of CPUs under a container's limit.
+// wantedProcs returns the GOMAXPROCS that the loops need, and whether to raise it to that. A byDefault below cpus
+// indicates a container's limit, which is respected.
 func wantedProcs(byDefault, cpus, loops int) (n int, raise bool) {
 	return loops + 1, byDefault >= cpus && byDefault <= loops
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// RestartError is how a server that has shut down in order asks its program to start again.
+// RestartError is returned by a server that has shut down cleanly and wants its program to start again.
 type RestartError struct{ Delay time.Duration }
 
 func (*RestartError) Error() string { return "the server wants to be started again" }

@@ -13,7 +13,8 @@ import (
 
 const (
 	syslogSocket = "/dev/log"
-	// syslogWait bounds how long a daemon that does not read holds the process up; it is then left alone for syslogPause.
+	// syslogWait bounds how long a daemon that does not read can block the process. Messages are then dropped for
+	// syslogPause.
 	syslogWait  = 100 * time.Millisecond
 	syslogPause = 5 * time.Second
 	// syslogBytesMax is the longest message; the rest is cut off, as a datagram that is too long is lost whole.
@@ -33,11 +34,13 @@ const (
 // syslog sends messages to the local daemon, as syslog(3) does. Package log/syslog would wait for ever for a daemon
 // that hangs, and gives up on one that starts later.
 type syslog struct {
-	socket   string
-	ident    string
-	facility int // the number of RFC 5424
+	socket string
+	ident  string
+	// facility is the facility code of RFC 5424.
+	facility int
 
-	conn        net.Conn // nil while there is none
+	// conn is nil while there is no connection.
+	conn        net.Conn
 	pausedUntil time.Time
 }
 
@@ -84,11 +87,11 @@ func (s *syslog) send(level severity, text string) {
 	message := fmt.Appendf(nil, "<%d>%s %s[%d]: %s", s.facility<<3|int(level), now.Format(time.Stamp), s.ident,
 		os.Getpid(), text)
 	message = append(message[:min(len(message), syslogBytesMax)], '\n')
-	for range 2 { // a daemon that has restarted takes a new connection
+	for range 2 { // Retry once, since a restarted daemon needs a new connection.
 		if s.conn == nil && s.connect() != nil {
 			return
 		}
-		_ = s.conn.SetWriteDeadline(time.Now().Add(syslogWait)) // it fails only where Write does
+		_ = s.conn.SetWriteDeadline(time.Now().Add(syslogWait)) // If this fails, so does Write.
 		_, err := s.conn.Write(message)
 		if err == nil {
 			return

@@ -12,15 +12,18 @@ import (
 	"valkey/configs"
 )
 
-// Title is the line that the process list shows of this process. Linux shows the memory that the arguments came in, so
-// that is what a title is written to.
+// Title is the line that the process list shows for this process. Linux shows the memory that holds the original
+// arguments, so the title overwrites that memory.
 type Title struct {
-	space   []byte // the arguments, and the environment if it follows them, as the kernel laid them out
-	program string // how the program was called
+	// space is the original arguments, and the environment if it follows them, where the kernel put them.
+	space []byte
+	// program is the original os.Args[0].
+	program string
 }
 
-// TakeTitle makes the process's title writable. The arguments, which lie in its memory, move; the runtime has a copy of
-// the environment. It must be called once, before anything else has seen the arguments, by the only goroutine.
+// TakeTitle makes the process's title writable. It replaces os.Args, which point into that memory, with copies; the
+// runtime already has a copy of the environment. It must be called once, by the only goroutine, before anything else
+// has seen the arguments.
 func TakeTitle() *Title {
 	if len(os.Args) == 0 {
 		return &Title{}
@@ -28,7 +31,7 @@ func TakeTitle() *Title {
 	start := unsafe.Pointer(unsafe.StringData(os.Args[0]))
 	end := 0
 	for _, s := range slices.Concat(os.Args, os.Environ()) {
-		// Each text ends in a NUL, which Go does not count. Anything else is not where the kernel put it.
+		// Each string is followed by a NUL. Stop at the first one that is not where the kernel would have put it.
 		if string(unsafe.Slice((*byte)(unsafe.Add(start, end)), len(s)+1)) != s+"\x00" {
 			break
 		}
@@ -37,10 +40,10 @@ func TakeTitle() *Title {
 	for i, a := range os.Args {
 		os.Args[i] = strings.Clone(a)
 	}
-	// With cgo this gives the C library a copy, too: a module's getenv would find the title.
+	// With cgo, Setenv also gives the C library a copy. Otherwise a module's getenv would read the title.
 	for _, variable := range os.Environ() {
 		if name, value, ok := strings.Cut(variable, "="); ok {
-			_ = os.Setenv(name, value) // which refuses only an empty name
+			_ = os.Setenv(name, value) // fails only for an empty name
 		}
 	}
 	return &Title{space: unsafe.Slice((*byte)(start), end), program: os.Args[0]}
@@ -53,8 +56,8 @@ func (t *Title) Set(text string) {
 	}
 }
 
-// Show fills proc-title-template in, if titles are wanted; a nil Title leaves the process list as it is. mode says what
-// runs here if it is no plain server. The template's check has seen to it that there is nothing unknown in it.
+// Show sets the title from proc-title-template, if set-proc-title is on. It does nothing on a nil Title. mode fills in
+// {server-mode}, and is empty for a plain server. The template was validated when it was configured.
 func (t *Title) Show(c *configs.Config, mode string) {
 	if t == nil || !c.SetProcTitle {
 		return
@@ -68,12 +71,13 @@ func (t *Title) Show(c *configs.Config, mode string) {
 	for name, value := range values {
 		pairs = append(pairs, "{"+name+"}", value)
 	}
-	// A doubled brace is a brace.
+	// "{{" stands for a literal brace.
 	title := strings.NewReplacer(append(pairs, "{{", "{")...).Replace(c.ProcTitleTemplate)
 	t.Set(strings.Trim(title, " "))
 }
 
-// listenAddress is the one address that a title has room for: the first, or the Unix socket.
+// listenAddress returns the one address that the title shows: the first bind address, or the Unix socket if there is no
+// port.
 func listenAddress(c *configs.Config) string {
 	port := cmp.Or(c.Port, c.TlsPort)
 	if port == 0 {

@@ -20,8 +20,8 @@ import (
 	"valkey/internal/wake"
 )
 
-// Certificates are what TLS is configured with, for both sides of connections. The methods need the Front's lock, but
-// for Reload, which takes it, and Serving.
+// Certificates holds the server's TLS configuration, for incoming and outgoing connections. The methods need the
+// Front's lock, except Serving, and Reload, which takes it.
 type Certificates struct {
 	front *session.Front
 	loops *netloop.Server
@@ -31,13 +31,16 @@ type Certificates struct {
 	state   tlsState
 	loads   uint64
 	serving atomic.Pointer[tls.Config]
-	used    chan struct{} // tells Reload that there are certificates
+	// used wakes Reload once certificates have been loaded.
+	used chan struct{}
 }
 
 // tlsState is a set of certificates in use.
 type tlsState struct {
-	loaded      *certs.Loaded // nil while nothing needs it
-	fingerprint string        // of the files that it was made of
+	// loaded is nil while TLS is not needed.
+	loaded *certs.Loaded
+	// fingerprint is the certs.Fingerprint of the files that were loaded.
+	fingerprint string
 }
 
 // Open makes a zero Certificates ready to Load.
@@ -49,7 +52,7 @@ func (s *Certificates) Open(f *session.Front, loops *netloop.Server, fs vfs.FS, 
 	s.used = make(chan struct{}, 1)
 }
 
-// Loaded is what is in use, nil while nothing needs it.
+// Loaded returns the certificates in use, or nil while TLS is not needed.
 func (s *Certificates) Loaded() *certs.Loaded { return s.state.loaded }
 
 // Expiry says whether a certificate in use is due for renewal.
@@ -60,10 +63,10 @@ func (s *Certificates) Expiry() outlook.Expiry {
 	return s.state.loaded.Expiry(time.Now())
 }
 
-// Loads counts the sets of certificates that have been put to use.
+// Loads returns how many times certificates have been loaded successfully.
 func (s *Certificates) Loads() uint64 { return s.loads }
 
-// settings are the directives in a form that certs reads.
+// settings converts the tls-* directives to certs.Settings.
 func (s *Certificates) settings() certs.Settings {
 	c := s.front.Config
 	auth := tls.RequireAndVerifyClientCert
@@ -74,7 +77,7 @@ func (s *Certificates) settings() certs.Settings {
 		auth = tls.VerifyClientCertIfGiven
 	case configs.TlsAuthClientsYes:
 	}
-	if !speaksTLS(c) { // HTTPS alone verifies no peer, so it needs no authority
+	if !speaksTLS(c) { // HTTPS alone verifies no peer, so it needs no CA.
 		auth = tls.NoClientCert
 	}
 	return certs.Settings{
@@ -90,8 +93,8 @@ func (s *Certificates) settings() certs.Settings {
 // speaksTLS reports whether clients or other nodes are spoken to over TLS.
 func speaksTLS(c *configs.Config) bool { return c.TlsPort != 0 || c.TlsReplication || c.TlsCluster }
 
-// Load reads the certificates if anything needs them; connections that are open keep what they have. On an error
-// everything stays as it was.
+// Load reads the certificates if anything needs them. Open connections are not affected. After an error nothing has
+// changed.
 func (s *Certificates) Load() error {
 	c := s.front.Config
 	if https := c.HttpTls && c.HttpPort != 0; !https && !speaksTLS(c) {
@@ -116,7 +119,8 @@ func (s *Certificates) Update() error {
 
 // read reads the files; any goroutine may call it.
 func (s *Certificates) read(settings certs.Settings) (tlsState, error) {
-	fingerprint := certs.Fingerprint(s.fs, settings) // before the files are read: what changes meanwhile is seen later
+	// The fingerprint is taken first, so that the next check notices a change made during the load.
+	fingerprint := certs.Fingerprint(s.fs, settings)
 	loaded, err := certs.Load(s.fs, settings)
 	if err != nil {
 		s.log.Warn().Err(err).Msg("Failed to configure TLS")
@@ -136,16 +140,17 @@ func (s *Certificates) use(state tlsState) {
 	wake.Up(s.used)
 }
 
-// Serving is what connections are accepted with now; nil until something has needed it.
+// Serving returns the current configuration for incoming connections, or nil if none has been loaded yet.
 func (s *Certificates) Serving() *tls.Config { return s.serving.Load() }
 
 var errTLS = errors.New("Unable to update TLS configuration. Check server logs.") //nolint:staticcheck // wire text
 
-// Reload reads certificates again when their files have changed, every tls-auto-reload-interval seconds, until ctx
-// ends. A state that cannot be used, such as a certificate whose key has not come yet, is tried again.
+// Reload checks the certificate files every tls-auto-reload-interval seconds until ctx ends, and reloads them if they
+// have changed. Unusable files, such as a new certificate without its key, are retried at the next check.
 func (s *Certificates) Reload(ctx context.Context, done chan<- struct{}) {
 	defer close(done)
-	select { // the timer would be a good part of an idle server's cost
+	// Start the ticker only once TLS is in use, since it would be much of an idle server's cost.
+	select {
 	case <-ctx.Done():
 		return
 	case <-s.used:
@@ -174,7 +179,8 @@ func (s *Certificates) Reload(ctx context.Context, done chan<- struct{}) {
 	}
 }
 
-// reloadChanged reads the files outside of the lock, and drops what it has read if the configuration changes meanwhile.
+// reloadChanged reloads the files if they have changed. It reads them outside the lock, and drops the result if other
+// certificates were loaded meanwhile.
 func (s *Certificates) reloadChanged(settings certs.Settings, was tlsState) {
 	if certs.Fingerprint(s.fs, settings) == was.fingerprint {
 		s.log.Debug().Msg("TLS materials unchanged, skipping reload")
@@ -193,7 +199,7 @@ func (s *Certificates) reloadChanged(settings certs.Settings, was tlsState) {
 	})
 }
 
-// LogIn makes a new connection the user's that its certificate names, as tls-auth-clients-user says.
+// LogIn logs a new connection in as the user that its certificate names, if tls-auth-clients-user is on.
 func (s *Certificates) LogIn(c *netloop.Conn, cl *session.Client) {
 	cert := c.PeerCertificate()
 	if cert == nil || s.front.Config.TlsAuthClientsUser == configs.TlsUserOff {
@@ -211,7 +217,7 @@ func (s *Certificates) LogIn(c *netloop.Conn, cl *session.Client) {
 	}
 }
 
-// namesOf are the names of users that a certificate has in a field.
+// namesOf returns the candidate user names in a certificate: its common name or its URIs, depending on field.
 func namesOf(cert *x509.Certificate, field configs.TlsAuthClientsUser) []string {
 	if field == configs.TlsUserFromCN {
 		return []string{certs.CommonName(cert)}
@@ -219,10 +225,10 @@ func namesOf(cert *x509.Certificate, field configs.TlsAuthClientsUser) []string 
 	return certs.URIs(cert)
 }
 
-// Client is what connections to other nodes are opened with, as tls-replication says; nil if they are plain.
+// Client returns the configuration for connections to other nodes, or nil if tls-replication is off.
 func (s *Certificates) Client() *tls.Config { return s.clientIf(s.front.Config.TlsReplication) }
 
-// MigrationClient is Client for MIGRATE, whose target is a node like any other: tls-cluster asks for it, too.
+// MigrationClient is Client for MIGRATE, which also uses TLS if tls-cluster is on.
 func (s *Certificates) MigrationClient() *tls.Config {
 	return s.clientIf(s.front.Config.TlsReplication || s.front.Config.TlsCluster)
 }

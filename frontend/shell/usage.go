@@ -13,8 +13,8 @@ import (
 	"valkey/internal/integer"
 )
 
-// Usage asks the system for the process's CPU time. What cannot be found out is zero. The thread is that of the event
-// loop which executes INFO.
+// Usage returns the process's CPU time; a figure that is unavailable is zero. ThreadCPU is that of the calling thread,
+// normally the event loop that executes INFO.
 func Usage() session.Usage {
 	return session.Usage{
 		CPU: cpuTime(unix.RUSAGE_SELF), ThreadCPU: cpuTime(unix.RUSAGE_THREAD), ChildrenCPU: cpuTime(unix.RUSAGE_CHILDREN),
@@ -52,23 +52,23 @@ func cpuTime(who int) session.CPUTime {
 	return session.CPUTime{System: time.Duration(r.Stime.Nano()), User: time.Duration(r.Utime.Nano())}
 }
 
-// The figures of /proc/self/statm.
+// The column indexes of /proc/self/statm.
 const (
 	statmSize     = 0
 	statmResident = 1
 	statmData     = 5
 )
 
-// statmFile stays open: opening it costs several times as much as reading it, and would fail when clients have taken
-// all descriptors. It is negative without /proc.
+// statmFile returns a descriptor of /proc/self/statm, or a negative number without /proc. It stays open: opening costs
+// several times as much as reading, and would fail when clients have taken all descriptors.
 var statmFile = sync.OnceValue(func() int {
 	fd, _ := unix.Open("/proc/self/statm", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	return fd
 })
 
-// statm returns one of them in bytes.
+// statm returns the column figure of /proc/self/statm, in bytes.
 func statm(figure int) uint64 {
-	var text [160]byte // seven numbers
+	var text [160]byte // enough for seven numbers
 	n, err := unix.Pread(statmFile(), text[:], 0)
 	if err != nil {
 		return 0

@@ -73,8 +73,8 @@ func configureRoles(f *session.Front) error {
 	return nil
 }
 
-// overruledPassword is the warning for a requirepass that the definition of the default user overrides, or "". The
-// definition stands, as in Valkey: it may be the newer of the two, and the old password must not work again.
+// overruledPassword returns the warning for a requirepass that the definition of the default user overrides, or "". The
+// definition wins, as in Valkey: it may be the newer of the two, and the old password must not work again.
 func overruledPassword(f *session.Front) string {
 	c, def := f.Config, f.Users.Default
 	source := "the aclfile"
@@ -101,12 +101,13 @@ type UsersSaver struct {
 	// PasswordSet says that the requirepass of the configuration file may be out of date.
 	PasswordSet bool
 
-	quoted map[string]string // the lines of the last call of lines, by those of the ACL file
+	// quoted caches the results of the last call of lines, mapping each ACL file line to its quoted form.
+	quoted map[string]string
 }
 
 var errNoUsersFile = errors.New("the server has neither an aclfile nor a configuration file")
 
-// Save writes the ACL file, or else the users of the configuration file, in which nothing else changes.
+// Save writes the ACL file if there is one. Otherwise it rewrites only the users in the configuration file.
 func (u *UsersSaver) Save(f *session.Front) error {
 	c := f.Config
 	switch {
@@ -121,8 +122,8 @@ func (u *UsersSaver) Save(f *session.Front) error {
 	return nil
 }
 
-// lines are the roles and users as a configuration file has them: none if they have a separate file. A default user who
-// follows from requirepass gets no line, which would override a later edit of that directive.
+// lines returns the roles and users as lines of a configuration file, or nil if there is an ACL file. A default user
+// that follows from requirepass gets no line, since the line would override a later edit of that directive.
 func (u *UsersSaver) lines(f *session.Front) (lines []string) {
 	if f.Config.Aclfile != "" {
 		return nil
