@@ -1,9 +1,10 @@
 package syncset
 
 const (
-	// MembersMax is how many servers a set may have, its primary included.
+	// MembersMax is how many servers an in-sync set may have, its primary included.
 	MembersMax = 32
-	// MeasuredMax is how many replicas a primary measures. Beyond it, the one that is silent longest is forgotten.
+	// MeasuredMax is the number of replicas whose acknowledgement delay a primary measures. Beyond it, the replica that
+	// has been silent longest is forgotten.
 	MeasuredMax = 2 * MembersMax
 	// AncestorsMax is how many earlier claims an [Ancestry] remembers.
 	AncestorsMax = 32

@@ -5,37 +5,48 @@ import (
 	"time"
 )
 
-// Verb is what an order wants.
+// Verb is the kind of an Order.
 type Verb string
 
-// Every order is answered with a report, whether or not the server obeys it.
+// The verbs. Every order is answered with a Report, whether or not the server obeys it.
 const (
-	Ask   Verb = "ask"   // nothing but the report
-	Named Verb = "named" // the same, and it says that some sentinel sends the primary's clients to this server
-	Claim Verb = "claim" // a pledge to lead no set of a lower claim
-	Lead  Verb = "lead"  // that the server become the primary of a set; it implies REPLICAOF NO ONE
-	Renew Verb = "renew" // that a process take its run id as its data id, since another server has the same
+	// Ask only requests the report.
+	Ask Verb = "ask"
+	// Named is Ask, and also tells the server that some sentinel gives clients its address as the primary's.
+	Named Verb = "named"
+	// Claim asks the server to pledge that it will lead no in-sync set of a lower claim.
+	Claim Verb = "claim"
+	// Lead tells the server to become the primary of an in-sync set. It implies REPLICAOF NO ONE.
+	Lead Verb = "lead"
+	// Renew tells a process to take its run id as its new data id, since another server has the same data id.
+	Renew Verb = "renew"
 
-	// Detach has a replica stop reading its primary's stream for DetachFor, while a successor is chosen.
+	// Detach tells a replica to stop reading its primary's stream for DetachFor, while a successor is chosen.
 	Detach Verb = "detach"
-	// Yield tells a server that the group no longer needs its last writes, so it may take a copy that lacks them.
+	// Yield tells a server that the group no longer needs its last writes, so it may accept a full sync that lacks them.
 	Yield Verb = "yield"
 )
 
 // DetachFor is how long a detached replica waits for a new primary before it returns to the old one.
 const DetachFor = 2 * Lease
 
-// Order is the word of "SLAVEOF SYNC". Orders may be lost, late or repeated.
+// Order is a sentinel's instruction to a server, sent as the last argument of "SLAVEOF SYNC". Orders may be lost, late
+// or repeated.
 type Order struct {
-	Verb  Verb
-	Claim Number   // with Claim
-	Set   Set      // with Lead
-	Run   string   // with Renew
-	Last  Number   // with Detach: the last set that was issued
-	Stake Position // with Yield: the stake that the server has reported
+	Verb Verb
+	// Claim is the claim to pledge to, for the verb Claim.
+	Claim Number
+	// Set is the in-sync set to lead, for Lead.
+	Set Set
+	// Run is the run id of the process that is to change its data id, for Renew.
+	Run string
+	// Last is the number of the last set that was issued, for Detach.
+	Last Number
+	// Stake is the Report.Stake that the server is to give up, for Yield.
+	Stake Position
 
-	// Hint may come with Ask and Named, for a server whose report has TakesHints. It is how soon the sentinel can find
-	// a primary down, and so the lease that would not delay a successor. With 0 the order has no hint.
+	// Hint may come with Ask and Named, for a server whose report has TakesHints. It is how soon the sentinel can detect
+	// that a primary is down, and so the longest lease that would not delay a failover. 0 means no hint.
 	Hint time.Duration
 }
 

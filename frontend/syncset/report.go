@@ -9,45 +9,57 @@ import (
 	"time"
 )
 
-// State is what a server does about sets.
+// State is a server's role with respect to in-sync sets.
 type State string
 
 // The states of a server.
 const (
 	Following State = "following" // a replica
-	Idle      State = "idle"      // a primary without a set: in strict mode it serves nothing
-	Waiting   State = "waiting"   // it has taken a set, and waits out the lease that it granted
-	Leading   State = "leading"   // it is the primary of the last set in its data
+	Idle      State = "idle"      // a primary without an in-sync set; in strict mode it serves nothing
+	Waiting   State = "waiting"   // told to lead a set, but waiting for its earlier lease grant to expire
+	Leading   State = "leading"   // the primary of the last in-sync set in its data
 )
 
 // Report is a server's answer to an order, taken after the order had its effect.
 type Report struct {
-	Run    string // the run id
-	Data   string // the data id
-	Min    int    // min-sync-replicas; with 0 the server leads no set
-	State  State
-	Pledge Number   // the highest claim that this process has accepted
-	Last   Set      // the last record in its data
-	Offset int64    // of the replication stream
-	Next   Number   // while Waiting: the set that it will lead
-	Leased bool     // while Leading: every member has renewed its grant within Lease, so it serves or is about to
-	Silent []string // while Leading: run ids of the members that have been silent for a lease, or have hung up
+	// Run is the run id, which identifies the process.
+	Run string
+	// Data is the data id; see Member.Data.
+	Data string
+	// Min is min-sync-replicas. With 0 the server leads no in-sync set.
+	Min   int
+	State State
+	// Pledge is the highest claim that this process has accepted.
+	Pledge Number
+	// Last is the last in-sync set recorded in the server's data.
+	Last Set
+	// Offset is the server's replication offset.
+	Offset int64
+	// Next is the set that the server will lead, while it is Waiting.
+	Next Number
+	// Leased says that every member has renewed a Leading server's lease within Lease, so it serves or is about to.
+	Leased bool
+	// Silent lists, while Leading, the run ids of the members that have disconnected or been silent for a lease.
+	Silent []string
 
-	// HasAncestry is false for a release that reports neither of the following, and does not know [Renew].
+	// HasAncestry is false for a release that reports neither Ancestry nor Stake, and does not know [Renew].
 	HasAncestry bool
 	Ancestry    Ancestry
-	Stake       Position // what a copy has to descend from; zero if the server has no promised data
+	// Stake is the position that the data of a full sync must descend from. It is zero if the server has no writes to
+	// protect.
+	Stake Position
 
-	// Damaged is set if the server has data that failed a check, and therefore no position. Noted is then the position
-	// of the last write by the damaged file's own word, or zero. It is a reason to wait, and never a proof.
+	// Damaged is set if the server's data has failed a check, and therefore has no position. Noted is then the position of
+	// the last write according to the damaged file, or zero. Noted is a reason to wait, but never a proof.
 	Damaged bool
 	Noted   Position
 
-	// Unprotected is the offset at which the last write ends, if that was made after the data left strict mode; else 0.
+	// Unprotected is the offset at which the last write ends, if that write was made after the data left strict mode, and
+	// otherwise 0.
 	Unprotected int64
 
-	// Stopped is set while the data id comes from the mark of an orderly stop. The data is then exactly what the
-	// server had when it stopped, and not a snapshot from before.
+	// Stopped is set while the data id comes from the marker of a clean shutdown. The data is then exactly what the server
+	// had when it stopped, and not an earlier snapshot.
 	Stopped bool
 
 	// Yields is set by a release that knows [Yield].
@@ -56,21 +68,23 @@ type Report struct {
 	// TakesHints is set by a release that knows [Order.Hint].
 	TakesHints bool
 
-	// Delays are, while Leading, how long each of Last.Replicas has lately taken to acknowledge, in whole milliseconds.
-	// The list is empty until all are measured, and from servers of earlier releases.
+	// Delays holds, while Leading, the recent acknowledgement delay of each of Last.Replicas, in whole milliseconds. It is
+	// empty until all are measured, and from servers of earlier releases.
 	Delays []time.Duration
 
-	// Slow are, while Leading, the run ids of the replicas whose delay has stayed above [SlowAbove], members or not.
+	// Slow lists, while Leading, the run ids of the replicas whose delay has stayed above [SlowAbove], whether or not they
+	// are in the in-sync set.
 	Slow []string
 }
 
-// A replica is slow if its acknowledgements take longer than SlowDelay, and slowFactor times as long as a member's.
+// A replica is slow if its acknowledgements take longer than both SlowDelay and slowFactor times the fastest member's
+// delay.
 const (
 	SlowDelay  = 50 * time.Millisecond
 	slowFactor = 4
 )
 
-// SlowAbove is the longest delay that is not slow beside the fastest member's.
+// SlowAbove returns the delay above which a replica is slow, given the fastest member's delay.
 func SlowAbove(fastest time.Duration) time.Duration { return max(SlowDelay, slowFactor*fastest) }
 
 // Position is how new the server's data is.
@@ -101,7 +115,7 @@ func (r Report) String() string {
 	if r.TakesHints {
 		text += " hints=true"
 	}
-	// A replica outside the set has named itself, and must not be able to spoil the report.
+	// A replica outside the in-sync set chooses its own run id, so drop any that would make the report unparsable.
 	if slow := slices.DeleteFunc(slices.Clone(r.Slow), isNoToken); len(slow) > 0 {
 		text += " slow=" + strings.Join(slow, ",")
 	}

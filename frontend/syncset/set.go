@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// Number orders claims and sets. The zero Number is below all that a group issues.
+// Number identifies and orders claims and in-sync sets. The zero Number is below all that a group issues.
 type Number struct {
-	Round uint64 // of the claim
-	Group uint64 // tells apart groups that claim in the same round
+	Round uint64 // the claim's round, which is higher for a later claim
+	Group uint64 // distinguishes sentinel groups that claim in the same round
 	Count uint64 // 0 for the claim itself, then 1, 2, ... for the sets issued under it
 }
 
@@ -43,7 +43,7 @@ func ParseNumber(text string) (Number, error) {
 	n.Round, _ = strconv.ParseUint(round, 10, 64)
 	n.Group, _ = strconv.ParseUint(group, 16, 64)
 	n.Count, _ = strconv.ParseUint(count, 10, 64)
-	if n.String() != text { // which covers every error above
+	if n.String() != text { // The round trip also catches every parse error above.
 		return Number{}, errNumber
 	}
 	return n, nil
@@ -51,8 +51,10 @@ func ParseNumber(text string) (Number, error) {
 
 // Position says how new a server's data is.
 type Position struct {
-	Set    Number // of the last record in the data
-	Offset int64  // of the replication stream
+	// Set is the number of the last in-sync set recorded in the data.
+	Set Number
+	// Offset is the replication offset.
+	Offset int64
 }
 
 // Compare orders by set, then offset.
@@ -72,24 +74,30 @@ func ParsePosition(text string) (Position, error) {
 	var p Position
 	p.Set, _ = ParseNumber(set)
 	p.Offset, _ = strconv.ParseInt(offset, 10, 64)
-	if p.String() != text || p.Offset < 0 { // which covers every error above
+	if p.String() != text || p.Offset < 0 { // The round trip also catches every parse error above.
 		return Position{}, errPosition
 	}
 	return p, nil
 }
 
-// Member is one server process in a set.
+// Member is one server process in an in-sync set.
 type Member struct {
-	Address string // host:port, as the sentinels know it; servers only show it
-	Run     string // the run id, which names the process
-	Data    string // the data id, which changes when the server may have forgotten something
-	Since   Number // It joined with this set, or needs no record if 0. See also [Set.Forced] and [Set.Settled].
+	// Address is host:port as the sentinels know it. Servers only display it.
+	Address string
+	// Run is the run id, which identifies the process.
+	Run string
+	// Data is the data id, which changes whenever the server may have lost some of its data.
+	Data string
+	// Since is the set with which the member joined. The member may be promoted only once its data has that set's record;
+	// zero requires none. See also [Set.Forced] and [Set.Settled].
+	Since Number
 }
 
-// Set names the servers that hold every acknowledged write. Its members are never modified once it is issued.
+// Set is an in-sync set: the servers that hold every acknowledged write. Its members are never modified once it is
+// issued.
 //
-// The zero Set is that of data which has never been under strict mode. A Set with a number and no members says that
-// the primary left strict mode after the set of that number.
+// The zero Set is that of data which has never been under strict mode. A Set with a number and no members says that the
+// primary left strict mode after the set of that number.
 type Set struct {
 	Number  Number
 	Members []Member // the primary first
@@ -106,28 +114,30 @@ func (s Set) Primary() Member {
 // Replicas are the members other than the primary.
 func (s Set) Replicas() []Member { return s.Members[min(1, len(s.Members)):] }
 
-// Index is the place in Members of the process with a run id, or -1.
+// Index returns the index in Members of the process with the run id run, or -1.
 func (s Set) Index(run string) int {
 	return slices.IndexFunc(s.Members, func(m Member) bool { return m.Run == run })
 }
 
-// Forced reports whether the set shows that an operator has forced its claim. The replicas of such a claim's first set
-// have joined with the claim itself, which orders like that set for every release.
+// Forced reports whether the set shows that an operator has forced its claim. In the first set of such a claim, the
+// replicas' Since is the claim's number instead of the set's. That is safe for every release, since no record lies
+// between the two numbers.
 func (s Set) Forced() bool {
 	return slices.ContainsFunc(s.Replicas(), func(m Member) bool { return m.Since == s.Number.Claim() })
 }
 
-// Settled is the oldest claim whose writes the group has accounted for, or zero. From that claim on, whatever the set's
-// data lacks of its own ancestors was never acknowledged, or an operator has given it up.
+// Settled returns the oldest claim whose writes the group has accounted for, or zero. Any write since that claim which
+// the set's data lacks, though it was made in an ancestor of that data, was never acknowledged, or was given up by an
+// operator.
 //
-// The number is the primary's Since. It is below the primary's last record, so every release finds the primary
-// electable, as with zero.
+// The number is stored in the primary's Since. It is below the primary's last record, so every release still finds the
+// primary electable, as it does with zero.
 func (s Set) Settled() Number { return s.Primary().Since }
 
 // Equal reports whether two sets have the same number and members.
 func (s Set) Equal(o Set) bool { return s.Number == o.Number && slices.Equal(s.Members, o.Members) }
 
-// Check says why a set has no text form that [ParseSet] accepts.
+// Check returns an error if the set has no text form that [ParseSet] accepts.
 func (s Set) Check() error {
 	if len(s.Members) > MembersMax {
 		return errMembers
@@ -183,7 +193,8 @@ func ParseSet(text string) (Set, error) {
 // IsID reports whether text can be a run id or a data id.
 func IsID(text string) bool { return isToken(text) }
 
-// isToken reports whether text can stand in a text form: printable ASCII without separators.
+// isToken reports whether text can be a field of a text form: non-empty, printable ASCII without separators, and not
+// too long.
 func isToken(text string) bool {
 	unfit := func(r rune) bool { return r <= ' ' || r > '~' || r == ',' || r == ';' }
 	return text != "" && len(text) <= tokenBytesMax && !strings.ContainsFunc(text, unfit)

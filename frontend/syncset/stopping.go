@@ -1,7 +1,7 @@
 package syncset
 
-// A primary that is about to stop asks its sentinels for a hand-over, in either mode. It adds StoppingField to INFO,
-// and publishes StoppingMessage in place of a hello. Stock sentinels ignore both.
+// A primary that is about to stop asks its sentinels for a hand-over, with or without strict mode. It adds
+// StoppingField to INFO, and publishes StoppingMessage on the hello channel. Stock sentinels ignore both.
 const (
 	StoppingField   = "awaits_successor"
 	StoppingMessage = "stopping"

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// These texts are on the wire and in files: they never change.
+// These formats are used on the wire and in files, and must never change.
 const (
 	goldenSet    = "1700000000000.ab.2;10.0.0.1:6379,r1,d1,0.0.0;[::1]:6380,r2,d2,1700000000000.ab.1"
 	goldenReport = "run=r1 data=d1 min=1 state=leading pledge=1700000000000.ab.0 last=" + goldenSet +
