@@ -11,18 +11,21 @@ import (
 	"valkey/internal/hosts"
 )
 
-// access decides who may see more than the outcome of a check:
+// access decides which requests may see more than the status of a health check:
 //
-//   - With http-token, requests that carry it: as a bearer token, or as the password of basic authentication, which
+//   - If http-token is set: requests that carry it, as a bearer token or as the password of basic authentication, which
 //     browsers ask for and then send by themselves. It is never taken from a URL, which logs would keep.
-//   - Without one and on loopback, requests for a host that no name server can point here. Otherwise any web page could
+//   - Without a token, on loopback: requests whose Host is localhost or an IP address. Otherwise any web page could
 //     read everything through its visitor's browser, by DNS rebinding.
-//   - Without one and on another address, no request. The container image listens on all addresses unless http-bind
-//     says otherwise, and there a request that came to loopback is treated as above.
+//   - Without a token, on any other address: no request. The container image listens on all addresses unless http-bind
+//     says otherwise, and there a request that arrives on loopback is treated as in the previous case.
 type access struct {
-	exposed bool                              // a listener is not on loopback
-	inImage bool                              // http-bind has the image's default
-	token   atomic.Pointer[[sha256.Size]byte] // hashed, so that a comparison does not show its length; nil for none
+	// exposed says that some listener is not on loopback.
+	exposed bool
+	// inImage says that http-bind has the container image's default.
+	inImage bool
+	// token is the hash of http-token, or nil if that is not set. Comparing hashes does not reveal the token's length.
+	token atomic.Pointer[[sha256.Size]byte]
 }
 
 func (a *access) setToken(token string) {
@@ -33,7 +36,7 @@ func (a *access) setToken(token string) {
 	a.token.Store(new(sha256.Sum256([]byte(token))))
 }
 
-// admit returns the refusal of a request that may not see everything.
+// admit reports whether r is authorized. If it is not, refusal is the reply to send.
 func (a *access) admit(r *http.Request) (refusal Reply, ok bool) {
 	switch want := a.token.Load(); {
 	case want != nil:
@@ -62,7 +65,8 @@ func tokenOf(r *http.Request) string {
 	return ""
 }
 
-// isDirect reports whether a Host header names a machine without the help of a name server. Browsers always send one.
+// isDirect reports whether a Host header is localhost or an IP address, and so involves no DNS. An empty header passes
+// too, since browsers always send one.
 func isDirect(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name

@@ -9,21 +9,22 @@ import (
 	"time"
 )
 
-// Event is one message of a stream.
+// Event is one message of a stream of server-sent events.
 type Event struct {
 	TimeMs int64  `json:"time-ms"`
 	Type   string `json:"type"`
 	Text   string `json:"text"`
 }
 
-// Feed sends events to every open stream. They form a chain that each stream follows at its own pace, so publishing
-// never waits, and takes the same time for any number of streams. A nil Feed has no streams.
+// Feed sends events to every open stream. The events form a linked list that each stream follows at its own pace, so
+// publishing never waits, and takes the same time for any number of streams. A nil Feed has no streams.
 type Feed struct {
-	next    atomic.Pointer[link] // takes the next event
+	// next is the empty link at the tail, which the next event fills.
+	next    atomic.Pointer[link]
 	streams atomic.Int32
 }
 
-// link is a place in the chain. Closing filled publishes event and next.
+// link is a node in a Feed's list. Closing filled publishes event and next.
 type link struct {
 	number uint64
 	filled chan struct{}
@@ -62,7 +63,8 @@ func (f *Feed) Publish(kind, text string) {
 	close(l.filled)
 }
 
-// stream writes events until the client leaves, falls too far behind, or loses its access to a new token.
+// stream writes events until the client leaves, falls too far behind, or is no longer authorized because the token has
+// changed.
 func (f *Feed) stream(w http.ResponseWriter, r *http.Request, admitted func() bool) {
 	at, out := f.next.Load(), http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
@@ -76,7 +78,7 @@ func (f *Feed) stream(w http.ResponseWriter, r *http.Request, admitted func() bo
 	heartbeat := time.NewTicker(heartbeatEvery)
 	defer heartbeat.Stop()
 	for message := "retry: 1000\n\n"; admitted(); {
-		_ = out.SetWriteDeadline(time.Now().Add(replyMax)) // fails only where the write does
+		_ = out.SetWriteDeadline(time.Now().Add(replyMax)) // If this fails, so does the write.
 		behind := f.next.Load().number - at.number
 		if behind > backlogMax {
 			_, _ = io.WriteString(w, ": closed, as this stream has fallen too far behind\n\n")

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// AddInfo adds the series that a reply of INFO gives. Every field with a number becomes one, so a new field or section
-// needs no work here. It has the field's name unless redis_exporter uses another.
+// AddInfo adds the series for a reply of INFO. Every numeric field becomes a series, so a new field or section needs no
+// change here. A series has its field's name, unless redis_exporter uses another.
 func (m *Metrics) AddInfo(info string) {
 	fields := maps.Collect(InfoFields(info))
 	for name, value := range InfoFields(info) {
@@ -16,7 +16,8 @@ func (m *Metrics) AddInfo(info string) {
 			m.addField(name, value, fields)
 		}
 	}
-	for _, directive := range []string{"maxclients", "maxmemory"} { // which redis_exporter also reads from CONFIG
+	// redis_exporter also exports these two from CONFIG GET.
+	for _, directive := range []string{"maxclients", "maxmemory"} {
 		if n, ok := number(fields[directive]); ok {
 			m.Gauge("config_"+directive, "The directive "+directive+".", n)
 		}
@@ -25,7 +26,7 @@ func (m *Metrics) AddInfo(info string) {
 	m.addReplication(info, fields)
 }
 
-// states are the words of fields that say whether something works.
+// states maps the values of *_status and *_state fields to 1 for working and 0 for failing.
 var states = map[string]float64{"ok": 1, "up": 1, "err": 0, "fail": 0, "down": 0}
 
 // addField adds a field that has a single value.
@@ -44,7 +45,8 @@ func (m *Metrics) addField(field, value string, fields map[string]string) {
 	m.addUntyped(cmp.Or(exporterNames[field], field), "The field "+field+" of INFO.", n, labels...)
 }
 
-// addUntyped adds a series whose kind is known from its name at most: INFO does not say what only grows.
+// addUntyped adds a series as a counter if its name ends in _total, and otherwise as untyped, since INFO does not say
+// which fields are counters.
 func (m *Metrics) addUntyped(name, help string, value float64, labels ...string) {
 	kind := "untyped"
 	if strings.HasSuffix(name, "_total") {
@@ -60,16 +62,18 @@ func number(value string) (float64, bool) {
 	return n, err == nil && strings.Trim(value, "-.0123456789") == ""
 }
 
-// isLeftOut reports whether a field is no measurement although it may look like one, or cannot be a series' name.
+// isLeftOut reports whether a field gets no series, because it only looks like a measurement, or is not a valid series
+// name.
 func isLeftOut(field string) bool {
 	wellFormed := strings.Trim(field, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == ""
 	return !wellFormed || leftOut[field] || strings.HasSuffix(field, "_serial")
 }
 
-// column is an attribute of a field that is a list, and the series made from it.
+// column maps one attribute of a list-valued INFO field to a series.
 type column struct {
 	attribute, name, help string
-	perUnit               float64 // of the attribute in one of the series
+	// perUnit is the divisor that converts the attribute to the series' unit.
+	perUnit float64
 }
 
 var (
@@ -88,7 +92,8 @@ var (
 	}
 )
 
-// addList adds a field whose name carries a label and whose value is a list. It reports whether the field is one.
+// addList adds the series for a field whose name contains a label and whose value is a list, such as cmdstat_get. It
+// returns false for any other field.
 func (m *Metrics) addList(field, value string) bool {
 	add := func(columns []column, labels ...string) {
 		attributes := Attributes(value)

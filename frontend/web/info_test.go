@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// series are the lines of a scrape without its headings.
+// series returns the lines of a scrape, without its HELP and TYPE lines.
 func series(m *Metrics) []string {
 	lines := strings.Split(strings.TrimSpace(string(m.Reply().Body)), "\n")
 	return slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "#") })
@@ -93,7 +93,8 @@ func TestPrintable(t *testing.T) {
 	}
 }
 
-// FuzzAddInfo wants well-formed lines, and no panic from the library, whatever text users have put into INFO.
+// FuzzAddInfo checks that AddInfo yields well-formed lines, and that the metrics library does not panic, whatever text
+// users have put into INFO.
 func FuzzAddInfo(f *testing.F) {
 	f.Add("errorstat_\"\\:count=1\r\nslave0:ip=\n,port=}\r\n:1\r\nsync_state:x\r\nsync_members:\\,\"")
 	f.Fuzz(func(t *testing.T, info string) {

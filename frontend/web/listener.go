@@ -20,7 +20,7 @@ import (
 // Opener opens a listening socket, as net.Listen does.
 type Opener func(network, address string) (net.Listener, error)
 
-// listenAll opens a socket for each word of http-bind, which are written like those of bind: all, or none.
+// listenAll opens a socket for each word of http-bind, which has the syntax of bind. After an error none is left open.
 func listenAll(open Opener, binds []string, port int) (all []net.Listener, err error) {
 	for _, word := range binds {
 		host, optional := strings.CutPrefix(word, "-")
@@ -49,9 +49,9 @@ func listenAll(open Opener, binds []string, port int) (all []net.Listener, err e
 	return all, nil
 }
 
-// limitedListener keeps at most connsMax connections open. When it is full the oldest one gives way, unless it streams
-// events: refusing the newest would let idle connections lock health checks out, and a load balancer would then drop a
-// healthy primary. One goroutine calls Accept.
+// limitedListener keeps at most connsMax connections open. When it is full, it closes the oldest connection that is not
+// streaming events. Refusing the newest would let idle connections lock out health checks, and a load balancer would
+// then drop a healthy primary. Only one goroutine may call Accept.
 type limitedListener struct {
 	net.Listener
 	connsMax int
@@ -79,7 +79,8 @@ type conn struct {
 	net.Conn
 	secure            bool
 	closed, streaming atomic.Bool
-	incomplete        atomic.Bool // a request has begun to arrive, and has not reached its handler
+	// incomplete says that a request has begun to arrive, but has not reached its handler.
+	incomplete atomic.Bool
 }
 
 // tooSlow is the reply to a request that has not arrived in time, where net/http would only close the connection.
@@ -103,12 +104,12 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// CloseWrite lets net/http end a refusal without a reset, which could overtake it.
+// CloseWrite lets net/http half-close after an error reply. A full close could send a reset that overtakes the reply.
 func (c *conn) CloseWrite() error { return c.Conn.(*net.TCPConn).CloseWrite() }
 
 type connKey struct{}
 
-// withConn notes the socket in the context of its requests, and connOf finds it there.
+// withConn stores the socket in the context of its requests, for connOf.
 func withConn(ctx context.Context, c net.Conn) context.Context {
 	if secured, ok := c.(*tls.Conn); ok {
 		c = secured.NetConn()

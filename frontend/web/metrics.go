@@ -10,19 +10,20 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 )
 
-// prefix begins the name of every series. It is redis_exporter's, so that boards and rules made for that keep working.
+// prefix begins the name of every series. It matches redis_exporter's, so that dashboards and alert rules made for that
+// exporter keep working.
 const prefix = "redis_"
 
-// Metrics is one scrape in the making. The zero value is empty.
+// Metrics collects the series of one scrape. The zero value is empty.
 type Metrics struct{ families map[string]*family }
 
-// family is the series of one name.
+// family holds all series with one metric name.
 type family struct {
 	help, kind string
 	series     *metrics.Set
 }
 
-// Gauge adds a series. The name is without the prefix. Labels are names and values in turn; a value may be any bytes.
+// Gauge adds a gauge. name excludes the prefix. labels alternates names and values; a value may be any bytes.
 func (m *Metrics) Gauge(name, help string, value float64, labels ...string) {
 	m.add(name, "gauge", help, value, labels)
 }
@@ -68,7 +69,8 @@ func labelList(labels []string) string {
 	return "{" + strings.Join(pairs, ",") + "}"
 }
 
-// Reply is the scrape in Prometheus' text format. The library keeps no help text, so the headings are written here.
+// Reply returns the scrape in Prometheus' text format. The metrics library keeps no help text, so the HELP and TYPE
+// lines are written here.
 func (m *Metrics) Reply() Reply {
 	var b bytes.Buffer
 	for _, name := range slices.Sorted(maps.Keys(m.families)) {

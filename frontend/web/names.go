@@ -1,6 +1,6 @@
 package web
 
-// exporterNames are the fields of INFO that redis_exporter serves under another name, without the prefix.
+// exporterNames maps an INFO field to redis_exporter's name for it, without the prefix, where the two differ.
 var exporterNames = map[string]string{
 	"maxclients":                          "max_clients",
 	"allocator_active":                    "allocator_active_bytes",
@@ -107,11 +107,11 @@ var identityFields = []string{
 
 // leftOut are the fields that get no series.
 var leftOut = map[string]bool{
-	// Texts that may consist of digits.
+	// Strings that may happen to consist of digits.
 	"redis_git_sha1": true, "redis_build_id": true, "run_id": true, "availability_zone": true, "master_host": true,
 	"master_replid": true, "master_replid2": true, "sync_set": true,
-	// They describe the thread that made the report, which for a scrape is no event loop.
+	// CPU times of the thread that ran INFO, which for a scrape is not an event loop.
 	"used_cpu_sys_main_thread": true, "used_cpu_user_main_thread": true,
-	// Served in seconds, and only by a primary.
+	// Exported as sync_lease_seconds instead, and only by a primary.
 	"sync_lease_ms": true,
 }

@@ -14,7 +14,7 @@ type Request struct {
 	server *Server
 }
 
-// Reply is what it returns.
+// Reply is the response that a handler returns.
 type Reply struct {
 	Status int
 	Type   string
@@ -26,7 +26,7 @@ func Text(status int, line string) Reply {
 	return Reply{status, "text/plain; charset=utf-8", []byte(line + "\n")}
 }
 
-// Unavailable is the reply to a request that Read has failed for.
+// Unavailable returns the 503 reply for an error from Read.
 func Unavailable(err error) Reply { return Text(http.StatusServiceUnavailable, err.Error()) }
 
 func (r Reply) write(w http.ResponseWriter) {
@@ -37,7 +37,7 @@ func (r Reply) write(w http.ResponseWriter) {
 	h.Set("Content-Type", r.Type)
 	h.Set("Content-Length", strconv.Itoa(len(r.Body)))
 	w.WriteHeader(r.Status)
-	_, _ = w.Write(r.Body) // the client has gone
+	_, _ = w.Write(r.Body) // An error only means that the client has gone.
 }
 
 // Handle adds a route for authorized requests. The pattern is that of http.ServeMux, without a method.
@@ -51,14 +51,17 @@ func (s *Server) Handle(pattern string, handle func(Request) Reply) {
 	})
 }
 
-// Verdict is the outcome of a check. The zero value passes.
+// Verdict is the outcome of a health check. The zero value passes.
 type Verdict struct {
-	Status int    // 0 is 200
-	Reason string // any client sees it, so it names no address and no primary
-	Detail string // only for authorized requests
+	// Status is the HTTP status code. 0 means 200.
+	Status int
+	// Reason is shown to any client, so it must name no address and no primary.
+	Reason string
+	// Detail is shown only to authorized requests.
+	Detail string
 }
 
-// Failed is the verdict 503.
+// Failed returns a verdict with the status 503.
 func Failed(reason string) Verdict {
 	return Verdict{Status: http.StatusServiceUnavailable, Reason: reason}
 }
@@ -75,7 +78,8 @@ func (s *Server) Check(pattern string, check func(Request) Verdict) {
 	})
 }
 
-// Judge runs a check under the program's lock. It fails if the lock is not to be had, or an event loop is stuck.
+// Judge runs check under the program's lock. The verdict fails if the lock is not available within StallMax, or if an
+// event loop is stuck.
 func (r Request) Judge(check func() Verdict) Verdict {
 	if r.server.options.LongestTurn() > StallMax {
 		return Failed(errStalled.Error())
@@ -104,7 +108,8 @@ func Read[T any](r Request, read func() T) (value T, err error) {
 		return value, errStalled
 	}
 	result := make(chan T, 1)
-	// A mutex has no time-out, hence the goroutine. It ends once it has had the lock; turn keeps it the only one.
+	// A mutex has no timeout, hence the goroutine. It ends once it has had the lock, and s.turn ensures that there is only
+	// one at a time.
 	go func() {
 		s.options.Locked(func() { result <- read() })
 		<-s.turn

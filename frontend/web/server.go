@@ -23,7 +23,8 @@ type Options struct {
 	Certificates *shell.Certificates
 	// Locked runs a function under the program's lock, with its clock set.
 	Locked func(func())
-	// LongestTurn comes from netloop.Server. A loop can be stuck without the lock, as in a write to a hung disk.
+	// LongestTurn is netloop.Server.LongestTurn. It detects a loop that is stuck without holding the lock, as in a write
+	// to a hung disk.
 	LongestTurn func() time.Duration
 	// Open, unless nil, takes the place of net.Listen.
 	Open Opener
@@ -35,7 +36,8 @@ type Server struct {
 	listeners []net.Listener
 	access    access
 	routes    *http.ServeMux
-	turn      chan struct{} // of one: full while a request has the program's lock, or waits for it
+	// turn is a semaphore of size one, held while a request has the program's lock or waits for it.
+	turn chan struct{}
 }
 
 // Listen opens http-port, which must not be 0, on the addresses of http-bind. Call it before clients can change the
@@ -75,7 +77,7 @@ func (s *Server) Serve(ctx context.Context) {
 		BaseContext: func(net.Listener) context.Context { return ctx }, ConnContext: withConn,
 		ErrorLog: log.New(errorLog{s.options.Log}, "", 0), DisableGeneralOptionsHandler: true,
 	}
-	secure := s.options.Config.HttpTls // immutable
+	secure := s.options.Config.HttpTls // never changes, so it needs no lock
 	var accepting sync.WaitGroup
 	for _, l := range s.listeners {
 		l = &limitedListener{Listener: l, connsMax: shell.HTTPConnsMax / len(s.listeners), secure: secure}
@@ -89,26 +91,27 @@ func (s *Server) Serve(ctx context.Context) {
 		})
 	}
 	<-ctx.Done()
-	_ = h.Close() // its error is that of a listener that is no longer needed
+	_ = h.Close() // An error would only concern a listener that is no longer needed.
 	accepting.Wait()
 }
 
 // StopAccepting closes the listeners. Serve continues to answer on the connections that are open.
 func (s *Server) StopAccepting() {
 	for _, l := range s.listeners {
-		_ = l.Close() // Nothing is lost with a listener.
+		_ = l.Close() // An error in closing a listener loses nothing.
 	}
 }
 
-// tlsConfig is the program's present one, so that reloaded certificates apply to the next handshake. It asks for no
-// client certificate: browsers and load balancers have none, and the token decides about access.
+// tlsConfig returns the program's current TLS configuration, so that reloaded certificates apply to the next handshake.
+// It asks for no client certificate: browsers and load balancers have none, and the token controls access.
 func (s *Server) tlsConfig(*tls.ClientHelloInfo) (*tls.Config, error) {
 	c := s.options.Certificates.Serving().Clone()
 	c.ClientAuth = tls.NoClientCert
 	return c, nil
 }
 
-// serve sets the headers of every reply, and routes the request unless it could be meant to change something.
+// serve sets the headers common to all replies, and routes the request. It rejects write methods, bodies and oversized
+// headers.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	connOf(r).incomplete.Store(false)
 	h := w.Header()
@@ -133,7 +136,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// headerBytes is the size of a request's first line and headers. The limit of net/http is up to 8 KiB too generous.
+// headerBytes returns the size of a request's first line and headers. It is checked separately because net/http allows
+// up to 8 KiB more than its configured limit.
 func headerBytes(r *http.Request) int {
 	n := len(r.Method+" "+r.RequestURI+" "+r.Proto+"\r\n") + len("Host: "+r.Host+"\r\n") + len("\r\n")
 	for name, values := range r.Header {
@@ -149,7 +153,8 @@ func headerBytes(r *http.Request) int {
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// errorLog takes the messages of net/http. Any stranger can cause a failed handshake, so those are for debugging.
+// errorLog passes the messages of net/http to the server's log. Any stranger can cause a failed TLS handshake, so those
+// are logged only at the verbose level.
 type errorLog struct{ log *shell.Log }
 
 func (e errorLog) Write(p []byte) (int, error) {

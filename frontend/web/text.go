@@ -40,17 +40,19 @@ func Attributes(value string) map[string]string {
 // Replica is a replica as its primary's INFO lists it.
 type Replica struct {
 	Host, Port, State string
-	Offset            int64 // that it has acknowledged
-	LagBytes          int64 // from there to the primary's offset
-	AckAgeSeconds     int64
+	// Offset is the replication offset that the replica has acknowledged.
+	Offset int64
+	// LagBytes is the distance from Offset to the primary's offset.
+	LagBytes      int64
+	AckAgeSeconds int64
 }
 
-// Replicas are those in a reply of INFO.
+// Replicas returns the replicas listed in a reply of INFO.
 func Replicas(info string) (list []Replica) {
 	var end int64
 	for name, value := range InfoFields(info) {
 		if name == "master_repl_offset" {
-			end, _ = strconv.ParseInt(value, 10, 64) // what is no number counts as 0, here and below
+			end, _ = strconv.ParseInt(value, 10, 64) // An invalid number counts as 0, here and below.
 		} else if isNumbered(name, "slave") {
 			a := Attributes(value)
 			r := Replica{Host: a["ip"], Port: a["port"], State: a["state"]}

@@ -26,7 +26,7 @@ type fixture struct {
 	feed    *Feed
 }
 
-// start serves on a port of the loopback. Its access may then be made that of another address.
+// start serves on a loopback port. With exposed, access control behaves as if the address were not loopback.
 func start(t *testing.T, token string, exposed bool) *fixture {
 	t.Helper()
 	t.Parallel()
@@ -76,7 +76,7 @@ func (f *fixture) dial(t *testing.T, text string) net.Conn {
 	return c
 }
 
-// open sends bytes, and reads the head of the reply.
+// open sends text as a raw request, and returns the response with its body unread.
 func (f *fixture) open(t *testing.T, text string) *http.Response {
 	t.Helper()
 	r, err := http.ReadResponse(bufio.NewReader(f.dial(t, text)), nil)
@@ -196,7 +196,7 @@ func TestIdleConnectionsGiveWay(t *testing.T) {
 	}
 }
 
-// nextData is the next event of a stream, "" at its end.
+// nextData returns the next event of a stream, or "" at its end.
 func nextData(s *bufio.Scanner) string {
 	for s.Scan() {
 		if data, ok := strings.CutPrefix(s.Text(), "data: "); ok {
@@ -235,7 +235,7 @@ func TestStreams(t *testing.T) {
 func TestSlowStreamIsClosed(t *testing.T) {
 	f := start(t, "", false)
 	slow := bufio.NewScanner(f.open(t, get("/events", "localhost")).Body)
-	const events = 4 * backlogMax // with 64 MB, far more than the sockets hold
+	const events = 4 * backlogMax // 64 MB in all, far more than the sockets hold
 	text := strings.Repeat("x", 2048)
 	for range events {
 		f.feed.Publish("+sdown", text)
@@ -264,7 +264,7 @@ func TestListenAll(t *testing.T) {
 	}
 }
 
-// sized is a request of exactly n bytes.
+// sized returns a request of exactly n bytes.
 func sized(n int) string {
 	return get("/health", "localhost", "Cookie: "+strings.Repeat("a", n-len(get("/health", "localhost", "Cookie: "))))
 }
