@@ -15,8 +15,7 @@ const (
 	mutationsMax = 8
 	// alien is a word that no grammar has as a token.
 	alien = "no-such-token"
-	// someday is a Unix time for generated calls. It lies far in the future if read as seconds, and is also valid as
-	// milliseconds.
+	// someday is a Unix time that is far in the future, whether it is read as seconds or as milliseconds.
 	someday = "4102444800000"
 )
 
