@@ -15,7 +15,7 @@ type Link interface {
 	Notify()
 	// Unsent describes the output that is queued but not yet written to the socket.
 	Unsent() resp.Unsent
-	// QueryBuffer returns the number of bytes received but not yet executed, and the capacity of the query buffer.
+	// QueryBuffer returns the number of bytes received but not yet parsed, and the capacity of the query buffer.
 	QueryBuffer() (used, capacity int)
 	// FD is the socket's descriptor, -1 for a link without one.
 	FD() int
