@@ -19,7 +19,11 @@ import (
 	"time"
 )
 
-const lists = "testenv/mutants/*.txt"
+const (
+	lists = "testenv/mutants/*.txt"
+	// cgoPackage is the module host, which has neither code nor tests without cgo. Its mutants need a C compiler.
+	cgoPackage = "server/modhost/"
+)
 
 // mutant is one entry of the list.
 type mutant struct {
@@ -154,6 +158,9 @@ func (m *mutant) try(dir string) error {
 	test := exec.Command("go", append([]string{"test", "-count=1", "-vet=off"}, m.test...)...)
 	// By the environment, so that the programs which a test builds have the fault too.
 	test.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(string(flags))+" -pgo=off -overlay="+overlay)
+	if strings.HasPrefix(m.file, cgoPackage) {
+		test.Env = append(test.Env, "CGO_ENABLED=1")
+	}
 	out, err := test.CombinedOutput()
 	switch text := string(out); {
 	case err == nil:
