@@ -11,12 +11,12 @@ import (
 	"valkey/server/engine/waiting"
 )
 
-// Origin is where a command comes from: a column of the admission table.
+// Origin is where a command comes from. Each origin is a column of the admission table, whose rows are Checks.
 type Origin uint8
 
 // The origins.
 const (
-	// FromClient is a request, also when it runs again after being postponed or deferred.
+	// FromClient is a client's request, including one that runs again after being postponed or deferred to a task.
 	FromClient Origin = iota
 	// FromRetry is a blocked command that one of its keys has woken.
 	FromRetry
@@ -46,21 +46,23 @@ func originOf(cl *session.Client) Origin {
 	return FromPrimary
 }
 
-// Check is a row of the admission table: one reason for which a command may not run now.
+// Check is a row of the admission table, which every command must pass before it runs. Each row is one reason for which
+// a command may be refused or delayed.
 type Check struct {
 	Name  string
 	Stage Stage
 	// When arms the row: its rules run only while one of these states is set.
 	When state.Set
 
-	// These are the row's cells, one for each Origin. A nil rule lets the command pass. The rules for EXEC, scripts,
-	// modules and the append-only file can only proceed or refuse, since those commands cannot wait.
+	// Client to Import are the row's rules, one for each Origin. A nil rule lets the command pass. The rules for EXEC,
+	// scripts, modules and the append-only file can only proceed or refuse, since those commands cannot wait.
 	Client, Retry, Exec, Script, Module, Primary, AOF, Import Rule
-	// Parallel stands in for Client under the shared lock. While a row without it is armed, reads run exclusively.
+	// Parallel replaces Client for a read under the shared lock. If it is nil, reads take the exclusive lock while the row
+	// is armed.
 	Parallel ParallelRule
 }
 
-// Rule is a cell of the admission table. It writes no reply.
+// Rule is a cell of the admission table: it decides one check for the commands of one Origin. It writes no reply.
 type Rule func(c *Call) Verdict
 
 func (k *Check) cells() [origins]Rule {
@@ -76,7 +78,7 @@ const (
 	StageRequest    Stage = iota // Is the command well-formed, and allowed in this context?
 	StagePermission              // May the user run the command?
 	StageRouting                 // Is this the server to run the command?
-	StageMemory                  // Is there room for the command?
+	StageMemory                  // Is there enough memory for the command?
 	StageState                   // Does the state of the server allow the command?
 	StageDelay                   // Does the command have to wait?
 	StageRun                     // The command is about to run, unless it is queued for EXEC.
@@ -87,11 +89,12 @@ type Verdict struct {
 	action action
 	// kind classifies a refusal. It matters only if the action is refuse.
 	kind RefusalKind
-	// owed is true for a wait of strict mode, and droppable for a pause: see session.Block.
+	// owed marks a wait that strict mode imposes (WaitOwed), and droppable one that is dropped if the client disconnects
+	// (Pause). They are copied to session.Block.
 	owed, droppable bool
-	// err is the reply. It is set exactly if the action is refuse or redirect.
+	// err is the error reply. It is set if and only if the action is refuse or redirect.
 	err error
-	// line is where the command waits if the action is wait. With nil, the command is admitted again after each batch.
+	// line is the queue in which the command waits if the action is wait. If nil, admission is retried after each batch.
 	line *waiting.Line
 }
 
@@ -117,7 +120,7 @@ func Refuse(err error) Verdict {
 	return Verdict{action: refuse, err: err}
 }
 
-// As gives a refusal another kind than RefusedByState.
+// As returns the refusal with its kind set. The default kind is RefusedByState.
 func (v Verdict) As(kind RefusalKind) Verdict {
 	v.kind = kind
 	return v
@@ -131,25 +134,26 @@ func Redirect(err error) Verdict {
 	return Verdict{action: redirect, err: err}
 }
 
-// Wait postpones the command, which is admitted again from the first row after each batch. The wait must end
-// by itself, since it outlasts the client's connection.
+// Wait postpones the command, whose admission is retried from the first row after each batch. The cause must end by
+// itself, since the command keeps waiting even if its client disconnects.
 func Wait() Verdict { return Verdict{action: wait} }
 
-// Pause is Wait for a pause or a failover. As in Valkey, a client that gives up takes its command along.
+// Pause is Wait for a pause or a failover. As in Valkey, the command is dropped if its client disconnects.
 func Pause() Verdict { return Verdict{action: wait, droppable: true} }
 
-// WaitOwed is Wait for a command that the server will answer soon: see session.Client.Owed. With a line, the command
-// waits there until a Stepper resumes it.
+// WaitOwed is Wait for a command that the server will answer soon: see session.Client.Owed. If line is not nil, the
+// command stays in that queue until a Stepper resumes it.
 func WaitOwed(line *waiting.Line) Verdict { return Verdict{action: wait, owed: true, line: line} }
 
 // Drop ends the command without a reply, for a client that is being closed.
 func Drop() Verdict { return Verdict{action: drop} }
 
-// Traits are states of a single call. Each is cheap to compute, and is set whenever a row that it arms could object.
+// Traits are state bits that describe a single call rather than the server. Each is cheap to compute, and is set
+// whenever an admission row that it arms could refuse or delay the call.
 const (
 	traitUnverified state.Set = state.FirstTrait << iota // The request may be invalid, or names a script.
 	traitProtected                                       // The command is DEBUG or MODULE.
-	traitRestricted                                      // The calling script may not be allowed the command.
+	traitRestricted                                      // The calling script may be forbidden to run the command.
 	traitModule                                          // A module has called the command.
 	traitInMulti
 	traitLimitedUser
@@ -195,17 +199,17 @@ func (c *Call) traits() (t state.Set) {
 	return t
 }
 
-// rowSet is a set of rows: bit i is row i.
+// rowSet is a set of rows of the admission table: bit i is row i.
 type rowSet uint64
 
-// all yields the rows from the top.
+// all yields the row numbers in ascending order.
 func (s rowSet) all(yield func(row int) bool) {
 	for s != 0 && yield(bits.TrailingZeros64(uint64(s))) {
 		s &= s - 1
 	}
 }
 
-// admission is the admission table, and its columns in the form that admit reads.
+// admission is the admission table: its rows, and a per-origin index of them that admit uses.
 type admission struct {
 	columns [origins]column
 	// rows is sorted by Stage, and has at most checksMax entries.
@@ -221,7 +225,7 @@ type column struct {
 	rules [checksMax]Rule
 }
 
-// armed returns the rows with a rule that some states arm.
+// armed returns the rows that have a rule in this column and are armed by at least one of states.
 func (col *column) armed(states state.Set) (rows rowSet) {
 	for states &= col.armedBy; states != 0; states &= states - 1 {
 		rows |= col.rowsOf[bits.TrailingZeros64(uint64(states))]
@@ -265,7 +269,8 @@ func (e *Engine) admit(c *Call, from Origin) Verdict {
 	return Verdict{}
 }
 
-// admitToRun is admit for the answer to a blocked command, with only the rows of StageRun.
+// admitToRun is admit with only the rows of StageRun, for the call that answers a blocked command
+// (ModuleAccess.Answer).
 func (e *Engine) admitToRun(c *Call) Verdict {
 	col := &e.admission.columns[FromRetry]
 	for row := range col.armed(e.States.Current() | c.traits()).all {

@@ -44,28 +44,35 @@ var originNames = []string{
 // situation is a state of the server in which one row of the admission table objects to a probe: a command that only
 // notes that it has run.
 type situation struct {
-	call  string       // of the probe; "probe k" by default
-	flags command.Flag // of the probe; Write and DenyOOM by default
+	// call is the probe's command line; "probe k" by default.
+	call string
+	// flags are the probe's flags; Write and DenyOOM by default.
+	flags command.Flag
 	// prepare runs commands beforehand. arm runs inside a command, just before the probe is admitted.
 	prepare func(*trial)
 	arm     func(*trial, *engine.Call)
-	// trace names what a rule that lets the probe run has left behind, or is empty.
-	trace      func(*trial) string
-	options    engine.CallOptions // A module calls the probe with these, and always as a script.
-	impossible []engine.Origin    // No command has these origins in this state.
+	// trace names the side effect of a rule that has let the probe run, or returns "" if there was none.
+	trace func(*trial) string
+	// options are those with which a module calls the probe; AsScript is always added.
+	options engine.CallOptions
+	// impossible lists the origins that no command can have in this state.
+	impossible []engine.Origin
 }
 
-// trial is a server with every feature attached, on which one cell is tried.
+// trial is a server with every feature attached, on which one cell of the admission table is tried.
 type trial struct {
 	*enginetest.Server
 	router       *routing.Router
 	barrier      *barrier.Barrier
 	moduleAccess *engine.ModuleAccess
-	allowance    int // The store may take this many bytes.
+	// allowance is how many bytes the store may allocate.
+	allowance int
 
-	client *session.Client // of the probe
+	// client sends the probe.
+	client *session.Client
 	onArm  func(*engine.Call)
-	blocks bool // the probe blocks for the key "wake", unless it is being retried
+	// blocks makes the probe block for the key "wake", unless it is being retried.
+	blocks bool
 	ran    bool
 }
 
@@ -256,7 +263,7 @@ func (x *trial) send(cl *session.Client, calls ...string) {
 	}
 }
 
-// probe has the probe arrive from an origin, directly after the command ARM.
+// probe sends the probe command from the given origin, directly after the command ARM.
 func (x *trial) probe(from engine.Origin, call string, o engine.CallOptions) (loadErr error) {
 	operator := x.Client("operator")
 	switch from {
@@ -303,7 +310,8 @@ func tryCell(t *testing.T, row engine.Check, from engine.Origin) (outcome string
 		x.client.SlotLink = session.SlotImport
 	}
 	own, attached := x.Engine.TakeCheck(row.Name)
-	if !attached { // The feature needs the server's shell, but its rules look only at the call.
+	// The row's feature is not attached, as it needs the server's shell, but its rules look only at the call.
+	if !attached {
 		own = row
 		if own.When != 0 {
 			own.When = state.Always

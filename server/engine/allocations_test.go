@@ -12,7 +12,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestNoAllocations holds usual commands of the families that have no such test of their own to allocate nothing.
+// TestNoAllocations checks that common commands do not allocate, for the families that have no such test of their own.
 func TestNoAllocations(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("the checks of invariants allocate")

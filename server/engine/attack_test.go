@@ -14,10 +14,10 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// secured are all commands, and one of the tests' own.
+// secured returns all commands, plus the test command shift.
 func secured() [][]engine.Command { return append(families.All(), []engine.Command{shift}) }
 
-// attack is a server, and someone who tries what is forbidden.
+// attack is a server with a client, the attacker, that tries forbidden commands.
 type attack struct {
 	*enginetest.Server
 	t      *testing.T
@@ -42,7 +42,7 @@ func (a *attack) try(argv ...string) string {
 	return reply
 }
 
-// allow sets up a user and logs the attacker in as that.
+// allow creates a user with the given ACL rules, and logs the attacker in as that user.
 func (a *attack) allow(rules ...string) {
 	a.t.Helper()
 	a.must("OK", append([]string{"ACL", "SETUSER", "mallory", "reset", "on", "nopass"}, rules...)...)
@@ -51,7 +51,7 @@ func (a *attack) allow(rules ...string) {
 	}
 }
 
-// must runs a call of the operator's.
+// must runs a command as the unrestricted operator, and fails the test unless the reply is want.
 func (a *attack) must(want string, argv ...string) {
 	a.t.Helper()
 	if got := a.Do(argv...); got != want {
@@ -59,7 +59,7 @@ func (a *attack) must(want string, argv ...string) {
 	}
 }
 
-// seen is what a call may not change: how often keys were looked for, and how much was changed.
+// seen returns the counters that a refused command must not change: keyspace hits, misses and changes.
 func (a *attack) seen() [3]int64 {
 	return [3]int64{int64(a.Engine.Stats.KeyspaceHits), int64(a.Engine.Stats.KeyspaceMisses), a.Engine.Keyspace.Dirty()}
 }
@@ -74,11 +74,11 @@ func notAdmitted(d *command.Decl, reason string) string {
 
 const attackSeed, attackCalls = 7, 20
 
-// TestNothingBeforeAuth tries every command, in calls that are right, wrong and too short, before the password.
+// TestNothingBeforeAuth tries every command without authentication, with valid, invalid and too few arguments.
 func TestNothingBeforeAuth(t *testing.T) {
 	a := newAttack(t)
 	a.Step("config", "requirepass secret")
-	a.client = a.Client("stranger") // who comes after the password is set
+	a.client = a.Client("stranger") // This client connects after the password is set.
 	open := map[string]bool{"auth": true, "hello": true, "quit": true, "reset": true}
 	g := commandtest.NewGenerator(attackSeed)
 	for d := range a.Engine.Cmds.All {
@@ -112,8 +112,8 @@ func TestNothingBeforeAuth(t *testing.T) {
 	}
 }
 
-// TestHiddenKeysStayHidden has every command that takes keys try one that is forbidden, at each of its keys' places,
-// the others permitted: MIGRATE, COPY … DB and whatever comes later among them.
+// TestHiddenKeysStayHidden tries every command that takes keys with a forbidden key at each key position in turn, while
+// the other keys are permitted. That covers MIGRATE, COPY … DB and any command that is added later.
 func TestHiddenKeysStayHidden(t *testing.T) {
 	a := newAttack(t)
 	a.must("OK", "MSET", "hidden", "secret", "open", "value")
@@ -157,8 +157,8 @@ func b2i(b bool) int {
 	return 0
 }
 
-// TestHiddenDatabaseStaysHidden has every command of the keyspace try a database that is forbidden: the one that is
-// selected, and those that it names.
+// TestHiddenDatabaseStaysHidden tries every keyspace command on a forbidden database, both as the selected database and
+// as an argument.
 func TestHiddenDatabaseStaysHidden(t *testing.T) {
 	a := newAttack(t)
 	a.must("OK", "SET", "k", "secret")
@@ -171,7 +171,7 @@ func TestHiddenDatabaseStaysHidden(t *testing.T) {
 		}
 		for range attackCalls {
 			call := enginetest.Strings(g.Valid(d))
-			if slices.Equal(call, []string{"exec"}) { // no condition, so no key
+			if slices.Equal(call, []string{"exec"}) { // An EXEC without conditions has no key.
 				continue
 			}
 			before := a.seen()
@@ -195,8 +195,8 @@ func TestHiddenDatabaseStaysHidden(t *testing.T) {
 	}
 }
 
-// TestNamesWithControlCharacters: nobody becomes another by what a name has behind a zero byte, and nothing breaks out
-// of a line of the ACL file.
+// TestNamesWithControlCharacters checks that a zero byte in a user name cannot be used to impersonate another user, and
+// that no name can break out of its line in the ACL file.
 func TestNamesWithControlCharacters(t *testing.T) {
 	a := newAttack(t)
 	for _, name := range []string{"a b", "a\x00", "a\nuser b on nopass +@all", "a\r", "a\t", "\x00"} {
@@ -244,7 +244,8 @@ func TestNamesWithControlCharacters(t *testing.T) {
 	}
 }
 
-// TestUserDeletedInItsTransaction: from there on the client is nobody, so that the rest is up to the default user.
+// TestUserDeletedInItsTransaction checks that once a transaction has deleted its own user, the default user's rules
+// apply to the remaining commands.
 func TestUserDeletedInItsTransaction(t *testing.T) {
 	for _, nobody := range []string{"off resetkeys -@all", "on nopass ~* +@all"} {
 		a := newAttack(t)
@@ -268,8 +269,8 @@ func TestUserDeletedInItsTransaction(t *testing.T) {
 	}
 }
 
-// TestBlockedClientLosesItsRights: what a client was allowed to wait for is not delivered when its rules have
-// changed.
+// TestBlockedClientLosesItsRights checks that a blocked client is not served if its ACL rules have come to forbid the
+// command.
 func TestBlockedClientLosesItsRights(t *testing.T) {
 	for _, lost := range []string{"-shift", "resetkeys", "db=1"} {
 		a := newAttack(t)
@@ -292,7 +293,7 @@ func TestBlockedClientLosesItsRights(t *testing.T) {
 	}
 }
 
-// TestDenialsAreCounted, each kind in its own field of INFO, and in no other.
+// TestDenialsAreCounted checks that each kind of ACL denial is counted in its own field of INFO, and in no other.
 func TestDenialsAreCounted(t *testing.T) {
 	a := newAttack(t)
 	a.allow("+@all", "-dbsize", "~a", "&a", "db=0")
@@ -330,7 +331,7 @@ func TestDenialsAreCounted(t *testing.T) {
 	}
 }
 
-// TestSecretsStayOutOfLogs: a password is in no log, also not that of a call that fails, however it is wrong.
+// TestSecretsStayOutOfLogs checks that no log shows a password, even if its command is malformed or fails.
 func TestSecretsStayOutOfLogs(t *testing.T) {
 	const secret = "s3cret"
 	a := newAttack(t)
@@ -376,7 +377,8 @@ func TestSecretsStayOutOfLogs(t *testing.T) {
 	}
 }
 
-// FuzzForbiddenCalls lets a user without any right send anything: nothing is seen or changed.
+// FuzzForbiddenCalls sends arbitrary commands as a user without permissions, and checks that no data is read or
+// changed.
 func FuzzForbiddenCalls(f *testing.F) {
 	f.Add("GET k")
 	f.Add("COPY k k2 DB 1")
@@ -392,7 +394,7 @@ func FuzzForbiddenCalls(f *testing.F) {
 				t.Fatalf("%q: %q", words, got)
 			}
 			if u := a.client.User; u == a.Engine.Front.Users.Default || a.client.CloseASAP || a.client.CloseAfter {
-				return // gone, or no longer this user
+				return // The client is closed, or has become the default user.
 			}
 		}
 		if a.seen() != before {
@@ -401,7 +403,7 @@ func FuzzForbiddenCalls(f *testing.F) {
 	})
 }
 
-// harmless are the commands that need no right.
+// harmless reports whether the named command needs no permission.
 func harmless(name string) bool {
 	return slices.ContainsFunc([]string{"auth", "hello", "quit", "reset"}, func(n string) bool {
 		return strings.EqualFold(n, name)

@@ -2,47 +2,49 @@ package engine
 
 import "valkey/configs"
 
-// Meaning says what a JSON write does where Redis's module and Valkey's differ.
+// Meaning selects the semantics of a JSON write where Redis's JSON module and Valkey's differ.
 type Meaning uint8
 
 // The meanings.
 const (
-	// MeansValkey is valkey-json's. Every release records its writes in it, under every name of the module.
+	// MeansValkey is the semantics of valkey-json. Every release of this server logs and replicates its writes with these
+	// semantics, whichever name the module was loaded under.
 	MeansValkey Meaning = iota
-	// MeansRedis is RedisJSON's.
+	// MeansRedis is the semantics of RedisJSON.
 	MeansRedis
-	// MeansRedisCommands is how release 0.4.0 ran what Redis had written: RedisJSON's commands, with valkey-json's paths
-	// and numbers.
+	// MeansRedisCommands is how release 0.4.0 replayed writes that Redis had logged: RedisJSON's commands, with
+	// valkey-json's paths and numbers.
 	MeansRedisCommands
-	// MeansEither is that of a write which Redis or release 0.4.0 has logged. It runs as MeansRedisCommands, and
-	// gives a Clue if another meaning would have had another result.
+	// MeansEither is for a write that either Redis or release 0.4.0 may have logged. It runs as MeansRedisCommands, and
+	// reports a Clue if other semantics would have produced a different result.
 	MeansEither
 )
 
-// Clue is what running a write of an unknown author shows.
+// Clue is what replaying a JSON write reveals when it is not known which server logged the write.
 type Clue uint8
 
 // The clues.
 const (
 	// NotRedis means that Redis would not have logged the write.
 	NotRedis Clue = iota
-	// WrongIfRedis means that the write had another result if Redis has logged it.
+	// WrongIfRedis means that the replay differs from the original result if Redis logged the write.
 	WrongIfRedis
-	// WrongIfOurs means that it had another result if one of our releases has.
+	// WrongIfOurs means that the replay differs from the original result if a release of this server logged the write.
 	WrongIfOurs
 )
 
-// Authorship knows who has written the command of the append-only file that is being replayed.
+// Authorship tracks which server (Redis, or a release of this one) logged the AOF command that is being replayed.
 type Authorship interface {
-	// Meaning returns that of a JSON write.
+	// Meaning returns the semantics with which to replay a JSON write.
 	Meaning() Meaning
-	// Suggest says what the write, whose meaning is MeansEither, has shown of its author.
+	// Suggest reports a clue about which server logged the current write, whose meaning is MeansEither.
 	Suggest(Clue)
-	// FlushEndsDictionaries reports whether a flush has also ended the dictionaries of search.
+	// FlushEndsDictionaries reports whether the flush being replayed also deleted the search dictionaries (FT.DICTADD).
 	FlushEndsDictionaries() bool
 }
 
-// Meaning returns that of a JSON command: a client's follows the module's name, and a replayed one keeps its writer's.
+// Meaning returns the semantics for a JSON command. For a client they depend on the name under which the module was
+// loaded; a replayed command keeps those of the server that wrote it.
 func (c *Call) Meaning() Meaning {
 	switch s := c.Server; {
 	case c.Replayed() && s.Authorship != nil:
@@ -56,7 +58,8 @@ func (c *Call) Meaning() Meaning {
 // Suggest is Authorship.Suggest for a command whose meaning is MeansEither.
 func (c *Call) Suggest(clue Clue) { c.Server.Authorship.Suggest(clue) }
 
-// FlushEndsDictionaries is Meaning for a flush. RediSearch ends its dictionaries with the keys.
+// FlushEndsDictionaries reports whether this flush also deletes the search dictionaries (FT.DICTADD), as it does in
+// RediSearch. The answer is chosen in the same way as Meaning.
 func (c *Call) FlushEndsDictionaries() bool {
 	s := c.Server
 	if c.Replayed() && s.Authorship != nil {
@@ -65,8 +68,8 @@ func (c *Call) FlushEndsDictionaries() bool {
 	return (!c.Replayed() || s.FromRedis || s.BareFlushes) && c.Config.AsRedis(&configs.SearchModule)
 }
 
-// Dictionaries is the search module, as far as a flush concerns it.
+// Dictionaries is the search module's hook for flushes, which may affect its dictionaries (FT.DICTADD).
 type Dictionaries interface {
-	// AfterFlush runs once the call has emptied the databases from first to last, and has recorded that.
+	// AfterFlush runs once the call has emptied the databases from first to last, and has recorded the flush as an effect.
 	AfterFlush(c *Call, first, last int)
 }

@@ -19,7 +19,7 @@ import (
 	"valkey/store"
 )
 
-// shift is a command that waits for a key, takes it away and passes its value on to another one.
+// shift is a test command that blocks until its first key exists, and then moves the value to its second key.
 var shift = engine.Command{
 	Spec: command.Spec{
 		Name: "shift", Group: command.GroupGeneric, Since: "1.0.0", Complexity: "O(1)", Summary: "Shifts a value.",
@@ -47,8 +47,8 @@ var shift = engine.Command{
 	},
 }
 
-// TestWaitsThatServeEachOther lets one SET set off a chain of waiting clients, each of which writes what the next one
-// waits for: the chain may be of any length, and each link is an effect of its own.
+// TestWaitsThatServeEachOther lets one SET set off a chain of blocked clients, each of which writes the key that the
+// next one waits for. The chain may be of any length, and each link is propagated separately.
 func TestWaitsThatServeEachOther(t *testing.T) {
 	const links = 20
 	s := enginetest.New(t, append(families.All(), []engine.Command{shift})...)
@@ -72,7 +72,7 @@ func TestWaitsThatServeEachOther(t *testing.T) {
 	}
 }
 
-// TestEndOfWaitIsAReply: CLIENT REPLY holds it back as it does any other.
+// TestEndOfWaitIsAReply checks that CLIENT REPLY suppresses the reply that ends a wait, as it does any other.
 func TestEndOfWaitIsAReply(t *testing.T) {
 	for _, end := range []string{"timeout", "UNBLOCK TIMEOUT", "UNBLOCK ERROR"} {
 		for _, mode := range []string{"OFF", "SKIP"} {
@@ -100,7 +100,8 @@ func TestEndOfWaitIsAReply(t *testing.T) {
 	}
 }
 
-// TestWaitsLeaveNothingBehind: a wait that ended early is forgotten with its deadline, which may be years ahead.
+// TestWaitsLeaveNothingBehind checks that a wait that ends early is removed along with its deadline, which may be years
+// ahead.
 func TestWaitsLeaveNothingBehind(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	for range 100 {
@@ -122,7 +123,7 @@ func TestWaitsLeaveNothingBehind(t *testing.T) {
 	}
 }
 
-// TestWaitsEndInAnyOrder ends waits by CLIENT UNBLOCK, a lost connection and the deadline, in an order of no meaning.
+// TestWaitsEndInAnyOrder ends waits by CLIENT UNBLOCK, a lost connection and the deadline, in arbitrary order.
 func TestWaitsEndInAnyOrder(t *testing.T) {
 	const clients = 200
 	s := enginetest.New(t, families.All()...)
@@ -156,8 +157,8 @@ func TestWaitsEndInAnyOrder(t *testing.T) {
 	}
 }
 
-// TestPostponedAgain has the first command that goes on after a pause begin another one: those behind it are held back
-// again, and lose neither their order nor, if they left meanwhile, anything else.
+// TestPostponedAgain makes the first command that resumes after a pause begin another pause. The commands after it must
+// be postponed again in the same order, and a client that has left meanwhile must not disturb them.
 func TestPostponedAgain(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Step("run", "a: MULTI\na: SET n 10\na: CLIENT PAUSE 1000 WRITE")

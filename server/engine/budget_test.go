@@ -57,7 +57,7 @@ var holders = map[string]func(s *enginetest.Server, name string){
 
 const holderBytes = 512 << 10
 
-// hold has n new clients hold memory, and returns their names.
+// hold makes n new clients hold memory, and returns their names.
 func hold(s *enginetest.Server, n int, how func(s *enginetest.Server, name string)) (names []string) {
 	for i := range n {
 		names = append(names, "holder"+strconv.Itoa(i))
@@ -94,7 +94,7 @@ func TestClientsTakeTheRoomOfEvictedKeys(t *testing.T) {
 				s.Engine.Disconnect(s.Client(name))
 				s.Engine.Unlock()
 			}
-			s.Step("advance", "1ms") // which takes the replies
+			s.Step("advance", "1ms") // Advancing the clock also drains the replies.
 			if n := s.Engine.Memory.Clients(); n > idle || s.Store.Leased() != 0 {
 				t.Errorf("clients still count %d bytes, and %d are leased", n, s.Store.Leased())
 			}
@@ -102,7 +102,8 @@ func TestClientsTakeTheRoomOfEvictedKeys(t *testing.T) {
 	}
 }
 
-// TestLargestClientsAreClosedBeforeTheLimit: only as many as free the margin, and not for memory that is the data's.
+// TestLargestClientsAreClosedBeforeTheLimit checks that near the process's memory limit only enough clients are closed
+// to restore the margin, and none because of memory that the data uses.
 func TestLargestClientsAreClosedBeforeTheLimit(t *testing.T) {
 	for kind, how := range holders {
 		for clients, closes := range map[int]bool{2: false, 16: true} {
@@ -113,7 +114,7 @@ func TestLargestClientsAreClosedBeforeTheLimit(t *testing.T) {
 				link(s, "protected").query = 2 * holderBytes
 				hold(s, clients, how)
 				s.Headroom.Limit(0)
-				for range 3 { // Closed clients keep their connections here, so no others follow them.
+				for range 3 { // Closed clients keep their connections here, so later checks must not close more.
 					s.Advance(time.Second)
 				}
 				n := int(s.Engine.Stats.EvictedClients)
@@ -141,7 +142,8 @@ func TestTransactionWithoutMemoryIsRefused(t *testing.T) {
 	}
 }
 
-// TestTransactionWithoutRoomForItsEffectsIsRefused: only where they are kept.
+// TestTransactionWithoutRoomForItsEffectsIsRefused checks that the refusal happens only if the effects are buffered, as
+// for the AOF.
 func TestTransactionWithoutRoomForItsEffectsIsRefused(t *testing.T) {
 	for _, logged := range []bool{false, true} {
 		s := enginetest.New(t, families.All()...)
@@ -158,7 +160,7 @@ func TestTransactionWithoutRoomForItsEffectsIsRefused(t *testing.T) {
 	}
 }
 
-// leaseWatcher is a sink that notes how much is leased when the first effect arrives.
+// leaseWatcher is an effect sink that records how much memory is leased from the store when the first effect arrives.
 type leaseWatcher struct {
 	s      *enginetest.Server
 	wire   []byte
@@ -172,7 +174,8 @@ func (w *leaseWatcher) Append(_ int, command []byte) {
 	w.wire = append(w.wire, command...)
 }
 
-// TestTransactionIsHeldOnce: the data takes the place of the queue, and the effects leave meanwhile as one transaction.
+// TestTransactionIsHeldOnce checks that EXEC frees its queue as it stores the data, and propagates its effects
+// meanwhile, still as one transaction.
 func TestTransactionIsHeldOnce(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	sink := &leaseWatcher{s: s}
@@ -201,7 +204,8 @@ func TestTransactionIsHeldOnce(t *testing.T) {
 	}
 }
 
-// TestPostponedArgumentsOutliveTheirWaits: a command may wait several times, and its arguments go once it has run.
+// TestPostponedArgumentsOutliveTheirWaits checks that a command's arguments survive several waits, and are freed once
+// it has run.
 func TestPostponedArgumentsOutliveTheirWaits(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	value := strings.Repeat("v", holderBytes)
@@ -218,7 +222,8 @@ func TestPostponedArgumentsOutliveTheirWaits(t *testing.T) {
 	}
 }
 
-// TestUnreadRepliesAreStowed: they leave the heap in their order, between the values that are sent from the store.
+// TestUnreadRepliesAreStowed checks that unread replies move off the Go heap, and stay in order with the values that
+// are sent from the store.
 func TestUnreadRepliesAreStowed(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	withLinks(s, "reader")

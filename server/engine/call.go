@@ -17,7 +17,7 @@ import (
 // Call is one command being executed: what a handler or a check sees. It is valid until the handler returns.
 type Call struct {
 	session.Call
-	// DB is the database that the client has selected. SelectDB keeps the two in step.
+	// DB is the database that the client has selected. SelectDB keeps it consistent with Client.DB.
 	DB *store.DB
 
 	Config *configs.Config
@@ -33,7 +33,7 @@ type Call struct {
 	engine *Engine
 	// reader is nil except in a parallel read.
 	reader *Reader
-	// touched lists the keys that the call has reached. Only builds with the tag invariants fill it.
+	// touched lists the keys that the call has accessed. Only builds with the tag invariants fill it.
 	touched []touchedKey
 }
 
@@ -42,44 +42,46 @@ type frame struct {
 	run Handler
 	// nested is nil unless a script or a module has called the command.
 	nested *nested
-	// flags are the command's declared flags. For EVAL and FCALL, the script's replace them once the request is valid.
+	// flags are the command's declared flags. For EVAL and FCALL, the script's flags replace them once the request has
+	// been validated.
 	flags command.Flag
 	// hash is the hash of the command's only key. It is valid only if hashed is true.
 	hash uint64
 	// mark is the index in Reply.Buf at which the reply begins.
 	mark int
-	// muted is the set of sinks that get none of the call's effects.
+	// muted is the set of sinks (the AOF, the replicas) that get none of the call's effects.
 	muted effects.Sinks
-	// replyShift is how many bytes the reply will move when a suspended call's output is joined to the client's.
+	// replyShift is how many bytes the reply of a call that has yielded will move in the buffer when it is appended to the
+	// client's earlier output.
 	replyShift int
-	// pastBytes is the size on the wire of a command that runs again for its task, whose Size is 0.
+	// pastBytes is the original request's size on the wire when a command runs again after its task; Size is then 0.
 	pastBytes int
 
-	// known is false if Cmd is nil, or is only the container of an unknown subcommand.
+	// known is false for an unknown command (Cmd is nil) or an unknown subcommand (Cmd is its parent command).
 	known  bool
 	hashed bool
 	// inExec is true if EXEC runs the command from its queue.
 	inExec bool
 	// retry is true if the command runs again after blocking for keys.
 	retry bool
-	// answers is true if ModuleAccess.Answer runs the call to end the command's wait.
+	// answers is true if ModuleAccess.Answer runs the call to reply to a blocked command.
 	answers bool
 	// blockedAgain is true if a retry has found nothing, so that the client keeps waiting.
 	blockedAgain bool
-	// changed is true once the handler has ended a change. See Write.
+	// changed is true once the handler has completed a change of the data, as with Write.Done.
 	changed bool
 	// ownEffects is true once the handler has recorded its effects, or said that it has none. The command itself is then
 	// not recorded.
 	ownEffects bool
 }
 
-// Now is the time of the command, for intervals and deadlines. It stands still while the command runs.
+// Now is the monotonic time of the command, for intervals and deadlines. It does not advance while the command runs.
 func (c *Call) Now() clock.Instant { return c.Front.Now() }
 
-// Wall is that time by the wall clock, for expiry times and timestamps.
+// Wall is Now by the wall clock, for expiry times and timestamps.
 func (c *Call) Wall() clock.Wall { return c.Front.Wall() }
 
-// Caller is the client that has sent the command, or the script that has called it.
+// Caller returns the client that sent the command or, for a nested call, the client that sent the enclosing command.
 func (c *Call) Caller() *session.Client {
 	if c.nested != nil {
 		return c.nested.call.Caller()
@@ -91,8 +93,8 @@ func (c *Call) Caller() *session.Client {
 // not apply.
 func (c *Call) Replayed() bool { return c.Caller().Replays }
 
-// Flags says what the call may do. For EXEC it includes the flags of every queued command, and those of a read if there
-// are conditions.
+// Flags returns the call's command flags. For EXEC they include the flags of every queued command, and Readonly if the
+// EXEC has conditions, which read keys.
 func (c *Call) Flags() command.Flag {
 	if !c.runsQueue() {
 		return c.flags
@@ -104,8 +106,8 @@ func (c *Call) Flags() command.Flag {
 	return flags
 }
 
-// commonFlags is for flags that permit something: EXEC has one only if every queued command does, and conditions need
-// the data as any read does.
+// commonFlags is Flags for the flags that permit something: EXEC has such a flag only if every queued command does. An
+// EXEC with conditions reads keys, so it also loses Loading and Stale.
 func (c *Call) commonFlags() command.Flag {
 	if !c.runsQueue() {
 		return c.flags
@@ -117,8 +119,8 @@ func (c *Call) commonFlags() command.Flag {
 	return flags
 }
 
-// Commands yields what the call would run: its own command, or for EXEC the queued commands. An EXEC with conditions
-// comes before those.
+// Commands yields what the call would run: its own command, or for EXEC the queued commands. An EXEC with conditions is
+// itself yielded first.
 func (c *Call) Commands(yield func(cmd *command.Decl, argv [][]byte) bool) {
 	if !c.runsQueue() {
 		yield(c.Cmd, c.Argv)
@@ -149,7 +151,7 @@ func (c *Call) SwapDB(a, b int) {
 	c.Server.Keyspace.Swap(a, b)
 }
 
-// FlushSlot deletes the keys of a slot in all databases. The command is its own effect.
+// FlushSlot deletes the keys of slot n in all databases. The calling command is propagated unchanged.
 func (c *Call) FlushSlot(n int, lazy bool) { c.changed = c.Server.Keyspace.FlushSlot(n, lazy) }
 
 // MayReadAnyKey reports whether the client's user may run the command on keys of any name. A command whose keys come
@@ -165,14 +167,15 @@ func (c *Call) MayReadAnyKey() bool {
 type BlockOptions = waiting.For
 
 // Block makes the client wait. The handler returns nil without a reply, which comes when the wait ends. A command that
-// runs again and finds nothing calls Block again: it keeps its deadline, but not its place. A client that must not
-// wait, as in EXEC, gets the reply of a timeout.
+// runs again and finds nothing calls Block again: it keeps its deadline, but not its position in the queue. A client
+// that must not wait, as in EXEC, gets the timeout reply at once.
 func (c *Call) Block(o BlockOptions) {
 	if o.Kind == session.BlockKeys && o.TimedOut == nil {
 		o.TimedOut = (*resp.Writer).NullArray
 	}
 	if k := c.Client.Kept; k != nil && k.DeadlineMs > 0 {
-		o.Deadline = min(o.Deadline, k.DeadlineMs) // It has waited on another server before.
+		// The kept session has already spent part of the timeout on another server.
+		o.Deadline = min(o.Deadline, k.DeadlineMs)
 	}
 	switch {
 	case c.retry:
@@ -189,8 +192,8 @@ func (c *Call) Block(o BlockOptions) {
 // Retrying reports whether the command runs again because one of the keys that it blocks for has changed.
 func (c *Call) Retrying() bool { return c.retry }
 
-// MayDefer reports whether the command may leave its long part to a task. It may not in EXEC, in scripts, in the
-// append-only file, or after CLIENT REPLY SKIP, which would not cover its second run.
+// MayDefer reports whether the command may hand its slow work to a task (see Defer). It may not in EXEC, in scripts, in
+// the append-only file, or after CLIENT REPLY SKIP, which would not suppress the reply of its second run.
 func (c *Call) MayDefer() bool {
 	cl := c.Client
 	return !cl.DenyBlocking && !cl.Internal && !replaysAOF(cl) && cl.Reply != session.ReplySkip
@@ -200,13 +203,14 @@ func (c *Call) MayDefer() bool {
 // reply.
 func (c *Call) Defer(t waiting.Task) { c.Server.Waiting.Defer(&c.Call, t) }
 
-// DeferOutside is Defer for a task that a goroutine works on, and that is never stepped. The goroutine calls finish
-// through Workers.Locked. If the client has left by then, the task has been ended and finish does nothing.
+// DeferOutside is Defer for a task that another goroutine carries out, so the engine never calls its Step. The
+// goroutine calls finish through Workers.Locked. If the client has disconnected by then, the task has been ended and
+// finish does nothing.
 func (c *Call) DeferOutside(t waiting.Task) (finish func()) {
 	e, cl := c.engine, c.Client
 	e.Waiting.DeferOutside(&c.Call, t)
 	return func() { e.Waiting.FinishOutside(cl, t, e.run) }
 }
 
-// Deferred returns the finished task of the command, or nil.
+// Deferred returns the finished task when the command runs again after Defer, and nil otherwise.
 func (c *Call) Deferred() waiting.Task { return c.Server.Waiting.FinishedTask(c.Client) }

@@ -7,7 +7,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// mayChange is the rule for a write that can no longer wait.
+// mayChange is the admission rule that applies the change gate to a write that cannot be delayed, such as one in EXEC
+// or in a script.
 func mayChange(c *Call) Verdict {
 	if !c.flags.Has(command.Write) {
 		return Proceed()
@@ -16,7 +17,7 @@ func mayChange(c *Call) Verdict {
 }
 
 // changeRefusal returns why the running code may not change the data, or nil. replicated says that the change is meant
-// for the stream: a module may keep data for itself on a replica, but cannot replicate from there.
+// for the replication stream: a module may make local changes on a replica, but cannot replicate from there.
 func (e *Engine) changeRefusal(replicated bool) error {
 	outermost := &e.calls[0]
 	if acceptedElsewhere := e.States.Any(state.Loading) || e.depth > 0 && outermost.Client.Replays; acceptedElsewhere {
@@ -47,8 +48,9 @@ func (e *Engine) changeRefusal(replicated bool) error {
 	return nil
 }
 
-// author is change.Command if admission has seen the running code as a client's write. It has not seen what a module
-// calls from elsewhere, and its verdict on a blocked command is out of date by the time of the answer.
+// author classifies the running code for the change gate: change.Command if it was admitted as a client's write, and
+// otherwise change.Unadmitted. Admission has not seen what a module calls outside such a write, and its verdict on a
+// blocked command is out of date by the time the command is answered.
 func (e *Engine) author() change.Author {
 	for i := range e.depth {
 		switch c := &e.calls[i]; {

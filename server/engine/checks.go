@@ -73,8 +73,8 @@ func builtinChecks() []Check {
 	}
 }
 
-// validRequest checks authentication, name and arity. For a command that names a script, the later rows then judge by
-// the script's flags.
+// validRequest checks authentication, name and arity. For a command that runs a script, it also adopts the script's
+// flags, which the later rows then check.
 func validRequest(c *Call) Verdict {
 	if err := c.Front.CheckCommand(&c.Call, c.known); err != nil {
 		if c.Client.CloseASAP {
@@ -167,7 +167,7 @@ func permitted(c *Call) Verdict {
 	db, context := c.Client.DB, acl.TopLevel
 	if tx := c.Client.Multi; tx != nil {
 		context = acl.InMulti
-		if !c.hasConditions() { // which are read before any queued SELECT
+		if !c.hasConditions() { // EXEC's conditions are read before any queued SELECT takes effect.
 			db = tx.DB
 		}
 	}
@@ -193,11 +193,11 @@ func permittedInScript(c *Call) Verdict {
 	return Proceed()
 }
 
-// failoverInProgress is INFO's word for the state in which both sides of a FAILOVER are replicas.
+// failoverInProgress is INFO's name for the phase of a FAILOVER in which both servers are replicas.
 const failoverInProgress = "failover-in-progress"
 
-// redirectToPrimary serves clients with CLIENT CAPA redirect. During a FAILOVER they wait, as the target would send
-// them back. A node of a cluster redirects by slots instead.
+// redirectToPrimary makes a replica redirect the clients that have sent CLIENT CAPA redirect. During a FAILOVER they
+// wait instead, as the target would redirect them back. A cluster node redirects by slot instead.
 func redirectToPrimary(c *Call) Verdict {
 	cl := c.Client
 	if !cl.Redirect || c.Server.RoutesBySlot(cl) {
@@ -225,8 +225,9 @@ func evictClients(c *Call) Verdict {
 	return Proceed()
 }
 
-// evictOrRefuse does not go back on the admission of a command that has done its task. Commands whose tasks have waited
-// for each other are judged again, as they were all admitted on the same room.
+// evictOrRefuse enforces maxmemory: it evicts keys, and refuses a DenyOOM command if memory is still short. A command
+// that runs again after its task is not checked twice, unless the task was queued behind others: all of those were
+// admitted against the same free memory.
 func evictOrRefuse(c *Call) Verdict {
 	if c.engine.Busy() || c.Deferred() != nil && !c.Server.Waiting.PastOf(c.Client).Queued {
 		return Proceed()
@@ -249,8 +250,8 @@ func limitTracking(c *Call) Verdict {
 	return Proceed()
 }
 
-// replyBehindPushes sends the invalidations that admission has caused. After the reply, they would seem to be about
-// what the command has read.
+// replyBehindPushes writes the tracking invalidations that admission has caused ahead of the command's reply. After the
+// reply, they would seem to invalidate what the command has just read.
 func (c *Call) replyBehindPushes() {
 	c.Client.FlushPushes()
 	c.mark = len(c.Reply.Buf)
@@ -260,7 +261,8 @@ func readOnlyScript(c *Call) Verdict {
 	return refuseIf(c.Script().ReadOnly && c.flags&(command.Write|command.MayReplicate) != 0, errScriptWrites)
 }
 
-// firstWrite applies a rule to the first write of a client's script only. A script that has changed data must finish.
+// firstWrite wraps rule so that it applies only to the first write of a client's script. A script that has changed data
+// must finish.
 func firstWrite(rule Rule) Rule {
 	return func(c *Call) Verdict {
 		if !c.flags.Has(command.Write) || c.Script().Wrote || c.Client.Replays {
@@ -270,12 +272,14 @@ func firstWrite(rule Rule) Rule {
 	}
 }
 
-// diskError refuses PING too, so that health checks notice the failure.
+// diskError refuses writes while they cannot be persisted. It refuses PING too, so that health checks notice the
+// failure.
 func diskError(c *Call) Verdict {
 	return refuseIf(c.Flags().Has(command.Write) || c.Cmd.Is("ping"), c.Server.States.DiskError())
 }
 
-// awaitReplicas also delays a script that may write, as it could not wait once it runs.
+// awaitReplicas delays writes during ReplicaGrace. It also delays a script that may write, which could not wait once it
+// runs.
 func awaitReplicas(c *Call) Verdict {
 	mayWrite := c.Flags().Has(command.Write)
 	for cmd := range c.Commands {
@@ -319,7 +323,7 @@ func busy(c *Call) Verdict { return refuseIf(!c.Cmd.Flags.Has(command.AllowBusy)
 
 func awaitIdle(*Call) Verdict { return Wait() }
 
-// replicaLink keeps replicas away from the data, and monitors too, which Valkey counts as replicas.
+// replicaLink refuses data commands on the connection of a replica, or of a monitor, which Valkey counts as a replica.
 func replicaLink(c *Call) Verdict {
 	return refuseIf(c.Flags()&(command.Write|command.Readonly|command.MayReplicate) != 0, ErrReplicaKeys)
 }
@@ -331,8 +335,9 @@ func paused(c *Call) Verdict {
 	return Proceed()
 }
 
-// pausedClient never holds a replica, whose acknowledgements a failover waits for. It also lets a pipeline finish ahead
-// of a failover. A sentinel begins one with CLIENT PAUSE WRITE, so that pause counts as a failover's.
+// pausedClient delays a client's command during a pause. It exempts replicas, whose acknowledgements a failover waits
+// for, and a client that may finish its pipeline before a failover. CLIENT PAUSE WRITE counts as a failover's pause,
+// since a sentinel begins a failover with it.
 func pausedClient(c *Call) Verdict {
 	cl, pauses := c.Client, c.Server.Pauses
 	finishes := cl.FinishesPipeline() && !pauses.Holds(waiting.All) && !pauses.Has(waiting.ForShutdown)
@@ -342,7 +347,8 @@ func pausedClient(c *Call) Verdict {
 	return paused(c)
 }
 
-// lockedKeys checks the commands of a transaction at its EXEC, and not while they are queued.
+// lockedKeys delays a command whose keys a MIGRATE or COPY has locked. The commands of a transaction are checked at
+// EXEC, not when they are queued.
 func lockedKeys(c *Call) Verdict {
 	if c.Queueing() {
 		return Proceed()

@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// outputLimit is the limit under which the tests put clients.
+// outputLimit is the client-output-buffer-limit that the tests set, in bytes.
 const outputLimit = 1 << 20
 
 func limitOutput(t *testing.T, s *enginetest.Server) {
@@ -21,8 +21,8 @@ func limitOutput(t *testing.T, s *enginetest.Server) {
 	}
 }
 
-// TestOwnMessagesAreLimited has a client listen to many patterns and publish to itself: what is kept back until the
-// command's reply counts as output while it grows.
+// TestOwnMessagesAreLimited makes a client subscribe to many patterns and publish to itself. The messages that are held
+// back until the command's reply must count against the output limit as they accumulate.
 func TestOwnMessagesAreLimited(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	limitOutput(t, s)
@@ -40,7 +40,7 @@ func TestOwnMessagesAreLimited(t *testing.T) {
 	}
 }
 
-// TestTransactionsOutputIsLimited has EXEC reply far more than the limit. All of it is executed all the same.
+// TestTransactionsOutputIsLimited makes EXEC reply far more than the limit. The whole transaction must still run.
 func TestTransactionsOutputIsLimited(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	limitOutput(t, s)
@@ -63,8 +63,8 @@ func TestTransactionsOutputIsLimited(t *testing.T) {
 	}
 }
 
-// TestLargeOutputIsOfferedFirst: large values and messages count once the socket was offered them, or once a client has
-// taken none for some seconds.
+// TestLargeOutputIsOfferedFirst checks that large values and messages count against the output limit only once they
+// have been offered to the socket, or once the client has read nothing for some seconds.
 func TestLargeOutputIsOfferedFirst(t *testing.T) {
 	for name, test := range map[string]struct {
 		unsent  resp.Unsent
@@ -97,8 +97,7 @@ func TestLargeOutputIsOfferedFirst(t *testing.T) {
 	}
 }
 
-// TestQueueIsLimited: what a transaction keeps has been received and not been executed, as far as
-// client-query-buffer-limit goes.
+// TestQueueIsLimited checks that the commands queued in a transaction count against client-query-buffer-limit.
 func TestQueueIsLimited(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	if out := s.Step("config", "client-query-buffer-limit 1mb"); out != "" {
@@ -120,8 +119,8 @@ func TestQueueIsLimited(t *testing.T) {
 	}
 }
 
-// TestEndlessReplyIsLimited: a reply that no memory could hold is begun when the client's output has a limit, which
-// ends it, and refused else.
+// TestEndlessReplyIsLimited checks a reply too large for any memory: it is begun if the client has an output limit,
+// which ends it, and is refused otherwise.
 func TestEndlessReplyIsLimited(t *testing.T) {
 	for command, fill := range map[string]string{
 		"HRANDFIELD": "HSET k f v", "SRANDMEMBER": "SADD k m", "ZRANDMEMBER": "ZADD k 1 m",

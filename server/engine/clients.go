@@ -25,7 +25,8 @@ func (e *Engine) Unpause() { e.Pauses.End(waiting.ByClient) }
 // Unblock implements session.Owner.
 func (e *Engine) Unblock(cl *session.Client, with error) bool { return e.Waiting.Unblock(cl, with) }
 
-// FindsPrimaryItself implements session.Owner. Where a shard has all slots, any client may be a Sentinel client.
+// FindsPrimaryItself implements session.Owner. If a single shard has all slots, any client may be a Sentinel client, so
+// only those known to be cluster-aware qualify.
 func (e *Engine) FindsPrimaryItself(cl *session.Client) bool {
 	redirected := cl.KnowsCluster || !e.States.Any(state.SoleShard)
 	return e.Config.StrictCluster() && e.Clustered() && redirected && cl.SentinelID() == ""
@@ -62,21 +63,21 @@ func (c *Call) Reset() {
 	e.Front.Untrack(cl)
 	cl.DB, cl.Route.Asking = 0, false
 	cl.W.Proto = 2
-	cl.Name = "" // what CLIENT SETINFO and CAPA said about the client's software stays true
+	cl.Name = "" // The data from CLIENT SETINFO and CAPA is kept, as it describes the client's software.
 	cl.ReadOnly = false
 	cl.ImportSource = false
 	cl.NoEvict = false
 	cl.NoTouch = false
-	if cl.Reply == session.ReplyOff { // a skipped reply may be this command's
+	if cl.Reply == session.ReplyOff { // SKIP is left alone, as it may apply to the reply of this RESET.
 		cl.Reply = session.ReplyOn
 	}
 	e.Front.LogInDefault(cl)
 }
 
-// EndWaits ends the waits of blocked clients when the server has become a replica. A client that follows redirections
-// and waits for a key is redirected. The others get an error and are closed. Postponed commands are admitted again
-// later, and a node of a cluster redirects by slots. If sentinels have moved the primary, a client that only waits gets
-// no error.
+// EndWaits unblocks the blocked clients when the server has become a replica. A client that waits for a key and
+// supports redirection is redirected; the others get an error and are closed. Postponed commands are left to be
+// admitted again, and a cluster node redirects by slot instead. With bySentinels (sentinels have moved the primary), a
+// client for which OnlyWaits is true is closed without an error.
 func (e *Engine) EndWaits(bySentinels bool) {
 	for cl := range e.Front.Clients.All {
 		b := cl.Block

@@ -31,7 +31,7 @@ func (l *fakeLink) Local() string                      { return "127.0.0.1:6379"
 func (l *fakeLink) IsUnix() bool                       { return false }
 func link(s *enginetest.Server, name string) *fakeLink { return s.Client(name).Link.(*fakeLink) }
 
-// withLinks gives clients links; each is named as it is called.
+// withLinks gives each named client a fakeLink, and sets its CLIENT SETNAME to that name.
 func withLinks(s *enginetest.Server, names ...string) {
 	for i, name := range names {
 		c := s.Client(name)
@@ -40,7 +40,7 @@ func withLinks(s *enginetest.Server, names ...string) {
 	}
 }
 
-// endRound is what the shell does at the end of a client's round.
+// endRound does what the shell does for the named clients at the end of an event loop round.
 func endRound(s *enginetest.Server, names ...string) {
 	s.Engine.Lock()
 	defer s.Engine.Unlock()
@@ -78,7 +78,7 @@ func TestLargestClientsAreEvictedFirst(t *testing.T) {
 	if n := s.Engine.Front.ClientMemory(); n > 4<<20 {
 		t.Errorf("clients hold %d bytes", n)
 	}
-	// No limit is so low that nobody could raise it again.
+	// Even the lowest limit spares a small client, so that it can be raised again.
 	s.Step("run", "kept: CLIENT NO-EVICT OFF")
 	s.Step("config", "maxmemory-clients 1")
 	endRound(s, "small", "kept", "c1")
@@ -100,7 +100,8 @@ func TestSmallClientsStayBesideOneThatFillsTheLimit(t *testing.T) {
 	}
 }
 
-// TestClientsAreNotEvictedForWhatTheyHaveRead: clients take turns, and each has read its reply before the next asks.
+// TestClientsAreNotEvictedForWhatTheyHaveRead checks that maxmemory-clients does not count replies that have been read.
+// The clients take turns, and each reads its reply before the next sends a command.
 func TestClientsAreNotEvictedForWhatTheyHaveRead(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	names := []string{"a", "b", "c", "d", "e"}
@@ -145,7 +146,7 @@ func TestEvictionLimitIsAShareOfMaxmemory(t *testing.T) {
 	}
 }
 
-// TestMemoryIsNotCountedTwice: clients come and go, and what all hold is the sum of what each holds.
+// TestMemoryIsNotCountedTwice checks that total client memory stays the sum of each client's as clients come and go.
 func TestMemoryIsNotCountedTwice(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	names := []string{"a", "b", "c"}
@@ -165,7 +166,7 @@ func TestMemoryIsNotCountedTwice(t *testing.T) {
 	}
 	for _, name := range names {
 		s.Engine.Front.Kill(s.Client(name))
-		s.Engine.Disconnect(s.Client(name)) // what the link's end does, too
+		s.Engine.Disconnect(s.Client(name)) // Closing the link calls Disconnect too.
 		endRound(s, name)
 	}
 	if got := s.Engine.Front.ClientMemory(); got != 0 {
@@ -181,7 +182,7 @@ func TestHardAndSoftOutputLimit(t *testing.T) {
 	s.Step("config", "client-output-buffer-limit normal 2mb 1mb 3")
 	withLinks(s, "hard", "soft", "slow")
 	s.Engine.Front.SetReplyResizing(false)
-	reply := s.Client("hard").ReplyCapacity // counts as the client's own
+	reply := s.Client("hard").ReplyCapacity // What fits in the client's reply buffer does not count against the limit.
 	link(s, "hard").unsent.Bytes = 2<<20 + reply
 	link(s, "soft").unsent.Bytes = 1<<20 + reply
 	link(s, "slow").unsent.Bytes = 1<<20 + reply - 1
@@ -201,13 +202,13 @@ func TestHardAndSoftOutputLimit(t *testing.T) {
 	if got := closed(); got != "hard " {
 		t.Fatalf("after 3 s: %s", got)
 	}
-	for range 5 { // no traffic: the tick finds it
+	for range 5 { // Without traffic, it is the tick that enforces the soft limit.
 		s.Advance(time.Second)
 	}
 	if got := closed(); got != "hard soft " {
 		t.Fatalf("after 8 s: %s", got)
 	}
-	// Who gets below the limit in between has its time again.
+	// A client that drops below the soft limit in between starts its grace period anew.
 	link(s, "slow").unsent.Bytes++
 	endRound(s, "slow")
 	s.Advance(2 * time.Second)
@@ -222,7 +223,8 @@ func TestHardAndSoftOutputLimit(t *testing.T) {
 	}
 }
 
-// TestTrafficIsNoIdleness: timeout spares who is slow with a large request or reply, and counts from the latest reply.
+// TestTrafficIsNoIdleness checks that the idle timeout spares a client that is slowly sending a large request or
+// reading a large reply, and counts from the latest reply.
 func TestTrafficIsNoIdleness(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	withLinks(s, "sends", "reads", "stuck", "idle", "answered")
@@ -313,7 +315,7 @@ func TestDescribeClient(t *testing.T) {
 		!strings.Contains(got, " user=*redacted* ") {
 		t.Errorf("the log shows %s", got)
 	}
-	// Once there was a transaction, a client outside one has an empty queue, no longer none.
+	// After its first transaction, a client outside MULTI shows multi=0 rather than multi=-1.
 	s.Step("run", "a: DISCARD")
 	if got := string(s.Engine.Front.DescribeClient(nil, c)); !strings.Contains(got, " multi=0 watch=0 ") {
 		t.Errorf("after DISCARD: %s", got)

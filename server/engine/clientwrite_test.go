@@ -47,15 +47,15 @@ var clientObstacles = map[change.Obstacles]struct {
 	}, "waits"},
 	change.Load:    {"load", func(_ *testing.T, x *trial) { x.Engine.SetState(state.Loading, true) }, "LOADING"},
 	change.Replica: {"replica", func(_ *testing.T, x *trial) { x.Engine.SetState(state.Replica, true) }, "READONLY"},
-	// Only a replica loads beside its data. As in Valkey, a writable one still takes writes meanwhile.
+	// Only a replica does an async load. As in Valkey, a writable replica still takes writes meanwhile.
 	change.AsyncLoad: {"async load", func(_ *testing.T, x *trial) {
 		x.Config.ReplicaReadOnly = false
 		x.Engine.SetState(state.Replica|state.AsyncLoading, true)
 	}, "runs"},
 }
 
-// TestClientWriteMeetsEveryObstacle holds the admission table to the change gate. The gate's own row has no rule for
-// clients, whose writes can still wait, so each obstacle needs another row that stops them.
+// TestClientWriteMeetsEveryObstacle checks that the admission table agrees with the change gate. The gate's own row has
+// no rule for clients, whose writes can still wait, so each obstacle needs another row that stops them.
 func TestClientWriteMeetsEveryObstacle(t *testing.T) {
 	const everyAuthor = ^change.Author(0)
 	ways := []struct{ name, queued, last string }{
@@ -102,7 +102,8 @@ type idleWorkers struct{ engine.Workers }
 
 func (idleWorkers) Go(func(context.Context)) {}
 
-// holdWritesForRestore attaches the server's storage to the trial, and does what LOADRDB does up to its hold on writes.
+// holdWritesForRestore attaches the server's storage to the trial, and runs LOADRDB up to the point where it blocks
+// writes.
 func holdWritesForRestore(t *testing.T, x *trial) {
 	t.Helper()
 	log, err := shell.OpenLog(&configs.Server{Logfile: filepath.Join(t.TempDir(), "log")}, 'M')

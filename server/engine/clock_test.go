@@ -12,7 +12,7 @@ import (
 
 const year = 365 * 24 * time.Hour
 
-// timers are what the engine measures time for. Each begins with its script, and is over 10 s later.
+// timers lists the engine's timeouts. Each is started by its script, and has run out 10 s later.
 var timers = map[string]struct {
 	script string
 	over   func(*enginetest.Server) bool

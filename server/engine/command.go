@@ -18,7 +18,7 @@ type Entry = command.Entry[Handler]
 // Table is the table of all commands.
 type Table = command.Table[Handler]
 
-// Lift makes commands of the engine out of those that know nothing of data.
+// Lift converts session commands, which need no data, into engine commands.
 func Lift(list []session.Command) []Command {
 	out := make([]Command, len(list))
 	for i, c := range list {

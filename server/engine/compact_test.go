@@ -11,7 +11,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestActiveDefrag deletes much and has the rest moved: the pages come back, and nothing else changes.
+// TestActiveDefrag deletes many keys and lets activedefrag move the others: pages are freed, and nothing else changes.
 func TestActiveDefrag(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Config.ActiveDefragIgnoreBytes = 1 << 16

@@ -10,9 +10,10 @@ import (
 	"valkey/internal/invariant"
 )
 
-// This file holds handlers to their contract in builds with the tag invariants. In other builds it does nothing.
+// This file asserts that handlers keep their contract (see checkContract) in builds with the tag invariants. In other
+// builds it does nothing.
 
-// touchedKey is a key that a call has reached.
+// touchedKey is a key that a call has accessed.
 type touchedKey struct {
 	name    []byte
 	changed bool
@@ -20,7 +21,7 @@ type touchedKey struct {
 	dynamic bool
 }
 
-// touches notes a key that the call looks up.
+// touches records that the call looks up k, for checkKeys.
 func (c *Call) touches(k KeyName) {
 	if invariant.Enabled && c.reader == nil {
 		c.checkWrites()
@@ -35,7 +36,7 @@ func (c *Call) keepTouched() {
 	}
 }
 
-// declareDynamic notes a key that the declaration cannot name.
+// declareDynamic records a key whose name comes from data, so that checkKeys accepts it although it is undeclared.
 func (c *Call) declareDynamic(name []byte) {
 	if invariant.Enabled {
 		invariant.Check(c.Cmd.Flags.Has(command.DynamicKeys), "engine: %s reaches a dynamic key and declares none",
@@ -44,17 +45,18 @@ func (c *Call) declareDynamic(name []byte) {
 	}
 }
 
-// acceptWrites declares the writes to the store so far legitimate.
+// acceptWrites tells the audit that all writes to the store so far are legitimate.
 func (c *Call) acceptWrites() {
 	if invariant.Enabled {
 		c.Server.audit.Accept()
 	}
 }
 
-// DataReplaced says that the shell has reloaded the data set during the call.
+// DataReplaced tells the write audit that the shell has reloaded the data set during the call.
 func (c *Call) DataReplaced() { c.acceptWrites() }
 
-// beginContract accepts what the shell has loaded between two commands.
+// beginContract resets the checks when an outermost call begins. It accepts any data that the shell has loaded since
+// the previous command.
 func (e *Engine) beginContract() {
 	if e.depth == 1 {
 		e.audit.Accept()
@@ -67,7 +69,8 @@ func (w *Write) note() {
 	if !invariant.Enabled {
 		return
 	}
-	if cmd := w.c.Cmd; cmd.Library || cmd.Flags.Has(command.Write) { // PFCOUNT's cache and DEBUG promise nothing.
+	// PFCOUNT's cache and DEBUG write without passing the change gate.
+	if cmd := w.c.Cmd; cmd.Library || cmd.Flags.Has(command.Write) {
 		w.c.Server.Changes.Passed()
 	}
 	if !w.wrote {
@@ -78,7 +81,7 @@ func (w *Write) note() {
 	w.c.touched = append(w.c.touched, touchedKey{name: w.key.Name, changed: true})
 }
 
-// checkEnd asserts that the change which is being ended was made.
+// checkEnd asserts that the Write being ended has in fact changed the store.
 func (w *Write) checkEnd() {
 	invariant.Check(w.wrote, "engine: %s ends a change of %q that it did not make", w.c.Cmd.FullName, w.key.Name)
 	w.wrote = false
@@ -107,7 +110,7 @@ func (c *Call) checkContract(mark int) {
 	}
 	c.checkKeys()
 	silent := d.Flags.Has(command.NoMandatoryReply) || c.Client.Block != nil || c.blockedAgain || c.Client.CloseASAP
-	unread := c.Client.Replays // its replies have no reader, and EXEC keeps none
+	unread := c.Client.Replays // A replay client's replies are never read, and its EXEC keeps none.
 	cutShort := c.nested != nil && c.nested.overflows()
 	if silent || unread || cutShort || c.Pushes() {
 		return

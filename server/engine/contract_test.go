@@ -14,13 +14,14 @@ import (
 	"valkey/store"
 )
 
-// breaches are handlers that break a clause of their contract each, and some that keep them all.
+// breaches lists handlers that each break one clause of the handler contract, and some that break none.
 var breaches = []struct {
 	name  string
 	flags command.Flag
 	key   command.KeyFlag
 	run   func(c *engine.Call)
-	want  string // in the panic; empty for none
+	// want is a text that the panic must contain; empty if no panic is expected.
+	want string
 }{
 	{"all is well", command.Write, command.RW, func(c *engine.Call) {
 		w := open(c)
@@ -120,7 +121,7 @@ func TestHandlersAreHeldToTheirContract(t *testing.T) {
 	}
 }
 
-// said is what a panic says, or nothing.
+// said runs do and returns the text of its panic, or "" if there is none.
 func said(do func()) (text string) {
 	defer func() {
 		if r := recover(); r != nil {

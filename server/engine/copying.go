@@ -8,7 +8,7 @@ import (
 	"valkey/store"
 )
 
-// CopyOf replaces the value by a copy of that of another key in the call's database, with its deadline. It returns
+// CopyOf replaces the value by a copy of the key from in the call's database, including its expiry time. It returns
 // false if a task has to copy the value first: the handler then returns nil without a reply.
 func (w *Write) CopyOf(from KeyName) (ready bool, err error) {
 	c, to := w.c, w.edit.DB()
@@ -38,43 +38,44 @@ func (w *Write) CopyOf(from KeyName) (ready bool, err error) {
 	return true, nil
 }
 
-// makeRoom frees the old value for a copy that the process has no memory for beside it. If that would not be enough,
-// the old value stays. A replica has to obey in any case.
+// makeRoom deletes the destination's old value, for a copy of size bytes that does not fit in memory beside it. If that
+// would not free enough, it keeps the old value and returns ErrNoMemory, unless the command is replayed: a replica must
+// apply it in any case.
 func (w *Write) makeRoom(size int) error {
 	c, freed := w.c, 0
-	if w.Exists() && c.Store.Cuts() == 0 { // a cut may hold it
+	if w.Exists() && c.Store.Cuts() == 0 { // A running snapshot cut might keep the old value allocated.
 		freed = w.edit.Entry().MemoryUsage()
 	}
 	if size > freed && !c.Server.Memory.CanStore(size-freed) && !c.Replayed() {
 		return ErrNoMemory
 	}
 	w.Delete()
-	c.Server.Memory.CanStore(size) // frees the garbage
+	c.Server.Memory.CanStore(size) // Called only for its side effect of freeing garbage.
 	return nil
 }
 
-// A step of a copy walks through the source copyStepWalks times, or until it has copied copyStepBytes. One walk may
-// emit a single packed node, which is copied faster than the step finds the source and the copy.
+// One step of a copy calls WalkToCopy up to copyStepWalks times, or until it has copied copyStepBytes. A single call
+// may emit just one packed node, which takes less time to copy than the step needs to look up the source and the copy.
 const (
 	copyStepWalks = 8
 	copyStepBytes = 64 << 10
 )
 
-// copying copies a value element by element. Commands that write to the source wait until the copy is stored: it must
-// equal the source at that time, as replicas execute the same COPY. If the source changes nevertheless, the copy is not
-// used. DESIGN.md says how that can happen.
+// copying is the task that copies a huge value for COPY, element by element. Commands that write to the source wait
+// until the copy is stored: it must equal the source at that time, as replicas execute the same COPY. If the source
+// changes nevertheless, the copy is not used. DESIGN.md says how that can happen.
 type copying struct {
 	server *Parts
 	db     int
 	from   KeyName
-	// cut tells whether the source has changed. It is nil until the copy has begun.
+	// cut serves only to detect that the source has changed. It is nil until the copy has begun.
 	cut *store.Cut
-	// hidden holds the copy under the name of the source. It is set together with cut.
+	// hidden is a database that no client sees, and holds the copy under the source's name. It is set together with cut.
 	hidden *reclaim.Hidden
 	// at is the cursor of the walk through the source. It is 0 at the start and at the end.
 	at    uint64
 	whole bool
-	// starved is true if the process has had no memory for the copy, and the task has ended for that.
+	// starved is true if the task has ended because the process had no memory for the copy.
 	starved bool
 	// holds is true while the task has the source locked against writes.
 	holds bool
@@ -83,7 +84,7 @@ type copying struct {
 // Step implements waiting.Task.
 func (t *copying) Step(elements int) (more bool) {
 	if more = t.copySome(elements); !more {
-		t.release() // COPY runs next, and must not wait for itself if the destination has the same name
+		t.release() // COPY runs next, and would wait for its own lock if the destination has the source's name.
 	}
 	return more
 }
@@ -119,7 +120,8 @@ func (t *copying) copySome(elements int) (more bool) {
 			err = k.Add(&ed, e)
 		}
 	}
-	enough := t.server.Store.Used() + copyStepBytes // A node's length leaves out the long elements that it refers to.
+	// Progress is measured in store memory, as a node's length omits the long elements that it refers to.
+	enough := t.server.Store.Used() + copyStepBytes
 	for range copyStepWalks {
 		t.at = en.WalkToCopy(t.at, elements, add)
 		if t.at == 0 || err != nil || t.server.Store.Used() >= enough {
@@ -144,7 +146,7 @@ func (t *copying) begin(en store.Entry) bool {
 	return true
 }
 
-// End implements waiting.Task. It may be called again.
+// End implements waiting.Task. It may be called more than once.
 func (t *copying) End() {
 	if t.cut == nil {
 		return

@@ -13,8 +13,8 @@ import (
 type Stepper struct {
 	// When arms the stepper: it runs only while one of these states is set.
 	When state.Set
-	// Step does a bounded slice of work, and returns what After does. run is for the commands that the feature has kept
-	// in a waiting.Line.
+	// Step does a bounded slice of work. Like Engine.After, it returns its next deadline (or 0) and whether more work is
+	// ready. run executes the commands that the feature has kept in a waiting.Line.
 	Step func(run waiting.Run) (nextMs clock.Instant, more bool)
 }
 
@@ -65,12 +65,13 @@ func (e *Engine) After() (nextMs clock.Instant, more bool) {
 	}
 	e.Evictor.Continue()
 	e.Expirer.FastCycle()
-	if e.Waiting.AnyReady() { // keys that were deleted in the background, or loaded
+	if e.Waiting.AnyReady() { // Serve clients blocked on keys that were deleted in the background, or loaded.
 		e.Waiting.ServeReady(e.retry)
 	}
 	more = e.Store.Reclaimable() && e.Store.Reclaim(reclaim.GarbageSlice)
 	more = e.Waiting.StepTasks(e.run) || more
-	for _, s := range e.steppers { // before Resume, so that commands which a feature has postponed see its progress
+	// Steppers run before Resume, so that commands which a feature has postponed see its progress.
+	for _, s := range e.steppers {
 		if e.States.Any(s.When) {
 			ms, again := s.Step(e.run)
 			nextMs, more = waiting.Earlier(nextMs, ms), more || again
@@ -94,5 +95,5 @@ func (e *Engine) After() (nextMs clock.Instant, more bool) {
 func (e *Engine) CheckReplicaWaits() { e.Waiting.ServeReplicaWaits(e.run) }
 
 // StepStream runs a slice of the task that a command of the primary's stream waits for, and reports whether there is
-// more. The command takes effect in the last slice, so the caller can count it under the same hold of the lock.
+// more. The command takes effect in the last slice, so the caller can count it as executed before releasing the lock.
 func (e *Engine) StepStream() (more bool) { return e.Waiting.StepStream(e.run) }

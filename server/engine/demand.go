@@ -7,17 +7,18 @@ import (
 	"valkey/store"
 )
 
-// Where the system limits the memory of the process, an allocation may fail, and a write cannot stop halfway. So each
-// command is preceded by an estimate of what it allocates at most, and is refused unless the store can ensure that.
+// If the system limits the process's memory, an allocation may fail, yet a write cannot stop halfway. So the engine
+// first estimates each command's demand, an upper bound on what it allocates, and refuses the command unless the store
+// can guarantee that much.
 
 const (
-	// elementBytes is what an element or a key costs beside its own bytes, at most.
+	// elementBytes is an upper bound on the overhead of one element or key.
 	elementBytes = 64
 	// offsetMax bounds offsets so that sums of them do not overflow; no string is that long.
 	offsetMax = 1 << 48
-	// paddingMin is the growth of a string, in bytes, from which AffordPadding consults the headroom.
+	// paddingMin is the smallest growth of a string, in bytes, for which AffordPadding checks the available memory.
 	paddingMin = 1 << 20
-	// starvedWarningMs is the time between two warnings in the log.
+	// starvedWarningMs is the minimum time between two log warnings that the system refuses memory.
 	starvedWarningMs = 60_000
 )
 
@@ -30,7 +31,8 @@ func affordable(c *Call) Verdict {
 	for cmd, argv := range c.Commands {
 		n += c.engine.demand.of(c.DB, cmd, argv)
 	}
-	if c.Flags().Has(command.DenyOOM) && c.engine.depth == 1 { // a transaction or script that has begun should end
+	// Only an outermost command must leave the larger reserve: a transaction or script that has begun should finish.
+	if c.Flags().Has(command.DenyOOM) && c.engine.depth == 1 {
 		spare = store.SpareForWrites
 	}
 	if n == 0 || c.Store.Ensure(n, spare) {
@@ -39,13 +41,13 @@ func affordable(c *Call) Verdict {
 	return Refuse(c.Starved()).As(RefusedMemory)
 }
 
-// estimator estimates the demand of commands.
+// estimator estimates how much memory commands will allocate.
 type estimator struct {
 	store *store.Store
 	refs  []command.KeyRef // scratch space
 }
 
-// combines are the commands that only read, but build their reply as a value (Call.Scratch).
+// combines lists the read-only commands that still allocate, as they build their result in the store (Call.Scratch).
 var combines = map[string]bool{"sunion": true, "sdiff": true, "zunion": true, "zinter": true, "zdiff": true}
 
 // of estimates how many bytes a command allocates; 0 for one that only reads or removes.
@@ -54,7 +56,7 @@ func (x *estimator) of(db *store.DB, cmd *command.Decl, argv [][]byte) (n int) {
 	if !adds && !cmd.Flags.Has(command.Write) {
 		return 0
 	}
-	x.refs, _ = cmd.AppendKeys(argv, x.refs[:0]) // a call that is wrong is refused when it runs
+	x.refs, _ = cmd.AppendKeys(argv, x.refs[:0]) // A malformed command is refused when it runs.
 	for _, ref := range x.refs {
 		name := argv[ref.Index]
 		en := db.Find(name, x.store.Hash(name))
@@ -77,21 +79,22 @@ func (x *estimator) of(db *store.DB, cmd *command.Decl, argv [][]byte) (n int) {
 	return n
 }
 
-// sourceDemand is for a value that the command takes elements from.
+// sourceDemand estimates the bytes allocated for the elements that cmd copies or moves out of the source value en.
 func sourceDemand(cmd *command.Decl, flags command.KeyFlag, en store.Entry) int {
 	switch {
 	case flags&command.Delete == 0 && cmd.Is("copy"):
 		return en.MemoryUsage()
-	case flags&command.Delete == 0: // the result may have a less compact encoding
+	case flags&command.Delete == 0: // The result may have a less compact encoding.
 		return en.MemoryUsage() + en.Elements()*elementBytes
-	case cmd.Group == command.GroupGeneric: // a key is renamed without a copy
+	case cmd.Group == command.GroupGeneric: // Renaming a key copies nothing.
 		return 0
-	default: // one element moves
+	default: // One element moves.
 		return en.MemoryUsage() / max(en.Elements(), 1)
 	}
 }
 
-// stringDemand is for the commands that write into a string, which may have to move or to grow far beyond the request.
+// stringDemand estimates the bytes allocated by a command that writes into the string en, which may have to be
+// reallocated, or grow far beyond the size of the request.
 func stringDemand(cmd *command.Decl, argv [][]byte, en store.Entry) int {
 	switch cmd.Name {
 	case "append":
@@ -125,7 +128,7 @@ func bitfieldEnd(argv [][]byte) (end int) {
 	return end
 }
 
-// offsetOf reads an offset; 0 for anything else.
+// offsetOf parses an offset. It returns 0 unless arg is a positive integer below offsetMax.
 func offsetOf(arg []byte) int {
 	if n, ok := integer.Parse(arg); ok && n > 0 && n < offsetMax {
 		return int(n)
@@ -135,8 +138,8 @@ func offsetOf(arg []byte) int {
 
 // Starved returns the error for a command that the system has no memory for.
 //
-// A replay client must not skip a command, so it is closed. A replica then keeps its data, and asks for the stream from
-// that command on. If a part of a transaction has run, the replica asks for a full copy.
+// A replay client must not skip a command, so it is closed. A replica then keeps its data, and asks to resume the
+// stream at that command. If part of a transaction has already run, the replica asks for a full sync.
 func (c *Call) Starved() error {
 	e := c.engine
 	e.warnStarved()
@@ -149,7 +152,8 @@ func (c *Call) Starved() error {
 	return ErrNoMemory
 }
 
-// Afford refuses an allocation that does not follow from the size of the request, unless there is memory for it.
+// Afford returns an error unless there is memory for an allocation of the given size. It is for allocations that cannot
+// be estimated from the size of the request.
 func (c *Call) Afford(bytes int64) error {
 	if bytes > int64(c.engine.stringMax) || !c.Store.Ensure(int(bytes), store.SpareForChanges) {
 		return c.Starved()
@@ -157,8 +161,8 @@ func (c *Call) Afford(bytes int64) error {
 	return nil
 }
 
-// AffordPadding refuses to lengthen the string by n bytes that the process has no room for. A cgroup refuses no
-// allocation, but ends the process, and maxmemory is checked only before a command.
+// AffordPadding returns ErrNoMemory if the process lacks the memory to lengthen the string by n bytes. A cgroup kills
+// the process instead of failing an allocation, and maxmemory is checked only before a command.
 func (w *Write) AffordPadding(n int) error {
 	c := w.c
 	if n < paddingMin || c.Replayed() || c.engine.Memory.HasPages(n) {
@@ -167,10 +171,10 @@ func (w *Write) AffordPadding(n int) error {
 	return ErrNoMemory
 }
 
-// ClosedForMemory reports whether Starved has closed that client.
+// ClosedForMemory reports whether cl is the client that Call.Starved last closed.
 func (e *Engine) ClosedForMemory(cl *session.Client) bool { return cl != nil && cl == e.starved }
 
-// RefuseUnread answers a request that was thrown away as it came, for lack of memory.
+// RefuseUnread replies ErrNoMemory to a request that was discarded as it arrived, for lack of memory.
 func (e *Engine) RefuseUnread(cl *session.Client) {
 	e.warnStarved()
 	if cl.Multi != nil {
@@ -186,8 +190,8 @@ func (e *Engine) warnStarved() {
 	}
 }
 
-// MayReceive reports whether the process has room for n more bytes of requests. It is for the goroutines that receive
-// them, and takes the lock only if memory is short.
+// MayReceive reports whether the process has memory for n more bytes of requests. It is for the goroutines that
+// receive them, and takes the lock only if memory is short.
 func (e *Engine) MayReceive(n int) bool {
 	if e.Memory.Headroom().Pages(n) {
 		return true
@@ -197,7 +201,8 @@ func (e *Engine) MayReceive(n int) bool {
 	return e.Memory.HasPages(n)
 }
 
-// Lend is Store.Borrow for the goroutines that receive requests. It takes the lock, and so does giveBack.
+// Lend is Store.Borrow for the goroutines that receive requests. Both Lend and the returned giveBack take the engine
+// lock.
 func (e *Engine) Lend(head, n int) (buf []byte, giveBack func()) {
 	if n < store.LoanMin {
 		return nil, nil

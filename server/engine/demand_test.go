@@ -16,7 +16,7 @@ import (
 
 var noMemory = "(error) " + string(engine.ErrNoMemory)
 
-// newLimited makes a server under a limit of the system. After exhaust, the system grants it nothing more.
+// newLimited makes a server whose memory the system limits. After exhaust is called, every further allocation fails.
 func newLimited(t *testing.T) (s *enginetest.Server, exhaust func()) {
 	allowance := 1 << 30
 	o := store.Options{Kinds: kinds.All(), Allowance: func() int { return allowance }}

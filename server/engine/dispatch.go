@@ -32,7 +32,7 @@ func (e *Engine) dispatch(p *Prepared) {
 	defer e.pop()
 	c.take(p)
 	e.Front.Enter(&c.Call)
-	if p.filtered { // the command has waited; after a task, all its runs count as one call
+	if p.filtered { // The command has waited. If that was for a task, all its runs count as one call.
 		past := e.Waiting.PastOf(cl)
 		c.StartNs -= past.Ns
 		c.pastBytes = past.RequestBytes
@@ -52,7 +52,7 @@ func (e *Engine) dispatch(p *Prepared) {
 		e.queue(c)
 	case c.flags.Has(command.Yields) && e.mayYield(c):
 		if !e.callOnCoroutine(c) {
-			return // resume finishes the command
+			return // The command has yielded, and resume will finish it.
 		}
 	default:
 		e.call(c)
@@ -95,8 +95,8 @@ func (e *Engine) retry(cl *session.Client) {
 	cl.Wake()
 }
 
-// call runs the handler of an admitted command and what surrounds it: the error reply, MONITOR, tracking, statistics
-// and the effect.
+// call runs the handler of an admitted command, and then deals with the error reply, MONITOR, client tracking,
+// statistics and the effect.
 func (e *Engine) call(c *Call) {
 	mark := len(c.Reply.Buf)
 	before := c.Reply.Len()
@@ -134,7 +134,7 @@ func (e *Engine) call(c *Call) {
 		e.Tracking.Remember(&c.Call)
 	}
 	if c.Client.Block != nil || c.blockedAgain {
-		return // the command is counted when it is answered
+		return // A blocked command is counted in the statistics when it is answered.
 	}
 	e.Front.LastNs = e.Front.Monotonic()
 	requestBytes := e.calls[0].Size + e.calls[0].pastBytes
@@ -147,20 +147,22 @@ func (e *Engine) call(c *Call) {
 	}
 }
 
-// monitored reports whether MONITOR shows the call after its run. A command that has blocked was shown then. One with a
-// task is shown where it takes effect.
+// monitored reports whether MONITOR shows the call after this run. A blocking command is shown only after its first
+// run, and a command deferred to a task only after the run in which it takes effect.
 func (c *Call) monitored() bool {
 	deferred := c.Client.Block != nil && c.Client.Block.Kind == session.BlockTask
 	return !c.retry && !c.answers && !deferred && c.Cmd.Flags&(command.SkipMonitor|command.Admin) == 0
 }
 
-// finish ends a client's command, whose reply begins at mark.
+// finish ends a client's command: it propagates the effects and notifies the observers. The reply begins at index mark
+// of the client's buffer.
 func (e *Engine) finish(c *Call, mark int) {
 	cl, before := c.Client, e.History.Offset()
 	if e.States.Any(state.ModuleWork) {
 		e.moduleAccess.hooks.BeforePropagation()
 	}
-	// A command that meets expired keys on a walk deletes each separately, as background expiry would.
+	// A command that comes across expired keys while scanning propagates each deletion separately, outside a transaction,
+	// as background expiry would.
 	effectBytes := e.Effects.Propagate(!c.flags.Has(command.TouchesArbitraryKeys))
 	streamed := e.History.Offset() != before
 	if streamed {
@@ -219,11 +221,12 @@ func (e *Engine) reject(c *Call, v Verdict) {
 		e.moduleAccess.hooks.Refused(c, v.err)
 	}
 	switch {
-	case cl.Dismissed() && c.WaitsAlone(): // See session.Client.OnlyWaits.
+	case cl.Dismissed() && c.WaitsAlone():
+		// Close without an error reply, for the reason given at session.Client.OnlyWaits.
 		cl.CloseAfter = true
 	case c.Cmd == nil || !c.Cmd.Is("exec"):
 		e.fail(c, v.err)
-	case v.action == redirect: // clients must be able to parse the redirection
+	case v.action == redirect: // No EXECABORT prefix here: clients must be able to parse the redirection.
 		e.discard(cl)
 		e.fail(c, v.err)
 	default:
@@ -234,7 +237,7 @@ func (e *Engine) reject(c *Call, v Verdict) {
 // fail writes an error reply and counts it.
 func (e *Engine) fail(c *Call, err error) {
 	cl := c.Client
-	if cl.Internal { // the error counts only if the module passes it on to a client
+	if cl.Internal { // The error is counted only if the module passes it on to a client.
 		c.Failed = true
 		c.Reply.Error(err.Error())
 		return
@@ -263,7 +266,8 @@ func (e *Engine) push(cl *session.Client, argv [][]byte) *Call {
 	c := &e.calls[e.depth]
 	e.depth++
 	e.Effects.Hold()
-	c.Call, c.frame = session.Call{}, frame{} // and then field by field: a literal would be built elsewhere and copied
+	// Zero and then set field by field, as a struct literal would be built elsewhere and copied.
+	c.Call, c.frame = session.Call{}, frame{}
 	c.Front = &e.Front
 	c.Client = cl
 	c.Argv = argv
@@ -277,7 +281,7 @@ func (e *Engine) pop() {
 	e.Effects.Release()
 	if invariant.Enabled {
 		c := &e.calls[e.depth]
-		clear(c.touched) // which would keep the arguments alive
+		clear(c.touched) // Stale entries would keep the arguments from being garbage collected.
 		c.touched = c.touched[:0]
 	}
 }

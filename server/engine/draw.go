@@ -2,9 +2,9 @@ package engine
 
 import "math"
 
-// DrawCount reads argument i: how many random elements to reply, with repetitions if negative. Without an output limit
-// it refuses a reply that the machine could not hold, which Valkey writes until it runs out of memory. A replay client
-// gets no repetitions, because its reply is dropped.
+// DrawCount parses argument i as the number of random elements to reply with; a negative count allows repetitions. If
+// no output limit applies, it refuses a count whose reply the machine could not hold, which Valkey writes until it runs
+// out of memory. For a replay client it limits a negative count to -1, because the reply is dropped.
 func (c *Call) DrawCount(i int) (int64, error) {
 	n, err := c.Int(i)
 	switch limit := c.Front.OutputLimit(c.Client).Hard; {
@@ -21,7 +21,7 @@ func (c *Call) DrawCount(i int) (int64, error) {
 }
 
 // Overflowing reports whether the client has been closed for the size of its output, or the reply will be refused. A
-// handler whose reply can be many times larger than the data asks after each element, and then stops.
+// handler whose reply can be many times larger than the data calls it after each element, and stops if it returns true.
 func (c *Call) Overflowing() bool {
 	const step = 64 << 10 // The reply grows by this many bytes between two checks.
 	n := c.Reply.OwnLen() / step

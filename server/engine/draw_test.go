@@ -12,10 +12,11 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestFairDraws: every element is drawn equally often, in small and big encodings, after most were removed.
+// TestFairDraws checks that random elements are drawn uniformly, in small and big encodings, after most elements were
+// removed.
 func TestFairDraws(t *testing.T) {
 	const left, each = 50, 200
-	const chiSquareMax = 100 // at 49 degrees of freedom, chance exceeds it once in 40,000 tries
+	const chiSquareMax = 100 // With 49 degrees of freedom, a fair draw exceeds this limit once in 40,000 runs.
 	member := regexp.MustCompile(`m\d+`)
 	for _, size := range []int{100, 1000} {
 		s := enginetest.New(t, families.All()...)
@@ -44,7 +45,7 @@ func TestFairDraws(t *testing.T) {
 	}
 }
 
-// TestPopsInBatches: replicas get a large SPOP as one transaction of few commands.
+// TestPopsInBatches checks that replicas get a large SPOP as one transaction of few commands.
 func TestPopsInBatches(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	for i := range 6000 {
@@ -56,7 +57,8 @@ func TestPopsInBatches(t *testing.T) {
 	}
 }
 
-// TestRepliesStopAtTheLimit: a short command cannot multiply one element into a reply far beyond the output limit.
+// TestRepliesStopAtTheLimit checks that a short command cannot multiply one element into a reply far beyond the output
+// limit.
 func TestRepliesStopAtTheLimit(t *testing.T) {
 	const times = 500
 	long, many := strings.Repeat("x", 8<<10), func(word string) string { return strings.Repeat(" "+word, times) }
@@ -77,7 +79,8 @@ func TestRepliesStopAtTheLimit(t *testing.T) {
 	}
 }
 
-// TestLateReplyCountsInFull: as in Valkey, the reply buffer holds no part of a reply whose length is written last.
+// TestLateReplyCountsInFull checks that a reply whose length is written last counts wholly as output beyond the reply
+// buffer, as in Valkey.
 func TestLateReplyCountsInFull(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	for i := range 1000 {

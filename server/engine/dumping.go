@@ -7,7 +7,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// ReplyPayload replies the value of a key in the form that RESTORE takes. A task builds the payload of a huge one.
+// ReplyPayload replies with the DUMP payload of en, the value at key k. For a huge value, a task builds the payload.
 func (c *Call) ReplyPayload(k KeyName, en store.Entry) error {
 	c.Server.WarnOfPayload(en)
 	d, done := c.Deferred().(*dumping)
@@ -16,7 +16,8 @@ func (c *Call) ReplyPayload(k KeyName, en store.Entry) error {
 		return ErrNoMemory
 	case done && d.payload != nil:
 		c.Reply.BulkParts(d.payload.Parts())
-	case !done && en.Huge() && c.MayDefer() && c.Client.Tracking == nil: // a cache would miss a change made meanwhile
+	case !done && en.Huge() && c.MayDefer() && c.Client.Tracking == nil:
+		// The cache of a tracking client would miss a change made while the task runs.
 		k.Name = bytes.Clone(k.Name)
 		c.Defer(&dumping{server: c.Server, db: c.Client.DB, key: k})
 	case en.Type() != store.Opaque && en.MemoryUsage() >= payloadLarge:
@@ -31,10 +32,11 @@ func (c *Call) ReplyPayload(k KeyName, en store.Entry) error {
 	return nil
 }
 
-// payloadLarge is the size of a value, in bytes, from which DUMP consults the headroom.
+// payloadLarge is the smallest size of a value, in bytes, for which DUMP checks the available memory.
 const payloadLarge = 1 << 20
 
-// replyParts replies one string. Only a connection takes it in parts.
+// replyParts replies with parts as one bulk string. They are joined first, unless the reply goes straight to a
+// connection.
 func (c *Call) replyParts(parts [][]byte) error {
 	if isSent(c.Client) {
 		c.Reply.BulkParts(parts)
@@ -51,13 +53,14 @@ func (c *Call) replyParts(parts [][]byte) error {
 	return nil
 }
 
-// dumping builds the payload of a value as it is at the first step. A cut keeps that value when the key changes.
+// dumping is the task that builds the DUMP payload of a value as it was at the first step. A snapshot cut preserves
+// that value if the key changes.
 type dumping struct {
 	server *Parts
 	db     int
 	key    KeyName
 	cut    *store.Cut
-	// payload is nil before the first step, and stays nil if the value cannot be taken in pieces.
+	// payload is nil before the first step, and stays nil if the value cannot be serialized in pieces.
 	payload *rdb.PayloadParts
 }
 

@@ -15,22 +15,22 @@ func (c *Call) EffectIn(db int, argv ...[]byte) {
 	c.Server.Effects.RecordCommand(c.unmuted(effects.ToAll), db, argv, effects.Known{Request: c.lastingArgv()})
 }
 
-// EffectTo records the command itself for some sinks, although it may have changed no data. PUBLISH does.
+// EffectTo records the command itself as an effect for the sinks in to, even if it has changed no data, as for PUBLISH.
 func (c *Call) EffectTo(to effects.Sinks) {
 	c.ownEffects = true
 	c.recordItself(to)
 }
 
-// Replicate records a command for the replicas only, in whichever database they are.
+// Replicate records a command for the replicas only, without a SELECT: it runs in whichever database is current.
 func (c *Call) Replicate(argv ...[]byte) {
 	c.ownEffects = true
 	c.Server.Effects.Record(c.unmuted(effects.ToReplicas), effects.AnyDB, argv)
 }
 
-// NoEffect keeps the command itself from being recorded.
+// NoEffect keeps the command itself from being propagated to the AOF and the replicas.
 func (c *Call) NoEffect() { c.ownEffects = true }
 
-// WantsEffects tells a handler whether building an effect is worth the work.
+// WantsEffects reports whether anything consumes effects. If not, a handler can skip building one.
 func (c *Call) WantsEffects() bool { return c.Server.Effects.Wanted() }
 
 func (c *Call) recordItself(to effects.Sinks) {
@@ -46,7 +46,7 @@ func (c *Call) lastingArgv() [][]byte {
 	return c.Argv
 }
 
-// unmuted removes the sinks that a calling script or module has switched off.
+// unmuted returns to without the sinks that a calling script or module has switched off.
 func (c *Call) unmuted(to effects.Sinks) effects.Sinks { return to &^ c.muted }
 
 var wordDel = effects.Deletion(false)

@@ -54,9 +54,9 @@ type Engine struct {
 	replayRefusal error
 	// starved is the last client that Call.Starved has closed, or nil.
 	starved *session.Client
-	// starvedWarningMs is the time from which the log may warn again that the system refuses memory.
+	// starvedWarningMs is the earliest time for the next log warning that the system refuses memory.
 	starvedWarningMs clock.Instant
-	// diskWarningMs is the time from which the log may warn again of a replica's failing disk.
+	// diskWarningMs is the earliest time for the next log warning that this replica's disk is failing.
 	diskWarningMs clock.Instant
 
 	// openWrites counts the write handles that have changed the store and not yet ended the change. Only builds with the
@@ -92,11 +92,11 @@ type Options struct {
 	// Workers may be nil. All work is then done under the engine lock.
 	Workers Workers
 
-	// Headroom is what the process has left for scripts, queries and replies; nil is no limit.
+	// Headroom tells how much memory the process has left for scripts, queries and replies; nil means no limit.
 	Headroom reclaim.Headroom
-	// StringMax is the longest string that the machine can hold; 0 is stringMaxDefault.
+	// StringMax is the length in bytes of the longest string that the machine can hold; 0 means stringMaxDefault.
 	StringMax int
-	// Monotonic reads a clock that never goes back, in nanoseconds; nil is that of the process.
+	// Monotonic reads a monotonic clock, in nanoseconds; nil means the process's clock.
 	Monotonic func() int64
 }
 
@@ -135,8 +135,8 @@ func (e *Engine) Lock() { e.Front.Lock() }
 // Unlock releases the engine lock.
 func (e *Engine) Unlock() { e.Front.Unlock() }
 
-// Begin starts a batch at a time. After a gap in which the process stood still, as under SIGSTOP, the replicas may be
-// gone, so min-replicas-to-write is checked again before the first command runs.
+// Begin starts a batch at the time now. After a gap in which the process was not running, as under SIGSTOP, the
+// replicas may be gone, so min-replicas-to-write is checked again before the first command runs.
 func (e *Engine) Begin(now clock.Reading) {
 	before := e.Now()
 	e.Front.Begin(now)
@@ -146,7 +146,7 @@ func (e *Engine) Begin(now clock.Reading) {
 	}
 }
 
-// SetState sets or clears the states that the shell owns: those of loading and of the role.
+// SetState sets or clears the states in g. It is for the states that the shell owns: loading and the replication role.
 func (e *Engine) SetState(g state.Set, on bool) {
 	e.States.Set(g, on)
 	if g&(state.Loading|state.AsyncLoading) != 0 {
@@ -158,12 +158,12 @@ func (e *Engine) SetState(g state.Set, on bool) {
 // a load, so applications with little data never see that error.
 const LoadGrace = 50 * time.Millisecond
 
-// GraceLoad has the commands that state.Loading refuses wait instead, for LoadGrace from now on.
+// GraceLoad makes commands wait for the load instead of failing with LOADING, for the next LoadGrace.
 func (e *Engine) GraceLoad() { e.loadGraceNs = e.Front.Monotonic() + int64(LoadGrace) }
 
 // ReplicaGrace is how long a new primary's writers wait for its replicas before they get NOREPLICAS. It is below the
 // read timeouts that client libraries have by default.
 const ReplicaGrace = 2 * time.Second
 
-// GraceReplicas has the writes that state.FewReplicas refuses wait instead, for ReplicaGrace from now on.
+// GraceReplicas makes writes wait for replicas instead of failing with NOREPLICAS, for the next ReplicaGrace.
 func (e *Engine) GraceReplicas() { e.replicaGraceNs = e.Front.Monotonic() + int64(ReplicaGrace) }

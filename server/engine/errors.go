@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// Wire errors about data, as in frontend/session, whose errors that many handlers return are named here again.
+// Error replies about data. The errors of frontend/session that many handlers return have aliases here.
 const (
 	ErrWrongType  = resp.Error("WRONGTYPE Operation against a key holding the wrong kind of value")
 	ErrSyntax     = session.ErrSyntax
@@ -73,12 +73,12 @@ const (
 	errScriptStale   = resp.Error("ERR Can not execute the command on a stale replica")
 )
 
-// ErrDiskLog refuses writes while the append-only file takes none.
+// ErrDiskLog returns the error that refuses writes while the append-only file cannot be written.
 func ErrDiskLog(reason string) resp.Error {
 	return resp.Error("MISCONF Errors writing to the AOF file: " + reason)
 }
 
-// ErrNoBase refuses writes while the append-only file lacks its first base, because writing that has failed.
+// ErrNoBase refuses writes while the append-only file has no base file, because writing the first one has failed.
 const ErrNoBase = resp.Error("MISCONF Errors writing to the AOF file: its first base could not be written; see the log")
 
 // ErrDiskSave refuses writes while snapshots fail.
@@ -106,12 +106,12 @@ func Errorf(format string, args ...any) resp.Error { return session.Errorf(forma
 // errRedirect sends a client to the primary.
 func errRedirect(primary string) resp.Error { return resp.Error("REDIRECT " + primary) }
 
-// errNoMulti refuses a command that a transaction cannot have.
+// errNoMulti refuses a command that is not allowed inside MULTI.
 func errNoMulti(name string) resp.Error {
 	return Errorf("Command '%s' not allowed inside a transaction", name)
 }
 
-// errProtected refuses a command that a directive permits to nobody, or to local connections.
+// errProtected refuses a command that directive has disabled, or has limited to local connections.
 func errProtected(command, directive string) resp.Error {
 	return Errorf("%s command not allowed. If the %s option is set to \"local\", you can run it from a local "+
 		"connection, otherwise you need to set this option in the configuration file, and then restart the server.",
@@ -123,7 +123,7 @@ func errExecRefused(why error) resp.Error {
 	return resp.Error("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(why.Error(), "ERR "))
 }
 
-// errLostPermission answers EXEC for a command that was permitted when it was queued.
+// errLostPermission is the reply, within EXEC, of a queued command that the user's ACL rules have since come to forbid.
 func errLostPermission(reason acl.Reason) resp.Error {
 	why := "no permission"
 	switch reason {
@@ -139,19 +139,19 @@ func errLostPermission(reason acl.Reason) resp.Error {
 		"This command is no longer allowed for the following reason: " + why)
 }
 
-// errScriptDenied answers a script whose caller lacks a permission, as the error for a client says.
+// errScriptDenied rewords denied, the NOPERM error that a client would get, for a command that a script has called.
 func errScriptDenied(denied error) resp.Error {
 	return resp.Error("ERR ACL failure in script: " + strings.TrimPrefix(denied.Error(), "NOPERM "))
 }
 
-// Refusals of a change.
+// Errors for a write that the change gate refuses.
 const (
 	ErrNoSet        = resp.Error("NOSYNCREPLICAS The sentinels have given this server no set to lead")
 	ErrRestoring    = resp.Error("LOADING the data is being replaced by a backup")
 	errWritesPaused = resp.Error("ERR a module has tried to write while writes are paused")
 )
 
-// Refusals of a module's call.
+// Errors for a command that a module has called.
 const (
 	errCallDepth  = resp.Error("ERR calls of modules are nested too deeply")
 	errCallScript = resp.Error("ERR a module cannot run a script from inside another script")

@@ -6,7 +6,7 @@ import (
 	"valkey/server/engine"
 )
 
-// TestErrorf holds a client's words in an error to what a real server sends: bytes, as far as the first zero byte.
+// TestErrorf checks that an error quotes a client's argument as Valkey does: as raw bytes, up to the first zero byte.
 func TestErrorf(t *testing.T) {
 	for word, want := range map[string]string{
 		"plain":         "ERR it is 'plain'.",

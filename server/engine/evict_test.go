@@ -18,7 +18,7 @@ const (
 	evictValue = 200
 )
 
-// fill makes a server with keys k0…, each second one of which has a deadline: the higher its number, the later.
+// fill makes a server with keys k0, k1 and so on. Every second key has a TTL, which grows with the key's number.
 func fill(t *testing.T) *enginetest.Server {
 	s := enginetest.New(t, families.All()...)
 	value := strings.Repeat("v", evictValue)
@@ -32,7 +32,8 @@ func fill(t *testing.T) *enginetest.Server {
 	return s
 }
 
-// squeeze takes a share of the memory for data away, and gives the server time to evict that much.
+// squeeze lowers maxmemory to percent of the data's size below the current use, and gives the server time to evict that
+// much.
 func squeeze(s *enginetest.Server, percent uint64) {
 	s.Config.Maxmemory = s.Engine.Memory.Used() - uint64(s.Store.Used())*percent/100
 	for range evictKeys {
@@ -41,7 +42,7 @@ func squeeze(s *enginetest.Server, percent uint64) {
 	}
 }
 
-// left counts the keys with numbers from lo to hi that are still there, and with a deadline or without.
+// left counts the remaining keys with numbers from lo to hi: volatile those with a TTL, and lasting those without.
 func left(s *enginetest.Server, lo, hi int) (volatile, lasting int) {
 	db := s.Store.DB(0)
 	for i := lo; i < hi; i++ {
@@ -92,7 +93,7 @@ func setPolicy(s *enginetest.Server, policy configs.MaxmemoryPolicy) {
 	s.Engine.Evictor.SetAging()
 }
 
-// TestEvictionPrefersColdKeys compares what is left of keys that are used and of those that are not.
+// TestEvictionPrefersColdKeys compares how many used and how many unused keys survive eviction.
 func TestEvictionPrefersColdKeys(t *testing.T) {
 	const hot = evictKeys / 4
 	for _, policy := range []configs.MaxmemoryPolicy{configs.PolicyAllkeysLRU, configs.PolicyAllkeysLFU} {
@@ -127,8 +128,8 @@ func TestEvictionByDeadline(t *testing.T) {
 	}
 }
 
-// TestEvictionInSlices: without tenacity a command evicts one batch, is let through, and the rest goes between
-// commands.
+// TestEvictionInSlices checks that at tenacity 0 a command evicts one batch and then runs, and that eviction continues
+// between commands.
 func TestEvictionInSlices(t *testing.T) {
 	s := fill(t)
 	setPolicy(s, configs.PolicyAllkeysRandom)
@@ -145,8 +146,8 @@ func TestEvictionInSlices(t *testing.T) {
 	}
 }
 
-// TestSentMessagesEvictNothing: clients are told of keys that are evicted. Once they have read that, no key goes for
-// it.
+// TestSentMessagesEvictNothing checks that a message, such as a notification of an eviction, causes no eviction once
+// its client has read it.
 func TestSentMessagesEvictNothing(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Do("SET", "k", "v")

@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// Ahead is how many keys of a command with several are fetched ahead.
+// Ahead returns how many keys of a multi-key command are prefetched.
 func (e *Engine) Ahead(words ...string) int {
 	p := Prepared{Client: &session.Client{}}
 	for _, word := range words {
@@ -18,7 +18,7 @@ func (e *Engine) Ahead(words ...string) int {
 	return e.prefetch.ahead.Len()
 }
 
-// Elements is how many elements of big values the last batch has fetched ahead.
+// Elements returns how many elements of big values the last batch has prefetched.
 func (e *Engine) Elements() int { return len(e.prefetch.elements) }
 
 // ResetClient is RESET without a command.
@@ -32,7 +32,7 @@ func (e *Engine) Checks() []Check { return e.admission.rows }
 // HasRule reports whether a row has a rule for an origin.
 func (k *Check) HasRule(from Origin) bool { return k.cells()[from] != nil }
 
-// TakeCheck empties the admission table, and returns one of its rows.
+// TakeCheck empties the admission table, and returns the row with the given name.
 func (e *Engine) TakeCheck(name string) (row Check, found bool) {
 	rows := e.admission.rows
 	e.admission = admission{}

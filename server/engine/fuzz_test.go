@@ -12,8 +12,8 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// FuzzCommands runs lines of any words on an engine. Every one gets one whole reply, unless it waits, and the store
-// stays sound; with -tags invariants handlers are held to their declarations too.
+// FuzzCommands runs arbitrary command lines on an engine. Each must get one complete reply, unless it blocks, and the
+// store must stay consistent. With -tags invariants, handlers are also checked against their declarations.
 func FuzzCommands(f *testing.F) {
 	for _, seed := range []string{
 		"SET k v EX 10\nGET k\nINCR k", "APPEND k 5\nSETRANGE k 300 x\nGETRANGE k 0 -1\nLCS k k IDX", "INCRBYFLOAT f 1e10",
@@ -27,7 +27,7 @@ func FuzzCommands(f *testing.F) {
 		s := enginetest.New(t, [][]engine.Command{
 			stringsfamily.Commands, keys.Commands, transactions.Commands,
 		}...)
-		s.Config.ProtoMaxBulkLen = 1 << 20 // so that the search goes for forms, not for sizes
+		s.Config.ProtoMaxBulkLen = 1 << 20 // A low limit makes the fuzzer explore syntax rather than sizes.
 		c := s.Client("c1")
 		for line := range bytes.Lines(input) {
 			argv, ok := resp.SplitWords(line, nil)

@@ -13,9 +13,9 @@ import (
 
 const honestySeed, honestyCalls = 1, 50
 
-// TestDeclarationsAreHonest is the second and third rung: arities follow from arguments, and handlers accept and
-// refuse what the grammars say. NewTable is the first; with -tags invariants every call here climbs the fourth, which
-// holds the keys touched, the changes and the replies against the declaration.
+// TestDeclarationsAreHonest runs the second and third of four checks on command declarations: arities follow from the
+// arguments, and handlers accept and refuse what the grammars say. NewTable does the first. With -tags invariants every
+// call here also gets the fourth, which compares the keys touched, the changes and the replies with the declaration.
 func TestDeclarationsAreHonest(t *testing.T) {
 	table := command.NewTable(families.AllModules().Commands()...)
 	s := enginetest.NewModules(t, families.AllModules(), families.All()...)
@@ -43,7 +43,7 @@ func TestDeclarationsAreHonest(t *testing.T) {
 	}
 }
 
-// outcome runs a call as a client of its own, which leaves no transaction, subscription or wait behind.
+// outcome runs a command on a separate client, and leaves no transaction, subscription or wait behind.
 func outcome(s *enginetest.Server, argv [][]byte) commandtest.Outcome {
 	c := s.Client("honest")
 	sent := append([][]byte(nil), argv...)
@@ -74,7 +74,8 @@ func outcome(s *enginetest.Server, argv [][]byte) commandtest.Outcome {
 	return commandtest.Failed
 }
 
-// openArity are commands whose declared arity, which is Valkey's, is not what their arguments say.
+// openArity lists the commands whose declared arity, which is Valkey's, does not follow from their arguments, with the
+// reason.
 var openArity = map[string]string{
 	"cluster|migrateslots": "a group has more words than the arity says, in Valkey, too",
 	"cluster|syncslots":    "its subcommands are no part of the declaration, in Valkey neither",

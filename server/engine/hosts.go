@@ -9,18 +9,18 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// The interfaces in this file are what commands ask of the process around the engine, beside session.Host. The shell
-// implements them.
+// The interfaces in this file, together with session.Host, are the services that commands need from the process around
+// the engine. The shell (package server) implements them.
 
-// Process is the process itself.
+// Process controls and describes the server's process.
 type Process interface {
-	// Shutdown asks the server to stop, on behalf of somebody as the log shows it. It returns an error that the client
-	// is told, or nil once the stop is under way; waiting says that the client has to wait for that.
+	// Shutdown asks the server to stop; by names the requester in the log. It returns an error for the client, or nil once
+	// the shutdown is under way; waiting says that the client has to block until it ends.
 	Shutdown(o ShutdownOptions, by string) (waiting bool, err error)
-	// CancelShutdown ends a shutdown that waits, and reports whether there was one.
+	// CancelShutdown aborts a pending shutdown, and reports whether there was one.
 	CancelShutdown() bool
-	// RewriteConfig writes the present configuration to the file that the server was started with; all includes what
-	// is at its default.
+	// RewriteConfig writes the current configuration to the file that the server was started with. With all, it includes
+	// the directives that have their default values.
 	RewriteConfig(all bool) error
 	// Certificates describes the certificates that TLS is configured with.
 	Certificates() Certificates
@@ -28,61 +28,61 @@ type Process interface {
 	SystemMemory() (resident, machine uint64)
 }
 
-// Storage is what the server keeps of its data on the disk.
+// Storage is the server's persistence: snapshots and the append-only file.
 type Storage interface {
-	// Persistence is how loading and saving stand.
+	// Persistence returns the status of loading and saving, for INFO.
 	Persistence() Persistence
-	// ResetStats sets its counters back: CONFIG RESETSTAT.
+	// ResetStats resets the persistence counters, for CONFIG RESETSTAT.
 	ResetStats()
-	// Save saves the data set while everybody waits.
+	// Save saves the data set in the foreground, blocking all clients.
 	Save() error
-	// BackgroundSave does what BGSAVE asks for and returns the reply; inExec is inside a transaction, at whose end a
-	// save would begin.
+	// BackgroundSave implements BGSAVE and returns the reply. inExec says that the command is in a transaction, so a save
+	// would begin only when that ends.
 	BackgroundSave(r SaveRequest, inExec bool) (string, error)
 	// RewriteLog does what BGREWRITEAOF asks for and returns the reply; inExec is as for BackgroundSave.
 	RewriteLog(inExec bool) (string, error)
-	// HurryLog has the append-only file synced now, where appendfsync everysec would do it within a second.
+	// HurryLog requests an fsync of the append-only file now, instead of within a second as under appendfsync everysec.
 	HurryLog()
-	// Flushed hears that a command has emptied all databases.
+	// Flushed is called when a command has emptied all databases.
 	Flushed()
 }
 
 // Topology is the server's role: its primary, and the failover under way.
 type Topology interface {
-	// Replication is how that stands.
+	// Replication returns the current replication status.
 	Replication() Replication
-	// Primary is the address, host:port, of the primary that this server copies; empty when it copies none.
+	// Primary returns the host:port of this server's primary, or "" if the server is not a replica.
 	Primary() string
-	// Replicate makes the server a replica of a primary, and Promote a primary: REPLICAOF.
+	// Replicate makes the server a replica of host:port, and Promote makes it a primary. They implement REPLICAOF.
 	Replicate(host string, port int64)
 	Promote()
-	// SendAck tells the primary how far this replica is, once what it has sent by now is executed.
+	// SendAck makes this replica acknowledge its offset to the primary, once the stream so far has been executed.
 	SendAck()
-	// Failover begins to hand this server's role to a replica; AbortFailover ends that.
+	// Failover begins to hand the primary role to a replica, and AbortFailover cancels the hand-over.
 	Failover(o FailoverOptions) error
 	AbortFailover() error
 }
 
-// Replicas is the side that serves this server's replicas.
+// Replicas is the primary's side of replication, which serves this server's replicas.
 type Replicas interface {
-	// Synchronize begins to copy the data to a client: PSYNC and SYNC. It returns an error that the client is told.
+	// Synchronize implements PSYNC and SYNC: it begins to replicate to c. An error becomes the client's reply.
 	Synchronize(c *session.Client, s Sync) error
-	// Acknowledged is told that a replica has said how far it is.
+	// Acknowledged is called when the replica c has acknowledged an offset.
 	Acknowledged(c *session.Client)
-	// Dropped is told that a replica is gone.
+	// Dropped is called when the replica c has disconnected.
 	Dropped(c *session.Client)
-	// AwaitsStream reports whether a client gets a snapshot whose replica has yet to ask for the stream on its other
-	// connection.
+	// AwaitsStream reports whether the client with this id is the snapshot connection of a dual-channel sync whose replica
+	// has yet to request the stream on its other connection.
 	AwaitsStream(id uint64) bool
-	// Obey carries out a sentinel's order about the set of replicas in strict mode.
+	// Obey carries out a sentinel's order about the in-sync set, in strict mode.
 	Obey(o syncset.Order) syncset.Report
 }
 
-// Migrator carries keys to other servers.
+// Migrator transfers keys to other servers, for MIGRATE.
 type Migrator interface {
-	// Migrate carries the keys of a migration; from then on the migration is the Migrator's, which ends it.
+	// Migrate transfers the keys of m. The Migrator takes ownership of m, and must call its End.
 	Migrate(m *Migration)
-	// MigrationLinks is how many connections it keeps for that.
+	// MigrationLinks returns the number of connections that the Migrator keeps open to other servers.
 	MigrationLinks() int
 }
 
@@ -90,35 +90,36 @@ type Migrator interface {
 type Debug interface {
 	// Reload saves and loads the data set.
 	Reload(r Reload) error
-	// LoadLog replaces the data by what the append-only file has.
+	// LoadLog replaces the data with the contents of the append-only file.
 	LoadLog() error
-	// SlowLog makes every write of that file take longer.
+	// SlowLog delays every write to the append-only file by d.
 	SlowLog(d time.Duration)
-	// StopAtCopies has the process stop itself when it has sent a full copy, and before it asks for a stream whose copy
-	// comes over a second connection.
+	// StopAtCopies is DEBUG PAUSE-AFTER-FORK. It makes the process stop itself after it has sent a full sync, and before
+	// it requests the stream in a dual-channel sync.
 	StopAtCopies(on bool)
-	// KeepStreams says how long a stream is kept whose replica has yet to ask for it.
+	// KeepStreams sets how long the stream is reserved for a dual-channel replica that has yet to request it.
 	KeepStreams(d time.Duration)
-	// PauseSweep stops taking memory back from idle connections, or lets it go on.
+	// PauseSweep pauses or resumes the reclaiming of buffers from idle connections.
 	PauseSweep(on bool)
 }
 
-// Workers are the goroutines that a command's work can be left to.
+// Workers runs a command's work on background goroutines, and gives those access to the engine lock.
 type Workers interface {
-	// Go runs f on a goroutine. The server ends ctx when it stops, and waits for f.
+	// Go runs f on a goroutine. When the server stops, it cancels ctx and waits for f.
 	Go(f func(ctx context.Context))
-	// Hold runs f under the engine lock, to read. Locked does so for an f that runs commands.
+	// Hold runs a read-only f under the engine lock. Locked runs an f that may execute commands, as a batch of its own.
 	Hold(f func())
 	Locked(f func())
 	// Lock and Unlock are the two halves of Locked, and may be called on different goroutines. With try, Lock fails
 	// instead of waiting.
 	Lock(try bool) bool
 	Unlock()
-	// NodeTLS secures a connection to another server's client port; it is nil for a plain one. The lock is held.
+	// NodeTLS returns the TLS configuration for connecting to another server's client port, or nil for a plain connection.
+	// The caller holds the engine lock.
 	NodeTLS() *tls.Config
 }
 
-// ShutdownOptions are SHUTDOWN's words.
+// ShutdownOptions are the options of SHUTDOWN.
 type ShutdownOptions struct {
 	NoSave, Save, Now, Force, Safe, Failover bool
 
@@ -127,10 +128,10 @@ type ShutdownOptions struct {
 	RestartDelayMs int64
 }
 
-// Certificates are those of TLS.
+// Certificates describes the configured TLS certificates.
 type Certificates struct{ Server, Alt, Client, CA Certificate }
 
-// Certificate is one of them; without a serial number there is none.
+// Certificate summarizes a loaded certificate for INFO. An empty Serial means that there is no certificate.
 type Certificate struct {
 	Serial string
 	// ExpiresMs is the Unix time at which the certificate expires.

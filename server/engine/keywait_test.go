@@ -16,8 +16,8 @@ import (
 	"valkey/store/lists"
 )
 
-// taker are two commands that wait for a list at any of several keys and take its first element: AWAIT, and AWAITGROUP,
-// which, like XREADGROUP, wants to know when the list has gone. runs counts how often they were executed.
+// taker returns two commands that block for a list at any of several keys and pop its first element: AWAIT, and
+// AWAITGROUP, which like XREADGROUP is also woken when the list is deleted. runs counts their executions.
 func taker(runs *int) []engine.Command {
 	spec := func(name string) command.Spec {
 		return command.Spec{
@@ -64,8 +64,8 @@ func takers(t testing.TB) (s *enginetest.Server, runs *int) {
 	return enginetest.New(t, append([][]engine.Command{taker(runs)}, families.All()...)...), runs
 }
 
-// TestWokenByKind has a client wait for a list and lets it appear in every way that there is; what is no list, or has
-// gone when the command ends, runs nothing.
+// TestWokenByKind blocks a client for a list, and creates the list in every possible way. A value of another type, or a
+// list that is gone when the command ends, must not run the blocked command.
 func TestWokenByKind(t *testing.T) {
 	const other = "MULTI\nRPUSH k a\nDEL k\nEXEC\nSET k v\nAPPEND k w\nINCR n\nDEL k\nSET other v\nRENAME other k\n" +
 		"SET k v\nSWAPDB 0 1\nSWAPDB 0 1\nDEL k"
@@ -93,7 +93,7 @@ func TestWokenByKind(t *testing.T) {
 	}
 }
 
-// TestKeysAreCountedOnce: a key that clients wait for is one, also where they wait for different types.
+// TestKeysAreCountedOnce checks that a key counts once, even if clients wait for different types at it.
 func TestKeysAreCountedOnce(t *testing.T) {
 	s, _ := takers(t)
 	s.Step("run", "a: AWAIT k\nb: XREAD BLOCK 1000 STREAMS k 0\nc: XREAD BLOCK 1000 STREAMS k l 0 0")
@@ -106,7 +106,7 @@ func TestKeysAreCountedOnce(t *testing.T) {
 	}
 }
 
-// TestWokenByTheEnd has a client wait for the end of a list as well.
+// TestWokenByTheEnd checks that a client that asked for it is also woken when its list is deleted or overwritten.
 func TestWokenByTheEnd(t *testing.T) {
 	const gone, other = "w <- (error) ERR no such key", "w <- (error) WRONGTYPE"
 	for script, want := range map[string]string{
@@ -130,7 +130,8 @@ func TestWokenByTheEnd(t *testing.T) {
 	}
 }
 
-// TestServedInOrder: first come, first served, and nobody runs when nothing is left.
+// TestServedInOrder checks that blocked clients are served in order of arrival, and that none is retried once the list
+// is empty.
 func TestServedInOrder(t *testing.T) {
 	s, runs := takers(t)
 	s.Step("run", "a: AWAIT k\nb: AWAIT l k\nc: AWAIT k\nd: AWAIT k")
@@ -144,7 +145,7 @@ func TestServedInOrder(t *testing.T) {
 	}
 }
 
-// TestServedDuringAPause: what a pause holds back waits for its end, and then runs.
+// TestServedDuringAPause checks that a blocked command that is woken during a pause runs only when the pause ends.
 func TestServedDuringAPause(t *testing.T) {
 	s, _ := takers(t)
 	s.Step("run", "w: AWAIT k\nMULTI\nRPUSH k 1\nCLIENT PAUSE 1000 WRITE")
@@ -156,7 +157,7 @@ func TestServedDuringAPause(t *testing.T) {
 	}
 }
 
-// TestNoWaitInTransactions: in EXEC a client is answered as if its time were over.
+// TestNoWaitInTransactions checks that a blocking command in EXEC gets its timeout reply at once.
 func TestNoWaitInTransactions(t *testing.T) {
 	s, _ := takers(t)
 	if got := s.Step("run", "MULTI\nAWAIT k\nEXEC"); !strings.HasSuffix(got, "[(nil)]\n") {
@@ -164,8 +165,8 @@ func TestNoWaitInTransactions(t *testing.T) {
 	}
 }
 
-// BenchmarkWaiters has 100,000 clients wait, for one key or for as many. One leaves and comes back, or is served and
-// comes back.
+// BenchmarkWaiters blocks 100,000 clients, all on one key or each on its own. In each iteration, one client leaves or
+// is served, and then blocks again.
 func BenchmarkWaiters(b *testing.B) {
 	const waiters = 100_000
 	for _, keys := range []int{1, waiters} {
@@ -204,7 +205,7 @@ func BenchmarkWaiters(b *testing.B) {
 	}
 }
 
-// TestUnblockedWithAnError: a wait that another client ended with an error counts as rejected.
+// TestUnblockedWithAnError checks that a wait ended by CLIENT UNBLOCK ERROR counts as a rejected call.
 func TestUnblockedWithAnError(t *testing.T) {
 	s, _ := takers(t)
 	s.Step("run", "w: AWAIT k")

@@ -16,7 +16,7 @@ import (
 	"valkey/store/kindtest"
 )
 
-// toyCommands are the commands of a type that only tests have: all that has to be written for one beside its kind.
+// toyCommands are the commands of a test-only type. Together with its store.Kind, they are all that a new type needs.
 var toyCommands = []engine.Command{
 	{
 		Spec: command.Spec{
@@ -71,10 +71,11 @@ var toyCommands = []engine.Command{
 	},
 }
 
-// TestAKindInTheEngine runs the commands that work on keys of any type on a type that they have never seen.
+// TestAKindInTheEngine runs the generic key commands on a type that they know nothing about.
 func TestAKindInTheEngine(t *testing.T) {
 	commands := slices.DeleteFunc(families.All(), func(f []engine.Command) bool { return &f[0] == &lists.Commands[0] })
-	s := enginetest.NewWith(t, []store.Kind{kindtest.Toy{}}, append(commands, toyCommands)...) // which is a list's
+	// The toy kind takes the place of the list type.
+	s := enginetest.NewWith(t, []store.Kind{kindtest.Toy{}}, append(commands, toyCommands)...)
 	s.Config.EnableDebugCommand = configs.ProtectedYes
 	datadriven.RunTest(t, "testdata/kind", func(_ *testing.T, d *datadriven.TestData) string {
 		return s.Step(d.Cmd, d.Input)

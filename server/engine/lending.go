@@ -2,16 +2,17 @@ package engine
 
 import "valkey/store"
 
-// spareLoansMax is how many ended loans wait for reuse.
+// spareLoansMax is the maximum number of finished loans that are kept for reuse.
 const spareLoansMax = 256
 
-// loan is a value that a connection sends from the store.
+// loan pins a value while a connection sends it straight from the store, without a copy.
 type loan struct {
 	pinned store.Pinned
-	end    func() // It is made once, so that a reply does not allocate it.
+	// end releases the loan. The closure is made once, so that a reply does not allocate.
+	end func()
 }
 
-// lend has the client's connection send a value from the store.
+// lend replies with the bytes from..to of the string en without copying them, and reports whether that was possible.
 func (c *Call) lend(en store.Entry, from, to int) bool {
 	if c.Reply != &c.Client.W || !isSent(c.Client) {
 		return false

@@ -12,16 +12,18 @@ import (
 type Libraries interface {
 	// Load opens a module's library and runs its OnLoad. After an error, which names the cause, the server is as it was.
 	Load(l configs.Library) error
-	// Unload unloads the module of a name. The text of an error follows "Error unloading module: " on the wire.
+	// Unload unloads the named module. The text of an error follows "Error unloading module: " in the reply.
 	Unload(name string) error
 	// Loaded lists the modules in the order in which they were loaded.
 	Loaded() []session.Module
-	// SharedHandler returns the handler for a built-in module's command in the module that is loaded beside it, or nil.
+	// SharedHandler returns a loaded module's handler for d, a command that a built-in module also has, or nil. See
+	// Module.BesideLibrary.
 	SharedHandler(d *command.Decl) Handler
 }
 
-// AddCommands adds commands of a module, all or none. Each of them and of their subcommands has Spec.Library and
-// Spec.Module set. A container's own handler answers its bare name. Categories come from Cmds.Categories.Add.
+// AddCommands adds a module's commands, all or none. Each command and subcommand must have Spec.Library and Spec.Module
+// set. A command with subcommands runs its own handler when it is called without one. Categories come from
+// Cmds.Categories.Add.
 func (e *Engine) AddCommands(list []Command) error {
 	if err := e.Cmds.Add(list); err != nil {
 		return err
@@ -55,14 +57,15 @@ func (e *Engine) RemoveCommands(module string) {
 	followTable(&e.Parts)
 }
 
-// followTable brings up to date what is kept by the IDs of commands.
+// followTable updates the statistics and ACL tables, which are indexed by command ID, after the command table has
+// changed.
 func followTable(p *Parts) {
 	p.Metrics.Grow(p.Cmds.Len())
 	p.Front.Users.SetCommands(acl.NewCommands(&p.Cmds.Catalog))
 }
 
-// abortTransactions makes the open transactions fail that have queued a command which changes: they were admitted by
-// its old declaration. A primary's transaction runs as far as it can.
+// abortTransactions marks as failed every open transaction that has queued a command for which changes returns true, as
+// the command was admitted under its old declaration. A transaction from the primary is left to run as far as it can.
 func abortTransactions(front *session.Front, changes func(*command.Decl) bool) {
 	for cl := range front.Clients.All {
 		if cl.Multi == nil || cl.Replays {

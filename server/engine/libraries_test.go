@@ -25,7 +25,7 @@ func libraryCommand(name, reply string, categories command.Category) engine.Comm
 	}
 }
 
-// libraryServer has a command LOAD that adds m.write and m.own, and UNLOAD.
+// libraryServer returns a server with the commands LOAD, which adds m.write and m.own, and UNLOAD, which removes them.
 func libraryServer(t *testing.T) (s *enginetest.Server) {
 	t.Helper()
 	load, unload := libraryCommand("load", "", 0), libraryCommand("unload", "", 0)
@@ -99,7 +99,7 @@ func TestTransactionsFollowTheTable(t *testing.T) {
 
 func TestStatisticsFollowTheTable(t *testing.T) {
 	s := libraryServer(t)
-	s.Engine.NewReader(1, nil) // whose counters have to grow as well
+	s.Engine.NewReader(1, nil) // The reader's per-command counters have to grow as well.
 	wantReplies(t, s, "load", "OK", "m.own", "own")
 	if err := s.Engine.ReplaceCommand(libraryCommand("m.own", "new", 0)); err != nil {
 		t.Fatal(err)

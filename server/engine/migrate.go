@@ -26,8 +26,8 @@ type Migration struct {
 
 	Keys [][]byte
 
-	// Inside says that a transaction or script runs the command. Migrator.Migrate then transfers the keys before it
-	// returns, and the server stalls meanwhile, as Valkey does for every MIGRATE.
+	// Inside is true if the command runs inside a transaction or script. Migrator.Migrate then transfers the keys before
+	// it returns, and the server stalls meanwhile, as Valkey does for every MIGRATE.
 	Inside bool
 
 	server *Parts
@@ -40,9 +40,9 @@ type Migration struct {
 	from int
 	// next is the index in Keys at which Pack continues.
 	next int
-	// huge is the parcel that Pack is in the middle of, or nil.
+	// huge is the parcel of the huge value that Pack is capturing over several calls, or nil.
 	huge *Parcel
-	// cut fills the payload of huge. It is nil exactly if huge is.
+	// cut fills the payload of the huge parcel. It is nil if and only if huge is nil.
 	cut *store.Cut
 	// lost is true if Taken could not delete its keys, which makes the migration fail.
 	lost bool
@@ -50,28 +50,28 @@ type Migration struct {
 	err error
 }
 
-// Parcel is a key with its value as it leaves.
+// Parcel is a key with its TTL and value, ready to be sent to the target.
 type Parcel struct {
 	Key []byte
-	// TTL is the key's remaining time in milliseconds, or 0 if it has no deadline.
+	// TTL is the key's remaining time in milliseconds, or 0 if it does not expire.
 	TTL     int64
 	Payload rdb.Payload
 }
 
-// The most that Pack packs: it is done under the lock, and is in memory until it is sent.
+// Limits on one call of Pack, which runs under the engine lock and whose parcels stay in memory until they are sent.
 const (
 	parcelsMax     = 128
 	parcelBytesMax = 1 << 20
-	// packElements is how many elements of a huge value Pack notes.
+	// packElements is how many elements of a huge value one call of Pack captures.
 	packElements = 512
 )
 
-// Migrate makes the client wait until its keys have gone. m's keys must be the caller's own, not the call's arguments.
+// Migrate starts m and blocks the client until it ends. m.Keys must be copies, not slices of the call's arguments.
 func (c *Call) Migrate(m *Migration) error {
 	m.server = c.Server
 	m.client = c.Client
 	m.from = c.Client.DB
-	c.NoEffect() // what was taken there is deleted and recorded by Taken
+	c.NoEffect() // Taken deletes the keys that reach the target, and propagates the deletions.
 	if m.Inside = !c.MayBlock(); m.Inside {
 		c.Server.Migrator.Migrate(m)
 		if m.err == nil {
@@ -88,11 +88,11 @@ func (c *Call) Migrate(m *Migration) error {
 	return nil
 }
 
-// Rewind lets Pack begin anew.
+// Rewind makes Pack start again at the first key.
 func (m *Migration) Rewind() { m.next = 0 }
 
-// Pack notes the next keys and their values. It returns more for as long as it is in the middle of a huge value: the
-// caller releases the lock and calls it again. Otherwise no parcels mean that there are no more keys.
+// Pack captures the next keys and their values. more is true in the middle of a huge value: the caller then releases
+// the lock and calls Pack again. If more is false and parcels is empty, no keys are left.
 func (m *Migration) Pack() (parcels []Parcel, more bool) {
 	s := m.server
 	if m.huge != nil {
@@ -132,7 +132,7 @@ func (m *Migration) Pack() (parcels []Parcel, more bool) {
 	return parcels, false
 }
 
-// Unpack ends the use of parcels.
+// Unpack releases the store memory that parcels have pinned.
 func (m *Migration) Unpack(parcels []Parcel) {
 	for i := range parcels {
 		for _, p := range parcels[i].Payload.Pins() {
@@ -152,7 +152,8 @@ func (m *Migration) Paused() bool {
 func (m *Migration) Taken(keys [][]byte) {
 	switch {
 	case m.Copies || len(keys) == 0:
-	case m.server.Changes.Obstacles(change.Migration).Has(^change.Pause): // A transaction outlasts a pause.
+	case m.server.Changes.Obstacles(change.Migration).Has(^change.Pause):
+		// A pause is ignored here: a transaction that has begun runs to its end.
 		m.lost = true
 	default:
 		m.server.Keyspace.Delete(m.from, keys)
@@ -172,7 +173,8 @@ func (m *Migration) End(err error) {
 		m.server.locks.Unlock(k)
 	}
 	if m.client.Block == m.block {
-		m.block.Mark = m.server.History.Offset() // the reply shows that keys were deleted
+		// The reply reveals that keys were deleted, so strict mode must commit the deletions first.
+		m.block.Mark = m.server.History.Offset()
 		m.server.Waiting.Complete(&m.call, err)
 	}
 }

@@ -93,7 +93,7 @@ func content(s *enginetest.Server, db int) string {
 	return strings.Join(out, "\n")
 }
 
-// randomCommand makes up a call; keys, values and times are few, so that they meet.
+// randomCommand generates a command. It draws from few keys, values and times, so that commands interact.
 func randomCommand(r *rand.Rand) []string {
 	key := func() string { return "k" + strconv.Itoa(r.IntN(modelKeys)) }
 	value := func() string {
@@ -154,7 +154,7 @@ func randomCommand(r *rand.Rand) []string {
 	return [...][]string{{"SWAPDB", "0", "1"}, {"FLUSHDB"}}[r.IntN(2)]
 }
 
-// model is the documented semantics on plain maps.
+// model implements the documented command semantics on plain maps.
 type model struct {
 	nowMs int64
 	db    int
@@ -163,7 +163,8 @@ type model struct {
 
 type modelValue struct {
 	text string
-	at   int64 // deadline, 0 for none
+	// at is the expiry time in Unix milliseconds, or 0 for none.
+	at int64
 }
 
 func newModel() *model {
@@ -353,7 +354,7 @@ func (m *model) set(args []string, v modelValue, ok bool, bulk string) string {
 	return modelNil
 }
 
-// expire stores a value with a deadline, or removes it where that is over.
+// expire stores v with the expiry time at, or deletes the key if that time has passed.
 func (m *model) expire(key string, v modelValue, at int64) {
 	if at != 0 && at <= m.nowMs {
 		delete(m.dbs[m.db], key)

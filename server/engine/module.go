@@ -10,28 +10,30 @@ import (
 	"valkey/store"
 )
 
-// Module is the registration of a built-in module: all that loadmodule switches on. While a module is off, the server
-// has none of it.
+// Module is the registration of a built-in module: everything that the loadmodule directive switches on. While a module
+// is off, the server has none of its commands, types or state.
 type Module struct {
 	// Module has the name, the file names and, through the table of package configs, the directives.
 	*configs.Module
-	// Version is the release of the outside module whose commands and files this one has, as MODULE LIST numbers it.
+	// Version is the version that MODULE LIST shows: that of the external module whose commands and file formats this one
+	// implements.
 	Version int
-	// RedisName and RedisVersion, unless empty, are listed instead where loadmodule names Redis's library.
+	// RedisName and RedisVersion, if set, are listed in place of Name and Version when loadmodule names Redis's library.
 	RedisName    string
 	RedisVersion int
 	// Category is the ACL category that each of its commands has.
 	Category command.Category
-	// RedisCategories returns a command's further categories where loadmodule names Redis's library. @read and @write
-	// count only if its flags imply them. A subcommand is named as in an ACL rule.
+	// RedisCategories returns a command's additional ACL categories for when loadmodule names Redis's library. @read and
+	// @write count only if the command's flags imply them. A subcommand is named as in an ACL rule.
 	RedisCategories func(name string) command.Category
-	// Commands leave Group and Module out; see Family.
+	// Commands are the module's commands, with Group and Module unset; Family fills those in.
 	Commands []Command
-	// Types are the rows of package kinds that belong to it.
+	// Types are the module's value types, as listed in package kinds.
 	Types []store.Type
-	// Attach adds its state, checks, observers and steppers to a new engine. It may be nil.
+	// Attach adds the module's state, checks, observers and steppers to a new engine. It may be nil.
 	Attach func(*Engine)
-	// Info returns its sections of INFO, whose names begin with the module's name and an underscore. It may be nil.
+	// Info returns the module's sections of INFO, whose names begin with the module's name and an underscore. It may be
+	// nil.
 	Info func(*Parts) []report.Section
 }
 
@@ -45,8 +47,8 @@ func (m *Module) AsRedis() *Module {
 	return &named
 }
 
-// categorize keeps a rule such as +@write from allowing more than it does in Redis, where flags imply no category of a
-// module's command.
+// categorize returns commands with the ACL categories that they have in Redis, where the flags of a module's command
+// imply no category. A rule such as +@write would otherwise allow more than it does in Redis.
 func (m *Module) categorize(prefix string, commands []Command) []Command {
 	const implied = command.CategoryRead | command.CategoryWrite | command.CategoryFast | command.CategorySlow
 	commands = slices.Clone(commands)
@@ -60,9 +62,9 @@ func (m *Module) categorize(prefix string, commands []Command) []Command {
 	return commands
 }
 
-// BesideLibrary returns the module for a server that also loads the outside module which it stands in for. A command
-// on a value of the loaded module is passed on to that module. New values are the built-in module's, which every
-// replica can read.
+// BesideLibrary returns a variant of m for a server that also loads the external module that m replaces. A command on a
+// value of the loaded module is passed on to that module. New values belong to the built-in module, so that every
+// replica can read them.
 func (m *Module) BesideLibrary() *Module {
 	shared := *m
 	shared.Commands = slices.Clone(m.Commands)
@@ -94,7 +96,7 @@ func (m *Module) complete(commands []Command) []Command {
 
 // listModules returns what MODULE LIST and HELLO show. Valkey lists its Lua engine as a module.
 func listModules(modules []*Module, lines []configs.LoadedModule) []session.Module {
-	// None can fail on a replica that loads, or on a slot that moves.
+	// Every built-in module can handle an async load on a replica, and an atomic slot migration.
 	options := []string{"handle-repl-async-load", "handle-atomic-slot-migration"}
 	list := []session.Module{{Name: "lua", Version: 1, Path: "lua", Options: options}}
 	for _, m := range modules {

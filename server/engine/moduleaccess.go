@@ -19,8 +19,8 @@ type ModuleAccess struct {
 	idle session.Client
 }
 
-// ModuleHooks are the moments at which a module may run its code. Unlike an observer's callbacks, none is in the middle
-// of a change, so they may write and call commands.
+// ModuleHooks are the points at which the engine lets a module run its code. Unlike an observer's callbacks, they never
+// run in the middle of a change, so they may write and call commands.
 type ModuleHooks struct {
 	// AfterHandler runs while state.ModuleWork is set, when a command's handler has returned and before the command is
 	// recorded as an effect.
@@ -34,9 +34,9 @@ type ModuleHooks struct {
 	// Delays runs while state.ModuleSaves is set, and reports whether a command has to wait until a value is saved.
 	Delays func(c *Call) bool
 
-	// The rest run while state.ModuleWatches is set. Filter returns the command that is to run in place of a request or of
-	// a script's command. Ran follows a command that has run for ns and made so many changes, and Refused one that a check
-	// has refused.
+	// Filter, Ran and Refused run while state.ModuleWatches is set. Filter returns the command to run in place of a
+	// request or of a script's command. Ran is called after a command, with its duration and its number of changes.
+	// Refused is called when admission has refused a command.
 	Filter  func(cl *session.Client, argv [][]byte) [][]byte
 	Ran     func(c *Call, ns, changes int64)
 	Refused func(c *Call, err error)
@@ -56,7 +56,8 @@ func NewModuleAccess(e *Engine, hooks ModuleHooks) *ModuleAccess {
 	return e.moduleAccess
 }
 
-// CatchUp runs the work that state.ModuleWork announces, where no command has caused it.
+// CatchUp runs the pending module callbacks (state.ModuleWork) that no command has caused, such as those of background
+// eviction.
 func (m *ModuleAccess) CatchUp() {
 	c := m.Open(&m.idle)
 	m.hooks.AfterHandler(c)
@@ -68,8 +69,8 @@ func awaitSavedValue(c *Call) Verdict {
 	return waitIf(!c.Queueing() && c.engine.moduleAccess.hooks.Delays(c))
 }
 
-// expireAhead deletes the expired keys of a write, and has the modules told, before its handler runs. The handler may
-// give such a key a new value, for which a module would mistake a later event.
+// expireAhead deletes the expired keys of a write command, and notifies the modules, before the handler runs. The
+// handler may give such a key a new value, and a module would take a later expiry event to be about that value.
 func (m *ModuleAccess) expireAhead(c *Call) {
 	if !c.Cmd.Flags.Has(command.Write) || c.Cmd.Library || c.answers { // A module's keys expire when it opens them.
 		return
@@ -94,8 +95,8 @@ func (m *ModuleAccess) expireIn(c *Call, db int) {
 	}
 }
 
-// CatchUpWithin delivers the pending events in the middle of a call, at a moment when that holds no entry. Their
-// callbacks cannot block its client.
+// CatchUpWithin delivers the pending events in the middle of a call, which must hold no store.Entry at that moment. The
+// callbacks cannot block the call's client.
 func (m *ModuleAccess) CatchUpWithin() {
 	c := m.Open(&m.idle)
 	m.hooks.AfterHandler(c)
@@ -138,12 +139,12 @@ func (m *ModuleAccess) Open(cl *session.Client) *Call {
 		e.Front.Resume(&c.Call)
 	}
 	if invariant.Enabled {
-		e.audit.Accept() // the callback may interrupt a load, or the freeing of a value
+		e.audit.Accept() // The callback may interrupt a load or the freeing of a value, which write to the store directly.
 	}
 	return c
 }
 
-// Close ends the call that Open has begun. Unless that was part of another call, its effects are propagated.
+// Close ends the call that Open has begun. If it is the outermost call, its effects are propagated.
 func (m *ModuleAccess) Close(c *Call) {
 	e := m.e
 	if e.depth == 1 {
@@ -157,8 +158,8 @@ func (m *ModuleAccess) Close(c *Call) {
 	e.pop()
 }
 
-// Freeze runs code that interrupts a change, with state.Frozen set. The code may only read, and call the commands that
-// declare command.Parallel. Every entry is in its place afterwards.
+// Freeze calls run in the middle of a change, with state.Frozen set. run may only read, and call the commands that
+// declare command.Parallel. No entry moves meanwhile, so the interrupted code's entries stay valid.
 func (m *ModuleAccess) Freeze(run func()) {
 	e, openWrites := m.e, m.e.openWrites
 	e.openWrites = 0
@@ -170,8 +171,8 @@ func (m *ModuleAccess) Freeze(run func()) {
 	e.openWrites = openWrites
 }
 
-// ChangeRefusal returns why the running code may not change the data, or nil. It precedes Write and Record. replicated
-// says that the change is known to be meant for the replicas.
+// ChangeRefusal returns why the running code may not change the data, or nil. Call it before Write and Record.
+// replicated says that the change is known to be meant for the replicas.
 func (m *ModuleAccess) ChangeRefusal(replicated bool) error { return m.e.changeRefusal(replicated) }
 
 // Write opens a write handle on a key as it is stored, expired or not. Reach must have looked the key up during this
@@ -181,8 +182,8 @@ func (m *ModuleAccess) Write(db int, k KeyName) Write {
 	return Write{c: m.Innermost(), key: k, edit: d.At(d.Find(k.Name, k.Hash))}
 }
 
-// Reach returns the live entry at a key, without statistics or an update of its age. An expired entry is deleted if
-// the key is to be written, or if expire is set and expiry is not held.
+// Reach returns the live entry at a key, without counting a hit or miss or updating LRU or LFU. An expired entry is
+// deleted if the key is to be written, or if expire is set and expiry is not suspended.
 func (m *ModuleAccess) Reach(db int, k KeyName, write, expire bool) store.Entry {
 	c, x := m.Innermost(), m.e.Expirer
 	en := m.e.Store.DB(db).Find(k.Name, k.Hash)
@@ -203,8 +204,8 @@ func (m *ModuleAccess) Record(to effects.Sinks, db int, argv [][]byte) {
 	m.e.Effects.Record(to, db, argv)
 }
 
-// TakeReply removes the reply of a command whose handler has returned, so that its client can still be blocked. The
-// command's effect is recorded now, as it would not be after that.
+// TakeReply removes and returns the reply of a command whose handler has returned, so that its client can still be
+// blocked. It records the command's effect now, since the engine would skip that for a blocked client.
 func (m *ModuleAccess) TakeReply(c *Call) []byte {
 	if c.changed && !c.ownEffects {
 		c.EffectTo(effects.ToAll)
@@ -214,8 +215,8 @@ func (m *ModuleAccess) TakeReply(c *Call) []byte {
 	return reply
 }
 
-// Answer ends a client's wait with a handler, which runs as the client's command. Only the checks of StageRun
-// apply, as the command's work may be done already.
+// Answer ends the wait of the blocked client cl by running answer as the handler of its command. Only the checks of
+// StageRun apply, as the command's work may be done already.
 func (m *ModuleAccess) Answer(cl *session.Client, answer Handler) {
 	e, b := m.e, cl.Block
 	e.Waiting.Remove(cl, b)
@@ -234,6 +235,6 @@ func (m *ModuleAccess) Answer(cl *session.Client, answer Handler) {
 		e.turnAway(c, v)
 	}
 	e.finish(c, c.mark)
-	cl.WriteOffset = e.History.Offset() // for WAIT: a thread may have written on the command's behalf
+	cl.WriteOffset = e.History.Offset() // WAIT must also cover what a thread may have written on the command's behalf.
 	cl.Wake()
 }

@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine/effects"
 )
 
-// Caller runs a module's commands, which pass the module column of the admission table.
+// Caller runs the commands that a module calls. They are admitted with the origin FromModule.
 type Caller struct {
 	nested
 	options CallOptions
@@ -27,7 +27,7 @@ type CallOptions struct {
 	// Muted is the set of sinks that get none of the command's effects.
 	Muted effects.Sinks
 
-	// AsScript has the state of the server refuse what it would refuse a script.
+	// AsScript applies the checks that a script's commands get, such as those for a read-only replica or a disk error.
 	AsScript bool
 	// NoWrites refuses a command that is declared as a write.
 	NoWrites bool
@@ -37,7 +37,7 @@ type CallOptions struct {
 	OutOfMemory bool
 	// MayBlock lets the command leave Caller.Client blocked. Its reply then comes later.
 	MayBlock bool
-	// DryRun only admits the command, and does not run it.
+	// DryRun only checks whether the command would be admitted, and does not run it.
 	DryRun bool
 }
 
@@ -81,8 +81,8 @@ func (k *Caller) prepare(in *Call, o CallOptions) {
 	cl.Route.Asking = o.Client.Route.Asking
 }
 
-// Release makes a Caller whose reply has been used ready for the next command. It ends a wait, and whatever else the
-// last command has left of itself.
+// Release resets k for the next command, once its reply has been used. It ends any wait, transaction, subscription or
+// other client state that the last command has left.
 func (m *ModuleAccess) Release(k *Caller) {
 	cl := &k.client
 	if cl.Block != nil || cl.Multi != nil || len(cl.Watched) > 0 || cl.Subs.Count() > 0 || cl.Tracking != nil ||
@@ -96,7 +96,7 @@ func (m *ModuleAccess) Release(k *Caller) {
 	*cl = session.Client{W: resp.Writer{Buf: buf, Space: cl.W.Space}}
 }
 
-// The rules of the module column follow.
+// The functions below are the admission rules for commands that modules call.
 
 func validInModule(c *Call) Verdict {
 	switch {
@@ -111,7 +111,8 @@ func validInModule(c *Call) Verdict {
 	return Proceed()
 }
 
-// streamingCommands turn a connection into a stream, which a module's call does not have.
+// streamingCommands turn a connection into a stream of messages, so a module, which has no connection, cannot call
+// them.
 var streamingCommands = []string{"subscribe", "psubscribe", "ssubscribe", "monitor", "sync", "psync"}
 
 func notInModules(c *Call) Verdict {
@@ -146,7 +147,7 @@ func permittedInModule(c *Call) Verdict {
 	return Proceed()
 }
 
-// writeAsScript applies a rule to a write for which the module has asked to be treated as a script.
+// writeAsScript wraps rule so that it applies only to writes that a module calls with CallOptions.AsScript.
 func writeAsScript(rule Rule) Rule {
 	return func(c *Call) Verdict {
 		if !c.nested.module.AsScript || !c.flags.Has(command.Write) || c.Client.Replays {

@@ -8,7 +8,7 @@ import (
 )
 
 // nested runs commands inside another call, through a client without a connection. It serves either a script or a
-// module, so exactly one of those two fields is set.
+// module, so exactly one of the fields script and module is set.
 type nested struct {
 	script *Script
 	module *CallOptions
@@ -38,7 +38,7 @@ func (n *nested) begin(c *Call) {
 	n.call = c
 }
 
-// push opens the call of a command, which the caller pops.
+// push opens a call for argv on the call stack. The caller must pop it.
 func (n *nested) push(argv [][]byte, proto int, muted effects.Sinks) *Call {
 	e, w := n.call.engine, &n.client.W
 	w.Buf, w.Proto = w.Buf[:0], proto
@@ -65,7 +65,7 @@ func (n *nested) run(c *Call) ([]byte, error) {
 	return w.Buf, nil
 }
 
-// overflows reports whether the reply is longer than its reader takes.
+// overflows reports whether the reply exceeds the size that the calling script or module accepts.
 func (n *nested) overflows() bool {
 	if n.script != nil {
 		return len(n.client.W.Buf) > n.script.ReplyMax
@@ -73,7 +73,7 @@ func (n *nested) overflows() bool {
 	return len(n.client.W.Buf) > stringMaxDefault
 }
 
-// traits are those that a command with some flags gets from its caller.
+// traits returns the admission traits that a command with these flags gets from the script or module that calls it.
 func (n *nested) traits(flags command.Flag) state.Set {
 	switch {
 	case n.module != nil:
@@ -84,7 +84,7 @@ func (n *nested) traits(flags command.Flag) state.Set {
 	return 0
 }
 
-// countRefusal counts a nested command that has not run.
+// countRefusal counts a refused nested command in the error and command statistics.
 func (c *Call) countRefusal(err error) {
 	c.Stats.CountError(err.Error())
 	if c.Cmd != nil {

@@ -5,7 +5,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// SetOpaque stores a module's value in place of a value of any type or none. at is Unix milliseconds or
+// SetOpaque stores a module's value, replacing any existing value. at is the expiry time in Unix milliseconds, or
 // store.NoExpire.
 func (w *Write) SetOpaque(v store.OpaqueValue, at int64) {
 	w.Delete()
@@ -13,7 +13,7 @@ func (w *Write) SetOpaque(v store.OpaqueValue, at int64) {
 	w.created()
 }
 
-// ReplaceOpaque exchanges a module's value for another. The deadline stays, and the old value is the caller's.
+// ReplaceOpaque exchanges a module's value for v, keeping the expiry time. The caller owns the old value.
 func (w *Write) ReplaceOpaque(v store.OpaqueValue) (old store.OpaqueValue) {
 	old = w.edit.DB().ReplaceOpaque(w.Entry(), v)
 	w.note()
@@ -38,7 +38,8 @@ func (w *Write) putOpaque(v *rdb.Value, at int64) error {
 	}
 	loaded, err := v.LoadOpaque(w.c.Store, w.keyRef())
 	if err == nil {
-		w.edit.Became(w.edit.DB().Find(w.key.Name, w.key.Hash)) // the module may have used the key
+		// Look the key up again, as the module may have used it while loading.
+		w.edit.Became(w.edit.DB().Find(w.key.Name, w.key.Hash))
 		w.SetOpaque(loaded, at)
 	}
 	return err

@@ -27,7 +27,8 @@ func withBigValue(t *testing.T, add string) (s *enginetest.Server, bytes int) {
 	return s, s.Store.Used()
 }
 
-// TestGarbageDoesNotPileUp makes garbage within one transaction, where no background work runs.
+// TestGarbageDoesNotPileUp checks that deleted values are freed even within one transaction, where no background work
+// runs.
 func TestGarbageDoesNotPileUp(t *testing.T) {
 	for kind, add := range bigValues {
 		for _, remove := range []string{"UNLINK copy", "SET copy text", "PEXPIRE copy -1", "FLUSHDB ASYNC"} {
@@ -82,7 +83,7 @@ func TestGarbageRefusesNoWrite(t *testing.T) {
 	}
 }
 
-// TestFieldExpiryKeepsUp has 10,000 fields a second fall due in each of two hashes.
+// TestFieldExpiryKeepsUp makes 10,000 fields a second expire in each of two hashes.
 func TestFieldExpiryKeepsUp(t *testing.T) {
 	const perMs, totalMs = 10, 2000
 	s := enginetest.New(t, families.All()...)

@@ -5,8 +5,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// ParallelRule reports whether a row lets a read with these keys pass under the shared lock. It changes nothing, and
-// says true only if the row's rule for clients would proceed and do nothing else that matters.
+// ParallelRule reports whether an admission row lets a read of keys run under the shared lock. It changes nothing, and
+// returns true only if the row's Client rule would proceed without any side effect that matters.
 type ParallelRule func(c *Call, keys []KeyName) bool
 
 // PassesReads is the ParallelRule of a row that never objects to a read.
@@ -25,7 +25,7 @@ func smallRequest(c *Call, _ []KeyName) bool { return c.Size < session.BigReques
 
 func withinMaxmemory(c *Call, _ []KeyName) bool { return !c.reader.overMaxmemory }
 
-// exceedsMaxmemory reports whether a command would have to make room first.
+// exceedsMaxmemory reports whether keys would have to be evicted before a command runs.
 func (e *Engine) exceedsMaxmemory() bool {
 	ignores := e.States.Any(state.Replica) && e.Config.ReplicaIgnoreMaxmemory
 	return !ignores && e.Memory.Used()-e.Memory.NotEvictable() > e.Config.Maxmemory

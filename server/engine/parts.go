@@ -67,21 +67,21 @@ type Parts struct {
 	Replicas Replicas
 	Migrator Migrator
 	Debug    Debug
-	// Workers is nil where all work is done under the engine lock.
+	// Workers is nil if all work is done under the engine lock.
 	Workers Workers
 
 	Switches Switches
-	// FromRedis says that the primary's stream is that of a Redis.
+	// FromRedis is true if the replication stream that this server applies comes from Redis.
 	FromRedis bool
-	// BareFlushes says that it is that of release 0.5.0 under RediSearch's name, whose flushes end the dictionaries
-	// without recording it.
+	// BareFlushes is true if that stream comes from release 0.5.0 with the search module loaded as RediSearch. A flush
+	// there deletes the search dictionaries without recording the deletion.
 	BareFlushes bool
-	// Authorship is set while commands of the append-only file run, and then overrides those two.
+	// Authorship is set while the append-only file is replayed, and then overrides FromRedis and BareFlushes.
 	Authorship Authorship
 
 	audit *audit.Writes
 	locks *waiting.KeyLocks
-	// sampler is used only under the exclusive lock. Each Reader has its own.
+	// sampler picks key accesses for HOTKEYS under the exclusive lock. Each Reader has its own.
 	sampler hotkeys.Sampler
 	// scripts is nil until a script needs to run.
 	scripts Scripts
@@ -89,7 +89,7 @@ type Parts struct {
 	features []any
 	// replicated is Replication.ReadBytes and SentBytes as of the last reset of the statistics.
 	replicated [2]uint64
-	// caveatsDueMs holds the time from which each caveat may be logged again.
+	// caveatsDueMs holds the earliest time at which each caveat may be logged again.
 	caveatsDueMs map[Caveat]clock.Instant
 }
 
@@ -101,14 +101,14 @@ type Switches struct {
 	CronPaused bool
 	// FreeScripts lets scripts call the commands that declare NoScript, except those of scripting itself.
 	FreeScripts bool
-	// NoSIMD has HyperLogLogs merged without vector instructions.
+	// NoSIMD makes HyperLogLog merges run without vector instructions.
 	NoSIMD bool
-	// ListLarge is the size in bytes from which a list element has a separate node. With 0, the node size decides. A
-	// change takes effect with SetLimits.
+	// ListLarge is the size in bytes at or above which a list element gets a node to itself. With 0, the node size
+	// decides. A change takes effect with SetLimits.
 	ListLarge int
 }
 
-// open builds the parts on an open Front.
+// open builds the parts. p.Front must already be open.
 func (p *Parts) open(o Options) {
 	front := &p.Front
 	st := o.Store
@@ -166,21 +166,23 @@ func (p *Parts) open(o Options) {
 	observers.Add(observe.Observer{When: state.Always, Flushed: p.Expirer.Flushed})
 }
 
-// Now is the time of the current command or batch, for intervals and deadlines.
+// Now is the monotonic time of the current command or batch, for intervals and deadlines.
 func (p *Parts) Now() clock.Instant { return p.Front.Now() }
 
-// Wall is that time by the wall clock, for expiry times and timestamps.
+// Wall is Now by the wall clock, for expiry times and timestamps.
 func (p *Parts) Wall() clock.Wall { return p.Front.Wall() }
 
-// Clustered reports whether clients see a node of a cluster.
+// Clustered reports whether the server presents itself to clients as a cluster node.
 func (p *Parts) Clustered() bool { return p.Config.ClusterEnabled && !p.States.Any(state.Unsharded) }
 
-// RoutesBySlot reports whether a client is sent to the primary by MOVED. Any other finds it as in a fleet.
+// RoutesBySlot reports whether cl is redirected to the primary with MOVED. Other clients find it as they would without
+// cluster mode.
 func (p *Parts) RoutesBySlot(cl *session.Client) bool {
 	return p.Clustered() && (cl.KnowsCluster || !p.States.Any(state.Adopted))
 }
 
-// SetLimits tells the store up to which sizes values keep their small encodings, after the configuration has changed.
+// SetLimits passes the configured size limits of the compact encodings to the store, after the configuration has
+// changed.
 func (p *Parts) SetLimits() {
 	c := p.Config
 	p.Store.SetLimits(store.Limits{
@@ -196,7 +198,7 @@ func (p *Parts) SetLimits() {
 	})
 }
 
-// ResetStats is CONFIG RESETSTAT. It leaves the counts of refusals by access control.
+// ResetStats implements CONFIG RESETSTAT. It does not reset the counts of ACL denials.
 func (p *Parts) ResetStats() {
 	p.Front.ResetStats()
 	p.Storage.ResetStats()
@@ -214,7 +216,8 @@ func (p *Parts) Replicated() (read, sent uint64) {
 	return r.ReadBytes - p.replicated[0], r.SentBytes - p.replicated[1]
 }
 
-// LoadingError refuses what cannot be done during a load. Clients that were made for Redis may compare the whole text.
+// LoadingError returns the LOADING error. Clients written for Redis may compare its whole text, so it names Redis under
+// extended-redis-compatibility.
 func (p *Parts) LoadingError() error {
 	if p.Config.ExtendedRedisCompatibility {
 		return errLoadingRedis

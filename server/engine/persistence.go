@@ -2,8 +2,8 @@ package engine
 
 import "time"
 
-// Persistence is how loading, saving and the append-only file stand: INFO's section of that name. Times are Unix
-// seconds, durations seconds, -1 for none.
+// Persistence is the status of loading, saving and the append-only file, for INFO persistence. Times are Unix seconds
+// and durations are seconds; -1 means none.
 type Persistence struct {
 	// Loading is true while the data is being loaded, and so cannot be served.
 	Loading bool
@@ -23,14 +23,15 @@ type Persistence struct {
 	// LoadExpired counts the keys that the latest load dropped as expired.
 	LoadExpired int64
 
-	// SaveKeys is the number of keys in the running snapshot, whatever that is for, or in the newest of several. It is 0
-	// without one, as are the next three fields.
+	// SaveKeys is the number of keys in the running snapshot (of any purpose), or in the newest if several are running. It
+	// and the next three fields are 0 if none is running.
 	SaveKeys int
 	// SaveProcessed is how many of SaveKeys have been encoded.
 	SaveProcessed int
 	// SaveElapsed is the time since the running snapshot began.
 	SaveElapsed time.Duration
-	// OldBytes is the size of the old values that writes have made the running snapshot save.
+	// OldBytes is the size of the old values that the running snapshot has had to save because writes changed them. It is
+	// the counterpart of a fork's copy-on-write size.
 	OldBytes int64
 	// OldBytesPeak is the highest OldBytes of any snapshot.
 	OldBytesPeak int64
@@ -56,7 +57,7 @@ type Persistence struct {
 	AOF         AOFState
 }
 
-// AOFState is how the append-only file stands.
+// AOFState is the status of the append-only file.
 type AOFState struct {
 	Enabled          bool
 	RewriteRunning   bool
@@ -71,15 +72,15 @@ type AOFState struct {
 	LastOldBytes    int64
 	Size, BaseSize  int64
 	BufferBytes     int64
-	// BufferMemory is how many bytes the buffers take, filled or not.
+	// BufferMemory is the allocated size of the buffers in bytes, including unused capacity.
 	BufferMemory  int64
 	PendingFsyncs int64
 	DelayedFsyncs int64
-	// WriteNs is the time spent in writes to the file, and in the syncs that replies have waited for.
+	// WriteNs is the time spent in writes to the file, and in the fsyncs that replies have waited for.
 	WriteNs int64
 }
 
-// SaveRequest is what a client wants of BGSAVE.
+// SaveRequest selects the variant of BGSAVE.
 type SaveRequest int
 
 // The requests.
@@ -89,20 +90,23 @@ const (
 	SaveCancel
 )
 
-// Reload is what DEBUG RELOAD is told.
+// Reload holds the options of DEBUG RELOAD.
 type Reload struct {
 	Save, Flush bool
 	// Merge lets the keys of the file replace existing keys of the same name.
 	Merge bool
 }
 
-// SetAsideState describes the data that was set aside.
+// SetAsideState describes the data that was set aside: saved to disk because it would otherwise have been destroyed, as
+// by a full sync.
 type SetAsideState struct {
 	Items, Bytes int64
-	Latest       string // It names the newest item, or is empty.
-	LatestWhy    string // It gives the reason for that item in a sentence.
-	// Failures counts the times that data was given up because it could not be set aside.
+	// Latest is the name of the newest item, or empty if there is none.
+	Latest string
+	// LatestWhy is a sentence that says why the newest item was set aside.
+	LatestWhy string
+	// Failures counts the times that data was discarded because it could not be set aside.
 	Failures int64
-	// Obstacle is why the latest full sync was refused for the sake of the data. It is empty if none was.
+	// Obstacle is why the latest full sync was refused in order to protect the existing data. It is empty if none was.
 	Obstacle string
 }

@@ -16,21 +16,22 @@ import (
 	"valkey/testenv/calls"
 )
 
-// inPieces makes a server whose cuts take even small values in pieces.
+// inPieces makes a server whose snapshot cuts emit even small values in pieces.
 func inPieces(t *testing.T) *enginetest.Server {
 	s := enginetest.NewOver(t, store.Options{Kinds: kinds.All(), WholeBytes: -1}, families.All()...)
 	s.Store.SetLimits(store.Limits{ListNode: 1, StreamEntries: 2})
 	return s
 }
 
-// TestFirstWriteOfACut: each generated command is the first to touch its keys after a cut began, so its own write
-// opens the value for the cut. A handler that writes through a view from before that spoils the snapshot.
+// TestFirstWriteOfACut makes each generated command the first to touch its keys after a snapshot cut has begun, so that
+// its own write starts preserving the value. A handler that writes through a view taken before that point would corrupt
+// the snapshot.
 func TestFirstWriteOfACut(t *testing.T) {
 	for seed := range uint64(3) {
 		s := inPieces(t)
-		made := calls.New(seed, "copy", "dump") // which would wait for their tasks
+		made := calls.New(seed, "copy", "dump") // Leave out COPY and DUMP, which would wait for their tasks.
 		for i := range 1000 {
-			if i%50 == 0 { // a small hash is one block, whatever the limits
+			if i%50 == 0 { // Keep one hash big: a small hash is a single block, whatever the limits.
 				s.Do("HSET", "hash:1", "a", "1", "long", strings.Repeat("v", 8<<10))
 			}
 			var call []string
@@ -42,7 +43,7 @@ func TestFirstWriteOfACut(t *testing.T) {
 	}
 }
 
-// TestFirstWriteToAGroup has the commands that generated calls seldom get to change anything.
+// TestFirstWriteToAGroup does the same for consumer group commands, whose generated calls seldom change anything.
 func TestFirstWriteToAGroup(t *testing.T) {
 	s := inPieces(t)
 	for _, line := range []string{
@@ -108,7 +109,7 @@ func sameElements(v *rdb.Value, payload string, known *store.Kinds) bool {
 		slices.EqualFunc(v.Elements(), want.Elements(), func(a, b store.Element) bool { return bytes.Equal(a.Key, b.Key) })
 }
 
-// contentOf is equal for equal values. A digest would leave out the groups of a stream.
+// contentOf returns a string that is equal for equal values. A digest alone would leave out the groups of a stream.
 func contentOf(e store.Entry) string {
 	if e.Type() == store.Stream {
 		return string(rdb.DumpPayload(e, false))

@@ -6,26 +6,27 @@ import (
 	"valkey/store/rdb"
 )
 
-// Copying a huge argument into fresh memory takes several times as long as copying it into resident memory, as the
-// system has to supply every page. So a task makes that much memory resident in slices and frees it, and the command,
-// which runs next, finds it.
+// Copying a huge argument into fresh memory takes several times as long as copying it into resident memory, as every
+// page faults. So a task first touches that much memory in slices and then frees it, and the command, which runs next,
+// reuses the resident pages.
 
 const (
-	// prefaultMin is the size of a request from which on that is done.
+	// prefaultMin is the smallest request, in bytes, for which memory is prefaulted.
 	prefaultMin = 16 << 20
 	// prefaultStep is how many bytes a step makes resident.
 	prefaultStep = 64 << 10
-	// prefaultPage is the smallest page of any system.
+	// prefaultPage is the smallest page size of any system.
 	prefaultPage = 4 << 10
 )
 
-// prefault replaces the handler of a huge request by one that waits for such a task, if the request needs it.
+// prefault replaces the handler of a huge request by one that defers to a prefaulting task, if the request needs it.
 func (c *Call) prefault() {
 	if !c.MayDefer() || c.waitsByItself() {
 		return
 	}
 	n := c.engine.demand.of(c.DB, c.Cmd, c.Argv)
-	if n < prefaultMin || n > 2*c.Size { // the demand for other keys' elements is too rough an estimate
+	// A demand far above the request's size is for other keys' elements, and too rough an estimate.
+	if n < prefaultMin || n > 2*c.Size {
 		return
 	}
 	if loan := c.Store.Borrow(0, n); loan != nil {
@@ -44,10 +45,10 @@ func (c *Call) waitsByItself() bool {
 		restores && rdb.PayloadType(c.Argv[payloadAt]) != rdb.TypeString
 }
 
-// prefaulting is that task.
+// prefaulting is the task that makes memory resident, a slice at a time, before a huge request runs.
 type prefaulting struct {
 	store *store.Store
-	// loan is nil once the memory has been freed.
+	// loan is the memory borrowed from the store. It is nil once the memory has been freed.
 	loan *store.Pinned
 	// left is the part of the loan that has yet to be made resident.
 	left []byte
@@ -57,7 +58,7 @@ type prefaulting struct {
 func (t *prefaulting) Step(int) (more bool) {
 	n := min(len(t.left), prefaultStep)
 	for at := 0; at < n; at += prefaultPage {
-		t.left[at] = 0 // a write, since a hypervisor may supply the page only then
+		t.left[at] = 0 // Write rather than read, since a hypervisor may supply the page only on a write.
 	}
 	if t.left = t.left[n:]; len(t.left) == 0 {
 		t.End()

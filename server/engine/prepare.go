@@ -19,16 +19,17 @@ type Prepared struct {
 	hash  uint64
 	keyed bool
 
-	// filtered is true if the command has waited, so that the filters of modules have seen it before.
+	// filtered is true if the command runs again after a wait, so the modules' command filters have already seen it.
 	filtered bool
 }
 
-// repeats reports whether a command has the name of one before it that has a key and is no subcommand.
+// repeats reports whether p can reuse the table lookup of before: both have the same name, and before has a hashed key
+// and is not a subcommand.
 func (p *Prepared) repeats(before *Prepared) bool {
 	return before.keyed && before.entry.Parent == nil && len(p.Argv) > 0 && string(p.Argv[0]) == string(before.Argv[0])
 }
 
-// PrepareWindow is how many commands are worth preparing together; more than the processor can fetch at once gains
+// PrepareWindow is how many commands are worth preparing together; more than the processor can prefetch at once gains
 // nothing.
 const PrepareWindow = 32
 
@@ -43,7 +44,7 @@ type prefetcher struct {
 // Parallel reports whether a resolved command is a read that a Reader may try.
 func (p *Prepared) Parallel() bool { return p.known && p.entry.Flags.Has(command.Parallel) }
 
-// Prepare is Resolve and Prefetch.
+// Prepare calls Resolve and then Prefetch.
 func (e *Engine) Prepare(batch []Prepared) {
 	e.Resolve(batch)
 	e.Prefetch(batch)
@@ -74,7 +75,7 @@ func (e *Engine) Resolve(batch []Prepared) {
 // outdated reports whether a module may have changed the command since it was resolved. It needs the lock.
 func (p *Prepared) outdated() bool { return !p.known || p.entry.Dropped }
 
-// refresh resolves a command again. Its handler hashes the key.
+// refresh looks the command up again. It drops the key's hash, which the handler then computes.
 func (p *Prepared) refresh(table *Table) {
 	p.entry, p.known = table.Lookup(p.Argv)
 	p.keyed = false
@@ -108,8 +109,8 @@ func (f *prefetcher) fetch(batch []Prepared) {
 	}
 }
 
-// fetchElement starts fetching the element that a command names, if it is one of several commands in a row for the same
-// key: only then is the entry at hand, and the value likely a big one.
+// fetchElement prefetches the element that a command names. It is called only for consecutive commands on the same key:
+// only then is the entry already cached, and the value likely to be big.
 func (f *prefetcher) fetchElement(p *Prepared) {
 	db := f.store.Opened(p.Client.DB)
 	if db == nil || p.entry.Element >= len(p.Argv) {
@@ -125,21 +126,22 @@ func (f *prefetcher) fetchElement(p *Prepared) {
 	}
 }
 
-// aheadMax is how many keys of commands with several a batch fetches ahead: what comes first must still be in the cache
-// when its turn comes.
+// aheadMax limits how many keys a batch prefetches for multi-key commands: the first ones must still be in the CPU
+// cache when their command runs.
 const aheadMax = 256
 
-// aheadArgsMax is up to how many arguments a command is looked through for them.
+// aheadArgsMax is the most arguments that a multi-key command may have for its keys to be prefetched.
 const aheadArgsMax = 2048
 
-// fetchKeys announces the keys of a command that may have several, such as MSET.
+// fetchKeys queues the keys of a multi-key command, such as MSET, for prefetching.
 func (f *prefetcher) fetchKeys(db *store.DB, p *Prepared) {
 	n := len(p.Argv)
-	callsLibrary := p.entry.Library && p.entry.FindKeys != nil // which needs the exclusive lock, and may be gone
+	// A module's FindKeys needs the exclusive lock, and the module may have been unloaded.
+	callsLibrary := p.entry.Library && p.entry.FindKeys != nil
 	if len(p.entry.Keys) == 0 || callsLibrary || n > aheadArgsMax || f.ahead.Len() >= aheadMax || !p.entry.ArityOK(n) {
 		return
 	}
-	f.refs, _ = p.entry.AppendKeys(p.Argv, f.refs[:0]) // a call that is wrong is refused when it runs
+	f.refs, _ = p.entry.AppendKeys(p.Argv, f.refs[:0]) // A malformed command is refused when it runs.
 	for _, ref := range f.refs[:min(len(f.refs), aheadMax-f.ahead.Len())] {
 		f.ahead.Add(db, f.store.Hash(p.Argv[ref.Index]))
 	}

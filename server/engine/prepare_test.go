@@ -13,10 +13,11 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestKeysAhead: the keys of a command with several are fetched ahead, up to a limit, and a wrong call is no harm.
+// TestKeysAhead checks that the keys of a multi-key command are prefetched, up to a limit, and that a malformed command
+// does no harm.
 func TestKeysAhead(t *testing.T) {
 	s := enginetest.New(t, stringsfamily.Commands)
-	for i := range 15_000 { // fewer are taken to be in a cache
+	for i := range 15_000 { // A smaller database is assumed to be in the CPU cache, and is not prefetched.
 		s.Do("SET", fmt.Sprint("old", i), "value")
 	}
 	for _, c := range []struct{ keys, ahead int }{{1, 1}, {10, 10}, {300, 256}, {5000, 0}} {
@@ -36,7 +37,7 @@ func TestKeysAhead(t *testing.T) {
 	}
 }
 
-// TestElementsAhead: commands in a row for one key have the elements that they name fetched ahead.
+// TestElementsAhead checks that consecutive commands on one key get the elements that they name prefetched.
 func TestElementsAhead(t *testing.T) {
 	s := enginetest.New(t, setsfamily.Commands, hashesfamily.Commands, zsetsfamily.Commands, stringsfamily.Commands)
 	for i := range 20_000 {

@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine/state"
 )
 
-// following is the Topology of a replica whose stream goes on as the test says.
+// following is the Topology of a replica whose progress in the stream is set by the test.
 type following struct {
 	engine.Topology
 	link     engine.PrimaryLink
@@ -22,8 +22,8 @@ func (f *following) Replication() engine.Replication {
 func (f *following) Primary() string { return "primary:6379" }
 func (f *following) Promote()        { f.promoted = true }
 
-// TestPromotionWaitsOnce: a replica is promoted once it has executed what had come when that was ordered, and what
-// the primary's socket can hold, though the stream does not pause.
+// TestPromotionWaitsOnce checks that a replica is promoted even if the stream never goes idle: once it has executed
+// what had arrived at the time of the command, plus what the primary's socket can hold.
 func TestPromotionWaitsOnce(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	f := &following{Topology: s.Engine.Topology, link: engine.PrimaryLink{Executed: 1 << 20, Came: 6 << 20}}

@@ -26,7 +26,7 @@ func (c *Call) Key(i int) KeyName {
 	return c.KeyOf(c.Argv[i])
 }
 
-// KeyOf returns a declared key by its name.
+// KeyOf returns the KeyName for name, which must be one of the command's declared keys.
 func (c *Call) KeyOf(name []byte) KeyName { return KeyName{name, c.Store.Hash(name)} }
 
 // DynamicKey returns a key whose name comes from data. The command must declare DynamicKeys.
@@ -72,7 +72,7 @@ func (c *Call) Stored(k KeyName) store.Entry {
 	return c.DB.Find(k.Name, k.Hash)
 }
 
-// ReadTyped is Read for a key that must hold a value of a type or nothing.
+// ReadTyped is Read, but returns ErrWrongType if the key exists with a type other than t.
 func (c *Call) ReadTyped(k KeyName, t store.Type) (store.Entry, error) { return mustBe(c.Read(k), t) }
 
 func mustBe(en store.Entry, t store.Type) (store.Entry, error) {
@@ -92,7 +92,8 @@ func (c *Call) touch(en store.Entry) {
 	}
 }
 
-// sample offers a client's access to a key to HOTKEYS. A parallel read keeps it until it has succeeded.
+// sample offers a client's access to a key to the HOTKEYS sampler. A parallel read buffers the sample until the read
+// has succeeded.
 func (c *Call) sample(db *store.DB, k KeyName) {
 	r, sampler := c.reader, &c.Server.sampler
 	if r != nil {
@@ -119,13 +120,13 @@ func (c *Call) lookup(db *store.DB, k KeyName) store.Entry {
 	return en
 }
 
-// Live reports whether an entry that a walk through the database has found exists for this client. An expired entry is
-// deleted, as by Read, and the walk may continue.
+// Live reports whether en, found by a scan of the database, is unexpired for this client. An expired entry is deleted,
+// as by Read, and the scan may continue.
 func (c *Call) Live(en store.Entry) bool {
 	if !c.Hidden(en) {
 		return true
 	}
-	c.expire(c.Client.DB, c.KeyOf(bytes.Clone(en.Key()))) // the name dies with the entry
+	c.expire(c.Client.DB, c.KeyOf(bytes.Clone(en.Key()))) // The name is cloned, as it is freed with the entry.
 	return false
 }
 
@@ -148,13 +149,14 @@ func (c *Call) ScanSlots(first, last int, cursor uint64, emit func(store.Entry))
 // Hidden reports whether an entry has expired for this client.
 func (c *Call) Hidden(en store.Entry) bool { return en.ExpiredAt(c.Wall().Ms()) && !c.SeesExpired() }
 
-// SeesExpired reports whether expired data still exists for this client. It does for the source of an import, and for a
-// replica's primary, which alone decides when a key is deleted, and for a module that reads in the middle of a change.
+// SeesExpired reports whether expired keys are still visible to this client. They are to the source of an import, to a
+// replica's primary (which alone decides when a key is deleted), and to a module that reads in the middle of a change.
 func (c *Call) SeesExpired() bool {
 	return c.Client.Replays || c.Config.ImportMode && c.Client.ImportSource || c.Server.States.Any(state.Frozen)
 }
 
-// expire deletes a hidden key. While expiry is held, reads leave the key in place, but a write must not reuse it.
+// expire deletes an expired key. While expiry is suspended, a read leaves the key in place, but a write still deletes
+// it, so as not to reuse the expired value.
 func (c *Call) expire(db int, k KeyName) {
 	if x := c.Server.Expirer; c.Cmd.Flags.Has(command.Write) || !x.Held() {
 		c.needsExclusive()
@@ -162,15 +164,16 @@ func (c *Call) expire(db int, k KeyName) {
 	}
 }
 
-// Past reports whether a deadline in Unix ms is already over, so that the key is deleted instead of getting it. During
-// an import and on a replica the key gets the deadline anyway, as its source will delete it.
+// Past reports whether the expiry time at (Unix ms) has already passed, so that the key should be deleted instead of
+// given that time. It returns false during an import or a load and on a replica, where the data's source will delete
+// the key.
 func (c *Call) Past(at int64) bool {
 	imports := c.Config.ImportMode || c.Client.SlotLink == session.SlotImport
 	return at <= c.Wall().Ms() && !imports && !c.Server.States.Any(state.Replica|state.Loading)
 }
 
-// ReplyString replies a string that exists. A large one is not copied: the connection sends it from the store, so
-// unread replies cost no memory.
+// ReplyString replies with the value of en, an existing string. A large value is not copied: the connection sends it
+// from the store, so unread replies cost no memory.
 func (c *Call) ReplyString(en store.Entry) {
 	var scratch [20]byte
 	b := en.Bytes(&scratch)
@@ -179,11 +182,11 @@ func (c *Call) ReplyString(en store.Entry) {
 	}
 }
 
-// minorParts defines a minor part of a string: less than one in so many.
+// minorParts is the threshold of ReplyRange: a range shorter than 1/minorParts of its string is copied.
 const minorParts = 8
 
-// ReplyRange is ReplyString for the bytes from..to. A minor part is copied, because a write to a value that is being
-// sent from the store has to copy all of it.
+// ReplyRange is ReplyString for the bytes from..to. A small part of a string is copied, because a write to a value that
+// is being sent from the store has to copy the whole value.
 func (c *Call) ReplyRange(en store.Entry, from, to int) {
 	var scratch [20]byte
 	b := en.Bytes(&scratch)

@@ -12,11 +12,12 @@ import (
 	"valkey/store"
 )
 
-// Reader runs the reads of one event loop under the shared lock, beside the readers of other loops. Between Enter and
-// Leave the server stands still: a reader writes only to itself, to the clients of its loop, and to the ages of keys.
+// Reader runs the reads of one event loop under the shared lock, in parallel with the readers of other loops. Between
+// Enter and Leave the server's state does not change: a reader writes only to itself, to the clients of its loop, and
+// to the LRU or LFU fields of keys.
 //
-// A read that needs more, such as deleting an expired key or lending a large value, gives up without a trace. The loop
-// then runs it under the exclusive lock.
+// A read that needs to change more, such as by deleting an expired key or pinning a large value, gives up and is rolled
+// back. The loop then runs it under the exclusive lock.
 type Reader struct {
 	engine   *Engine
 	lane     *session.Lane
@@ -29,12 +30,12 @@ type Reader struct {
 	// version is the store's version at Enter. Only builds with the tag invariants set it.
 	version store.Version
 
-	// overMaxmemory is true if a command would have had to make room at Enter. It is stale without maxmemory.
+	// overMaxmemory is true if memory use exceeded maxmemory at Enter. It is not updated unless maxmemory is set.
 	overMaxmemory bool
 
 	// gaveUp is true once the running read has found that it needs the exclusive lock.
 	gaveUp bool
-	// used lists the entries whose ages are updated if the running read succeeds.
+	// used lists the entries whose LRU or LFU is updated if the running read succeeds.
 	used []store.Entry
 	// sampled lists the accesses that HOTKEYS counts if the running read succeeds.
 	sampled []hotkeys.Access
@@ -42,8 +43,8 @@ type Reader struct {
 	keys    []KeyName
 }
 
-// NewReader returns a reader for one event loop. The seed is that of its random numbers, and monotonic a clock that no
-// other loop reads.
+// NewReader returns a reader for one event loop. seed seeds its random numbers, and monotonic is a clock that no other
+// loop reads.
 func (e *Engine) NewReader(seed uint64, monotonic func() int64) *Reader {
 	r := &Reader{engine: e, lane: e.Front.NewLane(monotonic), prefetch: prefetcher{store: e.Store}, random: seed}
 	r.sampler = hotkeys.NewSampler(^seed)
@@ -52,7 +53,7 @@ func (e *Engine) NewReader(seed uint64, monotonic func() int64) *Reader {
 	return r
 }
 
-// Front is what the loop's clients are accounted to between Enter and Leave.
+// Front returns the loop's private session.Front, in which its clients are accounted between Enter and Leave.
 func (r *Reader) Front() *session.Front { return &r.lane.Front }
 
 // Enter takes the shared lock. Unless wait is set, it fails rather than wait for a writer. now is called under the
@@ -71,8 +72,9 @@ func (r *Reader) Enter(wait bool, now func() clock.Reading) bool {
 	return true
 }
 
-// Leave adds the reader's counts to the server's, as a cycle of a loop with so many commands, and releases the shared
-// lock. It reports whether clients now hold too much memory, which only After can remedy.
+// Leave adds the reader's counters to the server's, as one cycle of event loop number loop with the given number of
+// commands, and releases the shared lock. It reports whether clients now hold too much memory, which only Engine.After
+// can remedy.
 func (r *Reader) Leave(loop, commands int) (afterDue bool) {
 	if invariant.Enabled {
 		invariant.Check(r.version == r.engine.Store.Version(), "engine: the store was written under the shared lock")
@@ -135,11 +137,11 @@ func (r *Reader) endSamples(succeeded bool) {
 			}
 		})
 	}
-	clear(r.sampled) // which would keep the arguments alive
+	clear(r.sampled) // Stale samples would keep the arguments from being garbage collected.
 	r.sampled = r.sampled[:0]
 }
 
-// admit asks every armed row of the clients' column whether the read may pass in parallel.
+// admit reports whether every armed admission row for FromClient lets the read run under the shared lock.
 func (r *Reader) admit(c *Call) bool {
 	table := &r.engine.admission
 	rows := table.columns[FromClient].armed(r.engine.States.Current() | c.traits())
@@ -172,7 +174,7 @@ func (r *Reader) keysOf(c *Call) []KeyName {
 	return r.keys
 }
 
-// attempt runs the handler. If that fails or gives up, its reply and its counts are taken back.
+// attempt runs the handler. If the handler fails or gives up, its reply and its hit and miss counts are rolled back.
 func (r *Reader) attempt(c *Call) (ok bool) {
 	w, stats := c.Reply, c.Stats
 	space := w.Space
@@ -182,7 +184,7 @@ func (r *Reader) attempt(c *Call) (ok bool) {
 	r.used = r.used[:0]
 	r.gaveUp = false
 	defer func() {
-		if r.gaveUp { // any other panic is a crash
+		if r.gaveUp { // Recover only from giveUp; any other panic is a crash.
 			_ = recover()
 		}
 		w.Space = space
@@ -194,36 +196,39 @@ func (r *Reader) attempt(c *Call) (ok bool) {
 	return c.run(c) == nil
 }
 
-// giveUp ends a read in the middle of its handler, which holds nothing. Unwinding keeps the handlers free of a second
-// kind of failure, and stops a long reply at once.
+// giveUp aborts a parallel read with a panic that attempt recovers; the handler holds nothing that must be released.
+// Unwinding spares the handlers a second kind of failure, and stops a long reply at once.
 func (r *Reader) giveUp() {
 	r.gaveUp = true
 	panic("a read needs the exclusive lock")
 }
 
-// needsExclusive marks a step that changes the server. A parallel read ends here.
+// needsExclusive precedes code that changes the server's state. A parallel read gives up here, and is run again under
+// the exclusive lock.
 func (c *Call) needsExclusive() {
 	if c.reader != nil {
 		c.reader.giveUp()
 	}
 }
 
-// readerSpace is the resp.Space of a parallel read. Long replies take their memory from the store, so it has none.
+// readerSpace is the resp.Space of a parallel read. It provides no memory: a long reply would take that from the store,
+// so the read gives up instead.
 type readerSpace Reader
 
-// readerRoomMax is the most that a parallel read allocates without asking whether the process has it.
+// readerRoomMax is the most bytes that a parallel read may allocate without a check of the available memory. For more,
+// it gives up.
 const readerRoomMax = 256 << 10
 
-// Terms is resp.Space's.
+// Terms implements resp.Space.
 func (s *readerSpace) Terms() resp.Terms { return resp.Terms{Start: s.call.mark, InParts: true} }
 
-// Part is resp.Space's.
+// Part implements resp.Space.
 func (s *readerSpace) Part(int) (part []byte, free func()) {
 	(*Reader)(s).giveUp()
 	return nil, nil
 }
 
-// HasRoom is resp.Space's.
+// HasRoom implements resp.Space.
 func (s *readerSpace) HasRoom(n int) bool {
 	if n > readerRoomMax {
 		(*Reader)(s).giveUp()

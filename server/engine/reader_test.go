@@ -27,13 +27,13 @@ func inParallel(s *enginetest.Server, cl *session.Client, call string) bool {
 	return s.ReadInParallel([]engine.Prepared{{Client: cl, Argv: bytes.Fields([]byte(call)), Size: len(call)}})
 }
 
-// TestRowsPassParallelReads puts a read into the situation in which each row objects to something.
+// TestRowsPassParallelReads tries a parallel read in the situation that triggers each admission row.
 func TestRowsPassParallelReads(t *testing.T) {
 	passing := []string{
-		// No rule for clients.
+		// These rows have no rule for clients.
 		"not in scripts", "not from a primary", "imported slots", "read-only script", "min-replicas in scripts",
 		"not in modules", "read-only call", "change gate",
-		// Nothing against a read.
+		// These rows do not object to a read.
 		"maxmemory-clients", "tracking table", "disk error", "min-replicas", "read-only replica", "promotion",
 		"system memory", "write window", "restore", "replicated users", "saving module", "end of a failover",
 	}

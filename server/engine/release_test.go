@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestReleaseKeepsUp frees far more than one slice gives back to the system.
+// TestReleaseKeepsUp frees far more memory than one slice of Release returns to the system.
 func TestReleaseKeepsUp(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	for i := range 5 {

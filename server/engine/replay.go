@@ -9,7 +9,7 @@ import (
 	"valkey/store"
 )
 
-// NewReplayClient makes the client that applies the append-only file. It is not listed, and never waits.
+// NewReplayClient makes the client that replays the append-only file. It is not in the client list, and never blocks.
 func (e *Engine) NewReplayClient() *session.Client {
 	cl := &session.Client{Replays: true, DenyBlocking: true, Authenticated: true}
 	cl.CreatedMs, cl.ActiveMs = e.Now(), e.Now()
@@ -21,8 +21,8 @@ func replaysAOF(cl *session.Client) bool { return cl.Replays && cl.Link == nil }
 // FromAOF reports whether the call is a command of the append-only file.
 func (c *Call) FromAOF() bool { return replaysAOF(c.Client) }
 
-// CheckDB returns ErrDBIndex unless the server has a database. In the append-only file that also ends the load, as the
-// commands that follow would change the wrong keys.
+// CheckDB returns ErrDBIndex unless db is a valid database number. In the append-only file, a number that is too high
+// also aborts the load, as the commands that follow would change the wrong keys.
 func (c *Call) CheckDB(db int) error {
 	if db >= 0 && db < c.Store.Databases() {
 		return nil
@@ -33,16 +33,16 @@ func (c *Call) CheckDB(db int) error {
 	return ErrDBIndex
 }
 
-// EndLoad has the load of the append-only file end with an error after this call, if the call comes from that file.
+// EndLoad aborts the load of the append-only file with the error why after this call, if the call comes from that file.
 func (c *Call) EndLoad(why error) {
 	if c.FromAOF() {
 		c.engine.replayRefusal = why
 	}
 }
 
-// Replay runs a prepared command of the append-only file, without statistics or effects. Inside MULTI every command
-// waits for EXEC. The error ends the load. A command that runs and fails is only logged. A slow script may have yielded
-// when Replay returns, so the caller takes the lock for the next command with LockIdle.
+// Replay runs a prepared command of the append-only file, without statistics or effects. Inside MULTI every command is
+// queued for EXEC. A returned error aborts the load; a command that runs and fails is only logged. A slow script may
+// have yielded when Replay returns, so the caller takes the lock for the next command with LockIdle.
 func (e *Engine) Replay(p *Prepared) error {
 	cl, outer := p.Client, e.Front.Current()
 	c := e.push(cl, p.Argv)
@@ -63,12 +63,13 @@ func (e *Engine) Replay(p *Prepared) error {
 	return refusal
 }
 
-// replayAdmitted reports whether the command has ended, and not yielded.
+// replayAdmitted runs or queues an admitted command of the append-only file. It returns false if the command has
+// yielded.
 func (e *Engine) replayAdmitted(c *Call) bool {
 	cl := c.Client
 	cl.LastCommand = c.Cmd.FullName
 	if invariant.Enabled {
-		e.audit.Accept() // the base of the file was loaded before, perhaps under DEBUG LOADAOF
+		e.audit.Accept() // Accept the writes that loaded the AOF's base, perhaps under DEBUG LOADAOF.
 		e.beginContract()
 	}
 	outerEffects := e.Effects.Count()
@@ -82,13 +83,13 @@ func (e *Engine) replayAdmitted(c *Call) bool {
 	default:
 		e.callReplayed(c)
 	}
-	e.Effects.Truncate(outerEffects) // the replicas have had the command's effects before
+	e.Effects.Truncate(outerEffects) // Drop the command's effects: the replicas have already received them.
 	cl.W.Buf = cl.W.Buf[:0]
 	e.finish(c, 0)
 	return true
 }
 
-// callReplayed is call without MONITOR, tracking, statistics and effect.
+// callReplayed is Engine.call without MONITOR, tracking, statistics and the effect.
 func (e *Engine) callReplayed(c *Call) {
 	if err := c.run(c); err != nil {
 		e.fail(c, err)

@@ -10,8 +10,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// TestOwnKeysOfAReplicaExpire: what clients write to a replica has no primary that would delete it; what the primary
-// has written stays until it says so.
+// TestOwnKeysOfAReplicaExpire checks that a writable replica expires the keys that its clients wrote, since no primary
+// would. The primary's keys stay until the primary deletes them.
 func TestOwnKeysOfAReplicaExpire(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Config.ReplicaReadOnly = false

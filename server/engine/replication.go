@@ -6,50 +6,53 @@ import (
 	"valkey/internal/hosts"
 )
 
-// Receipts says how the receipts of kept sessions stand.
+// Receipts holds the statistics of receipts: the records with which, in strict mode, a session kept by a front port
+// continues on a new primary.
 type Receipts struct {
 	// Covered counts the live sessions that get receipts.
 	Covered int
-	// Sessions counts those that have receipts in the server's table, and Bytes is the table's size.
+	// Sessions counts the sessions that have receipts in the server's table, and Bytes is the table's size.
 	Sessions, Bytes int
-	// Recovered and Unproven count the sessions that have come from a lost server with requests, by their fate.
+	// Recovered and Unproven count the sessions that arrived from a lost server with unanswered requests. Recovered ones
+	// continued; Unproven ones were closed, as the server could not tell which requests had run.
 	Recovered, Unproven uint64
 }
 
-// Replication is how replication stands at a moment, as far as only the shell knows.
+// Replication is the current replication status, as far as it is kept by the shell and not by the engine.
 type Replication struct {
 	// Primary is nil on a primary.
 	Primary *PrimaryLink
 	// Strict is nil in asynchronous mode.
 	Strict *StrictStatus
 
-	// Receipts are those of kept sessions, in strict mode.
+	// Receipts holds the statistics of kept sessions, in strict mode.
 	Receipts Receipts
 
 	// Stopping is true while the server waits for a successor before it shuts down.
 	Stopping bool
 	// Failover is "no-failover", "waiting-for-sync" or "failover-in-progress".
 	Failover string
-	// WaitingPSync counts the snapshots on a separate connection whose replica has yet to ask for the stream.
+	// WaitingPSync counts the dual-channel syncs whose replica has yet to request the stream.
 	WaitingPSync int
 	// SentBytes counts what has been sent to replicas since the server started.
 	SentBytes uint64
 	// ReadBytes counts what has been read from primaries since the server started.
 	ReadBytes uint64
-	// Discarded counts the bytes of this server's history that were lost to full copies which lacked them.
+	// Discarded counts the bytes of this server's replication history that were lost in full syncs from a primary that
+	// lacked them.
 	Discarded int64
 	// FileOffset is the offset up to which the append-only file durably holds the stream.
 	FileOffset int64
 }
 
-// StrictStatus is how strict mode stands.
+// StrictStatus is the status of strict mode.
 type StrictStatus struct {
-	// State is the server's syncset.State. Set is the number of the last set in the server's data, and Members lists that
-	// set's addresses with commas, the primary's first.
+	// State is the server's syncset.State. Set is the number of the last in-sync set in the server's data, and Members
+	// lists the addresses of that set, separated by commas, the primary's first.
 	State, Set, Members string
 	// LeaseMs is how much longer the lease lasts.
 	LeaseMs int64
-	// Committed is the offset up to which every member has the stream.
+	// Committed is the offset up to which every member of the in-sync set has the stream.
 	Committed int64
 	// Obstacle says why a primary does not serve. It is empty if the primary serves.
 	Obstacle string
@@ -57,9 +60,9 @@ type StrictStatus struct {
 
 // Sync is what a client asks for with PSYNC or SYNC.
 type Sync struct {
-	// Old is true for SYNC, which has neither partial copies nor acknowledgements.
+	// Old is true for SYNC, which has neither partial resyncs nor acknowledgements.
 	Old bool
-	// ID names the history that the client has.
+	// ID is the replication id of the client's data.
 	ID string
 	// Offset is the first byte of the stream that the client wants, counted from 1.
 	Offset int64
@@ -67,11 +70,12 @@ type Sync struct {
 	WrongOffset error
 	// Failover is true if the client asks this server to become the primary first.
 	Failover bool
-	// Ended is the set that the client has ended for its failover. It is zero if there is none.
+	// Ended is the number of the in-sync set that the client, as its primary, has ended for this failover. It is zero if
+	// there is none.
 	Ended syncset.Number
 }
 
-// FailoverOptions are FAILOVER's words. Without a host any replica will do.
+// FailoverOptions are the options of FAILOVER. An empty Host means any replica.
 type FailoverOptions struct {
 	Host  string
 	Port  int

@@ -6,13 +6,14 @@ import (
 	"valkey/frontend/session"
 )
 
-// replySpace is the resp.Space of a client or a script.
+// replySpace is the resp.Space of a client or a script: it supplies the memory for long replies.
 type replySpace struct {
 	*Engine
 	client *session.Client
 }
 
-// Terms lets only a command that changes nothing lose its reply. A script measures its own.
+// Terms implements resp.Space. Only a read's reply may be refused for lack of memory. Scripting commands get the zero
+// Terms, as a script checks the size of its reply itself.
 func (s replySpace) Terms() resp.Terms {
 	if s.depth == 0 {
 		return resp.Terms{}
@@ -26,12 +27,13 @@ func (s replySpace) Terms() resp.Terms {
 	}
 }
 
-// isSent reports whether a client's reply goes to its connection as it is written, and is not taken back.
+// isSent reports whether the replies of cl go unchanged to its connection, rather than being discarded or read within
+// the server.
 func isSent(cl *session.Client) bool {
 	return cl.Link != nil && cl.Reply == session.ReplyOn && !cl.IsReplica() && !cl.Replays
 }
 
-// Part is resp.Space's. A connection frees its parts without the engine lock.
+// Part implements resp.Space. free takes the engine lock, as a connection calls it without holding the lock.
 func (s replySpace) Part(n int) (part []byte, free func()) {
 	part, end := s.Memory.Take(n)
 	if end == nil {
@@ -44,5 +46,5 @@ func (s replySpace) Part(n int) (part []byte, free func()) {
 	}
 }
 
-// HasRoom is resp.Space's.
+// HasRoom implements resp.Space.
 func (s replySpace) HasRoom(n int) bool { return s.Memory.CanAllocate(n) }

@@ -15,11 +15,11 @@ type MemoryReport struct {
 	Clients uint64
 	// Backlog is the memory of the replication stream. While there are replicas, it is at most repl-backlog-size.
 	Backlog uint64
-	// Replicas is what slow replicas keep of the stream beyond Backlog.
+	// Replicas is the memory of the replication stream beyond Backlog, which is kept for slow replicas.
 	Replicas uint64
 	// Scripts is the texts of scripts and functions.
 	Scripts uint64
-	// Reserve is the part of the primary's stream that is buffered until the copy which it continues is loaded.
+	// Reserve is the part of the primary's stream that is buffered until a full sync has been loaded.
 	Reserve uint64
 	// AOF is the buffers of the append-only file.
 	AOF uint64
@@ -31,7 +31,7 @@ type MemoryReport struct {
 	Allocated uint64
 	// Active is Allocated plus the holes in the slabs of the data.
 	Active uint64
-	// Held is Active plus the freed pages that the system does not have back yet.
+	// Held is Active plus the freed pages that have not been returned to the system yet.
 	Held     uint64
 	Resident uint64
 	// Machine is all the memory that the machine has.
@@ -48,7 +48,7 @@ type DatabaseReport struct {
 	Keys, Volatile int
 }
 
-// MemoryReport takes stock. It also brings the peak up to date, which otherwise lags a tick behind.
+// MemoryReport measures the current memory use. It also updates the peak, which otherwise lags a tick behind.
 func (p *Parts) MemoryReport() MemoryReport {
 	m := p.Store.Memory()
 	r := MemoryReport{
@@ -58,7 +58,7 @@ func (p *Parts) MemoryReport() MemoryReport {
 	}
 	r.Resident, r.Machine = p.Process.SystemMemory()
 	r.Scripts = uint64(p.Memory.ScriptBytes())
-	r.Dataset += p.Observers.Memory().Dataset // as Valkey counts what a module allocates
+	r.Dataset += p.Observers.Memory().Dataset // Valkey also counts a module's allocations as data.
 	r.Used += r.AOF
 	r.Backlog = uint64(p.History.Memory())
 	if limit := uint64(p.Config.ReplBacklogSize); len(p.Repl.Replicas()) > 0 && r.Backlog > limit {
@@ -86,12 +86,12 @@ func (r *MemoryReport) Overhead() uint64 {
 	return r.Startup + r.Clients + r.Backlog + r.Replicas + r.Scripts + r.Reserve + r.AOF + r.Index
 }
 
-// DatasetPercent is the data's share of what was taken since the start.
+// DatasetPercent is Dataset as a percentage of the memory used beyond Startup.
 func (r *MemoryReport) DatasetPercent() float64 {
 	return percentOf(r.Dataset, max(r.Used-min(r.Used, r.Startup), 1))
 }
 
-// PeakPercent is the present use in relation to the peak.
+// PeakPercent is Used as a percentage of Peak.
 func (r *MemoryReport) PeakPercent() float64 { return percentOf(r.Used, r.Peak) }
 
 // Fragmentation is resident memory in relation to used memory.
@@ -99,7 +99,7 @@ func (r *MemoryReport) Fragmentation() float64 { return Ratio(r.Resident, r.Used
 
 func percentOf(part, whole uint64) float64 { return 100 * Ratio(part, whole) }
 
-// Ratio divides two amounts; by nothing, it is 0.
+// Ratio returns part divided by whole, or 0 if whole is 0.
 func Ratio(part, whole uint64) float64 {
 	if whole == 0 {
 		return 0
@@ -107,5 +107,5 @@ func Ratio(part, whole uint64) float64 {
 	return float64(part) / float64(whole)
 }
 
-// AllocatorFragmentation is allocated memory with the holes in it, in relation to that without.
+// AllocatorFragmentation is the ratio of Active, which includes the holes in slabs, to Allocated.
 func (r *MemoryReport) AllocatorFragmentation() float64 { return Ratio(r.Active, r.Allocated) }

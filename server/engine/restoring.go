@@ -10,12 +10,13 @@ import (
 	"valkey/store/rdb"
 )
 
-// payloadLong is the length from which a task reads a payload: that of a value which takes about 1 ms to build.
+// payloadLong is the smallest RESTORE payload, in bytes, that is parsed by a task. Such a value takes about 1 ms to
+// build.
 const payloadLong = 16 << 10
 
-// ReadPayload reads the payload at argument i for the key at argument key. If a task has to do that first, it returns
-// false, and the handler returns nil without a reply. The errors are rdb.ErrPayloadSum and those of rdb.ReadPayload
-// and rdb.Value.Loadable.
+// ReadPayload parses the RESTORE payload in Argv[i] for the key in Argv[key]. If a task has to do that first, ready is
+// false, and the handler returns nil without a reply. The errors are rdb.ErrPayloadSum and those of rdb.ReadPayload and
+// rdb.Value.Loadable.
 func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	p, kinds := c.Argv[i], c.Store.Kinds()
 	if t, done := c.Deferred().(*restoring); done {
@@ -27,7 +28,7 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	if len(p) >= payloadLong && rdb.PayloadType(p) != rdb.TypeString && c.MayDefer() {
 		t := &restoring{memory: c.engine.Memory}
 		c.Defer(t)
-		argv := c.Client.Block.Argv // which outlive the batch
+		argv := c.Client.Block.Argv // Unlike c.Argv, these arguments outlive the batch.
 		t.key = KeyName{argv[key], c.Store.Hash(argv[key])}
 		t.next, t.stop = iter.Pull2(rdb.PayloadPieces(argv[i], kinds, c.Server.Switches.SkipChecksums, t.memory.CanAllocate))
 		return rdb.Value{}, false, nil
@@ -46,15 +47,15 @@ func (c *Call) ReadPayload(key, i int) (v rdb.Value, ready bool, err error) {
 	return v, true, cmp.Or(err, v.Loadable(c.Store))
 }
 
-// canRecord reports whether there is the memory for the effect of a payload whose value takes size bytes. A payload of
-// another server is dumped again for it.
+// canRecord reports whether there is enough memory to propagate a payload whose value takes size bytes. A payload in
+// another server's format has to be serialized again for that.
 func (c *Call) canRecord(payload []byte, size int) bool {
 	const copies = 4 // A draft and a payload each take twice their size while they grow.
 	return !c.WantsEffects() || rdb.PayloadVersion(payload).Native() || c.engine.Memory.CanAllocate(copies*size)
 }
 
-// RefuseValue returns the reply to a payload for the key at an argument that holds what this server cannot represent.
-// In the append-only file it ends the load, which would otherwise lose the key.
+// RefuseValue returns the error reply for a payload that this server cannot represent; key is the index of the key's
+// argument. In the append-only file it also aborts the load, which would otherwise lose the key.
 func (c *Call) RefuseValue(key int, why *rdb.UnsupportedError) error {
 	why.Key, why.DB = bytes.Clone(c.Argv[key]), c.Client.DB
 	if replaysAOF(c.Client) {
@@ -63,7 +64,7 @@ func (c *Call) RefuseValue(key int, why *rdb.UnsupportedError) error {
 	return Errorf("%s", why.Error())
 }
 
-// restoring reads a payload and builds its value where no client sees it, under the key that it will have.
+// restoring is the task that parses a RESTORE payload and builds its value in a hidden database, under its final key.
 type restoring struct {
 	memory *reclaim.Memory
 	key    KeyName
@@ -74,7 +75,7 @@ type restoring struct {
 	err    error
 }
 
-// Step implements waiting.Task. The reader decides how large a piece is.
+// Step implements waiting.Task. It ignores its budget, as the payload's parser decides how large a piece is.
 func (t *restoring) Step(int) (more bool) {
 	v, err, ok := t.next()
 	if !ok || err != nil {
@@ -92,7 +93,7 @@ func (t *restoring) Step(int) (more bool) {
 		db := t.hidden.DB
 		_, t.err = v.Extend(db, db.Find(t.key.Name, t.key.Hash))
 	case t.hidden == nil:
-		t.value = v // perhaps one that is empty
+		t.value = v // The value may be empty.
 	}
 	return t.err == nil
 }

@@ -8,9 +8,9 @@ import (
 	"valkey/store"
 )
 
-// Result ends a command that stores what it has computed, such as SUNIONSTORE: the value that fill makes replaces
-// whatever the key has, which fill may still read. A result without elements deletes the key instead. It returns how
-// many elements there are.
+// Result completes a command that stores a computed value, such as SUNIONSTORE. The value that fill builds replaces the
+// key's old value, which fill may still read. An empty result deletes the key instead. Result returns the number of
+// elements.
 func (w *Write) Result(k store.Kind, fill func(*store.Edit), class configs.NotifyFlags, event string) (n int) {
 	w.c.Scratch(k, fill, func(en store.Entry) {
 		if n = en.Elements(); n > 0 {
@@ -24,8 +24,8 @@ func (w *Write) Result(k store.Kind, fill func(*store.Edit), class configs.Notif
 // resultBatch is about how many elements one effect of EffectAsResult adds.
 const resultBatch = 64
 
-// EffectAsResult records what Result has left at the key instead of the command, where a replica might come to another
-// result.
+// EffectAsResult propagates the value that Result has stored instead of the command. It is for commands from which a
+// replica might compute a different result.
 func (w *Write) EffectAsResult() {
 	c, en := w.c, w.Entry()
 	c.Effect(wordDel, w.key.Name)
@@ -44,8 +44,8 @@ func (w *Write) EffectAsResult() {
 	}
 }
 
-// ResultText is Result for a string of n bytes, each of which fill has to write. Unless fill reads what the key has,
-// the new value takes the memory of the old one, which the system would have to give again.
+// ResultText is Result for a string of n bytes, all of which fill must write. reads says that fill reads the key's old
+// value. Otherwise the old value is freed first, so that the new one reuses its memory instead of needing fresh pages.
 func (w *Write) ResultText(n int, reads bool, fill func([]byte), class configs.NotifyFlags, event string) {
 	if n > 0 {
 		existed := w.Exists()
@@ -61,7 +61,8 @@ func (w *Write) ResultText(n int, reads bool, fill func([]byte), class configs.N
 	w.endResult(n > 0, class, event)
 }
 
-// replace takes what was made in the scratch database in place of what is there, or was.
+// replace moves en from the scratch database to the key, replacing any value there. existed says that the key existed
+// before the command, so it is not announced as new.
 func (w *Write) replace(en store.Entry, existed bool) {
 	w.deleteAs(observe.Overwritten)
 	w.edit.Became(w.c.Store.Scratch().Move(en, w.c.Store.Hash(scratchKey), w.edit.DB(), w.key.Name, w.key.Hash))
@@ -80,10 +81,11 @@ func (w *Write) endResult(some bool, class configs.NotifyFlags, event string) {
 	}
 }
 
-// scratchKey is the name of a value that nobody else sees.
+// scratchKey is the key under which a temporary value is built in the scratch database.
 var scratchKey = []byte("scratch")
 
-// Scratch makes a value that nobody else ever sees and that is gone when use, which reads it, returns.
+// Scratch builds a temporary value with fill, and passes it to use. No client sees the value, and it is freed when use
+// returns.
 func (c *Call) Scratch(k store.Kind, fill func(*store.Edit), use func(store.Entry)) {
 	db, hash := c.Store.Scratch(), c.Store.Hash(scratchKey)
 	ed := db.Make(scratchKey, hash, k, store.NoExpire)
@@ -99,7 +101,8 @@ func (c *Call) Scratch(k store.Kind, fill func(*store.Edit), use func(store.Entr
 	}
 }
 
-// Reform lets a value change its form and nothing else. OBJECT ENCODING shows it; nothing follows from it.
+// Reform lets change alter the value's encoding, but not its contents. Only OBJECT ENCODING shows it: there is no event
+// and no effect.
 func (w *Write) Reform(change func(*store.Edit)) {
 	ed := w.edit // Without the copy, every write handle that might come here would escape to the heap.
 	ed.Begin()
@@ -108,8 +111,8 @@ func (w *Write) Reform(change func(*store.Edit)) {
 	w.c.acceptWrites()
 }
 
-// Unshare gives a string that a command was about to write to, and did not, the encoding of one that was written to, as
-// in Valkey.
+// Unshare converts a string to the raw encoding, as Valkey does when a command prepares to modify a string and then
+// leaves it unchanged.
 func (w *Write) Unshare() {
 	if en := w.Entry(); en.Encoding() != store.Raw {
 		w.Reform(func(ed *store.Edit) { ed.Resize(store.Raw, en.Len()) })

@@ -10,8 +10,8 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestScratchBuffersShrink does everything once with something large and then looks at what is kept of it: buffers that
-// are kept for reuse must not keep the largest that they have ever held.
+// TestScratchBuffersShrink runs each kind of operation once with something large, and then measures the heap: reused
+// buffers must not stay at the largest size that they have ever had.
 func TestScratchBuffersShrink(t *testing.T) {
 	const large = 8 << 20
 	s := enginetest.New(t, families.All()...)
@@ -22,7 +22,8 @@ func TestScratchBuffersShrink(t *testing.T) {
 	s.Do("SUBSCRIBE", "x")
 	s.Step("run", "two: SUBSCRIBE x")
 	before := heap()
-	s.Do("PUBLISH", "x", strings.Repeat("v", large)) // to a client of each protocol, one of them itself
+	// The message goes to one subscriber of each protocol version, one of which is the publisher.
+	s.Do("PUBLISH", "x", strings.Repeat("v", large))
 	s.Do("SET", strings.Repeat("k", large), "v", "PX", "1")
 	s.Advance(time.Second)
 	s.Do("SET", strings.Repeat("k", large), "v")

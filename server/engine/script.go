@@ -13,16 +13,17 @@ type Scripts interface {
 	Flags(c *Call) command.Flag
 	// Stop ends the script that has yielded, as SCRIPT KILL does, or returns why it cannot be ended.
 	Stop() error
-	// Usage is what scripts take, for INFO.
+	// Usage returns the memory and the counts of scripts and functions, for INFO.
 	Usage() ScriptUsage
-	// Export returns at most so many bytes of the cached scripts, for Import on another server.
+	// Export serializes up to bytesMax bytes of the cached scripts, for Import on another server.
 	Export(bytesMax int) [][]byte
 	Import(words [][]byte)
-	// Watch has each change of the cache reported, as words for Import. With nil it ends that.
+	// Watch sets a callback that receives each change of the script cache, in the format that Import takes. A nil report
+	// removes it.
 	Watch(report func(words [][]byte, isLoad bool))
 }
 
-// ScriptUsage says what scripts and functions take, in bytes and in number.
+// ScriptUsage holds the memory use, in bytes, and the counts of scripts and functions.
 type ScriptUsage struct {
 	// EvalVM and FunctionVM are the bytes that the two Lua states take.
 	EvalVM, FunctionVM int
@@ -32,7 +33,7 @@ type ScriptUsage struct {
 	Libraries, Functions    int
 }
 
-// VM is what both states take.
+// VM returns the bytes that both Lua states take together.
 func (u ScriptUsage) VM() int { return u.EvalVM + u.FunctionVM }
 
 // Scripts returns the scripting engine, or nil before SetScripts.
@@ -41,7 +42,7 @@ func (p *Parts) Scripts() Scripts { return p.scripts }
 // SetScripts sets the scripting engine.
 func (p *Parts) SetScripts(s Scripts) { p.scripts = s }
 
-// ScriptUsage says what scripts take. It is zero without a scripting engine.
+// ScriptUsage returns the scripting engine's Usage, or zero if there is no scripting engine.
 func (p *Parts) ScriptUsage() ScriptUsage {
 	if p.scripts == nil {
 		return ScriptUsage{}
@@ -57,7 +58,8 @@ type Script struct {
 	AllowsOOM bool
 	// CrossSlot lets the script's keys lie in several hash slots.
 	CrossSlot bool
-	// Wrote is true once the script has called a write command. The state of the server then refuses no further write.
+	// Wrote is true once the script has called a write command. Its later writes then skip the checks of the server's
+	// state, since a script cannot be undone.
 	Wrote bool
 	// ReplyMax is the longest reply that a command may give the script, in bytes. A longer one is an error.
 	ReplyMax int
@@ -77,7 +79,8 @@ func (s *Script) Begin(c *Call) {
 
 // End drops what the script's commands have left behind.
 func (s *Script) End() {
-	if e := s.call.engine; e.Switches.FreeScripts { // they may have changed more of the client than its database
+	// With FreeScripts, the commands may have changed more client state than the selected database.
+	if e := s.call.engine; e.Switches.FreeScripts {
 		e.Disconnect(&s.client)
 		s.client = session.Client{}
 	}

@@ -12,7 +12,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// These tests hold that a client cannot tell that a command has worked in slices.
+// These tests check that a client cannot tell that a command has run in slices, as a task.
 
 // sliced starts each kind of task for the client c1, on the hashes "h" and "copy".
 var sliced = map[string]func(s *enginetest.Server){
@@ -21,14 +21,14 @@ var sliced = map[string]func(s *enginetest.Server){
 	"dump":    func(s *enginetest.Server) { s.Exec(s.Client("c1"), bytes.Fields([]byte("DUMP h"))) },
 }
 
-// withTwoHashes returns a server, and the bytes of one hash.
+// withTwoHashes returns a server with the huge hashes "h" and "copy", and the size of one of them in bytes.
 func withTwoHashes(t *testing.T) (s *enginetest.Server, size uint64) {
 	t.Helper()
 	s = enginetest.New(t, families.All()...)
 	for _, key := range []string{"h", "copy"} {
 		fillHash(s, "filler", key, strings.Repeat("v", 1000))
 	}
-	s.Engine.Disconnect(s.Client("filler")) // or its last request would still count
+	s.Engine.Disconnect(s.Client("filler")) // Otherwise its last request would still count as used memory.
 	return s, uint64(s.Store.Used() / 2)
 }
 
@@ -51,8 +51,8 @@ func TestHiddenCopyCostsNothing(t *testing.T) {
 	}
 }
 
-// TestAdmittedOnce: memory that others take meanwhile does not refuse a command. But commands that wait for each other
-// must not all pass on the same room.
+// TestAdmittedOnce checks that a command is not refused after its task because others have used up memory meanwhile.
+// But commands whose tasks queue behind each other must not all be admitted against the same free memory.
 func TestAdmittedOnce(t *testing.T) {
 	s, size := withTwoHashes(t)
 	s.Config.Maxmemory = s.Engine.Memory.Used() + size/2
@@ -75,7 +75,8 @@ func TestCopyWithinTheRealLimit(t *testing.T) {
 	}
 }
 
-// TestSlicesCountAsOneCall has a clock that moves with each reading, and by an hour between two slices.
+// TestSlicesCountAsOneCall checks that the statistics count a task as one call, without the time between its slices.
+// The clock advances at each reading, and by an hour between two slices.
 func TestSlicesCountAsOneCall(t *testing.T) {
 	const reading = 100 * time.Microsecond
 	for name, start := range sliced {
@@ -114,7 +115,8 @@ func TestMigrateIsLogged(t *testing.T) {
 	}
 }
 
-// TestMonitorShowsTheEffect: a write that comes during the slices precedes the command, as it does for replicas.
+// TestMonitorShowsTheEffect checks that MONITOR shows a write that arrives during a task before the task's command,
+// which is the order that replicas see.
 func TestMonitorShowsTheEffect(t *testing.T) {
 	s, _ := withTwoHashes(t)
 	s.Exec(s.Client("monitor"), bytes.Fields([]byte("MONITOR")))

@@ -11,7 +11,7 @@ import (
 	"valkey/server/engine/state"
 )
 
-// TestLoadGrace: a client waits for a short load, and is told of a long one.
+// TestLoadGrace checks that a client waits for a short load, and gets LOADING during a long one.
 func TestLoadGrace(t *testing.T) {
 	for long, want := range map[bool]string{false: ":0", true: "-LOADING"} {
 		s := enginetest.New(t, families.All()...)
@@ -31,7 +31,8 @@ func TestLoadGrace(t *testing.T) {
 	}
 }
 
-// TestReplicaGrace: a new primary's writer waits for replicas that come soon, and is told of those that do not.
+// TestReplicaGrace checks that a write to a new primary waits for replicas that connect soon, and otherwise gets
+// NOREPLICAS.
 func TestReplicaGrace(t *testing.T) {
 	for _, write := range []string{"INCR k", "EVAL return(server.call('INCR','k')) 0"} {
 		for missing, want := range map[bool]string{false: ":1", true: "-NOREPLICAS"} {
@@ -57,7 +58,8 @@ func TestReplicaGrace(t *testing.T) {
 	}
 }
 
-// TestMonitorHasNoKeys: a client that monitors is refused what a replica is, and no pause holds it.
+// TestMonitorHasNoKeys checks that a MONITOR client, like a replica, is refused data commands and is exempt from
+// pauses.
 func TestMonitorHasNoKeys(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	s.Step("run", "c2: MONITOR\nCLIENT PAUSE 1000")
@@ -68,7 +70,8 @@ func TestMonitorHasNoKeys(t *testing.T) {
 	}
 }
 
-// TestLoadingWords: all refusals during a load have the same words, with the name that the server goes by.
+// TestLoadingWords checks that all LOADING errors have the same text, with the product name that the server is
+// configured to use.
 func TestLoadingWords(t *testing.T) {
 	for compatible, name := range map[string]string{"no": "Valkey", "yes": "Redis"} {
 		s := enginetest.New(t, families.All()...)

@@ -60,9 +60,9 @@ func notFromPrimary(c *Call) Verdict {
 
 const diskWarningPeriodMs = 10_000
 
-// onReplicaDiskError stops a replica that cannot persist a write, so that no failover relies on it. With
-// replica-ignore-disk-write-errors the replica continues, and warns now and then. So does a replica whose log lacks its
-// first base: a restart would only bring it another full sync, and the same failure.
+// onReplicaDiskError crashes a replica that cannot persist a write, so that no failover relies on it. With
+// replica-ignore-disk-write-errors the replica continues, and warns periodically. So does a replica whose AOF has no
+// base file yet: a restart would only bring another full sync, and the same failure.
 func onReplicaDiskError(c *Call) Verdict {
 	if !c.Flags().Has(command.Write) || replaysAOF(c.Client) {
 		return Proceed()
@@ -104,8 +104,8 @@ func (e *Engine) reportUnexpected(c *Call, text string) {
 	}
 }
 
-// noteMissed records that a command of the primary's stream has failed, so that the replica is no longer reported as
-// sound. On a writable replica a known command may fail because of local writes, which does not count.
+// noteMissed records that a command of the primary's stream has failed, so that the replica stops reporting itself as
+// healthy. On a writable replica a known command may fail because of local writes, which does not count.
 func (e *Engine) noteMissed(c *Call, reply string) {
 	known, refused := c.Cmd != nil, reply == errControl.Error()
 	if c.Client.Link == nil || refused || known && !e.Config.ReplicaReadOnly {
@@ -127,10 +127,10 @@ func (e *Engine) noteMissed(c *Call, reply string) {
 	}
 }
 
-// missedNameMax is how many bytes of a command's name INFO shows.
+// missedNameMax is how many bytes of a failed command's name INFO shows.
 const missedNameMax = 64
 
-// nameLetter keeps what a field of INFO can hold.
+// nameLetter lowercases r, or replaces it with '?' if a field of INFO cannot hold it.
 func nameLetter(r rune) rune {
 	if r <= ' ' || r > '~' {
 		return '?'
@@ -138,7 +138,8 @@ func nameLetter(r rune) rune {
 	return unicode.ToLower(r)
 }
 
-// closeIfReplied disconnects a replica that got a reply, which it would take for a part of the stream.
+// closeIfReplied disconnects a replica whose command has produced a reply, which the replica would mistake for part of
+// the stream.
 func (e *Engine) closeIfReplied(cl *session.Client, mark int) {
 	replied := cl.IsReplica() && len(cl.W.Buf) > mark
 	if !replied || cl.CloseASAP || cl.CloseAfter {
@@ -157,10 +158,10 @@ func IsSentinelHello(c *Call) bool {
 }
 
 const (
-	// promotionWait is how long REPLICAOF NO ONE waits for the stream.
+	// promotionWait is how long REPLICAOF NO ONE waits for the replica to execute the rest of its primary's stream.
 	promotionWait = time.Second
-	// promotionBytes is how much of the stream it waits for beyond what has arrived, unless the stream pauses first: what
-	// the primary's kernel can hold with the default of net.ipv4.tcp_wmem.
+	// promotionBytes is how many bytes beyond those already received REPLICAOF NO ONE waits for, unless the stream goes
+	// idle first. It is what the primary's send buffer can hold with the default net.ipv4.tcp_wmem.
 	promotionBytes = 4 << 20
 )
 
@@ -187,10 +188,11 @@ func awaitStream(c *Call) Verdict {
 	if p == nil {
 		return Proceed()
 	}
-	if w.untilNs == 0 || now > w.untilNs+int64(promotionWait) { // the client of an earlier promotion has left
+	// A long-past deadline is left over from an earlier promotion, whose client has gone.
+	if w.untilNs == 0 || now > w.untilNs+int64(promotionWait) {
 		*w = promotion{now + int64(promotionWait), p.Came + promotionBytes}
 	}
-	if e.Waiting.StreamBusy() { // a huge value is never cut short
+	if e.Waiting.StreamBusy() { // A task is applying a huge value from the stream, and is never cut short.
 		w.untilNs = now + int64(promotionWait)
 	}
 	if p.Executed < min(w.sent, p.Came) && now < w.untilNs {

@@ -42,7 +42,7 @@ func newReplayServer(t *testing.T, replay bool) *replayServer {
 	return o
 }
 
-// run has the client run commands, and gives what it is told.
+// run makes the client run the commands, and returns the replies.
 func (o *replayServer) run(t *testing.T, calls ...[]string) string {
 	t.Helper()
 	reply := ""
@@ -56,7 +56,7 @@ func (o *replayServer) run(t *testing.T, calls ...[]string) string {
 	return reply
 }
 
-// try has it run one. An error ends the load of a file.
+// try makes the client run one command. The error is one that would abort the load of the append-only file.
 func (o *replayServer) try(call []string) (string, error) {
 	argv := make([][]byte, len(call))
 	for i, w := range call {
@@ -65,7 +65,7 @@ func (o *replayServer) try(call []string) (string, error) {
 	if !o.replay {
 		o.Exec(o.client, argv)
 		reply := string(o.client.W.Buf)
-		o.client.W.Buf = o.client.W.Buf[:0] // as upstream does
+		o.client.W.Buf = o.client.W.Buf[:0] // Discard the reply, as the link to a primary does.
 		return reply, nil
 	}
 	o.Engine.Lock()
@@ -76,7 +76,7 @@ func (o *replayServer) try(call []string) (string, error) {
 	return "", o.Engine.Replay(&p[0])
 }
 
-// digest is of all data.
+// digest returns a digest of all data.
 func (o *replayServer) digest() string {
 	o.Engine.Lock()
 	o.Engine.SetState(refusingStates, false)
@@ -87,14 +87,16 @@ func (o *replayServer) digest() string {
 	return o.Do("DEBUG", "DIGEST")
 }
 
-// A refusal is something for which clients are refused, or closed.
+// refusal is a condition under which an ordinary client is refused or closed.
 type refusal struct {
 	name   string
 	states state.Set
-	config string // directives, one a line
+	// config holds directives, one a line.
+	config string
 	arm    func(o *replayServer, c *session.Client)
 	calls  [][]string
-	client [][]string // what a client tries where it is not calls
+	// client is what an ordinary client runs, if that differs from calls.
+	client [][]string
 }
 
 var (
@@ -104,7 +106,7 @@ var (
 		[][]string{{"EXEC"}})
 )
 
-// refusingStates are those that refusals set.
+// refusingStates are the states that the entries of refusals set.
 const refusingStates = state.Loading | state.AsyncLoading | state.Replica | state.Stale | state.FewReplicas | state.Disk
 
 // refusals are the rows of the admission table that refuse a client's write, and the limits outside that table.
@@ -157,7 +159,7 @@ func (r *refusal) set(o *replayServer, c *session.Client) {
 	o.Engine.SetState(r.states, true)
 }
 
-// TestReplayIsNeverRefused: what refuses a client, or ends it, neither refuses nor ends a replay client.
+// TestReplayIsNeverRefused checks that nothing that refuses or closes an ordinary client does so to a replay client.
 func TestReplayIsNeverRefused(t *testing.T) {
 	for _, r := range refusals {
 		t.Run(r.name, func(t *testing.T) {
@@ -181,7 +183,7 @@ func TestReplayIsNeverRefused(t *testing.T) {
 	}
 }
 
-// refusedClient shows that a refusal is one.
+// refusedClient checks that r does refuse or close an ordinary client.
 func refusedClient(t *testing.T, r *refusal) {
 	t.Helper()
 	s := enginetest.New(t, secured()...)
@@ -197,13 +199,13 @@ func refusedClient(t *testing.T, r *refusal) {
 	}
 }
 
-// TestReplayRunsEverything: with every refusing state set and all limits small, every command that may be in a stream
-// does what it does with none.
+// TestReplayRunsEverything checks that every command that may be in a stream has the same result with all refusing
+// states set and all limits small as without them.
 func TestReplayRunsEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {
 		o, free := newReplayServer(t, replay), newReplayServer(t, replay)
 		for i := range refusals {
-			// A stream cannot subscribe, and a cluster has other commands than the server that is compared with.
+			// A stream cannot subscribe, and a cluster node has other commands than the reference server.
 			if r := &refusals[i]; r.name != "subscriptions" && r.name != "unserved slot" {
 				r.set(o, o.client)
 			}
@@ -230,7 +232,8 @@ func TestReplayRunsEverything(t *testing.T) {
 	}
 }
 
-// TestStreamControlsNothing: what controls a server is refused in its primary's stream, and changes nothing.
+// TestStreamControlsNothing checks that commands that control a server are refused in its primary's stream, and change
+// nothing.
 func TestStreamControlsNothing(t *testing.T) {
 	streams := []string{"discard", "exec", "multi", "ping", "select", "replconf"}
 	o := newReplayServer(t, false)
@@ -264,7 +267,7 @@ func TestStreamControlsNothing(t *testing.T) {
 	}
 }
 
-// TestReplayStringLimit: what no machine can hold is refused nevertheless.
+// TestReplayStringLimit checks that even a replay client is refused a string that no machine can hold.
 func TestReplayStringLimit(t *testing.T) {
 	o := newReplayServer(t, false)
 	reply := o.run(t, []string{"SETRANGE", "k", fmt.Sprint(int64(1) << 61), "x"})
@@ -276,7 +279,8 @@ func TestReplayStringLimit(t *testing.T) {
 	}
 }
 
-// TestWokenPrimary: a primary that stood still, as under SIGSTOP, refuses the first write: its replicas may be gone.
+// TestWokenPrimary checks that a primary that was stopped, as by SIGSTOP, refuses the first write: its replicas may be
+// gone.
 func TestWokenPrimary(t *testing.T) {
 	s := enginetest.New(t, secured()...)
 	s.Step("config", "min-replicas-to-write 1\nmin-replicas-max-lag 2")
@@ -297,8 +301,8 @@ func TestWokenPrimary(t *testing.T) {
 	}
 }
 
-// TestReplaySurvivesEverything: no command ends the server when it comes in a stream or a file, by itself, in a
-// transaction or from a script, though no primary would write it.
+// TestReplaySurvivesEverything checks that no command crashes the server when it comes in a stream or a file, whether
+// alone, in a transaction or from a script, even if no primary would write it.
 func TestReplaySurvivesEverything(t *testing.T) {
 	for _, replay := range []bool{false, true} {
 		g := commandtest.NewGenerator(honestySeed)
@@ -317,7 +321,7 @@ func TestReplaySurvivesEverything(t *testing.T) {
 	}
 }
 
-// survives runs commands, whatever comes of them but a panic.
+// survives runs commands, and fails the test only if one of them panics.
 func (o *replayServer) survives(t *testing.T, calls ...[]string) {
 	t.Helper()
 	defer func() {
@@ -326,11 +330,12 @@ func (o *replayServer) survives(t *testing.T, calls ...[]string) {
 		}
 	}()
 	for _, call := range calls {
-		_, _ = o.try(call) // a file may be refused
+		_, _ = o.try(call) // An error that aborts the load is acceptable here.
 	}
 }
 
-// TestReplayDrawsLittle: a huge count costs nothing where nobody reads the reply, and a script gets what it asks for.
+// TestReplayDrawsLittle checks that a huge count of random elements costs nothing if the reply is dropped, while a
+// script still gets all the elements.
 func TestReplayDrawsLittle(t *testing.T) {
 	o := newReplayServer(t, false)
 	o.run(t, []string{"SADD", "s", "m"}, []string{"HSET", "h", "m", "v"}, []string{"ZADD", "z", "1", "m"})

@@ -70,8 +70,8 @@ func TestCallIsNarrow(t *testing.T) {
 	}
 }
 
-// TestPartsOwnTheirFields: the compiler then keeps other packages from writing them. No part can name Engine, since
-// this package imports them all.
+// TestPartsOwnTheirFields checks that the parts export no fields, so that the compiler keeps other packages from
+// writing them. No part can refer to Engine, since this package imports them all.
 func TestPartsOwnTheirFields(t *testing.T) {
 	parts := 0
 	for f := range reflect.TypeFor[engine.Parts]().Fields() {

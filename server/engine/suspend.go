@@ -20,7 +20,8 @@ type suspendedCall struct {
 	yield func(struct{}) bool
 	// running is true while the coroutine executes, and so false while its command is suspended.
 	running bool
-	// finishing is true while a command that has yielded ends, and its reply is apart from the client's earlier output.
+	// finishing is true while finish runs for a command that has yielded, whose reply is then still separate from the
+	// client's earlier output.
 	finishing bool
 	// call is nil unless the coroutine is in the middle of a command.
 	call *Call
@@ -29,7 +30,7 @@ type suspendedCall struct {
 	busy error
 	// block is what the client's Block points to while the command is suspended and not listening.
 	block session.Block
-	// saved holds the command's state while other clients run, and their state while the command runs.
+	// saved holds the command's state while other clients run, and the other clients' state while the command runs.
 	saved callState
 
 	// output is the reply of Converse that has yet to be given to the client.
@@ -54,7 +55,7 @@ type callState struct {
 // be evicted, be saved, or be applied from a primary.
 func (e *Engine) Busy() bool { return e.States.Any(state.Busy) }
 
-// LockIdle takes the engine lock once no command has yielded. Work that is not a client's uses it.
+// LockIdle takes the engine lock, waiting until no command is suspended. Work that does not come from a client uses it.
 func (e *Engine) LockIdle() {
 	e.Lock()
 	for e.Busy() {
@@ -62,11 +63,11 @@ func (e *Engine) LockIdle() {
 	}
 }
 
-// EndBusy releases all who wait for the suspended command. The server calls it at its exit, when that command will not
-// continue.
+// EndBusy clears state.Busy and wakes everything that waits for the suspended command. The server also calls it at its
+// exit, when that command will not continue.
 func (e *Engine) EndBusy() {
 	e.States.Set(state.Busy, false)
-	e.Pauses.Recheck() // the primary's commands were postponed
+	e.Pauses.Recheck() // Release the primary's commands, which were postponed meanwhile.
 	e.idle.Broadcast()
 }
 
@@ -79,8 +80,8 @@ func (c *Call) BusyError() error {
 }
 
 // Yield lets the loop serve other clients in the middle of a command that declares Yields. They get the error busy,
-// unless their command has AllowBusy. The data's clock stands still, and c.Argv may be a copy afterwards. Where no
-// client can be served, as under DEBUG LOADAOF, Yield returns at once.
+// unless their command has AllowBusy. The time that the command sees for expiry does not advance, and c.Argv may be a
+// copy afterwards. Where no client can be served, as under DEBUG LOADAOF, Yield returns at once.
 func (c *Call) Yield(busy error) { c.engine.Yield(busy) }
 
 // Yield is Call.Yield for work that the shell does on behalf of the running command.
@@ -92,7 +93,8 @@ func (e *Engine) Yield(busy error) {
 }
 
 // Converse sends the client a reply in the middle of its command. With listen it yields until the client's next
-// request, which it returns instead of executing. nil means that the client has left, or StopListening was called.
+// request, and returns that request instead of executing it. nil means that the client has left, or StopListening was
+// called.
 func (c *Call) Converse(reply []byte, listen bool, busy error) [][]byte {
 	s := &c.engine.suspended
 	s.output = reply
@@ -102,14 +104,14 @@ func (c *Call) Converse(reply []byte, listen bool, busy error) [][]byte {
 	return s.input
 }
 
-// StopListening continues a Converse without the client's request.
+// StopListening makes a waiting Converse return without a request from the client.
 func (c *Call) StopListening() { c.engine.suspended.listening = false }
 
-// TimeUs is the time that TIME replies, in Unix microseconds. As in Valkey, it stands still until the command has
-// yielded and then moves with the other clients' time. Otherwise a script that waits for a time would never end.
+// TimeUs is the time that TIME replies, in Unix microseconds. As in Valkey, it is frozen until the command has yielded,
+// and then follows the time that other clients see. Otherwise a script that waits for a time would never end.
 func (c *Call) TimeUs() int64 { return c.engine.Clocks().WallUs() }
 
-// Clocks is the time of Call.TimeUs by both clocks, for the shell.
+// Clocks returns the time of Call.TimeUs as both monotonic and wall time, for the shell.
 func (e *Engine) Clocks() clock.Reading {
 	if s := &e.suspended; s.running && e.Busy() {
 		return s.saved.clock.Clocks()
@@ -138,7 +140,7 @@ func (e *Engine) mayYield(c *Call) bool {
 	return !c.Cmd.Is("exec") || c.Client.Multi != nil && command.Flag(c.Client.Multi.Flags).Has(command.Yields)
 }
 
-// callOnCoroutine is call for a command that may yield. It reports whether the command has ended.
+// callOnCoroutine is Engine.call for a command that may yield. It reports whether the command has ended.
 func (e *Engine) callOnCoroutine(c *Call) bool {
 	s := &e.suspended
 	if s.next == nil {
@@ -161,9 +163,9 @@ func (e *Engine) callOnCoroutine(c *Call) bool {
 	return false
 }
 
-// coroutine lives as long as the engine.
+// coroutine is the body of the coroutine, which runs one suspended.call after another for the life of the engine.
 func (e *Engine) coroutine(yield func(struct{}) bool) {
-	debug.SetPanicOnFault(true) // as the loops do
+	debug.SetPanicOnFault(true) // Turn memory faults into panics, as the event loops do.
 	s := &e.suspended
 	s.yield = yield
 	for {

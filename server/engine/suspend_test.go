@@ -27,7 +27,7 @@ func TestYield(t *testing.T) {
 		{"c2: DISCARD", "OK"},
 		{"w: MULTI", "OK"},
 		{"w: EXEC", "(nil)"},
-		// One that yields in a transaction puts the whole of it aside.
+		// A command that yields inside a transaction suspends the whole transaction.
 		{"MULTI", "OK"},
 		{"SET x 1", "QUEUED"},
 		{"SLOW 2 a b", "QUEUED"},
@@ -44,8 +44,8 @@ func TestYield(t *testing.T) {
 	}
 }
 
-// TestYieldReplayed: a command of the append-only file lets others in when the server starts, and runs as any other
-// below one that reads the file again.
+// TestYieldReplayed checks that a command of the append-only file yields to other clients during the load at startup,
+// but does not yield when another command reloads the file.
 func TestYieldReplayed(t *testing.T) {
 	replay := func(e *engine.Engine) error {
 		argv := enginetest.Words(resp.AppendCommand(nil, "slow", "3", "a", "b"))
@@ -84,7 +84,7 @@ func TestYieldReplayed(t *testing.T) {
 	}
 }
 
-// TestYieldWithoutClient: one that hangs up leaves a change that is whole.
+// TestYieldWithoutClient checks that a suspended command runs to its end even if its client disconnects.
 func TestYieldWithoutClient(t *testing.T) {
 	s := enginetest.New(t, []engine.Command{enginetest.Slow}, stringfamily.Commands)
 	s.Step("run", "c2: SLOW 3 a b")

@@ -20,13 +20,13 @@ import (
 )
 
 const (
-	// hugeFields is how many fields make a hash that no command should hold everybody up for.
+	// hugeFields is enough fields to make a hash huge, so that commands process it in a task.
 	hugeFields = 5000
-	// copiedFields keep a COPY busy for as many slices, since its steps are longer.
+	// copiedFields is enough fields to keep a COPY, whose steps are longer, busy for as many slices.
 	copiedFields = 8 * hugeFields
 )
 
-// fillHash has a client make a hash of fields that all have the same value.
+// fillHash makes a client create a hash of hugeFields fields that all have the same value.
 func fillHash(s *enginetest.Server, client, key, value string) {
 	fillFields(s, client, key, value, hugeFields)
 }
@@ -52,7 +52,7 @@ func finish(t *testing.T, s *enginetest.Server, client string) string {
 	return reply
 }
 
-// restore has a client restore a payload, which stays as it is.
+// restore makes a client RESTORE a copy of payload.
 func restore(s *enginetest.Server, client, key string, payload []byte) {
 	s.Exec(s.Client(client), [][]byte{
 		[]byte("RESTORE"), []byte(key), []byte("0"), bytes.Clone(payload), []byte("REPLACE"),
@@ -70,7 +70,7 @@ func digest(s *enginetest.Server, key string) (d store.Digest) {
 	return d
 }
 
-// TestDumpInSlices: a payload has the value of one moment, whatever happens to the key while it is made.
+// TestDumpInSlices checks that a payload holds the value of one moment, whatever happens to the key while it is built.
 func TestDumpInSlices(t *testing.T) {
 	for _, change := range []string{
 		"PING", "HSET h field:3900 new", "HSET h field:3900 new field:1 new x y", "RENAME h other", "EXPIRE h 100",
@@ -98,7 +98,8 @@ func TestDumpInSlices(t *testing.T) {
 	}
 }
 
-// TestCopyInSlices: meanwhile the source can be read, and commands that write to it wait until the copy is there.
+// TestCopyInSlices checks that during a COPY the source can be read, and that writes to it wait until the copy is
+// stored.
 func TestCopyInSlices(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillFields(s, "c1", "h", "old", copiedFields)
@@ -122,8 +123,8 @@ func TestCopyInSlices(t *testing.T) {
 	}
 }
 
-// TestDamagedPayload: a payload that is read in slices has the reply, and leaves the value, of one that is read
-// in one step.
+// TestDamagedPayload checks that a damaged payload gets the same reply, and leaves the same value, whether it is parsed
+// in slices or in one step.
 func TestDamagedPayload(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillHash(s, "c1", "h", "value")
@@ -152,7 +153,8 @@ func TestDamagedPayload(t *testing.T) {
 	}
 }
 
-// TestTaskWithoutClient: what a task holds goes with its client, and the next in line is done.
+// TestTaskWithoutClient checks that a task's resources are freed when its client disconnects, and that the next task
+// then runs.
 func TestTaskWithoutClient(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillHash(s, "c1", "h", "v")
@@ -167,7 +169,8 @@ func TestTaskWithoutClient(t *testing.T) {
 	}
 }
 
-// TestTasksOfOtherClients: a client that tracks keys, or wants no replies, holds nobody up either.
+// TestTasksOfOtherClients checks that the commands of a client with CLIENT TRACKING or CLIENT REPLY OFF also run as
+// tasks, and so do not stall other clients.
 func TestTasksOfOtherClients(t *testing.T) {
 	for _, mode := range []string{"CLIENT TRACKING on", "CLIENT REPLY off"} {
 		s := enginetest.New(t, families.All()...)
@@ -183,7 +186,7 @@ func TestTasksOfOtherClients(t *testing.T) {
 	}
 }
 
-// TestTaskOfStream: the primary's stream steps its own task, and the task ends with the link.
+// TestTaskOfStream checks that a task of the primary's stream is stepped by that stream, and ends when the link closes.
 func TestTaskOfStream(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillFields(s, "c1", "h", "v", copiedFields)
@@ -211,7 +214,7 @@ func TestTaskOfStream(t *testing.T) {
 	}
 }
 
-// TestNoTaskInExec: where a client must not wait, the value is dumped in one step.
+// TestNoTaskInExec checks that inside EXEC, where a client must not wait, the value is dumped in one step.
 func TestNoTaskInExec(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillHash(s, "c1", "h", "v")
@@ -245,7 +248,8 @@ func (m *mirror) Append(db int, wire []byte) {
 }
 
 // TestHugeValuesInOrder copies huge values while other clients write to them. A second server that replays the effects
-// must have the same data after each: so the commands have a serial order that explains all replies.
+// must have the same data after each command, which shows that the commands have a serial order that explains all
+// replies.
 func TestHugeValuesInOrder(t *testing.T) {
 	deferred := 0
 	for seed := range uint64(2) {
@@ -278,7 +282,8 @@ func TestHugeValuesInOrder(t *testing.T) {
 			case 11:
 				line = "PEXPIRE " + key() + " " + strconv.Itoa(r.IntN(50))
 			case 12:
-				line = "EVAL redis.call('HSET',ARGV[1],'" + field + "','s') 0 " + key() // a key that is not declared
+				// The script writes a key that it does not declare.
+				line = "EVAL redis.call('HSET',ARGV[1],'" + field + "','s') 0 " + key()
 			case 13:
 				line = []string{"FLUSHALL", "SWAPDB 0 1", "DUMP " + key(), "SWAPDB 1 0"}[r.IntN(4)]
 			default:
@@ -298,7 +303,7 @@ func TestHugeValuesInOrder(t *testing.T) {
 			if i%8 > 0 {
 				continue
 			}
-			m.s.Store.SetClock(s.Engine.Front.Clocks()) // digests leave out fields whose time has passed
+			m.s.Store.SetClock(s.Engine.Front.Clocks()) // Sync the clocks, as digests leave out expired fields.
 			for _, k := range []string{"a", "b", "c"} {
 				if digest(s, k) != digest(m.s, k) {
 					t.Fatalf("seed %d: after %d commands, %s the last, %s differs", seed, i, line, k)
@@ -314,7 +319,7 @@ func TestHugeValuesInOrder(t *testing.T) {
 	}
 }
 
-// packing is an engine.Migrator that leaves a migration to the test.
+// packing is an engine.Migrator that only keeps the migration, for the test to drive.
 type packing struct {
 	engine.Migrator
 	m *engine.Migration
@@ -322,7 +327,8 @@ type packing struct {
 
 func (p *packing) Migrate(m *engine.Migration) { p.m = m }
 
-// TestPackInSlices: MIGRATE takes a huge value in several holds of the lock, behind the small ones before it.
+// TestPackInSlices checks that MIGRATE packs a huge value over several holds of the lock, after the small values that
+// precede it.
 func TestPackInSlices(t *testing.T) {
 	s, p := enginetest.New(t, families.All()...), &packing{}
 	s.Engine.Migrator = p
@@ -348,8 +354,8 @@ func TestPackInSlices(t *testing.T) {
 	p.m.End(nil)
 }
 
-// TestRoleChangesMeanwhile: a command that would write is refused if the server has become a replica by the time at
-// which it takes effect.
+// TestRoleChangesMeanwhile checks that a write with a task is refused if the server has become a replica by the time
+// the task ends.
 func TestRoleChangesMeanwhile(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillFields(s, "c1", "h", "v", copiedFields)
@@ -366,7 +372,7 @@ func TestRoleChangesMeanwhile(t *testing.T) {
 	}
 }
 
-// TestCopyKeepsItsName: COPY does not wait for its own hold on the name.
+// TestCopyKeepsItsName checks that a COPY to the same key name in another database does not wait for its own key lock.
 func TestCopyKeepsItsName(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillFields(s, "c1", "h", "v", copiedFields)
@@ -379,8 +385,8 @@ func TestCopyKeepsItsName(t *testing.T) {
 	}
 }
 
-// TestCopyOfTablesStandsAlone: a copy that is made bucket by bucket shares no long element with its source, and can be
-// changed like any other value.
+// TestCopyOfTablesStandsAlone checks that a copy made bucket by bucket shares no long element with its source, and can
+// be changed like any other value.
 func TestCopyOfTablesStandsAlone(t *testing.T) {
 	for _, c := range []struct {
 		add, remove string
@@ -411,7 +417,8 @@ func TestCopyOfTablesStandsAlone(t *testing.T) {
 	}
 }
 
-// TestCopyStepCountsLongElements: a bucket only refers to its long elements, yet they must end a step.
+// TestCopyStepCountsLongElements checks that long elements count toward the size of a copy step, although a bucket only
+// refers to them.
 func TestCopyStepCountsLongElements(t *testing.T) {
 	s := enginetest.New(t, families.All()...)
 	fillFields(s, "c1", "h", strings.Repeat("v", 8<<10), 2000)

@@ -20,21 +20,23 @@ type cachingClient struct {
 	*session.Client
 	mode  string
 	cache map[string]string
-	later []resp.Value // messages that came behind a reply
+	// later holds the push messages that arrived after a reply.
+	later []resp.Value
 }
 
-// missing is what a cache has of a key that does not exist.
+// missing is the cached value of a key that does not exist.
 const missing = "(missing)"
 
 var cachingModes = []string{"", "NOLOOP", "OPTIN", "OPTOUT", "BCAST", "BCAST NOLOOP", "BCAST PREFIX k PREFIX l"}
 
-// caches are the clients of a test, on a server whose keys are few.
+// caches holds the caching clients of a test, on a server with few keys.
 type caches struct {
-	t    *testing.T
-	s    *enginetest.Server
-	rng  *rand.Rand
-	all  []*cachingClient
-	last string // what was run
+	t   *testing.T
+	s   *enginetest.Server
+	rng *rand.Rand
+	all []*cachingClient
+	// last is the last command that was run, for failure messages.
+	last string
 }
 
 func (m *caches) connect(mode string) *cachingClient {
@@ -46,7 +48,8 @@ func (m *caches) connect(mode string) *cachingClient {
 	return c
 }
 
-// do runs a command and returns its reply. What comes ahead of the reply is obeyed before, what comes behind it later.
+// do runs a command and returns its reply. Invalidations that arrive before the reply are applied at once, and those
+// after it later.
 func (m *caches) do(c *cachingClient, command string) (reply resp.Value) {
 	m.t.Helper()
 	m.last = fmt.Sprintf("%q: %s", c.mode, command)
@@ -67,7 +70,7 @@ func (m *caches) do(c *cachingClient, command string) (reply resp.Value) {
 	return reply
 }
 
-// taken takes what the client was sent.
+// taken drains and parses the client's output.
 func (c *cachingClient) taken() (all []resp.Value) {
 	r := resp.NewReader(bytes.NewReader(c.W.Joined(0)))
 	c.W.Buf = c.W.Buf[:0]
@@ -89,7 +92,7 @@ func (c *cachingClient) obey(push resp.Value) {
 	}
 }
 
-// listen has clients take the messages that they were sent.
+// listen makes the clients apply the invalidations that they were sent.
 func (m *caches) listen(all ...*cachingClient) {
 	for _, c := range all {
 		for _, v := range append(c.later, c.taken()...) {
@@ -106,14 +109,14 @@ func (c *cachingClient) keep(key string, v resp.Value) {
 	}
 }
 
-// read has a client read keys, in one of the ways in which it may keep them.
+// read makes a client read the keys a and b, and cache them if its tracking mode allows.
 func (m *caches) read(c *cachingClient, a, b string) {
 	switch {
 	case c.mode == "OPTIN" && m.rng.IntN(2) == 0, c.mode == "OPTOUT" && m.rng.IntN(2) == 0:
 		if c.mode == "OPTOUT" {
 			m.do(c, "CLIENT CACHING NO")
 		}
-		m.do(c, "MGET "+a+" "+b) // and keeps nothing
+		m.do(c, "MGET "+a+" "+b) // This read is not tracked, so it is not cached.
 		return
 	case c.mode == "OPTIN":
 		m.do(c, "CLIENT CACHING YES")
@@ -133,7 +136,8 @@ func (m *caches) read(c *cachingClient, a, b string) {
 	c.keep(b, v.Elems[2])
 }
 
-// write changes data. Who has asked for NOLOOP knows of its own changes.
+// write runs a random write. A NOLOOP client is not told of its own changes, so it drops the keys from its cache
+// itself.
 func (m *caches) write(c *cachingClient, a, b string) {
 	n := m.rng.IntN(1000)
 	writes := []string{
@@ -149,7 +153,7 @@ func (m *caches) write(c *cachingClient, a, b string) {
 	}
 }
 
-// check compares what the clients believe with what there is.
+// check compares each client's cache with the server's data.
 func (m *caches) check(step int) {
 	db := m.s.Store.DB(0)
 	for _, c := range m.all {
@@ -167,9 +171,9 @@ func (m *caches) check(step int) {
 
 const cacheSteps = 4000
 
-// TestCachesAreNeverStale has clients of every mode keep what they read, while everybody writes, keys expire and are
-// evicted, and the table of what was read overflows. What is in a cache once its client has taken its messages is what
-// there is.
+// TestCachesAreNeverStale lets clients of every tracking mode cache what they read, while all of them write, keys
+// expire and are evicted, and the tracking table overflows. Once a client has processed its invalidations, its cache
+// must match the data.
 func TestCachesAreNeverStale(t *testing.T) {
 	m := &caches{t: t, s: enginetest.New(t, families.All()...), rng: rand.New(rand.NewPCG(5, 6))}
 	m.s.Config.TrackingTableMaxKeys = 5
@@ -207,7 +211,8 @@ func TestCachesAreNeverStale(t *testing.T) {
 	}
 }
 
-// TestReadersThatLeave: what a client has read costs nothing when it leaves, and is forgotten in time.
+// TestReadersThatLeave checks that a disconnect does no work on the tracking table, and that the client's entries are
+// removed eventually.
 func TestReadersThatLeave(t *testing.T) {
 	m := &caches{t: t, s: enginetest.New(t, families.All()...), rng: rand.New(rand.NewPCG(7, 8))}
 	e := m.s.Engine
@@ -230,10 +235,10 @@ func TestReadersThatLeave(t *testing.T) {
 	}
 }
 
-// TestManyReaders: one change is told to each of them once.
+// TestManyReaders checks that each reader of a key gets exactly one invalidation for a change.
 func TestManyReaders(t *testing.T) {
 	m := &caches{t: t, s: enginetest.New(t, families.All()...), rng: rand.New(rand.NewPCG(9, 10))}
-	for range 600 { // more than a set of numbers holds before it becomes a table
+	for range 600 { // This is more readers than an intset holds, so their set becomes a hash table.
 		c := m.connect("")
 		m.do(c, "GET k")
 		m.all = append(m.all, c)

@@ -8,10 +8,11 @@ import (
 )
 
 const (
-	// queuedArgumentBytes is what a queued argument counts beside its bytes, as in Valkey.
+	// queuedArgumentBytes is the overhead that is counted for each queued argument, as in Valkey.
 	queuedArgumentBytes = 8
-	// largeQueue is the size, in bytes, from which a queue stops counting as soon as it has run. The pipeline's next
-	// command would otherwise evict keys for the queue and for the data that it has become.
+	// largeQueue is the size in bytes at or above which EXEC updates the client's memory count as soon as the queue has
+	// run. Otherwise the pipeline's next command would evict keys to make room for both the freed queue and the data that
+	// it has become.
 	largeQueue = 64 << 10
 )
 
@@ -58,7 +59,8 @@ func (e *Engine) queue(c *Call) {
 	c.Reply.Simple("QUEUED")
 }
 
-// enqueue reports false if the process has no memory for the command. A replay client must not skip one.
+// enqueue adds the command to the transaction's queue, and returns false if the process has no memory for it. A replay
+// client's command is queued regardless, as it must not be skipped.
 func (e *Engine) enqueue(c *Call) bool {
 	queue := &c.Client.Multi.Queue
 	if release := waiting.Retain(&c.Call); release != nil {
@@ -143,16 +145,17 @@ func (c *Call) Exec(conditionsHold func(*Call) (bool, error)) error {
 	return nil
 }
 
-// spillsEffects reports whether the transaction's effects may leave while it runs. Nothing may come between them then:
-// no other client, and no change of the sinks.
+// spillsEffects reports whether the transaction's effects may be propagated while it is still running. That requires
+// that nothing can come between them: no other client's effects, and no change of the sinks.
 func (c *Call) spillsEffects() bool {
 	e, cl := c.engine, c.Client
 	return e.depth == 1 && e.moduleAccess == nil && !replaysAOF(cl) &&
 		command.Flag(cl.Multi.Flags)&(command.Admin|command.Yields) == 0
 }
 
-// affordsEffects reports whether the process has room for the effects of a large transaction, which cannot stop
-// halfway. They are taken to be as long as its queue, in each place where they wait.
+// affordsEffects reports whether the process has memory for the effects of a large transaction, which cannot stop
+// halfway. It assumes one copy of the queue in each buffer that will hold them: the AOF's, the replication stream's and
+// the effect log's.
 func (c *Call) affordsEffects() bool {
 	e, cl := c.engine, c.Client
 	if cl.QueuedBytes < largeQueue || cl.Replays || !command.Flag(cl.Multi.Flags).Has(command.Write) {
@@ -172,7 +175,7 @@ func (c *Call) affordsEffects() bool {
 // runQueue runs the queued commands, and writes the array of their replies.
 func (c *Call) runQueue() {
 	e, cl := c.engine, c.Client
-	queue := cl.Multi.Queue // the client may be disconnected while a script has yielded
+	queue := cl.Multi.Queue // Take over the queue, as the client may be disconnected while a script has yielded.
 	cl.Multi.Queue = session.Queue{}
 	spills := c.spillsEffects()
 	mark := len(c.Reply.Buf)
@@ -182,14 +185,16 @@ func (c *Call) runQueue() {
 		if spills {
 			e.Effects.Spill()
 		}
-		if !c.Reply.Spill() && !cl.CloseASAP { // the writes have to run, so only the connection can be given up
+		// There is no memory for the reply. The writes must still run, so close the connection.
+		if !c.Reply.Spill() && !cl.CloseASAP {
 			e.Front.CloseForMemory(cl)
 		}
 		e.Front.OutputGrew(cl)
 		if cl.CloseASAP || cl.Replays {
-			c.Reply.Cut(mark) // the reply has no reader
+			c.Reply.Cut(mark) // The reply will never be read.
 		}
-		if cl.Replays && cl.CloseASAP { // after a failed SELECT, the rest would overwrite the keys of another database
+		// Stop here: after a failed SELECT, the remaining commands would overwrite the keys of another database.
+		if cl.Replays && cl.CloseASAP {
 			break
 		}
 	}
@@ -201,7 +206,8 @@ func (e *Engine) execQueued(cl *session.Client, argv [][]byte) {
 	defer e.pop()
 	c.bind(e.Cmds.Lookup(argv))
 	c.StartNs, c.inExec = e.Front.LastNs, true
-	if !c.known || c.flags.Has(command.OfModule) && !c.Cmd.ArityOK(len(argv)) { // the transaction has unloaded a module
+	// An earlier command of the transaction has unloaded a module.
+	if !c.known || c.flags.Has(command.OfModule) && !c.Cmd.ArityOK(len(argv)) {
 		e.fail(c, session.ErrUnknown(argv))
 		return
 	}

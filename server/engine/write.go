@@ -10,14 +10,15 @@ import (
 	"valkey/store/rdb"
 )
 
-// Write is a write handle, the only way to change a key. A handler opens it (Call.Write and its variants), which looks
-// the key up, deletes an expired one for good and checks the type; it changes the value through the methods, which mind
-// running cuts and the accounting of memory; and it ends the change with Done, which does all that must follow:
-// transactions that watch the key, clients that wait for it, the count of changes, the event, and that the command is
-// replicated and logged. A handle that has changed nothing needs no end.
+// Write is a write handle, the only way to change a key. A handler opens it with Call.Write or a variant, which looks
+// the key up, deletes it if it has expired, and checks the type. The handler changes the value through the handle's
+// methods, which preserve old values for running snapshot cuts and account for memory. It ends the change with Done,
+// which does all that must follow: it fails the transactions that watch the key, serves blocked clients, counts the
+// change, publishes the keyspace event, and marks the command for replication and the AOF. A handle that has changed
+// nothing needs no Done.
 //
-// Builds with the tag invariants panic at a change without its end, an end without a change, a change by a read-only
-// command, and one of a key that the command does not declare for writing.
+// Builds with the tag invariants panic at a change that is not ended, an end without a change, a change by a read-only
+// command, and a change of a key that the command does not declare for writing.
 type Write struct {
 	c    *Call
 	key  KeyName
@@ -27,11 +28,11 @@ type Write struct {
 	editing bool
 	// emptied is true if an edit has removed the last element, and the key with it.
 	emptied bool
-	// wrote is true while a change awaits its end. Only builds with the tag invariants set it.
+	// wrote is true from a change until Done or a variant ends it. Only builds with the tag invariants set it.
 	wrote bool
 }
 
-// Write opens a write handle on a key that must hold a value of a type or nothing.
+// Write opens a write handle on k. It returns ErrWrongType if the key exists with a type other than t.
 func (c *Call) Write(k KeyName, t store.Type) (w Write, err error) {
 	err = w.open(c, c.DB, k, t)
 	return w, err
@@ -49,24 +50,24 @@ func (c *Call) WriteAnyIn(db int, k KeyName) (w Write) {
 	return w
 }
 
-// ReadWrite is Write for a command that replies the value too: it counts hit or miss as Read does.
+// ReadWrite is Write for a command that also replies with the value: it counts a hit or a miss as Read does.
 func (c *Call) ReadWrite(k KeyName, t store.Type) (Write, error) {
 	w := Write{c: c, key: k, edit: c.DB.At(c.Read(k))}
 	_, err := mustBe(w.Entry(), t)
 	return w, err
 }
 
-// WriteAsIs is WriteAny that takes the key as it lies there, expired or not, and leaves no trace of looking.
+// WriteAsIs is WriteAny for the key as it is stored, even if expired. It updates neither statistics nor LRU or LFU.
 func (c *Call) WriteAsIs(k KeyName) Write {
 	c.touches(k)
 	return Write{c: c, key: k, edit: c.DB.At(c.DB.Find(k.Name, k.Hash))}
 }
 
-// anyType is no type.
+// anyType is a sentinel that makes open skip the type check.
 const anyType store.Type = 255
 
-// open is separate from the functions that return a handle, so that they are inlined and the handle is made where the
-// handler keeps it: copying it through two results costs more than looking the key up.
+// open initializes w in place. It is separate from the functions that return a handle, so that they are inlined and the
+// handle is built in the handler's variable: copying it through two return values costs more than the lookup.
 func (w *Write) open(c *Call, db *store.DB, k KeyName, t store.Type) error {
 	w.c, w.key = c, k
 	if c.Config.HotkeysTopK != 0 {
@@ -89,8 +90,8 @@ func (w *Write) Exists() bool { return w.edit.Entry().Exists() }
 // Entry returns the value as it is now, to be read.
 func (w *Write) Entry() store.Entry { return w.edit.Entry() }
 
-// SetString stores a string, as a number if it spells one, in place of a value of any type or none. at is Unix
-// milliseconds, store.NoExpire or store.KeepTTL.
+// SetString stores a string, integer-encoded if it is a number, replacing any existing value. at is the expiry time in
+// Unix milliseconds, store.NoExpire or store.KeepTTL.
 func (w *Write) SetString(text []byte, at int64) {
 	if w.edit.Entry().Exists() {
 		if w.c.Server.Observers.WantDepartures() {
@@ -104,7 +105,7 @@ func (w *Write) SetString(text []byte, at int64) {
 	w.created()
 }
 
-// SetText is SetString that stores a number as the text it is; the deadline stays.
+// SetText is SetString without the integer encoding of numbers. It keeps the expiry time.
 func (w *Write) SetText(text []byte) {
 	was := w.edit.Entry().Exists()
 	w.edit.Became(w.edit.DB().SetText(w.key.Name, w.key.Hash, text, store.KeepTTL))
@@ -114,20 +115,20 @@ func (w *Write) SetText(text []byte) {
 	w.note()
 }
 
-// SetInt stores a number; the deadline stays.
+// SetInt stores a number, and keeps the expiry time.
 func (w *Write) SetInt(n int64) {
 	switch {
 	case !w.edit.Entry().Exists():
 		w.edit.Became(w.edit.DB().SetInt(w.key.Name, w.key.Hash, n, store.NoExpire))
 		w.created()
-	case !w.edit.DB().SetIntAt(w.edit.Entry(), n): // a number as text, such as an APPEND leaves
+	case !w.edit.DB().SetIntAt(w.edit.Entry(), n): // The old number is stored as text, as after an APPEND.
 		w.edit.Became(w.edit.DB().SetInt(w.key.Name, w.key.Hash, n, store.KeepTTL))
 	}
 	w.note()
 }
 
-// Bytes makes a string, which may be missing, n bytes long and returns bytes from..to of it, to be written: the others
-// stay, new ones are zero.
+// Bytes resizes the string to n bytes, creating it if necessary, and returns its bytes from..to for writing. The other
+// bytes keep their contents, and new ones are zero.
 func (w *Write) Bytes(n, from, to int) []byte {
 	if !w.edit.Entry().Exists() {
 		w.SetString(nil, store.NoExpire)
@@ -138,7 +139,7 @@ func (w *Write) Bytes(n, from, to int) []byte {
 	return b
 }
 
-// SetExpire gives a value that exists a deadline in Unix milliseconds, or takes it away with store.NoExpire.
+// SetExpire sets the expiry time of an existing key in Unix milliseconds, or removes it if at is store.NoExpire.
 func (w *Write) SetExpire(at int64) {
 	w.edit.Became(w.edit.DB().SetExpire(w.edit.Entry(), at))
 	w.note()
@@ -166,20 +167,20 @@ func (w *Write) deleteAs(why observe.Departure) bool {
 	return true
 }
 
-// MoveTo takes the value, with its deadline, to another handle, in place of what is there. The two are one change: one
-// handle ends with Done, the other with Also.
+// MoveTo moves the value, with its expiry time, to the key of the handle to, replacing any value there. This counts as
+// one change: one handle ends with Done, the other with Also.
 func (w *Write) MoveTo(to *Write) {
 	to.Delete()
 	w.leaving(observe.Deleted)
-	en := w.edit.DB().Find(w.key.Name, w.key.Hash) // what was found is good until the next write
+	en := w.edit.DB().Find(w.key.Name, w.key.Hash) // Look the key up again: an entry is valid only until the next write.
 	to.edit.Became(w.edit.DB().Move(en, w.key.Hash, to.edit.DB(), to.key.Name, to.key.Hash))
 	w.edit.Became(store.Entry{})
 	w.note()
 	to.created()
 }
 
-// Put stores a value that was read from a payload in place of what is there. It fails, and changes nothing, if the
-// payload makes no value or there is no memory for it.
+// Put stores a value that was parsed from a RESTORE payload, replacing any existing value. It fails, and changes
+// nothing, if the payload does not form a valid value or there is no memory for it.
 func (w *Write) Put(v *rdb.Value, at int64) error {
 	if _, opaque := v.Opaque(); opaque {
 		return w.putOpaque(v, at)
@@ -194,7 +195,7 @@ func (w *Write) Put(v *rdb.Value, at int64) error {
 	}
 	en, err := v.Put(db, w.key.Name, w.key.Hash, at)
 	if err != nil {
-		w.c.acceptWrites() // nobody sees what became of it
+		w.c.acceptWrites() // The failed Put has written nothing that a client can see.
 		return err
 	}
 	if db != w.edit.DB() {
@@ -207,8 +208,8 @@ func (w *Write) Put(v *rdb.Value, at int64) error {
 	return nil
 }
 
-// Edit begins a change of a value that is no string, which the package of its kind makes and Done ends. A missing value
-// is made, without an element.
+// Edit begins a change of a non-string value, which the package of kind k carries out and Done ends. If the key is
+// missing, an empty value is created.
 func (w *Write) Edit(k store.Kind) *store.Edit {
 	switch {
 	case w.editing:
@@ -231,29 +232,30 @@ func (w *Write) created() {
 	w.Event(configs.NotifyNew, "new")
 }
 
-// Wake wakes the clients that wait for a value of this type at the key. A new key does so by itself; others do where
-// there is more for a client that has had what was there, as in a stream.
+// Wake wakes the clients that wait for a value of this type at the key. Creating a key does so automatically. A handler
+// calls Wake when it adds to an existing value that clients may be blocked on, such as a stream.
 func (w *Write) Wake() {
 	if t := w.c.Server.Waiting; t.AnyKeys() {
 		t.KeyFilled(w.edit.DB().ID(), w.key.Name, w.edit.Entry().Type())
 	}
 }
 
-// Done ends a change, which counts as one, with its event.
+// Done ends a change, counts it as one change, and publishes its keyspace event.
 func (w *Write) Done(class configs.NotifyFlags, event string) { w.end(1, class, event) }
 
-// DoneMany is Done for a change that counts as several, such as one of many elements.
+// DoneMany is Done for a change that counts as several, such as a change of many elements.
 func (w *Write) DoneMany(changes int, class configs.NotifyFlags, event string) {
 	w.end(int64(changes), class, event)
 }
 
-// Noted ends a change of what a value keeps beside its data, such as who has read it: transactions that watch the key
-// do not mind. It counts as so many changes.
+// Noted ends a change of a value's metadata, such as which consumer has read it. It does not fail the transactions that
+// watch the key. changes is added to the count of changes.
 func (w *Write) Noted(changes int64) {
 	w.finish(changes)
 }
 
-// Also ends the part of a change that another handle's Done counts, such as the other name of RENAME.
+// Also is Done for the second key of a change, such as the other key of RENAME. It adds nothing to the count of
+// changes.
 func (w *Write) Also(class configs.NotifyFlags, event string) { w.end(0, class, event) }
 
 func (w *Write) end(changes int64, class configs.NotifyFlags, event string) {
@@ -283,7 +285,7 @@ func (w *Write) finish(changes int64) {
 	}
 }
 
-// endEdit ends the change of a value, and removes one that has no element left.
+// endEdit ends the edit of a value, and deletes the key if no element is left.
 func (w *Write) endEdit() {
 	en := w.edit.End()
 	w.editing = false
@@ -296,7 +298,7 @@ func (w *Write) endEdit() {
 	}
 }
 
-// Event publishes a further event of the key, behind that of Done.
+// Event publishes an additional keyspace event for the key, besides the one of Done.
 func (w *Write) Event(class configs.NotifyFlags, event string) {
 	if w.c.Server.Events.Wanted(class) {
 		w.publish(class, event)
@@ -307,8 +309,8 @@ func (w *Write) publish(class configs.NotifyFlags, event string) {
 	w.c.Server.Events.Publish(class, event, w.edit.DB().ID(), w.key.Name)
 }
 
-// DeletePast deletes the key, which exists and which a client has given a deadline that is over already, and ends the
-// change: elsewhere it is a deletion.
+// DeletePast deletes an existing key to which a client has given an expiry time in the past, and ends the change. The
+// command is propagated as a deletion.
 func (w *Write) DeletePast() {
 	c := w.c
 	w.deleteAs(observe.Expired)
@@ -317,13 +319,14 @@ func (w *Write) DeletePast() {
 	w.Done(configs.NotifyExpired, "expired")
 }
 
-// Remove deletes the key, which exists, on behalf of a command that elsewhere is a plain DEL, and ends the change.
+// Remove deletes an existing key and ends the change. The command is propagated as a plain DEL.
 func (w *Write) Remove() {
 	w.Delete()
 	w.Done(configs.NotifyGeneric, "del")
 	w.c.Effect(wordDel, w.key.Name)
 }
 
-// KeepPace frees garbage for what the command has stored so far, as the engine does between commands. It is for one
-// that stores far more than its request holds. No write may be open, and entries that were read become invalid.
+// KeepPace frees garbage in proportion to what the command has stored so far, as the engine does between commands. It
+// is for a command that stores far more than its request holds. No Write may be open, and entries that were read become
+// invalid.
 func (c *Call) KeepPace() { c.Store.KeepPace() }
