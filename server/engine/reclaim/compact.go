@@ -23,9 +23,9 @@ type Compactor struct {
 	// moved is the store's count of moves when the current round began.
 	moved uint64
 
-	// agedMs is the time at which AgeFreed began its current period.
+	// agedMs is the time at which AgeFreed last marked freed memory as idle.
 	agedMs clock.Instant
-	// releaseNs is the monotonic time from which the next slice of idle memory may be released.
+	// releaseNs is the earliest monotonic time at which the next slice of idle memory may be released.
 	releaseNs int64
 }
 
@@ -34,7 +34,7 @@ const (
 	compactSlice = 256
 	// compactLookMs is the time between two measurements of the waste.
 	compactLookMs = 1000
-	// compactRestTime lengthens the rest after a round that moved nothing, by this many times the round's length.
+	// compactRestTime lengthens the pause after a round that moved nothing, by this multiple of the round's duration.
 	compactRestTime = 10
 )
 

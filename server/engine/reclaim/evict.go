@@ -18,9 +18,9 @@ type Evictor struct {
 
 	// running is true while an eviction is unfinished, and so continues after the batch.
 	running bool
-	// outOfMemory is true if the last call of Admit could not make room.
+	// outOfMemory is true if the last call of Admit could not free enough memory.
 	outOfMemory bool
-	// level is the number of bytes that an unfinished eviction has brought memory down to. It is 0 without one.
+	// level is the memory use, in bytes, that an unfinished eviction has reached so far. It is 0 if none is unfinished.
 	level uint64
 	// name is scratch space for the name of the key that is being evicted.
 	name []byte
@@ -38,7 +38,7 @@ const (
 // NewEvictor returns the evictor of one engine.
 func NewEvictor(o Options, memory *Memory) *Evictor { return &Evictor{with: o, memory: memory} }
 
-// Admit makes room for a client's command, and remembers the result for the scripts that the command runs.
+// Admit calls MakeRoom for a client's command, and remembers the result for the scripts that the command runs.
 func (v *Evictor) Admit() (ok bool) {
 	ok = v.MakeRoom()
 	v.outOfMemory = !ok
@@ -55,7 +55,7 @@ func (v *Evictor) Waive() (restore func()) {
 	return func() { v.outOfMemory = was }
 }
 
-// Start has memory checked after the next batch, although no command asks for room.
+// Start schedules a check of maxmemory after the next batch, even if no command triggers one.
 func (v *Evictor) Start() { v.running = v.with.Front.Config.Maxmemory > 0 }
 
 // Running reports whether an eviction is unfinished, and can continue at once.
@@ -98,7 +98,8 @@ func (v *Evictor) MakeRoom() bool {
 	return ok
 }
 
-// HasRoom reports whether what maxmemory limits is within some bytes, garbage aside. It evicts nothing.
+// HasRoom reports whether the memory that counts against maxmemory, not counting garbage, is at most limit bytes. It
+// evicts nothing.
 func (v *Evictor) HasRoom(limit uint64) bool {
 	if v.memory.limited() <= limit {
 		return true
@@ -116,11 +117,12 @@ func (v *Evictor) Unevictable() uint64 {
 	return used - min(used-BaseMemory, uint64(freed))
 }
 
-// freeingSlack divides maxmemory into the excess that is borne while a module frees values in the background.
+// freeingSlack lets memory exceed maxmemory by 1/freeingSlack while a module frees values in the background.
 const freeingSlack = 8
 
-// evict makes room for a slice of time, and reports false if it cannot. Garbage never costs a key or a refusal: the
-// part of it above the limit is freed, and memory does not grow until the rest has been (store.Store.KeepPace).
+// evict frees memory for one time slice, and returns false if nothing more can be evicted. Garbage never causes an
+// eviction or a refusal: the part of it above the limit is freed, and memory does not grow until the remainder has been
+// freed too (store.Store.KeepPace).
 func (v *Evictor) evict() bool {
 	front := v.with.Front
 	st := v.with.Store
@@ -133,7 +135,7 @@ func (v *Evictor) evict() bool {
 			v.running = true
 			break
 		}
-		if st.FreeingOpaque() > 0 { // Nobody knows how much that will free. Its end starts the eviction again.
+		if st.FreeingOpaque() > 0 { // It is unknown how much the module will free. Eviction restarts when it is done.
 			if v.memory.limited() <= cfg.Maxmemory+cfg.Maxmemory/freeingSlack {
 				break
 			}
@@ -178,17 +180,17 @@ func (v *Evictor) evictOne() bool {
 	log.Hold()
 	v.with.Keyspace.Deleted(db.ID(), name, configs.NotifyEvicted, "evicted", cfg.LazyfreeLazyEviction)
 	heard := v.with.States.Any(state.ModuleWork)
-	if heard { // a module may free what it keeps about the key
+	if heard { // A module may free what it keeps about the key.
 		v.moduleWork()
 	}
 	log.Release()
-	log.Propagate(heard) // ahead of the command that asked for room, and not in a transaction with it
+	log.Propagate(heard) // Propagate now, before the command that triggered the eviction and outside its transaction.
 	v.name = session.Emptied(name)
 	return true
 }
 
-// evictionLimit is the time that a command may spend evicting: 500 µs at the default tenacity of 10, linearly less
-// below, growing by 15 % a step above, without end at 100 (maxmemory-eviction-tenacity).
+// evictionLimit returns the time that a command may spend evicting for a maxmemory-eviction-tenacity: 500 µs at the
+// default of 10, linearly less below that, 15 % more for each step above, and unlimited at 100.
 func evictionLimit(tenacity int64) time.Duration {
 	switch {
 	case tenacity <= 10:
@@ -203,7 +205,7 @@ func evictionLimit(tenacity int64) time.Duration {
 	return 1 << 62
 }
 
-// policies are the store's names for maxmemory-policy.
+// policies maps maxmemory-policy to the store's policies.
 var policies = [...]store.Policy{
 	configs.PolicyVolatileLRU:    store.VolatileLRU,
 	configs.PolicyVolatileLFU:    store.VolatileLFU,
@@ -215,10 +217,10 @@ var policies = [...]store.Policy{
 	configs.PolicyNoEviction:     store.NoEviction,
 }
 
-// AgesByFrequency reports whether the eviction policy ages keys by how often they are used, and not by how recently.
+// AgesByFrequency reports whether the eviction policy is an LFU policy.
 func (v *Evictor) AgesByFrequency() bool { return policies[v.with.Front.Config.MaxmemoryPolicy].LFU() }
 
-// SetAging tells the store how keys age, after the configuration has changed.
+// SetAging tells the store whether to track LRU or LFU, and with which parameters, after the configuration has changed.
 func (v *Evictor) SetAging() {
 	cfg := v.with.Front.Config
 	v.with.Store.SetAging(store.Aging{

@@ -15,7 +15,7 @@ import (
 type Expirer struct {
 	with Options
 
-	// inactive is true after DEBUG SET-ACTIVE-EXPIRE 0, which stops both cycles.
+	// inactive is true after DEBUG SET-ACTIVE-EXPIRE 0, which stops both the slow and the fast cycle.
 	inactive bool
 	// fastNs is the monotonic time at which the last fast cycle began.
 	fastNs int64
@@ -34,9 +34,9 @@ type Expirer struct {
 	ends         []int
 }
 
-// The time that active expiry may take at effort 1 is Valkey's. The slow cycle takes a percentage of the time between
-// two ticks. The fast cycle takes a fixed slice after a batch, and starts at most once in twice that time. Each step of
-// effort adds to both.
+// The time budgets of active expiry, which at active-expire-effort 1 are Valkey's. The slow cycle takes a percentage of
+// the time between two ticks. The fast cycle takes a fixed slice after a batch, and starts at most once in twice that
+// time. Each step of effort adds to both.
 const (
 	expireSlowPercent       = 25
 	expireSlowPercentEffort = 2
@@ -44,7 +44,8 @@ const (
 	expireFastSliceEffort   = 250 * time.Microsecond
 )
 
-// expireFieldsPerKey is how many fields a visit to a hash removes, for each key that a round samples.
+// expireFieldsPerKey, times the number of keys that a round samples, is how many expired fields one visit to a hash
+// removes at most.
 const expireFieldsPerKey = 4
 
 // NewExpirer returns the expirer of one engine, with active expiry on.
@@ -53,12 +54,12 @@ func NewExpirer(o Options) *Expirer { return &Expirer{with: o} }
 // SetActive switches background expiry on or off. Commands still delete the expired keys that they meet.
 func (x *Expirer) SetActive(on bool) { x.inactive = !on }
 
-// Held reports whether reads leave expired keys in place.
+// Held reports whether expiry is suspended, so that reads leave expired keys in place.
 func (x *Expirer) Held() bool {
 	return x.with.Front.Config.ImportMode || !x.with.Changes.Allows(change.Expiry)
 }
 
-// Delete deletes a key that has expired. The name must outlive the entry.
+// Delete deletes a key that has expired. name must not point into the entry.
 func (x *Expirer) Delete(db int, name []byte, hash uint64) {
 	x.with.Keyspace.Leaving(db, name, observe.Expired)
 	x.with.Store.DB(db).Unlink(name, hash)
@@ -66,14 +67,14 @@ func (x *Expirer) Delete(db int, name []byte, hash uint64) {
 	x.with.Keyspace.Deleted(db, name, configs.NotifyExpired, "expired", x.with.Front.Config.LazyfreeLazyExpire)
 }
 
-// SlowCycle is the cycle of a tick.
+// SlowCycle runs active expiry for a share of the tick interval. Each tick calls it.
 func (x *Expirer) SlowCycle(tick time.Duration) {
 	effort := time.Duration(x.with.Front.Config.ActiveExpireEffort - 1)
 	x.cycle(false, tick*(expireSlowPercent+expireSlowPercentEffort*effort)/100)
 }
 
-// FastCycle is the cycle after a batch, which works only if the slow cycle could not keep up. After a long batch of
-// writes it may take as long as the batch did, since the batch can have set that many deadlines.
+// FastCycle runs active expiry after a batch, but only if the slow cycle could not keep up. After a long batch of
+// writes it may take as long as the batch did, since the batch may have set correspondingly many TTLs.
 func (x *Expirer) FastCycle() {
 	front, dirty := x.with.Front, x.with.Keyspace.Dirty()
 	slice := expireFastSlice + expireFastSliceEffort*time.Duration(front.Config.ActiveExpireEffort-1)
@@ -131,7 +132,7 @@ func (x *Expirer) cycle(fast bool, budget time.Duration) {
 	x.with.Metrics.LatencyEvent("expire-cycle", time.Duration(took))
 }
 
-// sweepFields removes expired fields of a hash, and the hash with its last field.
+// sweepFields removes expired fields of a hash, and deletes the key if no field is left.
 func (x *Expirer) sweepFields(db *store.DB, en store.Entry) (some, more bool) {
 	front := x.with.Front
 	x.name = append(x.name[:0], en.Key()...)
@@ -170,7 +171,7 @@ func (x *Expirer) sweepFields(db *store.DB, en store.Entry) (some, more bool) {
 	return true, more
 }
 
-// fieldDeletion is the HDEL of the fields that were removed.
+// fieldDeletion builds the HDEL that propagates the removal of the expired fields.
 func (x *Expirer) fieldDeletion() [][]byte {
 	argv, from := make([][]byte, 0, len(x.ends)+2), 0
 	argv = append(argv, wordHDel, x.name)

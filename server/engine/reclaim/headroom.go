@@ -8,7 +8,7 @@ type Headroom interface {
 	Heap(n int) bool
 	// Pages reports whether n more bytes of the arena may become resident.
 	Pages(n int) bool
-	// Tight reports whether the process was near its limit when Heap or Pages last looked.
+	// Tight reports whether the process was near its limit when Heap or Pages last checked.
 	Tight() bool
 	// Mappable returns how many more bytes may be mapped outside the heap; math.MaxInt without a limit.
 	Mappable() int
@@ -29,11 +29,11 @@ func (Boundless) Tight() bool { return false }
 // Mappable is math.MaxInt.
 func (Boundless) Mappable() int { return math.MaxInt }
 
-// Headroom is for work outside the engine lock, and needs no lock itself.
+// Headroom returns the process's Headroom, for work outside the engine lock. It needs no lock itself.
 func (m *Memory) Headroom() Headroom { return m.headroom }
 
-// CanAllocate reports whether a command may allocate n bytes on the heap. The store gives its freed pages back before
-// the answer is no.
+// CanAllocate reports whether a command may allocate n bytes on the heap. Before answering no, it makes the store
+// return its freed pages to the system.
 func (m *Memory) CanAllocate(n int) bool {
 	if m.headroom.Heap(n) {
 		return true
@@ -51,18 +51,19 @@ func (m *Memory) HasPages(n int) bool {
 	return m.headroom.Pages(n)
 }
 
-// HasMargin is session.Budget's. Far from the limit it asks only for what was taken, so that the system's figures are
-// read no more often than that requires.
+// HasMargin implements session.Budget. Far from the limit it checks only for the taken bytes instead of the whole
+// margin, so that the system's figures are read less often.
 func (m *Memory) HasMargin(taken, margin int) bool {
 	return m.headroom.Pages(min(taken, margin)) && !m.headroom.Tight() || m.HasPages(margin)
 }
 
-// leaseMin is the size from which memory for a client comes from the arena. Less is not worth its bookkeeping, and
+// leaseMin is the smallest client buffer that is taken from the arena. A smaller one is not worth its bookkeeping, and
 // would lie between the keys, where compaction cannot move it.
 const leaseMin = 4 << 10
 
-// Take returns n bytes for a client to keep, and what frees them under the engine lock; nil if the process has no
-// memory. It prefers the arena, whose memory is reused at once and then serves the data too. free is nil for the heap.
+// Take allocates n bytes for a client to keep, or returns nil if the process has no memory. It prefers the arena, whose
+// memory can be reused at once, also for data. free must be called under the engine lock, and is nil if buf is on the
+// heap.
 func (m *Memory) Take(n int) (buf []byte, free func()) {
 	if n < leaseMin {
 		return make([]byte, n), nil
@@ -77,7 +78,7 @@ func (m *Memory) Take(n int) (buf []byte, free func()) {
 	return nil, nil
 }
 
-// TakeAnyway is Take for what cannot be refused.
+// TakeAnyway is Take for an allocation that must not fail: it falls back to the heap.
 func (m *Memory) TakeAnyway(n int) (buf []byte, free func()) {
 	if buf, free = m.Take(n); buf == nil {
 		buf = make([]byte, n)
@@ -85,8 +86,8 @@ func (m *Memory) TakeAnyway(n int) (buf []byte, free func()) {
 	return buf, free
 }
 
-// CanStore reports whether the data may grow by n bytes. The store frees its garbage, and gives the pages back, before
-// the answer is no.
+// CanStore reports whether the data may grow by n bytes. Before answering no, it makes the store free its garbage and
+// return the pages to the system.
 func (m *Memory) CanStore(n int) bool {
 	for more := true; !m.headroom.Pages(n); {
 		if !more {

@@ -6,8 +6,9 @@ import (
 	"valkey/store"
 )
 
-// Hidden is where a task builds a value that no client sees yet. It does not count against maxmemory: in Valkey the
-// command takes one step, so nothing is evicted or refused while both it and the value that it replaces exist.
+// Hidden is a database in which a task builds a value that no client sees yet. It does not count against maxmemory:
+// Valkey runs the command in one step, so nothing is evicted or refused while both the new value and the one it
+// replaces exist.
 type Hidden struct {
 	*store.DB
 	aside  *store.Aside
@@ -22,10 +23,10 @@ func (m *Memory) NewHidden() *Hidden {
 	return h
 }
 
-// Bytes returns what it takes of the store's memory.
+// Bytes returns how much of the store's memory the database takes.
 func (h *Hidden) Bytes() int { return h.aside.Bytes() }
 
-// Drop leaves what is in it as garbage. It may be called again.
+// Drop turns the database's contents into garbage, to be freed later. It may be called more than once.
 func (h *Hidden) Drop() {
 	h.aside.Drop(true)
 	h.memory.hidden = slices.DeleteFunc(h.memory.hidden, func(o *Hidden) bool { return o == h })

@@ -17,9 +17,9 @@ type Memory struct {
 
 	// scriptBytes is the size of the texts of scripts and functions.
 	scriptBytes int
-	// staged returns the bytes of a data set that may yet be refused. It is nil while there is none.
+	// staged returns the size in bytes of an incoming data set that may yet be rejected. It is nil while there is none.
 	staged func() int
-	// hidden are the databases of tasks.
+	// hidden lists the databases in which tasks are building values.
 	hidden []*Hidden
 	// tls returns the bytes that the connections' TLS layers take. It is nil until SetTLS.
 	tls func() uint64
@@ -28,11 +28,11 @@ type Memory struct {
 const (
 	// BaseMemory is what an empty server reports: code and tables that do not grow with data or clients.
 	BaseMemory = 1 << 20
-	// backlogSlack is the fraction of the backlog, one in so many, that its last block and its bookkeeping may add.
+	// backlogSlack lets the backlog exceed repl-backlog-size by 1/backlogSlack, for its last block and its bookkeeping.
 	backlogSlack = 16
 )
 
-// NewMemory returns the accounts of one engine.
+// NewMemory returns the memory accounting of one engine.
 func NewMemory(
 	front *session.Front, st *store.Store, history *repl.History, observers *observe.List, headroom Headroom,
 ) *Memory {
@@ -42,17 +42,18 @@ func NewMemory(
 // SetScriptBytes records the size of the texts of scripts and functions.
 func (m *Memory) SetScriptBytes(n int) { m.scriptBytes = n }
 
-// ScriptBytes returns that size.
+// ScriptBytes returns the size of the texts of scripts and functions.
 func (m *Memory) ScriptBytes() int { return m.scriptBytes }
 
-// SetStaged names what tells the bytes of a data set that may yet be refused; nil if there is none. They do not count
-// against maxmemory, so that no key is evicted and no write refused for them.
+// SetStaged sets the function that returns the size of an incoming data set that may yet be rejected; nil means none.
+// Those bytes do not count against maxmemory, so that no key is evicted and no write refused for them.
 func (m *Memory) SetStaged(bytes func() int) { m.staged = bytes }
 
-// SetTLS names what tells the bytes of the connections' TLS layers. As in Valkey, no key is evicted for them.
+// SetTLS sets the function that returns the memory of the connections' TLS layers. As in Valkey, no key is evicted for
+// that memory.
 func (m *Memory) SetTLS(bytes func() uint64) { m.tls = bytes }
 
-// TLS returns those bytes.
+// TLS returns the bytes that the connections' TLS layers take.
 func (m *Memory) TLS() uint64 {
 	if m.tls == nil {
 		return 0
@@ -60,7 +61,7 @@ func (m *Memory) TLS() uint64 {
 	return m.tls()
 }
 
-// exempt is what does not count against maxmemory, apart from the features' streams.
+// exempt returns the bytes that do not count against maxmemory, apart from the features' Streams and TLS.
 func (m *Memory) exempt() uint64 {
 	if m.staged == nil {
 		return m.beyondBacklog() + m.hiddenBytes()
@@ -78,15 +79,15 @@ func (m *Memory) Used() uint64 {
 // effects have yet to be sent. Evicting for it would lengthen their streams, and so evict more. See also SetStaged.
 func (m *Memory) NotEvictable() uint64 { return m.exempt() + m.observers.Memory().Streams + m.TLS() }
 
-// limited is what maxmemory limits: Used without NotEvictable.
+// limited returns the bytes that count against maxmemory: Used minus NotEvictable.
 func (m *Memory) limited() uint64 { return m.own() + m.observers.Memory().Dataset - m.exempt() }
 
-// own is Used without the features.
+// own is Used without the memory of the features and of TLS.
 func (m *Memory) own() uint64 {
 	return uint64(m.store.Used()+m.Clients()+m.history.Memory()+m.scriptBytes) + BaseMemory
 }
 
-// Abandoned is session.Budget's.
+// Abandoned implements session.Budget.
 func (m *Memory) Abandoned() int { return m.store.Abandoned() }
 
 // Clients is what clients make the server keep: their own memory, and the overwritten or deleted values that they are

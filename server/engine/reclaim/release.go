@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// freedPeriodMs is how long freed memory is kept for reuse at least; it is kept twice as long at most.
+	// freedPeriodMs is the minimum time for which freed memory is kept for reuse. The maximum is twice that.
 	freedPeriodMs = 3000
 	// releaseSlice is how many bytes go back to the system at a time: about 0.4 ms of work. Slices are releasePause
 	// apart, so that they take a tenth of the time.

@@ -2,14 +2,14 @@ package reclaim
 
 import "valkey/server/engine/state"
 
-// localDeadlines are the keys with a deadline that clients have written to a writable replica, each with a bit for
-// every database that has it. The primary does not know these keys, so the replica expires them itself. As in Valkey,
+// localDeadlines holds the keys with a TTL that clients have written to a writable replica, each with a bit for every
+// database that has it. The primary does not know these keys, so the replica expires them itself. As in Valkey,
 // databases from 64 on are left out. A name stays until a pass finds the key deleted.
 type localDeadlines map[string]uint64
 
 const (
 	localDatabases = 64
-	// A pass continues while at least localGoneMin of each localPerLook names could be forgotten.
+	// A pass of expireLocal continues while at least localGoneMin of every localPerLook names that it checks are removed.
 	localPerLook = 32
 	localGoneMin = 3
 )
@@ -17,7 +17,7 @@ const (
 // LocalDeadlines is how many keys the replica has to expire itself.
 func (x *Expirer) LocalDeadlines() int { return len(x.local) }
 
-// WrittenOnReplica notes a key that was written on a replica, if a client wrote it and it has a deadline.
+// WrittenOnReplica records a key for local expiry, if a client wrote it on a writable replica and it has a TTL.
 func (x *Expirer) WrittenOnReplica(db int, name []byte) {
 	call, st := x.with.Front.Current(), x.with.Store
 	byClient := call != nil && !call.Client.Replays
@@ -48,8 +48,8 @@ func (x *Expirer) Flushed(db int) {
 	}
 }
 
-// expireLocal deletes expired local keys until a monotonic time, and reports whether it ran out of time. A primary
-// expires all of its keys in the same way, and needs no such list.
+// expireLocal deletes expired local keys until the monotonic time limitNs, and reports whether it ran out of time. On a
+// primary it drops the list, since active expiry covers all keys there.
 func (x *Expirer) expireLocal(limitNs int64) (overtime bool) {
 	if !x.with.States.Any(state.Replica) {
 		x.local = nil
@@ -79,7 +79,8 @@ func (x *Expirer) expireLocal(limitNs int64) (overtime bool) {
 	return false
 }
 
-// expireIn expires a key in a set of databases, and returns those in which the key still has a deadline.
+// expireIn deletes key where it has expired, in the databases whose bits are set in the mask in. It returns the mask of
+// those in which the key still has a TTL.
 func (x *Expirer) expireIn(key []byte, in uint64) (left uint64) {
 	st := x.with.Store
 	hash := st.Hash(key)

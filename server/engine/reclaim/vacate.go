@@ -7,32 +7,32 @@ import (
 	"valkey/store"
 )
 
-// Vacator makes the room of evicted keys available to what they were evicted for. Eviction leaves holes between the
-// other keys, which serve only data of the same size. So when something else has grown at the data's expense, such as
-// clients or the backlog, the Vacator closes holes and gives their pages back to the system.
+// Vacator turns the memory of evicted keys into free pages. Eviction leaves holes between the other keys, which only
+// data of the same size can reuse. So when something else has grown at the data's expense, such as client buffers or
+// the backlog, the Vacator compacts the holes away and returns their pages to the system.
 type Vacator struct {
 	front   *session.Front
 	store   *store.Store
 	evictor *Evictor
 
-	// beside is the bytes that counted against maxmemory beside the store's data at the last step.
+	// beside is the memory other than the store's data that counted against maxmemory at the last step, in bytes.
 	beside int
-	// owed is by how many bytes those have grown without the store giving pages back. It is at most what resident
-	// memory exceeds maxmemory by.
+	// owed is how many bytes the store should return to the system: the growth of beside that it has not yet made up for.
+	// It is capped at the excess of resident memory over maxmemory.
 	owed int
 	// compacting is true until a round through the keys has ended: most slabs become empty only near its end.
 	compacting bool
-	// besideAtRound is beside at the end of the last round.
+	// besideAtRound is the value of beside at the end of the last round of compaction.
 	besideAtRound int
 }
 
 const (
-	// One part in toleranceParts of maxmemory may be owed, and at least toleranceMin bytes. A round through all keys is
-	// not worth less.
+	// Compaction starts only once owed reaches the tolerance: maxmemory/toleranceParts, but at least toleranceMin bytes.
+	// Less is not worth a round through all keys.
 	toleranceParts = 64
 	toleranceMin   = 2 << 20
-	// A step takes vacateSlice for each tolerance that is owed, and at most vacateSliceMax. That slows down the clients
-	// that grow faster than room is made.
+	// A step takes vacateSlice, plus vacateSlice for each multiple of the tolerance that is owed, up to vacateSliceMax.
+	// That slows down clients whose memory grows faster than pages are freed.
 	vacateSlice    = 250 * time.Microsecond
 	vacateSliceMax = 2 * time.Millisecond
 	// vacateRelease is how many bytes go back to the system between two readings of the clock.
@@ -66,8 +66,8 @@ func (v *Vacator) Step() (more bool) {
 	return v.owed > 0
 }
 
-// endRound forgives what is still owed after a round during which little has changed. Some holes cannot be closed, and
-// must not cost one round after the other.
+// endRound resets owed after a round of compaction during which beside has hardly changed. Some holes cannot be closed,
+// and must not cause endless rounds.
 func (v *Vacator) endRound(tolerance int) {
 	if change := v.beside - v.besideAtRound; max(change, -change) < tolerance/2 && !v.evictor.Running() {
 		v.owed = 0
@@ -85,7 +85,8 @@ func (v *Vacator) reckon(maxmemory int) (due int) {
 	return min(v.owed, holes+freed)
 }
 
-// vacate gives some freed pages back, or else makes some. It reports false when a round of compaction has ended.
+// vacate returns some freed pages to the system, or else compacts to free more. It returns false when a round of
+// compaction has ended.
 func (v *Vacator) vacate() (more bool) {
 	if _, freed := v.store.Slack(); freed >= min(v.owed, vacateRelease) {
 		v.owed -= v.store.ReleaseFreed(min(v.owed, vacateRelease))
