@@ -12,8 +12,9 @@ type retainer interface {
 	Retain(size int) (release func())
 }
 
-// Retain leaves a huge request where it was received, until release is called. It returns nil for any other, which
-// has to be copied. A primary's stream keeps a request only while it waits for a task.
+// Retain keeps a huge request in its receive buffer until release is called. It returns nil for a smaller request,
+// which has to be copied. It also returns nil for a replay client, whose requests are retained only while they wait for
+// a task.
 func Retain(c *session.Call) (release func()) {
 	if c.Client.Replays {
 		return nil
@@ -23,18 +24,19 @@ func Retain(c *session.Call) (release func()) {
 
 // retain is Retain for any client.
 func retain(c *session.Call) (release func()) {
-	// A command that has waited has no size.
+	// A command that runs again after a wait has Size 0, and is not in the receive buffer.
 	if r, ok := c.Client.Link.(retainer); ok && c.Size > 0 {
 		return r.Retain(c.Size)
 	}
 	return nil
 }
 
-// keepArguments gives a wait the arguments of its command, in memory that outlives the batch. places are those of
-// the wait.
+// keepArguments stores the command's arguments in b, in memory that outlives the batch. places are the wait's entries
+// in the key queues, if any.
 func (t *Table) keepArguments(c *session.Call, b *session.Block, places []queueEntry) {
 	c.Client.ArgvBytes = session.ArgvBytes(c.Argv)
-	if was := t.resumed; was != nil && was.Kind != session.BlockTask && &was.Argv[0] == &c.Argv[0] { // it waits again
+	// The resumed command waits again, and keeps its arguments.
+	if was := t.resumed; was != nil && was.Kind != session.BlockTask && &was.Argv[0] == &c.Argv[0] {
 		b.Argv = c.Argv
 		b.Release, was.Release = was.Release, nil
 		return
@@ -50,8 +52,8 @@ func (t *Table) keepArguments(c *session.Call, b *session.Block, places []queueE
 	session.MoveArgv(session.MoveArgv(buf, before), after)
 }
 
-// shareNames replaces the run of arguments that name the queues of places by the queues' own copies, and returns where
-// that run is.
+// shareNames saves memory by replacing the consecutive arguments that name the queues of places with the queues' own
+// copies of the names. It returns the range argv[from:to] that it has replaced.
 func shareNames(argv [][]byte, places []queueEntry) (from, to int) {
 	names := func(i int) bool { return bytes.Equal(argv[i], places[i-from].queue.name) }
 	for len(places) > 0 && from < len(argv) && !names(from) {
@@ -63,8 +65,8 @@ func shareNames(argv [][]byte, places []queueEntry) (from, to int) {
 	return from, to
 }
 
-// runAgain ends a wait and runs its command. The arguments are freed at once, as the next command's data can take
-// their place.
+// runAgain ends a wait and runs its command. The arguments are freed right afterwards, so that the next command's data
+// can reuse their memory.
 func (t *Table) runAgain(cl *session.Client, b *session.Block, run Run) {
 	t.remove(cl, b)
 	outer := t.resumed

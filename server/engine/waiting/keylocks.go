@@ -59,7 +59,7 @@ func (l *KeyLocks) Locked(key []byte) bool {
 func (l *KeyLocks) Conflict(cmd *command.Decl, argv [][]byte) bool {
 	switch {
 	case cmd.Name == "swapdb":
-		return true // it would exchange the database under the locked keys
+		return true // SWAPDB would exchange the database that holds the locked keys.
 	case !cmd.HasKeys():
 		return false
 	case l.exclusive == 0:

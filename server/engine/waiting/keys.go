@@ -21,7 +21,7 @@ type keyQueues struct {
 	onGone int
 	// ready lists the queues that have to be served, in the order in which they became ready.
 	ready []*waitQueue
-	// next is the place that serve visits next. It is nil outside serve.
+	// next is the queue entry that serve visits next. It is nil outside serve.
 	next *queueEntry
 	// served is the key of the queue that serve is visiting, or has visited last.
 	served []byte
@@ -34,10 +34,10 @@ type keyQueues struct {
 // AnyType is the type of a wait for a value of any type but a string, which is how modules wait.
 const AnyType store.Type = 255
 
-// alarmPauseMs is the least time between two checks of the alarms, each of which visits all queues.
+// alarmPauseMs is the minimum time between two checks of the queues' alarms, as each check visits all queues.
 const alarmPauseMs = 50
 
-// join puts a client into the queue of each of its keys, and returns its places.
+// join appends a client to the queue of each of its keys, and returns its queue entries.
 func (k *keyQueues) join(client waiter, o *For) []queueEntry {
 	if len(o.Keys) == 0 {
 		return nil
@@ -173,7 +173,7 @@ func (t *Table) Requeue(cl *session.Client, b *session.Block) {
 	}
 }
 
-// SetAlarms has the queues of a wait served at its RetryAt.
+// SetAlarms schedules the queues of o.Keys to be served at o.RetryAt, if that is set.
 func (t *Table) SetAlarms(db int, o *For) {
 	if o.RetryAt == 0 {
 		return
@@ -186,7 +186,7 @@ func (t *Table) SetAlarms(db int, o *For) {
 	t.keys.alarm = Earlier(t.keys.alarm, o.RetryAt)
 }
 
-// Retry runs the command of a client that blocks for keys again. It ends with Remove or Requeue.
+// Retry reruns the command of a client that is blocked on keys. It must end by calling Remove or Requeue.
 type Retry func(cl *session.Client)
 
 // RingAlarms serves the queues whose alarm is due, and returns when to call it again, or 0.
@@ -231,11 +231,11 @@ func (t *Table) serve(q *waitQueue, retry Retry) {
 	k.served = q.name
 	for p := q.first; p != nil && p.wait.round != k.round; p = k.next {
 		k.next = p.next
-		t.front.Advance(t.front.LastNs) // past the time that the previous command took
+		t.front.Advance(t.front.LastNs) // Advance the clock by the time that the previous command took.
 		if t.hasValue(q) || p.wait.onGone {
 			retry(p.wait.client)
 		} else if q.onGone == 0 {
-			break // the value is used up, and no client waits for that
+			break // The value is used up, and no client waits for the key's deletion.
 		}
 	}
 	k.next = nil

@@ -8,7 +8,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// Actions are the commands that a pause holds back. Package change holds back everything else that would change data.
+// Actions is a set of classes of commands that a pause holds back. Package change holds back everything else that would
+// change data.
 type Actions uint8
 
 // The actions of a pause.
@@ -45,7 +46,7 @@ type Pauses struct {
 	by [reasons]pause
 	// actions is the union over all pauses, including expired ones that Holds has yet to remove.
 	actions Actions
-	// slots are the slots of the pause forSlots. They matter only while that pause lasts.
+	// slots are the slots that PauseSlots has paused. They matter only while that pause lasts.
 	slots slot.Set
 	// demoting is true while writers wait instead of getting READONLY. It implies that actions has Writes.
 	demoting bool
@@ -108,7 +109,7 @@ func (p *Pauses) End(r Reason) {
 	p.recheck = p.recheck || p.actions != was
 }
 
-// Recheck has the postponed commands admitted again after this batch, even during a pause.
+// Recheck schedules another admission of the postponed commands after this batch, even during a pause.
 func (p *Pauses) Recheck() { p.recheck = true }
 
 // HoldWriters keeps writers waiting until the current pause ends, although the server becomes a replica. Otherwise they
@@ -131,7 +132,7 @@ func (p *Pauses) Holds(a Actions) bool {
 	return p.actions&a != 0
 }
 
-// Has reports whether there is a pause for a reason.
+// Has reports whether there is a pause with the reason r.
 func (p *Pauses) Has(r Reason) bool { return p.by[r].actions != 0 }
 
 // HoldsCommand reports whether a command with these flags has to wait, whatever its keys.
@@ -165,7 +166,7 @@ func (p *Pauses) Info() (reason, actions string, leftMs int64) {
 	return reason, actions, max(0, until.MsSince(p.clock.Now()))
 }
 
-// firstEnd is when the first pause ends.
+// firstEnd returns the earliest end time of the current pauses.
 func (p *Pauses) firstEnd() clock.Instant {
 	until := clock.Never
 	for _, each := range p.by {

@@ -15,7 +15,7 @@ type Line struct {
 	waiters []waiter
 }
 
-// NewLine returns an empty line, whose clients Counts includes.
+// NewLine returns an empty Line. Table.Counts includes the clients that wait in it.
 func (t *Table) NewLine() *Line {
 	l := &Line{table: t}
 	t.lines = append(t.lines, l)
@@ -39,8 +39,8 @@ func (l *Line) ResumeFirst(run Run) bool {
 	return true
 }
 
-// Postpone keeps a command that admission has held back, in a line or else for Resume. Resume runs the command again
-// after each batch, or during a pause when the pause changes.
+// Postpone keeps a command that admission has delayed: in the given Line, or if that is nil in the list of Resume.
+// Resume runs the command again after each batch, or during a pause when the pause changes.
 func (t *Table) Postpone(c *session.Call, in *Line) {
 	cl, b := c.Client, &session.Block{Kind: session.BlockPostponed, StartedNs: c.StartNs, Alone: c.WaitsAlone()}
 	t.keepArguments(c, b, nil)
@@ -82,11 +82,12 @@ func (t *Table) Resume(run Run) (nextMs clock.Instant) {
 func (t *Table) resumePostponed(run Run) {
 	t.pauses.recheck = false
 	list := t.postponed
-	t.postponed = nil // commands that are postponed again form a new list; removing each from the old one is quadratic
+	// Commands that are postponed again form a new list; removing each from the old list would be quadratic.
+	t.postponed = nil
 	t.rerun(list, session.BlockPostponed, run)
 }
 
-// rerun runs the commands of the clients that still have a wait of one kind.
+// rerun runs again the command of each client in list that still has a wait of the given kind.
 func (t *Table) rerun(list []*session.Client, kind session.BlockKind, run Run) {
 	for _, cl := range list {
 		if b := cl.Block; b != nil && b.Kind == kind {

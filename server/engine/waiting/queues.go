@@ -9,13 +9,13 @@ import (
 	"valkey/store"
 )
 
-// waitQueue is the clients that wait for one type of value at one key, in the order of arrival. Thousands of clients
-// may each wait for dozens of keys, so queues and places are kept small.
+// waitQueue lists the clients that wait for one type of value at one key, in the order of arrival. Thousands of clients
+// may each wait for dozens of keys, so waitQueue and queueEntry are kept small.
 type waitQueue struct {
-	// name never changes: the arguments of the waiting commands share it.
+	// name is the key. It must never be modified, as the arguments of the waiting commands share it.
 	name        []byte
 	first, last *queueEntry
-	// sibling is the next queue whose name has the same hash: mostly that of another type or database.
+	// sibling is the next queue whose name has the same hash, usually the same name with another type or database.
 	sibling *waitQueue
 	// alarm is the time at which the queue is served even if its key has not changed, or 0 for never.
 	alarm clock.Instant
@@ -30,7 +30,7 @@ type waitQueue struct {
 // keyWait is a client's wait for keys.
 type keyWait struct {
 	waiter
-	// entries has one for each distinct key. It never grows, as the queues point into it.
+	// entries has one element for each distinct key. It is never reallocated, as the queues point into it.
 	entries []queueEntry
 	// onGone is For.OnGone.
 	onGone bool
@@ -39,7 +39,7 @@ type keyWait struct {
 	round uint64
 }
 
-// queueEntry is where a wait stands in one queue.
+// queueEntry is a wait's node in the linked list of one queue.
 type queueEntry struct {
 	prev, next *queueEntry
 	queue      *waitQueue
@@ -47,9 +47,10 @@ type queueEntry struct {
 }
 
 const (
-	// queueBytes is what a queue costs with its share of the map. Its name counts as its clients' argument.
+	// queueBytes is the memory of a queue, including its share of the map. Its name is counted among its clients'
+	// arguments.
 	queueBytes = 128
-	// entryBytes is what a place costs, with the slice of that argument.
+	// entryBytes is the memory of a queueEntry, plus the slice header of the key's argument.
 	entryBytes = 32 + 24
 )
 
@@ -79,11 +80,11 @@ func (q *waitQueue) unlink(p *queueEntry) {
 // queueIndex finds queues by their keys. It never holds an empty queue.
 type queueIndex struct {
 	seed maphash.Seed
-	// byHash has the first of each chain of siblings.
+	// byHash maps the hash of a name to the first queue in its chain of siblings.
 	byHash map[uint64]*waitQueue
 	// names counts the distinct keys, whatever the type.
 	names int
-	// bytes is the memory of all queues and their places.
+	// bytes is the memory of all queues and their entries.
 	bytes int
 }
 
@@ -125,7 +126,8 @@ func (x *queueIndex) find(db int, name []byte, typ store.Type) *waitQueue {
 	return q
 }
 
-// open finds or makes a queue. A new one must get a place at once.
+// open finds or creates a queue. The caller must add an entry to a new queue at once, as the index holds no empty
+// queue.
 func (x *queueIndex) open(db int, name []byte, typ store.Type) *waitQueue {
 	if q := x.find(db, name, typ); q != nil {
 		return q
@@ -163,5 +165,5 @@ func (x *queueIndex) drop(q *waitQueue) {
 	x.bytes -= queueBytes
 }
 
-// entriesBytes is the memory of a wait's places.
+// entriesBytes returns the memory of a wait's queue entries.
 func (w *keyWait) entriesBytes() int { return cap(w.entries) * entryBytes }

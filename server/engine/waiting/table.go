@@ -24,7 +24,7 @@ type Options struct {
 	Metrics   *cmdstats.Recorder
 	Observers *observe.List
 	Audit     *audit.Writes
-	// Take gives the memory for the arguments of a command that waits. It never refuses.
+	// Take allocates the memory for the arguments of a waiting command. It never fails.
 	Take session.Allocator
 }
 
@@ -47,13 +47,14 @@ type Table struct {
 	replicas []waiter
 	// postponed lists the clients with a wait of kind BlockPostponed that are in no Line, in the order of arrival.
 	postponed []*session.Client
-	// lines are all that NewLine has made. Only Counts reads them.
+	// lines holds every Line that NewLine has made. Only Counts reads it.
 	lines []*Line
 	tasks tasks
 
 	// resumed is the ended wait whose command is running again, or nil.
 	resumed *session.Block
-	// spent frees the arguments of the waits that have ended. They stay readable until the end of the batch.
+	// spent holds the functions that free the arguments of ended waits. The arguments stay readable until the end of the
+	// batch.
 	spent []func()
 }
 
@@ -81,7 +82,8 @@ type For struct {
 	// Ready, for BlockReplicas, reports whether the wait is over, and then writes the reply.
 	Ready func(w *resp.Writer) bool
 
-	// Keys, for BlockKeys, wake the client when one of them gets a value of Type, or with OnGone also when it loses one.
+	// Keys, for BlockKeys, are the keys to wait for. The client is woken when one of them gets a value of Type, or with
+	// OnGone also when one loses its value.
 	Keys   [][]byte
 	Type   store.Type
 	OnGone bool
@@ -119,7 +121,7 @@ func (t *Table) Remove(cl *session.Client, b *session.Block) {
 	}
 }
 
-// remove is Remove that leaves the arguments to the caller.
+// remove is Remove, except that the caller frees the arguments.
 func (t *Table) remove(cl *session.Client, b *session.Block) {
 	cl.Block, cl.ArgvBytes = nil, 0
 	if b.OnEnd != nil {
@@ -209,7 +211,7 @@ func (t *Table) answer(cl *session.Client, err error, reply func(w *resp.Writer)
 	} else {
 		reply(&cl.W)
 	}
-	cmd, _ = t.front.Commands.Find(b.Argv) // a command that blocks is known
+	cmd, _ = t.front.Commands.Find(b.Argv) // A command that has blocked is always found.
 	ns, replyBytes = t.front.Monotonic()-b.StartedNs, len(cl.W.Buf)-mark
 	t.observers.Unblocked(&observe.Completion{
 		Client: cl, Cmd: cmd, Ns: ns, ReplyAt: mark, ReplyEnd: len(cl.W.Buf), ReplyBytes: observe.ReplyBytes(cl, mark),
@@ -279,7 +281,7 @@ func (t *Table) TimeOut() (nextMs clock.Instant) {
 	return 0
 }
 
-// Counts are for INFO.
+// Counts holds the numbers of waiting clients and keys, for INFO.
 type Counts struct {
 	// Clients counts the clients that are blocked or postponed.
 	Clients int
@@ -300,7 +302,7 @@ func (t *Table) Counts() Counts {
 	return Counts{Clients: clients, Keys: t.keys.names, KeysOnGone: t.keys.onGone, Deadlines: len(t.deadlines)}
 }
 
-// Earlier returns the earlier of two times, of which 0 means never.
+// Earlier returns the earlier of two times, where 0 means never.
 func Earlier(a, b clock.Instant) clock.Instant {
 	if a == 0 || b != 0 && b < a {
 		return b

@@ -12,14 +12,14 @@ import (
 // When the task is done, the command runs again from its beginning and uses the result. Permissions, the server's role
 // and keys are therefore checked at that time, and the command's effects and events are ordered there.
 type Task interface {
-	// Step processes about so many elements and reports whether there are more. Other tasks may have run before the first
-	// call, and commands between any two.
+	// Step processes about the given number of elements, and reports whether there are more. Other tasks may have run
+	// before the first call, and commands between any two calls.
 	Step(elements int) (more bool)
 	// End releases what the task holds, whether the command has used it or not.
 	End()
 }
 
-// tasks are those of all clients. A client has at most one, in exactly one of the fields.
+// tasks holds the tasks of all clients. A client has at most one, in exactly one of the fields.
 type tasks struct {
 	// queue is in the order of arrival. Only its first task is stepped.
 	queue []clientTask
@@ -39,13 +39,14 @@ type clientTask struct {
 	Past
 }
 
-// Past is what a command that runs again for its task has behind it.
+// Past is what a command carries over into its second run, after its task has finished.
 type Past struct {
 	// Ns is the time that the command and its tasks have used so far, without other clients' time between slices.
 	Ns int64
-	// RequestBytes is its size on the wire.
+	// RequestBytes is the size of the original request on the wire.
 	RequestBytes int
-	// Queued is true if it has waited for the tasks of others, whose results were not there when it was admitted.
+	// Queued is true if the task has waited for other clients' tasks, whose results took no memory yet when the command
+	// was admitted.
 	Queued bool
 }
 
@@ -97,7 +98,8 @@ func (t *Table) DeferOutside(c *session.Call, task Task) {
 	c.Client.Block.Droppable = !c.Cmd.Flags.Has(command.Write) // An abandoned query need not keep its worker.
 }
 
-// FinishOutside runs the command of such a task. If the client has left, the task has been ended, and nothing happens.
+// FinishOutside runs the command of a finished DeferOutside task. If the client has left, the task has been ended, and
+// nothing happens.
 func (t *Table) FinishOutside(cl *session.Client, task Task, run Run) {
 	if waiting := t.tasks.outside[cl]; waiting.Task == task {
 		delete(t.tasks.outside, cl)
@@ -114,7 +116,7 @@ func (t *Table) FinishedTask(cl *session.Client) Task {
 	return nil
 }
 
-// PastOf returns the past of a client's command that is running again for its task; zero for any other.
+// PastOf returns the Past of cl's command if that is running again after its task, and otherwise the zero Past.
 func (t *Table) PastOf(cl *session.Client) Past {
 	if done := &t.tasks.done; done.client == cl {
 		return done.Past
@@ -170,7 +172,7 @@ func (t *Table) stepTask(task *clientTask) (more bool) {
 // finishTask runs the command of a task that is done and has left its list.
 func (t *Table) finishTask(task clientTask, run Run) {
 	t.tasks.done = task
-	t.front.LastNs = t.front.Monotonic() // where the run begins
+	t.front.LastNs = t.front.Monotonic() // The command's second run is timed from here.
 	t.rerun([]*session.Client{task.client}, session.BlockTask, run)
 	t.tasks.done = clientTask{}
 	task.end()

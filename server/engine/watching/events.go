@@ -31,7 +31,8 @@ func (v *Events) Wanted(class configs.NotifyFlags) bool {
 	return (v.front.Config.NotifyKeyspaceEvents|v.listened)&class != 0
 }
 
-// ListenerOf returns the listener if it gets a class, or else nil: for events that subscribers are not sent.
+// ListenerOf returns the listener if it gets the events of class, and otherwise nil. It is for events that only the
+// listener gets, and pub/sub subscribers do not.
 func (v *Events) ListenerOf(class configs.NotifyFlags) Listener {
 	if v.listened&class == 0 {
 		return nil

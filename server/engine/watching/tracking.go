@@ -13,10 +13,11 @@ import (
 
 // Tracking has the keys that clients with CLIENT TRACKING have read since their last invalidation, each with the ids of
 // its readers. The table is a hidden database of sets in the store. It is therefore as compact as any set, invisible to
-// the collector, counted as used memory, and freed in slices.
+// the garbage collector, counted as used memory, and freed in slices.
 //
-// As in Valkey, all databases share the table, and a client that leaves or switches tracking off is not searched for.
-// Its ids are removed with the keys, or when a set has to grow. The table is emptied when the last such client leaves.
+// As in Valkey, all databases share the table, and it is not searched when a client leaves or switches tracking off.
+// That client's id is removed with the keys, or when a set has to grow. The table is emptied when the last tracking
+// client leaves.
 type Tracking struct {
 	front  *session.Front
 	store  *store.Store
@@ -37,9 +38,10 @@ type Tracking struct {
 }
 
 const (
-	// readersFree is how many readers a key may have before departed ones are searched for.
+	// readersFree is how many ids a key's set may have, beyond twice the number of clients, before the ids of disconnected
+	// clients are removed.
 	readersFree = 16
-	// readersKept is how many ids the scratch space keeps room for.
+	// readersKept is the largest capacity, in ids, that the scratch space keeps between uses.
 	readersKept = 16 << 10
 	// readEvictions is how many keys the first call of Limit removes at most.
 	readEvictions = 100
@@ -98,7 +100,8 @@ func (t *Tracking) add(key []byte, id uint64) {
 	t.readers++
 }
 
-// sweep removes departed readers from a set. At least half of its members have left, so the cost for each is constant.
+// sweep removes disconnected readers from a set. At least half of its members have left, so the amortized cost is
+// constant.
 func (t *Tracking) sweep(ed *store.Edit) {
 	for _, id := range t.readersOf(ed.Entry()) {
 		if t.front.Clients.ByID(id) == nil && sets.RemoveMember(ed, packed.Element{Num: int64(id), IsNum: true}) {
@@ -149,7 +152,7 @@ func (t *Tracking) invalidate(key []byte, by *session.Client) {
 	if !en.Exists() {
 		return
 	}
-	t.message.OfKey(key) // before the removal: key may point into the entry
+	t.message.OfKey(key) // Build the message before the removal, as key may point into the entry.
 	ids := t.readersOf(en)
 	t.readers -= len(ids)
 	t.keys.Remove(en)
@@ -187,7 +190,7 @@ func (t *Tracking) Clear() {
 }
 
 // Limit invalidates random keys while the table has more than tracking-table-max-keys, or the system has no memory for
-// more. The number of keys per call grows with the number of calls that were not enough.
+// more. Each consecutive call that leaves the table too large raises the number of keys that the next may remove.
 func (t *Tracking) Limit() {
 	if !t.any() || t.states.Any(state.Busy) {
 		return

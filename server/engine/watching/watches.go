@@ -56,7 +56,8 @@ func (t *Watches) Watch(cl *session.Client, key []byte) {
 	cl.WatchedBytes += len(w.Key) + watchBytes
 }
 
-// include searches the shorter list: a client may watch many keys, and many clients may watch a key.
+// include reports whether cl is already among the watchers of key. It searches the shorter of the two lists, as a
+// client may watch many keys, and many clients may watch a key.
 func (of *watchers) include(cl *session.Client, key []byte) bool {
 	if of == nil {
 		return false
@@ -129,8 +130,8 @@ func (t *Watches) KeyChanged(db int, key []byte) {
 // NoDB stands for an empty database in Replacing.
 const NoDB = -1
 
-// Replacing aborts the transactions that watch a key of db, whose keys are about to be replaced by those of another
-// database (SWAPDB) or of NoDB (FLUSHDB). A key that exists in neither does not change.
+// Replacing aborts the transactions that watch a key of db, whose keys are about to be replaced by those of the
+// database by (SWAPDB), or by none if by is NoDB (FLUSHDB). A key that exists in neither does not change.
 func (t *Watches) Replacing(db, by int) {
 	for name, of := range t.byDB[db] {
 		key := []byte(name)
