@@ -5,7 +5,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// cutKeysMax is how many keys there may be for a script to run beside a cut: each cut begins with a copy of them.
+// cutKeysMax is the most keys with which a script still runs beside a snapshot cut: each cut begins by copying them
+// all, for comparison.
 const cutKeysMax = 2000
 
 // named is a key of a database.
@@ -14,14 +15,14 @@ type named struct {
 	key string
 }
 
-// kept is what a key had when a cut began.
+// kept is a key's value, as a DUMP payload, and its expiry time when a cut began.
 type kept struct {
 	payload string
 	at      int64
 }
 
-// cut is a running cut of a Server's data. Scripts always run beside one, so that every command of every type shows
-// that its writes preserve old values for it; scripts must not notice.
+// cut is a running snapshot cut of a Server's data. Scripts always run beside one, to check that every command
+// preserves old values for it. The cut must not affect a script's output.
 type cut struct {
 	running *store.Cut
 	// left holds the keys that the running cut has yet to emit.
@@ -32,7 +33,7 @@ type cut struct {
 
 func keptOf(e store.Entry) kept { return kept{string(rdb.DumpPayload(e, false)), e.ExpireAt()} }
 
-// nextCut goes a little further with the cut, or begins one; engine lock held.
+// nextCut advances the running cut a little, or begins a new one. The caller holds the engine lock.
 func (s *Server) nextCut() {
 	c := &s.cut
 	c.lines++
@@ -68,7 +69,7 @@ func (s *Server) nextCut() {
 	c.running = running
 }
 
-// stepCut walks on, and at the end looks whether everything was emitted.
+// stepCut advances the cut by about entries keys. When the cut ends, it checks that every key was emitted.
 func (s *Server) stepCut(entries int) {
 	if s.cut.running.Step(entries) {
 		return
@@ -79,7 +80,7 @@ func (s *Server) stepCut(entries int) {
 	s.cut.running = nil
 }
 
-// endCut lets the cut come to its end.
+// endCut runs the cut to its end.
 func (s *Server) endCut() {
 	for s.cut.running != nil {
 		s.stepCut(cutKeysMax)

@@ -1,5 +1,5 @@
-// Package enginetest runs commands on an engine without a network, in virtual time: for scripts that say what commands
-// reply, which effects they leave for the AOF and the replicas, and which events they publish.
+// Package enginetest runs commands on an engine without a network, in virtual time. It serves test scripts that say
+// what commands reply, which effects they propagate to the AOF and the replicas, and which events they publish.
 //
 // A family's test feeds the steps of testdata scripts to a Server:
 //
@@ -13,15 +13,15 @@
 // The steps are
 //
 //	run           each line of the input is a command of the client c1, or of another one: `c2: GET k`
-//	effects       run that also shows, behind >, what the command left for the AOF and the replicas
-//	events        run that also shows, behind !, the keyspace events of every class with their database
-//	all           both
-//	advance       lets the time in the input pass (1500ms), and what comes with it: timeouts, a tick
-//	config        sets directives: `maxmemory-policy allkeys-lfu` a line
+//	effects       like run, and also shows, after >, what the command propagated to the AOF and the replicas
+//	events        like run, and also shows, after !, the keyspace events of every class with their database
+//	all           both effects and events
+//	advance       advances the clock by the input (1500ms), and runs the timeouts and a tick
+//	config        sets directives, one a line: `maxmemory-policy allkeys-lfu`
 //	hold          stops the background cycle that removes expired keys
 //	stats         counts hits, misses, expired and evicted keys, and changes, since the last such step
 //
-// Arguments are quoted as in redis-cli. A reply stands on one line; a client that is sent something without having
-// asked, or later, shows it as `c2 <- reply`. Beside every script runs a cut of the data, which must find what there
-// was when it began, whatever the commands do, and which they must not notice. Start reading at Server.Step.
+// Arguments are quoted as in redis-cli. A reply is printed on one line; a push or a delayed reply is printed as
+// `c2 <- reply`. A snapshot cut runs beside every script. It must emit the data as of its start, whatever the commands
+// do, and must not affect them. Start reading at Server.Step.
 package enginetest

@@ -2,14 +2,14 @@ package enginetest
 
 import "valkey/server/engine/reclaim"
 
-// Headroom is a process's memory, which has no limit until a test sets one.
+// Headroom is a fake reclaim.Headroom, which has no memory limit until a test sets one.
 type Headroom struct {
 	reclaim.Boundless
 	limited bool
 	left    int
 }
 
-// Limit has so many more bytes granted, and then none.
+// Limit makes h grant only the given number of further bytes.
 func (h *Headroom) Limit(bytes int) { h.limited, h.left = true, bytes }
 
 // Heap implements reclaim.Headroom.

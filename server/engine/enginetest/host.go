@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine"
 )
 
-// host is a process that does nothing.
+// host is a stub for the interfaces of the process around the engine.
 type host struct{}
 
 func (host) Shutdown(engine.ShutdownOptions, string) (bool, error) {

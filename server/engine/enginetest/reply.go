@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// replies writes all replies in RESP as text, each on a line of its own.
+// replies formats each RESP reply in b as one line of text.
 func replies(b []byte) []string {
 	var out []string
 	for len(b) > 0 {
@@ -18,8 +18,8 @@ func replies(b []byte) []string {
 	return out
 }
 
-// reply writes the first reply as text and returns what follows it. It panics on anything that is no reply: the server
-// under test wrote it.
+// reply formats the first reply in b as text, and returns the bytes after it. It panics on invalid RESP, which the
+// server under test must never write.
 func reply(b []byte) (text string, rest []byte) {
 	line, rest, ok := bytes.Cut(b, []byte("\r\n"))
 	if !ok || len(line) == 0 {

@@ -40,10 +40,11 @@ type Server struct {
 	t testing.TB
 	// elapsed is the virtual time since Start.
 	elapsed time.Duration
-	stepped time.Duration // the sum of the wall clock's steps
+	// stepped is the sum of the adjustments that StepClock has made to the wall clock.
+	stepped time.Duration
 	// reader is nil until the first read that may run in parallel.
 	reader *engine.Reader
-	// names lists the keys of clients in the order in which they connected.
+	// names lists the keys of the clients map, in the order in which the clients connected.
 	names   []string
 	clients map[string]*session.Client
 	// events is the client that listens to keyspace events. It is nil until a step shows them.
@@ -62,7 +63,7 @@ func New(t testing.TB, families ...[]engine.Command) *Server {
 	return NewWith(t, kinds.All(), families...)
 }
 
-// NewWith is New with kinds of values of the test's own.
+// NewWith is New with the given kinds of values instead of all.
 func NewWith(t testing.TB, kinds []store.Kind, families ...[]engine.Command) *Server {
 	t.Helper()
 	return NewOver(t, store.Options{Kinds: kinds}, families...)
@@ -141,7 +142,7 @@ func (s *Server) Now() clock.Reading {
 // StepClock sets the wall clock forward, or back. No time passes.
 func (s *Server) StepClock(by time.Duration) { s.stepped += by }
 
-// Do runs one command of the client c1 and gives its reply as text, "" for a client that is blocked.
+// Do runs one command as the client c1 and returns its reply as text, or "" if the client is blocked.
 func (s *Server) Do(args ...string) string {
 	s.t.Helper()
 	argv := make([][]byte, len(args))
@@ -153,9 +154,9 @@ func (s *Server) Do(args ...string) string {
 	return strings.Join(s.taken(c), "\n")
 }
 
-// Exec runs one command of a client; its reply is in the client's buffer. The arguments are destroyed afterwards, as
-// a read buffer's are. Builds with invariants try the parallel path first, so every script holds both paths to the same
-// replies.
+// Exec runs one command of a client, and leaves the reply in the client's buffer. The arguments are overwritten
+// afterwards, as in a reused read buffer. Builds with invariants try the parallel path first, so every script checks
+// that both paths produce the same replies.
 func (s *Server) Exec(c *session.Client, argv [][]byte) {
 	batch := []engine.Prepared{{Client: c, Argv: argv, Size: len(resp.AppendCommand(nil, argv...))}}
 	done := invariant.Enabled && s.ReadInParallel(batch)
@@ -181,7 +182,7 @@ func (s *Server) ReadInParallel(batch []engine.Prepared) (done bool) {
 		return false
 	}
 	s.Engine.Lock()
-	s.Engine.Begin(s.Now()) // as a tick does, for the ages of keys
+	s.Engine.Begin(s.Now()) // Update the store's clock as a tick does, for the LRU and LFU of keys.
 	if s.reader == nil {
 		s.reader = s.Engine.NewReader(0, s.Engine.Front.Monotonic)
 	}
@@ -210,7 +211,7 @@ func (s *Server) Advance(d time.Duration) {
 	s.Engine.After()
 }
 
-// Step runs one step of a script and gives its output; see the package's doc.
+// Step runs one step of a script and returns its output; see the package's doc.
 func (s *Server) Step(verb, input string) string {
 	s.t.Helper()
 	var out []string
@@ -288,7 +289,7 @@ func (s *Server) line(verb, line string) []string {
 	return append(out, s.unasked()...)
 }
 
-// taken takes what was sent to a client.
+// taken drains a client's output, and returns the replies as text.
 func (s *Server) taken(c *session.Client) []string {
 	out := replies(c.W.Joined(0))
 	for _, part := range c.W.Shared {
@@ -300,7 +301,7 @@ func (s *Server) taken(c *session.Client) []string {
 	return out
 }
 
-// unasked takes what was sent to any client by now.
+// unasked drains the output of all clients, and returns it as lines of the form "name <- reply".
 func (s *Server) unasked() []string {
 	var out []string
 	for _, name := range s.names {
@@ -311,7 +312,7 @@ func (s *Server) unasked() []string {
 	return out
 }
 
-// stats tells what has been counted since it was last called.
+// stats describes how the counters have changed since it was last called.
 func (s *Server) stats() string {
 	now, was := s.Engine.Stats, &s.before
 	text := fmt.Sprintf("hits %d, misses %d, expired %d, evicted %d, changes %d",
@@ -340,7 +341,8 @@ func (s *Server) deafen() {
 	s.taken(s.events)
 }
 
-// heard takes the events: the pushes are pattern, pattern, channel and key.
+// heard drains the keyspace events and returns them as lines. Each push holds "pmessage", the pattern, the channel and
+// the key.
 func (s *Server) heard() []string {
 	if s.events == nil {
 		return nil
@@ -361,7 +363,7 @@ type sink Server
 // Append implements effects.Sink.
 func (s *sink) Append(db int, wire []byte) { s.effects = append(s.effects, effectLine(db, wire)) }
 
-// replicaSink keeps those effects that only replicas get, marked.
+// replicaSink records the effects that only replicas get, marked "(replicas)".
 type replicaSink Server
 
 // Append implements effects.Sink.
@@ -380,7 +382,7 @@ func effectLine(db int, wire []byte) string {
 	return "> " + strconv.Itoa(db) + " " + text
 }
 
-// Words takes one command in wire form apart.
+// Words parses one RESP-encoded command into its arguments.
 func Words(wire []byte) [][]byte {
 	r := resp.NewReader(bytes.NewReader(wire))
 	v, err := r.Read()

@@ -15,8 +15,8 @@ const errBusy = resp.Error("BUSY come back later")
 // Commands are the commands that exist only for tests.
 var Commands = []engine.Command{Slow}
 
-// Slow is the command SLOW times first second. It sets the first key, yields so many times, and sets the second key to
-// the time that it sees.
+// Slow is the test command "SLOW times first second". It sets the key first, yields the given number of times, and then
+// sets the key second to the wall time that it sees.
 var Slow = engine.Command{
 	Spec: command.Spec{
 		Name: "slow", Group: command.GroupGeneric, Since: "1.0.0", Complexity: "O(N)", Summary: "Takes its time.",
