@@ -1,9 +1,9 @@
-// Package change answers one question for all who could change the data or add to the replication stream: may that
-// happen now? The states that forbid it are set elsewhere. Some are also read for other ends, such as reporting the
-// role; tools/tidy lists those readers, and refuses any other.
+// Package change is the change gate. It answers one question for all code that could change the data or add to the
+// replication stream: may that happen now? The states that forbid it are set elsewhere. Some are also read for other
+// purposes, such as reporting the role; tools/tidy lists those readers, and refuses any other.
 //
 // A client's own write does not ask the gate, because it can still wait: each obstacle has a row in the admission table
-// that delays or refuses it. TestClientWriteMeetsEveryObstacle in package engine holds the two together.
+// that delays or refuses it. TestClientWriteMeetsEveryObstacle in package engine checks that the two agree.
 package change
 
 import (
@@ -17,17 +17,17 @@ type Obstacles uint8
 
 // The obstacles.
 const (
-	NoSet      Obstacles = 1 << iota // Strict mode has no set, so a longer stream would outrank true data.
+	NoSet      Obstacles = 1 << iota // Strict mode has no in-sync set; a higher offset would outrank the true data.
 	Restore                          // A backup is about to replace the data.
 	Pause                            // Writes are paused, and another server may take over at this offset.
-	SlotPause                        // Some slots are being handed over.
+	SlotPause                        // Writes to some slots are paused for a slot migration.
 	Congestion                       // The in-sync replicas are behind.
-	Load                             // The data is incomplete.
-	AsyncLoad                        // A copy is being loaded beside the data.
-	Replica                          // The primary decides on changes.
+	Load                             // The data is still being loaded.
+	AsyncLoad                        // New data is being loaded while the old data is served.
+	Replica                          // The server is a replica, so the primary decides on changes.
 )
 
-// Author is a source of changes. Its value is the obstacles that stop it.
+// Author is a source of changes. Its value is the set of obstacles that stop it.
 type Author Obstacles
 
 // The authors.
@@ -39,7 +39,7 @@ const (
 	Unadmitted = Command | Author(Pause)
 	// Background is a module's timer or thread that has yet to start, and so can still wait.
 	Background = Unadmitted | Author(SlotPause|Congestion)
-	// Expiry deletes the expired keys that reads meet, and Sweep those that no command meets.
+	// Expiry deletes the expired keys that reads come across, and Sweep is active expiry in the background.
 	Expiry = Unadmitted | Author(Load|Replica)
 	Sweep  = Expiry | Author(Congestion)
 	// Eviction deletes keys to make room for writes, and Shrinking to bring memory down to maxmemory. During a load, the
@@ -48,18 +48,19 @@ const (
 	Shrinking = Eviction | Author(Congestion)
 	// Migration deletes the keys that MIGRATE has delivered.
 	Migration = Unadmitted | Author(Replica)
-	// Replacement puts a restored file in the place of the data.
+	// Replacement replaces the data with a restored backup.
 	Replacement = Author(NoSet | Pause | Load | AsyncLoad | Replica)
-	// Message adds something to the stream that changes no data, and Heartbeat does so without an urgent reason.
+	// Message adds something to the replication stream that changes no data. Heartbeat is a Message that is not urgent,
+	// and so also stops during a pause.
 	Message   = Author(NoSet | Replica)
 	Heartbeat = Message | Author(Pause)
 )
 
-// Closing are the states of which one is set whenever there is an obstacle.
+// Closing is the states that can close the gate: whenever there is an obstacle, at least one of them is set.
 const Closing = state.StreamBlocked | state.Restoring | state.Paused | state.Congested | state.Loading |
 	state.AsyncLoading | state.Replica
 
-// Gate is the gate of one server. The engine lock guards it.
+// Gate is the change gate of one server: it says who may change the data now. The engine lock guards it.
 type Gate struct {
 	states *state.Register
 	pauses *waiting.Pauses
@@ -100,7 +101,7 @@ func (g *Gate) Passed() {
 	}
 }
 
-// Has reports whether the set has any of some obstacles.
+// Has reports whether o contains any of the obstacles in some.
 func (o Obstacles) Has(some Obstacles) bool { return o&some != 0 }
 
 func (o Obstacles) when(condition bool) Obstacles {

@@ -11,7 +11,7 @@ import (
 	"valkey/server/metrics"
 )
 
-// Counters are those of one command.
+// Counters are the statistics of one command.
 type Counters struct {
 	Calls, Rejected, Failed uint64
 	Ns                      int64
@@ -19,7 +19,7 @@ type Counters struct {
 	Histogram *metrics.Histogram
 }
 
-// take moves the calls that a lane has counted, all of which have succeeded.
+// take moves the counts of from, an event loop's parallel reads, into s. Such reads never fail and are never rejected.
 func (s *Counters) take(from *Counters) {
 	if from.Calls == 0 {
 		return
@@ -57,16 +57,17 @@ type Recorder struct {
 	counters []Counters
 	logs     [LogKinds]metrics.CommandLog
 	latency  metrics.LatencyMonitor
-	// lanes are the recorders of the event loops. Of moves their counts into counters.
+	// lanes are the recorders of the event loops' parallel reads. The method Of moves their counts into counters.
 	lanes []*Recorder
 }
 
-// New returns a Recorder for a table of so many commands.
+// New returns a Recorder for a command table with the given number of commands.
 func New(front *session.Front, commands int) *Recorder {
 	return &Recorder{front: front, counters: make([]Counters, commands)}
 }
 
-// Of returns the counters of the command with an ID, to be read at once.
+// Of returns the counters of the command with this ID, merged from all lanes. Read them at once: they do not stay up to
+// date.
 func (r *Recorder) Of(id int) *Counters {
 	for _, lane := range r.lanes {
 		r.counters[id].take(&lane.counters[id])
@@ -81,7 +82,7 @@ func (r *Recorder) NewLane(front *session.Front) *Recorder {
 	return lane
 }
 
-// Grow makes room for a table of so many commands.
+// Grow extends the counters for a command table that now has the given number of commands.
 func (r *Recorder) Grow(commands int) {
 	r.counters = append(r.counters, make([]Counters, commands-len(r.counters))...)
 	for _, lane := range r.lanes {
@@ -116,8 +117,8 @@ func (r *Recorder) CountWait(cmd *command.Decl, ns int64) {
 	s.Ns += ns
 }
 
-// Record adds a call that has run for ns nanoseconds. caller sent the request, which for a command of a transaction or
-// script is the outer command.
+// Record adds a call that has run for ns nanoseconds. caller is the client that sent the request; for a command in a
+// transaction or script, the request is the outer command.
 func (r *Recorder) Record(c *session.Call, caller *session.Client, ns int64, requestBytes, replyBytes int) {
 	if r.Count(c, caller, ns, requestBytes, replyBytes) {
 		r.Note(c, caller, ns, requestBytes, replyBytes)
@@ -148,7 +149,7 @@ func isSpike(cfg *configs.Config, us int64) bool {
 	return cfg.LatencyMonitorThreshold > 0 && us >= cfg.LatencyMonitorThreshold*1000
 }
 
-// reaches compares a value with the threshold of a command log, which is off if that is negative.
+// reaches reports whether value is at or above the threshold of a command log. A negative threshold disables the log.
 func reaches(value, threshold int64) bool { return threshold >= 0 && value >= threshold }
 
 // Note adds a call to the latency monitor and to the command logs whose thresholds it has reached.
@@ -198,8 +199,8 @@ func (r *Recorder) log(kind LogKind, c *session.Call, caller *session.Client, va
 
 const redactedText = "(redacted)"
 
-// clipArgv copies arguments for a log: at most LogArgsMax of them, each at most LogBytesMax long, with a note on the
-// rest.
+// clipArgv copies arguments for a log: at most LogArgsMax of them, each at most LogBytesMax long, with a note on how
+// much was left out.
 func clipArgv(c *session.Call) []string {
 	argv := c.Argv
 	n := min(len(argv), metrics.LogArgsMax)

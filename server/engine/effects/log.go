@@ -1,5 +1,5 @@
-// Package effects collects what commands change, as commands in deterministic form, and propagates it to the
-// append-only file and the replication stream.
+// Package effects collects effects, and propagates them to the append-only file and the replication stream. An effect
+// is a command that repeats a write in deterministic form.
 package effects
 
 import (
@@ -15,8 +15,8 @@ import (
 
 // Sink receives effects under the engine lock, in the order of execution.
 type Sink interface {
-	// Append takes one command in wire form, which runs in a database or in AnyDB. The bytes are valid only during the
-	// call.
+	// Append takes one RESP-encoded command, which runs in the database db or in AnyDB. The bytes are valid only during
+	// the call.
 	Append(db int, command []byte)
 }
 
@@ -27,7 +27,8 @@ type PieceSink interface {
 	Continue(piece []byte)
 }
 
-// LongArgumentMin is the length from which an argument is left in its request.
+// LongArgumentMin is the smallest length of an argument that is passed to the sinks straight from the request, without
+// a copy.
 const LongArgumentMin = 16 << 10
 
 // AnyDB is the database of a command that works on no database, such as MULTI.
@@ -62,7 +63,7 @@ type Log struct {
 
 	// aof is nil while the append-only file is off.
 	aof Sink
-	// stream is the history, except in tests. It is nil while effects must not reach the replicas.
+	// stream is the replication history, except in tests. It is nil while effects must not reach the replicas.
 	stream  Sink
 	pending Pending
 
@@ -72,8 +73,8 @@ type Log struct {
 	refs []command.KeyRef
 }
 
-// Pending is what the outermost running command has recorded. Its effects are propagated together when it ends, so that
-// a reader of the file or the stream never stops between them.
+// Pending holds the effects that the outermost running command has recorded. They are propagated together when it ends,
+// so that a reader of the file or the stream never stops between them.
 type Pending struct {
 	// wire holds the commands in wire form, back to back.
 	wire []byte
@@ -81,7 +82,7 @@ type Pending struct {
 	list []effect
 	// holds counts the calls of Hold that await their Release. At 0, an effect is propagated at once.
 	holds int
-	// spilled is the bytes that the sinks have got ahead of the rest, MULTI included. See Spill.
+	// spilled is how many bytes Spill has already sent to the sinks, MULTI included.
 	spilled int
 }
 
@@ -102,13 +103,13 @@ type effect struct {
 const (
 	// wireKept is the largest buffer that is kept for the next effects, in bytes.
 	wireKept = 1 << 20
-	// spillMin is how many bytes of effects Spill lets gather.
+	// spillMin is how many bytes of effects must be pending before Spill sends them.
 	spillMin = wireKept / 4
 )
 
 var wireMulti, wireExec = []byte("*1\r\n$5\r\nMULTI\r\n"), []byte("*1\r\n$4\r\nEXEC\r\n")
 
-// New returns a Log whose only sink is the history.
+// New returns a Log whose only sink is the replication history.
 func New(o Options) *Log {
 	return &Log{
 		commands: o.Commands, store: o.Store, history: o.History, states: o.States, observers: o.Observers, stream: o.History,
@@ -164,7 +165,8 @@ type Known struct {
 	// Request holds arguments that stay intact until Propagate, and so need no copy before then. It may be nil.
 	Request [][]byte
 
-	lapse bool // See effect.
+	// lapse is true for a deletion by expiry or eviction.
+	lapse bool
 }
 
 // RecordCommand is Record for a command that has been looked up before.
@@ -193,7 +195,8 @@ func (l *Log) RecordCommand(to Sinks, db int, argv [][]byte, known Known) {
 	}
 }
 
-// longArgument returns the index of an effect's longest argument if the sinks can take it from the request; else 0.
+// longArgument returns the index of the longest argument in argv if the sinks can take it from request without a copy,
+// and otherwise 0.
 func (l *Log) longArgument(argv, request [][]byte) (long int) {
 	if request == nil || !takesPieces(l.aof) || !takesPieces(l.stream) {
 		return 0
@@ -261,7 +264,7 @@ func (l *Log) parse(e *observe.Effect, known Known) {
 	}
 }
 
-// Hold keeps the effects that follow until Propagate. Each Hold is paired with a Release.
+// Hold makes the effects that follow stay pending until Propagate. Each Hold is paired with a Release.
 func (l *Log) Hold() { l.pending.holds++ }
 
 // Release undoes a Hold. It propagates nothing.
@@ -301,7 +304,7 @@ func (l *Log) propagate(atomic bool) (bytes int) {
 	return bytes
 }
 
-// onlyLapses reports whether no effect is a client's.
+// onlyLapses reports whether all pending effects are deletions by expiry or eviction.
 func (p *Pending) onlyLapses() bool {
 	for i := range p.list {
 		if !p.list[i].lapse {
@@ -311,7 +314,7 @@ func (p *Pending) onlyLapses() bool {
 	return p.spilled == 0
 }
 
-// Spill gives the sinks the effects that a transaction has had so far, if they are long, so that they are not held
+// Spill sends the sinks the effects of a running transaction early, if they are long, so that they do not take memory
 // beside the data. A reader applies none of them before the EXEC that Propagate adds. Until then the sinks must stay
 // the same, and get nothing else.
 func (l *Log) Spill() {
@@ -321,7 +324,7 @@ func (l *Log) Spill() {
 	}
 }
 
-// openTransaction sends MULTI, unless Spill has.
+// openTransaction sends MULTI, unless Spill has already done so.
 func (l *Log) openTransaction() {
 	if l.pending.spilled == 0 {
 		l.pending.spilled = len(wireMulti)
@@ -387,10 +390,10 @@ func (l *Log) Truncate(n int) {
 // Exchange swaps the pending effects with other ones, when a command is suspended or resumed.
 func (l *Log) Exchange(other *Pending) { l.pending, *other = *other, l.pending }
 
-// HeldOnce returns a Pending without effects and with one Hold: that of a command which has just begun.
+// HeldOnce returns a Pending without effects and with one Hold, as for a command that has just begun.
 func HeldOnce() Pending { return Pending{holds: 1} }
 
-// Deletion is the name of the command that deletes a key on a replica as it was deleted here.
+// Deletion returns the name of the command that propagates a deletion: UNLINK if lazy, and otherwise DEL.
 func Deletion(lazy bool) []byte {
 	if lazy {
 		return wordUnlink

@@ -14,7 +14,7 @@ import (
 
 func access(n int) Access { return Access{Name: strconv.AppendInt(nil, int64(n), 10), Hash: uint64(n)} }
 
-// TestSummary holds the counters to the guarantees of Space-Saving.
+// TestSummary checks the counters against the guarantees of the Space-Saving algorithm.
 func TestSummary(t *testing.T) {
 	const accesses, countersMax = 100_000, 50
 	keys := rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.1, 1, 10_000)
@@ -41,7 +41,7 @@ func TestSampler(t *testing.T) {
 	const accesses = 1_000_000
 	s := NewSampler(1)
 	for _, percent := range []int64{1, 100, 30, 99} {
-		var picks [2]float64 // of even and odd accesses: a rhythm must not show
+		var picks [2]float64 // Even and odd accesses are counted apart, to detect a periodic pattern.
 		for i := range accesses {
 			if s.Picks(percent) {
 				picks[i%2]++

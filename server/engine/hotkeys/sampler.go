@@ -19,7 +19,7 @@ type Sampler struct {
 // NewSampler returns a sampler with a seed.
 func NewSampler(seed uint64) Sampler { return Sampler{random: seed} }
 
-// Picks reports whether an access is among a percentage of them all.
+// Picks reports whether to sample this access. It does so for percent % of the accesses on average.
 func (s *Sampler) Picks(percent int64) bool {
 	if s.gap > 0 && s.percent == percent {
 		s.gap--
@@ -28,13 +28,13 @@ func (s *Sampler) Picks(percent int64) bool {
 	return s.draw(percent)
 }
 
-// draw is Picks at the end of a gap, or after a change of the percentage.
+// draw is the slow path of Picks, at the end of a gap or after a change of the percentage. It draws the next gap.
 func (s *Sampler) draw(percent int64) (picked bool) {
 	picked = s.percent == percent || splitmix.Below(&s.random, 100) < uint64(percent)
 	s.percent, s.gap = percent, 0
 	if percent < 100 {
 		const bits = 53
-		uniform := float64(splitmix.Next(&s.random)>>(64-bits)+1) / (1 << bits) // above 0, up to 1
+		uniform := float64(splitmix.Next(&s.random)>>(64-bits)+1) / (1 << bits) // uniform is in (0, 1].
 		s.gap = int(math.Log(uniform) / math.Log1p(-float64(percent)/100))
 	}
 	return picked

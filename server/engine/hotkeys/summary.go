@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// nameBytesMax is how much of a key's name is kept. Longer names are told apart by their hashes, and reported cut.
+// nameBytesMax is how much of a key's name is kept. Longer names are told apart by their hashes, and reported
+// truncated.
 const nameBytesMax = 4096
 
 // Access is one use of a key.
@@ -16,7 +17,7 @@ type Access struct {
 	DB   int
 }
 
-// identity stands for a key. Two of a thousand keys will not have the same hash.
+// identity identifies a key by its hash and database. Among the thousand or so tracked keys, collisions are negligible.
 type identity struct {
 	hash uint64
 	db   int
@@ -33,8 +34,8 @@ type counter struct {
 	place int
 }
 
-// summary is Space-Saving (Metwally, Agrawal and El Abbadi, 2005): a key without a counter takes over the lowest one.
-// Of n accesses and k counters, every key with more than n/k accesses has a counter.
+// summary implements the Space-Saving algorithm (Metwally, Agrawal and El Abbadi, 2005): a key without a counter takes
+// over the lowest counter. With n accesses and k counters, every key with more than n/k accesses has a counter.
 type summary struct {
 	byKey    map[identity]*counter
 	counters counters
@@ -43,7 +44,7 @@ type summary struct {
 
 func newSummary() summary { return summary{byKey: make(map[identity]*counter)} }
 
-// add counts an access, with at most so many counters.
+// add counts an access, using at most countersMax counters.
 func (s *summary) add(a Access, countersMax int) {
 	s.accesses++
 	id := identity{a.Hash, a.DB}
@@ -54,7 +55,7 @@ func (s *summary) add(a Access, countersMax int) {
 		} else {
 			delete(s.byKey, s.counters[0].identity)
 		}
-		c = s.counters[0] // a new counter is the only one at zero
+		c = s.counters[0] // A new counter is the only one at zero, and so is at the top of the heap.
 		c.identity, c.inherited = id, c.count
 		c.name = append(c.name[:0], a.Name[:min(len(a.Name), nameBytesMax)]...)
 		s.byKey[id] = c
@@ -63,7 +64,7 @@ func (s *summary) add(a Access, countersMax int) {
 	heap.Fix(&s.counters, c.place)
 }
 
-// drop forgets the keys that a function picks.
+// drop removes the counters of the keys for which gone returns true.
 func (s *summary) drop(gone func(identity) bool) {
 	for _, c := range slices.Clone(s.counters) {
 		if gone(c.identity) {

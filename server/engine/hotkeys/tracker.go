@@ -25,7 +25,7 @@ type Tracker struct {
 	last     window
 }
 
-// window is a finished one. The zero value stands for none.
+// window is a finished time window. The zero value means that there is none.
 type window struct {
 	summary
 	// length is how long the window really lasted, which is up to twice hotkeys-window-seconds.
@@ -42,8 +42,8 @@ func New(config *configs.Server, monotonic func() int64) *Tracker {
 // Add counts an access that a Sampler has picked, while hotkeys-top-k is not 0.
 func (t *Tracker) Add(a Access) { t.open.add(a, int(t.config.HotkeysTopK)) }
 
-// Rotate finishes the open window if it is due. One that has lasted more than twice its length, as in a stall, says
-// nothing about the present and is dropped.
+// Rotate finishes the open window if it is due. A window that has lasted more than twice its length, as in a stall, is
+// out of date and is dropped.
 func (t *Tracker) Rotate() {
 	if t.config.HotkeysTopK == 0 {
 		return
@@ -87,7 +87,7 @@ func (t *Tracker) drop(gone func(identity) bool) {
 	t.last.drop(gone)
 }
 
-// Key is a much used key.
+// Key is a frequently accessed key.
 type Key struct {
 	Name []byte
 	DB   int

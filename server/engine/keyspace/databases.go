@@ -39,7 +39,8 @@ func (k *Keyspace) flush(db int, lazy bool) {
 	k.dirty += int64(n)
 }
 
-// PreserveOpaque comes before modules learn that all databases are replaced.
+// PreserveOpaque makes the running snapshot cuts save all modules' values now. Call it before modules learn that all
+// databases are replaced, as they may then drop what their values refer to.
 func (k *Keyspace) PreserveOpaque() {
 	for db := range k.store.Each {
 		db.PreserveOpaque()
@@ -63,7 +64,8 @@ func (k *Keyspace) Swap(a, b int) {
 	k.observers.Swapped(a, b)
 	k.waiting.DatabaseChanged(a)
 	k.waiting.DatabaseChanged(b)
-	k.tracking.InvalidateAll() // Valkey does not, and leaves its clients with values of the other database
+	// Valkey does not invalidate here, and so leaves clients with cached values of the other database.
+	k.tracking.InvalidateAll()
 }
 
 // Exchange swaps the keys of a second set of databases with the live ones.

@@ -30,7 +30,7 @@ type Options struct {
 	HotKeys   *hotkeys.Tracker
 }
 
-// Keyspace is the store together with all that follows its changes. The engine lock guards it.
+// Keyspace ties the store to everything that must be told of its changes. The engine lock guards it.
 type Keyspace struct {
 	front     *session.Front
 	store     *store.Store
@@ -86,15 +86,16 @@ func (k *Keyspace) Changed(db int, key []byte, by *session.Call) {
 	}
 }
 
-// Leaving announces a key that is about to be deleted or overwritten. Entries stay where they are.
+// Leaving announces a key that is about to be deleted or overwritten. No entry moves meanwhile, so the caller's entries
+// stay valid.
 func (k *Keyspace) Leaving(db int, key []byte, why observe.Departure) {
 	if k.observers.WantDepartures() {
 		k.observers.KeyLeaving(db, key, why)
 	}
 }
 
-// Deleted announces a key that the server has deleted by itself, and records the deletion as an effect. The name must
-// outlive the entry.
+// Deleted announces a key that the server has deleted by itself, and records the deletion as an effect. key must not
+// point into the deleted entry.
 func (k *Keyspace) Deleted(db int, key []byte, class configs.NotifyFlags, event string, lazy bool) {
 	k.changes.Passed()
 	k.audit.Accept()

@@ -31,17 +31,17 @@ const (
 	// SwapEnded follows the exchange of the databases DB and OtherDB.
 	SwapEnded
 
-	// SaveBegins precedes a snapshot that all clients wait for.
+	// SaveBegins precedes a foreground snapshot, which blocks all clients.
 	SaveBegins
-	// BaseBegins precedes the first base of the append-only file, which all clients wait for too.
+	// BaseBegins precedes the writing of the append-only file's first base file, which also blocks all clients.
 	BaseBegins
 	// SnapshotEnded follows SaveBegins or BaseBegins. It sets Err.
 	SnapshotEnded
-	// BackgroundSave follows the cut of a snapshot for a file or for replicas.
+	// BackgroundSave follows the start (the cut) of a background snapshot for a file or for replicas.
 	BackgroundSave
-	// BackgroundBase follows the cut of a snapshot for a rewrite of the append-only file.
+	// BackgroundBase follows the start (the cut) of a background snapshot for a rewrite of the append-only file.
 	BackgroundBase
-	// FileLoadBegins precedes the load of the data file.
+	// FileLoadBegins precedes the load of the RDB file.
 	FileLoadBegins
 	// LogLoadBegins precedes the load of the append-only file.
 	LogLoadBegins
@@ -55,9 +55,9 @@ const (
 	KeyLoaded
 	// LoadEnded follows a load. It sets Err.
 	LoadEnded
-	// AsideBegins says that a primary's snapshot or an uploaded file is about to be loaded beside the data.
+	// AsideBegins says that a primary's snapshot or an uploaded file is about to be loaded into a second set of databases.
 	AsideBegins
-	// AsideEnded says that what was loaded beside the data is about to replace it, or to be dropped because of Err.
+	// AsideEnded says that the second set of databases is about to replace the data, or to be dropped because of Err.
 	AsideEnded
 	// RestoreBegins says that an uploaded file is about to replace the data.
 	RestoreBegins
@@ -80,7 +80,8 @@ const (
 	ClientClosed
 )
 
-// These kinds may be announced in the middle of a change, of the data or of whatever announces them.
+// These kinds may be announced in the middle of a change, either of the data or of the announcing component's state, so
+// an observer must not write or run commands.
 const (
 	// BackgroundEnded follows BackgroundSave or BackgroundBase. It sets Err.
 	BackgroundEnded Kind = iota + ClientClosed + 1
@@ -94,7 +95,7 @@ const (
 	ExportEnded
 )
 
-// Interrupts reports whether a kind is one of those.
+// Interrupts reports whether k may be announced in the middle of a change.
 func (k Kind) Interrupts() bool { return k >= BackgroundEnded }
 
 // AllDatabases is the database of a flush that is not limited to one.

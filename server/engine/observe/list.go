@@ -12,7 +12,8 @@ type List struct {
 	states *state.Register
 	all    []*Observer
 
-	// Each of these sets has the states that arm at least one observer with a certain callback of the hot path.
+	// Each of these sets holds the states that arm at least one observer with the corresponding callback, so that the hot
+	// path needs only one test.
 	keys, departures, effects, commands, pushes, memory, announcements state.Set
 }
 
@@ -174,7 +175,7 @@ func (l *List) Failed(cl *session.Client, cmd *command.Decl, err error) {
 	}
 }
 
-// Pushing reports that a client is about to be sent news of a change.
+// Pushing reports that a client is about to be sent a keyspace event or a line of MONITOR.
 func (l *List) Pushing(cl *session.Client) {
 	for _, o := range l.all {
 		if o.Pushing != nil && l.states.Any(o.When) {

@@ -17,8 +17,8 @@ type Observer struct {
 
 	// KeyChanged runs after a key has been written or deleted.
 	KeyChanged func(db int, key []byte)
-	// KeyLeaving runs before a key is deleted or gets a new value in place of its present one, unless its database is
-	// flushed. A collection that has lost its last element is empty by then.
+	// KeyLeaving runs before a key is deleted or its value is replaced, except in a flush of its database. A collection
+	// that has lost its last element is already empty by then.
 	KeyLeaving func(db int, key []byte, why Departure)
 	// Flushing runs before a command deletes the keys of a slot, or with AllSlots those of a database.
 	Flushing func(slot int)
@@ -54,7 +54,7 @@ type Observer struct {
 	StatsReset func()
 }
 
-// Departure is why a key leaves.
+// Departure is the reason for which a key's value is removed.
 type Departure uint8
 
 // The departures, as Valkey's modules number them.
@@ -72,7 +72,8 @@ const AllSlots = -1
 type Memory struct {
 	// Dataset counts as data, and against maxmemory.
 	Dataset uint64
-	// Streams is memory on its way out, such as effects and rows of aggregations. It does not count against maxmemory.
+	// Streams is the memory of data waiting to be sent, such as effects and rows of aggregations. It does not count
+	// against maxmemory.
 	Streams uint64
 }
 
@@ -117,7 +118,7 @@ type Completion struct {
 
 	// RequestBytes is the size of the request on the wire. It is 0 for a command that has waited.
 	RequestBytes int
-	// ReplyAt and ReplyEnd are the bounds of the reply in the buffer that the client is sent.
+	// ReplyAt and ReplyEnd are the bounds of the reply in the client's output buffer.
 	ReplyAt, ReplyEnd int
 	// ReplyBytes is the size of the reply, including values that are sent without a copy.
 	ReplyBytes int

@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine/state"
 )
 
-// State is that knowledge. The engine lock guards it.
+// State holds the server's replicas and the epoch of its role. The engine lock guards it.
 type State struct {
 	front  *session.Front
 	states *state.Register
@@ -80,7 +80,7 @@ func (s *State) countOnline(match func(*session.Replica) bool) (n int64) {
 	return n
 }
 
-// RefreshGoodReplicas sets or clears the state of min-replicas-to-write.
+// RefreshGoodReplicas sets or clears state.FewReplicas, according to min-replicas-to-write.
 func (s *State) RefreshGoodReplicas() {
 	c := s.front.Config
 	applies := c.MinReplicasToWrite > 0 && c.MinReplicasMaxLag > 0 && !s.states.Any(state.Replica)
@@ -90,5 +90,5 @@ func (s *State) RefreshGoodReplicas() {
 // RoleEpoch is the latest epoch that came with REPLICAOF.
 func (s *State) RoleEpoch() uint64 { return s.roleEpoch }
 
-// SetRoleEpoch records that epoch.
+// SetRoleEpoch records the epoch that came with REPLICAOF.
 func (s *State) SetRoleEpoch(epoch uint64) { s.roleEpoch = epoch }

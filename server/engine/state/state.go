@@ -1,5 +1,5 @@
 // Package state keeps the states of a server that change how commands are treated, one bit each. Checks, observers and
-// steppers name the states that arm them, so a feature that is off costs a command one comparison.
+// steppers name the states that arm (enable) them, so a feature that is off costs a command one comparison.
 package state
 
 // Set is a set of states.
@@ -13,7 +13,7 @@ const (
 	Replica                       // The server replicates a primary.
 	Stale                         // The link to the primary is down.
 	Disk                          // Writes cannot be made durable. See Register.SetDiskError.
-	FewReplicas                   // Fewer replicas are in reach than min-replicas-to-write asks for.
+	FewReplicas                   // Fewer replicas are connected and up to date than min-replicas-to-write asks for.
 	Busy                          // A command has yielded, so the data is in the middle of a change.
 	Paused                        // A pause is in force, or has expired and not been removed yet.
 	KeysLocked                    // A MIGRATE or COPY is reading keys.
@@ -26,9 +26,9 @@ const (
 	ModuleExpiry                  // A module is told of keys that expire.
 	ModuleSaves                   // A snapshot may be saving a module's values while commands run.
 	Frozen                        // A module reads in the middle of a change, so nothing may expire or move.
-	Unsharded                     // The server is a strict cluster's node without a map, and acts as a standalone one.
-	SoleShard                     // Its shard has all slots, so Sentinel clients can use it.
-	Adopted                       // No slot has moved since it was a fleet, whose rules still hold for those clients.
+	Unsharded                     // This node of a strict cluster has no slot map, and acts as a standalone server.
+	SoleShard                     // The server's shard has all slots, so Sentinel clients can use it.
+	Adopted                       // The shard began as a fleet, and no slot has moved: non-cluster clients still work.
 	firstFeature
 )
 
