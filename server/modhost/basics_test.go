@@ -145,10 +145,10 @@ func TestCall(t *testing.T) {
 		basics.call E set k 1 => OK`)
 }
 
-// TestCallOfEveryCommand gives each command a client without a connection.
+// TestCallOfEveryCommand runs each command through a module's Call, whose client has no connection.
 func TestCallOfEveryCommand(t *testing.T) {
 	c, table := start(t, "basics").Client(t), enginetest.New(t, families.All()...).Engine.Cmds
-	ends := []string{ // the test's connection, or need another server
+	ends := []string{ // These commands would end the test's connection, or need another server.
 		"shutdown", "debug", "replicaof", "slaveof", "failover", "client|pause", "client|kill", "acl|setuser",
 		"acl|deluser", "config|set", "migrate",
 	}
@@ -198,7 +198,8 @@ func TestDictionaryEqualsASortedList(t *testing.T) {
 	}
 }
 
-// seek returns the index at which an iterator starts; it is out of range if there is no such key.
+// seek returns the index in keys at which an iterator starts for the operator op and key. It is out of range if no key
+// matches.
 func seek(keys []string, op, key string) int {
 	at, found := slices.BinarySearch(keys, key)
 	switch {
@@ -238,7 +239,7 @@ func walk(keys []string, at int, steps string) (left []string, seen string) {
 func TestFilterSeesEveryCommand(t *testing.T) {
 	s := start(t, "basics", "--io-threads", "2")
 	converse(t, s.Client(t), "set k v => OK\nbasics.filtering => 1")
-	for range 4 { // on both loops, where a read would run in parallel
+	for range 4 { // Use clients on both loops, where a read would otherwise run in parallel.
 		converse(t, s.Client(t), `
 			get please k => v
 			getalias k => v
@@ -269,7 +270,7 @@ func TestBadLibrariesChangeNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const machineAt, s390 = 18, 22 // in an ELF header
+	const machineAt, s390 = 18, 22 // The offset of the machine field in an ELF header, and the value for s390.
 	foreign := slices.Clone(image)
 	foreign[machineAt] = s390
 	for name, content := range map[string][]byte{"foreign.so": foreign, "text.so": []byte(strings.Repeat("text", 99))} {

@@ -16,7 +16,8 @@ import (
 )
 
 // BlockedClient is a command that a module answers later. It outlives its client's wait, which a timeout or a lost
-// connection may end, and lasts until the module has called UnblockClient. One that waits for keys ends with the wait.
+// connection may end, and lasts until the module has called UnblockClient. If it waits for keys, it ends with the wait
+// instead.
 type BlockedClient struct {
 	handle
 	module *Module
@@ -28,7 +29,8 @@ type BlockedClient struct {
 	// args holds the arguments as the module received them.
 	args   stringList
 	onKeys bool
-	// task is nil for a wait for keys, which passes admission again when it ends.
+	// task tracks the command for the change gate. It is nil for a wait for keys, which passes admission again when it
+	// ends.
 	task *task
 	// replies collects what the module writes through thread-safe contexts, until the client is answered.
 	replies *replies
@@ -39,14 +41,15 @@ type BlockedClient struct {
 	answered bool
 	// replied is true if UnblockClient has ended the wait with a reply.
 	replied bool
-	// withheld is the reply of a command that a notification has blocked, or nil.
+	// withheld is the reply of a command that a keyspace notification callback has blocked after it ran, or nil.
 	withheld     []byte
 	onReply      callback
 	onTimeout    callback
 	onDisconnect callback
 	freeData     callback
 	data         unsafe.Pointer
-	// answer, unless nil, stands in for onReply: a family that blocks for its own ends sets it.
+	// answer, if not nil, replaces onReply. API functions that block a client themselves, such as BlockClientOnAuth, set
+	// it.
 	answer func(c *engine.Call) error
 
 	unblocked atomic.Bool
@@ -56,7 +59,7 @@ type BlockedClient struct {
 	workedNs atomic.Int64
 }
 
-// blockedClients are the waits of all modules.
+// blockedClients holds the blocked clients of all modules.
 type blockedClients struct {
 	byClient map[*session.Client]*BlockedClient
 	// count is each module's number of blocked clients and promises, which keep it loaded. No entry is 0.
@@ -100,8 +103,8 @@ func apiBlockClientOnKeysWithFlags(ctx *Context, onReply, onTimeout, freeData ca
 	})
 }
 
-// block blocks the command of a context. Where that must not wait, the client gets an error, and the module gets a
-// BlockedClient whose client has left.
+// block blocks the command of ctx. If that command must not wait, the client gets an error, and the module gets a
+// BlockedClient that behaves as if its client had disconnected.
 func (b *BlockedClient) block(ctx *Context, timeoutMs int64, wait waiting.For) (*BlockedClient, error) {
 	c, notified := ctx.origin, ctx.purpose == forNotification
 	switch {
@@ -175,7 +178,7 @@ func (b *BlockedClient) waitEnded() {
 }
 
 func (b *BlockedClient) disconnected(cl *session.Client) {
-	if b.module == nil { // a thread has unblocked the client meanwhile
+	if b.module == nil { // A thread has unblocked the client meanwhile, and b has been freed.
 		return
 	}
 	ctx := host.enter(b.module, cl)
@@ -184,7 +187,7 @@ func (b *BlockedClient) disconnected(cl *session.Client) {
 	ctx.leave()
 }
 
-// callAsCommand has a callback answer the command, and reports whether it has succeeded.
+// callAsCommand calls f to answer the command, and reports whether f has succeeded.
 func (b *BlockedClient) callAsCommand(f callback, c *engine.Call, p purpose) bool {
 	ctx := host.enterCommand(b.module, c, p)
 	ctx.blocked = b
@@ -245,7 +248,7 @@ func apiAbortBlock(b *BlockedClient) error {
 	return apiUnblockClient(b, nil)
 }
 
-// finish answers the client of UnblockClient, if that still waits.
+// finish completes UnblockClient under the lock: it answers the client, if the client is still waiting.
 func (b *BlockedClient) finish(data unsafe.Pointer) {
 	if !b.onKeys {
 		b.data = data

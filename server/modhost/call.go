@@ -11,10 +11,10 @@ import (
 	"valkey/server/engine/effects"
 )
 
-// letters are the options in the format of Call, Replicate or EmitAOF.
+// letters is the set of option letters in the format string of Call, Replicate or EmitAOF.
 type letters uint64
 
-// The options, each under its letter's bit.
+// The options. The bit of each is its letter's distance from '!' in ASCII.
 const (
 	// callReplicates is the letter '!', from which the bits of the others are counted.
 	callReplicates   letters = 1
@@ -34,7 +34,7 @@ const (
 
 func (l letters) has(some letters) bool { return l&some != 0 }
 
-// sinks are those that get a command which is replicated.
+// sinks returns the sinks that get a replicated command: all, except those that the letters A and R exclude.
 func (l letters) sinks() effects.Sinks {
 	to := effects.ToAll
 	if l.has(callNoAOF) {
@@ -46,7 +46,7 @@ func (l letters) sinks() effects.Sinks {
 	return to
 }
 
-// errnos are those of Call, by the kind of the refusal.
+// errnos maps the kind of a refusal to the errno that Call sets.
 var errnos = [...]syscall.Errno{
 	engine.RefusedByState:   syscall.ESPIPE,
 	engine.RefusedUnknown:   syscall.ENOENT,
@@ -67,7 +67,8 @@ func forCCall(ctx *Context, args []*String, options uint64, errno *int32) *callR
 		*errno = int32(syscall.ENOTSUP)
 		return nil
 	}
-	if host.access.Innermost() == nil { // a callback without a context uses one that the module has kept
+	// No call is open if a callback without a context uses a context that the module has kept.
+	if host.access.Innermost() == nil {
 		defer host.enter(ctx.module, nil).leave()
 	}
 	if m := ctx.module; m != nil {
@@ -122,7 +123,8 @@ func (ctx *Context) callOptions(l letters) engine.CallOptions {
 	return o
 }
 
-// outOfMemory is the state in which the command began. A thread has no such moment.
+// outOfMemory reports whether maxmemory was exceeded when the command was admitted. A thread has no command, so for it
+// the current memory use decides.
 func (ctx *Context) outOfMemory() bool {
 	if ctx.purpose == forThread {
 		return memoryRatio() > 1

@@ -18,7 +18,8 @@ import (
 	"unsafe"
 )
 
-// This file has what crosses the border to C in any family of functions. The generated glue builds on it.
+// This file has the helpers for passing values between Go and C that all API functions share. The generated glue builds
+// on it.
 
 // The two results of most functions of the API.
 const (
@@ -29,7 +30,7 @@ const (
 // errFailed is the failure of a function that documents no errno.
 var errFailed = errors.New("the function has failed")
 
-// status turns an error into the result of a function, and a syscall.Errno also into errno.
+// status converts an error to the API's OK or ERR. If the error is a syscall.Errno, it also sets errno.
 func status(err error) int32 {
 	if err == nil {
 		return statusOK
@@ -38,7 +39,7 @@ func status(err error) int32 {
 	return statusError
 }
 
-// orErrno returns the result of a function that reports its failure only in errno.
+// orErrno returns result, and sets errno from err. It is for functions that report a failure only in errno.
 func orErrno[T any](result T, err error) T {
 	if err != nil {
 		setErrno(err)
@@ -46,7 +47,7 @@ func orErrno[T any](result T, err error) T {
 	return result
 }
 
-// setErrno reaches the module's errno, because a call from C stays on its thread.
+// setErrno sets C's errno if err is a syscall.Errno. The module sees it, because a call from C stays on its thread.
 func setErrno(err error) {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		C.vm_set_errno(C.int(errno))
@@ -60,7 +61,7 @@ func cBool(b bool) int32 {
 	return 0
 }
 
-// setOptional stores a result where the module has asked for it.
+// setOptional stores value in an output parameter of the module, unless that is NULL.
 func setOptional[T any](to *T, value T) {
 	if to != nil {
 		*to = value
@@ -91,16 +92,16 @@ func (f callback) callUnlocked(args ...uintptr) uintptr {
 // succeeds is call for a function that returns a status.
 func (f callback) succeeds(args ...uintptr) bool { return int32(f.call(args...)) == statusOK }
 
-// address is an argument of callback.call. p must point to C's memory.
+// address converts p to an argument of callback.call. p must point to C's memory.
 func address[T any](p *T) uintptr { return uintptr(unsafe.Pointer(p)) }
 
 // cPointer is the inverse of address, for the result of a callback.
 func cPointer[T any](word uintptr) *T { return *(**T)(unsafe.Pointer(&word)) }
 
-// cNew returns a zero T in C's memory, until cFree. T must hold no Go pointer.
+// cNew allocates a zero T in C's memory, to be freed with cFree. T must hold no Go pointer.
 func cNew[T any]() *T { return &cMake[T](1)[0] }
 
-// cMake is cNew for a slice, which is freed by its unsafe.SliceData.
+// cMake is cNew for a slice, which is freed by passing its unsafe.SliceData to cFree.
 func cMake[T any](n int) []T {
 	var one T
 	return unsafe.Slice((*T)(C.vm_Calloc(C.size_t(n), C.size_t(unsafe.Sizeof(one)))), n)
@@ -108,26 +109,26 @@ func cMake[T any](n int) []T {
 
 func cFree[T any](p *T) { C.vm_Free(unsafe.Pointer(p)) }
 
-// cString copies a text to C's memory, with a zero at its end, until cFree.
+// cString copies s to C's memory as a NUL-terminated string, to be freed with cFree.
 func cString(s string) *byte {
 	b := cMake[byte](len(s) + 1)
 	copy(b, s)
 	return &b[0]
 }
 
-// goString copies a text from C. NULL is the empty text.
+// goString copies a C string. NULL becomes "".
 func goString(p unsafe.Pointer) string { return C.GoString((*C.char)(p)) }
 
-// usedBytes is what has been allocated for modules.
+// usedBytes returns how many bytes are currently allocated for modules.
 func usedBytes() uint64 { return atomic.LoadUint64((*uint64)(unsafe.Pointer(&C.vm_used_bytes))) }
 
-// handle is how C knows a Go object, whose struct embeds it. The object lives until release.
+// handle identifies a Go object to C code. The object's struct embeds it, and the object lives until release.
 type handle struct{ id cgo.Handle }
 
 // newHandle may be called without the lock.
 func newHandle[T any](object *T) handle { return handle{cgo.NewHandle(object)} }
 
-// word is an argument of callback.call.
+// word returns the handle as an argument for callback.call.
 func (h handle) word() uintptr { return uintptr(h.id) }
 
 func (h handle) release() { h.id.Delete() }

@@ -12,7 +12,7 @@ import (
 )
 
 // changes applies the engine's change gate to modules. Code that has yet to start waits while the gate is closed. Code
-// that is running has its writes refused. Few modules look at the result of a write, so the host then replaces their
+// that is running has its writes refused. Few modules check the result of a write, so the host then replaces their
 // reply by the error.
 type changes struct {
 	delayed []delayedWork
@@ -23,11 +23,11 @@ type changes struct {
 	// fromPrimary counts the blocked commands that modules are working on, that may write, and that began on a primary.
 	fromPrimary int
 
-	// refusal is the last refusal that the running code has met. It is nil outside a context.
+	// refusal is the error of the last write that was refused to the running code. It is nil outside a context.
 	refusal error
-	// refusedTo is the module that has met refusal, or nil if that is not known.
+	// refusedTo is the module whose write was refused, or nil if that is not known.
 	refusedTo *Module
-	// warnMs is the time from which the log may warn of a refusal again.
+	// warnMs is the earliest time for the next log warning of a refused write.
 	warnMs clock.Instant
 }
 
@@ -39,7 +39,7 @@ type delayedWork struct {
 // refusalWarningMs is the least time between two warnings of refused writes.
 const refusalWarningMs = 10_000
 
-// begin starts the task of a command that blocks. end follows when the module is done with it.
+// begin creates and counts the task of a command that blocks. Call end when the module is done with it.
 func (ch *changes) begin(c *engine.Call) *task {
 	t := &task{flags: c.Cmd.Flags, onPrimary: !host.engine.States.Any(state.Replica), route: c.Client.Route}
 	t.route.Keyed = t.route.Keyed && ownsSlot(t.route.Slot)
@@ -62,8 +62,9 @@ func (ch *changes) count(t *task, n int) {
 	}
 }
 
-// mayStart reports whether background code may start for a task, which is nil if it is not known. A read or a login
-// must not wait for the gate, so code that may be working for one starts regardless.
+// mayStart reports whether a module's background code may start now. serves is the blocked command that it works for,
+// or nil if that is not known. A read or a login must not wait for the gate, so code that may be working for one starts
+// regardless.
 func (ch *changes) mayStart(serves *task) bool {
 	switch {
 	case host.saver.running != nil:
@@ -104,7 +105,7 @@ func (ch *changes) resume() {
 	}
 }
 
-// outdated is engine.ModuleHooks.Outdated.
+// outdated implements engine.ModuleHooks.Outdated.
 func (ch *changes) outdated() error {
 	if t := host.threads.serves; t != nil {
 		return t.displaced()
@@ -115,7 +116,8 @@ func (ch *changes) outdated() error {
 	return nil
 }
 
-// mayWrite precedes every write of a module that is not a Call. m may be nil.
+// mayWrite reports whether module m may write now, and records a refusal. It must precede every write that is not made
+// through Call. m may be nil.
 func (ch *changes) mayWrite(m *Module) bool {
 	if host.frozen() {
 		return false
@@ -127,9 +129,9 @@ func (ch *changes) mayWrite(m *Module) bool {
 	return err == nil
 }
 
-// mayRecord reports whether an effect that a module announces is passed on. It is not if its write was refused. But the
-// module may have changed its own value in place, which nothing can refuse; the replicas then need the effect even
-// during a pause.
+// mayRecord reports whether a command that a module wants replicated is recorded as an effect. It is not if the
+// module's write was refused. But the module may have changed its own value in place, which cannot be refused; the
+// replicas then need the effect even during a pause.
 func (ch *changes) mayRecord(m *Module, to effects.Sinks) bool {
 	if ch.refusal != nil {
 		return false
@@ -152,13 +154,14 @@ func (ch *changes) refused(m *Module, err error) {
 	}
 }
 
-// blame keeps the clients for which a context may have worked from being told of success. It runs when the context
-// ends after a refusal.
+// blame runs when ctx ends after a refused write. It makes the commands for which ctx may have worked fail, so that
+// their clients are not told of success.
 func (ch *changes) blame(ctx *Context) {
 	switch {
 	case !ctx.opened:
 		ch.failCommand(ctx)
-	case host.entered > 0, ctx.purpose == forNotification: // The cause is a command that answers for itself.
+	case host.entered > 0, ctx.purpose == forNotification:
+		// A command has caused this callback, and its own reply is handled separately.
 	case host.threads.serves != nil:
 		ch.fail(host.threads.serves)
 	default:

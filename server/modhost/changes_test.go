@@ -13,7 +13,7 @@ import (
 	"valkey/testenv"
 )
 
-// careless is a server on which a client waits for the module careless to write.
+// careless is a server on which the client writer waits for a write by the test module "careless".
 type careless struct {
 	*testenv.Server
 	operator, writer *testenv.Client
@@ -46,7 +46,7 @@ func (x careless) block(t *testing.T, command string) {
 	})
 }
 
-// wantHeld lets the module start while the gate is closed.
+// wantHeld tells the module to write while the change gate is closed, and checks that the write is held back.
 func (x careless) wantHeld(t *testing.T) {
 	t.Helper()
 	converse(t, x.operator, "GO "+x.way+" => 1")

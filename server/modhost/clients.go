@@ -12,13 +12,13 @@ import (
 	"valkey/server/cluster/routing"
 )
 
-// The ids of clients without a connection. By the first, a module recognises the commands of the append-only file.
+// The ids of clients without a connection. A module recognises the commands of the append-only file by aofClientID.
 const (
 	aofClientID = math.MaxUint64 - iota
 	internalClientID
 )
 
-// idOf is never 0, which modules take for no client.
+// idOf returns the client id that modules see. It is never 0, which modules take to mean no client.
 func idOf(cl *session.Client) uint64 {
 	switch {
 	case replaysAOF(cl):
@@ -117,7 +117,7 @@ func apiPublishMessageShard(_ *Context, channel, message *String) int {
 	return publish(channel, message, true)
 }
 
-// publish reaches this server's subscribers, and in a cluster those of other nodes. Replicas get nothing.
+// publish sends a message to this server's subscribers, and in a cluster to those of other nodes. It is not replicated.
 func publish(channel, message *String, shard bool) (receivers int) {
 	server := &host.engine.Parts
 	receivers = routing.Deliver(server, channel.bytes(), message.bytes(), shard)

@@ -19,7 +19,7 @@ type cluster struct {
 	receivers []receiver
 }
 
-// receiver takes the messages of one type that are sent under one ID.
+// receiver is a module's callback for the cluster messages with one type and one module ID.
 type receiver struct {
 	address  busAddress
 	module   *Module
@@ -31,7 +31,7 @@ type busAddress struct {
 	kind   uint8
 }
 
-// The sizes of the API's texts: the name of a node or a migration, and an IP address with its final zero.
+// The sizes of the API's strings: the name of a node or a migration, and an IP address with its terminating NUL.
 const (
 	nodeIDBytes = 40
 	ipBytes     = 46
@@ -39,10 +39,10 @@ const (
 
 var _ routing.Libraries = (*Host)(nil)
 
-// clusterBus is nil outside cluster mode.
+// clusterBus returns the cluster bus, or nil outside cluster mode.
 func clusterBus() routing.ModuleBus { return engine.Feature[routing.ModuleBus](&host.engine.Parts) }
 
-// nodeIDAt reads a node's ID, which needs no final zero.
+// nodeIDAt reads a node's ID at p, which need not be NUL-terminated.
 func nodeIDAt(p *byte) string {
 	n := 0
 	for n < nodeIDBytes && *(*byte)(unsafe.Add(unsafe.Pointer(p), n)) != 0 {
@@ -51,7 +51,8 @@ func nodeIDAt(p *byte) string {
 	return string(unsafe.Slice(p, n))
 }
 
-// busID is a module's name on the bus. As in Valkey, all names that could not be those of a type share the ID 0.
+// busID encodes the module's name as its ID in cluster messages. As in Valkey, all names that are not valid data type
+// names share the ID 0.
 func (m *Module) busID() uint64 {
 	if id, ok := store.ParseModuleID(m.name, 0); ok {
 		return uint64(id)
@@ -67,7 +68,7 @@ func apiRegisterClusterMessageReceiver(ctx *Context, kind uint8, function callba
 	}
 }
 
-// forget removes the receivers of a module that goes.
+// forget removes the receivers of a module that is being unloaded.
 func (c *cluster) forget(m *Module) {
 	c.receivers = slices.DeleteFunc(c.receivers, func(r receiver) bool { return r.module == m })
 }
@@ -122,7 +123,8 @@ func (h *Host) MayMoveSlots() error {
 	return nil
 }
 
-// myClusterID is in C's memory, for the life of the process. CLUSTER RESET HARD changes its content.
+// myClusterID is the buffer that GetMyClusterID returns. It is in C's memory for the life of the process, and its
+// content changes after CLUSTER RESET HARD.
 var myClusterID = sync.OnceValue(cNew[[nodeIDBytes + 1]byte])
 
 func apiGetMyClusterID() *byte {
@@ -141,7 +143,7 @@ func apiGetClusterSize() uint64 {
 	return 0
 }
 
-// apiGetClusterNodesList ends its list with NULL.
+// apiGetClusterNodesList returns a NULL-terminated array of node IDs.
 func apiGetClusterNodesList(_ *Context, count *uint64) **byte {
 	bus := clusterBus()
 	if bus == nil {
@@ -188,7 +190,7 @@ func describeNode(client topology.Client, id, ip, primary *byte, port, flags *in
 	if i < 0 {
 		return errFailed
 	}
-	if ip != nil { // and no byte behind its final zero: the API documents a shorter buffer than the longest address needs
+	if ip != nil { // Write nothing after the NUL: the API documents a shorter buffer than the longest address needs.
 		text := node.IPFor(client)
 		text = text[:min(len(text), ipBytes-1)] + "\x00"
 		copy(unsafe.Slice(ip, len(text)), text)
@@ -231,8 +233,8 @@ func apiClusterKeySlotC(key []byte) uint32 { return uint32(slot.Of(key)) }
 
 func apiClusterKeySlot(key *String) uint32 { return apiClusterKeySlotC(key.bytes()) }
 
-// slotNames has for each slot the first of its shortest keys that are made of digits and letters. In this order they
-// are Valkey's names, which modules may have put into their keys. It is in C's memory.
+// slotNames holds a key name for each slot: the first of the shortest alphanumeric names that hash to it. The order of
+// digits makes them the same as Valkey's names, which modules may have put into their keys. It is in C's memory.
 var slotNames = sync.OnceValue(func() [][4]byte {
 	const digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	names := cMake[[4]byte](slot.Count)

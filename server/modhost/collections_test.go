@@ -11,7 +11,7 @@ import (
 	"valkey/testenv"
 )
 
-// inBothEncodings runs a script with small values and with big ones.
+// inBothEncodings runs a script twice: with the compact encodings, and with the big ones.
 func inBothEncodings(t *testing.T, script string) {
 	for name, args := range map[string][]string{"small": nil, "big": {
 		"--hash-max-listpack-entries", "0", "--zset-max-listpack-entries", "0", "--set-max-listpack-entries", "0",

@@ -15,7 +15,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// These structs have the layout of the API's. Each unsafe.Pointer is a text, or NULL.
+// These structs have the memory layout of the API's structs. Each unsafe.Pointer is a C string, or NULL.
 type (
 	commandInfo struct {
 		version                    *infoVersion
@@ -26,7 +26,7 @@ type (
 		keySpecs                   *keySpec
 		args                       *commandArg
 	}
-	// infoVersion has the sizes of the other structs in the module, as a later header may add fields.
+	// infoVersion has the sizes that the other structs have in the module, as a later API header may add fields.
 	infoVersion struct {
 		_                                    int32 // The first field is the number of the version.
 		historyBytes, keySpecBytes, argBytes uintptr
@@ -56,7 +56,7 @@ type (
 	}
 )
 
-// The ways in which a key spec finds its first key, and the others.
+// The ways in which a key spec finds its first key (begin…) and its further keys (find…).
 const (
 	beginEnd = iota // This value ends the array of key specs.
 	beginUnknown
@@ -87,7 +87,7 @@ const (
 	keyFlags    = keyAccesses | keyUses | command.NotKey | command.Incomplete | command.VariableFlags
 )
 
-// elements yields those of an array in C, which are so many bytes apart, up to the one that ends it.
+// elements iterates over a C array whose elements are stride bytes apart, up to the terminator for which ends is true.
 func elements[T any](first *T, stride uintptr, ends func(*T) bool) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for e := first; e != nil && !ends(e) && yield(e); {
@@ -116,7 +116,8 @@ func apiSetCommandInfo(cmd *Command, info *commandInfo) error {
 	return host.engine.ReplaceCommand(cmd.declaration())
 }
 
-// isDescribed reports whether a declaration has more than CreateCommand gives it.
+// isDescribed reports whether s has more than CreateCommand sets, which means that SetCommandInfo has been called
+// before.
 func isDescribed(s *command.Spec) bool {
 	isRange := len(s.Keys) == 1 && s.Keys[0].Begin == command.BeginIndex && s.Keys[0].Find == command.FindRange
 	hasKeySpecs := len(s.Keys) > 0 && !isRange
@@ -198,7 +199,7 @@ func (k *keySpec) convert() (command.KeySpec, error) {
 	return s, nil
 }
 
-// argTypes are by their numbers in the API.
+// argTypes maps the API's numbers to argument types.
 var argTypes = []command.ArgType{
 	command.ArgString, command.ArgInteger, command.ArgDouble, command.ArgKey, command.ArgPattern, command.ArgUnixTime,
 	command.ArgToken, command.ArgOneOf, command.ArgBlock,
@@ -215,7 +216,7 @@ func convertArgs(first *commandArg, stride uintptr) (args []command.Arg, err err
 			Optional: a.flags&argOptional != 0, Multiple: a.flags&argMultiple != 0,
 			MultipleToken: a.flags&argMultipleToken != 0,
 		}
-		if stride >= unsafe.Sizeof(*a) { // the first header that had the struct lacks the field
+		if stride >= unsafe.Sizeof(*a) { // The first version of the struct lacks the field display.
 			arg.Display = goString(a.display)
 		}
 		if arg.Type == command.ArgKey {
@@ -252,7 +253,8 @@ func apiAddACLCategory(ctx *Context, name string) error {
 		return syscall.EINVAL
 	}
 	switch _, err := host.engine.Cmds.Categories.Add(m.name, name); {
-	case errors.Is(err, command.ErrNameTaken) && m.source.Beside != nil: // The two share it.
+	case errors.Is(err, command.ErrNameTaken) && m.source.Beside != nil:
+		// The module shares the category with the built-in module that it is loaded beside.
 	case errors.Is(err, command.ErrNameTaken):
 		return syscall.EBUSY
 	case err != nil:
@@ -260,7 +262,8 @@ func apiAddACLCategory(ctx *Context, name string) error {
 			session.LogErr(err))
 		return syscall.ENOMEM
 	}
-	m.cleanups = append(m.cleanups, func() { host.engine.RemoveCommands(m.name) }) // also if OnLoad fails
+	// This removes the category even if OnLoad fails.
+	m.cleanups = append(m.cleanups, func() { host.engine.RemoveCommands(m.name) })
 	return nil
 }
 

@@ -23,7 +23,8 @@ type Command struct {
 	children []*Command
 }
 
-// question is a set of the things that a command's function is asked for, besides running the command.
+// question is a set of the queries that a command's function answers besides running the command: which arguments are
+// keys, and which are channels.
 type question uint8
 
 const (
@@ -31,7 +32,7 @@ const (
 	asksChannels
 )
 
-// commandFlags are the words of CreateCommand.
+// commandFlags maps the words in CreateCommand's flags string to command flags.
 var commandFlags = map[string]command.Flag{
 	"write": command.Write, "readonly": command.Readonly, "admin": command.Admin, "deny-oom": command.DenyOOM,
 	"deny-script": command.NoScript, "allow-loading": command.Loading, "pubsub": command.Pubsub, "random": 0,
@@ -41,10 +42,10 @@ var commandFlags = map[string]command.Flag{
 	"allow-busy": command.AllowBusy, "all-dbs": command.AllDBs,
 }
 
-// keyRange is where CreateCommand says that the keys are. first is 0 without keys.
+// keyRange holds the key positions given to CreateCommand. first is 0 for a command without keys.
 type keyRange struct{ first, last, step int }
 
-// newCommand returns nil for a declaration that is invalid, or comes too late.
+// newCommand creates a command of m. It returns nil if the declaration is invalid, or if OnLoad has already returned.
 func newCommand(m *Module, name string, function callback, flags string, keys keyRange) *Command {
 	if !m.loading || !command.IsLibraryName(name) {
 		return nil

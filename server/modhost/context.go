@@ -20,7 +20,8 @@ import (
 type Context struct {
 	c    *C.vm_ctx
 	self handle
-	// own is the client of a context that acts for no connection. Calls that the context opens also run on it.
+	// own is the context's internal client, used when it acts for no connection. Calls that the context opens also run on
+	// it.
 	own  session.Client
 	args stringList
 	// keys lists the open keys. Automatic memory closes them when the context ends.
@@ -28,15 +29,14 @@ type Context struct {
 	contextState
 }
 
-// contextState is zero when a context is reused.
+// contextState is the part of a Context that is reset when the context is reused.
 type contextState struct {
 	// module is nil in a thread-safe context that was made without one, and in the host's own contexts.
 	module  *Module
 	purpose purpose
 	client  *session.Client
 	db      int
-	// user is the user of SetContextUser, or nil. A Call that asks for permissions gets this user's instead of the
-	// client's.
+	// user is the user set by SetContextUser, or nil. A Call with ACL checks uses this user instead of the client's.
 	user *acl.User
 
 	// call is the client's command, or the call that the context has opened. It is nil in a thread-safe context.
@@ -53,7 +53,7 @@ type contextState struct {
 
 	// positions is nil unless the command's function is being asked for its keys or channels.
 	positions *positions
-	// attempt is the login that the callback decides on, or nil.
+	// attempt is the login attempt that an auth callback is deciding on, or nil.
 	attempt *attempt
 }
 
@@ -89,7 +89,7 @@ func (h *Host) takeContext(m *Module) (ctx *Context) {
 	return ctx
 }
 
-// enter returns a context for a callback of a module, until leave. It acts for a client, or if that is nil for the
+// enter returns a context for a callback of m, valid until leave. The context acts for cl, or if cl is nil for the
 // server, in database 0. Its replies are dropped.
 func (h *Host) enter(m *Module, cl *session.Client) *Context {
 	ctx := h.takeContext(m)
@@ -102,7 +102,7 @@ func (h *Host) enter(m *Module, cl *session.Client) *Context {
 	return ctx
 }
 
-// enterCommand is enter for a handler: the module answers the command.
+// enterCommand is enter for code that answers the command c, so its replies go to the client.
 func (h *Host) enterCommand(m *Module, c *engine.Call, p purpose) *Context {
 	ctx := h.takeContext(m)
 	h.entered++
@@ -113,17 +113,17 @@ func (h *Host) enterCommand(m *Module, c *engine.Call, p purpose) *Context {
 	ctx.origin = c
 	ctx.c.out = &ctx.c.own
 	ctx.c.own.proto = C.int(c.Reply.Proto)
-	c.NoEffect() // a module says itself what is replicated
+	c.NoEffect() // A module's command is not replicated automatically; the module asks for that itself.
 	return ctx
 }
 
-// open begins a call of the engine for the context.
+// open begins an engine call for the context.
 func (ctx *Context) open() {
 	ctx.own.Replays = ctx.client != &ctx.own && ctx.client.Replays
 	ctx.call, ctx.opened = host.access.Open(&ctx.own), true
 }
 
-// close ends that call.
+// close ends the engine call that open has begun.
 func (ctx *Context) close() {
 	host.access.Close(ctx.call)
 	ctx.call, ctx.opened = nil, false
@@ -151,7 +151,7 @@ func (ctx *Context) recycle() {
 	host.contexts = append(host.contexts, ctx)
 }
 
-// collect releases the automatic memory.
+// collect releases the context's automatic memory (see the API's AutoMemory): keys, strings and pool allocations.
 func (ctx *Context) collect() {
 	for len(ctx.keys) > 0 {
 		k := ctx.keys[len(ctx.keys)-1]
@@ -192,13 +192,13 @@ func (ctx *Context) pointer() unsafe.Pointer {
 	return unsafe.Pointer(ctx.c)
 }
 
-// word is an argument of callback.call.
+// word returns the context as an argument for callback.call.
 func (ctx *Context) word() uintptr { return address(ctx.c) }
 
-// replies are those that the context writes, or nil.
+// replies returns the buffer that collects the context's replies, or nil if they are dropped.
 func (ctx *Context) replies() *replies { return (*replies)(ctx.c.out) }
 
-// replyTo directs the context's replies.
+// replyTo directs the context's replies to r.
 func (ctx *Context) replyTo(r *replies) { ctx.c.out = (*C.vm_replies)(r) }
 
 // callWithArguments calls a function with the signature of a command, and reports whether it has succeeded.

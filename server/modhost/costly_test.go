@@ -12,7 +12,7 @@ import (
 	"valkey/testenv"
 )
 
-// holdCallbacks makes the callbacks of costly.c last until release is called.
+// holdCallbacks makes the callbacks of costly.c block until release is called.
 func holdCallbacks(t *testing.T, s *testenv.Server) (release func()) {
 	t.Helper()
 	path := filepath.Join(s.Dir, "hold")
@@ -78,7 +78,7 @@ func TestALargeValueIsSavedBesideCommands(t *testing.T) {
 	}
 }
 
-// The walk stands still in database 0, so it is a command that has the value saved.
+// The snapshot's walk is stalled in database 0, so the command on database 1 is what triggers the save of its value.
 func TestACommandWaitsAloneForItsValueWhoseCopyIsCounted(t *testing.T) {
 	s := start(t, "costly", "--rdb-key-save-delay", "600000000")
 	c, writer := s.Client(t), s.Client(t)

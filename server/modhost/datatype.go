@@ -36,13 +36,13 @@ type typeMethods struct {
 
 	// Version 3 adds effort, unlink, copy and a callback that defragments, which is never called.
 	effort, unlink, copy, _ callback
-	// Version 4 adds variants of four callbacks, which learn the key from a context.
+	// Version 4 adds variants of four callbacks, which get the key from a context.
 	usage2, effort2, unlink2, copy2 callback
 	// Version 5 adds saveAux2, which may save nothing.
 	saveAux2 callback
 }
 
-// methodBytes is the size of that struct in each version.
+// methodBytes is the size of typeMethods in each version.
 var methodBytes = [...]uintptr{
 	1: unsafe.Offsetof(typeMethods{}.loadAux), 2: unsafe.Offsetof(typeMethods{}.effort),
 	3: unsafe.Offsetof(typeMethods{}.usage2), 4: unsafe.Offsetof(typeMethods{}.saveAux2), 5: unsafe.Sizeof(typeMethods{}),
@@ -83,7 +83,7 @@ func apiCreateDataType(ctx *Context, name string, encoding int, methods *uint64)
 	return t
 }
 
-// remove takes back the type of a module that has failed to load, with any keys that it has made meanwhile.
+// remove unregisters the type of a module that has failed to load, and deletes any keys of the type that it has made.
 func (t *DataType) remove() {
 	defer t.release()
 	st := host.engine.Store
@@ -149,13 +149,15 @@ func (t *DataType) ID() store.ModuleID { return t.id }
 // LoadsBeside implements store.OpaqueType.
 func (t *DataType) LoadsBeside() bool { return t.module.has(optionHandlesAsyncLoad) }
 
-// LoadsBeside implements persist.Libraries. A module without a type counts too, as it would miss the flush.
+// LoadsBeside implements persist.Libraries. Even a module without a data type must support async loads, as it would
+// miss the flush event.
 func (h *Host) LoadsBeside() bool {
 	return !slices.ContainsFunc(h.modules, func(m *Module) bool { return !m.has(optionHandlesAsyncLoad) })
 }
 
-// MisledByUpload implements persist.Libraries. An upload's values are read before the flush that makes room for them. A
-// module that indexes its values as it reads them, and clears that index at a flush, would lose them from it.
+// MisledByUpload implements persist.Libraries. An upload's values are loaded before the flush that removes the old
+// data. A module that indexes its values as it loads them, and clears that index at a flush, would lose the new values
+// from its index.
 func (h *Host) MisledByUpload() string {
 	for _, l := range h.events.listeners[eventFlush] {
 		if l.module.types > 0 && !l.module.has(optionHandlesAsyncLoad) {
@@ -260,8 +262,8 @@ func (t *DataType) Copy(from, to store.KeyRef, p store.Pointer) (store.Pointer, 
 	return store.Pointer(made), nil
 }
 
-// callWithKey calls the newer of two callbacks that differ only in how they are told the key, or else returns
-// otherwise.
+// callWithKey calls newer if it exists, and else older; the two differ only in how they are told the key. If neither
+// exists, it returns the value otherwise.
 func (t *DataType) callWithKey(newer, older callback, at store.KeyRef, p store.Pointer, otherwise uintptr) uintptr {
 	if !newer.exists() && !older.exists() {
 		return otherwise

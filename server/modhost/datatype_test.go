@@ -14,7 +14,7 @@ import (
 	"valkey/testenv"
 )
 
-// withNotes starts a server, and loads the module with its arguments.
+// withNotes starts a server, and loads the test module "notes" with moduleArgs.
 func withNotes(t *testing.T, moduleArgs string, args ...string) (*testenv.Server, *testenv.Client) {
 	t.Helper()
 	s := start(t, "", args...)
@@ -28,7 +28,7 @@ func awaitInfo(t *testing.T, c *testenv.Client, field, want string) {
 	testenv.Eventually(t, time.Minute, field+" is "+want, func() bool { return testenv.Info(t, c, field) == want })
 }
 
-// The digest is the one that Valkey 9.1.2 has with the same module.
+// The expected digest is the one that Valkey 9.1.2 computes with the same module.
 func TestTypeCallbacksAreToldTheKey(t *testing.T) {
 	converse(t, start(t, "notes").Client(t), `
 		SELECT 2 => OK
@@ -56,7 +56,7 @@ func TestTypeCallbacksAreToldTheKey(t *testing.T) {
 		MODULE UNLOAD notes => ERR Error unloading module: the module exports one or more…`)
 }
 
-// The module fills in every method, so a later one is used only if the host reads past the version.
+// The module fills in every method, so a newer one is called only if the host wrongly reads past the declared version.
 func TestOlderVersionsOfTheMethods(t *testing.T) {
 	for version, script := range map[string]string{
 		"1": `
@@ -96,7 +96,8 @@ func TestFailedLoadLeavesNoType(t *testing.T) {
 }
 
 func TestValueThatTheModuleCannotReadIsRefused(t *testing.T) {
-	for _, options := range []string{"0", "1"} { // without HANDLE_IO_ERRORS, the module would follow a NULL
+	// Without HANDLE_IO_ERRORS, the module would dereference the NULL of a failed read.
+	for _, options := range []string{"0", "1"} {
 		s, c := withNotes(t, "5 "+options)
 		do(c, "NOTE.SET a short")
 		do(c, "NOTE.SET b stays")
@@ -206,7 +207,8 @@ func TestValuesMoveBetweenShards(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		nodes[i], c[i] = withNotes(t, "5 32", "--cluster-enabled", "yes", "--cluster-port", port) // it handles migrations
+		// Option 32 declares that the module handles slot migrations.
+		nodes[i], c[i] = withNotes(t, "5 32", "--cluster-enabled", "yes", "--cluster-port", port)
 		do(c[i], fmt.Sprint("CLUSTER SET-CONFIG-EPOCH ", i+1))
 		if i > 0 {
 			do(c[0], "CLUSTER MEET "+strings.Replace(nodes[i].Addr, ":", " ", 1)+" "+port)
@@ -283,7 +285,7 @@ func TestMigrateAndLoadRDB(t *testing.T) {
 		t.Errorf("a commit: %s", calls)
 	}
 
-	do(f, "NOTE.MOTTO foreign") // which would replace the module's own before any commit
+	do(f, "NOTE.MOTTO foreign") // Loading the file would replace the module's own motto even before a commit.
 	upload("cannot load its data beside the present one")
 	converse(t, c, "NOTE.MOTTO => none")
 	testenv.Eventually(t, time.Minute, "the module learns of the failure", func() bool {

@@ -13,7 +13,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// directives is what a module has done about its configuration. Package configs has the directives themselves.
+// directives tracks how far a module has set up its configuration directives. Package configs has the directives
+// themselves.
 type directives struct {
 	registered bool
 	// defaulted is true once LoadDefaultConfigs has succeeded.
@@ -25,7 +26,7 @@ type directives struct {
 	appliers map[applyKey]*configs.Applier
 }
 
-// applyKey tells the functions apart that follow a CONFIG SET. Each is called once.
+// applyKey identifies an apply callback, which runs after CONFIG SET. Directives that share one cause only one call.
 type applyKey struct {
 	function callback
 	data     unsafe.Pointer
@@ -39,25 +40,25 @@ const (
 
 	numberFlags = directiveIsMemory | directiveIsUnsigned
 
-	// In Redis the same bit asks for a name without the module's prefix. It is accepted for any type, so that such
-	// modules load, but the prefix stays: Valkey treats their numbers and strings in that way.
+	// directiveIsUnprefixed is Redis's meaning of the same bit: a name without the module's prefix. It is accepted for any
+	// type, so that such modules load, but the prefix stays, as it does in Valkey for their numbers and strings.
 	directiveIsUnprefixed = directiveIsUnsigned
 )
 
-// directiveFlags are the others.
+// directiveFlags maps the API's remaining flag bits to those of package configs.
 var directiveFlags = map[uint32]configs.Flag{
 	1 << 0: configs.Immutable, 1 << 1: configs.Sensitive, 1 << 4: configs.Hidden, 1 << 5: configs.Protected,
 	1 << 6: configs.DenyLoading,
 }
 
-// directive is what a module gives for a directive of any type.
+// directive holds what a module passes when it registers a directive of any type.
 type directive struct {
 	name            string
 	flags           uint32
 	get, set, apply callback
 	data            unsafe.Pointer
 
-	// cName is name in C's memory, for the callbacks. It is freed when the module goes.
+	// cName is name in C's memory, for the callbacks. It is freed when the module is unloaded.
 	cName *byte
 }
 
@@ -67,7 +68,7 @@ func isPlainName(name string) bool {
 	return name != "" && strings.Trim(name, letters) == ""
 }
 
-// register adds the directive. ownFlags are those that suit its type.
+// register adds the directive to the configuration. ownFlags are the flags that are valid only for its type.
 func (d *directive) register(m *Module, ownFlags uint32, v configs.Value) error {
 	if !m.loading {
 		return syscall.EBUSY
@@ -121,7 +122,7 @@ func (d *directive) write(value uintptr) error {
 	return changeDirective(d.set, address(d.cName), value, uintptr(d.data))
 }
 
-// changeDirective calls a function that may refuse.
+// changeDirective calls a set or apply callback, and turns its refusal into an error.
 func changeDirective(f callback, args ...uintptr) error {
 	switch status, why := callWithReason(f, args...); {
 	case status == statusOK:
@@ -132,7 +133,7 @@ func changeDirective(f callback, args ...uintptr) error {
 	return errValueRefused
 }
 
-// callWithReason calls a function whose last parameter is the place for a string that says why it has failed. The host
+// callWithReason calls a function whose last parameter is an output for a string that says why it has failed. The host
 // frees that string.
 func callWithReason(f callback, args ...uintptr) (result int32, why string) {
 	place := cNew[*String]()
@@ -145,7 +146,7 @@ func callWithReason(f callback, args ...uintptr) (result int32, why string) {
 	return result, why
 }
 
-// numberIn reaches a value that the callbacks pass as an integer.
+// numberIn returns the accessors for a directive whose callbacks pass its value as an integer.
 func numberIn[T int32 | int64 | uint64](d *directive) configs.Access[T] {
 	return configs.Access[T]{
 		Get: func() T { return T(d.read()) },
@@ -167,7 +168,7 @@ func apiRegisterStringConfig(ctx *Context, name, def string, flags uint32, get, 
 	d := &directive{name: name, flags: flags, get: get, set: set, apply: apply, data: data}
 	return d.register(ctx.module, numberFlags, configs.TextValue(def, configs.Access[string]{
 		Get: func() string {
-			if s := cPointer[String](d.read()); s != nil { // which stays the module's
+			if s := cPointer[String](d.read()); s != nil { // The module keeps ownership of the string.
 				return s.String()
 			}
 			return ""
@@ -236,7 +237,7 @@ func apiLoadConfigs(ctx *Context) error {
 	return nil
 }
 
-// checkDirectives refuses a module that would run with other values than those that were asked for.
+// checkDirectives returns an error if the module has not applied all the settings that it was loaded with.
 func (m *Module) checkDirectives() error {
 	unused := m.source.Settings
 	if m.directives.loaded {
@@ -250,7 +251,7 @@ func (m *Module) checkDirectives() error {
 	return nil
 }
 
-// apiUpdateRuntimeArgs takes the arguments of a command, of which the first is its name.
+// apiUpdateRuntimeArgs replaces the module's load arguments. argv is that of a command, so argv[0] is skipped.
 func apiUpdateRuntimeArgs(ctx *Context, argv []*String) error {
 	source := &ctx.module.source
 	source.Args = nil

@@ -26,7 +26,7 @@ var (
 var errNoLoadConfigs = errors.New( //nolint:staticcheck // as they match it
 	"Module Configurations were not set, likely a missing LoadConfigs call. Unloading the module.")
 
-// Refusals of a change that a module has asked for, or is asked for.
+// Errors for a directive's value that a module rejects, and for a module's change to a deleted user.
 var (
 	errValueRefused = errors.New("the module has refused the value")
 	errUserGone     = errors.New("the user has been deleted")
@@ -45,10 +45,12 @@ const (
 // errCallNoUser refuses a Call that asks for the permissions of a user.
 const errCallNoUser = resp.Error("ERR cannot run as user, no user directly attached to context or context's client")
 
-// errOpenReply replaces a reply that would leave its client waiting for the rest.
+// errOpenReply replaces a reply whose postponed length was never set, which would leave the client waiting for the
+// rest.
 const errOpenReply = resp.Error("ERR the module has not set the length of its reply")
 
-// errDeniedBy makes a reply of a module's reason, which has its own code if it begins with a dash.
+// errDeniedBy turns a module's reason for denying a login into an error reply. A reason that begins with a dash has its
+// own error code.
 func errDeniedBy(why string) error {
 	why = strings.NewReplacer("\r", " ", "\n", " ").Replace(why)
 	if text, coded := strings.CutPrefix(why, "-"); coded {
@@ -62,5 +64,6 @@ func errMigrationUnsupported(module string) resp.Error {
 		"have declared support for atomic slot migration and try again")
 }
 
-// errSlotMoved replaces the answer to a blocked write. The write may have been made in time, so this is no redirection.
+// errSlotMoved replaces the reply to a blocked write whose slot has moved. The write may have been made before the
+// move, so the client is not redirected to repeat it.
 const errSlotMoved = resp.Error("UNBLOCKED the slot has moved while the command was running")

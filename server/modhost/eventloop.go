@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// watchedFiles are the descriptors that modules wait for. They have a separate epoll instance. A goroutine waits
-// until that has news, and then has the mailbox look at it and call the modules.
+// watchedFiles are the file descriptors that modules wait for. They have a separate epoll instance. A goroutine waits
+// until one is ready, and then posts work to the mailbox that calls the modules.
 type watchedFiles struct {
 	epoll int
 	// all is indexed by descriptor. It is nil, and epoll is not open, until the first file is added.
@@ -42,7 +42,7 @@ func (f *watchedFile) interest(fd int) *unix.EpollEvent {
 	return ev
 }
 
-// with returns the file with another function for the directions of a mask.
+// with returns a copy of f with function as its callback for the directions in mask.
 func (f watchedFile) with(mask int, function callback) *watchedFile {
 	if mask&fileReadable != 0 {
 		f.read = function
@@ -79,7 +79,8 @@ func apiEventLoopAdd(fd, mask int, function callback, data unsafe.Pointer) error
 		f = f.with(mask, function)
 		err = unix.EpollCtl(w.epoll, unix.EPOLL_CTL_MOD, fd, f.interest(fd))
 	}
-	if errors.Is(err, syscall.ENOENT) { // also if the module has closed an earlier file of this number without a word
+	// Also reached if the module has closed an earlier file with this number without removing it.
+	if errors.Is(err, syscall.ENOENT) {
 		f = watchedFile{}.with(mask, function)
 		err = unix.EpollCtl(w.epoll, unix.EPOLL_CTL_ADD, fd, f.interest(fd))
 	}
@@ -100,11 +101,13 @@ func apiEventLoopDel(fd, mask int) error {
 		op = unix.EPOLL_CTL_DEL
 		delete(w.all, fd)
 	}
-	_ = unix.EpollCtl(w.epoll, op, fd, f.interest(fd)) // fails for a file that is closed, and so not watched any more
+	// This fails only for a closed file, which epoll has already dropped.
+	_ = unix.EpollCtl(w.epoll, op, fd, f.interest(fd))
 	return withErrno(nil)
 }
 
-// withErrno is for the functions that document an errno of 0 after a success.
+// withErrno clears errno if err is nil, and returns err. It is for the functions that document an errno of 0 after a
+// success.
 func withErrno(err error) error {
 	if err == nil {
 		setErrno(syscall.Errno(0))
@@ -121,7 +124,7 @@ func (w *watchedFiles) start() (err error) {
 		return err
 	}
 	if w.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
-		_ = unix.Close(stop) // nothing was written
+		_ = unix.Close(stop) // Nothing was written, so an error loses nothing.
 		return err
 	}
 	w.all = map[int]*watchedFile{}
@@ -132,12 +135,12 @@ func (w *watchedFiles) start() (err error) {
 // wait runs without the lock until ctx ends. The process ends then too, so the descriptors stay open.
 func (w *watchedFiles) wait(ctx context.Context, stop int) {
 	context.AfterFunc(ctx, func() {
-		_, _ = unix.Write(stop, binary.NativeEndian.AppendUint64(nil, 1)) // which a new counter has room for
+		_, _ = unix.Write(stop, binary.NativeEndian.AppendUint64(nil, 1)) // A write to a fresh eventfd cannot fail.
 	})
 	fds := []unix.PollFd{{Fd: int32(w.epoll), Events: unix.POLLIN}, {Fd: int32(stop), Events: unix.POLLIN}}
 	served := make(chan struct{}, 1)
 	for ctx.Err() == nil {
-		if _, err := unix.Poll(fds, -1); err != nil { // a signal has interrupted it
+		if _, err := unix.Poll(fds, -1); err != nil { // A signal has interrupted the poll.
 			continue
 		}
 		postCallback(func() {
@@ -154,7 +157,7 @@ func (w *watchedFiles) wait(ctx context.Context, stop int) {
 // serve calls the functions of the files that are ready now. Each may change what is watched.
 func (w *watchedFiles) serve() {
 	var ready [filesPerStep]unix.EpollEvent
-	n, _ := unix.EpollWait(w.epoll, ready[:], 0) // after a failure the files are still ready, and are served next time
+	n, _ := unix.EpollWait(w.epoll, ready[:], 0) // After a failure the files are still ready, and are served next time.
 	for _, ev := range ready[:max(n, 0)] {
 		const broken = unix.EPOLLERR | unix.EPOLLHUP
 		mask := cBool(ev.Events&(unix.EPOLLIN|broken) != 0)*fileReadable |
@@ -168,7 +171,8 @@ func (w *watchedFiles) serve() {
 	}
 }
 
-// callWithoutContext opens a call of the engine, since the function may use a thread-safe context without locking it.
+// callWithoutContext calls a function that takes no context. It still opens an engine call, since the function may use
+// a thread-safe context without locking it.
 func callWithoutContext(function callback, args ...uintptr) {
 	defer host.enter(nil, nil).leave()
 	function.call(args...)
@@ -183,5 +187,5 @@ func apiEventLoopAddOneShot(function callback, data unsafe.Pointer) error {
 	return withErrno(nil)
 }
 
-// postCallback has a callback run between two commands, once background code may start.
+// postCallback schedules run between two commands, once the change gate lets background code start.
 func postCallback(run func()) { host.mailbox.post(func() { host.changes.start(nil, run) }) }

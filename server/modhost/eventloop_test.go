@@ -13,7 +13,7 @@ func TestWatchedFiles(t *testing.T) {
 	c := s.Client(t)
 	converse(t, c, fmt.Sprintf("MISUSE => [%d %[1]d %d %[2]d %d %d]",
 		syscall.ERANGE, syscall.EINVAL, syscall.EPERM, syscall.EBADF))
-	for round := 1; round <= 2; round++ { // the second has the same descriptors
+	for round := 1; round <= 2; round++ { // The second round reuses the same descriptors.
 		converse(t, c, "PUMP 1000000 => 0")
 		awaitReply(t, c, "GET closed", fmt.Sprint(round))
 		converse(t, c, fmt.Sprintf("GET received => %d000000", round))

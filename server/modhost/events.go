@@ -43,7 +43,8 @@ const (
 	eventEnd
 )
 
-// subevents is how many subevents IsSubEventSupported admits to. Like Valkey, it knows none of some newer events.
+// subevents is the number of subevents that IsSubEventSupported reports for each event. As in Valkey, it is 0 for some
+// newer events.
 var subevents = [eventEnd]int64{
 	eventRole: 2, eventPersistence: 6, eventFlush: 2, eventLoading: 5, eventClient: 2, eventReplica: 2,
 	eventPrimaryLink: 2, eventModule: 2, eventLoadingProgress: 2, eventFork: 2, eventAsyncLoad: 3, eventLoop: 2,
@@ -53,17 +54,18 @@ var subevents = [eventEnd]int64{
 // eventVersion is the version of every event's struct.
 const eventVersion = 1
 
-// events has the subscriptions to server events, and calls them.
+// events holds the modules' subscriptions to server events, and calls their callbacks.
 type events struct {
-	// listeners has a list for each event. A change replaces the list, since a callback may subscribe during a walk.
+	// listeners has a list for each event. A change replaces the list, since a callback may subscribe while it is being
+	// iterated.
 	listeners [eventEnd][]*listener
 	// states has, for each event, the states that stay set while it has a listener.
 	states [eventEnd]state.Set
 
-	// pending holds the callbacks that later has kept, oldest first.
+	// pending holds the callbacks that the method later has deferred, oldest first.
 	pending      []keptCallback
 	pendingBytes int
-	// dropped counts the callbacks that have found no room since the last delivery.
+	// dropped counts the callbacks that were dropped since the last delivery, because pending was full.
 	dropped    int
 	delivering bool
 
@@ -89,7 +91,7 @@ func (v *events) open(e *engine.Engine) {
 	e.Observers.Add(observe.Observer{When: watched, KeyLeaving: v.keyLeaving})
 }
 
-// arm keeps a state set while one of some events has a listener.
+// arm makes the state g be set whenever at least one of the events in ids has a listener.
 func (v *events) arm(g state.Set, ids ...eventID) {
 	for _, id := range ids {
 		v.states[id] |= g
@@ -121,7 +123,7 @@ func apiSubscribeToServerEvent(ctx *Context, event, version uint64, function cal
 	return nil
 }
 
-// forget ends the subscriptions of a module that goes.
+// forget ends the subscriptions of a module that is being unloaded.
 func (v *events) forget(m *Module) {
 	for id, all := range v.listeners {
 		for _, l := range all {
@@ -165,7 +167,7 @@ type event struct {
 	except *Module
 }
 
-// fire calls the listeners of an event now. The engine must not be in the middle of a change; see later.
+// fire calls the listeners of an event now. The engine must not be in the middle of a change; use events.later there.
 func (v *events) fire(ev event) {
 	for _, l := range v.listeners[ev.id] {
 		if !l.function.exists() || l.module == ev.except {
@@ -191,13 +193,13 @@ func fireWith[T any](ev event, data T) {
 	host.events.fire(ev)
 }
 
-// keptCallback is a call of a module that has to wait, with the memory that it holds on to.
+// keptCallback is a deferred call of a module, with the size in bytes of the memory that it holds.
 type keptCallback struct {
 	fire  func()
 	bytes int
 }
 
-// later keeps a callback until no command is running: until the end of the present one, or else the next turn of an
+// later defers fire until no command is running: until the end of the current command, or else the next turn of an
 // event loop. bytes is the size of its data.
 func (v *events) later(bytes int, fire func()) {
 	bytes += keptCallbackBytes
@@ -209,7 +211,7 @@ func (v *events) later(bytes int, fire func()) {
 	host.notifications.updateState()
 }
 
-// deliver runs the callbacks that have been kept.
+// deliver runs the deferred callbacks.
 func (v *events) deliver() {
 	if v.delivering || len(v.pending) == 0 || host.engine.Busy() {
 		return

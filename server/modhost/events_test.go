@@ -15,7 +15,7 @@ import (
 	"valkey/testenv"
 )
 
-// The numbers of the events, for LISTEN.
+// The numbers of the events, for the test module's LISTEN command.
 const (
 	onRole, onPersistence, onFlush, onLoading, onClient, onShutdown = "0 ", "1 ", "2 ", "3 ", "4 ", "5 "
 	onReplica, onLink, onCron, onModule, onProgress, onSwap         = "6 ", "7 ", "8 ", "9 ", "10 ", "11 "
@@ -48,7 +48,8 @@ func awaitReply(t *testing.T, c *testenv.Client, command, want string) {
 	testenv.Eventually(t, eventWait, command+" replies "+want, func() bool { return do(c, command) == want })
 }
 
-// awaitJournal reads the journal until it has as many lines as want, which is a regular expression of all of them.
+// awaitJournal reads the module's journal of events until it has as many lines as want, a regular expression that the
+// whole journal must match.
 func awaitJournal(t *testing.T, c *testenv.Client, want string) {
 	t.Helper()
 	var got []string
@@ -142,7 +143,7 @@ func TestEventsOfClientsWaitForAScript(t *testing.T) {
 
 func TestEventsOfSavesAndLoads(t *testing.T) {
 	s, c := listening(t, onPersistence+onLoading+onKeyLoaded+onShutdown)
-	const elements = 200_000 // so many that the value is loaded in pieces
+	const elements = 200_000 // A set this large is loaded in pieces.
 	c.Do("EVAL", "for i = 1, ARGV[1] do server.call('SADD', 'big', 'member ' .. i) end", 0, elements)
 	loads := fmt.Sprintf("loaded:0:big:len=%d loading/3:keys=1", elements)
 	converse(t, c, `

@@ -39,7 +39,7 @@ const (
 	subeventExportStart, subeventExportAbort, subeventExportDone = 1, 3, 5
 )
 
-// translation is the event for a kind of announcement.
+// translation is the API event and subevent that correspond to one kind of announcement.
 type translation struct {
 	id eventID
 	// failed replaces subevent if the announcement has an error.
@@ -77,10 +77,10 @@ var translations = [...]translation{
 }
 
 func (v *events) announced(a observe.Announcement) {
-	switch a.Kind { // the others have a translation
+	switch a.Kind { // The kinds that are not listed here have an entry in translations.
 	case observe.BatchBegins:
 		v.sleep(false)
-		if !host.engine.Busy() { // what has happened between two batches comes before the next command
+		if !host.engine.Busy() { // Deliver what has happened between two batches before the next command runs.
 			host.notifications.deliverIdle()
 		}
 		return
@@ -90,7 +90,7 @@ func (v *events) announced(a observe.Announcement) {
 	case observe.KeyLoaded:
 		host.notifications.keyLoaded(a.DB, a.Key)
 		return
-	case observe.RestoreBegins: // to a module, a restore is a flush and then the load of a file
+	case observe.RestoreBegins: // To a module, a restore is a flush followed by the load of a file.
 		host.engine.Keyspace.FlushAll(true)
 		return
 	case observe.RestoreEnded:
@@ -113,9 +113,9 @@ func (v *events) announced(a observe.Announcement) {
 	}
 }
 
-// describe records what an event says about the server now, and returns the function that fires it.
+// describe captures the event's data from the server's current state, and returns the function that fires the event.
 func (v *events) describe(ev event, a observe.Announcement) (fire func()) {
-	switch ev.id { // the others have no struct, or are not announced
+	switch ev.id { // The other events have no struct, or do not come from announcements.
 	case eventFlush:
 		ev.db = max(a.DB, 0)
 		return func() { fireWith(ev, flushInfo{eventVersion, cBool(!a.Lazy), int32(a.DB)}) }
@@ -204,7 +204,7 @@ type progressInfo struct {
 // progressWhole is the progress of a load that is complete.
 const progressWhole = 1024
 
-// fireProgress fires at most hz times a second.
+// fireProgress fires the loading progress event, at most hz times a second.
 func (v *events) fireProgress(ev event) {
 	e := host.engine
 	nowNs, hz := e.Front.Monotonic(), max(e.Config.Hz, 1)
@@ -244,14 +244,14 @@ func (v *events) shutDown() {
 	v.deliver()
 	v.fire(event{id: eventShutdown})
 	host.unloadAll()
-	for _, m := range host.modules { // that cannot be unloaded
+	for _, m := range host.modules { // These are the modules that could not be unloaded.
 		v.forget(m)
 	}
 	host.mailbox.closed = true
 	host.engine.States.Set(host.loaded, false)
 }
 
-// tellRestored reports the keys of an uploaded file, which have all become the data at once.
+// tellRestored fires the events of a load for the keys of a restored file, which have all replaced the data at once.
 func (v *events) tellRestored() {
 	v.fire(event{id: eventLoading, subevent: subeventRDBStart})
 	defer v.fire(event{id: eventLoading, subevent: subeventEnded})
@@ -259,7 +259,7 @@ func (v *events) tellRestored() {
 		return
 	}
 	for db := range host.engine.Store.Each {
-		var keys []string // all at once: a callback may write, and a scan would then meet keys twice
+		var keys []string // Collect all keys first: a callback may write, and a scan would then return keys twice.
 		collect := func(en store.Entry) { keys = append(keys, string(en.Key())) }
 		for cursor := db.Scan(0, collect); cursor != 0; {
 			cursor = db.Scan(cursor, collect)
@@ -276,7 +276,7 @@ type moduleInfo struct {
 	moduleVersion int32
 }
 
-// moduleChanged tells the other modules.
+// moduleChanged tells the other modules that m has been loaded or unloaded.
 func (v *events) moduleChanged(m *Module, subevent int) {
 	name := cString(m.name)
 	defer cFree(name)
@@ -295,7 +295,8 @@ func (v *events) step() (nextMs clock.Instant) {
 	return nextMs
 }
 
-// sleep reports the end or the beginning of a batch. The two alternate, and a command that yields lies between them.
+// sleep fires the event loop event: before-sleep at the end of a batch if asleep is true, and otherwise after-sleep at
+// the start of one. The two alternate, and neither fires while a command has yielded.
 func (v *events) sleep(asleep bool) {
 	if !v.wanted(eventLoop) || v.asleep == asleep || host.engine.Busy() {
 		return
@@ -317,7 +318,7 @@ func onlineReplicas() (ids []uint64) {
 	return ids
 }
 
-// compareReplicas fires for each replica that has gone or come since the last batch.
+// compareReplicas fires an event for each replica that has gone offline or come online since the last batch.
 func (v *events) compareReplicas() {
 	before, now := v.online, onlineReplicas()
 	v.online = now
@@ -338,7 +339,7 @@ type cronInfo struct {
 	hz      int32
 }
 
-// cron fires hz times a second. Like a timer, it waits while the data may not change.
+// cron fires the cron event hz times a second. Like a timer, it waits while the data may not change.
 func (v *events) cron() (nextMs clock.Instant) {
 	e := host.engine
 	if e.Switches.CronPaused || e.States.Any(state.Loading) || !host.changes.mayStart(nil) {

@@ -19,7 +19,7 @@ type Filter struct {
 	skipsSelf bool
 }
 
-// filters are those of all modules, in the order of their registration.
+// filters holds the command filters of all modules, in the order of their registration.
 type filters struct {
 	all []*Filter
 	// filtered is kept for reuse. It is nil while it is in use, and before the first use.
@@ -58,7 +58,8 @@ func apiUnregisterCommandFilter(ctx *Context, f *Filter) error {
 
 func (fs *filters) remove(f *Filter) (found bool) {
 	before := len(fs.all)
-	fs.all = slices.DeleteFunc(slices.Clone(fs.all), func(o *Filter) bool { return o == f }) // apply may be running
+	// Change a clone, as apply may be iterating over the list.
+	fs.all = slices.DeleteFunc(slices.Clone(fs.all), func(o *Filter) bool { return o == f })
 	host.updateWatching()
 	return len(fs.all) < before
 }
@@ -72,13 +73,13 @@ func (fs *filters) countOf(m *Module) (n int) {
 	return n
 }
 
-// updateWatching has the engine show commands to the host while a module wants to see them.
+// updateWatching sets state.ModuleWatches while a module has a command filter or listens to the results of commands.
 func (h *Host) updateWatching() {
 	wantsResults := slices.ContainsFunc(resultEvents, h.events.wanted)
 	h.engine.States.Set(state.ModuleWatches, len(h.filters.all) > 0 || wantsResults)
 }
 
-// apply returns a command as the filters leave it.
+// apply runs the filters on a command, and returns its arguments as they have left them.
 func (fs *filters) apply(cl *session.Client, argv [][]byte) [][]byte {
 	if len(fs.all) == 0 {
 		return argv
@@ -105,14 +106,15 @@ func (fs *filters) apply(cl *session.Client, argv [][]byte) [][]byte {
 	for _, s := range c.args {
 		host.strings.put(s)
 	}
-	if fs.filtered != nil { // a filter has called a command
+	if fs.filtered != nil { // A filter has called a command, whose nested apply has left its own FilteredCommand here.
 		fs.filtered.release()
 	}
 	c.args, fs.filtered = c.args[:0], c
 	return argv
 }
 
-// copyArguments gives a command without any argument an empty name, which is unknown.
+// copyArguments copies the arguments to Go's memory. If the filters have removed them all, it returns an empty name,
+// which is an unknown command.
 func (c *FilteredCommand) copyArguments() [][]byte {
 	argv := make([][]byte, max(len(c.args), 1))
 	for i, s := range c.args {

@@ -14,8 +14,8 @@ type worker struct {
 	*freer
 }
 
-// freer frees values without the engine lock, one at a time. A type that tells its effort has agreed to that, as
-// Valkey does the same.
+// freer frees modules' values without the engine lock, one at a time. A type with a free_effort callback has agreed to
+// that, as Valkey also frees its values in the background.
 type freer struct {
 	waiting []store.OpaqueValue
 	// running is the number of values that the goroutine was given, or 0 without one.
@@ -44,7 +44,7 @@ func (f *freer) start() {
 	f.waiting = nil
 	f.running = len(values)
 	f.ended = ended
-	go func() { // It ends with the last value; AwaitFrees waits for that.
+	go func() { // The goroutine ends after the last value; AwaitFrees waits for that.
 		for _, v := range values {
 			v.Type.(*DataType).methods.free.callUnlocked(uintptr(v.Pointer))
 		}
@@ -58,7 +58,7 @@ func (f *freer) start() {
 	}()
 }
 
-// next waits for the goroutine, and starts another for the values that have come since.
+// next waits for the goroutine to end, and starts another for the values that have been queued since.
 func (f *freer) next() {
 	<-f.ended
 	f.ended = nil

@@ -28,11 +28,11 @@ func TestMain(m *testing.M) {
 	} else {
 		code = m.Run()
 	}
-	_ = os.RemoveAll(folder) // a temporary folder that stays is no failure of the tests
+	_ = os.RemoveAll(folder) // A leftover temporary folder is no reason to fail the tests.
 	os.Exit(code)
 }
 
-var builds sync.Map // of func() error, by name
+var builds sync.Map // builds maps a library's name to the func() error that builds it once.
 
 // library builds testdata/name.c, and returns the path of the result.
 func library(t testing.TB, name string) string {
@@ -67,7 +67,7 @@ func start(t testing.TB, name string, args ...string) *testenv.Server {
 	return s
 }
 
-// do runs a command whose words are divided by blanks, and returns the reply as fmt prints it.
+// do runs a command whose words are separated by spaces, and returns the reply as fmt prints it.
 func do(c *testenv.Client, line string) string {
 	var args []any
 	for word := range strings.FieldsSeq(line) {

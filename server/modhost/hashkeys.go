@@ -21,7 +21,8 @@ const (
 	hashCountAll = 1 << 4
 )
 
-// fieldsNowMs is the time before which a field's deadline hides it.
+// fieldsNowMs returns the time against which the expiry of hash fields is checked: the current time, or the distant
+// past if the client sees expired data.
 func fieldsNowMs() clock.Wall {
 	if c := host.access.Innermost(); c != nil && c.SeesExpired() {
 		return math.MinInt64
@@ -29,7 +30,7 @@ func fieldsNowMs() clock.Wall {
 	return host.engine.Wall()
 }
 
-// findField looks in a hash, which may be missing.
+// findField looks up an unexpired field in the hash en, which may not exist.
 func findField(en store.Entry, name *String, room *block.Digits) (value []byte, exists bool) {
 	if !en.Exists() {
 		return nil, false
@@ -38,7 +39,7 @@ func findField(en store.Entry, name *String, room *block.Digits) (value []byte, 
 	return f.Value, exists && !f.Past(fieldsNowMs().Ms())
 }
 
-// forCHashSet takes fields and values in turn. A nil value deletes its field.
+// forCHashSet implements HashSet. pairs alternates fields and values, and a nil value deletes its field.
 func forCHashSet(k *Key, flags int, pairs []*String) (count int, err error) {
 	if flags&^(hashOnlyNew|hashOnlyOld|hashCFields|hashCountAll) != 0 {
 		return 0, syscall.EINVAL
@@ -72,7 +73,7 @@ func forCHashSet(k *Key, flags int, pairs []*String) (count int, err error) {
 	return count, nil
 }
 
-// forCHashGet answers for one field. Without a name it only checks the key's type.
+// forCHashGet implements HashGet for one field. With a nil name it only checks the key's type.
 func forCHashGet(k *Key, name *String, exists *int32, value **String) error {
 	en := k.entry()
 	if en.Exists() && en.Type() != store.Hash {

@@ -14,7 +14,8 @@ import (
 	"valkey/server/persist"
 )
 
-// host is the process's only Host. Most functions of the API have no parameter that could lead to another.
+// host is the process's only Host. It is global because most API functions have no parameter from which it could be
+// found.
 var host *Host
 
 // Host is the state of the module API. Each family of functions has its own part. The engine lock guards all of it,
@@ -38,7 +39,7 @@ type Host struct {
 	names   lastingNames
 	// keys holds up to keysKept closed keys for reuse.
 	keys []*Key
-	// viewers maps the hash of a name to the latest open key of that name whose view is a copy.
+	// viewers maps the hash of a key name to the latest open Key of that name whose StringDMA view is a copy.
 	viewers map[uint64]*Key
 	callers []*engine.Caller
 
@@ -101,6 +102,7 @@ func (h *Host) step(waiting.Run) (nextMs clock.Instant, more bool) {
 	h.saver.updateState()
 	h.trimmer.step()
 	nextMs = waiting.Earlier(h.events.step(), h.timers.fire())
-	saved := saving && h.saver.running == nil // What has waited for that runs after the next batch.
+	// Commands that have waited for the round of saves need another batch to run.
+	saved := saving && h.saver.running == nil
 	return nextMs, saved || h.engine.Waiting.AnyReady() || h.mailbox.hasWork()
 }

@@ -15,7 +15,7 @@ import (
 	"valkey/server/commands/info"
 )
 
-// InfoContext is a report of INFO while one module adds to it.
+// InfoContext is the INFO text under construction, while one module's callback adds to it.
 type InfoContext struct {
 	handle
 	module *Module
@@ -31,13 +31,14 @@ type InfoContext struct {
 // AppendInfo implements info.Libraries.
 func (h *Host) AppendInfo(b []byte, names [][]byte) []byte {
 	for _, m := range h.modules {
-		if !m.onInfo.exists() || h.saver.running != nil { // Monitoring must not stall the server.
+		// Skip modules during a round of saves: waiting for it would let monitoring stall the server.
+		if !m.onInfo.exists() || h.saver.running != nil {
 			continue
 		}
 		r := &InfoContext{module: m, names: names, text: b}
 		r.handle = newHandle(r)
 		ctx := h.enter(m, nil)
-		m.onInfo.call(r.word(), 0) // 0: not for a crash report
+		m.onInfo.call(r.word(), 0) // The 0 says that this is not for a crash report.
 		ctx.leave()
 		r.endDict()
 		r.release()
@@ -122,8 +123,8 @@ func apiInfoAddFieldDouble(r *InfoContext, field string, value float64) error {
 	return apiInfoAddFieldCString(r, field, strconv.FormatFloat(value, 'g', 17, 64))
 }
 
-// apiGetServerInfo returns the report as a string in which every line ends with a zero. So automatic memory frees it,
-// and a value can be given to C where it lies.
+// apiGetServerInfo returns the INFO text as a String in which every line ends with a NUL. Automatic memory can
+// therefore free it, and a value can be returned to C without a copy.
 func apiGetServerInfo(ctx *Context, section string) *String {
 	var names [][]byte
 	if section != "" {
@@ -158,7 +159,7 @@ func apiServerInfoGetFieldC(data *String, field string) *byte {
 	if !found {
 		return nil
 	}
-	return &value[:len(value)+1][0] // an empty value is the zero behind it
+	return &value[:len(value)+1][0] // For an empty value, this points to the NUL that ends its line.
 }
 
 func apiServerInfoGetFieldSigned(data *String, field string, failed *int32) int64 {
@@ -179,7 +180,7 @@ func apiServerInfoGetFieldDouble(data *String, field string, failed *int32) floa
 	})
 }
 
-// infoNumber is 0 for a field that is missing, or no such number.
+// infoNumber parses a field's value. If the field is missing or invalid, it returns 0 and sets *failed.
 func infoNumber[T int64 | uint64 | float64](data *String, field string, failed *int32, parse func([]byte) (T, bool)) T {
 	value, _ := infoField(data, field)
 	n, ok := parse(value)

@@ -8,8 +8,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// The event of a key that leaves is the only one that interrupts a change, because the module has to find the value
-// still in place. The API forbids writes during it, and here they fail.
+// The key event, which fires before a key is deleted or overwritten, is the only one that interrupts a change, because
+// the module has to find the value still in place. The API forbids writes during it, and here they fail.
 
 type keyInfo struct {
 	version uint64
@@ -32,7 +32,7 @@ func (v *events) keyLeaving(db int, key []byte, why observe.Departure) {
 // frozen reports whether the running callback has interrupted a change of the data, which it may therefore only read.
 func (h *Host) frozen() bool { return h.types.frozen != nil || h.engine.States.Any(state.Frozen) }
 
-// readsOnly reports whether a command leaves no trace in the store.
+// readsOnly reports whether a command changes nothing in the store, as those that declare command.Parallel do.
 func readsOnly(args []*String) bool {
 	cmd, known := host.engine.Cmds.Find(appendBytes(nil, args))
 	return known && cmd.Flags.Has(command.Parallel)

@@ -11,13 +11,14 @@ import (
 	"valkey/store"
 )
 
-// Key is a key that a module has opened. It keeps no entry, as any write may move one: each function looks it up.
+// Key is a key that a module has opened. It keeps no store.Entry, as any write may move one: each function looks the
+// key up again.
 type Key struct {
 	handle
 	keyState
 }
 
-// keyState is zero when a Key is reused.
+// keyState is the part of a Key that is reset when the Key is reused.
 type keyState struct {
 	// ctx is nil once the context that opened the key has ended.
 	ctx    *Context
@@ -29,9 +30,9 @@ type keyState struct {
 	mode int
 	view view
 
-	// members is the walk through a sorted set, or nil.
+	// members is the iterator over a sorted set, or nil.
 	members *memberRange
-	// entries is the walk through a stream, or nil.
+	// entries is the iterator over a stream, or nil.
 	entries *entryRange
 }
 
@@ -46,14 +47,15 @@ const (
 	keyNoEffects = 1 << 20
 )
 
-// noExpire is the deadline of a key that has none.
+// noExpire is the API's expiry time for a key without a TTL.
 const noExpire = -1
 
 func apiGetOpenKeyModesAll() int {
 	return keyRead | keyWrite | keyNoTouch | keyNoNotify | keyNoStats | keyNoExpire | keyNoEffects
 }
 
-// lookUp finds a key with the traces that a mode leaves.
+// lookUp finds a key. Unless mode forbids it, it also deletes an expired key, counts the hit or miss, updates LRU or
+// LFU, and publishes the keymiss event.
 func lookUp(ctx *Context, name engine.KeyName, mode int) store.Entry {
 	if mode&keyNoEffects != 0 {
 		mode |= keyNoTouch | keyNoNotify | keyNoStats | keyNoExpire
@@ -120,7 +122,7 @@ func newKey(ctx *Context, name *String, hash uint64, mode int) (k *Key) {
 	return k
 }
 
-// disown takes the key from its context.
+// disown detaches the key from the context that opened it.
 func (k *Key) disown() {
 	if k.ctx == nil {
 		return
@@ -161,7 +163,8 @@ func apiSignalModifiedKey(ctx *Context, name *String) error {
 	return nil
 }
 
-// writable is asked before each write, and so counts as an attempt.
+// writable reports whether the key may be written now. Call it only before a write, as it records a refusal by the
+// change gate.
 func (k *Key) writable() bool {
 	return k != nil && k.mode&keyWrite != 0 && host.changes.mayWrite(k.module)
 }
@@ -175,8 +178,8 @@ func (k *Key) entry() store.Entry {
 	return k.stored()
 }
 
-// write opens a write handle on the key. A change ends with Noted(0): closing the key announces it, and the module
-// decides on events and effects.
+// write opens a write handle on the key. End a change with Noted(0): closing the key announces the change, and the
+// module decides on events and effects.
 func (k *Key) write() engine.Write {
 	k.syncViews()
 	return k.writeHandle()
@@ -186,7 +189,7 @@ func (k *Key) writeHandle() engine.Write {
 	return host.access.Write(k.db, engine.KeyName{Name: k.name.bytes(), Hash: k.hash})
 }
 
-// keyTypes are KeyType's numbers, by the number that Valkey's statistics have for a type.
+// keyTypes maps a store type's Class to the number that the API's KeyType returns.
 var keyTypes = [...]int{
 	store.String: 1, store.List: 2, store.Hash: 3, store.Set: 4, store.ZSet: 5, store.ModuleType: 6, store.Stream: 7,
 }
@@ -274,7 +277,8 @@ func apiSetExpire(k *Key, ms int64) error {
 	return apiSetAbsExpire(k, ms)
 }
 
-// age returns the entry of a key, and whether its age is kept in the given way under the eviction policy.
+// age returns the key's entry, and whether the eviction policy tracks the requested measure: LFU if byFrequency is
+// true, and otherwise LRU.
 func (k *Key) age(byFrequency bool) (en store.Entry, kept bool, err error) {
 	if en = k.entry(); !en.Exists() {
 		return en, false, errFailed

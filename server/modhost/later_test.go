@@ -16,13 +16,13 @@ import (
 
 const patience = 20 * time.Second
 
-// await polls a command until it has a reply.
+// await polls a command until its reply is want.
 func await(t *testing.T, c *testenv.Client, line, want string) {
 	t.Helper()
 	testenv.Eventually(t, patience, line+" => "+want, func() bool { return do(c, line) == want })
 }
 
-// blockOn sends a command from a new client, and returns once that is the only blocked one.
+// blockOn sends a command from a new client, and returns that client once it is the only blocked one.
 func blockOn(t *testing.T, s *testenv.Server, line string) *testenv.Client {
 	t.Helper()
 	c, observer := s.Client(t), s.Client(t)
@@ -162,7 +162,8 @@ func TestTimers(t *testing.T) {
 		later.after 30 second => QUEUED
 		exec => [2 3]`)
 	converse(t, replica, "select 2 => OK")
-	await(t, replica, "lrange log 0 -1", "[first second]") // the primary gets no command meanwhile
+	// The timers must fire although the primary gets no command meanwhile.
+	await(t, replica, "lrange log 0 -1", "[first second]")
 	converse(t, primary, `
 		module unload later => ERR Error unloading module: the module holds timer…
 		later.stop 1 => never

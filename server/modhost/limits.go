@@ -4,10 +4,10 @@ package modhost
 
 import "time"
 
-// What is kept for reuse between two calls of a module.
+// Limits on what is kept for reuse between two calls of a module.
 const (
-	// cachedStringBytes is the longest string that stringCache keeps. A module that retains a shorter argument pays for
-	// the whole, so with its header it just fills an allocation of 72 bytes.
+	// cachedStringBytes is the capacity of the strings that stringCache keeps. A module that retains a shorter argument
+	// holds on to the whole capacity, so it is small: with its header, it just fills an allocation of 72 bytes.
 	cachedStringBytes = 39
 	cachedStringsMax  = 256
 	// argumentsKept is the longest list of arguments that a context keeps.
@@ -23,7 +23,7 @@ const (
 // truncateBytesMax is the longest string that StringTruncate makes.
 const truncateBytesMax = 512 << 20
 
-// logBytesMax is where a module's line in the log is cut.
+// logBytesMax is the length at which a module's log message is truncated.
 const logBytesMax = 1024
 
 // randomKeyTries is how many expired keys RandomKey draws before it gives up.
@@ -32,8 +32,8 @@ const randomKeyTries = 100
 // timersPerStep is how many timers fire before clients are served again.
 const timersPerStep = 1000
 
-// Events and cluster messages that wait for the end of a script are dropped beyond keptBytesMax. Each counts with its
-// data and keptCallbackBytes.
+// Events and cluster messages that wait for the end of a script are dropped beyond keptBytesMax. Each counts as the
+// size of its data plus keptCallbackBytes.
 const (
 	keptBytesMax      = 256 << 20
 	keptCallbackBytes = 256
@@ -42,17 +42,19 @@ const (
 // spareDescriptors is by how much the numbers of watched files may exceed maxclients.
 const spareDescriptors = 1024
 
-// filesPerStep is how many watched files are served before clients are again.
+// filesPerStep is how many watched files are served before clients get a turn again.
 const filesPerStep = 128
 
-// A value is saved without the lock from this free_effort or this mem_usage on, which take about a millisecond.
+// A value is saved without the lock if its free_effort is at least saveAsideEffortMin, or its mem_usage at least
+// saveAsideBytesMin. Saving such a value takes about a millisecond.
 const (
 	saveAsideEffortMin = 8 << 10
 	saveAsideBytesMin  = 1 << 20
 	usageSamples       = 5
 )
 
-// After such a save, the modules' clients get this part of its time before the walk continues, up to a limit.
+// After a save without the lock, the snapshot pauses for 1/saveRestDivisor of the save's duration, and at most
+// saveRestMax, so that the modules' clients get a turn.
 const (
 	saveRestDivisor = 4
 	saveRestMax     = 50 * time.Millisecond

@@ -10,10 +10,10 @@ import (
 	"valkey/store/packed"
 )
 
-// listHead is one end of a list. Any other number is the tail.
+// listHead is the API's number for the head of a list. Any other number means the tail.
 const listHead = 0
 
-// editList makes a change to a list that gains an element, or with nil none.
+// editList applies change to the key's list. gained is the element that the change adds, or nil if it adds none.
 func (k *Key) editList(gained *String, change func(*store.Edit)) {
 	w := k.write()
 	ed := w.Edit(lists.Kind{})
@@ -24,8 +24,8 @@ func (k *Key) editList(gained *String, change func(*store.Edit)) {
 	w.Noted(0)
 }
 
-// listPlace turns an index, which counts from the tail if it is negative, into a position in a list that a check has
-// returned.
+// listPlace converts index, which counts from the tail if it is negative, to a position in the list en. It returns EDOM
+// if the index is out of range.
 func listPlace(en store.Entry, index int64) (int, error) {
 	n := int64(en.Elements())
 	if index < -n || index >= n {
@@ -90,7 +90,7 @@ func apiListSet(k *Key, index int64, element *String) error {
 	return err
 }
 
-// apiListInsert gives the new element the index.
+// apiListInsert inserts element so that it ends up at index.
 func apiListInsert(k *Key, index int64, element *String) error {
 	length := int64(0)
 	if en, err := k.toRead(store.List); err == nil {

@@ -16,20 +16,21 @@ import (
 
 // logins is the modules' part in authentication. It implements session.Logins.
 type logins struct {
-	// deciders has the newest first. A change replaces the slice, which waiting attempts share.
+	// deciders lists the auth callbacks, newest first. A change replaces the slice, since blocked attempts share it.
 	deciders []*decider
 	watched  map[*session.Client]loginWatch
 	// resumed is the attempt whose command is running again after a wait, or nil.
 	resumed *attempt
 }
 
-// decider is a callback that is asked about each AUTH and HELLO.
+// decider is a module's auth callback, which is asked about each AUTH and HELLO.
 type decider struct {
 	module   *Module
 	function callback
 }
 
-// loginWatch is a callback that is told once when a login ends.
+// loginWatch is a callback that is called once, when a client that the module has logged in changes its user or
+// disconnects.
 type loginWatch struct {
 	module   *Module
 	function callback
@@ -61,20 +62,20 @@ func (l *logins) Attempt(_ *session.Call, user, password []byte) (decided bool, 
 	l.resumed = nil
 	if a == nil {
 		a = &attempt{left: l.deciders}
-	} else if b := a.blocked; b.onReply.exists() { // unless the module has aborted the wait
+	} else if b := a.blocked; b.onReply.exists() { // onReply is unset if the module has aborted the wait.
 		decided, err = a.ask(decider{b.module, b.onReply}, forReply, user, password)
 	}
 	for !decided && len(a.left) > 0 {
 		d := a.left[0]
 		a.left = a.left[1:]
-		if slices.Contains(l.deciders, d) { // its module may have been unloaded during a wait
+		if slices.Contains(l.deciders, d) { // The decider's module may have been unloaded during a wait.
 			decided, err = a.ask(*d, forCommand, user, password)
 		}
 	}
 	return decided, err
 }
 
-// ask calls one callback. The command writes the reply, so what the callback writes is dropped.
+// ask calls one auth callback. AUTH or HELLO writes the reply, so whatever the callback replies is dropped.
 func (a *attempt) ask(d decider, p purpose, user, password []byte) (decided bool, err error) {
 	c := host.access.Innermost()
 	ctx := host.enterCommand(d.module, c, p)
@@ -120,7 +121,8 @@ type loginOutcome struct {
 	denied            int32
 }
 
-// announce reports how an attempt has ended. by is nil if the password has decided.
+// announce fires the authentication event for a finished attempt. by is the module that has decided, or nil if the
+// password has.
 func (l *logins) announce(cl *session.Client, user []byte, by *Module, granted bool) {
 	if !host.events.wanted(eventAuthentication) {
 		return
@@ -143,7 +145,7 @@ func (l *logins) Ending(cl *session.Client) {
 
 // forget removes a module's callbacks, and disconnects the clients whose logins it watches.
 func (l *logins) forget(m *Module) {
-	// Attempts that wait share the old slice.
+	// Change a clone, as blocked attempts share the old slice.
 	l.deciders = slices.DeleteFunc(slices.Clone(l.deciders), func(d *decider) bool { return d.module == m })
 	for cl, w := range l.watched {
 		if w.module == m {
@@ -169,7 +171,8 @@ func apiBlockClientOnAuth(ctx *Context, onReply, freeData callback) (*BlockedCli
 	}
 	b.answer = func(c *engine.Call) error {
 		host.logins.resumed, a.blocked = a, b
-		defer func() { host.logins.resumed = nil }() // the command may fail before it gets to the login
+		// The command may fail before it reaches Attempt, which would clear resumed.
+		defer func() { host.logins.resumed = nil }()
 		entry, _ := host.engine.Cmds.Lookup(c.Argv)
 		return entry.Run(c)
 	}
@@ -186,7 +189,7 @@ func apiAuthenticateClientWithACLUser(ctx *Context, name []byte, onEnd callback,
 	return logIn(ctx, host.engine.Front.Users.Find(name), loginWatch{ctx.module, onEnd, data}, id)
 }
 
-// logIn makes a context's connection a user's.
+// logIn authenticates the client of ctx as the user u.
 func logIn(ctx *Context, u *acl.User, w loginWatch, id *uint64) error {
 	cl, front := ctx.client, &host.engine.Front
 	if u == nil || !u.Enabled() || front.Clients.ByID(cl.ID) != cl {
@@ -194,7 +197,7 @@ func logIn(ctx *Context, u *acl.User, w loginWatch, id *uint64) error {
 	}
 	front.LogIn(cl, u)
 	cl.Password = 0
-	if ctx.attempt == nil { // No AUTH could repeat this login.
+	if ctx.attempt == nil { // No AUTH could repeat this login on another server, so the session cannot move there.
 		cl.Pin()
 	}
 	if ctx.attempt != nil {

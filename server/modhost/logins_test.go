@@ -37,7 +37,7 @@ func TestModuleDecidesOnLogins(t *testing.T) {
 	}
 }
 
-// TestLoginWaitsForAModule: two callbacks block the user "slow", one after the other.
+// TestLoginWaitsForAModule checks a login of the user "slow", which two auth callbacks block one after the other.
 func TestLoginWaitsForAModule(t *testing.T) {
 	s := start(t, "guard")
 	admin := s.Client(t)
@@ -110,7 +110,7 @@ func TestClientCertificate(t *testing.T) {
 	if _, err := conn.Write([]byte("guard.certificate\r\nquit\r\n")); err != nil {
 		t.Fatal(err)
 	}
-	reply, _ := io.ReadAll(conn) // what has come is compared below
+	reply, _ := io.ReadAll(conn) // The error is ignored, as whatever was read is compared below.
 	if block, _ := pem.Decode(reply); block == nil || !bytes.Equal(block.Bytes, pair.Certificate[0]) {
 		t.Errorf("got %q", reply)
 	}

@@ -11,7 +11,8 @@ import (
 
 var machines = map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}
 
-// checkMachine explains a library for another processor, of which the system's loader says that it does not exist.
+// checkMachine returns a clear error for a library built for another processor, which the system's loader reports as a
+// missing file.
 func checkMachine(path string) error {
 	f, err := elf.Open(path)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine"
 )
 
-// mailbox takes work from any thread, and has it done under the engine lock, between two commands and in order.
+// mailbox accepts work from any thread, and runs it in order under the engine lock, between two commands.
 type mailbox struct {
 	newest  atomic.Pointer[letter]
 	wake    chan struct{}
@@ -26,7 +26,8 @@ type letter struct {
 
 func (m *mailbox) open() { m.wake = make(chan struct{}, 1) }
 
-// start starts the goroutine that ends a batch for new work, once the server runs.
+// start starts the goroutine that runs posted work as a batch of its own. The first step calls it, once the server
+// runs.
 func (m *mailbox) start(workers engine.Workers) {
 	if m.started {
 		return
@@ -44,7 +45,7 @@ func (m *mailbox) start(workers engine.Workers) {
 	})
 }
 
-// post needs no lock.
+// post queues f. It needs no lock.
 func (m *mailbox) post(f func()) {
 	l := &letter{work: f, older: m.newest.Load()}
 	for !m.newest.CompareAndSwap(l.older, l) {

@@ -40,7 +40,7 @@ type Module struct {
 	// using lists the other modules whose shared functions this one has taken.
 	using []*Module
 
-	// cleanups are run in reverse order when the module goes, also after a failed load.
+	// cleanups are run in reverse order when the module is unloaded, or has failed to load.
 	cleanups []func()
 
 	directives directives
@@ -63,7 +63,7 @@ const (
 	optionEnd
 )
 
-// optionNames are INFO's, by bit. Matched by Valkey's tests.
+// optionNames are the names of the options in INFO, by bit. Matched by Valkey's tests.
 var optionNames = []string{
 	"handle-io-errors", "no-implicit-signal-modified", "handle-repl-async-load", "allow-nested-keyspace-notifications",
 	"skip-command-validation", "handle-atomic-slot-migration",
@@ -113,7 +113,7 @@ func (m *Module) open() error {
 	return errors.New(C.GoString(why))
 }
 
-// entryPoint finds a function of the library, under either prefix.
+// entryPoint finds a function of the library, with the prefix ValkeyModule_ or RedisModule_.
 func (m *Module) entryPoint(name string) callback {
 	for _, prefix := range []string{"ValkeyModule_", "RedisModule_"} {
 		symbol := C.CString(prefix + name)
@@ -126,7 +126,7 @@ func (m *Module) entryPoint(name string) callback {
 	return callback{}
 }
 
-// nameInCrashes sets what the log calls the module if it crashes.
+// nameInCrashes sets the name under which the log reports a crash in the module's code.
 func (m *Module) nameInCrashes(name string) {
 	text, logFile := C.CString(name), C.CString(host.engine.Config.Logfile)
 	C.vm_watch_crashes(logFile)
@@ -135,7 +135,7 @@ func (m *Module) nameInCrashes(name string) {
 	C.free(unsafe.Pointer(logFile))
 }
 
-// start runs OnLoad, and then puts into effect what that has declared.
+// start runs OnLoad, and then checks the module's directives and adds its commands.
 func (m *Module) start() error {
 	onLoad := m.entryPoint("OnLoad")
 	if !onLoad.exists() {
@@ -146,7 +146,7 @@ func (m *Module) start() error {
 	for _, arg := range host.engine.Config.ArgumentsOf(m.source) {
 		args = append(args, []byte(arg))
 	}
-	var list stringList // lasts as long as the module, as in Valkey
+	var list stringList // The arguments last as long as the module, as in Valkey.
 	list.fill(&host.strings, args)
 	m.cleanups = append(m.cleanups, func() { list.free(&host.strings) })
 	ctx := host.enter(m, nil)
@@ -203,7 +203,7 @@ func (h *Host) Unload(name string) error {
 	return nil
 }
 
-// unloadAll lets the modules clean up at a shutdown. One that cannot be unloaded ends with the process.
+// unloadAll lets the modules clean up at a shutdown. A module that cannot be unloaded stays until the process exits.
 func (h *Host) unloadAll() {
 	h.stopped = true
 	for _, m := range slices.Backward(slices.Clone(h.modules)) {

@@ -12,8 +12,9 @@ import (
 )
 
 // notifications passes keyspace events to modules. An event arises in the middle of a change, where no module may run,
-// so it is kept until the command's handler has returned. An expiry between commands is kept until the end of the
-// batch. But no key gets a new value before the event of its expiry: see lookUp, and state.ModuleExpiry.
+// so it is queued until the command's handler has returned. An expiry between commands is queued until the end of the
+// batch. But the event of an expiry is always delivered before its key gets a new value: see lookUp and
+// state.ModuleExpiry.
 type notifications struct {
 	subscriptions []*subscription
 	pending       []notification
@@ -41,7 +42,7 @@ type notification struct {
 	suppressed []*subscription
 }
 
-// job is work for the end of the outermost call, whose transaction it joins.
+// job is work that runs at the end of the outermost call, and whose writes join that call's transaction.
 type job struct {
 	module *Module
 	run    func()
@@ -56,7 +57,7 @@ const (
 	classEnd    eventClass = 1 << 15
 )
 
-// classes are ours, by the API's bit.
+// classes maps the API's bit numbers to the server's event classes.
 var classes = [...]configs.NotifyFlags{
 	configs.NotifyKeyspace, configs.NotifyKeyevent, configs.NotifyGeneric, configs.NotifyString, configs.NotifyList,
 	configs.NotifySet, configs.NotifyHash, configs.NotifyZset, configs.NotifyExpired, configs.NotifyEvicted,
@@ -103,7 +104,7 @@ func (n *notifications) setSubscriptions(list []*subscription) {
 	})
 }
 
-// wanted are the classes that have a subscriber.
+// wanted returns the classes that have a subscriber.
 func (n *notifications) wanted() (all eventClass) {
 	for _, s := range n.subscriptions {
 		all |= s.classes
@@ -140,7 +141,8 @@ func (n *notifications) deliver(c *engine.Call) {
 	n.delivering++
 	for len(n.pending) > 0 {
 		batch := n.pending
-		n.pending = n.pending[len(batch):] // a callback's own events are delivered inside it
+		// Events that a callback causes are delivered by a nested deliver, inside that callback.
+		n.pending = n.pending[len(batch):]
 		for i := range batch {
 			n.notify(&batch[i], c)
 		}
@@ -228,7 +230,7 @@ func apiNotifyKeyspaceEvent(ctx *Context, class int, event string, key *String) 
 	return nil
 }
 
-// keyLoaded passes on at once that a key has come from a snapshot.
+// keyLoaded notifies modules at once that a key has been loaded from a snapshot.
 func (n *notifications) keyLoaded(db int, key []byte) {
 	if n.wanted()&classLoaded == 0 {
 		return

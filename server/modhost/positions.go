@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/command"
 )
 
-// positions are the answers of a command's function that is asked which arguments are keys, or channels.
+// positions collects the answers of a command's function when it is asked which arguments are keys, or channels.
 type positions struct {
 	asked    question
 	argc     int
@@ -26,7 +26,7 @@ const (
 	channelFlagEnd
 )
 
-// ask calls the function with a context that opens no call: the engine may be in the middle of anything.
+// ask calls the command's function to fill p. Its context opens no engine call, as the engine may be in any state.
 func (cmd *Command) ask(p *positions, argv [][]byte) {
 	ctx := host.takeContext(cmd.module)
 	p.argc = len(argv)
@@ -51,7 +51,7 @@ func (cmd *Command) findChannels(argv [][]byte) []command.ChannelRef {
 	return p.channels
 }
 
-// takes reports whether an answer is to the question, and names an argument.
+// takes reports whether an answer is valid: q is the question being asked, and at is the index of an argument.
 func (p *positions) takes(q question, at int) bool { return p.asks(q) && at > 0 && at < p.argc }
 
 func (p *positions) asks(q question) bool { return p != nil && p.asked == q }
@@ -80,7 +80,7 @@ func apiGetCommandKeys(ctx *Context, args []*String, count *int32) (*int32, erro
 	return apiGetCommandKeysWithFlags(ctx, args, count, nil)
 }
 
-// errNone sets errno to 0, which tells an empty result from a failure.
+// errNone sets errno to 0, which lets a module distinguish an empty result from a failure.
 const errNone = syscall.Errno(0)
 
 // apiGetCommandKeysWithFlags returns arrays that the module frees.
@@ -95,7 +95,7 @@ func apiGetCommandKeysWithFlags(_ *Context, args []*String, count *int32, flagsO
 	case !cmd.ArityOK(len(argv)):
 		return nil, syscall.EINVAL
 	}
-	keys, _ := cmd.AppendKeys(argv, nil) // a malformed call has none
+	keys, _ := cmd.AppendKeys(argv, nil) // A malformed command has no keys.
 	*count = int32(len(keys))
 	if len(keys) == 0 {
 		return nil, errNone

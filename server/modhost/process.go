@@ -77,12 +77,12 @@ func apiCachedMicroseconds() int64 { return host.engine.Front.Clocks().WallUs() 
 
 var processStart = time.Now()
 
-// monotonicNs is a clock for any thread. The engine's needs the lock.
+// monotonicNs is a monotonic clock for any thread. The engine's clock needs the lock.
 func monotonicNs() int64 { return int64(time.Since(processStart)) }
 
 func apiMonotonicMicroseconds() uint64 { return uint64(monotonicNs() / 1000) }
 
-func apiGetRandomBytes(to []byte) { _, _ = rand.Read(to) } // never fails
+func apiGetRandomBytes(to []byte) { _, _ = rand.Read(to) } // rand.Read never fails.
 
 func apiGetRandomHexChars(to []byte) {
 	random := make([]byte, (len(to)+1)/2)
@@ -97,7 +97,8 @@ func apiLatencyAddSample(event string, ms int64) {
 // apiGetServerVersion returns a byte each for the major, minor and patch number.
 func apiGetServerVersion() int {
 	var major, minor, patch int
-	_, _ = fmt.Sscanf(host.engine.Front.Host.Facts().Version, "%d.%d.%d", &major, &minor, &patch) // it has that form
+	// The version always has this form.
+	_, _ = fmt.Sscanf(host.engine.Front.Host.Facts().Version, "%d.%d.%d", &major, &minor, &patch)
 	return major<<16 | minor<<8 | patch
 }
 

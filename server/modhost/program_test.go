@@ -15,7 +15,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestStaticServerBecomesTheHost takes the configuration from a pipe, which the host could not read again.
+// TestStaticServerBecomesTheHost checks that valkey-server execs valkey-server-modules to load a library. The
+// configuration comes from a pipe, which the new program could not read again.
 func TestStaticServerBecomesTheHost(t *testing.T) {
 	dir := t.TempDir()
 	if err := testenv.BuildProgram(dir, "valkey-server"); err != nil {
@@ -49,7 +50,8 @@ func TestStaticServerBecomesTheHost(t *testing.T) {
 	}
 }
 
-// TestUnloadUnderLoad has other loops resolve and prefetch a command, whose keys the library finds, while it goes.
+// TestUnloadUnderLoad unloads a module while other loops resolve and prefetch its command, whose keys only the library
+// can find.
 func TestUnloadUnderLoad(t *testing.T) {
 	s := start(t, "", "--io-threads", "4")
 	admin := s.Client(t)

@@ -29,7 +29,8 @@ func newPromise(m *Module, caller *engine.Caller, options letters) *promise {
 	return p
 }
 
-// await has the promise kept in one transaction with its command, or after a timeout at the end of the batch.
+// await schedules keep for the end of the blocked command's wait: in one transaction with the command, or after a
+// timeout at the end of the batch.
 func (p *promise) await() {
 	p.caller.Client().Block.OnEnd = func() {
 		host.notifications.addJob(p.module, p.keep)
@@ -37,13 +38,13 @@ func (p *promise) await() {
 	}
 }
 
-// keep passes the reply to the module.
+// keep fulfils the promise: it passes the reply to the module's handler.
 func (p *promise) keep() {
 	if p.caller == nil {
 		return
 	}
 	cl := p.caller.Client()
-	if cl.Block != nil { // a pause has postponed the command
+	if cl.Block != nil { // A pause has postponed the command.
 		p.await()
 		return
 	}

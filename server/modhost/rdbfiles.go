@@ -11,7 +11,7 @@ import (
 	"valkey/server/persist"
 )
 
-// RDBStream is the file that a module has the whole data set saved to, or loaded from.
+// RDBStream is the file to which a module saves the whole data set, or from which it loads one.
 type RDBStream struct {
 	handle
 	path string

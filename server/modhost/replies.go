@@ -13,10 +13,10 @@ import (
 	"valkey/server/engine"
 )
 
-// replies are what a module has replied, in C's memory. replies.c writes them.
+// replies is the buffer of a module's replies, in C's memory. replies.c writes it.
 type replies C.vm_replies
 
-// newReplies lasts until free.
+// newReplies allocates an empty buffer, which the caller must free.
 func newReplies(proto int) *replies {
 	r := cNew[replies]()
 	r.proto = C.int(proto)
@@ -40,7 +40,7 @@ func (r *replies) discard() {
 	}
 }
 
-// moveTo makes the replies those of a command, and counts their errors.
+// moveTo moves the replies to the output of the command c, and counts the errors among them.
 func (r *replies) moveTo(m *Module, c *engine.Call) {
 	defer r.discard()
 	if r.postponed.len > 0 {

@@ -12,10 +12,10 @@ import (
 	"valkey/server/engine"
 )
 
-// resultEvents tell how each command ends.
+// resultEvents are the events that report how each command ends.
 var resultEvents = []eventID{eventCommandSuccess, eventCommandFailure, eventCommandRejected, eventCommandACLRejected}
 
-// commandResult has the layout of their struct.
+// commandResult has the layout of the API's struct for resultEvents.
 type commandResult struct {
 	version  uint64
 	name     *byte
@@ -29,7 +29,7 @@ type commandResult struct {
 	rejection *byte
 }
 
-// aclSubevents are the subevents of eventCommandACLRejected. A missing login is 0.
+// aclSubevents are the subevents of eventCommandACLRejected. Subevent 0 means that the client has not authenticated.
 var aclSubevents = map[acl.Reason]int{
 	acl.DeniedCommand: 1, acl.DeniedKey: 2, acl.DeniedChannel: 3, acl.DeniedDatabase: 4,
 }
@@ -64,7 +64,8 @@ func reportRefusal(c *engine.Call, err error) {
 }
 
 func fireResult(ev event, c *engine.Call, result commandResult, rejection string) {
-	if !host.events.wanted(ev.id) || !host.access.MayNest() { // a listener's own commands are reported too
+	// MayNest ends the recursion: a listener's own commands are reported too.
+	if !host.events.wanted(ev.id) || !host.access.MayNest() {
 		return
 	}
 	var args stringList

@@ -14,14 +14,15 @@ import (
 	"valkey/store"
 )
 
-// saver saves large values on a thread of its own, without the engine lock. A module's save callback was written for a
-// forked process, where all of the module's state stands still. So no other code of any module runs meanwhile: what
-// can wait does, and the rest blocks in callback.call.
+// saver saves modules' large values on a separate thread, without the engine lock. A module's save callback was written
+// for a forked process, where none of the module's state changes. So no other code of any module runs meanwhile: what
+// can wait is delayed, and everything else blocks in callback.call.
 type saver struct {
-	// noted holds the saves that the next StartSaves begins.
+	// noted holds the queued saves that the next StartSaves begins.
 	noted   []func()
 	running *saveRound
-	// resting counts the rounds that keep the walks waiting. A round does so until the modules' clients have had a turn.
+	// resting counts the rounds that still hold up the snapshots' walks. Each does so from its start until shortly after
+	// its end, so that the modules' clients get a turn.
 	resting int
 	walks   map[*store.Cut]func()
 
@@ -33,15 +34,16 @@ type saver struct {
 // saveRound is one run of the saver's thread.
 type saveRound struct {
 	thread int
-	// The thread closes needsLock if a callback reaches for the engine. The lock's holder then closes lent, and waits
-	// for ended.
+	// The thread closes needsLock if a callback calls an API function that needs the engine. The lock's holder then closes
+	// lent, and waits until the thread closes ended.
 	needsLock, lent, ended chan struct{}
 }
 
 // SavesAside implements store.OpaqueWorker.
 func (*saver) SavesAside(at store.KeyRef, v store.OpaqueValue) bool {
 	t := v.Type.(*DataType)
-	if !t.methods.save.exists() || host.entered > 0 || host.engine.Busy() { // Suspended code of a module would resume.
+	// A module's code is in mid-call, and would resume during the save.
+	if !t.methods.save.exists() || host.entered > 0 || host.engine.Busy() {
 		return false
 	}
 	if t.tellsEffort() {
@@ -74,7 +76,7 @@ func (s *saver) StartSaves() {
 	s.running = &saveRound{needsLock: make(chan struct{}), lent: make(chan struct{}), ended: make(chan struct{})}
 	s.resting++
 	s.updateState()
-	go s.run(s.running, s.noted) // It ends with the last callback; AwaitSaves waits for that.
+	go s.run(s.running, s.noted) // The goroutine ends after the last callback; AwaitSaves waits for that.
 	s.noted = nil
 }
 
@@ -139,8 +141,8 @@ func (s *saver) await(r *saveRound) {
 	}
 }
 
-// reachEngine begins every function of the API in Go, but those that a save needs. If the saver's thread calls one,
-// the rest of its round runs under the lock.
+// reachEngine runs first in every API function written in Go, except those that a save needs. If the caller is the
+// saver's thread, it borrows the engine lock for the rest of its round.
 func reachEngine() {
 	if r := host.saver.unlocked.Load(); r != nil {
 		r.borrowLock()
@@ -165,8 +167,8 @@ func (s *saver) updateState() {
 	e.States.Set(state.ModuleSaves, s.running != nil || e.Store.HasOpaque() && e.Store.Cuts() > 0)
 }
 
-// delays is engine.ModuleHooks.Delays. It has the snapshots take the values that a command names, which they would
-// otherwise do in the middle of that command.
+// delays implements engine.ModuleHooks.Delays. It makes the running snapshots save the modules' values that a command
+// names beforehand; they would otherwise do so in the middle of that command.
 func (s *saver) delays(c *engine.Call) bool {
 	for cmd, argv := range c.Commands {
 		notifies := cmd.Flags.Has(command.Write) && len(host.notifications.subscriptions) > 0

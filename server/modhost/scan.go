@@ -17,13 +17,13 @@ import (
 
 // Each step of a scan copies one bucket before it runs the module's callback, which may then change the data.
 
-// ScanCursor is in C's memory.
+// ScanCursor is the state of a module's scan. It is allocated in C's memory.
 type ScanCursor struct {
 	at   uint64
 	done bool
 }
 
-// noErrno clears errno, by which a module tells the end of a scan from its failure.
+// noErrno clears errno, which lets a module distinguish the end of a scan from a failure.
 const noErrno = syscall.Errno(0)
 
 func apiScanCursorCreate() *ScanCursor   { return cNew[ScanCursor]() }
@@ -41,7 +41,7 @@ func apiScan(ctx *Context, c *ScanCursor, visit callback, data uintptr) (more bo
 	for _, name := range names {
 		if key := keyNamed(name); db.Find(key.Name, key.Hash).Exists() {
 			k := newKey(ctx, name, key.Hash, keyRead)
-			k.db = db.ID() // an earlier callback may have selected another
+			k.db = db.ID() // An earlier callback may have selected another database.
 			visit.call(ctx.word(), address(name), k.word(), data)
 			apiCloseKey(k)
 		}
@@ -77,7 +77,8 @@ func apiScanKey(k *Key, c *ScanCursor, visit callback, data uintptr) (more bool,
 	return next != 0, noErrno
 }
 
-// scanElements emits the fields with their values, or the members with any scores, of one bucket.
+// scanElements emits the contents of one bucket: hash fields with their values, set members, or sorted set members with
+// their scores.
 func scanElements(en store.Entry, at uint64, emit func(name, value []byte)) (next uint64) {
 	switch en.Type() {
 	case store.Hash:
@@ -94,7 +95,7 @@ func scanElements(en store.Entry, at uint64, emit func(name, value []byte)) (nex
 	default:
 		var c zsets.Cursor
 		return zsets.Of(en).Scan(at, &c, func() {
-			if score := c.Score(); en.Encoding() == store.Skiplist && !math.IsInf(score, 0) { // as ZSCAN has it
+			if score := c.Score(); en.Encoding() == store.Skiplist && !math.IsInf(score, 0) { // Same format as ZSCAN.
 				emit(c.Member(), strconv.AppendFloat(nil, score, 'g', 17, 64))
 			} else {
 				emit(c.Member(), double.Append(nil, score))

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 )
 
-// sharedFunction is what one module offers to the others.
+// sharedFunction is a function that one module exports to the others (ExportSharedAPI).
 type sharedFunction struct {
 	module  *Module
 	address unsafe.Pointer

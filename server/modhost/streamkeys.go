@@ -130,17 +130,17 @@ func (k *Key) trimStream(flags int, t streams.Trim) (gone int64, err error) {
 	return gone, nil
 }
 
-// entryRange is a walk through a stream. It keeps a copy of the current entry, so the stream may change.
+// entryRange is an iterator over a stream. It keeps a copy of the current entry, so the stream may change meanwhile.
 type entryRange struct {
 	// from and to are the inclusive bounds of the IDs that are left to visit.
 	from, to StreamID
 	backward bool
-	// exhausted is true once the walk has passed the highest or the lowest possible ID.
+	// exhausted is true once the iterator has passed the highest or the lowest possible ID.
 	exhausted bool
 
 	// current is the ID of the current entry, or zero if there is none.
 	current StreamID
-	// unread holds the fields and values of the current entry that the module has yet to read, in turn.
+	// unread holds the current entry's fields and values, alternating, that the module has yet to read.
 	unread [][]byte
 }
 
@@ -176,7 +176,7 @@ func apiStreamIteratorStart(k *Key, flags int, from, to *StreamID) error {
 	return nil
 }
 
-// walkedStream returns the stream of a key that is being walked.
+// walkedStream returns the key's stream, or an error if no iterator has been started.
 func (k *Key) walkedStream() (store.Entry, error) {
 	en, err := k.toRead(store.Stream)
 	if err == nil && k.entries == nil {

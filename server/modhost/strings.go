@@ -16,15 +16,15 @@ import (
 // String is a string of the API, in C's memory. strings.c has its functions.
 type String C.vm_string
 
-// newString copies bytes. The string ends with ctx if that has automatic memory, and otherwise with release or with the
-// module's FreeString. ctx may be nil.
+// newString returns a String with a copy of text. It is freed with ctx if that has automatic memory, and otherwise by
+// release or by the module's FreeString. ctx may be nil.
 func newString[S []byte | string](ctx *Context, text S) *String {
 	s := (*String)(C.vm_CreateString((*C.vm_ctx)(ctx.pointer()), nil, C.size_t(len(text))))
 	copy(s.bytes(), text)
 	return s
 }
 
-// bytes is valid while the string is.
+// bytes returns the string's contents without a copy, valid while the string is.
 func (s *String) bytes() []byte { return unsafe.Slice((*byte)(unsafe.Pointer(s.data)), s.len) }
 
 func (s *String) String() string { return string(s.bytes()) }
@@ -64,7 +64,7 @@ func appendBytes(argv [][]byte, list []*String) [][]byte {
 // lock guards it.
 type stringCache struct{ free []*String }
 
-// get is newString for a string that put takes back.
+// get is newString for a string that the caller returns with put.
 func (c *stringCache) get(text []byte) *String {
 	if len(text) > cachedStringBytes {
 		return newString(nil, text)
@@ -124,7 +124,7 @@ func (l *stringList) free(cache *stringCache) {
 	l.all = nil
 }
 
-// forCFormatDouble writes a number as replies have it, and returns its length.
+// forCFormatDouble formats x into to as it appears in replies, and returns the length.
 func forCFormatDouble(x float64, to []byte) uint64 { return uint64(len(double.Append(to[:0], x))) }
 
 // lastingNames are names of commands and events in C's memory, which a module may keep and does not free.

@@ -15,16 +15,17 @@ type task struct {
 	flags command.Flag
 	// onPrimary is true if the server was a primary when the command began.
 	onPrimary bool
-	// route has Keyed set only if this cluster node owned the slot when the command began.
+	// route is the command's cluster route. Its Keyed is set only if this node owned the slot when the command began.
 	route session.Route
-	// failure is the error with which a write that may have been the command's was refused, or nil.
+	// failure is the error of a refused write that may have been made for this command, or nil.
 	failure error
 }
 
 // declaresWrite reports whether admission has treated the command as a write.
 func (t *task) declaresWrite() bool { return t.flags&(command.Write|command.MayReplicate) != 0 }
 
-// mayWrite is also true for the many commands of modules that declare nothing. It is false for logins.
+// mayWrite reports whether the command might write. That includes the many module commands that declare neither write
+// nor readonly, but not logins.
 func (t *task) mayWrite() bool { return t.flags&(command.Readonly|command.NoAuth) == 0 }
 
 func (t *task) demoted() bool { return t.onPrimary && host.engine.States.Any(state.Replica) }
@@ -42,8 +43,8 @@ func (t *task) displaced() error {
 	return nil
 }
 
-// verdict returns the error that replaces the module's answer to a client, or nil. After a demotion even a read may
-// show what the new primary lacks.
+// verdict returns the error that replaces the module's reply to cl, or nil. After a demotion even a read fails, as it
+// may show data that the new primary lacks.
 func (t *task) verdict(cl *session.Client) error {
 	switch {
 	case t == nil:

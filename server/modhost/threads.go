@@ -9,8 +9,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// A module's threads take the engine lock as the goroutines of the shell do. What one does between locking and
-// unlocking is a single call of the engine, and so one transaction for the replicas.
+// A module's threads take the engine lock as the goroutines of the shell do. What a thread does between locking and
+// unlocking is a single engine call, and so one transaction for the replicas.
 
 // apiGetThreadSafeContext needs no lock. b may be nil.
 func apiGetThreadSafeContext(b *BlockedClient) *Context {
@@ -32,7 +32,8 @@ func apiGetDetachedThreadSafeContext(of *Context) *Context {
 	return ctx
 }
 
-// apiFreeThreadSafeContext needs no lock. Closing keys does, so that is left for later.
+// apiFreeThreadSafeContext needs no lock. Closing open keys does, so a context with open keys is freed through the
+// mailbox.
 func apiFreeThreadSafeContext(ctx *Context) {
 	if len(ctx.keys) > 0 {
 		host.mailbox.post(func() {
@@ -48,19 +49,18 @@ func apiFreeThreadSafeContext(ctx *Context) {
 type threads struct {
 	// call is the context that is entered while a thread holds the lock.
 	call *Context
-	// serves is the task of the blocked command with whose context that thread has locked. It is nil for any other
-	// context.
+	// serves is the task of the blocked command whose thread-safe context holds the lock. It is nil for any other context.
 	serves *task
 	parked []parkedThread
 }
 
-// parkedThread is a thread that may not have the lock yet.
+// parkedThread is a module's thread that waits until mayLock lets it take the lock.
 type parkedThread struct {
 	serves *task
 	wake   chan struct{}
 }
 
-// lock waits for the lock, or with try fails instead. The context may be NULL.
+// lock takes the engine lock for a module's thread. With try, it returns false instead of waiting. ctx may be nil.
 func (t *threads) lock(ctx *Context, try bool) bool {
 	var serves *task
 	if ctx != nil && ctx.blocked != nil {
@@ -83,7 +83,8 @@ func (t *threads) lock(ctx *Context, try bool) bool {
 	return false
 }
 
-// mayLock is false, as in Valkey, until the server runs, during a load, and after a shutdown.
+// mayLock reports whether a thread that works for serves may take the lock. As in Valkey, it may not before the server
+// runs, during a load, or after a shutdown. The change gate must also let it start.
 func mayLock(serves *task) bool {
 	running := host.mailbox.started && !host.stopped && !host.engine.States.Any(state.Loading)
 	return running && host.changes.mayStart(serves)

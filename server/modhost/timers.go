@@ -24,7 +24,7 @@ type timer struct {
 	data     unsafe.Pointer
 }
 
-// timers are those of all modules.
+// timers holds the timers of all modules.
 type timers struct {
 	due    timerHeap
 	byID   map[uint64]*timer
@@ -71,7 +71,7 @@ func (all *timers) remove(t *timer) {
 	}
 }
 
-// removeAll removes the timers of a module that goes.
+// removeAll removes the timers of a module that is being unloaded.
 func (all *timers) removeAll(m *Module) {
 	for _, t := range all.byID {
 		if t.module == m {
@@ -101,7 +101,7 @@ func (all *timers) fire() (nextMs clock.Instant) {
 	return all.due[0].due.Instant() + 1
 }
 
-// timerMsMax keeps a timer within a time.Duration: it is over a century.
+// timerMsMax caps a timer's period at over a century, so that it fits in a time.Duration.
 const timerMsMax = 1 << 42
 
 func apiCreateTimer(ctx *Context, ms int64, function callback, data unsafe.Pointer) uint64 {

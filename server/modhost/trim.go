@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// malloc keeps the pages of freed values unless they lie at the end of its heap. A trim gives them back to the system,
-// once the modules have freed trimBytesMin and one part in trimParts of what they held.
+// malloc keeps the pages of freed values unless they lie at the end of its heap. A trim returns them to the system,
+// once the modules have freed at least trimBytesMin and at least 1/trimParts of their peak memory.
 const (
 	trimBytesMin = 8 << 20
 	trimParts    = 4
-	// A trim holds up malloc, so it is followed by a rest of so many times its duration.
+	// A trim blocks malloc, so it is followed by a pause of trimRest times its duration.
 	trimRest = 100
 )
 
@@ -24,7 +24,7 @@ const (
 type trimmer struct {
 	// peakBytes is the most that the modules have held at the end of a batch since the last trim.
 	peakBytes uint64
-	// busy is true during a trim and the rest after it. The trimming goroutine clears it without the lock.
+	// busy is true during a trim and the pause after it. The trimming goroutine clears it without the lock.
 	busy atomic.Bool
 }
 

@@ -16,7 +16,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// IO is what a type's callback gets first, in C's memory. The API has three types for it: IO, Digest and KeyOptCtx.
+// IO is the first argument of a data type's callbacks, in C's memory. It serves as three of the API's types: IO, Digest
+// and KeyOptCtx.
 type IO C.vm_io
 
 // typeCall is one run of a type's callback.
@@ -26,12 +27,12 @@ type typeCall struct {
 	typeCallState
 }
 
-// typeCallState is zero when a typeCall is reused.
+// typeCallState is the part of a typeCall that is reset when the typeCall is reused.
 type typeCallState struct {
 	t *DataType
 	// ctx is nil until the callback needs a context.
 	ctx *Context
-	// outer is the callback that was frozen when this one began, or nil.
+	// outer is the value of typeCalls.frozen when this callback began, which end restores.
 	outer *typeCall
 
 	w     store.ModuleWriter
@@ -46,7 +47,7 @@ type typeCallState struct {
 	sequence, sequences store.Digest
 }
 
-// typeCalls is the host's part for types.
+// typeCalls is the host's state for running the callbacks of data types.
 type typeCalls struct {
 	free []*typeCall
 	// frozen is the running callback if it has interrupted a change or a walk of the store. The module may then read
@@ -54,7 +55,7 @@ type typeCalls struct {
 	frozen *typeCall
 }
 
-// nowhere is the place of what belongs to no key.
+// nowhere is the KeyRef for a callback that concerns no key.
 var nowhere = store.KeyRef{DB: -1}
 
 func newTypeCall() *typeCall {
@@ -86,7 +87,7 @@ func (t *DataType) beginFrozen(at store.KeyRef) *typeCall {
 	return c
 }
 
-// beginLoad begins a callback that may: nothing is stored until it returns.
+// beginLoad begins a load callback, which may change the data: nothing is stored until it returns.
 func (t *DataType) beginLoad(at store.KeyRef) *typeCall {
 	c := t.begin(at)
 	c.ctx = host.enter(t.module, nil)
@@ -108,7 +109,8 @@ func (c *typeCall) end() {
 	host.types.free = append(host.types.free, c)
 }
 
-// beginDetached begins a callback for a value of no key, which a module may ask for from any thread.
+// beginDetached begins a callback that uses no host state, and so may run on any thread. It has no key until locate is
+// called.
 func (t *DataType) beginDetached() *typeCall {
 	c := newTypeCall()
 	c.t = t
@@ -116,7 +118,7 @@ func (t *DataType) beginDetached() *typeCall {
 	return c
 }
 
-// locate tells a detached callback where its value is.
+// locate sets the database and key of a detached callback.
 func (c *typeCall) locate(db int, key *String) {
 	c.io.db = C.int(db)
 	c.io.key = (*C.vm_string)(key)
@@ -138,11 +140,11 @@ func (calls *typeCalls) refusesCall() bool {
 	return calls.frozen != nil
 }
 
-// word and key are arguments of callback.call.
+// word and key return the IO and the key's name as arguments for callback.call.
 func (c *typeCall) word() uintptr { return address(c.io) }
 func (c *typeCall) key() uintptr  { return address(c.io.key) }
 
-// target notes where a copy goes, and returns its key as an argument.
+// target records the destination of a copy, and returns its key as an argument for callback.call.
 func (c *typeCall) target(to store.KeyRef) uintptr {
 	c.io.to_key, c.io.to_db = (*C.vm_string)(host.strings.get(to.Key)), C.int(to.DB)
 	return address(c.io.to_key)
@@ -150,8 +152,8 @@ func (c *typeCall) target(to store.KeyRef) uintptr {
 
 func (io *IO) call() *typeCall { return objectAt[typeCall](uintptr(io.handle)) }
 
-// load runs a callback that reads parts. One whose module does not handle errors never returns from a failed read,
-// and ok is then false.
+// load runs the load callback f on r. If the module does not handle I/O errors, a failed read jumps out of the
+// callback, and ok is false.
 func (c *typeCall) load(f callback, r *store.ModuleReader, version int, when store.AuxSection) (_ uintptr, ok bool) {
 	c.r = r
 	escapes := C.int(cBool(!c.t.module.has(optionHandlesIOErrors)))
@@ -159,7 +161,7 @@ func (c *typeCall) load(f callback, r *store.ModuleReader, version int, when sto
 	return uintptr(result), escapes == 0 || c.io.failed == 0
 }
 
-// refusal is why a load has failed.
+// refusal returns why a load has failed.
 func (c *typeCall) refusal() error { return cmp.Or(c.r.Err, errLoadRefused) }
 
 func apiGetContextFromIO(io *IO) *Context {
@@ -184,7 +186,7 @@ func apiSaveDouble(io *IO, x float64)      { io.writer().Double(x) }
 func apiSaveString(io *IO, s *String)      { io.writer().String(s.bytes()) }
 func apiSaveStringBuffer(io *IO, p []byte) { io.writer().String(p) }
 
-// readPart reads a part, and tells the C front if that fails.
+// readPart reads one item with read, and sets io.failed for the C wrapper if that fails.
 func readPart[T any](io *IO, read func(*store.ModuleReader) T) T {
 	r := io.call().r
 	part := read(r)
@@ -212,7 +214,7 @@ func forCLoadStringBuffer(io *IO, length *uint64) *byte {
 	setOptional(length, uint64(len(text)))
 	to := (*byte)(C.vm_Alloc(C.size_t(len(text) + 1)))
 	room := unsafe.Slice(to, len(text)+1)
-	room[copy(room, text)] = 0 // Valkey has no such byte, but it costs little and strtold needs it
+	room[copy(room, text)] = 0 // Valkey adds no NUL here, but it costs little and strtold needs it.
 	return to
 }
 
@@ -242,7 +244,7 @@ func apiLoadDataTypeFromStringEncver(s *String, t *DataType, version int) uintpt
 	return value
 }
 
-// forCEmitAOF gets no arguments if their format was bad.
+// forCEmitAOF implements EmitAOF. args is empty if the format string was invalid.
 func forCEmitAOF(io *IO, name string, args []*String) {
 	c, argv := io.call(), make([][]byte, len(args))
 	for i, arg := range args {

@@ -11,7 +11,7 @@ import (
 
 // The checks that the functions for hashes, lists, sorted sets and streams share, with the errno of each.
 
-// toRead returns the value of a key that must have one of a type.
+// toRead returns the key's value, which must exist and have the type t.
 func (k *Key) toRead(t store.Type) (store.Entry, error) {
 	switch en := k.entry(); {
 	case k == nil:

@@ -16,12 +16,12 @@ import (
 type User struct {
 	handle
 	name string
-	// own is the user that the module has made. It is nil for one of the server's, which is looked up by name because ACL
+	// own is the user that the module has made. It is nil for a user of the server, which is looked up by name because ACL
 	// LOAD and ACL DELUSER may replace or remove it.
 	own *acl.User
 }
 
-// current is a user without permissions if the server's is gone.
+// current returns the ACL user. If the server's user has been removed, it returns a user without permissions.
 func (u *User) current() *acl.User {
 	if u.own != nil {
 		return u.own
@@ -103,7 +103,8 @@ func apiGetCurrentUserName(ctx *Context) (*String, error) {
 // logReasons are the reasons of a denial by their numbers in the API.
 var logReasons = []acl.Reason{acl.DeniedAuth, acl.DeniedCommand, acl.DeniedKey, acl.DeniedChannel, acl.DeniedDatabase}
 
-// check decides on a call. The error is EACCES with a reason, or else unknown or EINVAL for a call that is no command.
+// check reports whether u may run the command args in database db. The error is EACCES, with a reason, for a denial,
+// the argument unknown for an unknown command, and EINVAL for a wrong number of arguments.
 func (u *User) check(args []*String, db int, unknown error) (acl.Reason, error) {
 	e, argv := host.engine, appendBytes(nil, args)
 	cmd, known := e.Cmds.Find(argv)
@@ -125,7 +126,8 @@ func deniedUnless(allowed bool) error {
 	return syscall.EACCES
 }
 
-// apiACLCheckCommandPermissions is told no database. One that does not exist passes only a user who may use all.
+// apiACLCheckCommandPermissions is given no database. It checks against a number that does not exist, which only a user
+// with access to all databases passes.
 func apiACLCheckCommandPermissions(u *User, args []*String) error {
 	_, err := u.check(args, host.engine.Store.Databases(), syscall.ENOENT)
 	return err

@@ -9,10 +9,12 @@ import (
 	"valkey/store"
 )
 
-// view is what StringDMA has given a module, until the key is closed. A long string is pinned, and the module has the
-// value itself. A short one may move with any write, so the module has a copy, which is kept in step with the value.
+// view is the memory that StringDMA has given a module, valid until the key is closed. A long string is pinned, and the
+// module gets the value itself. A short one may move with any write, so the module gets a copy, which is kept in sync
+// with the value.
 //
-// Valkey returns the same pointer in either mode, and modules count on that. So any view may be written to.
+// Valkey returns the same pointer for reading and for writing, and modules count on that. So any view may be written
+// to.
 type view struct {
 	pinned *store.Pinned
 	copied *String
@@ -43,12 +45,13 @@ func apiStringDMA(k *Key, length *uint64, mode int) unsafe.Pointer {
 	return unsafe.Pointer(k.view.copied.data)
 }
 
-// pin makes the value itself the view, unless a write to it would have to be refused.
+// pin makes the stored value itself the view. It returns false if the callback is frozen, or if writes is set and the
+// change gate would refuse them.
 func (k *Key) pin(writes bool) bool {
 	if host.frozen() || writes && host.access.ChangeRefusal(false) != nil {
 		return false
 	}
-	if writes { // Snapshots and unsent replies keep the old value.
+	if writes { // Begin a write first, so that snapshots and unsent replies keep the old value.
 		w := k.writeHandle()
 		n := w.Entry().Len()
 		w.Bytes(n, 0, n)
@@ -60,7 +63,7 @@ func (k *Key) pin(writes bool) bool {
 
 func (k *Key) stored() store.Entry { return host.engine.Store.DB(k.db).Find(k.name.bytes(), k.hash) }
 
-// syncView stores the bytes that the module has changed in its copy, and gives the copy those that others have.
+// syncView stores the bytes that the module has changed in its copy, and then updates the copy from the stored value.
 func (k *Key) syncView() {
 	if k.view.copied == nil {
 		return
@@ -87,7 +90,7 @@ func (k *Key) syncView() {
 	copy(synced, copied)
 }
 
-// syncViews precedes each use of a key, which the module may have opened twice.
+// syncViews syncs the views of this key, which the module may have opened twice. It precedes each use of the key.
 func (k *Key) syncViews() {
 	if other := host.viewers[k.hash]; other != nil && other != k {
 		other.syncView()
@@ -95,7 +98,8 @@ func (k *Key) syncViews() {
 	k.syncView()
 }
 
-// syncViewsOf surrounds a command that a module calls. Any argument may be a key.
+// syncViewsOf syncs the views of the keys in argv, before and after a command that a module calls. Any argument may be
+// a key.
 func syncViewsOf(argv [][]byte) {
 	if len(host.viewers) == 0 {
 		return

@@ -11,7 +11,7 @@ import (
 	"valkey/store/zsets"
 )
 
-// The flags of ZsetAdd and ZsetIncrby: conditions, which the outcome replaces.
+// The flags of ZsetAdd and ZsetIncrby. The module passes conditions in, and gets the outcome back in the same variable.
 const (
 	zaddOnlyOld = 1 << iota
 	zaddOnlyNew
@@ -94,7 +94,8 @@ func apiZsetScore(k *Key, member *String, score *float64) error {
 	return errFailed
 }
 
-// memberRange is a walk through a range of a sorted set. It keeps a copy of the current member, so the set may change.
+// memberRange is an iterator over a range of a sorted set. It keeps a copy of the current member, so the set may change
+// meanwhile.
 type memberRange struct {
 	zsets.Range
 	byMember bool
@@ -122,7 +123,7 @@ func (r *memberRange) moveTo(s zsets.Set, rank int) {
 	r.rank = rank
 }
 
-// startRange begins a walk at one end of a range. An empty range leaves the key without a walk.
+// startRange starts an iterator at one end of a range. If the range is empty, the key is left without an iterator.
 func (k *Key) startRange(r *memberRange, last bool) error {
 	en, err := k.toRead(store.ZSet)
 	if err != nil {
@@ -179,7 +180,7 @@ func apiZsetRangeStop(k *Key) {
 	}
 }
 
-// walkedSet returns the sorted set of a key that is being walked.
+// walkedSet returns the key's sorted set, and false if no iterator has been started.
 func (k *Key) walkedSet() (s zsets.Set, ok bool) {
 	en, err := k.toRead(store.ZSet)
 	if err != nil || k.members == nil {
@@ -210,7 +211,7 @@ func (k *Key) stepRange(by int) bool {
 		return false
 	}
 	r := k.members
-	next := r.rank + min(by, 0) // if the member has gone, its successor has its rank
+	next := r.rank + min(by, 0) // If the current member has been removed, its successor has taken its rank.
 	if rank, score, exists := s.Rank(r.member); exists && score == r.score {
 		next = rank + by
 	}

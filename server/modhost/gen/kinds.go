@@ -9,8 +9,8 @@ import (
 // kind says how values of a Go type cross to and from C.
 type kind struct {
 	words []word
-	// fromC and toC are expressions in which $0 and $1 stand for the words, or $0 for the Go value. toC is empty for a
-	// type that cannot be returned.
+	// fromC and toC are conversion expressions. In fromC, $0 and $1 stand for the C parameters; in toC, $0 is the Go
+	// value. toC is empty for a type that cannot be returned.
 	fromC, toC string
 }
 
@@ -60,7 +60,7 @@ func kindOf(name string, objects []string) (kind, error) {
 	return kind{}, fmt.Errorf("the type %s cannot cross to C", name)
 }
 
-// expand fills the places of an expression.
+// expand replaces $0, $1 and so on in expression by values.
 func expand(expression string, values ...string) string {
 	for i, v := range values {
 		expression = strings.ReplaceAll(expression, fmt.Sprintf("$%d", i), v)
