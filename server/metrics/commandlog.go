@@ -8,22 +8,26 @@ type CommandLog struct {
 
 // LogEntry is one logged command.
 type LogEntry struct {
-	ID       int64
-	UnixTime int64 // seconds
-	Value    int64 // microseconds, or bytes of request or reply
-	Argv     []string
-	Peer     string
-	Origin   string // This is the own address of a front port's client, or "".
-	Name     string // the client's name
+	ID int64
+	// UnixTime is when the command was logged, in seconds.
+	UnixTime int64
+	// Value is the duration in microseconds, or the size of the request or reply in bytes, depending on the log.
+	Value int64
+	Argv  []string
+	Peer  string
+	// Origin is the client's real address if it came through a front port, and otherwise "".
+	Origin string
+	// Name is the client's name.
+	Name string
 }
 
-// Limits of what an entry keeps of a command; beyond, a note says how much was left out (Valkey's numbers).
+// Limits on the arguments that an entry keeps, the same as Valkey's. A note replaces whatever exceeds them.
 const (
 	LogArgsMax  = 32
 	LogBytesMax = 128
 )
 
-// Add puts an entry in; capacity is the configured length, and older entries beyond it fall out.
+// Add appends an entry, and drops the oldest entries beyond capacity, the configured length.
 func (l *CommandLog) Add(e LogEntry, capacity int) {
 	e.ID = l.nextID
 	l.nextID++
@@ -42,7 +46,7 @@ func (l *CommandLog) Trim(capacity int) {
 // Len is the number of entries.
 func (l *CommandLog) Len() int { return len(l.entries) }
 
-// Reset drops all entries; ids go on.
+// Reset drops all entries. Later IDs continue from the last one.
 func (l *CommandLog) Reset() { l.entries = nil }
 
 // Newest yields up to n entries, newest first; n < 0 means all.

@@ -2,7 +2,7 @@ package metrics
 
 import "math/bits"
 
-// Histogram counts durations in log-linear buckets: 64 to each power of two, so a quantile is off by at most 1.6 %.
+// Histogram counts durations in log-linear buckets: 64 for each power of two, so a quantile is off by at most 1.6 %.
 // The range is 1 ns to about 1.07 s; longer durations land in the last bucket, as Valkey's histograms clamp at one
 // second.
 type Histogram struct {
@@ -35,7 +35,8 @@ func (h *Histogram) Take(from *Histogram) {
 	*from = Histogram{}
 }
 
-// bucketOf: values below 2^(bits+1) have a bucket each; above, the top bits+1 bits select it.
+// bucketOf returns the bucket of v. Values below 2^(histogramBits+1) have a bucket each; for larger ones, the top
+// histogramBits+1 bits select it.
 func bucketOf(v uint64) int {
 	shift := bits.Len64(v) - histogramBits - 1
 	if shift <= 0 {
@@ -44,7 +45,7 @@ func bucketOf(v uint64) int {
 	return shift<<histogramBits + int(v>>shift)
 }
 
-// upper is the largest value of a bucket.
+// upper returns the largest value in bucket i.
 func upper(i int) uint64 {
 	shift := i>>histogramBits - 1
 	if shift <= 0 {
@@ -56,7 +57,7 @@ func upper(i int) uint64 {
 // Total is the number of durations recorded.
 func (h *Histogram) Total() uint64 { return h.total }
 
-// Quantile gives the duration in nanoseconds that the given percentage of all durations did not exceed.
+// Quantile returns the duration in nanoseconds that the given percentage of all durations did not exceed.
 func (h *Histogram) Quantile(percent float64) uint64 {
 	if h.total == 0 {
 		return 0
@@ -73,9 +74,9 @@ func (h *Histogram) Quantile(percent float64) uint64 {
 	return h.max
 }
 
-// Cumulative yields how many durations were not longer than each power of two of nanoseconds from 1024 on, where
-// that is more than the one before: the reply of LATENCY HISTOGRAM. The bound comes in microseconds and belongs, as
-// in Valkey, to the end of the bucket that the power of two begins: 1/128 beyond it.
+// Cumulative yields the reply of LATENCY HISTOGRAM: for each power of two of nanoseconds from 1024 on, the number of
+// durations up to that bound. It skips bounds that add nothing to the count. As in Valkey, the bound is reported in
+// microseconds, and is the end of the bucket that the power of two begins, 1/128 above it.
 func (h *Histogram) Cumulative(yield func(us, count uint64) bool) {
 	seen, i := uint64(0), 0
 	for bound := uint64(1024); i < histogramBuckets; bound <<= 1 {

@@ -9,15 +9,20 @@ type LatencyMonitor struct {
 
 // LatencySeries is one event's history.
 type LatencySeries struct {
-	Samples []LatencySample // oldest first, at most latencySamplesMax, one a second (the worst of it)
-	MaxMs   int64           // the worst ever, until a reset
-	Sum     int64           // of all samples ever, ms
-	Count   int64           // of all samples ever
+	// Samples holds the worst latency of each second, oldest first, and at most latencySamplesMax of them.
+	Samples []LatencySample
+	// MaxMs is the worst latency since the last reset.
+	MaxMs int64
+	// Sum is the total duration in milliseconds of all events since the last reset.
+	Sum int64
+	// Count is the number of events since the last reset.
+	Count int64
 }
 
 // LatencySample is the worst latency of one second.
 type LatencySample struct {
-	Unix int64 // seconds
+	// Unix is the second of the sample, in Unix time.
+	Unix int64
 	Ms   int64
 }
 
