@@ -9,8 +9,9 @@ import (
 	"valkey/frontend/session"
 )
 
-// What replicas and sentinels run on a server. The first command of each is one that can cut the server off from its
-// primary or copy its users, so a client that poses as one of them gains nothing that its user does not have.
+// The commands that replicas and sentinels must be allowed to run on a server. The first command of each list can
+// already copy the server's users or cut it off from its primary, so a client that poses as a replica or a sentinel
+// gains nothing that its user does not have.
 var (
 	replicaCommands  = []string{"psync ? -1", "replconf", "ping"}
 	sentinelCommands = []string{
@@ -20,7 +21,8 @@ var (
 	}
 )
 
-// Linked is told what the primary has offered, when its stream begins. An older or stock primary offers no key.
+// Linked is called on a replica when the stream begins, with the primary's digest key and whether the primary shares
+// its users. An older or stock primary offers no key.
 func (s *Sync) Linked(key string, shares bool) {
 	if key != "" {
 		s.key, s.digest = key, ""
@@ -30,7 +32,7 @@ func (s *Sync) Linked(key string, shares bool) {
 	}
 }
 
-// Receive takes the text of a primary's Message. The users are saved when it returns.
+// Receive applies the users in text, which comes from the primary's Message. They are saved by the time it returns.
 func (s *Sync) Receive(text string) {
 	s.wanted = text
 	if text == "" && s.Config.ReplicateAcl {
@@ -41,7 +43,7 @@ func (s *Sync) Receive(text string) {
 	s.save()
 }
 
-// follow takes over the primary's users, as far as that locks no replica or sentinel out.
+// follow adopts the primary's users, except for changes that would lock out a replica or a sentinel.
 func (s *Sync) follow() {
 	if s.wanted == "" || !s.Config.ReplicateAcl || !s.isReplica() {
 		return
@@ -58,8 +60,8 @@ func (s *Sync) follow() {
 	s.differs = differs
 }
 
-// logins are those that replication and failover depend on. The server's own stands for that of the other replicas,
-// which will come to it after its promotion.
+// logins returns the logins that replication and failover depend on. This server's primaryauth stands in for the login
+// of the other replicas, which would connect here after a promotion.
 func (s *Sync) logins() (list []acl.Login) {
 	if c := s.Config; c.Primaryauth != "" {
 		list = append(list, acl.Login{

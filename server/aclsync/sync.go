@@ -21,34 +21,41 @@ import (
 
 // Options are what a Sync needs.
 type Options struct {
-	Config   *configs.Config
-	Engine   *engine.Engine
-	Log      *shell.Log
-	Announce func() // has Message sent to the replicas, before anything that the stream gets from now on
+	Config *configs.Config
+	Engine *engine.Engine
+	Log    *shell.Log
+	// Announce schedules Message to be sent to the replicas, ahead of anything that is appended to the stream from now on.
+	Announce func()
 }
 
-// Sync is replicate-acl in one server, be it on or off. The engine lock guards it; all methods want that.
+// Sync implements replicate-acl in one server, whether the directive is on or off. All methods need the engine lock.
 type Sync struct {
 	Options
 	on state.Set
 
-	key    string // of the digest
-	digest string // empty if it is out of date
+	// key is the secret that the digest is keyed with.
+	key string
+	// digest caches the result of UsersDigest; it is empty when out of date.
+	digest string
 	sent   messages
 
-	unsaved     bool
-	saveFailure string // as last logged
+	unsaved bool
+	// saveFailure is the last save error that was logged.
+	saveFailure string
 	saver       shell.UsersSaver
 
-	wanted  string        // the users that the primary has sent last; empty for none
-	differs []string      // why this server's are not those, as last logged
-	retryMs clock.Instant // when to try again what differs or has failed
+	// wanted is the ACL text that the primary sent last, or empty for none.
+	wanted string
+	// differs lists why this server's users differ from wanted, as last logged.
+	differs []string
+	// retryMs is when to retry adopting the users that differ, or a save that has failed.
+	retryMs clock.Instant
 }
 
-// messages are what replicas are sent. Each is nil while it is out of date.
+// messages caches the two encodings of Message. Each is nil while it is out of date.
 type messages struct{ withRoles, withoutRoles []byte }
 
-// retryPeriodMs is the time between two tries to take over a user or to save the users.
+// retryPeriodMs is the time between two attempts to adopt the primary's users or to save them.
 const retryPeriodMs = 1000
 
 // Open makes a zero Sync ready.
@@ -67,10 +74,10 @@ func (s *Sync) Open(o Options) {
 	o.Config.OnChange(s.configure, "replicate-acl")
 }
 
-// Begin follows the changes of users from now on, once they are configured.
+// Begin starts watching for changes of users. It is called once the configured users are loaded.
 func (s *Sync) Begin() { s.Engine.Front.Users.OnChange(s.changed) }
 
-// configure follows the directive.
+// configure applies a change of replicate-acl.
 func (s *Sync) configure() error {
 	on := s.Config.ReplicateAcl
 	s.Engine.States.Set(s.on, on)
@@ -101,7 +108,8 @@ func isChange(cmd *command.Decl) bool {
 	return false
 }
 
-// admitChange has a change of users wait out a pause of writes, which may end with another primary.
+// admitChange makes a command that changes users wait while writes are paused, since the server may be a replica when
+// the pause ends.
 func admitChange(c *engine.Call) engine.Verdict {
 	if c.Server.Pauses.Holds(waiting.Writes) && !c.Queueing() && changesUsers(c) {
 		return engine.Pause()
@@ -117,8 +125,8 @@ func refuseOnReplica(c *engine.Call) engine.Verdict {
 	return engine.Proceed()
 }
 
-// SetPassword follows requirepass. On a replica that takes its users from its primary, the directive can only be
-// brought into line with the default user.
+// SetPassword applies a change of requirepass. On a replica that takes its users from its primary, the directive can
+// only be set to a password that the default user already has.
 func (s *Sync) SetPassword() error {
 	users, password := s.Engine.Front.Users, s.Config.Requirepass
 	s.saver.PasswordSet = true
@@ -132,14 +140,15 @@ func (s *Sync) SetPassword() error {
 	return nil
 }
 
-// changed is told that users have been set, loaded or removed.
+// changed is called when users have been set, loaded or removed.
 func (s *Sync) changed() {
 	s.digest, s.sent = "", messages{}
 	if !s.Config.ReplicateAcl {
 		return
 	}
 	e, call := s.Engine, s.Engine.Front.Current()
-	s.unsaved = call == nil || call.Cmd.FullName != "acl|load" // that file is saved already, with its comments
+	// After ACL LOAD the file is current, and saving would lose its comments.
+	s.unsaved = call == nil || call.Cmd.FullName != "acl|load"
 	s.retryMs = 0
 	s.Announce()
 	if call == nil || s.isReplica() {
@@ -151,8 +160,8 @@ func (s *Sync) changed() {
 	barrier.Of(&e.Parts).AwaitCommit(call.Client)
 }
 
-// Step ends a batch, before its replies and its part of the stream are sent. It returns when it has to run next,
-// or 0.
+// Step saves changed users at the end of a batch, before its replies and its part of the stream are sent, and retries
+// earlier failures. It returns when it has to run next, or 0.
 func (s *Sync) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if s.wanted != "" && !s.isReplica() {
 		s.wanted, s.differs = "", nil
@@ -189,7 +198,8 @@ func (s *Sync) save() {
 // Offer returns the key of the digest for a replica's handshake, and whether the server shares its users.
 func (s *Sync) Offer() (key string, shares bool) { return s.key, s.Config.ReplicateAcl }
 
-// Message is what a replica is sent: the users, or no text if the server does not share them. It is never changed.
+// Message returns the REPLCONF USERS command for a replica. Its text is empty if the server does not share its users.
+// The returned bytes are never modified.
 func (s *Sync) Message(knowsRoles bool) []byte {
 	users := s.Engine.Front.Users
 	message, describe := &s.sent.withRoles, users.Text
@@ -206,7 +216,7 @@ func (s *Sync) Message(knowsRoles bool) []byte {
 	return *message
 }
 
-// UsersDigest is the field of INFO: a name of the key, a dash, and the digest.
+// UsersDigest returns the value for INFO: a fingerprint of the key, a dash, and the digest.
 func (s *Sync) UsersDigest() string {
 	if s.digest == "" {
 		name := sha256.Sum256([]byte(s.key))
