@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// The stages of a migration that the network can fail in, as clients are told.
+// The errors that clients get when the network fails, one for each stage of a migration.
 const (
 	errConnecting = resp.Error("IOERR error or timeout connecting to the client")
 	errWriting    = resp.Error("IOERR error or timeout writing to target instance")

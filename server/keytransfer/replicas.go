@@ -12,13 +12,13 @@ import (
 const (
 	// waitRoundMs bounds one WAIT. The replicas are counted again after it, as one may have been flagged as failed.
 	waitRoundMs = 100
-	// waitInsideMs bounds the wait of a transaction or script, during which this server serves nobody.
+	// waitInsideMs bounds the wait for replicas inside a transaction or script, which blocks all other clients.
 	waitInsideMs = 1000
 )
 
-// awaitReplicas returns an error unless the replicas of a cluster node have the keys that it has just accepted. Without
-// them, the node's death would lose keys that two servers have held so far. A target that refuses WAIT, as for a user
-// without the permission, is trusted as Valkey trusts it.
+// awaitReplicas waits until the replicas of the target, a cluster node, have the keys that it has just accepted, and
+// returns an error if they do not. Otherwise the node's death would lose keys that two servers have held so far. A
+// target that refuses WAIT, for example for lack of permission, is trusted, as Valkey trusts every target.
 func (t *attempt) awaitReplicas(keys [][]byte) error {
 	if !t.m.Asking {
 		return nil
@@ -64,8 +64,8 @@ func (t *attempt) countCopies(wanted int, withinMs int64) (int, error) {
 	return int(count), refusedBy(line)
 }
 
-// takeBack deletes keys on the target, as far as it can. A copy there would make the next attempt fail, and would come
-// back to life if a client deleted the key here.
+// takeBack deletes keys on the target, on a best-effort basis. A copy left there would make the next attempt fail, and
+// would come back to life if a client deleted the key here.
 func (t *attempt) takeBack(keys [][]byte) {
 	var commands []byte
 	for _, key := range keys {

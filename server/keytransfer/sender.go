@@ -16,32 +16,38 @@ import (
 	"valkey/server/engine"
 )
 
-// sender carries keys to one other server, one migration after the other, over a connection that it keeps for a while
-// when it has nothing to do. Migrations hold the engine lock only to pack keys and to delete what has arrived.
+// sender transfers keys to one other server, one migration at a time, over a connection that it keeps open for a while
+// when idle. A migration holds the engine lock only to pack keys and to delete those that have arrived.
 type sender struct {
 	m       *Migrator
 	address string
-	hold    func(func()) // runs a function under the engine lock
+	// hold runs a function under the engine lock.
+	hold func(func())
 
-	queue []*engine.Migration // guarded by the engine lock; each stands for a client that waits, or has gone since
-	wake  chan struct{}       // one place: there is something in the queue
+	// queue holds the pending migrations, each for a client that waits or has since disconnected. The engine lock guards
+	// it.
+	queue []*engine.Migration
+	// wake signals that the queue is not empty. It has capacity 1.
+	wake chan struct{}
 
-	// The rest is the sender's own.
+	// The remaining fields belong to the sender's goroutine.
 	conn net.Conn
-	stop func() bool // of the conn's being closed with the Migrator's context
+	// stop cancels the callback that closes conn when the Migrator's context ends.
+	stop func() bool
 	in   *bufio.Reader
-	db   int64 // that is selected there; -1 if that is not known
-	buf  []byte
+	// db is the database that is selected on conn, or -1 if that is unknown.
+	db  int64
+	buf []byte
 }
 
 const (
-	// courierIdle is how long a connection without work is kept.
+	// courierIdle is how long an idle connection stays open.
 	courierIdle = 10 * time.Second
-	// couriersKept is how many connections are kept without work.
+	// couriersKept is the number of senders above which an idle one ends at once.
 	couriersKept = 64
-	// courierChunk is how much is written at once: each chunk has the migration's whole timeout.
+	// courierChunk is the most bytes that are written at once. Each chunk gets the migration's whole timeout.
 	courierChunk = 64 << 10
-	// courierLine bounds a line of a reply.
+	// courierLine is the maximum length of a reply line.
 	courierLine = 4 << 10
 	// pausePoll is how often a migration checks whether writes are still paused.
 	pausePoll = 10 * time.Millisecond
@@ -75,8 +81,9 @@ func (c *sender) run() {
 	}
 }
 
-// take takes the next migration. Without one it reports whether the sender is to stay: it has not been idle for long,
-// and there are not too many. One that does not stay is nobody's any more.
+// take removes the next migration from the queue. If there is none, stay reports whether the sender should keep
+// waiting. It should not if the idle timeout has passed (long) or there are too many senders, and take then removes it
+// from the Migrator.
 func (c *sender) take(long bool) (m *engine.Migration, stay bool) {
 	e := c.m.Engine
 	e.Lock()
@@ -95,14 +102,14 @@ func (c *sender) take(long bool) (m *engine.Migration, stay bool) {
 func (c *sender) hangUp() {
 	if c.conn != nil {
 		c.stop()
-		_ = c.conn.Close() // nothing is under way on it
+		_ = c.conn.Close() // No request is in flight, so an error loses nothing.
 		c.conn = nil
 	}
 	c.db = -1
 }
 
-// carry brings a migration to its end. A connection that turns out to be broken before anything was answered is
-// replaced once: the other side may have closed it long ago.
+// carry runs a migration to completion. If the connection turns out to be broken before any reply, it reconnects once,
+// since the target may have closed an idle connection long ago.
 func (c *sender) carry(m *engine.Migration) {
 	t := attempt{c: c, m: m, timeout: time.Duration(m.Timeout) * time.Millisecond}
 	err := t.send()
@@ -114,26 +121,30 @@ func (c *sender) carry(m *engine.Migration) {
 	}
 	if t.broken {
 		if secured, ok := c.conn.(*tls.Conn); ok {
-			_ = secured.NetConn().Close() // a close_notify would wait five more seconds for a target that does not read
+			_ = secured.NetConn().Close() // A TLS close_notify would wait five more seconds for a target that does not read.
 		}
 		c.hangUp()
 	}
 	c.hold(func() { m.End(err) })
 }
 
-// attempt is one try to carry a migration.
+// attempt is one try at running a migration.
 type attempt struct {
 	c        *sender
 	m        *engine.Migration
 	timeout  time.Duration
 	compress bool
-	broken   bool  // the connection is of no use any more
-	cause    error // why
-	answered bool  // the other side has taken note of something
-	refused  error // the first error that it replied
+	// broken is set when the connection is no longer usable.
+	broken bool
+	// cause is the error that broke the connection.
+	cause error
+	// answered is set once the target has sent any reply.
+	answered bool
+	// refused is the first error, usually a reply of the target, which the client gets.
+	refused error
 }
 
-// send takes parcels until there are no more.
+// send packs and delivers the migration's keys, a batch of parcels at a time, until none is left or one fails.
 func (t *attempt) send() error {
 	if err := t.connect(); err != nil {
 		return err
@@ -160,7 +171,7 @@ func (t *attempt) send() error {
 			err = errReading
 		}
 		if err != nil {
-			t.refuse(err) // unless the other side said something before
+			t.refuse(err) // An earlier error reply from the target takes precedence.
 			break
 		}
 	}
@@ -206,7 +217,8 @@ func (t *attempt) connect() error {
 		}
 		return errConnecting
 	}
-	t.c.stop = context.AfterFunc(t.c.m.Context, func() { _ = conn.Close() }) // ends what the sender waits for
+	// Closing interrupts any read or write that the sender is blocked in.
+	t.c.stop = context.AfterFunc(t.c.m.Context, func() { _ = conn.Close() })
 	t.c.conn = conn
 	t.c.in = bufio.NewReaderSize(conn, courierLine)
 	t.c.db = -1
@@ -215,7 +227,8 @@ func (t *attempt) connect() error {
 
 func (t *attempt) fail(err error) { t.broken, t.cause = true, err }
 
-// deliver sends parcels and returns the keys that were accepted. The first ones go behind what opens the conversation.
+// deliver sends parcels, and returns the keys that the target has accepted. It puts AUTH before the first parcels of an
+// attempt, and SELECT wherever it is needed.
 func (t *attempt) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte, err error) {
 	c := t.c
 	w := resp.Writer{Buf: c.buf[:0]}
@@ -242,7 +255,7 @@ func (t *attempt) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte
 	if err := t.write(w.Buf); err != nil {
 		return nil, errWriting
 	}
-	var refusal error // of the opening: what follows it is refused with it
+	var refusal error // If AUTH or SELECT fails, all parcels count as refused with that error.
 	for range opening {
 		line, err := t.read(t.timeout)
 		if err != nil {
@@ -272,7 +285,8 @@ func (t *attempt) deliver(parcels []engine.Parcel, first bool) (arrived [][]byte
 	return arrived, nil
 }
 
-// restore adds the command for a parcel to w. A long payload is sent at once, behind what w has, rather than copied.
+// restore appends the RESTORE command for p to w. A long payload is not copied: w is flushed, and the payload is
+// written directly.
 func (t *attempt) restore(w *resp.Writer, p *engine.Parcel, payload []byte) error {
 	name, args := "RESTORE", 4
 	if t.m.Asking {
@@ -302,7 +316,7 @@ func (t *attempt) restore(w *resp.Writer, p *engine.Parcel, payload []byte) erro
 	return nil
 }
 
-// courierKept is the largest buffer that is kept between parcels.
+// courierKept is the capacity, in bytes, of the largest buffer that is kept for reuse between parcels.
 const courierKept = 1 << 20
 
 func (t *attempt) refuse(err error) {
@@ -311,7 +325,7 @@ func (t *attempt) refuse(err error) {
 	}
 }
 
-// refusedBy makes the client's error of a reply that is one.
+// refusedBy converts an error reply of the target into the error for the client. It returns nil for any other reply.
 func refusedBy(line []byte) error {
 	if len(line) == 0 || line[0] != '-' {
 		return nil
@@ -335,7 +349,8 @@ func (t *attempt) write(p []byte) error {
 	return nil
 }
 
-// read reads a line, which is good until the next; one that is longer than courierLine breaks the connection.
+// read returns the next reply line, which is valid until the next call. A line longer than courierLine breaks the
+// connection.
 func (t *attempt) read(within time.Duration) ([]byte, error) {
 	err := t.c.conn.SetReadDeadline(time.Now().Add(within))
 	var line []byte

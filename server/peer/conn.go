@@ -15,15 +15,16 @@ import (
 	"valkey/frontend/shell"
 )
 
-// errNoAddress keeps a login from going to this machine, which is what an empty host means to a dialer.
+// errNoAddress rejects an address with an empty host. A dialer would take that to mean this machine, and send the login
+// there.
 var errNoAddress = errors.New("the address of the node is unknown")
 
-// Access says how a server is reached.
+// Access holds the address and credentials for connecting to a server.
 type Access struct {
 	Address        string      // host:port
 	Source         string      // the local IP address; empty for any
 	TLS            *tls.Config // nil for plain TCP
-	User, Password string      // without a password there is no login
+	User, Password string      // without a password, no AUTH is sent
 }
 
 // Conn is a connection to a server. One goroutine may read it while another writes.
@@ -68,7 +69,7 @@ func (c *Conn) Ask(command ...string) (resp.Value, error) {
 	return v, err
 }
 
-// Interrupt fails all present and future reads and writes. Unlike Close, it never waits to send a TLS alert.
+// Interrupt makes all pending and future reads and writes fail. Unlike Close, it never waits to send a TLS alert.
 func (c *Conn) Interrupt() {
 	_ = c.SetDeadline(time.Unix(1, 0)) // fails only if the connection is closed
 }

@@ -11,7 +11,8 @@ import (
 	"valkey/server/peer"
 )
 
-// serve answers OK to every command but a wrong AUTH, and passes the commands on before it answers.
+// serve starts a fake server that answers OK to every command but a wrong AUTH. It sends each command to heard before
+// it answers.
 func serve(t *testing.T) (address string, heard chan string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -33,7 +34,7 @@ func serve(t *testing.T) (address string, heard chan string) {
 				if slices.Contains(words, "wrong") {
 					reply = "-WRONGPASS\r\n"
 				}
-				_, _ = conn.Write([]byte(reply)) // the client's test fails if this does
+				_, _ = conn.Write([]byte(reply)) // If the write fails, so does the client's test.
 			}
 			conn.Close()
 		}

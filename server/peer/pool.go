@@ -22,13 +22,13 @@ type pooled struct {
 	db       int
 }
 
-// NewPool returns a pool without a connection.
+// NewPool returns an empty pool.
 func NewPool() *Pool { return &Pool{idle: make(chan *pooled, idleMax)} }
 
 // Close closes the connections that are not in use.
 func (p *Pool) Close() {
 	for c := p.take(); c != nil; c = p.take() {
-		_ = c.Close() // nothing is unsent
+		_ = c.Close() // An idle connection has no unsent data.
 	}
 }
 
@@ -57,15 +57,15 @@ func (p *Pool) Do(ctx context.Context, a Access, db int, command []string) (resp
 	return p.use(ctx, &pooled{Conn: conn}, a, db, command)
 }
 
-// use runs a command, and keeps the connection if that is still in order. Closing it ends the command on the other
-// server too.
+// use runs command on c, and returns c to the pool if it succeeded. Otherwise it closes c, which also cancels the
+// command on the other server.
 func (p *Pool) use(ctx context.Context, c *pooled, a Access, db int, command []string) (v resp.Value, err error) {
 	stop := context.AfterFunc(ctx, c.Interrupt)
 	if err = c.prepare(a, db); err == nil {
 		v, err = c.Ask(command...)
 	}
 	if inOrder := stop() && err == nil; !inOrder || !p.keep(c) {
-		_ = c.Close() // nothing that was written matters any more
+		_ = c.Close() // The outcome is already known, so an error changes nothing.
 	}
 	return v, err
 }
@@ -79,7 +79,8 @@ func (p *Pool) keep(c *pooled) bool {
 	}
 }
 
-// prepare waits for each reply, because the command must not run as the wrong user or in the wrong database.
+// prepare logs in and selects db, if needed. It waits for each reply, because the command that follows must not run as
+// the wrong user or in the wrong database.
 func (c *pooled) prepare(a Access, db int) (err error) {
 	if !c.loggedIn {
 		c.loggedIn, err = true, c.Login(a)

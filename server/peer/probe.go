@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// dialogueMax limits the TLS handshake and the replies together.
+	// dialogueMax limits the total time for a probe's TLS handshake and replies.
 	dialogueMax = 3 * time.Second
 	// probeReplyBytes is how much of a reply is kept.
 	probeReplyBytes = 512
