@@ -6,49 +6,57 @@ import (
 	"valkey/server/repl"
 )
 
-// Sessions is what a primary asks of the kept sessions.
+// Sessions is the source of the receipts of kept sessions, which a primary sends to replicas as aside messages: between
+// two commands of the stream, without advancing the offset.
 type Sessions interface {
-	// Flush has SendAside called with all that belongs to the stream so far.
+	// Flush passes to SendAside all pending messages that belong to the stream so far.
 	Flush()
-	// Opening returns the messages, in wire form, with which a new link begins. It is nil if there are no receipts.
+	// Opening returns the encoded messages that a newly connected replica gets first. It returns nil if there are no
+	// receipts.
 	Opening() []byte
 }
 
 const (
-	// gatherMax is how many bytes of messages go into one write, and gatherStreamMax how many of the stream join them.
+	// gatherMax is the most bytes of aside messages in one write, and gatherStreamMax the most stream bytes that are added
+	// to that write.
 	gatherMax       = 64 << 10
 	gatherStreamMax = 16 << 10
 )
 
-// streamReader is a replica's place in the stream.
+// streamReader is a replica's cursor in the replication stream.
 type streamReader interface {
 	repl.Feed
 	Offset() int64
 }
 
-// sealedReader is a reader that stops where the stream is sealed, once the server sends messages aside.
+// sealedReader is a stream reader that, once the server sends aside messages, reads only up to the last seal: the
+// offset up to which all such messages exist. See [repl.Aside].
 type sealedReader struct {
 	*repl.Reader
-	start atomic.Pointer[asideStart] // It is set once, under the engine lock.
+	// start is nil until the server sends aside messages. It is set once, under the engine lock.
+	start atomic.Pointer[asideStart]
 
-	// These belong to the goroutine that pulls.
-	joined *asideStart // It is nil until that has seen start.
+	// joined and until belong to the goroutine that pulls. joined is its copy of start, and is nil before Next has seen
+	// start set. until is the offset at which Next stops.
+	joined *asideStart
 	until  int64
 }
 
-// asideStart is where a replica's messages begin.
+// asideStart is the point at which a replica begins to get aside messages.
 type asideStart struct {
-	log     *repl.Aside
-	reader  *repl.Reader
-	offset  int64  // The first message precedes the stream from this offset on.
-	opening []byte // These messages come before those of the reader. The goroutine that pulls consumes them.
+	log    *repl.Aside
+	reader *repl.Reader
+	// offset is the stream offset before which the first message is sent.
+	offset int64
+	// opening holds the messages that are sent before those from reader. The goroutine that pulls consumes it.
+	opening []byte
 }
 
-// Next gives what is to be sent next.
+// Next returns up to limit bytes of the stream, but none beyond r.until.
 func (r *sealedReader) Next(limit int) []byte {
 	b := r.Reader.Next(limit)
 	if r.joined == nil {
-		// This follows the reader's answer, as start is set before the bytes behind it are added.
+		// Load start after reading the stream: it is set before the bytes that it holds back are appended.
 		if r.joined = r.start.Load(); r.joined == nil {
 			return b
 		}
@@ -57,18 +65,23 @@ func (r *sealedReader) Next(limit int) []byte {
 	return b[:min(int64(len(b)), max(r.until-r.Offset(), 0))]
 }
 
-// asideFeed is the stream for a replica that takes receipts. It sends the messages of a seal, then the stream up to
-// that seal, and so on. All fields belong to the goroutine that pulls.
+// asideFeed is the feed for a replica that takes receipts. It alternates: first the aside messages up to a seal, then
+// the stream up to the same seal, and so on. All fields belong to the goroutine that pulls.
 type asideFeed struct {
 	reader *sealedReader
-	stream repl.Feed // This is the reader, or the users around it.
+	// stream is reader, or the usersFeed that wraps it.
+	stream repl.Feed
 
-	logUntil int64  // The messages up to here precede the stream up to reader.until. It is -1 at first.
-	gathered []byte // It joins messages and the stream behind them, to save a write and a wake-up.
-	sent     int    // So many bytes of gathered are sent.
+	// logUntil is the offset in the aside log up to which messages must be sent before the stream up to reader.until. It
+	// is -1 at first.
+	logUntil int64
+	// gathered combines messages with the stream bytes that follow them, to save a write and a wake-up.
+	gathered []byte
+	// sent is how many bytes of gathered have been sent.
+	sent int
 }
 
-// Next gives what is to be sent next.
+// Next returns up to limit bytes to send: the messages that are due, or else the stream.
 func (f *asideFeed) Next(limit int) []byte {
 	if f.sent == len(f.gathered) {
 		if len(f.nextMessages(1)) == 0 {
@@ -84,7 +97,7 @@ func (f *asideFeed) Next(limit int) []byte {
 	return f.gathered[f.sent:min(len(f.gathered), f.sent+limit)]
 }
 
-// Sent takes n bytes off it.
+// Sent consumes n of the bytes that Next returned.
 func (f *asideFeed) Sent(n int) {
 	if f.sent < len(f.gathered) {
 		f.sent += n
@@ -93,7 +106,8 @@ func (f *asideFeed) Sent(n int) {
 	}
 }
 
-// advance turns to the latest seal, and reports false if the stream is not at the last one.
+// advance moves on to the latest seal. It does nothing, and returns false, until the stream has been sent up to the
+// previous seal.
 func (f *asideFeed) advance() bool {
 	r := f.reader
 	if r.joined == nil || r.Offset() < r.until {
@@ -143,8 +157,9 @@ func (f *asideFeed) gather() {
 	}
 }
 
-// SendAside sends a message, which is made of parts, to the replicas that take receipts. The first one precedes all
-// that the stream gets from now on, and each later one all that it has got since the last batch.
+// SendAside sends one message, the concatenation of parts, to the replicas that take receipts. The server's first
+// message precedes everything that is appended to the stream from now on. Each later message precedes everything
+// appended since the end of the last batch.
 func (p *Primary) SendAside(parts ...[]byte) {
 	p.openAside()
 	p.aside.Add(parts...)
@@ -162,13 +177,14 @@ func (p *Primary) openAside() {
 	}
 }
 
-// seal releases the stream up to its end, and reports whether there are new messages.
+// seal lets replicas that take receipts read the stream up to its current end, and reports whether there are new
+// messages.
 func (p *Primary) seal() (hasGrown bool) {
 	p.Sessions.Flush()
 	return p.aside != nil && p.aside.Seal(p.history.Offset())
 }
 
-// sealReader returns the reader of a replica that takes receipts, whose stream is about to begin.
+// sealReader wraps the stream reader of f, a replica that takes receipts, just before its stream begins.
 func (p *Primary) sealReader(f *follower) *sealedReader {
 	p.Sessions.Flush()
 	opening := p.Sessions.Opening()
@@ -185,7 +201,7 @@ func (p *Primary) sealReader(f *follower) *sealedReader {
 	return r
 }
 
-// asideReader returns the follower's place among the messages, or nil.
+// asideReader returns the follower's reader of the aside messages, or nil if it has none.
 func (f *follower) asideReader() *repl.Reader {
 	if f.sealed == nil {
 		return nil

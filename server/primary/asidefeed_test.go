@@ -11,8 +11,8 @@ import (
 	"valkey/server/repl"
 )
 
-// TestMessagesPrecedeTheirPartOfTheStream pulls pieces of any size at any moment, also in the middle of a batch and
-// before the first message.
+// TestMessagesPrecedeTheirPartOfTheStream reads from the feed in random sizes at random moments, including in the
+// middle of a batch and before the first message.
 func TestMessagesPrecedeTheirPartOfTheStream(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))

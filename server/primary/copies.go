@@ -16,17 +16,20 @@ import (
 	"valkey/store/rdb"
 )
 
-// transfer is a copy on its way straight to the replicas: a snapshot.Target.
+// transfer is the snapshot of a diskless full sync, which goes straight to the replicas' sockets. It implements
+// snapshot.Target.
 type transfer struct {
 	*repl.Transfer
-	job  *snapshot.Job // nil if there is no data in it
-	mark string        // that ends it
+	// job is nil for a snapshot without keys; see writeHead.
+	job *snapshot.Job
+	// mark is the random EOF mark that ends the snapshot.
+	mark string
 }
 
 func (t *transfer) Open() error      { return nil }
 func (t *transfer) Cancel(why error) { t.Abort(why) }
 
-// Finish ends a snapshot that is whole with the mark.
+// Finish appends the EOF mark and completes the transfer, unless err says that the snapshot has failed.
 func (t *transfer) Finish(err error) error {
 	if err == nil {
 		_, err = io.WriteString(t, t.mark)
@@ -37,13 +40,13 @@ func (t *transfer) Finish(err error) error {
 	return err
 }
 
-// markBytes is the length of the mark that ends a snapshot of unknown length.
+// markBytes is the length of the EOF mark, which ends a snapshot whose size is not known in advance.
 const markBytes = 40
 
 // errReplicasGone ends a snapshot that no replica waits for any more.
 var errReplicasGone = errors.New("no replica waits for the snapshot")
 
-// start makes a copy for a group of replicas.
+// start begins the snapshot for a group of replicas, and tells the core whether it has begun.
 func (p *Primary) start(s core.Start) {
 	s.Copy.Offset = p.history.Offset()
 	var err error
@@ -59,7 +62,7 @@ func (p *Primary) start(s core.Start) {
 	p.step(core.Begun{Start: s})
 }
 
-// made hears that a copy is written, though not all of it may be on its way, or that it failed.
+// made is called when the snapshot c has failed or has been written completely. Part of it may still be unsent.
 func (p *Primary) made(c *core.Copy, err error) {
 	if err != nil && !c.ByFile {
 		// Matched by Valkey's tests: the whole text.
@@ -69,12 +72,12 @@ func (p *Primary) made(c *core.Copy, err error) {
 	p.step(core.Made{Copy: c, Failed: err != nil})
 }
 
-// startTransfer makes a snapshot that goes straight to the replicas' sockets.
+// startTransfer starts a diskless snapshot, which goes straight to the replicas' sockets.
 func (p *Primary) startTransfer(s core.Start) (err error) {
 	var random [markBytes / 2]byte
 	rand.Read(random[:]) // never fails
 	t := &transfer{Transfer: repl.NewTransfer(p.Wake), mark: hex.EncodeToString(random[:])}
-	for _, member := range s.Group { // before anything is written
+	for _, member := range s.Group { // Readers must be added before anything is written.
 		f := shellOf(member)
 		f.transfer, f.piece = t, t.Read(f.conn.Pull)
 	}
@@ -85,7 +88,8 @@ func (p *Primary) startTransfer(s core.Start) (err error) {
 	}
 	done := func(r snapshot.Result) { p.made(s.Copy, r.Err) }
 	if s.Copy.NoData {
-		go p.writeHead(s.Copy, t, o) // of its own: it ends when its replicas have everything, or are gone
+		// No one waits for this goroutine. It ends once the replicas have taken the snapshot, or are gone.
+		go p.writeHead(s.Copy, t, o)
 	} else if t.job, err = p.Storage.Jobs.Start(persist.Sync, o, done); err != nil {
 		for _, member := range s.Group {
 			shellOf(member).endCopy()
@@ -96,7 +100,7 @@ func (p *Primary) startTransfer(s core.Start) (err error) {
 	return nil
 }
 
-// writeHead writes a snapshot that has only a head: there is nothing to cut.
+// writeHead writes a snapshot that has only AUX fields and functions. Without keys, it needs no snapshot job.
 func (p *Primary) writeHead(c *core.Copy, t *transfer, o snapshot.Options) {
 	d := new(rdb.Draft)
 	for _, a := range o.Aux {
@@ -117,7 +121,7 @@ func (p *Primary) writeHead(c *core.Copy, t *transfer, o snapshot.Options) {
 	p.Storage.Locked(func() { p.made(c, err) })
 }
 
-// await tells a replica that its copy is being made, and keeps the stream from that moment on.
+// await tells a replica that its full sync has begun, and retains the stream for it from the snapshot's offset on.
 func (p *Primary) await(f *follower, c *core.Copy) {
 	switch {
 	case f.RDBChannel:
@@ -136,7 +140,7 @@ func (p *Primary) await(f *follower, c *core.Copy) {
 	f.conn.Pull()
 }
 
-// abort gives up a copy.
+// abort cancels the snapshot c.
 func (p *Primary) abort(c *core.Copy) {
 	if c.ByFile {
 		p.Storage.Jobs.Abort(persist.ErrUnwanted, persist.Save)
@@ -149,7 +153,7 @@ func (p *Primary) abort(c *core.Copy) {
 	}
 }
 
-// sendFile sends the data file to a replica.
+// sendFile starts sending the RDB file to a replica, for a disk-based full sync.
 func (p *Primary) sendFile(f *follower) {
 	file, err := p.FS.Open(p.Storage.DataFile())
 	var size int64
@@ -172,7 +176,7 @@ func (p *Primary) sendFile(f *follower) {
 	f.conn.Pull()
 }
 
-// lookAfterCopies moves on the replicas that have been sent their copy.
+// lookAfterCopies advances each replica whose snapshot has been sent, and disconnects those whose full sync has failed.
 func (p *Primary) lookAfterCopies() {
 	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) {
 		p.lookAfterCopy(followerOf(cl))

@@ -1,6 +1,8 @@
-// Package primary is the server as the source of its replicas: it answers PSYNC, makes copies of the data for those who
-// need one, and sends out the stream. Package core decides; this one does.
+// Package primary is the primary's side of replication: it answers PSYNC, runs full syncs, and sends the replication
+// stream. Package core makes the decisions, and this package carries them out.
 //
-// Everything runs on the loops' threads under the engine lock, but for the sending itself: each replica's connection
-// pulls from its outlet outside of the lock. Start reading at Primary.Synchronize and Primary.Feed.
+// In identifiers, a "follower" is a connected replica, and a "copy" is the snapshot of a full sync.
+//
+// Everything runs on the event loops under the engine lock, except the sending itself: each replica's connection pulls
+// bytes from its [repl.Outlet] outside the lock. Start reading at Primary.Synchronize and Primary.Feed.
 package primary

@@ -10,10 +10,10 @@ const (
 	errFilterNeedsEOF  = resp.Error("ERR Filtered replica requires EOF capability")
 )
 
-// lineSaveFailed is sent as it is to a replica whose copy could not be made.
+// lineSaveFailed is sent verbatim to a replica whose snapshot could not be started.
 const lineSaveFailed = "-ERR BGSAVE failed, replication can't continue\r\n"
 
-// errNotShard refuses a replica that sentinels could promote although it would ignore the shard's slots. Its code makes
-// the replica try again later, and not with SYNC.
+// errNotShard refuses a replica that would ignore the shard's slots, since sentinels could promote it. The code
+// NOMASTERLINK makes the replica retry later instead of falling back to SYNC.
 const errNotShard = resp.Error("NOMASTERLINK This server is a shard of a strict cluster: its replicas need this " +
 	"release, cluster-enabled yes and min-sync-replicas")

@@ -6,16 +6,19 @@ import (
 	"valkey/internal/vfs"
 )
 
-// fileFeed feeds a replica from a file. It reads on the loop: the file was written a moment ago and is in the system's
-// cache, so a read is a copy. Next and Sent are of the goroutine that pulls; the file may be closed meanwhile.
+// fileFeed sends an RDB file to a replica. It reads on the event loop: the file was just written and is in the page
+// cache, so a read is only a memory copy. Next and Sent belong to the goroutine that pulls; another goroutine may close
+// the file meanwhile.
 type fileFeed struct {
 	file vfs.File
 	size int64
-	wake func() // when it is done
+	// wake is called when the file has been sent, or a read has failed.
+	wake func()
 
-	at          int64
-	buf         []byte
-	have, given int // of buf
+	at  int64
+	buf []byte
+	// have is the number of valid bytes in buf, and given is how many of them have been sent.
+	have, given int
 
 	done, failed atomic.Bool
 }
@@ -27,7 +30,7 @@ func newFileFeed(f vfs.File, size int64, wake func()) *fileFeed {
 	return &fileFeed{file: f, size: size, wake: wake, buf: make([]byte, fileFeedBytes)}
 }
 
-// Next gives the next piece.
+// Next returns up to limit unsent bytes of the file.
 func (f *fileFeed) Next(limit int) []byte {
 	if f.given == f.have && f.at < f.size && !f.failed.Load() {
 		f.read()
@@ -47,7 +50,7 @@ func (f *fileFeed) read() {
 	f.at += int64(n)
 }
 
-// Sent moves on.
+// Sent consumes n of the bytes that Next returned.
 func (f *fileFeed) Sent(n int) {
 	f.given += n
 	if f.given == f.have && f.at == f.size {
@@ -56,5 +59,5 @@ func (f *fileFeed) Sent(n int) {
 	}
 }
 
-// close ends it; nothing was written, so nothing can be lost.
+// close closes the file. It was only read, so an error can lose nothing.
 func (f *fileFeed) close() { _ = f.file.Close() }

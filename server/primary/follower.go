@@ -10,18 +10,22 @@ import (
 	"valkey/server/repl"
 )
 
-// follower is a client that copies this server: session.Stream.
+// follower is the primary's state for one connected replica. It implements session.Stream.
 type follower struct {
 	core.Follower
 	client *session.Client
 	conn   *netloop.Conn
 	outlet *repl.Outlet
-	reader *repl.Reader  // its place in the stream; nil before its snapshot begins
-	sealed *sealedReader // This is around reader, once that is sent to a replica that takes receipts.
-	users  *usersFeed    // around reader, once that is sent to a replica that takes users
+	// reader is the replica's cursor in the stream. It is nil until its snapshot begins.
+	reader *repl.Reader
+	// sealed wraps reader once the stream has begun, if the replica takes receipts.
+	sealed *sealedReader
+	// users wraps reader once the stream has begun, if the replica takes ACL users.
+	users *usersFeed
 
-	// While its copy is made and sent.
-	transfer *transfer // nil for one that goes through the data file
+	// transfer, piece and file are set only while the snapshot of a full sync is made and sent. A diskless sync uses
+	// transfer and the replica's reader of it, piece. A disk-based sync uses file.
+	transfer *transfer
 	piece    *repl.TransferReader
 	file     *fileFeed
 }
@@ -41,7 +45,7 @@ func followerOf(cl *session.Client) *follower {
 
 func shellOf(f *core.Follower) *follower { return f.Stream.(*follower) }
 
-// Behind is what the follower has not taken of the stream.
+// Behind returns how much of the stream and of the aside messages has not been sent to the replica yet.
 func (f *follower) Behind() (bytes, blocks int) {
 	if f.reader == nil {
 		return 0, 0
@@ -54,16 +58,16 @@ func (f *follower) Behind() (bytes, blocks int) {
 	return bytes, blocks
 }
 
-// Taken is how much it was sent.
+// Taken returns the total bytes sent to the replica.
 func (f *follower) Taken() uint64 { return f.outlet.Taken() }
 
-// say sends a text ahead of everything that it is fed.
+// say sends text to the replica, ahead of any pending snapshot or stream bytes.
 func (f *follower) say(text string) {
 	f.outlet.Say(text)
 	f.conn.Pull()
 }
 
-// endCopy puts down what belongs to the sending of a copy.
+// endCopy releases the file or the transfer from which the replica's snapshot was sent.
 func (f *follower) endCopy() {
 	if f.file != nil {
 		f.file.close()
@@ -76,7 +80,7 @@ func (f *follower) endCopy() {
 	f.transfer = nil
 }
 
-// name names a replica in the log.
+// name returns how the log identifies a replica: by its address, or else by its client id.
 func name(cl *session.Client) string {
 	if port := cl.Replica.Port; port != 0 {
 		return fmt.Sprintf("%s:%d", engine.ReplicaAddress(cl), port)

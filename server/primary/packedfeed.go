@@ -21,10 +21,11 @@ func (p *Primary) codecFor(r *session.Replica) envelope.Codec {
 	return envelope.None
 }
 
-// renegotiate closes the links whose codec repl-compression no longer chooses: a stream cannot change it. The replicas
-// come back and resume. One that is in a full sync finishes that first.
+// renegotiate disconnects the replicas for which repl-compression now selects a different codec, since a stream cannot
+// switch codecs. They reconnect and resume. A replica in a full sync finishes that first.
 func (p *Primary) renegotiate() {
-	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) { // one may be closed on the way
+	// Backward, as a replica may be removed during the loop.
+	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) {
 		f := followerOf(cl)
 		if f.State == session.ReplicaOnline && f.AckOffset > 0 && f.Codec != p.codecFor(f.Replica) {
 			p.Log.Info().Str("replica", f.Name).Msg("Closing the link to a replica, as repl-compression has changed")
@@ -33,20 +34,24 @@ func (p *Primary) renegotiate() {
 	}
 }
 
-// packTurnBytes is how much of the stream is compressed for one replica before the loop turns to other connections. The
-// loop's own budget counts only what is sent.
+// packTurnBytes is how much of the stream is compressed for one replica before the event loop turns to other
+// connections. It is needed because the loop's budget counts only the compressed bytes.
 const packTurnBytes = 1 << 20
 
-// packedFeed is a feed in compressed form. It compresses what there is when it is asked, so nothing waits for more to
-// come. The bytes count as unsent, and so for the replica's output limit, until all that was made of them is sent. All
-// fields are of the goroutine that pulls.
+// packedFeed compresses another feed. It compresses whatever is available when it is asked, and never waits for more.
+// The input bytes count as unsent, and so against the replica's output limit, until all their compressed output is
+// sent. All fields belong to the goroutine that pulls.
 type packedFeed struct {
-	plain  repl.Feed
-	pull   func() // has the loop ask again
+	plain repl.Feed
+	// pull makes the event loop call Next again.
+	pull   func()
 	writer *envelope.Writer
-	packed bytes.Buffer // what is left to send
-	taken  int          // bytes of plain that it was made of
-	turn   int          // bytes of plain since Next last gave nothing
+	// packed holds the compressed bytes that are still to be sent.
+	packed bytes.Buffer
+	// taken is how many bytes of plain were compressed into packed.
+	taken int
+	// turn counts the bytes taken from plain since Next last returned nothing.
+	turn int
 }
 
 func newPackedFeed(plain repl.Feed, c envelope.Codec, pull func()) *packedFeed {
@@ -55,7 +60,7 @@ func newPackedFeed(plain repl.Feed, c envelope.Codec, pull func()) *packedFeed {
 	return f
 }
 
-// Next gives what is to be sent next.
+// Next returns up to limit compressed bytes to send.
 func (f *packedFeed) Next(limit int) []byte {
 	if f.packed.Len() == 0 {
 		f.pack()
@@ -81,7 +86,7 @@ func (f *packedFeed) pack() {
 	f.turn += len(b)
 }
 
-// Sent takes n bytes off it.
+// Sent consumes n of the bytes that Next returned.
 func (f *packedFeed) Sent(n int) {
 	f.packed.Next(n)
 	if f.packed.Len() == 0 {

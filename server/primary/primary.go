@@ -23,41 +23,57 @@ import (
 
 // Options are what a Primary needs.
 type Options struct {
-	Config   *configs.Config
-	Engine   *engine.Engine
-	Storage  *persist.Storage
-	FS       vfs.FS
-	Log      *shell.Log
-	Wake     func()       // has the first loop tick soon; from any goroutine
-	Pause    *shell.Pause // where a test stops the process, when a copy has been sent
-	Awaited  func() bool  // whether clients wait for a full sync, which is not delayed then
-	LacksSet func() bool  // It reports whether the server is a strict primary that has been given no set.
+	Config  *configs.Config
+	Engine  *engine.Engine
+	Storage *persist.Storage
+	FS      vfs.FS
+	Log     *shell.Log
+	// Wake makes the first loop tick soon. Any goroutine may call it.
+	Wake func()
+	// Pause lets a test stop the process right after a snapshot has been sent.
+	Pause *shell.Pause
+	// Awaited reports whether clients are waiting for a full sync, which then skips repl-diskless-sync-delay.
+	Awaited func() bool
+	// LacksSet reports whether the server is a strict primary that has not been given an in-sync set.
+	LacksSet func() bool
 	Users    Users
 	Sessions Sessions
 }
 
-// Primary is the server as those see it who copy it. The engine lock guards it; all methods want that.
+// Primary serves this server's replicas. All methods need the engine lock.
 type Primary struct {
 	Options
 	core    core.Primary
 	history *repl.History
-	aside   *repl.Aside // It is nil until the server has made receipts.
+	// aside is the log of receipt messages. It is nil until the server has made receipts.
+	aside *repl.Aside
 
-	copies       map[*core.Copy]*transfer // that go straight to replicas, until they are written
-	reservations map[uint64]*reservation  // by the client that gets the snapshot
-	// reservationTime is how long the stream is kept for a replica whose snapshot has been sent, or broken off.
+	// copies holds the diskless snapshots that are still being written.
+	copies map[*core.Copy]*transfer
+	// reservations is keyed by the client id of the connection that gets the snapshot.
+	reservations map[uint64]*reservation
+	// reservationTime is how long the stream is kept for a dual-channel replica after its snapshot connection has closed.
 	reservationTime time.Duration
 
-	sent          atomic.Uint64 // bytes, to replicas
-	nextSecondMs  clock.Instant
-	sparesUntilMs clock.Instant // See sparesReceipts. It is 0 until the first full sync has been put off.
-	quiet         bool          // see Feed
-	usersDue      bool          // see AnnounceUsers
-	asideDue      bool          // Messages have been sealed that the replicas were not told to pull.
-	progress      bool          // a replica, or the append-only file, has got further
-	grownTo       int64         // where the stream ended at the last look
-	inFile        int64         // where the append-only file was
-	ended         int64         // how many snapshots were over
+	// sent is the total bytes sent to replicas.
+	sent         atomic.Uint64
+	nextSecondMs clock.Instant
+	// sparesUntilMs is when sparesReceipts stops delaying full syncs. It is 0 until the first one has been delayed.
+	sparesUntilMs clock.Instant
+	// quiet is the last argument of Feed: the stream must not grow without need.
+	quiet bool
+	// usersDue is set when the users have to be sent at the end of the batch; see AnnounceUsers.
+	usersDue bool
+	// asideDue is set when messages have been sealed, but the replicas' connections have not been told to pull them.
+	asideDue bool
+	// progress is set when a replica or the AOF has advanced, so that WAIT and WAITAOF need checking.
+	progress bool
+	// grownTo is the stream's offset at the last call of pull.
+	grownTo int64
+	// inFile is the replication offset that the AOF had made durable at the last Feed.
+	inFile int64
+	// ended is the count of finished snapshots at the last Feed.
+	ended int64
 }
 
 // Open makes a zero Primary ready.
@@ -68,8 +84,8 @@ func (p *Primary) Open(o Options) {
 	p.copies, p.reservations = make(map[*core.Copy]*transfer), make(map[uint64]*reservation)
 }
 
-// Feed ends a batch: what that has added to the stream goes out, and what is due is done. It returns when it has to run
-// next. quiet says that the stream must not grow without need.
+// Feed ends a batch: it sends what the batch has added to the stream, and does the periodic work that is due. It
+// returns when it has to run next. quiet suppresses the periodic PING, so that the stream does not grow without need.
 func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 	e, h := p.Engine, p.history
 	p.quiet = quiet
@@ -85,7 +101,7 @@ func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 		p.ended = n
 		p.step(core.Idle{})
 	}
-	if p.mayAsk() && e.Repl.TakeAcksWanted() { // else once it may
+	if p.mayAsk() && e.Repl.TakeAcksWanted() { // If GETACK is not allowed now, the request stays pending.
 		p.Ask()
 	}
 	if p.usersDue {
@@ -108,14 +124,16 @@ func (p *Primary) Feed(nowMs clock.Instant, quiet bool) (nextMs clock.Instant) {
 	return p.nextSecondMs
 }
 
-// pull has every replica's connection look for what is new in the stream.
+// pull tells every replica's connection to send what is new in the stream, and enforces the output limits.
 func (p *Primary) pull() {
-	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) { // one may be closed on the way
+	// Backward, as a replica may be removed during the loop.
+	for _, cl := range slices.Backward(p.Engine.Repl.Replicas()) {
 		f := followerOf(cl)
 		if f.reader == nil {
 			continue
 		}
-		if f.reader.Offset() < p.grownTo { // what this batch has added, nobody has had a chance to take
+		// Check only replicas that lag by more than this batch, which none has had a chance to take.
+		if f.reader.Offset() < p.grownTo {
 			p.Engine.Front.CheckOutput(cl)
 		}
 		if cl.CloseASAP {
@@ -142,10 +160,10 @@ func (p *Primary) second() {
 	p.step(core.Second{})
 	p.expireReservations()
 	p.renegotiate()
-	p.Engine.CheckReplicaWaits() // the append-only file may have been switched off
+	p.Engine.CheckReplicaWaits() // WAITAOF must notice if the AOF has been turned off.
 }
 
-// world is what the core is told of the server.
+// world collects the server state and settings that the core decides by.
 func (p *Primary) world() core.World {
 	c := p.Config
 	e := p.Engine
@@ -164,15 +182,17 @@ func (p *Primary) world() core.World {
 		w.DelaySeconds = 0
 	}
 	if c.MinSyncReplicas > 0 || p.history.RecordText() != "" {
-		w.BacklogTTL = 0 // The position lives in the history, and a server that has left strict mode needs it to return.
+		// Keep the backlog for good: the history holds the server's strict-mode position, which it needs even after it has
+		// left strict mode, in order to return.
+		w.BacklogTTL = 0
 	}
 	if c.MinSyncReplicas > 0 && !barrier.Of(&e.Parts).Serves() {
-		w.DelaySeconds = 0 // clients may be waiting for this replica
+		w.DelaySeconds = 0 // Clients may be waiting for this replica to join the in-sync set.
 	}
 	return w
 }
 
-// step has the core decide, and does what it says.
+// step passes ev to the core, and carries out the actions that it returns.
 func (p *Primary) step(ev core.Event) {
 	for _, a := range p.core.Step(ev, p.world(), p.Engine.Now()) {
 		p.do(a)
@@ -211,8 +231,9 @@ func (p *Primary) do(a core.Action) {
 	case core.Ping:
 		p.add(wirePing)
 	case core.RemoveFile:
-		_ = p.FS.Remove(p.Storage.DataFile()) // the next one replaces it
-	case core.FreeBacklog: // without one the offset means nothing, so nobody may come back with the old id
+		_ = p.FS.Remove(p.Storage.DataFile()) // If this fails, the next save replaces the file.
+	case core.FreeBacklog:
+		// Without a backlog the offset is meaningless, so change the id: no replica may resume with the old one.
 		p.history.Outgrow()
 		p.history.Stop()
 	}
@@ -223,18 +244,18 @@ var (
 	wireGetAck = resp.AppendCommand(nil, "REPLCONF", "GETACK", "*")
 )
 
-// Ask asks all replicas how far they are.
+// Ask appends REPLCONF GETACK to the stream, which asks all replicas for their offsets.
 func (p *Primary) Ask() { p.add(wireGetAck) }
 
-// add appends what changes no data to the stream, unless strict mode forbids that. A replica adds nothing: its offsets
-// must stay those of its primary.
+// add appends wire, a command that changes no data, to the stream, unless strict mode forbids that. A replica appends
+// nothing, since its offsets must match its primary's.
 func (p *Primary) add(wire []byte) {
 	if p.Engine.Changes.Allows(change.Message) {
 		p.history.Append(effects.AnyDB, wire)
 	}
 }
 
-// AskIfQuiet is Ask unless the stream must not grow.
+// AskIfQuiet calls Ask, unless there is no replica or the stream must not grow.
 func (p *Primary) AskIfQuiet() {
 	if p.mayAsk() {
 		p.Ask()
@@ -246,18 +267,18 @@ func (p *Primary) mayAsk() bool {
 	return len(e.Repl.Replicas()) > 0 && e.Changes.Allows(change.Heartbeat)
 }
 
-// Acknowledged is told that a replica has said how far it is.
+// Acknowledged is called when the replica cl has acknowledged an offset.
 func (p *Primary) Acknowledged(cl *session.Client) {
 	p.progress = true
 	f := followerOf(cl)
 	if f == nil {
 		return
 	}
-	p.lookAfterCopy(f) // it may have seen the end before we did
+	p.lookAfterCopy(f) // The replica may acknowledge its snapshot before Feed has noticed that it was sent.
 	p.step(core.Acked{F: &f.Follower})
 }
 
-// Dropped is told that a replica is gone.
+// Dropped is called when the replica cl has disconnected.
 func (p *Primary) Dropped(cl *session.Client) {
 	f := followerOf(cl)
 	f.conn.SetSource(nil)
@@ -271,7 +292,7 @@ func (p *Primary) Dropped(cl *session.Client) {
 	p.step(core.Gone{F: &f.Follower})
 }
 
-// DropAll closes the links to all replicas. They come back and ask how to go on.
+// DropAll disconnects all replicas. They reconnect and send PSYNC again.
 func (p *Primary) DropAll() {
 	for _, cl := range slices.Clone(p.Engine.Repl.Replicas()) {
 		p.Engine.Front.Kill(cl)
@@ -281,17 +302,17 @@ func (p *Primary) DropAll() {
 	}
 }
 
-// Traffic is how many bytes were sent to replicas.
+// Traffic returns the total bytes sent to replicas.
 func (p *Primary) Traffic() uint64 { return p.sent.Load() }
 
-// Lagging reports whether a replica lacks something that it may still get before the server ends.
+// Lagging reports whether some replica has not acknowledged the whole stream. A shutdown waits for such replicas.
 func (p *Primary) Lagging() bool {
 	return slices.ContainsFunc(p.Engine.Repl.Replicas(), func(cl *session.Client) bool {
 		return cl.Replica.AckOffset != p.history.Offset()
 	})
 }
 
-// TellLagging logs what replicas lack when the server ends.
+// TellLagging logs how far each replica is behind at shutdown.
 func (p *Primary) TellLagging() {
 	lagging, nowMs := 0, p.Engine.Now()
 	for _, cl := range p.Engine.Repl.Replicas() {

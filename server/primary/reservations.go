@@ -7,29 +7,32 @@ import (
 	"valkey/internal/clock"
 )
 
-// A replica may take its snapshot over a connection of its own, and follow the stream over the other one meanwhile.
-// It asks for the stream when it has been told, on the connection of the snapshot, where that begins; until then the
-// stream from there on is kept for it, even if that connection has ended already.
+// In a dual-channel full sync, a replica takes its snapshot over a second connection, and meanwhile receives the stream
+// over its main connection. It learns the snapshot's offset on the second connection, and then asks for the stream from
+// there. Until it does, the primary keeps that part of the stream, even if the second connection has already closed.
 
-// reservation keeps that stream in the backlog for one replica.
+// reservation keeps the stream in the backlog for one such replica.
 type reservation struct {
-	follower *follower     // that gets the snapshot; its reader pins the backlog
-	untilMs  clock.Instant // when the reservation ends; 0 while the connection is there
+	// follower is the connection that gets the snapshot. Its reader pins the backlog.
+	follower *follower
+	// untilMs is when the reservation expires. It is 0 while the snapshot connection is open.
+	untilMs clock.Instant
 }
 
-// reservationTime is how long a reservation outlives its connection.
+// reservationTime is how long a reservation outlives its snapshot connection.
 const reservationTime = time.Minute
 
 // KeepStreams is DEBUG DELAY-RDB-CLIENT-FREE-SECONDS.
 func (p *Primary) KeepStreams(d time.Duration) { p.reservationTime = d }
 
-// AwaitsStream reports whether a client gets a snapshot whose replica has yet to ask for the stream.
+// AwaitsStream reports whether the client with this id is the snapshot connection of a replica that has yet to ask for
+// the stream.
 func (p *Primary) AwaitsStream(id uint64) bool { return p.reservations[id] != nil }
 
 // Reservations is how many replicas have yet to ask for the stream that is kept for them.
 func (p *Primary) Reservations() int { return len(p.reservations) }
 
-// reserve keeps the stream from the offset of a snapshot on, and tells the replica where that is.
+// reserve keeps the stream from offset on, where the snapshot is taken, and sends the replica that offset.
 func (p *Primary) reserve(f *follower, offset int64) {
 	h, id := p.history, f.client.ID
 	f.reader = h.Read(offset)
@@ -40,14 +43,16 @@ func (p *Primary) reserve(f *follower, offset int64) {
 	h.ForceSelect()
 }
 
-// joined ends a reservation: its replica follows the stream. It reports whether there was one.
+// joined ends the reservation of the snapshot connection id, because its replica has asked for the stream. It reports
+// whether there was a reservation.
 func (p *Primary) joined(id uint64) bool {
 	there := p.reservations[id] != nil
 	p.releaseReservation(id)
 	return there
 }
 
-// postpone lets a reservation outlive its connection for a while. It reports whether there is one.
+// postpone starts the expiry timer of a reservation whose snapshot connection, id, has closed. It reports whether there
+// is such a reservation.
 func (p *Primary) postpone(id uint64) bool {
 	r := p.reservations[id]
 	if r != nil && r.untilMs == 0 {

@@ -11,7 +11,8 @@ import (
 	"valkey/server/repl"
 )
 
-// Synchronize is PSYNC and SYNC: the client goes on where its history ends, or gets a copy of everything.
+// Synchronize implements PSYNC and SYNC: the replica resumes from the backlog if it can, and otherwise gets a full
+// sync.
 func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	conn, ok := cl.Link.(*netloop.Conn)
 	if !ok {
@@ -52,7 +53,8 @@ func (p *Primary) Synchronize(cl *session.Client, y engine.Sync) error {
 	return nil
 }
 
-// spareReceiptsMs is how long a primary without a set puts off the full syncs that would destroy receipts.
+// spareReceiptsMs is how long a primary without an in-sync set delays the full syncs that would destroy a replica's
+// receipts.
 const spareReceiptsMs = 10_000
 
 // sparesReceipts reports whether a replica's full sync has to wait. A strict primary that has restarted may have
@@ -69,7 +71,7 @@ func (p *Primary) sparesReceipts(r *session.Replica) bool {
 	return now < p.sparesUntilMs
 }
 
-// mayFollow says why a client cannot copy this server now.
+// mayFollow returns the error for a client that cannot replicate from this server now, or nil.
 func (p *Primary) mayFollow(cl *session.Client, y engine.Sync) error {
 	r := cl.Replica
 	switch {
@@ -85,7 +87,7 @@ func (p *Primary) mayFollow(cl *session.Client, y engine.Sync) error {
 	return nil
 }
 
-// goesOn decides whether a replica can follow from where its history ends, and logs why not.
+// goesOn reports whether a replica can resume with a partial resync. If it cannot, goesOn logs why.
 func (p *Primary) goesOn(cl *session.Client, y engine.Sync) bool {
 	h, log := p.history, p.Log
 	second, upTo := h.Second()
@@ -119,7 +121,8 @@ func (p *Primary) goesOn(cl *session.Client, y engine.Sync) bool {
 	return false
 }
 
-// resume has a replica follow from a wire offset on. It knows which database the stream has selected there.
+// resume accepts a partial resync from offset, which counts from 1 as on the wire. No SELECT is needed, since the
+// replica knows which database is selected there.
 func (p *Primary) resume(f *follower, offset int64) {
 	if f.PSync2 {
 		f.outlet.Say("+CONTINUE " + p.history.ID() + "\r\n")
@@ -141,7 +144,7 @@ func (p *Primary) resume(f *follower, offset int64) {
 		Msg("A replica resumes from the backlog")
 }
 
-// copyTo begins to copy everything to a replica.
+// copyTo begins a full sync for a replica.
 func (p *Primary) copyTo(f *follower) {
 	e, h := p.Engine, p.history
 	e.Stats.FullSyncs++
@@ -155,9 +158,9 @@ func (p *Primary) copyTo(f *follower) {
 	p.step(core.Asked{F: &f.Follower})
 }
 
-// stream sends a replica what has been kept for it since its copy.
+// stream starts sending the stream to a replica after its full sync, from the snapshot's offset on.
 func (p *Primary) stream(f *follower) {
-	if p.history.Offset() == 0 { // so that the offset says that it is there
+	if p.history.Offset() == 0 { // Make the offset non-zero, so that it shows that the replica is getting the stream.
 		p.add(wirePing)
 	}
 	p.feedStream(f)

@@ -7,38 +7,44 @@ import (
 	"valkey/store/envelope"
 )
 
-// Users is what a primary asks of replicate-acl.
+// Users is the source of the ACL users that a primary sends to its replicas under replicate-acl.
 type Users interface {
-	// Offer reports whether the server shares its users.
+	// Offer returns the key of the users' digest, and whether the server shares its users.
 	Offer() (key string, shares bool)
-	// Message is the users as a replica is sent them.
+	// Message returns the encoded command that carries the users to a replica.
 	Message(knowsRoles bool) []byte
 }
 
-// usersFeed is the stream for a replica that understands replicate-acl: a repl.Feed that puts the users between two of
-// its commands. At most one message waits. A later one takes its place, as users may arrive early but never late.
+// usersFeed is the repl.Feed for a replica that supports replicate-acl. It inserts the message with the users between
+// two commands of the stream. At most one message is pending, and a later one replaces it, since users may arrive early
+// but never late.
 type usersFeed struct {
-	reader     streamReader
-	knowsRoles bool // the replica does
+	reader streamReader
+	// knowsRoles is set if the replica supports ACL roles.
+	knowsRoles bool
 
-	sending []byte                    // the rest of a message; of the goroutine that pulls
-	stop    atomic.Pointer[usersStop] // set under the engine lock; the goroutine that pulls takes one that has a message
+	// sending is the unsent part of the current message. It belongs to the goroutine that pulls.
+	sending []byte
+	// stop is the pending message, or nil. It is set under the engine lock, and the goroutine that pulls removes it once
+	// it has been filled and the stream has reached it.
+	stop atomic.Pointer[usersStop]
 }
 
-// usersStop is a place in the stream at which the users are due. It is never changed.
+// usersStop is an offset in the stream at which the users must be sent, with their message. It is immutable.
 type usersStop struct {
 	offset  int64
 	message []byte // nil until the batch that has changed the users ends
 }
 
-// stopAt keeps the stream back from an offset on, or from an earlier stop, until fill has been called.
+// stopAt holds the stream back at offset until fill is called. If an earlier stop is still pending, its offset is kept
+// instead.
 func (f *usersFeed) stopAt(offset int64) {
 	if old := f.stop.Load(); old == nil || !f.stop.CompareAndSwap(old, &usersStop{offset: old.offset}) {
 		f.stop.Store(&usersStop{offset: offset})
 	}
 }
 
-// fill gives a stop its message, and reports whether one lacked it.
+// fill attaches the current users to a pending stop that has no message yet, and reports whether it did.
 func (f *usersFeed) fill(users Users) bool {
 	stop := f.stop.Load()
 	if stop == nil || stop.message != nil {
@@ -48,11 +54,12 @@ func (f *usersFeed) fill(users Users) bool {
 	return true
 }
 
-// Next gives what is to be sent next.
+// Next returns up to limit bytes to send: the stream as far as the pending stop, and then the stop's message.
 func (f *usersFeed) Next(limit int) []byte {
 	if len(f.sending) == 0 {
 		b := f.reader.Next(limit)
-		stop := f.stop.Load() // after the reader was asked: a stop is set before the bytes behind it are added
+		// Load after reading the stream: a stop is set before the bytes that it holds back are appended.
+		stop := f.stop.Load()
 		if stop == nil {
 			return b
 		}
@@ -66,7 +73,7 @@ func (f *usersFeed) Next(limit int) []byte {
 	return f.sending[:min(len(f.sending), limit)]
 }
 
-// Sent takes n bytes off it.
+// Sent consumes n of the bytes that Next returned.
 func (f *usersFeed) Sent(n int) {
 	if len(f.sending) == 0 {
 		f.reader.Sent(n)
@@ -75,7 +82,8 @@ func (f *usersFeed) Sent(n int) {
 	}
 }
 
-// feedStream has a replica sent the stream from its reader's place on, with the users in front if it takes them.
+// feedStream starts sending the stream to f from its reader's offset. It adds the users, the receipts and compression
+// if the replica takes them.
 func (p *Primary) feedStream(f *follower) {
 	var reader streamReader = f.reader
 	if f.TakesReceipts {
@@ -101,7 +109,8 @@ func (p *Primary) feedStream(f *follower) {
 	f.outlet.Switch(feed)
 }
 
-// AnnounceUsers has the users sent when the batch ends, before anything that the stream gets from now on.
+// AnnounceUsers schedules the users to be sent when the batch ends, ahead of anything that is appended to the stream
+// from now on.
 func (p *Primary) AnnounceUsers() {
 	for _, cl := range p.Engine.Repl.Replicas() {
 		if f := followerOf(cl); f.users != nil {
@@ -111,7 +120,7 @@ func (p *Primary) AnnounceUsers() {
 	}
 }
 
-// sendUsers ends a batch with AnnounceUsers.
+// sendUsers sends the users at the end of a batch in which AnnounceUsers was called.
 func (p *Primary) sendUsers() {
 	p.usersDue = false
 	for _, cl := range p.Engine.Repl.Replicas() {

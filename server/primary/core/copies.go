@@ -6,24 +6,31 @@ import (
 	"valkey/store/rdb"
 )
 
-// Copy is a snapshot that is made for replicas. Those that share it follow the stream from its very moment.
+// Copy is the snapshot of a full sync. Several replicas may share it, and all of them then get the stream from its
+// Offset on.
 type Copy struct {
 	Wants
-	ByFile bool  // it goes through the data file, else straight to the replicas
-	Offset int64 // of the stream at its moment; the shell knows it
-	over   bool  // everything is written
+	// ByFile is set if the snapshot goes through the RDB file on disk. Otherwise it goes straight to the replicas'
+	// sockets.
+	ByFile bool
+	// Offset is the replication offset at which the snapshot is taken. The shell sets it.
+	Offset int64
+	// over is set once the snapshot has been written completely, or has failed.
+	over bool
 }
 
-// Wants is what replicas must agree in to share a copy.
+// Wants holds the properties of a snapshot on which replicas must agree in order to share it.
 type Wants struct {
 	Version             rdb.Version
 	Codec               envelope.Codec
 	NoData, NoFunctions bool
-	Channel             bool // the stream goes over another connection
+	// Channel is set for a dual-channel sync, in which the stream uses another connection.
+	Channel bool
 }
 
-// wantsOf is what a replica wants. One that needs to know the length beforehand gets the data file, which others may
-// share, so it is always of our version, and not compressed as a whole.
+// wantsOf returns the kind of snapshot that r needs. A replica without the EOF capability must know the length in
+// advance, and so gets the RDB file. Others may share that file, so it is always of this server's version, and not
+// compressed as a whole.
 func wantsOf(r *Follower) Wants {
 	w := Wants{Version: rdb.V80, NoData: r.NoData, NoFunctions: r.NoFunctions, Channel: r.RDBChannel}
 	if r.EOF {
@@ -39,20 +46,21 @@ func wantsOf(r *Follower) Wants {
 const firstV80 = 0x090000
 
 const (
-	// quickBytesMax is how much data costs next to nothing to copy twice.
+	// quickBytesMax is the data size up to which a second snapshot costs next to nothing.
 	quickBytesMax = 256 << 10
-	// usualDelay is repl-diskless-sync-delay where nobody has set it. Whoever sets a longer one wants replicas to wait.
+	// usualDelay is the default of repl-diskless-sync-delay. An operator who sets a longer delay wants replicas to wait.
 	usualDelay = 5
 )
 
-// waitForOthers reports whether replicas wait for others, to share a copy. While they wait none could take the
-// primary's place, which a new fleet has to bear for no reason: another copy of little data costs less than that.
-// Having no data is nothing to hurry with: it may have been lost, and the replicas have it yet.
+// waitForOthers reports whether a diskless full sync should wait for more replicas to share its snapshot. With little
+// data it should not: no waiting replica could replace the primary, and a second snapshot costs a new fleet less than
+// that risk. With no data at all it does wait, as the data may have been lost while the replicas still have it.
 func (w *World) waitForOthers() bool {
 	return w.Keys == 0 || w.Bytes > quickBytesMax || w.SlowSave || w.DelaySeconds > usualDelay
 }
 
-// asked begins to copy everything to a replica, at once or when others are there to share the copy.
+// asked handles a replica's request for a full sync. The snapshot starts at once, or later, when other replicas may
+// share it or the running snapshot has ended.
 func (p *Primary) asked(f *Follower) {
 	w := &p.w
 	f.askedMs = p.now
@@ -72,8 +80,8 @@ func (p *Primary) asked(f *Follower) {
 	}
 }
 
-// joinSave lets a replica share a save that runs, if another one waits for it: only then the stream since its moment is
-// kept.
+// joinSave lets f share the running save if another replica already waits for it. Only in that case has the stream been
+// retained since the save began.
 func (p *Primary) joinSave(f *Follower) {
 	for _, o := range p.followers {
 		if o == f || o.State != session.ReplicaWaitEnd || !o.copy.ByFile {
@@ -95,10 +103,11 @@ func (p *Primary) await(f *Follower, c *Copy) {
 	p.do(Await{F: f, Copy: c})
 }
 
-// waits reports whether a replica waits for a copy to begin.
+// waits reports whether the replica is waiting for its snapshot to start.
 func (f *Follower) waits() bool { return f.State == session.ReplicaWaitStart && !f.refused }
 
-// startPending starts the copy that replicas wait for, once the longest wait is long enough or enough are there.
+// startPending starts the snapshot that replicas are waiting for, once the first of them has waited long enough, or
+// enough replicas have gathered.
 func (p *Primary) startPending() {
 	w := &p.w
 	if w.Busy {
@@ -124,7 +133,7 @@ func (p *Primary) startPending() {
 	}
 }
 
-// start makes a copy for all replicas that wait for one and want it so.
+// start begins one snapshot for all waiting replicas whose Wants equal want.
 func (p *Primary) start(want Wants) {
 	var group []*Follower
 	eof := true
@@ -158,7 +167,7 @@ func (p *Primary) begun(c *Copy, group []*Follower) {
 	}
 }
 
-// waitFor counts the replicas that wait for a copy, or are being sent it as it is made.
+// waitFor counts the replicas that wait for c to be finished, or are being sent it while it is written.
 func (p *Primary) waitFor(c *Copy) (n int) {
 	for _, f := range p.followers {
 		if f.copy == c && f.State == session.ReplicaWaitEnd {
@@ -168,14 +177,14 @@ func (p *Primary) waitFor(c *Copy) (n int) {
 	return n
 }
 
-// made is the end of a copy. If it failed its replicas go, and come back.
+// made handles the end of the snapshot c. If it has failed, its replicas are disconnected, and will retry.
 func (p *Primary) made(c *Copy, failed bool) {
 	c.over = true
 	if !c.ByFile && !failed {
 		p.note("The snapshot for a diskless sync is complete")
 		// Matched by Valkey's tests: the whole text.
 		p.note("Diskless rdb transfer, done reading from pipe, %d replicas still up.", p.waitFor(c))
-		return // what is written may not be sent yet
+		return // The replicas may not have been sent all of it yet; Sent follows for each.
 	}
 	for _, f := range p.followers {
 		switch {

@@ -9,47 +9,62 @@ import (
 	"valkey/store/envelope"
 )
 
-// Follower is a client that copies the server.
+// Follower is the core's state for one connected replica.
 type Follower struct {
 	*session.Replica
-	Name  string         // in the log
-	Codec envelope.Codec // of its link
+	// Name identifies the replica in the log.
+	Name string
+	// Codec is the compression that is used on the replica's link.
+	Codec envelope.Codec
 
-	// The shell sets these before a Second.
-	CopyAt     int64  // how far it is in its copy
-	CopyWaits  bool   // there is more of the copy for it
-	CopyBeside bool   // its copy is still being sent over another connection
-	Received   uint64 // bytes that came from it; a replica that loads sends empty lines instead of acknowledgements
+	// CopyAt is how many bytes of its snapshot the replica has been sent. The shell updates it and the next three
+	// fields before each Second event.
+	CopyAt int64
+	// CopyWaits is set if more of the snapshot is ready to be sent to the replica.
+	CopyWaits bool
+	// CopyBeside is set while the replica's snapshot is still being sent over a second connection.
+	CopyBeside bool
+	// Received is the total bytes read from the replica. While it loads, it sends empty lines instead of acknowledgements.
+	Received uint64
 
-	copy    *Copy // that it waits for, or is sent; nil before and after
+	// copy is the snapshot that the replica waits for or is being sent; nil before and after.
+	copy    *Copy
 	askedMs clock.Instant
 	refused bool
-	onAck   bool          // the stream begins with its next acknowledgement
-	movedMs clock.Instant // when it last took something of its copy, as far as anybody has seen
-	movedAt int64         // and where it was then
-	heardMs clock.Instant // when Received last grew, or its copy was last being sent beside
-	heard   uint64        // Received then
+	// onAck is set if the stream starts at the replica's next acknowledgement.
+	onAck bool
+	// movedMs is when the replica was last seen to make progress with its snapshot.
+	movedMs clock.Instant
+	// movedAt is the value of CopyAt at movedMs.
+	movedAt int64
+	// heardMs is when Received last grew, or CopyBeside was last set.
+	heardMs clock.Instant
+	// heard is the value of Received at heardMs.
+	heard uint64
 }
 
-// Refused reports whether it has been told that there is no copy: it goes when it has heard that.
+// Refused reports whether the replica's snapshot could not be started. It is disconnected once the error has been sent.
 func (f *Follower) Refused() bool { return f.refused }
 
-// Copy is the copy that it waits for, or is sent.
+// Copy returns the snapshot that the replica waits for or is being sent, or nil.
 func (f *Follower) Copy() *Copy { return f.copy }
 
-// Primary decides for all who copy the server.
+// Primary is the state machine that decides about all replicas of the server.
 type Primary struct {
 	followers []*Follower
 	seconds   int64
-	aloneMs   clock.Instant // since when nobody follows
-	fileOurs  bool          // the data file was made for replicas only
+	// aloneMs is since when there has been no replica, for repl-backlog-ttl.
+	aloneMs clock.Instant
+	// fileOurs is set if the RDB file was written only for replicas, and rdb-del-sync-files may delete it.
+	fileOurs bool
 
-	w   World // of the present step
+	// w, now and out are the inputs and the output of the current Step.
+	w   World
 	now clock.Instant
 	out []Action
 }
 
-// Step takes in what happened at time nowMs, and says what is to be done.
+// Step handles ev, which happened at nowMs, and returns the actions to carry out.
 func (p *Primary) Step(ev Event, w World, nowMs clock.Instant) []Action {
 	p.w = w
 	p.now = nowMs
@@ -94,8 +109,8 @@ func (p *Primary) warn(format string, args ...any) {
 
 func (p *Primary) secondsSince(ms clock.Instant) int64 { return p.now.SecondsSince(ms) }
 
-// sent: a replica has its copy. One that was sent bytes without a length finds their end by comparing the last ones it
-// has got with a mark, so nothing may follow before it has said that it did.
+// sent handles a replica that has been sent its whole snapshot. After a diskless snapshot, the replica finds the end by
+// comparing the last bytes received with the EOF mark, so the stream must wait until it acknowledges.
 func (p *Primary) sent(f *Follower) {
 	byFile := f.copy.ByFile
 	switch {
@@ -117,7 +132,8 @@ func (p *Primary) acked(f *Follower) {
 	}
 }
 
-// putOnline ends a full copy. It returns false for a replica that wanted no more than that.
+// putOnline completes a replica's full sync. It returns false if the replica wanted only the snapshot, and not the
+// stream.
 func (p *Primary) putOnline(f *Follower) bool {
 	f.copy = nil
 	if f.RDBOnly {
@@ -132,10 +148,10 @@ func (p *Primary) putOnline(f *Follower) bool {
 	return true
 }
 
-// gone takes a replica out, and ends its copy if nobody else wants that.
+// gone removes a disconnected replica, and cancels its snapshot if no other replica needs it.
 func (p *Primary) gone(f *Follower) {
 	p.followers = slices.DeleteFunc(p.followers, func(o *Follower) bool { return o == f })
-	if f.onAck && f.Version == 0 { // which servers tell since Valkey 8.0
+	if f.onAck && f.Version == 0 { // Replicas report their version since Valkey 8.0.
 		p.warn("Replica %s disconnected without loading its copy. Redis 7.0 and older cannot read it: upgrade such a "+
 			"replica to Valkey 7.2 or Redis 7.2 at least", f.Name)
 	}
@@ -148,14 +164,14 @@ func (p *Primary) gone(f *Follower) {
 		// Matched by Valkey's tests: the whole text.
 		p.note("Diskless rdb transfer, last replica dropped, killing fork child.")
 	case p.w.SavePoints:
-		return // it is a save as good as any
+		return // With save points configured, the save is useful anyway.
 	default:
 		p.note("Stopping the save: no replica waits for it, and persistence is off")
 	}
 	p.do(Abort{Copy: c})
 }
 
-// second looks after everybody once a second.
+// second does the once-a-second work: PINGs, timeouts, pending full syncs, and releasing the RDB file and the backlog.
 func (p *Primary) second() {
 	w := &p.w
 	if p.seconds%w.PingPeriod == 0 && len(p.followers) > 0 && !w.Replica && !w.Quiet {
@@ -176,8 +192,8 @@ func (p *Primary) second() {
 	}
 }
 
-// lookAfter tells a replica that waits for its copy that it is not forgotten, and drops one that says nothing, or takes
-// nothing of its copy and so keeps others waiting.
+// lookAfter sends a keepalive to a replica that waits for its snapshot. It disconnects a replica that has been silent
+// for repl-timeout, or has read none of its snapshot for that long and so keeps others waiting.
 func (p *Primary) lookAfter(f *Follower) {
 	if f.Received != f.heard || f.CopyBeside {
 		f.heard, f.heardMs = f.Received, p.now
@@ -194,7 +210,8 @@ func (p *Primary) lookAfter(f *Follower) {
 	case f.State != session.ReplicaWaitEnd && f.State != session.ReplicaSendBulk:
 	case f.CopyAt != f.movedAt || !f.CopyWaits || f.movedMs == 0:
 		f.movedAt, f.movedMs = f.CopyAt, p.now
-	case f.State == session.ReplicaSendBulk && p.secondsSince(f.heardMs) <= p.w.Timeout: // slow, and in no one's way
+	case f.State == session.ReplicaSendBulk && p.secondsSince(f.heardMs) <= p.w.Timeout:
+		// Slow but alive, and reading from a file holds up no other replica.
 	case p.secondsSince(f.movedMs) > p.w.Timeout:
 		// Matched by Valkey's tests: the whole text.
 		p.warn("Disconnecting timedout replica (full sync): %s", f.Name)
@@ -202,7 +219,8 @@ func (p *Primary) lookAfter(f *Follower) {
 	}
 }
 
-// removeFile removes the data file of a server that keeps none for itself, when it has served the replicas.
+// removeFile implements rdb-del-sync-files: on a server without persistence, it deletes the RDB file once no replica
+// needs it.
 func (p *Primary) removeFile() {
 	switch {
 	case !p.w.RemoveFiles:

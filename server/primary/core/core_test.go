@@ -14,18 +14,18 @@ import (
 	"valkey/server/primary/core"
 )
 
-// TestScripts runs testdata. A `run` leads one primary through a line of input after the other, and shows what it does.
-// What a line starts is begun at once, unless the world says `refuses`. Time stands still but for `wait`, which lets
-// every second pass.
+// TestScripts runs the scripts in testdata. A `run` feeds one primary its input line by line, and shows the actions. A
+// snapshot that is started begins at once, unless the world says `refuses`. Time advances only in `wait`, one second at
+// a time.
 //
-//	world keys=9 bytes=1000000 diskless delay=5 ...   what the server is like; see the script's world
+//	world keys=9 bytes=1000000 diskless delay=5 ...   the server's state; see the script's world
 //	ask r1 [eof] [psync2] [rdb-only] [channel] [no-data] [version=0x080100]
 //	resume r1 [loads]
-//	made [failed]         the latest copy
+//	made [failed]         the latest snapshot ends
 //	sent r1, ack r1, gone r1, idle
-//	taken r1 1000         how far it is in its copy; there is more for it
-//	says r1               it sends an empty line
-//	beside r1 [over]      its copy is being sent over another connection, or is over
+//	taken r1 1000         r1 has been sent 1000 bytes of its snapshot, and more is ready
+//	says r1               r1 sends an empty line
+//	beside r1 [over]      r1's snapshot is being sent over another connection, or that has ended
 //	wait 3s
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
@@ -51,7 +51,7 @@ type script struct {
 	nowMs    clock.Instant
 }
 
-// words are what stands behind the verb of a line.
+// words holds the arguments that follow the verb of a script line, by name.
 type words map[string]string
 
 func (w words) has(name string) bool { _, ok := w[name]; return ok }

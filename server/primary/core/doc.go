@@ -1,4 +1,5 @@
-// Package core decides how a primary serves those who copy it: who shares a copy of the data and when that begins, what
-// follows when it is made, sent or broken off, and who has been silent for too long. It is pure: events and time go in,
-// actions come out. The shell around it is package primary; testdata has the decisions as scripts.
+// Package core decides how a primary serves its replicas: which of them share the snapshot of a full sync (a [Copy])
+// and when it starts, what happens when it is written, sent or broken off, and which replicas have timed out. It also
+// has the rules of FAILOVER and SHUTDOWN. It is pure: events and time go in, actions come out. The shell around it is
+// package primary; testdata has the decisions as scripts.
 package core

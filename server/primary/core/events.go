@@ -2,58 +2,68 @@ package core
 
 import "valkey/store/envelope"
 
-// World is what the rules are told of the server at a moment.
+// World is the server's state and settings, as passed to each Step.
 type World struct {
-	Saving  bool // the data file is being written
-	Copying bool // a copy goes straight to replicas
-	Busy    bool // a snapshot is being made, for whatever purpose, or a command has yielded: no copy can begin
-	Replica bool // the server copies another one
+	// Saving is set while the RDB file is being written.
+	Saving bool
+	// Copying is set while the snapshot of a diskless full sync is being made.
+	Copying bool
+	// Busy is set while no new snapshot can start: one is running, for whatever purpose, or a command has yielded.
+	Busy bool
+	// Replica is set if this server is itself a replica.
+	Replica bool
 
-	Keys     int
-	Bytes    int64 // of data
-	SlowSave bool  // tests have it take time
+	Keys int
+	// Bytes is the memory that the data takes.
+	Bytes int64
+	// SlowSave is set if rdb-key-save-delay slows snapshots down, as in tests.
+	SlowSave bool
 
 	Diskless     bool  // repl-diskless-sync
 	DelaySeconds int64 // repl-diskless-sync-delay
-	Enough       int64 // repl-diskless-sync-max-replicas, 0 for no number
+	Enough       int64 // repl-diskless-sync-max-replicas; 0 means no limit
 	Timeout      int64 // repl-timeout, seconds
 	PingPeriod   int64 // repl-ping-replica-period, seconds
 
-	Persistent  bool // the server saves for itself: it has save points, or an append-only file
+	// Persistent is set if the server has save points or an append-only file.
+	Persistent  bool
 	SavePoints  bool
 	RemoveFiles bool           // rdb-del-sync-files
 	FileCodec   envelope.Codec // rdbcompression
 
-	Backlog    bool  // there is one
-	BacklogTTL int64 // seconds; 0 for ever
+	// Backlog is set if the server has a replication backlog.
+	Backlog bool
+	// BacklogTTL is repl-backlog-ttl in seconds; 0 keeps the backlog forever.
+	BacklogTTL int64
 	Loading    bool
-	Quiet      bool // a failover waits for replicas to be where the primary is: the stream must not grow
+	// Quiet is set while a failover waits for replicas to catch up, so that the stream must not grow.
+	Quiet bool
 }
 
-// Event is what happens.
+// Event is an input of [Primary.Step].
 type Event interface{ event() }
 
 type (
-	// Asked says that a replica needs a copy of everything.
+	// Asked says that a replica needs a full sync.
 	Asked struct{ F *Follower }
-	// Resumed says that one goes on where it was.
+	// Resumed says that a replica has resumed with a partial resync.
 	Resumed struct{ F *Follower }
-	// Begun says that the copy of a Start begins now.
+	// Begun says that the snapshot of a Start action has begun.
 	Begun struct{ Start }
-	// Refused says that it cannot.
+	// Refused says that the snapshot of a Start action could not begin.
 	Refused struct{ Start }
-	// Made says that a copy is written, or that it failed.
+	// Made says that a snapshot has been written completely, or has failed.
 	Made struct {
 		Copy   *Copy
 		Failed bool
 	}
-	// Sent says that a replica was sent all of its copy.
+	// Sent says that a replica has been sent its whole snapshot.
 	Sent struct{ F *Follower }
-	// Acked says that a replica has told how far it is.
+	// Acked says that a replica has acknowledged an offset.
 	Acked struct{ F *Follower }
 	// Gone says that a replica's connection is closed.
 	Gone struct{ F *Follower }
-	// Idle says that a snapshot is over: a copy may begin.
+	// Idle says that a snapshot has ended, so that the next full sync may start.
 	Idle struct{}
 	// Second comes once a second.
 	Second struct{}
@@ -70,37 +80,38 @@ func (Gone) event()    {}
 func (Idle) event()    {}
 func (Second) event()  {}
 
-// Action is what is to be done, in order.
+// Action is an output of [Primary.Step]. The shell carries the actions out in order.
 type Action interface{ action() }
 
 type (
-	// Start makes a copy for a group of replicas: Begun or Refused follows.
+	// Start begins a snapshot for a group of replicas. The shell answers with Begun or Refused.
 	Start struct {
 		Copy  *Copy
 		Group []*Follower
 	}
-	// Await tells a replica that its copy is being made, and keeps the stream from there on.
+	// Await tells a replica that its full sync has begun, and retains the stream from the snapshot's offset on.
 	Await struct {
 		F    *Follower
 		Copy *Copy
 	}
-	// Refuse tells a replica that there will be no copy, and closes its connection then.
+	// Refuse tells a replica that its full sync has failed, and then closes its connection.
 	Refuse struct{ F *Follower }
-	// SendFile sends it the data file.
+	// SendFile sends the RDB file to a replica.
 	SendFile struct{ F *Follower }
-	// Stream has it follow.
+	// Stream starts sending the replication stream to a replica.
 	Stream struct{ F *Follower }
-	// SignOfLife tells it that it is not forgotten.
+	// SignOfLife sends a keepalive newline to a replica that waits for its snapshot.
 	SignOfLife struct{ F *Follower }
-	// Drop closes its connection.
+	// Drop closes a replica's connection at once.
 	Drop struct{ F *Follower }
-	// Dismiss closes it once the socket has all its output. TLS may still hold the end of a copy that counts as sent.
+	// Dismiss closes a replica's connection once all its output has reached the socket. TLS may still buffer the end of a
+	// snapshot that counts as sent.
 	Dismiss struct{ F *Follower }
-	// Abort gives up a copy that nobody waits for any more.
+	// Abort cancels a snapshot that no replica waits for any more.
 	Abort struct{ Copy *Copy }
-	// Ping adds a sign of life to the stream.
+	// Ping appends a PING to the stream, as a keepalive.
 	Ping struct{}
-	// RemoveFile removes the data file.
+	// RemoveFile deletes the RDB file.
 	RemoveFile struct{}
 	// FreeBacklog removes the backlog.
 	FreeBacklog struct{}

@@ -8,54 +8,61 @@ import (
 	"valkey/internal/clock"
 )
 
-// FailoverState is how the handing over of a primary's role stands; the words are INFO's.
+// FailoverState is the progress of a FAILOVER command, spelled as INFO shows it.
 type FailoverState string
 
-// The states.
+// The states of a FAILOVER.
 const (
 	NoFailover     FailoverState = "no-failover"
 	WaitingForSync FailoverState = "waiting-for-sync"
 	HandingOver    FailoverState = "failover-in-progress"
 )
 
-// failoverLookMs is the time between two looks at a failover that waits.
+// failoverLookMs is the polling interval of a failover that waits for a replica.
 const failoverLookMs = 100
 
-// Failover hands a primary's role to a replica: it waits, while writes are held back, until one has everything. The
-// zero value is none.
+// Failover is the state of a FAILOVER command, which hands the primary's role to a replica. It waits, with writes
+// paused, until a replica has the whole stream. The zero value means that no failover is running.
 type Failover struct {
-	BySentinel bool // A sentinel has ordered it.
+	// BySentinel is set if a sentinel has ordered the failover.
+	BySentinel bool
 
-	Host  string // of the target, "" while any replica will do
-	Port  int
-	Force bool          // hand over when the time is over
-	EndMs clock.Instant // of the waiting, 0 for never
+	// Host and Port are the target's address. Host is "" while any replica will do.
+	Host string
+	Port int
+	// Force hands over at the timeout even if the target has not caught up.
+	Force bool
+	// EndMs is when the wait times out, or 0 for never.
+	EndMs clock.Instant
 
-	state    FailoverState
-	asked    bool  // the replicas have been asked how far they are
-	from, to int64 // of the stream: the question
+	state FailoverState
+	// asked is set once REPLCONF GETACK has been sent to the replicas.
+	asked bool
+	// from and to are the stream offsets at which that GETACK begins and ends.
+	from, to int64
 }
 
 // Candidate is a replica that may take over.
 type Candidate struct {
 	Host string
 	Port int
-	Ack  int64 // up to which offset it has the stream
+	// Ack is the offset that the replica has acknowledged.
+	Ack int64
 }
 
-// Decision is what comes next of a failover.
+// Decision is what the shell must do next in a failover.
 type Decision int
 
-// The decisions.
+// The results of [Failover.Next].
 const (
 	Wait         Decision = iota
-	Question              // ask the replicas how far they are, and say where in the stream: Asked
-	HandOver              // to Host and Port, which has everything
-	HandOverLate          // to Host and Port: the time is over, and that is forced
-	GiveUp                // the time is over
+	Question              // Send REPLCONF GETACK, and pass its offsets to Asked.
+	HandOver              // Hand over to Host and Port, which has caught up.
+	HandOverLate          // Hand over to Host and Port, because the wait has timed out and Force is set.
+	GiveUp                // Abort, because the wait has timed out.
 )
 
-// State is how it stands.
+// State returns the progress of the failover.
 func (f *Failover) State() FailoverState {
 	if f.state == "" {
 		return NoFailover
@@ -63,18 +70,18 @@ func (f *Failover) State() FailoverState {
 	return f.state
 }
 
-// Begin has it wait.
+// Begin starts waiting for a replica to catch up.
 func (f *Failover) Begin() { f.state = WaitingForSync }
 
-// Asked says which part of the stream is the question. Some replicas answer that as they read it, and so with the
-// offset before it.
+// Asked records the stream offsets at which the REPLCONF GETACK begins and ends. Some replicas answer it while they
+// execute it, and so report the offset before it.
 func (f *Failover) Asked(from, to int64) {
 	f.asked = true
 	f.from = from
 	f.to = to
 }
 
-// NextMs is when to look again if nothing happens.
+// NextMs returns when to call Next again if nothing else happens, or 0 if the failover is not waiting.
 func (f *Failover) NextMs(nowMs clock.Instant) clock.Instant {
 	if f.state != WaitingForSync {
 		return 0
@@ -82,12 +89,12 @@ func (f *Failover) NextMs(nowMs clock.Instant) clock.Instant {
 	return nowMs + failoverLookMs
 }
 
-// Next decides, given all replicas and the end of the stream.
+// Next returns the next step of the failover, given all replicas and the primary's replication offset.
 func (f *Failover) Next(all []Candidate, offset int64, nowMs clock.Instant) Decision {
 	if f.state != WaitingForSync {
 		return Wait
 	}
-	if !f.asked { // who is not asked says it once a second, while all writers wait
+	if !f.asked { // Unasked, replicas acknowledge only once a second, while all writers wait.
 		return Question
 	}
 	if offset == f.to {
@@ -115,7 +122,7 @@ func (f *Failover) Wants(c Candidate) bool {
 	return f.Host == "" || strings.EqualFold(f.Host, c.Host) && f.Port == c.Port
 }
 
-// Target names who is to take over.
+// Target describes the replica that is to take over, for the log.
 func (f *Failover) Target() string {
 	if f.Host == "" {
 		return "any replica"

@@ -7,7 +7,8 @@ import (
 	"valkey/server/primary/core"
 )
 
-// TestFailover leads failovers to their ends: the stream stands at 100 when the replicas are asked, in 37 bytes.
+// TestFailover runs failovers to their ends. The stream is at offset 100 when the 37 bytes of REPLCONF GETACK are
+// appended.
 func TestFailover(t *testing.T) {
 	const at, asked, endMs = 100, 137, 5000
 	one, two := core.Candidate{Host: "a", Port: 1}, core.Candidate{Host: "b", Port: 2}

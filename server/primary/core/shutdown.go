@@ -2,35 +2,42 @@ package core
 
 import "valkey/internal/clock"
 
-// Shutdown is the end of a server on its way: it waits, while writes are held back, until the replicas have everything.
-// The zero value is a server that keeps running.
+// Shutdown is the state of a shutdown in progress, which waits, with writes paused, until the replicas have the whole
+// stream. The zero value is a server that keeps running.
 type Shutdown struct {
-	UntilMs clock.Instant // when the wait for replicas ends; 0 while there is none
-	Done    bool          // the data is safe: nothing may change it any more
+	// UntilMs is when the wait for replicas times out. It is 0 while there is no such wait.
+	UntilMs clock.Instant
+	// Done is set once the data has been saved; nothing may change it afterwards.
+	Done bool
 }
 
-// Ending is how the server stands when its end is decided.
+// Ending is the server state from which the steps of a shutdown are decided.
 type Ending struct {
-	Signalled bool // a signal asks for the end
-	Lagging   bool // a replica lacks a part of the stream
-	Scripting bool // a script is in the middle of its changes
+	// Signalled is set if a signal has requested a shutdown.
+	Signalled bool
+	// Lagging is set if there is something to wait for, such as a replica that lacks part of the stream.
+	Lagging bool
+	// Scripting is set while a script is running, whose changes may be incomplete.
+	Scripting bool
 	Loading   bool
-	Paused    bool // background work is
+	// Paused is set while DEBUG has paused the server's background work.
+	Paused bool
 }
 
-// ShutdownStep is what comes next of a shutdown.
+// ShutdownStep is what the shell must do next in a shutdown.
 type ShutdownStep int
 
-// The steps.
+// The results of [Shutdown.Begin] and [Shutdown.Next].
 const (
-	Serve        ShutdownStep = iota // or keep waiting
-	ObeySignal                       // Begin, with the options that are configured for it
-	StopScript                       // before the signal is obeyed
-	AwaitReplica                     // hold writers back, and ask the replicas how far they are
-	Finish                           // make the data safe; then set Done, or Cancel
+	Serve        ShutdownStep = iota // Do nothing: keep serving, or keep waiting.
+	ObeySignal                       // Call Begin, with the options that are configured for the signal.
+	StopScript                       // Stop the running script, so that the signal can be obeyed.
+	AwaitReplica                     // Pause writes, and ask the replicas for their offsets.
+	Finish                           // Save the data; then set Done, or call Cancel on failure.
 )
 
-// Begin decides when the end is asked for. With a timeout of 0 it does not wait.
+// Begin returns the first step of a shutdown that has just been requested. With a timeoutMs of 0 it does not wait for
+// replicas.
 func (s *Shutdown) Begin(e Ending, timeoutMs int64, nowMs clock.Instant) ShutdownStep {
 	switch {
 	case s.UntilMs != 0:
@@ -42,7 +49,7 @@ func (s *Shutdown) Begin(e Ending, timeoutMs int64, nowMs clock.Instant) Shutdow
 	return AwaitReplica
 }
 
-// Next decides at the end of a batch.
+// Next returns the next step. It is called at the end of a batch.
 func (s *Shutdown) Next(e Ending, nowMs clock.Instant) ShutdownStep {
 	switch waits := s.UntilMs != 0; {
 	case s.Done, e.Paused:
@@ -63,8 +70,8 @@ func (s *Shutdown) Cancel() (waited bool) {
 	return waited
 }
 
-// Saves reports whether the data is saved at the end, given the options and whether there are save points. Half of the
-// data must not replace the whole, so nothing is saved during a load.
+// Saves reports whether the shutdown saves the data, given its SAVE and NOSAVE options and whether there are save
+// points. Nothing is saved during a load, since partial data must not overwrite a complete file.
 func (e Ending) Saves(save, noSave, savePoints bool) bool {
 	return !e.Loading && (save || savePoints && !noSave)
 }

@@ -2,30 +2,35 @@ package core
 
 import "valkey/internal/clock"
 
-// Succession is the wait of a stopping primary for its sentinels to hand its role over. The server keeps serving
-// meanwhile. The zero value is a server that has not asked for one.
+// Succession is the state of a primary that is shutting down, and first waits for its sentinels to promote a replica.
+// The server keeps serving meanwhile. The zero value is a server that has not asked for a successor.
 type Succession struct {
 	asked, over bool
-	beginByMs   clock.Instant // The hand-over has to have begun by this time.
-	endByMs     clock.Instant // The wait ends at this time in any case.
+	// beginByMs is when the wait ends unless the hand-over has begun.
+	beginByMs clock.Instant
+	// endByMs is when the wait ends in any case.
+	endByMs clock.Instant
 }
 
 const (
-	// successionBeginMs covers an election among the sentinels, whose leader may be stopping with the same machine.
+	// successionBeginMs is how long the sentinels have to begin the hand-over. It allows for an election, since their
+	// leader may be stopping with the same machine.
 	successionBeginMs = 3000
 	// successionSettleMs is how long a former primary waits for the sentinels' last order, which saves its new role.
 	successionSettleMs = 1000
 )
 
-// Prospects is how the server stands during a Succession.
+// Prospects is the server state from which a Succession decides whether to keep waiting.
 type Prospects struct {
-	Possible    bool // It is a primary with a sentinel and an online replica.
+	// Possible is set if the server is a primary with a sentinel and an online replica.
+	Possible    bool
 	FailingOver bool
 	Replica     bool
-	Settled     bool // The sentinels have ended their pause, and front ports have taken their sessions.
+	// Settled is set once the sentinels have ended their write pause, and front ports have moved their sessions away.
+	Settled bool
 }
 
-// Ask begins the wait, and reports false if there is no point in one or there has been one.
+// Ask begins the wait. It returns false if no successor is possible, timeoutMs is 0, or the server has asked before.
 func (s *Succession) Ask(p Prospects, timeoutMs int64, nowMs clock.Instant) bool {
 	if s.asked || timeoutMs == 0 || !p.Possible && !p.FailingOver {
 		return false
@@ -37,7 +42,7 @@ func (s *Succession) Ask(p Prospects, timeoutMs int64, nowMs clock.Instant) bool
 // Waiting reports whether the wait has begun and not ended.
 func (s *Succession) Waiting() bool { return s.asked && !s.over }
 
-// Step ends the wait if that is due.
+// Step ends the wait once the hand-over is complete, has become impossible, or has timed out.
 func (s *Succession) Step(p Prospects, nowMs clock.Instant) {
 	switch {
 	case nowMs >= s.endByMs:
