@@ -5,15 +5,16 @@ import (
 	"sync/atomic"
 )
 
-// AsideCommand and one argument are a message that a primary sends between two commands of its stream. It counts for no
-// offset.
+// AsideCommand is the name of an aside message: a command with one argument that a primary sends between two commands
+// of its stream, and that does not advance the replication offset.
 const AsideCommand = "ASIDE"
 
-// asideKept is how many bytes of messages an Aside keeps that no reader needs. It sets the size of the blocks.
+// asideKept is how many bytes of messages an Aside retains after all readers have read them. It also determines the
+// size of the blocks.
 const asideKept = 256 << 10
 
-// Aside is a log of messages that must reach a replica before the part of the stream that was made with them. So its
-// readers take the stream only as far as it is sealed. All methods but Sealed want the engine lock.
+// Aside is a log of messages that must reach a replica before the part of the stream that was produced with them. So
+// its readers read the stream only up to the last seal (see [Aside.Seal]). All methods but Sealed need the engine lock.
 type Aside struct {
 	log    *History
 	header []byte
@@ -28,7 +29,7 @@ func NewAside() *Aside {
 	return a
 }
 
-// AppendAside appends a message that is made of parts, in wire form.
+// AppendAside appends to b the RESP encoding of one message, whose content is the concatenation of parts.
 func AppendAside(b []byte, parts ...[]byte) []byte {
 	b = appendAsideHeader(b, parts)
 	for _, part := range parts {
@@ -49,7 +50,8 @@ func appendAsideHeader(b []byte, parts [][]byte) []byte {
 // asideCopiedMax is the longest part of a message that is copied.
 const asideCopiedMax = 1 << 20
 
-// Add adds a message that is made of parts. One of over a MiB is not copied, and must never change.
+// Add appends one message, the concatenation of parts. A part of over a MiB is not copied, so the caller must never
+// modify it.
 func (a *Aside) Add(parts ...[]byte) {
 	a.header = appendAsideHeader(a.header[:0], parts)
 	a.log.write(a.header)
@@ -63,7 +65,7 @@ func (a *Aside) Add(parts ...[]byte) {
 	a.log.write(a.header[len(a.header)-len("\r\n"):])
 }
 
-// link is write for bytes that become a block themselves.
+// link appends data like write, but without a copy: the slice becomes a block.
 func (h *History) link(data []byte) {
 	b := &block{start: h.offset, data: data}
 	b.used.Store(int64(len(data)))
@@ -74,8 +76,8 @@ func (h *History) link(data []byte) {
 	h.memory += b.memory()
 }
 
-// Seal says that the log has all messages for the stream up to an offset, which lies between two commands. It reports
-// whether messages have been added since the last call.
+// Seal declares that the log has all messages for the stream up to offset, which must lie between two commands. It
+// reports whether messages have been added since the last call.
 func (a *Aside) Seal(offset int64) (hasGrown bool) {
 	a.sealedLog.Store(a.log.offset)
 	a.sealedStream.Store(offset)
@@ -83,17 +85,19 @@ func (a *Aside) Seal(offset int64) (hasGrown bool) {
 	return a.log.TakeGrown()
 }
 
-// Sealed returns how far a reader may take the stream, once it has taken the log up to the other offset.
+// Sealed returns the last seal. A reader may send the stream up to the offset stream once it has sent the messages up
+// to the offset log.
 func (a *Aside) Sealed() (stream, log int64) {
-	stream = a.sealedStream.Load() // It comes first, as the log may be further than that needs, but never behind.
+	// Load stream first: a concurrent Seal can then make log newer than stream, but never older.
+	stream = a.sealedStream.Load()
 	return stream, a.sealedLog.Load()
 }
 
-// Read begins to read at the end of the log.
+// Read returns a reader that starts at the current end of the log.
 func (a *Aside) Read() *Reader { return a.log.Read(a.log.offset) }
 
-// End is History.End.
+// End releases a reader of the log; see [History.End].
 func (a *Aside) End(r *Reader) { a.log.End(r) }
 
-// Age is History.Age.
+// Age frees the log's unused spare blocks; see [History.Age].
 func (a *Aside) Age() { a.log.Age() }

@@ -2,10 +2,12 @@ package repl
 
 import "sync/atomic"
 
-// block is a piece of the stream. The writer, under the engine lock, fills it and then raises used; readers in other
-// goroutines look at no byte beyond used. A block is closed by its successor, which is set once, while still empty.
+// block is a piece of the backlog. The writer, under the engine lock, copies bytes into data and then raises used;
+// readers in other goroutines never read beyond used. Setting next closes the block. That happens once, while the
+// successor is still empty.
 type block struct {
-	start int64 // offset in the stream of the first byte
+	// start is the stream offset of data[0].
+	start int64
 	data  []byte
 	used  atomic.Int64
 	next  atomic.Pointer[block]
@@ -14,7 +16,7 @@ type block struct {
 func (b *block) end() int64  { return b.start + b.used.Load() }
 func (b *block) memory() int { return len(b.data) + blockOverhead }
 
-// fill takes as much of p as there is room for.
+// fill appends as much of p as fits, and returns the number of bytes copied.
 func (b *block) fill(p []byte) int {
 	used := b.used.Load()
 	n := copy(b.data[used:], p)

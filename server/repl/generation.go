@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Generations is how many generations there are. A history's generation is a small number that tells a primary from
-// those before it. It is a part of the id, so it reaches replicas and files in every release's formats.
+// Generations is the number of distinct generations. A generation is a small number that tells a primary from its
+// predecessors. It is encoded in the replication id, so it reaches replicas and files in every release's formats.
 const Generations = 1 << 11
 
 // generationDigits is how many digits at the end of an id hold its generation.
@@ -20,14 +20,15 @@ func generationOf(id string) uint64 {
 	return n % Generations
 }
 
-// newIDOf is NewID for a given generation.
+// newIDOf returns a random replication id with the given generation.
 func newIDOf(generation uint64) string {
 	return fmt.Sprintf("%s%0*x", NewID()[generationDigits:], generationDigits, generation%Generations)
 }
 
-// successorID makes the id of a history that continues another. Two steps never go full circle, so its generation
-// differs from the last two. The step is random, because two servers may continue the same history.
+// successorID returns the replication id for a history that continues id. The generation advances by less than half of
+// Generations, so it differs from the last two. The step is random, because two servers may continue the same history.
 func successorID(id string) string {
-	step := 1 + generationOf(NewID())%(Generations/2-1) // The simulator seeds the source of ids, and no other.
+	// The randomness comes from NewID, the only source that the simulator seeds.
+	step := 1 + generationOf(NewID())%(Generations/2-1)
 	return newIDOf(generationOf(id) + step)
 }

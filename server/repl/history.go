@@ -10,75 +10,85 @@ import (
 	"valkey/internal/invariant"
 )
 
-// NoID is the second id of a history that has none.
+// NoID is the value of the second replication id when there is none.
 const NoID = "0000000000000000000000000000000000000000"
 
-// NewID makes the id of a new history: 40 hexadecimal digits that no other server has.
+// NewID returns a new replication id: 40 random hexadecimal digits.
 func NewID() string {
 	var id [20]byte
 	rand.Read(id[:]) // never fails
 	return hex.EncodeToString(id[:])
 }
 
-// AnyDB is the database of what needs none selected: the engine's AnyDB.
+// AnyDB is the database number for a command that needs no SELECT. It equals the engine's AnyDB.
 const AnyDB = -1
 
-// History is what a server can tell others about how its data came to be: a stream of commands with an id and an
-// offset, and as much of its end as the backlog holds. Offsets count the bytes before a place, from 0; Valkey's wire
-// counts them from 1. All methods want the engine lock.
+// History is a server's replication stream: its replication id, its offset, and the backlog, which holds the most
+// recent bytes. An offset is the number of bytes before a position, and so counts from 0; a "wire offset", as in PSYNC,
+// counts from 1. All methods need the engine lock.
 type History struct {
 	id, id2 string
-	second  int64  // the wire offset up to which id2 is good, -1 for none
+	// second is the wire offset up to which id2 is valid, or -1 if there is no id2.
+	second  int64
 	earlier []Span // see Earlier
 	offset  int64
-	db      int    // The stream has selected this database, or none if it is AnyDB.
-	selects bool   // the next command that runs in a database selects it first
+	// db is the database that the stream has selected, or AnyDB for none.
+	db int
+	// selects forces a SELECT before the next command that needs a database.
+	selects bool
 	behind  bool   // see SetBehind
-	ahead   int64  // See SetAhead.
-	breaks  uint64 // See Breaks.
+	ahead   int64  // see SetAhead
+	breaks  uint64 // see Breaks
 	source  Source
 	missed  Missed
 	record  record
 	holder  Holder
-	unled   bool // See SetUnled.
+	unled   bool // see SetUnled
 
 	withheld atomic.Bool // see Withhold
 
-	limit      int64
-	kept       int64  // See Keep.
-	head, tail *block // the backlog; nil while there is none
-	bytes      int64  // in it
-	memory     int
-	shared     atomic.Pointer[block] // the tail, for readers
-	readers    []*Reader
-	spares     []*block
-	sparesIdle int   // how many of them were not needed since the last Age
-	dubious    int64 // a reader that was ended may still look at the block of this place
-	grown      bool
+	limit int64
+	kept  int64 // see Keep
+	// head and tail are the oldest and the newest block of the backlog, or nil if there is no backlog.
+	head, tail *block
+	// bytes is the number of stream bytes in the backlog.
+	bytes  int64
+	memory int
+	// shared publishes tail to readers, which take no lock.
+	shared  atomic.Pointer[block]
+	readers []*Reader
+	spares  []*block
+	// sparesIdle is how many of the spare blocks have not been needed since the last Age.
+	sparesIdle int
+	// dubious is the highest offset at which a reader was ended, or -1. Such a reader may still access its block, so
+	// blocks that start at or before this offset are not reused.
+	dubious int64
+	grown   bool
 }
 
-// New begins a history that holds no bytes yet.
+// New returns an empty history with the replication id id. It has no backlog until Activate is called.
 func New(id string, backlogBytes int64) *History {
 	return &History{id: id, id2: NoID, second: -1, db: AnyDB, limit: backlogBytes, dubious: -1}
 }
 
-// ID is the history's id.
+// ID returns the current replication id.
 func (h *History) ID() string { return h.id }
 
-// Second is the id of the history that this one continues, and the wire offset up to which the two are the same; NoID
-// and -1 when there is none.
+// Second returns the previous replication id, and the wire offset up to which a replica may resume with it. They are
+// NoID and -1 if there is none.
 func (h *History) Second() (id string, offset int64) { return h.id2, h.second }
 
-// Offset is how many bytes the stream has had.
+// Offset returns the replication offset: the total length of the stream so far.
 func (h *History) Offset() int64 { return h.offset }
 
 // DB is the database that the stream has selected, AnyDB if none.
 func (h *History) DB() int { return h.db }
 
-// Active reports whether there is a backlog. Without one nothing is kept, and nobody can follow.
+// Active reports whether there is a backlog. Without one, appended bytes are not stored, and no replica can read the
+// stream.
 func (h *History) Active() bool { return h.tail != nil }
 
-// First is the wire offset of the oldest byte of the backlog, and Len how many there are; 0 and 0 without one.
+// First returns the wire offset of the oldest byte in the backlog, or 0 if there is no backlog.
 func (h *History) First() int64 {
 	if h.tail == nil {
 		return 0
@@ -89,27 +99,28 @@ func (h *History) First() int64 {
 // Len is how many bytes the backlog holds.
 func (h *History) Len() int64 { return h.bytes }
 
-// Memory is what the backlog takes, with all that readers still need of it.
+// Memory returns the bytes that the backlog occupies, including the blocks that are kept only for slow readers.
 func (h *History) Memory() int { return h.memory }
 
 // SetLimit changes how many bytes the backlog keeps beyond what readers need.
 func (h *History) SetLimit(bytes int64) {
 	h.limit = bytes
 	if h.tail != nil && len(h.tail.data) > h.blockBytes() {
-		// The tail is never trimmed, and may have room for many times the new limit.
+		// Start a new tail: the tail is never trimmed, and its capacity may be many times the new limit.
 		h.spares, h.sparesIdle = nil, 0
 		h.extend()
 	}
 	h.trim()
 }
 
-// KeepNothing is the argument of Keep that leaves the backlog to its limit and its readers.
+// KeepNothing is the argument of Keep that cancels an earlier Keep.
 const KeepNothing = 0
 
-// Keep has the backlog keep the stream from an offset on, beyond its limit, for a replica that may come for it.
+// Keep makes the backlog retain the stream from offset on, even beyond its limit, for a replica that may reconnect and
+// need it.
 func (h *History) Keep(offset int64) { h.kept = offset }
 
-// Activate makes an empty backlog at the present offset, unless there is one.
+// Activate creates an empty backlog at the current offset, unless there is a backlog already.
 func (h *History) Activate() {
 	if h.tail != nil {
 		return
@@ -131,7 +142,8 @@ func (h *History) Stop() {
 	h.kept = KeepNothing
 }
 
-// Renew makes this a new history without a past: what was told about it before is no longer true.
+// Renew switches to a new replication id and forgets all earlier ids, because the data no longer matches what they
+// stood for.
 func (h *History) Renew() {
 	h.breaks++
 	h.id = newIDOf(h.Generation())
@@ -141,7 +153,8 @@ func (h *History) Renew() {
 	h.source, h.missed = Source{}, Missed{}
 }
 
-// Shift begins a new history at this point: a promoted replica's. Who has the old one up to here can follow.
+// Shift switches a promoted replica to a new replication id. The old id becomes the second, so that other replicas can
+// resume with it up to the current offset.
 func (h *History) Shift() {
 	h.Follow(successorID(h.id))
 	h.ForceSelect()
@@ -151,7 +164,8 @@ func (h *History) Shift() {
 	h.missed, h.record.void = Missed{}, false
 }
 
-// Follow goes on under an id that the primary has told, from this point.
+// Follow switches, at the current offset, to a new replication id that the primary has announced. The old id becomes
+// the second.
 func (h *History) Follow(id string) {
 	if h.id2 != NoID {
 		h.AddEarlier(Span{h.id2, h.second - 1})
@@ -160,8 +174,8 @@ func (h *History) Follow(id string) {
 	h.id, h.source = id, Source{}
 }
 
-// Adopt takes over another server's history at an offset, where it has selected a database: after a full copy of its
-// data, or of our own after a restart. An empty backlog begins there; no reader may be left.
+// Adopt replaces the history with the given replication id, offset and selected database. It is called after a full
+// sync, or after a restart has loaded the server's data. The backlog starts empty; no reader may be left.
 func (h *History) Adopt(id string, offset int64, db int) {
 	h.Stop()
 	h.breaks++
@@ -177,10 +191,10 @@ func (h *History) Adopt(id string, offset int64, db int) {
 	h.Activate()
 }
 
-// Restore goes on from the place in a history that loaded data belongs to. A replica is at that place, and asks for
-// what follows it. A primary must not go on under the id: replicas may have bytes of the stream that its disk lost, and
-// others would follow under the same offsets. It begins a new history that continues the old one up to there, with what
-// has been appended since the start behind it. No reader may be left.
+// Restore continues from the replication id and offset that were saved with the loaded data. A replica adopts them, and
+// asks its primary for what follows. A primary must not keep the id: replicas may have stream bytes that its disk lost,
+// and different bytes would follow at the same offsets. So it takes a new id, with the old one as the second id, and
+// moves whatever has been appended since startup to after offset. No reader may be left.
 func (h *History) Restore(id string, offset int64, db int, replica bool) {
 	if replica {
 		h.Adopt(id, offset, db)
@@ -196,28 +210,29 @@ func (h *History) Restore(id string, offset int64, db int, replica bool) {
 	h.Activate()
 }
 
-// ForceSelect has the stream select a database before its next command, for a reader that has seen none.
+// ForceSelect makes the stream emit a SELECT before its next command, for a new reader that has seen none.
 func (h *History) ForceSelect() { h.selects = true }
 
-// SetBehind says that the data may be ahead of the stream: a command has run whose bytes are added later. Until then no
-// place in the history is the data's.
+// SetBehind marks the stream as lagging behind the data: a command has run whose bytes will be appended later. Until
+// then, no offset describes the data exactly.
 func (h *History) SetBehind(on bool) { h.behind = on }
 
-// Behind reports whether that is so.
+// Behind reports whether the stream lags behind the data; see SetBehind.
 func (h *History) Behind() bool { return h.behind }
 
-// Breaks counts the times at which the data has stopped being what the stream before had made.
+// Breaks counts the calls of Renew and Adopt, after each of which the data is no longer the result of the earlier
+// stream.
 func (h *History) Breaks() uint64 { return h.breaks }
 
-// SetAhead says how many bytes of the primary's stream precede the command that a replica is about to run, and are not
-// in the history yet.
+// SetAhead records how many bytes of the primary's stream precede the command that a replica is about to run, but have
+// not been appended to the history yet.
 func (h *History) SetAhead(bytes int) { h.ahead = int64(bytes) }
 
-// Replaying is the offset at which that command begins.
+// Replaying returns the offset of the primary's command that the replica is running; see SetAhead.
 func (h *History) Replaying() int64 { return h.offset + h.ahead }
 
-// Append adds a command: effects.Sink. Without a backlog it only counts, as who waits for the append-only file
-// needs an offset that grows.
+// Append adds an encoded command, and implements effects.Sink. Without a backlog it only advances the offset by one,
+// since clients that wait for the append-only file need an offset that grows.
 func (h *History) Append(db int, wire []byte) {
 	if h.record.text != "" {
 		h.precede(wire)
@@ -244,15 +259,15 @@ func (h *History) add(db int, wire []byte) {
 	h.write(wire)
 }
 
-// Continue adds to the command that Append has begun: effects.PieceSink.
+// Continue appends a further piece of the command that Append has begun. It implements effects.PieceSink.
 func (h *History) Continue(piece []byte) {
 	if h.tail != nil {
 		h.write(piece)
 	}
 }
 
-// AppendRaw adds bytes as they came from the primary, so that those who copy us see its very stream. They leave a
-// database selected, AnyDB if they know of none.
+// AppendRaw adds bytes exactly as they came from the primary, so that sub-replicas get the identical stream. db is the
+// database that is selected after them, or AnyDB if that is unknown.
 func (h *History) AppendRaw(p []byte, db int) {
 	h.db = db
 	if h.tail == nil {
@@ -310,7 +325,7 @@ func (h *History) TakeGrown() bool {
 
 func (h *History) blockBytes() int { return int(min(max(h.limit/16, blockMin), blockMax)) }
 
-// newBlock gives an empty block that begins at the present offset.
+// newBlock returns an empty block that starts at the current offset, reusing a spare block if it can.
 func (h *History) newBlock() *block {
 	if last := len(h.spares) - 1; last >= 0 {
 		b := h.spares[last]
@@ -326,10 +341,11 @@ func (h *History) newBlock() *block {
 	return &block{start: h.offset, data: make([]byte, h.blockBytes())}
 }
 
-// Trim goes on with dropping what nobody needs, for a bounded time: after a reader that lagged far behind has gone.
+// Trim drops a bounded number of blocks that are no longer needed. Repeated calls free a backlog that a slow reader had
+// held.
 func (h *History) Trim() { h.trim() }
 
-// Age ends a period of the caller's choice, and drops the spare blocks that it has not needed.
+// Age frees the spare blocks that have not been needed since the last call. The caller calls it periodically.
 func (h *History) Age() {
 	h.spares = slices.Delete(h.spares, 0, h.sparesIdle)
 	h.sparesIdle = len(h.spares)
@@ -347,7 +363,7 @@ func (h *History) trim() {
 	for range trimMax {
 		b := h.head
 		size := b.used.Load()
-		// A reader whose place is the very end of a block may still have to find the next one through it.
+		// A reader at the very end of a block still needs that block, to find the next one.
 		if b == h.tail || h.bytes-size <= h.limit || needed <= b.start+size {
 			return
 		}
@@ -360,16 +376,16 @@ func (h *History) trim() {
 	}
 }
 
-// oldest is the place of the reader that is furthest behind, or the end of the stream.
+// oldest returns the offset of the slowest reader, or one past the end of the stream if there is no reader.
 func (h *History) oldest() int64 {
-	at := h.offset + 1 // a block that ends at the end of the stream may go when nobody reads
+	at := h.offset + 1 // The +1 lets trim drop a block that ends exactly at the end of the stream.
 	for _, r := range h.readers {
 		at = min(at, r.at.Load())
 	}
 	return at
 }
 
-// Read begins to read at an offset that Has, or at the end of the stream.
+// Read returns a reader that starts at offset, which must be in the backlog or at the end of the stream.
 func (h *History) Read(offset int64) *Reader {
 	invariant.Check(h.holds(offset), "repl: a reader begins at %d of %d, %d are kept", offset, h.offset, h.bytes)
 	b := h.head
@@ -382,8 +398,8 @@ func (h *History) Read(offset int64) *Reader {
 	return r
 }
 
-// End ends a reader's hold on the backlog. It may be called again, and while the reader's goroutine is in the middle
-// of sending what Next gave.
+// End releases the part of the backlog that r holds. It may be called more than once, and while r's goroutine is still
+// sending what Next returned.
 func (h *History) End(r *Reader) {
 	r.ended.Store(true)
 	h.dubious = max(h.dubious, r.at.Load())
@@ -391,10 +407,10 @@ func (h *History) End(r *Reader) {
 	h.trim()
 }
 
-// Readers is how many read.
+// Readers returns the number of open readers.
 func (h *History) Readers() int { return len(h.readers) }
 
-// holds reports whether the stream can be read on from an offset.
+// holds reports whether the backlog has the whole stream from offset on.
 func (h *History) holds(offset int64) bool {
 	return h.tail != nil && offset >= h.offset-h.bytes && offset <= h.offset
 }

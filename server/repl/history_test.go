@@ -11,11 +11,12 @@ import (
 	"valkey/server/repl"
 )
 
-// model is the stream as a slice that forgets nothing.
+// model is the reference for a History: the whole stream in one slice.
 type model struct {
-	base     int64 // offset of all[0]
-	all      []byte
-	promised int64 // how much of its end must be kept whoever reads
+	base int64 // offset of all[0]
+	all  []byte
+	// promised is how many bytes at the end the backlog must keep, even without readers.
+	promised int64
 }
 
 func (m *model) end() int64 { return m.base + int64(len(m.all)) }
@@ -25,8 +26,8 @@ type modelReader struct {
 	at int64
 }
 
-// Whatever is appended, read, ended and trimmed: readers see the bytes of the stream from their place on, the backlog
-// holds no less than its limit when there was that much, and not much more than that and its readers need.
+// Under random appends, reads, ends and trims, each reader sees exactly the stream from its offset on. The backlog
+// holds at least its limit once that much was appended, and not much more than the limit and its readers need.
 func TestHistoryEqualsASlice(t *testing.T) {
 	for seed := range uint64(25) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { runModel(t, rand.New(rand.NewPCG(seed, 1))) })
@@ -195,7 +196,7 @@ func TestSelect(t *testing.T) {
 	}
 }
 
-// Without a backlog only the count goes on; a backlog begins where it is.
+// Without a backlog only the offset advances. A backlog that is activated later begins at that offset.
 func TestInactive(t *testing.T) {
 	h := repl.New(repl.NewID(), 1<<20)
 	h.Append(0, []byte("a"))
@@ -217,7 +218,7 @@ func TestInactive(t *testing.T) {
 	}
 }
 
-// Ids: what a shifted, continued or adopted history answers to those who come with the old one.
+// TestIDs: after Shift, Follow or Adopt, how the history answers a PSYNC with the old replication id.
 func TestIDs(t *testing.T) {
 	a, b := strings.Repeat("a", 40), strings.Repeat("b", 40)
 	h := repl.New(a, 1<<20)
@@ -281,8 +282,8 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-// Readers in goroutines of their own, one of them ended in the middle of what it does, see the stream while it grows
-// and its blocks are used again.
+// Readers in separate goroutines see the correct stream while it grows and its blocks are reused. One reader is ended
+// while it is reading.
 func TestReadersBesideTheWriter(t *testing.T) {
 	const total = 8 << 20
 	h := repl.New(repl.NewID(), 32<<10)

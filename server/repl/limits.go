@@ -9,11 +9,10 @@ const (
 	// blockOverhead is what a block costs beside its bytes.
 	blockOverhead = 64
 
-	// spareBytesMax bounds the trimmed blocks that are kept for what is appended next. A reader that catches up frees
-	// many at once, and the next burst of writes needs as many.
+	// spareBytesMax bounds the total size of the trimmed blocks that are kept for reuse. A reader that catches up frees
+	// many blocks at once, and the next burst of writes needs as many.
 	spareBytesMax = 32 << 20
 
-	// trimMax is how many blocks one call trims: a backlog that a slow reader has held for long
-	// goes bit by bit.
+	// trimMax is the most blocks that one call trims, so that a huge backlog left by a slow reader is freed gradually.
 	trimMax = 512
 )

@@ -1,20 +1,23 @@
 package repl
 
-// Missed counts the commands of a primary's stream that failed on this server since its last full copy. The data of a
-// server that has missed one is not that of the history, whatever the offset says.
+// Missed describes the commands from the primary that have failed on this replica since its last full sync. After such
+// a failure the data differs from the primary's, even at the same offset.
 type Missed struct {
 	Commands int64
-	First    string // the name of the first
-	Offset   int64  // up to which the stream had been recorded then
-	History  string // The history had this id then.
-	dataID   string
+	// First is the name of the first command that failed.
+	First string
+	// Offset is the replication offset at the time of the first failure.
+	Offset int64
+	// History is the replication id at the time of the first failure.
+	History string
+	dataID  string
 }
 
-// Missed returns them.
+// Missed returns the commands from the primary that have failed since the last full sync.
 func (h *History) Missed() Missed { return h.missed }
 
-// Miss notes a command of the primary's stream that failed. A caller that executes the stream beyond it has to Void the
-// data.
+// Miss records that a command from the primary has failed. A caller that keeps executing the stream after it must call
+// Void.
 func (h *History) Miss(command string) {
 	h.missed.Commands++
 	if h.missed.Commands == 1 {
@@ -23,15 +26,16 @@ func (h *History) Miss(command string) {
 	}
 }
 
-// Halted reports whether the server has stopped before the command that it missed. It then has every write up to its
-// offset, so its position counts. It may also have the beginning of a transaction, so only a full copy continues it.
+// Halted reports whether the server has stopped executing the stream at a command that failed. It then has every write
+// up to its offset, so its position still counts. But it may also have run part of a transaction, so only a full sync
+// can continue from there.
 func (h *History) Halted() bool { return h.missed.Commands > 0 && !h.record.void }
 
-// Incomplete reports whether the server has executed the stream beyond a command that it missed.
+// Incomplete reports whether the server has kept executing the stream after a command that failed.
 func (h *History) Incomplete() bool { return h.missed.Commands > 0 && !h.Halted() }
 
-// DataID is the id that files record beside the data. After a Miss it is one that no primary knows, so that a restart
-// is followed by a full copy.
+// DataID returns the replication id to save in files with the data. After a Miss it is an id that no primary knows, so
+// that a restart leads to a full sync.
 func (h *History) DataID() string {
 	if h.missed.Commands > 0 {
 		return h.missed.dataID

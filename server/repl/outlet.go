@@ -5,49 +5,52 @@ import (
 	"sync/atomic"
 )
 
-// Feed is what an outlet can be switched to: a Reader, a file, a snapshot that is being made. Next and Sent are
-// netloop.Source's.
+// Feed is a source of bytes for an [Outlet]: a Reader, an RDB file, or a snapshot in progress. Next and Sent work as in
+// netloop.Source.
 type Feed interface {
 	Next(limit int) []byte
 	Sent(n int)
 }
 
-// Outlet is all that one replica's connection sends, in order: what the server says to it, and after that what it is
-// fed. It is a netloop.Source; Say and Switch may be called from any goroutine.
+// Outlet is the output of one replica's connection: first any text queued by Say, then the bytes of the current Feed.
+// It implements netloop.Source. Say and Switch may be called from any goroutine.
 type Outlet struct {
 	mu struct {
-		sync.Mutex // held for a few instructions; never while a feed is asked
+		sync.Mutex // held briefly, and never during a call of the feed
 		said       []byte
 		feed       Feed
 	}
-	from  Feed // gave what Next did, nil if it was said; of the goroutine that pulls
+	// from is the feed whose bytes Next last returned, or nil if they came from Say. It belongs to the goroutine that
+	// pulls.
+	from  Feed
 	taken atomic.Uint64
 	total *atomic.Uint64
 
-	withheld *atomic.Bool // the history's
+	// withheld points to the History's flag; see [History.Withhold].
+	withheld *atomic.Bool
 }
 
-// NewOutlet makes an outlet that says nothing. What it sends is added to a total.
+// NewOutlet returns an empty outlet. The number of bytes that it sends is added to total.
 func (h *History) NewOutlet(total *atomic.Uint64) *Outlet {
 	return &Outlet{total: total, withheld: &h.withheld}
 }
 
-// Say sends bytes, ahead of what the feed has from now on. It must not be called while the feed is in the middle of
-// something.
+// Say queues text, to be sent before any more bytes of the feed. It must not be called while the feed is in the middle
+// of a command or a snapshot.
 func (o *Outlet) Say(text string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.mu.said = append(o.mu.said, text...)
 }
 
-// Switch feeds from now on from another source; nil from none.
+// Switch replaces the outlet's feed with f, which may be nil.
 func (o *Outlet) Switch(f Feed) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.mu.feed = f
 }
 
-// Next gives what is to be sent next.
+// Next returns up to limit bytes to send.
 func (o *Outlet) Next(limit int) []byte {
 	o.mu.Lock()
 	said, feed := o.mu.said, o.mu.feed
@@ -61,13 +64,13 @@ func (o *Outlet) Next(limit int) []byte {
 		return nil
 	}
 	b := feed.Next(limit)
-	if o.withheld.Load() { // after the feed was asked: it is set before the bytes are added
+	if o.withheld.Load() { // Check after reading the feed: the flag is set before the withheld bytes are appended.
 		return nil
 	}
 	return b
 }
 
-// Sent takes n bytes off it.
+// Sent consumes n of the bytes that Next returned.
 func (o *Outlet) Sent(n int) {
 	o.taken.Add(uint64(n))
 	o.total.Add(uint64(n))
@@ -82,12 +85,12 @@ func (o *Outlet) Sent(n int) {
 	}
 }
 
-// Empty reports whether all that was said is sent.
+// Empty reports whether all text queued by Say has been sent.
 func (o *Outlet) Empty() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return len(o.mu.said) == 0
 }
 
-// Taken is how many bytes were sent in all.
+// Taken returns the total bytes sent.
 func (o *Outlet) Taken() uint64 { return o.taken.Load() }

@@ -2,20 +2,19 @@ package repl
 
 import "strings"
 
-// Verdict is the answer to a replica that wants to go on where its link broke.
+// Verdict says whether a replica can resume with a partial resync, or why not.
 type Verdict int
 
-// The verdicts.
+// The results of [History.Can].
 const (
 	Continue       Verdict = iota
-	OtherHistory           // it has a history that is not ours
-	BeyondSecond           // it has the one before ours, and more of it than we have
-	NoBacklog              // nothing is kept
-	OutsideBacklog         // what it misses is not kept, or it has more than there is
+	OtherHistory           // The replica's replication id is neither the current nor the second id.
+	BeyondSecond           // The replica has the second id, but is past the offset at which this server left it.
+	NoBacklog              // This server has no backlog.
+	OutsideBacklog         // The requested offset is before the backlog, or after the end of the stream.
 )
 
-// Can decides on PSYNC: whether a replica that has the history id, and asks for what begins at a wire offset, can go
-// on from there.
+// Can decides whether a PSYNC with the given replication id and wire offset can be served from the backlog.
 func (h *History) Can(id string, offset int64) Verdict {
 	switch {
 	case strings.EqualFold(id, h.id):

@@ -2,21 +2,24 @@ package repl
 
 import "sync/atomic"
 
-// Reader is one replica's place in the stream: a netloop.Source. Next and Sent belong to one goroutine, what tells
-// about the place may be called from any.
+// Reader is one replica's cursor in the stream. It implements netloop.Source. Next and Sent belong to one goroutine;
+// the methods that only report the position may be called from any.
 type Reader struct {
-	at    atomic.Int64 // bytes of the stream before the next one
-	block *block       // that holds the next one, or ends where it begins
+	// at is the offset of the next byte to send.
+	at atomic.Int64
+	// block holds the next byte, or ends just before it.
+	block *block
 	tail  *atomic.Pointer[block]
 	ended atomic.Bool
 }
 
-// Next gives the bytes from the reader's place on, at most limit of them; nothing when there are none yet.
+// Next returns up to limit bytes from the reader's offset on, or nothing if it has caught up.
 func (r *Reader) Next(limit int) []byte {
 	at := r.at.Load()
 	for !r.ended.Load() {
 		b := r.block
-		next := b.next.Load() // before used: a block that has a successor is closed, and nothing of it is missed
+		// Load next before used: a block with a successor is closed, so used is then final and no byte is skipped.
+		next := b.next.Load()
 		from, used := at-b.start, b.used.Load()
 		if from < used {
 			return b.data[from:min(used, from+int64(limit))]
@@ -29,13 +32,14 @@ func (r *Reader) Next(limit int) []byte {
 	return nil
 }
 
-// Sent moves the place on.
+// Sent advances the reader by n bytes.
 func (r *Reader) Sent(n int) { r.at.Add(int64(n)) }
 
-// Offset is the reader's place: how many bytes of the stream lie before it.
+// Offset returns the reader's position: the number of stream bytes before it.
 func (r *Reader) Offset() int64 { return r.at.Load() }
 
-// Behind gives the bytes that wait for the reader, and the blocks that they take. The engine lock is held.
+// Behind returns how many bytes the reader has yet to send, and about how many blocks they take. The caller holds the
+// engine lock.
 func (r *Reader) Behind() (bytes, blocks int) {
 	t := r.tail.Load()
 	if t == nil {

@@ -5,42 +5,48 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// Holder names the process and the data for strict mode. Both ids change when data is lost.
+// Holder is the server's identity in strict mode: the run id of the process and the data id. Both change when data is
+// lost.
 type Holder struct{ Run, Data string }
 
-// record is the last set that the stream has carried.
+// record is the last in-sync set that was written into the stream, in strict mode.
 type record struct {
-	set  syncset.Set
-	text string // of set; empty for none
+	set syncset.Set
+	// text is the encoding of set, or empty if there is none.
+	text string
 
-	ancestry     syncset.Ancestry
-	ancestryText string // empty if text is
+	ancestry syncset.Ancestry
+	// ancestryText is the encoding of ancestry. It is empty if text is.
+	ancestryText string
 
-	void  bool             // the data is not the stream's, so no record counts until the next full copy
-	noted syncset.Position // See Noted.
+	// void is set when the data does not match the stream. Records are then ignored until the next full sync.
+	void  bool
+	noted syncset.Position // see Noted
 }
 
-// Record is the last set in the data: zero if it was never under strict mode.
+// Record returns the last in-sync set in the data's history, or zero if the data was never under strict mode.
 func (h *History) Record() syncset.Set { return h.record.set }
 
-// RecordText is Record as files keep it, empty for none.
+// RecordText returns Record in the form that files store, or "" if there is none.
 func (h *History) RecordText() string { return h.record.text }
 
 // Ancestry says which earlier claims the data descends from.
 func (h *History) Ancestry() syncset.Ancestry { return h.record.ancestry }
 
-// AncestryText is Ancestry as files keep it, empty if there is no record.
+// AncestryText returns Ancestry in the form that files store, or "" if there is no record.
 func (h *History) AncestryText() string { return h.record.ancestryText }
 
-// SetRecord says that the data has reached the record of a set, which follows an offset of the stream.
+// SetRecord notes that the data has reached the record of the in-sync set x, which begins at the stream offset after.
 func (h *History) SetRecord(x syncset.Set, after int64) {
 	h.keepRecord(x, h.record.ancestry.After(h.record.set, after, x))
 }
 
-// AppendRecord adds the record of a set to a primary's stream. From there on the data is the stream's by definition.
+// AppendRecord appends the record of the in-sync set x to a primary's stream. From there on the stream describes this
+// data by definition, so the data is no longer void.
 func (h *History) AppendRecord(x syncset.Set) {
 	if h.record.text == "" {
-		h.source.Idle = 0 // The idle end may have deletions, which count as writes from now on.
+		// Bytes counted as idle so far may include deletions by expiry or eviction, which strict mode counts as writes.
+		h.source.Idle = 0
 	}
 	h.record.void = false
 	h.SetRecord(x, h.offset)
@@ -49,12 +55,13 @@ func (h *History) AppendRecord(x syncset.Set) {
 	h.source.Idle += int64(len(wire))
 }
 
-// SetUnled says whether the server is a primary in strict mode that leads no set. Such a server should append nothing.
-// If it does, its offset must not pass for that of the set's members.
+// SetUnled records whether the server is a strict primary that leads no in-sync set. Such a server should append
+// nothing. If it does, its offset must not be taken for an offset of the last set's members.
 func (h *History) SetUnled(on bool) { h.unled = on }
 
-// precede comes before a primary appends a command to data that has a record. It counts the idle end of the stream, as
-// a replica does: a primary that returns ahead of its successor by such bytes alone has nothing to keep.
+// precede runs before a primary appends a command to a stream that has an in-sync set's record. It counts the trailing
+// bytes that change no data (Source.Idle), as a replica does: a former primary that is ahead of its successor only by
+// such bytes has no write to preserve.
 func (h *History) precede(wire []byte) {
 	if h.unled {
 		h.leaveSet()
@@ -66,7 +73,8 @@ func (h *History) precede(wire []byte) {
 	}
 }
 
-// leaveSet repeats the last record once, which tells the files and every replica where the data left that set.
+// leaveSet appends the last record again, once. The repetition tells the files and every replica at which offset the
+// data left that in-sync set.
 func (h *History) leaveSet() {
 	if x := h.record.set; len(x.Members) > 0 && !h.record.ancestry.HasLeft(x.Number) {
 		h.AppendRecord(x)
@@ -83,7 +91,7 @@ func (h *History) keepRecord(x syncset.Set, a syncset.Ancestry) {
 	}
 }
 
-// ReadRecord is SetRecord for what a stream says. Unreadable text voids the data.
+// ReadRecord is SetRecord for the text of a record from the stream. If text is malformed, it calls Void.
 func (h *History) ReadRecord(text string, after int64) {
 	x, err := syncset.ParseSet(text)
 	if err != nil {
@@ -93,7 +101,7 @@ func (h *History) ReadRecord(text string, after int64) {
 	h.SetRecord(x, after)
 }
 
-// RestoreRecord takes over the RecordText and AncestryText of a file. Unreadable text voids the data.
+// RestoreRecord adopts the RecordText and AncestryText that a file has stored. If either is malformed, it calls Void.
 func (h *History) RestoreRecord(set, ancestry string) {
 	x, setErr := syncset.ParseSet(set)
 	a, ancestryErr := syncset.ParseAncestry(ancestry, x.Number)
@@ -104,16 +112,16 @@ func (h *History) RestoreRecord(set, ancestry string) {
 	h.keepRecord(x, a)
 }
 
-// Void says that the data lacks something of the history. The server has no position until its next full copy, and no
-// set that named it means it any more.
+// Void marks the data as lacking part of its history. The server has no strict-mode position until its next full sync,
+// and gets a new Holder, so that no existing in-sync set names it.
 func (h *History) Void() {
 	if !h.record.void {
 		h.record, h.holder = record{void: true}, Holder{NewID(), NewID()}
 	}
 }
 
-// Distrust voids data from a damaged file. The file's last note has the RecordText set, and puts the end of the last
-// write at an offset.
+// Distrust calls Void for data that was loaded from a damaged file, and remembers what the file's last note says: set
+// is its RecordText, and written the offset at which the last write ends.
 func (h *History) Distrust(set string, written int64) {
 	h.Void()
 	if x, err := syncset.ParseSet(set); err == nil {
@@ -121,21 +129,22 @@ func (h *History) Distrust(set string, written int64) {
 	}
 }
 
-// Noted is where a damaged file has put its last write, for as long as its data is void. It is zero if that is unknown.
+// Noted returns the position of the last write according to a damaged file (see Distrust), while the data is void. It
+// is zero if that is unknown.
 func (h *History) Noted() syncset.Position { return h.record.noted }
 
-// Voided reports whether that is so.
+// Voided reports whether the data is marked as lacking part of its history; see Void.
 func (h *History) Voided() bool { return h.record.void }
 
-// Holder is how sets name this server.
+// Holder returns the ids by which in-sync sets name this server.
 func (h *History) Holder() Holder { return h.holder }
 
-// SetHolder changes that.
+// SetHolder sets the ids by which in-sync sets name this server.
 func (h *History) SetHolder(who Holder) { h.holder = who }
 
-// Withhold stops or resumes all that outlets are fed. Other loops send the stream and its snapshots at any time, so a
-// record that must reach the disk before any replica is appended while they are stopped.
+// Withhold stops or resumes the feeds of all outlets. Other loops may send the stream and snapshots at any time. So if
+// a record must be on disk before any replica sees it, the caller stops the outlets before it appends the record.
 func (h *History) Withhold(on bool) {
 	h.withheld.Store(on)
-	h.grown = true // or those that found nothing would not look again
+	h.grown = true // Otherwise outlets that found nothing while withheld would not be polled again.
 }

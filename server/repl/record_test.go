@@ -7,7 +7,7 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// underASet is the history of a primary that has written once under a set.
+// underASet returns the history of a primary that has made one write under an in-sync set.
 func underASet() *History {
 	h := New(NewID(), 1<<10)
 	h.Activate()

@@ -6,33 +6,38 @@ import (
 	"strings"
 )
 
-// Source tells from whom a replica has the end of its history. Its files keep it, so that after a restart it knows whom
-// it had followed. It is zero if the server does not know. A primary keeps only Idle.
+// Source describes the primary from which a replica received the end of its history. It is saved in the replica's
+// files, so that it survives a restart. It is zero if unknown. A primary uses only Idle.
 type Source struct {
-	Primary uint64 // see Fingerprint
-	Heard   int64  // when the stream came last, in Unix seconds
-	Idle    int64  // the last bytes of the history, in which the primary changed no data; see also NoWriteSince
+	// Primary is the Fingerprint of the primary's address.
+	Primary uint64
+	// Heard is when stream bytes last arrived, in Unix seconds.
+	Heard int64
+	// Idle is the number of bytes at the end of the stream that change no data, such as PINGs; see also NoWriteSince.
+	Idle int64
 }
 
-// Fingerprint stands for the address of a primary. Unlike a name it has a fixed size, and needs no quotes in a file.
+// Fingerprint returns a hash of a primary's address. Unlike the address it has a fixed size, and needs no quoting in a
+// file.
 func Fingerprint(address string) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(strings.ToLower(address))) // never fails
 	return h.Sum64()
 }
 
-// Source is from whom the end of the history came.
+// Source returns where the end of the history came from.
 func (h *History) Source() Source { return h.source }
 
-// SetSource says so, until the history gets another id.
+// SetSource records where the end of the history came from. A change of the replication id resets it.
 func (h *History) SetSource(s Source) { h.source = s }
 
-// Written is the offset at which the idle end of the stream begins.
+// Written returns the offset at which the last write ends. Only idle bytes (Source.Idle) follow it.
 func (h *History) Written() int64 { return h.offset - h.source.Idle }
 
-// NoWriteSince makes a primary's stream idle from an offset on, because it holds no client's write. That may include
-// deletions by expiry or eviction, which a successor need not have. Data with a record is left alone: strict mode
-// compares the idle ends of servers, and a replica cannot tell such a deletion from a client's.
+// NoWriteSince marks a primary's stream as idle from offset on, because that part holds no client's write. It may hold
+// deletions by expiry or eviction, which a successor need not have. The call does nothing once the stream has an
+// in-sync set's record: strict mode compares the idle bytes of servers, and a replica cannot tell such a deletion from
+// a client's.
 func (h *History) NoWriteSince(offset int64) {
 	if h.record.text == "" && h.Active() {
 		h.source.Idle = h.offset - offset
@@ -46,7 +51,8 @@ func ChangesNothing(name []byte) bool {
 	return is("PING") || is("REPLCONF") || is("PUBLISH")
 }
 
-// commandName is the name in the wire form of a command, if its length and the number of words have one digit each.
+// commandName returns the name of a RESP-encoded command. It returns nil unless the argument count and the name's
+// length have one digit each.
 func commandName(wire []byte) []byte {
 	const start = len("*1\r\n$4\r\n")
 	if len(wire) < start || wire[4] != '$' || wire[6] != '\r' {

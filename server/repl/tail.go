@@ -7,8 +7,8 @@ import (
 
 var selectStart = []byte("*2\r\n$6\r\nSELECT\r\n")
 
-// Tail copies the last n bytes of the stream, which the backlog must have, behind a SELECT of the database that they
-// begin in. exact is false if the backlog does not reach back far enough to know that database.
+// Tail returns a copy of the last n bytes of the stream, which must be in the backlog, preceded by a SELECT of the
+// database in which they begin. exact is false if the backlog does not reach back far enough to know that database.
 func (h *History) Tail(n int64) (commands []byte, exact bool) {
 	start := h.offset - n
 	tail := make([]byte, 0, n)
@@ -39,7 +39,7 @@ func (h *History) selectionAt(offset int64) (selection []byte) {
 	return selection
 }
 
-// scan passes the backlog between two offsets on, in pieces.
+// scan calls take with the bytes of the backlog between the offsets from and to, in pieces.
 func (h *History) scan(from, to int64, take func([]byte)) {
 	r := h.Read(from)
 	defer h.End(r)

@@ -8,29 +8,33 @@ import (
 	"valkey/internal/wake"
 )
 
-// ErrNobody ends a transfer that nobody wants any more.
+// ErrNobody is the error of Write when a transfer has no reader left.
 var ErrNobody = errors.New("repl: no replica is left to send to")
 
-// transferAhead is how far the writer of a transfer may be ahead of its slowest reader.
+// transferAhead is how many bytes the writer of a transfer may be ahead of its slowest reader.
 const transferAhead = 1 << 20
 
-// Transfer carries a snapshot that is being made to the replicas that wait for it, at the pace of the slowest. It is
-// the Out of a job; the replicas' connections read from it as from the stream.
+// Transfer pipes a snapshot to the replicas of a diskless full sync while it is being made, at the pace of the slowest.
+// A snapshot job writes to it, and the replicas' connections read from it as they do from the stream.
 type Transfer struct {
 	mu struct {
-		sync.Mutex // held for a copy of a piece; never while waiting
+		sync.Mutex // held while a piece is copied, never while waiting
 		h          *History
 		readers    []*TransferReader
 		err        error
 	}
-	end     atomic.Int64  // bytes written
-	waiting atomic.Bool   // the writer waits for room
-	room    chan struct{} // capacity 1: there may be some
-	over    atomic.Bool   // everything is written
-	wake    func()
+	// end is the number of bytes written so far.
+	end atomic.Int64
+	// waiting is set while the writer may be waiting for readers to advance.
+	waiting atomic.Bool
+	// room wakes the waiting writer when it may be able to continue. It has capacity 1.
+	room chan struct{}
+	// over is set once the whole snapshot has been written.
+	over atomic.Bool
+	wake func()
 }
 
-// TransferReader is one replica's place in a transfer.
+// TransferReader is one replica's cursor in a Transfer.
 type TransferReader struct {
 	*Reader
 	t    *Transfer
@@ -45,7 +49,8 @@ func NewTransfer(wake func()) *Transfer {
 	return t
 }
 
-// Read adds a reader, before anything is written; pull is called when there is more for it.
+// Read adds a reader. It must be called before anything is written. pull is called whenever the reader has new bytes to
+// send.
 func (t *Transfer) Read(pull func()) *TransferReader {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -54,7 +59,7 @@ func (t *Transfer) Read(pull func()) *TransferReader {
 	return r
 }
 
-// Sent moves the reader on.
+// Sent advances the reader by n bytes, which may unblock the writer.
 func (r *TransferReader) Sent(n int) {
 	r.Reader.Sent(n)
 	if r.t.waiting.Load() {
@@ -75,7 +80,7 @@ func (t *Transfer) poke() {
 	wake.Up(t.room)
 }
 
-// End takes a reader out and tells how many are left.
+// End removes r, and returns how many readers are left.
 func (t *Transfer) End(r *TransferReader) (left int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -90,7 +95,7 @@ func (t *Transfer) End(r *TransferReader) (left int) {
 	return len(t.mu.readers)
 }
 
-// Write waits until the slowest reader is near enough, and hands p on.
+// Write appends p. It blocks while the slowest reader is transferAhead bytes behind.
 func (t *Transfer) Write(p []byte) (int, error) {
 	written := 0
 	for len(p) > 0 {
@@ -108,9 +113,10 @@ func (t *Transfer) Write(p []byte) (int, error) {
 	return written, nil
 }
 
-// put takes as much of p as the slowest reader allows.
+// put appends as much of p as the slowest reader allows, without blocking.
 func (t *Transfer) put(p []byte) (int, error) {
-	t.waiting.Store(true) // before the readers are looked at: who moves after that says so
+	// Set before the readers' offsets are loaded, so that a reader that advances later wakes the writer.
+	t.waiting.Store(true)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -136,13 +142,13 @@ func (t *Transfer) put(p []byte) (int, error) {
 	return int(n), nil
 }
 
-// Finish says that everything is written.
+// Finish marks the snapshot as completely written.
 func (t *Transfer) Finish() {
 	t.over.Store(true)
 	t.wake()
 }
 
-// Abort ends the transfer: a Write that waits returns the error.
+// Abort fails the transfer: a blocked or later Write returns err.
 func (t *Transfer) Abort(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

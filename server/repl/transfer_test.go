@@ -29,7 +29,7 @@ func take(t *repl.Transfer) *taker {
 	return k
 }
 
-// run takes until nothing more comes, or until it has so many bytes.
+// run reads, limit bytes at a time, until the transfer ends or it has got most bytes.
 func (k *taker) run(most, limit int) {
 	for range k.more {
 		for b := k.r.Next(limit); len(b) > 0 && k.got.Len() < most; b = k.r.Next(limit) {
@@ -42,8 +42,8 @@ func (k *taker) run(most, limit int) {
 	}
 }
 
-// Every reader gets all bytes, at paces of their own; one that goes in the middle does not hold up the others, and
-// nobody is ever more than a bounded way behind.
+// Every reader gets all bytes, at its own pace. A reader that leaves halfway does not hold up the others, and no reader
+// is ever more than a bounded distance behind the writer.
 func TestTransfer(t *testing.T) {
 	var wakes atomic.Int64
 	tr := repl.NewTransfer(func() { wakes.Add(1) })
@@ -81,7 +81,7 @@ func TestTransfer(t *testing.T) {
 	}
 }
 
-// A Write that waits for a reader ends when the transfer is given up, or when that reader was the last one.
+// A Write that is blocked on a reader returns when the transfer is aborted, or when the last reader is ended.
 func TestTransferEnds(t *testing.T) {
 	for _, abort := range []bool{true, false} {
 		tr := repl.NewTransfer(func() {})
@@ -92,7 +92,7 @@ func TestTransferEnds(t *testing.T) {
 			_, err := tr.Write(make([]byte, 4<<20))
 			done <- err
 		}()
-		<-k.more // it writes
+		<-k.more // The writer has started.
 		if abort {
 			tr.Abort(want)
 		} else {
@@ -108,7 +108,7 @@ func TestTransferEnds(t *testing.T) {
 	}
 }
 
-// What is said comes before what is fed, and an outlet can be switched between two pieces.
+// Text queued by Say comes before the feed's bytes, and the feed can be switched between two pieces.
 func TestOutlet(t *testing.T) {
 	var total atomic.Uint64
 	o := repl.New(repl.NewID(), 0).NewOutlet(&total)

@@ -16,19 +16,23 @@ import (
 	"valkey/internal/integer"
 )
 
-// A strict replica opens another connection with REPLCONF BEATS <run id> HISTORY <id>. The id proves that the address
-// still leads to the same primary. That then sends beats, each a RESP integer, and the replica answers each with +OK.
-// No data queues before them, and neither end takes the engine lock.
+// Beats are strict mode's heartbeats. A strict replica opens a separate connection for them, with REPLCONF BEATS <run
+// id> HISTORY <replication id>; the replication id proves that the address still leads to the same primary. The primary
+// then sends beats, each a RESP integer, and the replica answers each with +OK. No data is queued ahead of them, and
+// neither end takes the engine lock.
 //
-// The answer grants a lease of full length. A replica that has first said REPLCONF CAPA short-leases may also get a
-// simple string of the number and a length in milliseconds, and its answer then grants that. A third word names the
-// kept session whose command has been holding the primary up.
+// The answer grants the primary a lease of full length. If the replica has first sent REPLCONF CAPA short-leases, a
+// beat may instead be a simple string with the number and a lease length in milliseconds, and the answer then grants
+// that length. An optional third word names the kept session whose command has been blocking the primary.
 
-// Beat is what a primary sends.
+// Beat is one heartbeat from a strict primary to a replica.
 type Beat struct {
-	News  int64
-	Lease time.Duration // The answer grants so many whole milliseconds.
-	Hog   string        // It is empty unless the primary is stuck in a command of this session.
+	// News is the primary's committed offset, or -1 if it has no in-sync set.
+	News int64
+	// Lease is the length of the lease that the answer grants, in whole milliseconds.
+	Lease time.Duration
+	// Hog names the kept session in whose command the primary is stuck. It is normally empty.
+	Hog string
 }
 
 func (b Beat) wire() []byte {
@@ -41,7 +45,7 @@ func (b Beat) wire() []byte {
 	return w.Buf
 }
 
-// parseBeat reads a line that is not empty.
+// parseBeat decodes a beat from line, which must not be empty.
 func parseBeat(line []byte) (b Beat, ok bool) {
 	news, length, hasLength := bytes.Cut(bytes.TrimSpace(line[1:]), []byte(" "))
 	if b.News, ok = integer.Parse(news); !ok {
@@ -66,7 +70,7 @@ var ErrNoBeats = errors.New("the primary sends no beats")
 
 const wireOK = "+OK\r\n"
 
-// BeatConn is either end of such a connection.
+// BeatConn is either end of a connection for beats.
 type BeatConn struct {
 	conn net.Conn
 	in   *bufio.Reader
@@ -78,7 +82,7 @@ func NewBeatConn(conn net.Conn) BeatConn { return BeatConn{conn, bufio.NewReader
 // Beat is the primary's half: it sends a beat, and waits for the answer.
 func (c BeatConn) Beat(b Beat) error { return c.request(b.wire()) }
 
-// request sends something that has to be answered with OK.
+// request sends wire, and returns an error unless the reply is +OK.
 func (c BeatConn) request(wire []byte) error {
 	line, err := c.exchange(wire)
 	if err == nil && string(line) != wireOK {
@@ -97,8 +101,8 @@ func (c BeatConn) exchange(wire []byte) (line []byte, err error) {
 	return c.in.ReadSlice('\n')
 }
 
-// AnswerBeats is the replica's half. It connects, and tells heard of each beat before it answers. No answer leaves
-// unless ctx was still alive after heard returned. Any goroutine may call it after Ask.
+// AnswerBeats is the replica's half. It connects, and for each beat calls heard and then answers. It answers only if
+// ctx is still alive after heard has returned. Any goroutine may call it after Ask.
 func (l *Link) AnswerBeats(ctx context.Context, run, history string, heard func(Beat)) error {
 	var w wire
 	dialing, dialed := context.WithTimeout(ctx, beatTimeout)

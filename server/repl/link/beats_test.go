@@ -7,7 +7,7 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// These texts are on the wire. Older releases know only those of a full lease.
+// These encodings are part of the protocol. Older releases know only the forms for a lease of full length.
 func TestGoldenGrants(t *testing.T) {
 	const short = 200 * time.Millisecond
 	for text, want := range map[string]Beat{

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// AskBeside opens a second connection for the copy, as the primary wants it, and returns the place in the history at
-// which that is made. Copy follows.
+// AskBeside opens the second connection of a dual-channel sync, after the primary has asked for one. It returns the
+// replication id and offset at which the snapshot is taken. The caller calls Copy next.
 func (l *Link) AskBeside() (Answer, error) {
 	second, err := l.connect()
 	if err != nil {
@@ -23,29 +23,33 @@ func (l *Link) AskBeside() (Answer, error) {
 	return at, l.cause(err)
 }
 
-// filling takes the stream that goes on from a copy into the reserve, for as long as that comes over the second
-// connection.
+// filling buffers the stream in the reserve during a dual-channel sync, while the snapshot arrives over the second
+// connection and is loaded.
 type filling struct {
-	l         *Link
-	at        Answer
-	streaming chan struct{} // closed when the stream comes
-	resting   atomic.Bool   // the reserve is to be filled no further
-	ended     chan error    // nil if the reserve is full, or at rest
+	l  *Link
+	at Answer
+	// streaming is closed once the primary has agreed to send the stream.
+	streaming chan struct{}
+	// resting tells run to stop filling the reserve.
+	resting atomic.Bool
+	// ended receives the result of run, which is nil if the reserve is full or resting was set.
+	ended chan error
 }
 
-// fill begins that.
+// fill starts the goroutine that buffers the stream in the reserve.
 func (l *Link) fill() {
 	f := l.filling
-	l.helpers.Go(func() { // the link's, which waits for it in Close; it ends with the first connection, or at rest
+	l.helpers.Go(func() { // Close waits for this goroutine. It ends with the main connection, or when resting is set.
 		err := f.run()
 		if err != nil {
-			l.second.Load().close() // no copy is of use without its stream
+			l.second.Load().close() // The snapshot is useless without the stream that follows it.
 		}
 		f.ended <- err
 	})
 }
 
-// end stops it when the copy is loaded or, with an error, is not. What has come of the stream is read next.
+// end stops the buffering when the snapshot has been loaded, or its load has failed with err. After a successful load,
+// the stream is read from the reserve first.
 func (f *filling) end(err error) error {
 	l := f.l
 	defer l.second.Store(nil)
@@ -53,7 +57,7 @@ func (f *filling) end(err error) error {
 	if err != nil {
 		l.main.close()
 		if broken := <-f.ended; broken != nil && !errors.Is(broken, net.ErrClosed) && !errors.Is(broken, io.ErrClosedPipe) {
-			return broken // the cause; the copy ended because of it
+			return broken // The stream's failure is what ended the load.
 		}
 		return err
 	}
@@ -73,7 +77,8 @@ func (f *filling) end(err error) error {
 	return l.main.conn.SetReadDeadline(time.Time{})
 }
 
-// run asks for the stream and takes it into the reserve, as far as that goes: then the primary has to hold it.
+// run asks for the stream, and buffers it in the reserve. Once the reserve is full it returns, and the primary has to
+// hold the rest.
 func (f *filling) run() error {
 	l := f.l
 	if _, err := l.talk(l.main, NewPairing(f.at)); err != nil {
@@ -110,11 +115,12 @@ func (f *filling) run() error {
 	}
 }
 
-// errNoStream ends an attempt with a copy whose stream the primary does not have any more.
+// errNoStream ends a dual-channel sync in which the primary no longer has the stream from the snapshot's offset.
 var errNoStream = errors.New("the primary does not continue from its copy")
 
 // errDrained says that the reserve is empty, which means that all whole commands of it have been executed.
 var errDrained = errors.New("the reserve is empty")
 
-// Reserve is how much of the stream waits for its copy to be loaded, and the most that it has been.
+// Reserve returns how many bytes of the stream are buffered while the snapshot of a dual-channel sync loads, and the
+// peak of that number.
 func (l *Link) Reserve() (held, peak int64) { return l.reserve.held.Load(), l.reserve.peak.Load() }

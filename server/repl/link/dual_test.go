@@ -16,13 +16,14 @@ import (
 	"valkey/server/repl/link"
 )
 
-// pair is a primary with a connection for the stream and one for the copy. It says a fixed text on each, and holds
-// both open; says[i] is cut where cut[i] is not negative, and that connection closed.
+// pair is a fake primary with one connection for the stream and one for the snapshot. It sends says[i] on connection i,
+// and keeps it open. If cut[i] is not negative, it sends only that many bytes and closes the connection.
 type pair struct {
 	says [2]string
 	cut  [2]int
 
-	at     [2]net.Conn // the primary's ends
+	// at holds the primary's ends of the connections.
+	at     [2]net.Conn
 	heard  [2]bytes.Buffer
 	dialed int
 	sides  sync.WaitGroup
@@ -51,14 +52,14 @@ func (p *pair) dial(context.Context) (net.Conn, error) {
 	p.sides.Go(func() {
 		_, _ = io.WriteString(primary, says)
 		if cut {
-			<-time.After(time.Millisecond) // virtual: when the replica has said what it has to say to that
+			<-time.After(time.Millisecond) // Virtual time: this lets the replica send its response first.
 			_ = primary.Close()
 		}
 	})
 	return replica, nil
 }
 
-// hangUp ends what is still open.
+// hangUp closes the connections that are still open.
 func (p *pair) hangUp() {
 	for _, c := range p.at {
 		if c != nil {
@@ -67,12 +68,13 @@ func (p *pair) hangUp() {
 	}
 }
 
-// follow runs a link, calls meanwhile when nothing moves any more, hangs up and gives how the link ended.
+// follow runs a link against the pair, calls each of meanwhile once all goroutines are blocked, hangs up, and returns
+// the link's error.
 func (p *pair) follow(t *testing.T, f *follower, meanwhile ...func(*link.Link)) error {
 	t.Helper()
 	ended := make(chan error, 1)
 	go func() { ended <- f.run(t.Context(), p.dial) }()
-	<-time.After(10 * time.Millisecond) // virtual
+	<-time.After(10 * time.Millisecond) // virtual time
 	synctest.Wait()
 	f.mu.Lock()
 	l := f.l
@@ -90,8 +92,8 @@ func dualFollower() *follower {
 	return &follower{timeout: time.Hour, who: link.Introduction{Port: 7001, Version: "9.1.2", DualChannel: true}}
 }
 
-// TestDualEveryCut: wherever a primary breaks either connection off, the replica has a prefix of the stream, and that
-// only behind a copy that is whole.
+// TestDualEveryCut: wherever the primary breaks off either connection, the replica has a prefix of the stream, and has
+// that only after a complete snapshot.
 func TestDualEveryCut(t *testing.T) {
 	copied, full := strings.Repeat("copy ff ", 40), set+ping+"\r\n"+set
 	main, second := alone+continues+full, placed+copied+mark
@@ -153,7 +155,7 @@ func TestDualDialogue(t *testing.T) {
 	})
 }
 
-// TestDualRefusals: whatever a primary does not grant ends the attempt, and nothing is followed.
+// TestDualRefusals: any refusal or malformed reply from the primary ends the attempt, and no stream is executed.
 func TestDualRefusals(t *testing.T) {
 	good := placed + "x" + mark
 	for _, says := range [][2]string{
@@ -174,8 +176,8 @@ func TestDualRefusals(t *testing.T) {
 	}
 }
 
-// TestReserve: what comes while a copy is being loaded waits within its limit, the rest with the primary, and then all
-// of it is executed before the replica calls itself current and acknowledges.
+// TestReserve: the stream that arrives while the snapshot loads is buffered up to the limit, and the primary keeps the
+// rest. All of it is executed before the replica counts as caught up and acknowledges.
 func TestReserve(t *testing.T) {
 	const block, input, limit = 16 << 10, 64 << 10, 40 << 10
 	full := strings.Repeat(set, 10_000)
@@ -195,7 +197,7 @@ func TestReserve(t *testing.T) {
 			}
 			most = peak
 		}, func(l *link.Link) {
-			<-time.After(6 * time.Second) // virtual
+			<-time.After(6 * time.Second) // virtual time
 			synctest.Wait()
 			if held, peak := l.Reserve(); held != 0 || peak != most {
 				t.Errorf("%d bytes wait when all was taken, at most %d", held, peak)
@@ -223,7 +225,7 @@ func TestReserveUnlimited(t *testing.T) {
 			if held, _ := l.Reserve(); held < int64(len(full))-64<<10 {
 				t.Errorf("%d bytes wait of %d", held, len(full))
 			}
-			<-time.After(6 * time.Second) // virtual
+			<-time.After(6 * time.Second) // virtual time
 			synctest.Wait()
 		})
 		if string(f.stream) != full || f.current != len(full) {
@@ -232,8 +234,8 @@ func TestReserveUnlimited(t *testing.T) {
 	})
 }
 
-// TestDualSilence: either connection may not be silent for longer than the other side is given; a replica that loads
-// for long is not a silent primary, and says on the first connection that it lives.
+// TestDualSilence: silence on either connection for longer than the timeout ends the link. A slow load on the replica
+// does not count as the primary's silence, and the replica sends keepalives on the main connection meanwhile.
 func TestDualSilence(t *testing.T) {
 	for name, says := range map[string][2]string{
 		"dialogue": {alone, "+OK\r\n"},
@@ -245,7 +247,7 @@ func TestDualSilence(t *testing.T) {
 			f, p := dualFollower(), newPair(says[0], says[1])
 			f.timeout, f.slow = 10*time.Second, 3500*time.Millisecond
 			began := time.Now()
-			err := p.follow(t, f, func(*link.Link) { <-time.After(20 * time.Second) }) // virtual
+			err := p.follow(t, f, func(*link.Link) { <-time.After(20 * time.Second) }) // virtual time
 			if !errors.Is(err, link.ErrSilent) {
 				t.Errorf("%s: %v after %v", name, err, time.Since(began))
 			}
@@ -257,7 +259,7 @@ func TestDualSilence(t *testing.T) {
 	}
 }
 
-// TestDualStops: the end of a context ends both connections, whichever is waited for.
+// TestDualStops: cancelling the context closes both connections, whichever of them the replica is waiting on.
 func TestDualStops(t *testing.T) {
 	for _, says := range [][2]string{
 		{alone, ""}, {alone, "+OK\r\n"}, {alone + continues, placed + "x"}, {alone, placed + "x" + mark},

@@ -10,29 +10,47 @@ import (
 	"valkey/frontend/resp"
 )
 
-// NoOffset is the offset of a replica that has nothing, and of a primary that counts none.
+// NoOffset stands for a missing replication offset: the replica has no history, or the primary is too old to count
+// offsets.
 const NoOffset = -1
 
-// Introduction is what a replica says of itself.
+// Introduction is what a replica tells its primary in the handshake.
 type Introduction struct {
-	User, Password string   // shown if there is a password
-	Port           int64    // where the replica listens, as others see it
-	Address        string   // as others see it; empty is the connection's own
-	Version        string   // of Valkey that the replica is compatible with
-	NodeID         string   // in a cluster; empty outside one
-	ShardNode      string   // In a strict cluster, this word of ShardNode takes the place of NodeID.
-	ID             string   // of the history that the replica has; empty for none
-	Offset         int64    // up to which it has it
-	Failover       bool     // the primary is to take over from this server, which hands its role to it
-	Ended          string   // with Failover: the number of the set that this server has ended; empty for none
-	DualChannel    bool     // a copy may come over a second connection, beside the stream
-	Users          bool     // the primary may send its users between the commands of the stream
-	Receipts       bool     // So may the receipts of kept sessions.
-	HasReceipts    bool     // The replica has a table of those.
-	Codecs         []string // in which it may send the copy and the stream
+	// User and Password are sent with AUTH, unless Password is empty.
+	User, Password string
+	// Port is the replica's listening port, as others reach it.
+	Port int64
+	// Address is the replica's announced IP address or host name. If it is empty, the primary uses the connection's
+	// address.
+	Address string
+	// Version is the version of Valkey that the replica is compatible with.
+	Version string
+	// NodeID is the replica's cluster node id. It is empty outside a cluster.
+	NodeID string
+	// ShardNode replaces NodeID in a strict cluster. It is the capability that the function [ShardNode] returns.
+	ShardNode string
+	// ID is the replication id from which the replica wants to resume. Empty asks for a full sync.
+	ID string
+	// Offset is the replica's replication offset under ID.
+	Offset int64
+	// Failover sends PSYNC FAILOVER: this server was the primary, and asks the other to take over.
+	Failover bool
+	// Ended goes with Failover. It is the number of the in-sync set that this server has stopped leading, or empty for
+	// none.
+	Ended string
+	// DualChannel offers to take the snapshot over a second connection, in parallel with the stream.
+	DualChannel bool
+	// Users lets the primary send its ACL users between the commands of the stream.
+	Users bool
+	// Receipts lets the primary send the receipts of kept sessions between the commands of the stream.
+	Receipts bool
+	// HasReceipts says that the replica holds receipts, which a full sync would discard.
+	HasReceipts bool
+	// Codecs lists the compression codecs that the primary may use for the snapshot and the stream.
+	Codecs []string
 }
 
-// codecWords are the words of REPLCONF that offer the codecs.
+// codecWords returns the REPLCONF arguments that offer the codecs.
 func (who *Introduction) codecWords() (words []string) {
 	for _, c := range who.Codecs {
 		words = append(words, "capa", c)
@@ -40,55 +58,65 @@ func (who *Introduction) codecWords() (words []string) {
 	return words
 }
 
-// Offer is a primary's answer to Introduction.Users. It is zero if the primary does not understand that.
+// Offer is a primary's answer to Introduction.Users. It is zero if the primary does not support replicate-acl.
 type Offer struct {
-	Key    string // of the digest of the users in INFO
-	Shares bool   // its users come at the start of the stream
+	// Key is the key of the users' digest that INFO shows.
+	Key string
+	// Shares is set if the primary will send its users at the start of the stream.
+	Shares bool
 }
 
-// Verdict is what a primary decided.
+// Verdict is the outcome of a handshake: how the primary has answered PSYNC.
 type Verdict int
 
-// The verdicts.
+// The outcomes of a handshake.
 const (
-	Undecided   Verdict = iota // the dialogue goes on
-	FullSync                   // a copy of everything follows, and the history from there
-	Continue                   // the history goes on where the replica left it
-	Legacy                     // it knows no PSYNC: a copy follows, and a stream without offsets
-	Later                      // it cannot serve a replica now
-	DualChannel                // a copy is to be fetched over a second connection
+	Undecided   Verdict = iota // The handshake is not over yet.
+	FullSync                   // A snapshot follows, and then the stream from its offset.
+	Continue                   // The stream resumes at the replica's offset.
+	Legacy                     // The primary does not know PSYNC. A snapshot follows, and then a stream without offsets.
+	Later                      // The primary cannot serve a replica now.
+	DualChannel                // The replica must fetch the snapshot over a second connection.
 )
 
-// Answer is a verdict with the history that it is about.
+// Answer is a Verdict with the replication id and offset that the primary has sent with it.
 type Answer struct {
 	Verdict
-	ID     string // of the history; empty if the primary named none
-	Offset int64  // at which the copy is made
-	DB     int    // that the stream has selected there; NoDB if the copy says it
+	// ID is the primary's replication id, or empty if it sent none.
+	ID string
+	// Offset is the replication offset at which the snapshot is taken.
+	Offset int64
+	// DB is the database that the stream has selected at Offset. It is NoDB if the snapshot's header has it instead.
+	DB int
 
-	clientID string // the primary's id of the second connection, under which it reserves the stream
+	// clientID is the primary's client id for the second connection, under which it reserves the stream.
+	clientID string
 }
 
-// NoDB is the database of an answer that names none.
+// NoDB is the value of Answer.DB when the primary has named no database.
 const NoDB = -1
 
-// Step is what follows from a line of the primary.
+// Step is the result of handling one line from the primary.
 type Step struct {
-	Send   []byte // to be sent now
+	// Send holds the bytes to write to the primary now, if any.
+	Send   []byte
 	Answer Answer
-	Note   string // for the log; empty for none
+	// Note is a line for the log, or empty.
+	Note string
 }
 
 // Handshake is the dialogue of a replica with a primary, up to the primary's verdict.
 type Handshake struct {
-	who    Introduction
-	hello  []byte
-	awaits []question // whose replies are to come, in order
+	who   Introduction
+	hello []byte
+	// awaits lists the commands whose replies are still to come, in order.
+	awaits []question
 	offer  Offer
-	redis  bool // The primary does not know REPLCONF version, as Redis does not.
+	// redis is set if the primary rejects REPLCONF version, as Redis does.
+	redis bool
 }
 
-// question is what a line of the primary answers.
+// question identifies the command that a reply line from the primary belongs to.
 type question int
 
 const (
@@ -100,31 +128,32 @@ const (
 	askNode
 	askVersion
 	askSync
-	askSecond // and these three with two connections, see NewSecond and NewPairing
+	askSecond // This and the next two occur only in a dual-channel sync; see NewSecond and NewPairing.
 	askPlace
 	askPairing
 )
 
-// NewHandshake begins a dialogue.
+// NewHandshake begins the handshake on a replica's main connection.
 func NewHandshake(who Introduction) *Handshake {
 	h := &Handshake{who: who}
 	h.hello = h.ask(nil, askPing, "PING")
 	return h
 }
 
-// Hello is what a replica sends first.
+// Hello returns the bytes that the replica sends first.
 func (h *Handshake) Hello() []byte { return h.hello }
 
-// ask adds a command to what is sent, whose reply is to come.
+// ask appends the command words to b, and records that its reply, q, is expected.
 func (h *Handshake) ask(b []byte, q question, words ...string) []byte {
 	h.awaits = append(h.awaits, q)
 	return command(b, words...)
 }
 
-// Line takes a line of the primary, without its end. An error ends the attempt.
+// Line handles one line from the primary, without its line ending. An error ends the attempt.
 func (h *Handshake) Line(line string) (Step, error) {
 	q := h.awaits[0]
-	if line == "" && (q == askSync || q == askPlace) { // a sign of life of a primary that has to prepare something
+	// An empty line is a keepalive, sent while the primary prepares the snapshot.
+	if line == "" && (q == askSync || q == askPlace) {
 		return Step{}, nil
 	}
 	h.awaits = h.awaits[1:]
@@ -157,7 +186,8 @@ func (h *Handshake) Line(line string) (Step, error) {
 	return Step{Note: refusal(q, line)}, nil
 }
 
-// acceptsPing: a primary that wants a password first has answered, too.
+// acceptsPing reports whether line is an acceptable reply to PING. An error that demands a login counts, since AUTH
+// comes next.
 func acceptsPing(line string) bool {
 	for _, p := range []string{"+", "-NOAUTH", "-NOPERM", "-ERR operation not permitted"} {
 		if strings.HasPrefix(line, p) {
@@ -167,7 +197,8 @@ func acceptsPing(line string) bool {
 	return false
 }
 
-// refusal is the note about a part of the introduction that an old primary does not understand, which does no harm.
+// refusal returns a log line if line is an error reply to an optional REPLCONF, and otherwise "". An old primary may
+// not know the option, which does no harm.
 func refusal(q question, line string) string {
 	if !strings.HasPrefix(line, "-") {
 		return ""
@@ -179,7 +210,7 @@ func refusal(q question, line string) string {
 	return fmt.Sprintf("The primary does not take REPLCONF %s, which does no harm: %s", what, line)
 }
 
-// introduce is everything about the replica in one piece; the replies come one by one.
+// introduce returns AUTH and all REPLCONF commands as one pipeline. Their replies are handled one by one.
 func (h *Handshake) introduce() []byte {
 	who := &h.who
 	b := h.authenticate(nil)
@@ -217,7 +248,7 @@ func (h *Handshake) authenticate(b []byte) []byte {
 	return b
 }
 
-// login is the replica's AUTH, or nil if it has no password.
+// login returns the words of the replica's AUTH command, or nil if it has no password.
 func (who *Introduction) login() []string {
 	switch {
 	case who.Password == "":
@@ -244,8 +275,8 @@ func (h *Handshake) psync() []byte {
 	return h.ask(nil, askSync, words...)
 }
 
-// errUnaskedChannel ends an attempt whose primary wants to use what this replica did not offer. Nothing of the history
-// would follow on this connection.
+// errUnaskedChannel ends an attempt whose primary starts a dual-channel sync that this replica did not offer. No
+// snapshot or stream would follow on this connection.
 var errUnaskedChannel = errors.New("the primary sends its copy over a second connection, which was not offered")
 
 // verdict reads the reply to PSYNC.
@@ -281,7 +312,7 @@ func (h *Handshake) verdict(line string) (Step, error) {
 			Note:   "The primary cannot serve a replica yet: " + line,
 		}, nil
 	}
-	if h.who.Failover { // a primary that cannot be asked to take over must not become ours
+	if h.who.Failover { // Do not fall back to SYNC: a target that refuses to take over must not become our primary.
 		return Step{Answer: Answer{Verdict: Later}, Note: "The target of the failover refuses: " + line}, nil
 	}
 	return Step{
@@ -291,7 +322,7 @@ func (h *Handshake) verdict(line string) (Step, error) {
 	}, nil
 }
 
-// idBytes is the length of a history's id.
+// idBytes is the length of a replication id.
 const idBytes = 40
 
 func command(b []byte, words ...string) []byte {

@@ -9,24 +9,29 @@ import (
 	"valkey/store/envelope"
 )
 
-// input buffers what the primary sends, for whoever reads next: lines, then a copy, then the stream.
+// input buffers what the primary sends. It is shared by the readers that follow each other: the handshake, the
+// snapshot, and the stream.
 type input struct {
-	from       io.Reader
-	buf        []byte
-	start, end int    // what is read and not taken
-	giveBack   func() // of buf if that is a loan, else nil
-	own        []byte // During a loan, this is the buffer to return to.
+	from io.Reader
+	buf  []byte
+	// start and end delimit the bytes of buf that have been read but not consumed.
+	start, end int
+	// giveBack returns buf to its lender if it is a loan (see Options.Lend). Otherwise it is nil.
+	giveBack func()
+	// own is the buffer to switch back to when the loan ends.
+	own []byte
 
-	unpacked *envelope.StreamReader // stands between from and buf once the stream has turned out to be compressed
+	// unpacked decompresses between from and buf. It is nil unless the stream has turned out to be compressed.
+	unpacked *envelope.StreamReader
 }
 
-// unread is what was read and not taken yet. It is valid until the next fill.
+// unread returns the bytes that have been read but not consumed. They are valid until the next fill.
 func (in *input) unread() []byte { return in.buf[in.start:in.end] }
 
 func (in *input) take(n int) { in.start += n }
 
-// fill reads once, with room for want bytes more: 0 where nobody knows how much is missing. A length that the primary
-// announces is believed no further than bytes follow: the buffer doubles at most.
+// fill reads once, after making space for want more bytes; want is 0 if the caller does not know how much is missing. A
+// length that the primary announces is trusted only as its bytes arrive: the buffer at most doubles per call.
 func (in *input) fill(want int) error {
 	held := in.end - in.start
 	if in.giveBack != nil {
@@ -36,7 +41,7 @@ func (in *input) fill(want int) error {
 		if size := held + max(held, bufferBytes); len(in.own) < size {
 			in.own = make([]byte, size)
 		}
-		in.move(in.own, nil) // its command has run, or needs more room
+		in.move(in.own, nil) // End the loan: its command has run, or has outgrown it.
 	}
 	if in.end > 0 && in.end == len(in.buf) && len(in.buf) < bufferBusy {
 		in.move(make([]byte, 2*len(in.buf)), nil)
@@ -57,7 +62,7 @@ func (in *input) fill(want int) error {
 	return in.read()
 }
 
-// move puts what is unread at the beginning of another buffer; giveBack is set if that is a loan.
+// move copies the unread bytes to the start of into, which becomes the buffer. giveBack is non-nil if into is a loan.
 func (in *input) move(into []byte, giveBack func()) {
 	if giveBack == nil {
 		in.own = nil
@@ -72,18 +77,18 @@ func (in *input) move(into []byte, giveBack func()) {
 	in.giveBack = giveBack
 }
 
-// unpack says that what is unread, and all that follows, is compressed.
+// unpack switches to decompressing the unread bytes and everything after them.
 func (in *input) unpack() {
 	in.unpacked = envelope.NewStreamReader(in.unread(), (*packedInput)(in))
 	in.start = in.end
 }
 
-// packedInput reads from whatever is the source of an input at the time.
+// packedInput is the decompressor's source. It reads from input.from, which may change between calls.
 type packedInput input
 
 func (in *packedInput) Read(b []byte) (int, error) { return in.from.Read(b) }
 
-// close gives back what the input has.
+// close releases the input's buffer and decompressor.
 func (in *input) close() {
 	in.move(nil, nil)
 	if in.unpacked != nil {
@@ -107,7 +112,7 @@ func (in *input) read() error {
 	return err
 }
 
-// line takes a line, without its end.
+// line consumes and returns the next line, without its line ending.
 func (in *input) line() (string, error) {
 	for {
 		if i := bytes.IndexByte(in.unread(), '\n'); i >= 0 {

@@ -16,71 +16,87 @@ import (
 	"valkey/internal/wake"
 )
 
-// Options are what a link needs of the replica. All functions may be called from any goroutine.
+// Options are the callbacks and limits that a Link needs from the replica. The functions may be called from any
+// goroutine.
 type Options struct {
 	Dial func(context.Context) (net.Conn, error)
 	// Secure, unless nil, puts TLS on top of what Dial has connected. An error closes the connection.
 	Secure func(context.Context, net.Conn) (net.Conn, error)
-	// Note takes a line for the log.
+	// Note writes a line to the log.
 	Note func(text string)
-	// Durable is up to which offset the history is safely on disk, NoOffset if that is nowhere. It is called before
-	// each acknowledgement, once the offset to acknowledge is chosen.
+	// Durable returns the replication offset up to which the data is safely on disk, or NoOffset. It is called before each
+	// acknowledgement, after the offset to acknowledge has been chosen.
 	Durable func() int64
-	// Paired hears that the primary keeps the stream from a copy on, which is about to be asked for.
+	// Paired is called in a dual-channel sync once the primary has paired the two connections, just before the stream is
+	// requested.
 	Paired func()
-	// Lend, unless nil, is asked for memory for a command whose argument of n bytes begins behind head bytes, so that
-	// the argument can be stored without a copy. It may return nil.
+	// Lend, unless nil, provides a buffer for a command whose n-byte argument starts head bytes into it, so that the
+	// argument can be stored without a copy. It may return nil.
 	Lend   func(head, n int) (buf []byte, giveBack func())
 	Limits *Limits
 }
 
-// Limits may change while a link is up.
+// Limits holds the settings that may change while a link is up.
 type Limits struct {
-	Timeout atomic.Int64 // nanoseconds that a primary may be silent
-	Reserve atomic.Int64 // bytes of the stream that may wait for its copy to be loaded; 0 for no limit
+	// Timeout is how long the primary may be silent, in nanoseconds.
+	Timeout atomic.Int64
+	// Reserve is how many bytes of the stream may be buffered while the snapshot of a dual-channel sync loads; 0 means no
+	// limit.
+	Reserve atomic.Int64
 }
 
 // ErrSilent ends a link whose primary has said nothing for Limits.Timeout.
 var ErrSilent = errors.New("the primary is silent")
 
-// Link is one connection to a primary, with perhaps a second one for a copy. One goroutine goes through it: Ask,
-// perhaps AskBeside, perhaps Copy and Copied, and then Next again and again. An error of any of these ends the link;
-// Close does so in any case. Acknowledge, HeardMs and Reserve may be called from any goroutine.
+// Link is one connection to a primary, plus a second one for the snapshot of a dual-channel sync. One goroutine drives
+// it: Ask, perhaps AskBeside, perhaps Copy and Copied, and then Next in a loop. An error from any of these ends the
+// link; Close does so in any case. Acknowledge, HeardMs and Reserve may be called from any goroutine.
 type Link struct {
-	o   Options
-	ctx context.Context // of the connections
+	o Options
+	// ctx closes the link's connections when it ends.
+	ctx context.Context
 	end context.CancelFunc
 	who Introduction
 
 	main   *wire
 	stream stream
-	ackBuf []byte // of SendSyncAck, kept for reuse
-	live   bool   // nothing is read any more that came before the replica could take it
+	// ackBuf is SendSyncAck's buffer, kept for reuse.
+	ackBuf []byte
+	// live is set once Next has returned all of the stream that was buffered during the full sync.
+	live bool
 
-	second  atomic.Pointer[wire] // of the copy; nil while there is none
+	// second is the snapshot connection of a dual-channel sync, or nil.
+	second  atomic.Pointer[wire]
 	payload *Payload
-	filling *filling // of the reserve, beside the copy; nil if there is none
+	// filling buffers the stream in reserve during a dual-channel sync. It is nil for any other sync.
+	filling *filling
 	reserve reserve
 	offer   Offer
 	redis   bool
 
-	phase   atomic.Int32
-	applied atomic.Int64  // what is acknowledged; NoOffset for nothing
-	heardMs atomic.Int64  // when the primary was last heard of, a clock.Instant
-	marked  atomic.Bool   // the copy ended with a mark: the primary streams only after an acknowledgement
-	silent  atomic.Bool   // the connections were closed for it
-	urgent  chan struct{} // holds one request to acknowledge at once; another one while it waits is the same request
+	phase atomic.Int32
+	// applied is the offset that acknowledgements report, or NoOffset.
+	applied atomic.Int64
+	// heardMs is when bytes last arrived from the primary, as a clock.Instant.
+	heardMs atomic.Int64
+	// marked is set if the snapshot ends with an EOF mark. The primary then starts the stream only after an
+	// acknowledgement.
+	marked atomic.Bool
+	// silent is set if the connections were closed because the primary timed out.
+	silent atomic.Bool
+	// urgent requests an immediate acknowledgement. It has capacity 1, so pending requests are merged.
+	urgent  chan struct{}
 	helpers sync.WaitGroup
 
 	run atomic.Pointer[string] // see Introduce
 }
 
-// The phases of the first connection.
+// The phases of the main connection, which determine who may write to it.
 const (
-	phaseDialogue  int32 = iota // the caller writes, and nobody else
-	phaseCopy                   // nobody writes but the dialogue that asks for the stream
-	phaseLoading                // keep writes signs of life, too
-	phaseStreaming              // keep writes acknowledgements
+	phaseDialogue  int32 = iota // Only the caller writes, for the handshake.
+	phaseCopy                   // Only the dialogue of a dual-channel sync writes, to ask for the stream.
+	phaseLoading                // Link.keep also writes keepalives.
+	phaseStreaming              // Link.keep writes acknowledgements.
 )
 
 // Dial connects to a primary. The end of ctx ends the link at once.
@@ -94,11 +110,11 @@ func Dial(ctx context.Context, o Options) (*Link, error) {
 	}
 	l.main, l.stream = main, stream{in: &main.in, lend: o.Lend}
 	l.applied.Store(NoOffset)
-	l.helpers.Go(l.keep) // the link's, which waits for it in Close; the end of l.ctx ends it
+	l.helpers.Go(l.keep) // Close waits for this goroutine, which ends with l.ctx.
 	return l, nil
 }
 
-// Close ends the link and waits until nothing of it is left.
+// Close ends the link, and waits for its goroutines to exit.
 func (l *Link) Close() {
 	l.end()
 	l.main.close()
@@ -116,23 +132,23 @@ func (l *Link) HangUp() {
 	}
 }
 
-// Conn is the connection that the stream comes over.
+// Conn returns the main connection, which carries the stream.
 func (l *Link) Conn() net.Conn { return l.main.conn }
 
-// HeardMs is when the primary was last heard of.
+// HeardMs returns when bytes last arrived from the primary.
 func (l *Link) HeardMs() clock.Instant { return clock.Instant(l.heardMs.Load()) }
 
-// SetApplied says how far the history has been executed: what is acknowledged from now on.
+// SetApplied sets the offset up to which the stream has been executed. Later acknowledgements report it.
 func (l *Link) SetApplied(offset int64) { l.applied.Store(offset) }
 
-// Acknowledge tells the primary soon how far the replica is.
+// Acknowledge schedules an immediate REPLCONF ACK, without waiting for it to be sent.
 func (l *Link) Acknowledge() {
 	wake.Up(l.urgent)
 }
 
-// SendSyncAck acknowledges an offset as a member of a set: the process with a run id has the stream up to there, as
-// durably as it has promised, and grants a lease. It is for the goroutine that goes through the link, and writes at
-// once, which saves the primary's clients the time that another goroutine takes to wake up.
+// SendSyncAck acknowledges offset as a member of an in-sync set: the process with the run id run has the stream up to
+// there, as durably as it has promised, and grants the primary a lease. Only the goroutine that drives the link may
+// call it. It writes directly, which saves the primary's clients the time that another goroutine takes to wake up.
 func (l *Link) SendSyncAck(run string, offset int64, lease time.Duration) error {
 	if l.phase.Load() != phaseStreaming {
 		return nil
@@ -144,15 +160,15 @@ func (l *Link) SendSyncAck(run string, offset int64, lease time.Duration) error 
 	return nil
 }
 
-// Introduce tells the primary soon that the replica is in strict mode now, and acknowledges no data. Any goroutine may
-// call it.
+// Introduce schedules a message that tells the primary that the replica, with the run id run, has entered strict mode.
+// The message acknowledges no data. Any goroutine may call it.
 func (l *Link) Introduce(run string) {
 	l.run.Store(&run)
 	l.Acknowledge()
 }
 
-// appendSyncAck adds REPLCONF ACK <offset> SYNC <run>, and LEASE <ms> unless that is of full length. A primary that
-// knows no sets takes it for a plain ACK.
+// appendSyncAck appends REPLCONF ACK <offset> SYNC <run>, and LEASE <ms> unless the lease has its full length. A
+// primary without strict mode takes it for a plain ACK.
 func appendSyncAck(b []byte, run string, offset int64, lease time.Duration) []byte {
 	head := "*5\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n"
 	if lease != syncset.Lease {
@@ -169,13 +185,13 @@ func appendSyncAck(b []byte, run string, offset int64, lease time.Duration) []by
 	return w.Buf
 }
 
-// breaksLink reports whether the error of a write ends the link at once. After a reset the reader ends by itself, once
-// it has executed what the socket holds.
+// breaksLink reports whether a write error must end the link at once. A connection reset need not: the reader ends by
+// itself, after it has executed what is left in the socket.
 func breaksLink(err error) bool {
 	return err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET)
 }
 
-// cause is why the link has ended, given the error that came of it.
+// cause returns ErrSilent in place of err if the link was closed because of a timeout.
 func (l *Link) cause(err error) error {
 	if err != nil && l.silent.Load() {
 		return ErrSilent
@@ -183,7 +199,7 @@ func (l *Link) cause(err error) error {
 	return err
 }
 
-// connect makes a connection, which ends with the link.
+// connect opens a connection to the primary, which is closed when the link ends.
 func (l *Link) connect() (*wire, error) {
 	l.heardMs.Store(int64(clock.Now()))
 	timeout, stop := context.WithTimeout(l.ctx, l.timeout())
@@ -196,14 +212,14 @@ func (l *Link) connect() (*wire, error) {
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	w.in.from = w
-	w.forget = context.AfterFunc(l.ctx, func() { _ = w.conn.Close() }) // which ends every read and write
+	w.forget = context.AfterFunc(l.ctx, func() { _ = w.conn.Close() }) // Closing interrupts every read and write.
 	return w, nil
 }
 
 func (l *Link) timeout() time.Duration { return time.Duration(l.o.Limits.Timeout.Load()) }
 
-// Ask introduces the replica and returns what the primary decides. DualChannel is followed by AskBeside, FullSync and
-// Legacy by Copy, Continue by Next.
+// Ask performs the handshake, and returns the primary's answer to PSYNC. The caller continues with AskBeside after
+// DualChannel, with Copy after FullSync or Legacy, and with Next after Continue.
 func (l *Link) Ask(who Introduction) (Answer, error) {
 	l.who, l.stream.mayBePacked = who, len(who.Codecs) > 0
 	h := NewHandshake(who)
@@ -218,7 +234,8 @@ func (l *Link) Offer() Offer { return l.offer }
 // IsRedis reports whether the primary has answered Ask as a Redis does.
 func (l *Link) IsRedis() bool { return l.redis }
 
-// Copy begins to receive the copy that the primary has announced. Copied follows.
+// Copy starts receiving the snapshot that the primary has announced. The caller reads the Payload, and then calls
+// Copied.
 func (l *Link) Copy() (*Payload, error) {
 	from := l.main
 	if second := l.second.Load(); second != nil {
@@ -236,7 +253,8 @@ func (l *Link) Copy() (*Payload, error) {
 	return p, nil
 }
 
-// Copied ends the copy: it is loaded or, with an error, is not. It returns why the link has to end, if it does.
+// Copied ends the transfer of the snapshot. err is nil if the snapshot has been loaded, and otherwise why not. An error
+// result ends the link.
 func (l *Link) Copied(err error) error {
 	if err == nil {
 		err = l.payload.Finish()
@@ -247,9 +265,8 @@ func (l *Link) Copied(err error) error {
 	return l.cause(err)
 }
 
-// Next waits for commands of the stream, which are valid until it is called again. It gives none, once, when all has
-// been given that came before the replica could take it: from then on the stream is live, and Live says that the
-// replica has noted that.
+// Next waits for commands of the stream, which are valid until the next call. Exactly once it returns an empty batch,
+// when it has returned all that was buffered during the full sync. The replica has then caught up, and must call Live.
 func (l *Link) Next() (*Batch, error) {
 	if !l.live && l.filling == nil {
 		l.live = true
@@ -267,13 +284,14 @@ func (l *Link) Next() (*Batch, error) {
 	return b, l.cause(err)
 }
 
-// Live begins to acknowledge: a primary waits for that before it streams.
+// Live starts the acknowledgements. After a diskless full sync, the primary waits for the first one before it sends the
+// stream.
 func (l *Link) Live() {
 	l.phase.Store(phaseStreaming)
 	l.Acknowledge()
 }
 
-// talk leads a dialogue up to the verdict.
+// talk runs the dialogue h on w until it yields a verdict.
 func (l *Link) talk(w *wire, h *Handshake) (Answer, error) {
 	if _, err := w.conn.Write(h.Hello()); err != nil {
 		return Answer{}, err
@@ -299,8 +317,8 @@ func (l *Link) talk(w *wire, h *Handshake) (Answer, error) {
 	}
 }
 
-// keep tells the primary from time to time that the replica lives and how far it is, and closes the connection when
-// nothing is heard of the primary.
+// keep is the link's background goroutine. It sends keepalives and acknowledgements, and closes the connections when
+// the primary has been silent for too long.
 func (l *Link) keep() {
 	t := time.NewTicker(lifePeriod)
 	defer t.Stop()
@@ -334,14 +352,15 @@ func (l *Link) keep() {
 			_, err = l.main.conn.Write([]byte("\n"))
 		}
 		if breaksLink(err) {
-			l.main.close() // the next read says why
+			l.main.close() // The next read reports the error.
 			return
 		}
 	}
 }
 
-// awaitReader delays a periodic acknowledgement until the stream is executed, by catchUpMax at most. If the primary's
-// process has died, its kernel still sends what was written, but discards that as soon as anything arrives.
+// awaitReader delays a periodic acknowledgement until the received stream has been executed, by catchUpMax at most. If
+// the primary's process has died, its kernel still sends what was written, but discards that as soon as anything
+// arrives from the replica.
 func (l *Link) awaitReader() {
 	for end := time.Now().Add(catchUpMax); l.phase.Load() == phaseStreaming && time.Now().Before(end); {
 		if executed, came := l.Progress(); executed == came {
@@ -357,12 +376,12 @@ func (l *Link) awaitReader() {
 	}
 }
 
-// acknowledge writes how far the replica is.
+// acknowledge sends REPLCONF ACK with the applied and the durable offset.
 func (l *Link) acknowledge() error {
 	applied, durable := l.applied.Load(), l.o.Durable()
-	if applied == NoOffset { // after SYNC
+	if applied == NoOffset { // The primary was synced with SYNC, and counts no offsets.
 		if !l.marked.Load() {
-			return nil // a primary may be too old to know the command
+			return nil // Such a primary may be too old to know REPLCONF ACK.
 		}
 		applied, durable = 0, NoOffset
 	}

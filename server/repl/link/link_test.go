@@ -18,28 +18,33 @@ import (
 	"valkey/server/repl/link"
 )
 
-// follower keeps what a link brings.
+// follower is a fake replica, which drives a link and records what it delivers.
 type follower struct {
 	who     link.Introduction
 	timeout time.Duration
-	slow    time.Duration // Load takes so long
-	room    int64         // for what comes meanwhile
+	// slow is how long loading the snapshot takes.
+	slow time.Duration
+	// room is the limit of the reserve, in bytes.
+	room int64
 
-	limits   link.Limits
-	mu       sync.Mutex
-	l        *link.Link // once it is connected
-	answer   link.Answer
-	notes    []string
-	loaded   []byte
-	complete bool // the copy was taken to its end
+	limits link.Limits
+	mu     sync.Mutex
+	// l is nil until the link is connected.
+	l      *link.Link
+	answer link.Answer
+	notes  []string
+	loaded []byte
+	// complete is set once the snapshot has been read to its end.
+	complete bool
 	stream   []byte
 	commands []string
 	pending  int
 	streams  bool
-	current  int // bytes of the stream that came before Current; -1 until then
+	// current is how many bytes of the stream came before the empty batch that means "caught up"; -1 until then.
+	current int
 }
 
-// run has a link go through its life.
+// run drives a link from Dial to its end.
 func (f *follower) run(ctx context.Context, dial func(context.Context) (net.Conn, error)) error {
 	f.limits.Timeout.Store(int64(f.timeout))
 	f.limits.Reserve.Store(f.room)
@@ -101,7 +106,7 @@ func (f *follower) load(p *link.Payload) error {
 		return err
 	}
 	if f.slow > 0 {
-		<-time.After(f.slow) // virtual: in a bubble only
+		<-time.After(f.slow) // Virtual time; set slow only in a synctest bubble.
 	}
 	f.complete = true
 	return nil
@@ -164,8 +169,8 @@ const (
 	ping    = "*1\r\n$4\r\nPING\r\n"
 )
 
-// TestEveryCut: wherever a primary breaks off, the replica has a prefix of what was sent, and no copy that is not
-// whole.
+// TestEveryCut: wherever a primary breaks off, the replica has a prefix of what was sent, and never accepts an
+// incomplete snapshot.
 func TestEveryCut(t *testing.T) {
 	copied, full := strings.Repeat("copy ff ", 40), set+ping+"\r\n"+set
 	for name, says := range map[string]string{
@@ -201,7 +206,7 @@ func TestEveryCut(t *testing.T) {
 	}
 }
 
-// TestMarkAcrossReads: a mark that arrives in pieces ends the copy all the same.
+// TestMarkAcrossReads: an EOF mark that arrives in pieces still ends the snapshot.
 func TestMarkAcrossReads(t *testing.T) {
 	says := welcome + "+FULLRESYNC " + id + " 0\r\n$EOF:" + mark + "\r\n"
 	for _, copied := range []string{"", "x", mark[:39], mark[:39] + "x", "f"} {
@@ -255,7 +260,7 @@ func TestVerdicts(t *testing.T) {
 	full := welcome + "+FULLRESYNC " + id + " 0\r\n"
 	for _, says := range []string{
 		"-ERR no ping\r\n", "+PONG\r\n" + strings.Repeat("x", 5000),
-		welcome + "+DUALCHANNELSYNC\r\n" + set, // not offered: no stream may begin without a copy
+		welcome + "+DUALCHANNELSYNC\r\n" + set, // Dual channel was not offered, and no stream may begin without a snapshot.
 		full + "-ERR gone\r\n", full + "hello\r\n", full + "$-4\r\n",
 	} {
 		f := &follower{timeout: time.Hour}
@@ -265,7 +270,8 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// TestCorruptStream: what comes before the fault is applied, and the error says that the stream must not go on.
+// TestCorruptStream: the commands before the corruption are applied, and the error is a StreamError, which forbids
+// resuming.
 func TestCorruptStream(t *testing.T) {
 	for _, bad := range []string{"SET k v\r\n", "*1\r\n+PING\r\n", "*1\r\n$-5\r\n"} {
 		f := &follower{timeout: time.Hour}
@@ -277,7 +283,8 @@ func TestCorruptStream(t *testing.T) {
 	}
 }
 
-// TestAcknowledges: at once, then every second, and when it is asked to; and a slow load says that it lives.
+// TestAcknowledges: the replica acknowledges at once, then every second, and on request. During a slow load it sends
+// keepalives.
 func TestAcknowledges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replica, primary := net.Pipe()

@@ -16,7 +16,7 @@ func TestBigArgumentsOfTheStreamArriveInLoans(t *testing.T) {
 	} {
 		wire = resp.AppendCommand(wire, args...)
 	}
-	var place *byte // where the last loan wants its argument
+	var place *byte // place is the address at which the argument should land in the last buffer that was lent.
 	out, inPlace := 0, 0
 	s := stream{in: &input{from: bytes.NewReader(wire)}, lend: func(head, n int) ([]byte, func()) {
 		buf := make([]byte, head+n+100)

@@ -9,27 +9,30 @@ import (
 	"strings"
 )
 
-// Payload is the copy that a primary sends: so many bytes, or all up to a mark that no one can foresee. It reads as
-// io.Reader up to its end.
+// Payload is the snapshot of a full sync, as an io.Reader. It ends after a length that the primary has announced, or at
+// a random EOF mark.
 type Payload struct {
-	in   *input
-	Size int64  // in bytes; 0 if a mark ends it
-	mark []byte // nil if it has a size
-	left int64  // of Size
+	in *input
+	// Size is the announced length in bytes, or 0 if an EOF mark ends the snapshot.
+	Size int64
+	// mark is the EOF mark, or nil if the length is known.
+	mark []byte
+	// left is how many of the Size bytes have not been read yet.
+	left int64
 	done bool
 
 	loading func() // see Loading
 }
 
-// Loading says that the copy is being loaded from now on: reading may pause, and the primary is told that the replica
-// lives.
+// Loading tells the link that the snapshot is being loaded from now on. Reading may then pause, so the link sends
+// keepalives to the primary.
 func (p *Payload) Loading() {
 	if p.loading != nil {
 		p.loading()
 	}
 }
 
-// payloadHeader reads the line that says how the copy ends. Signs of life may come before.
+// payloadHeader reads the line with the snapshot's length or EOF mark, skipping any keepalives before it.
 func payloadHeader(in *input) (*Payload, error) {
 	for {
 		line, err := in.line()
@@ -54,7 +57,7 @@ func payloadHeader(in *input) (*Payload, error) {
 	}
 }
 
-// Read implements io.Reader. A connection that breaks gives io.ErrUnexpectedEOF or its own error, never io.EOF.
+// Read implements io.Reader. A broken connection yields io.ErrUnexpectedEOF or the connection's error, never io.EOF.
 func (p *Payload) Read(b []byte) (int, error) {
 	for {
 		if p.done {
@@ -78,7 +81,8 @@ func (p *Payload) Read(b []byte) (int, error) {
 	}
 }
 
-// available is how many of the bytes at hand belong to the copy for sure. It takes the mark away once that comes next.
+// available returns how many of the buffered bytes certainly belong to the snapshot. If the EOF mark comes next, it
+// consumes the mark and sets done.
 func (p *Payload) available() int {
 	b := p.in.unread()
 	if p.mark == nil {
@@ -96,10 +100,10 @@ func (p *Payload) available() int {
 	}
 }
 
-// errRest says that a copy did not end where its reader found its end.
+// errRest reports that the payload continues after the end of the RDB data.
 var errRest = errors.New("the copy has data after its end")
 
-// Finish makes sure that the copy ends here, where its reader found its end.
+// Finish checks that the payload has no bytes left, once the caller has reached the end of the RDB data.
 func (p *Payload) Finish() error {
 	var b [1]byte
 	switch n, err := p.Read(b[:]); {

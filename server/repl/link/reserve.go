@@ -5,16 +5,19 @@ import (
 	"sync/atomic"
 )
 
-// reserve holds what comes of the stream while the copy that it continues is being loaded. One goroutine at a time has
-// it: the one that fills it, and then the link's own, which empties it.
+// reserve buffers the stream while the snapshot of a dual-channel sync is being loaded. One goroutine at a time owns
+// it: first the one that fills it, and then the one that drives the link, which empties it.
 type reserve struct {
-	blocks [][]byte // full, but for the last
-	taken  int      // bytes of the first that have been read
-	// held is the size of the blocks, peak the largest that it has been: read by any goroutine.
+	// blocks are all full, except for the last.
+	blocks [][]byte
+	// taken is how many bytes of the first block have been read.
+	taken int
+	// held is the total size of the blocks, and peak is its maximum so far. Any goroutine may read them.
 	held, peak atomic.Int64
 }
 
-// fill reads once. It reports that the limit is reached, 0 is none, rather than to exceed it by more than a block.
+// fill reads once from from. It returns full instead if another block is needed and the reserve already exceeds limit.
+// A limit of 0 means none.
 func (r *reserve) fill(from io.Reader, limit int64) (full bool, err error) {
 	last := len(r.blocks) - 1
 	if last < 0 || len(r.blocks[last]) == cap(r.blocks[last]) {
@@ -26,14 +29,15 @@ func (r *reserve) fill(from io.Reader, limit int64) (full bool, err error) {
 	}
 	b := r.blocks[last]
 	n, err := from.Read(b[len(b):cap(b)])
-	if n > 0 && len(b) == 0 { // counts from its first byte on
+	if n > 0 && len(b) == 0 { // A block counts from its first byte on.
 		r.peak.Store(max(r.peak.Load(), r.held.Add(ReserveBlock)))
 	}
 	r.blocks[last] = b[:len(b)+n]
 	return false, err
 }
 
-// Read gives it back, and frees what it has given; errDrained when there is nothing left.
+// Read returns the buffered bytes, and frees each block that it has emptied. It returns errDrained when nothing is
+// left.
 func (r *reserve) Read(p []byte) (int, error) {
 	for len(r.blocks) > 0 {
 		b := r.blocks[0]

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// A copy over a second connection takes more dialogues: NewSecond on the new connection, up to where the copy begins,
-// and then NewPairing and NewStream on the first one, up to where the stream does. Whatever is refused ends both
-// connections.
+// A dual-channel sync takes three more dialogues: NewSecond on the new connection, up to the start of the snapshot, and
+// then NewPairing and NewStream on the main connection, up to the start of the stream. A refusal in any of them ends
+// both connections.
 
-// NewSecond begins the dialogue on the second connection. Its answer is the place in the history at which the copy is
-// made, which is what follows on the connection.
+// NewSecond begins the dialogue on the second connection. Its answer has the replication id and offset of the snapshot,
+// which follows on that connection.
 func NewSecond(who Introduction) *Handshake {
 	h := &Handshake{who: who}
 	b := h.authenticate(nil)
@@ -27,22 +27,22 @@ func NewSecond(who Introduction) *Handshake {
 	return h
 }
 
-// NewPairing begins the dialogue that names the second connection on the first, so that the primary finds the stream
-// that it has reserved.
+// NewPairing begins the dialogue on the main connection that names the second connection's client id, so that the
+// primary finds the stream that it has reserved.
 func NewPairing(place Answer) *Handshake {
 	h := &Handshake{}
 	h.hello = h.ask(nil, askPairing, "REPLCONF", "set-rdb-client-id", place.clientID)
 	return h
 }
 
-// NewStream asks for the stream from that place on, once the connections are paired.
+// NewStream begins the dialogue that sends PSYNC for the snapshot's offset, once the connections are paired.
 func NewStream(place Answer) *Handshake {
 	h := &Handshake{who: Introduction{ID: place.ID, Offset: place.Offset}}
 	h.hello = h.psync()
 	return h
 }
 
-// dual takes a line of the first two; the stream itself is asked for as ever.
+// dual handles a reply line in the dialogues of NewSecond and NewPairing. NewStream's is an ordinary reply to PSYNC.
 func (h *Handshake) dual(q question, line string) (Step, error) {
 	switch {
 	case strings.HasPrefix(line, "-"):
@@ -59,7 +59,7 @@ func (h *Handshake) dual(q question, line string) (Step, error) {
 	return Step{Send: []byte("SYNC\r\n")}, nil
 }
 
-// place reads $ENDOFF:<offset> <id> <database> <client id>.
+// place parses the line that announces the snapshot: $ENDOFF:<offset> <id> <database> <client id>.
 func place(line string) (Answer, error) {
 	a := Answer{Verdict: FullSync}
 	rest, found := strings.CutPrefix(line, "$ENDOFF:")
@@ -76,6 +76,6 @@ func place(line string) (Answer, error) {
 	a.ID = words[1]
 	a.Offset = offset
 	a.clientID = words[3]
-	a.DB = max(db, 0) // -1 says that the stream selects one first
+	a.DB = max(db, 0) // -1 means that the stream begins with a SELECT.
 	return a, nil
 }

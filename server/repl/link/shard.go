@@ -6,11 +6,13 @@ import (
 	"strings"
 )
 
-// ShardCapability begins the capability of a strict cluster's node, which goes on as "<node ID>@<host>:<bus port>". It
-// is a capability because every primary accepts an unknown one, also during a rolling restart.
+// ShardCapability is the prefix of the REPLCONF capability by which a strict cluster's node identifies itself. The rest
+// is "<node ID>@<host>:<bus port>". It is sent as a capability because every primary accepts unknown capabilities, also
+// during a rolling restart.
 const ShardCapability = "slot-map="
 
-// ShardNode returns that capability. With an empty IP, the primary takes the address of the connection.
+// ShardNode returns the ShardCapability word for a node. If ip is empty, the primary uses the address of the
+// connection.
 func ShardNode(id, ip string, busPort int) string {
 	return ShardCapability + id + "@" + net.JoinHostPort(ip, strconv.Itoa(busPort))
 }
@@ -21,7 +23,7 @@ const shardNodeBytesMax = 400
 // ParseShardNode is the reverse of ShardNode. It returns zero values for a malformed word.
 func ParseShardNode(word string) (id, ip string, busPort int) {
 	id, address, _ := strings.Cut(strings.TrimPrefix(word, ShardCapability), "@")
-	ip, number, _ := net.SplitHostPort(address) // A failure leaves no number.
+	ip, number, _ := net.SplitHostPort(address) // On failure number is empty, which ParseUint rejects.
 	port, err := strconv.ParseUint(number, 10, 16)
 	if err != nil || len(word) > shardNodeBytesMax {
 		return "", "", 0

@@ -14,7 +14,7 @@ import (
 
 const silenceMax = 5 * time.Second
 
-// expectSilent fails the test unless run ends for silence, within a period of the timeout.
+// expectSilent fails the test unless run returns ErrSilent, shortly after the timeout.
 func expectSilent(t *testing.T, where string, run func() error) {
 	t.Helper()
 	began := time.Now()

@@ -12,27 +12,33 @@ import (
 	"valkey/internal/sockets"
 )
 
-// socket is a TCP connection of which others than its reader can tell whether it has ended. Who has seen a primary drop
-// its replicas, and asks one of them, would hear that the link is up for as long as its reader has no processor.
+// socket is a TCP connection whose end other goroutines can detect before its reader does. Otherwise a client that has
+// seen a primary drop its replicas could still be told by one of them that its link is up, until the reader is next
+// scheduled.
 type socket struct {
 	*net.TCPConn
-	quiet net.Conn // This is the same connection, for writes.
+	// quiet is the same connection, wrapped for writes; see Write.
+	quiet net.Conn
 	raw   syscall.RawConn
 	state atomic.Int32
-	taken atomic.Int64 // bytes that were read
-	done  atomic.Int64 // bytes that the reader had taken when it last came for more
+	// taken is the total bytes read.
+	taken atomic.Int64
+	// done is the value of taken when the reader last came for more, having processed all those bytes.
+	done atomic.Int64
 
-	// gathering says that the reader has something to execute, and only adds what has come. It belongs to the reader.
+	// gathering makes Read return only what has already arrived, because the reader has data to execute. It belongs to the
+	// reader.
 	gathering bool
-	// waited says that the reader has found the socket empty since Link.Next last looked. It belongs to the reader too.
+	// waited is set if the reader has found the socket empty since Link.Next last cleared it. It belongs to the reader
+	// too.
 	waited bool
 }
 
 // The states of a socket's reader.
 const (
-	readerBusy  int32 = iota // with what it has read, or is about to read
-	readerWaits              // for more; it is done with all that came
-	readerEnded              // has seen the end
+	readerBusy  int32 = iota // The reader is processing what it has read, or is about to read.
+	readerWaits              // The reader has processed all that arrived, and waits for more.
+	readerEnded              // The reader has seen the end of the connection.
 )
 
 func newSocket(c *net.TCPConn) (*socket, error) {
@@ -43,10 +49,11 @@ func newSocket(c *net.TCPConn) (*socket, error) {
 	return &socket{TCPConn: c, quiet: sockets.Quiet(c), raw: raw}, nil
 }
 
-// Write is that of a net.Conn. A strict replica acknowledges each batch, which must not wake the runtime's monitor.
+// Write implements net.Conn, without waking the Go runtime's monitor thread: a strict replica writes an acknowledgement
+// for every batch.
 func (s *socket) Write(b []byte) (n int, err error) { return s.quiet.Write(b) }
 
-// Read is that of a net.Conn.
+// Read implements net.Conn, and keeps the reader's state and counters current.
 func (s *socket) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, nil
@@ -57,7 +64,7 @@ func (s *socket) Read(b []byte) (n int, err error) {
 	var failed unix.Errno
 	s.done.Store(s.taken.Load())
 	err = s.raw.Read(func(fd uintptr) bool {
-		s.state.Store(readerBusy) // before anything is taken: see hungUp
+		s.state.Store(readerBusy) // Mark busy before consuming any byte; see look.
 		for failed = unix.EINTR; failed == unix.EINTR; {
 			n, failed = sockets.Read(int32(fd), b[:min(len(b), sockets.StepMax)])
 		}
@@ -80,12 +87,12 @@ func (s *socket) Read(b []byte) (n int, err error) {
 		return 0, io.EOF
 	}
 	s.taken.Add(int64(n))
-	sockets.HonorStop() // or WAIT could count a replica that was stopped before the write
+	sockets.HonorStop() // Otherwise WAIT could count a replica that got SIGSTOP before the primary's write.
 	return n, nil
 }
 
-// readArrived never waits, and the reader stays busy. Its only error is EAGAIN, which TLS takes as temporary: the next
-// ordinary read finds the connection's end again.
+// readArrived is Read without blocking; the reader stays busy. Its only error is EAGAIN, which TLS treats as temporary.
+// If the connection has ended, the next ordinary Read finds that out.
 func (s *socket) readArrived(b []byte) (n int, err error) {
 	var failed unix.Errno
 	err = s.raw.Control(func(fd uintptr) { n, failed = sockets.Read(int32(fd), b[:min(len(b), sockets.StepMax)]) })
@@ -97,35 +104,36 @@ func (s *socket) readArrived(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// progress returns how many bytes have come, those that still are in the socket included, and with how many of them the
-// reader is done.
+// progress returns how many bytes the reader has finished processing, and how many have arrived, including those still
+// in the socket.
 func (s *socket) progress() (done, came int64) {
 	waiting, err := 0, error(nil)
 	if s.raw.Control(func(fd uintptr) { waiting, err = unix.IoctlGetInt(int(fd), unix.TIOCINQ) }) != nil || err != nil {
-		waiting = 0 // closed on this side
+		waiting = 0 // The socket was closed locally.
 	}
 	came = s.taken.Load() + int64(waiting)
 	if idle, _ := s.look(); idle {
 		return came, came
 	}
 	done = s.done.Load()
-	return done, max(came, done+1) // a busy reader has something, if only what it is taking at this moment
+	return done, max(came, done+1) // A busy reader always has work left, if only the bytes that it is reading right now.
 }
 
-// hungUp reports whether the reader is done with all that came, and nothing more is to come.
+// hungUp reports whether the connection has ended and the reader has processed all that arrived.
 func (s *socket) hungUp() bool {
 	done, closed := s.look()
 	return done && closed
 }
 
-// look looks at the socket first: a reader that has emptied that in the meantime has said before that it is busy.
+// look reports whether the reader has processed all that arrived, and whether the connection has ended. It peeks at the
+// socket before it loads the state, because a reader marks itself busy before it empties the socket.
 func (s *socket) look() (done, closed bool) {
 	var b [1]byte
 	n, err := 0, error(nil)
 	if s.raw.Control(func(fd uintptr) {
 		n, _, err = unix.Recvfrom(int(fd), b[:], unix.MSG_PEEK|unix.MSG_DONTWAIT)
 	}) != nil {
-		return true, true // closed on this side
+		return true, true // The socket was closed locally.
 	}
 	closed = n <= 0 && !errors.Is(err, unix.EAGAIN) && !errors.Is(err, unix.EINTR)
 	return n <= 0 && s.state.Load() != readerBusy, closed

@@ -12,7 +12,7 @@ import (
 	"valkey/testenv"
 )
 
-// socketPair returns the two ends of a connection, the first one as a link has it.
+// socketPair returns the two ends of a TCP connection. The first is wrapped as a link wraps it.
 func socketPair(t *testing.T) (own, primary net.Conn, hungUp func() bool) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -51,7 +51,7 @@ func TestHungUp(t *testing.T) {
 	testenv.Eventually(t, time.Minute, "the end is seen", hungUp)
 }
 
-// TestHungUpLast: a connection has not ended before its reader is done with all that came.
+// TestHungUpLast: hungUp stays false until the reader has processed all that arrived.
 func TestHungUpLast(t *testing.T) {
 	own, primary, hungUp := socketPair(t)
 	if _, err := primary.Write([]byte("ab")); err != nil {

@@ -11,12 +11,16 @@ import (
 
 // wire is one connection to the primary. One goroutine at a time reads from it.
 type wire struct {
-	conn    net.Conn
-	socket  *socket // conn, or what is below its TLS; nil if that is not TCP
-	in      input
-	heardMs *atomic.Int64 // Link.heardMs
-	waitsMs atomic.Int64  // since when somebody waits for the primary, a clock.Instant; 0 when nobody does
-	forget  func() bool   // ends the watch over the end of a context
+	conn net.Conn
+	// socket is conn, or the connection below its TLS. It is nil if that is not TCP.
+	socket *socket
+	in     input
+	// heardMs points to Link.heardMs.
+	heardMs *atomic.Int64
+	// waitsMs is when the pending read began, as a clock.Instant, or 0 if no read is pending.
+	waitsMs atomic.Int64
+	// forget cancels the callback that closes conn when the link's context ends.
+	forget func() bool
 }
 
 // dial makes the connection.
@@ -36,7 +40,7 @@ func (w *wire) dial(ctx context.Context, o *Options) (err error) {
 	return err
 }
 
-// Read reads from the connection, with a note of when it was last heard of.
+// Read reads from the connection, and records when the wait began and when bytes arrived.
 func (w *wire) Read(b []byte) (int, error) {
 	w.waitsMs.Store(int64(clock.Now()))
 	n, err := w.conn.Read(b)
@@ -51,8 +55,9 @@ func (w *wire) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// gather reads the further TLS records that have come. TLS gives one at a time, and a batch can cost an fsync, so a
-// replica with a slower disk than its primary's would otherwise never catch up. TLS repeats a lasting error.
+// gather reads into b any further TLS records that have already arrived. TLS returns one record per read, and a batch
+// can cost an fsync, so a replica with a slower disk than its primary's would otherwise never catch up. Errors are
+// dropped, since TLS returns a permanent error again on the next read.
 func (w *wire) gather(b []byte) (total int) {
 	w.socket.gathering = true
 	defer func() { w.socket.gathering = false }()
@@ -66,7 +71,7 @@ func (w *wire) gather(b []byte) (total int) {
 	return total
 }
 
-// isSilent reports whether somebody has waited for longer than that.
+// isSilent reports whether the pending read has been waiting for longer than the given duration.
 func (w *wire) isSilent(now clock.Instant, than time.Duration) bool {
 	waits := clock.Instant(w.waitsMs.Load())
 	return waits > 0 && now > waits.Add(than)
@@ -76,7 +81,8 @@ func (w *wire) isSilent(now clock.Instant, than time.Duration) bool {
 // that follows the stream is about to find that out. Any goroutine may ask.
 func (l *Link) HungUp() bool { return l.main.socket != nil && l.main.socket.hungUp() }
 
-// Progress returns how many bytes have come from the primary, and how many of them are executed. Any goroutine may ask.
+// Progress returns how many bytes from the primary have been executed, and how many have arrived. Any goroutine may
+// call it.
 func (l *Link) Progress() (executed, came int64) {
 	if s := l.main.socket; s != nil {
 		return s.progress()
@@ -84,8 +90,8 @@ func (l *Link) Progress() (executed, came int64) {
 	return 0, 0
 }
 
-// close ends every read and write. It may be called from any goroutine, and again.
+// close interrupts every read and write. It may be called from any goroutine, and more than once.
 func (w *wire) close() {
 	w.forget()
-	_ = w.conn.Close() // what it had to say is lost in any case
+	_ = w.conn.Close() // Unsent bytes are lost in any case.
 }

@@ -43,7 +43,7 @@ func TestOneReadTakesAllTLSRecords(t *testing.T) {
 	go func() { shaken <- primary.(*tls.Conn).Handshake() }()
 	must(errors.Join(own.Handshake(), <-shaken))
 
-	const records, recordBytes = 200, 23 // One byte takes that many in TLS 1.3.
+	const records, recordBytes = 200, 23 // A TLS 1.3 record with one byte of data takes 23 bytes.
 	buf := make([]byte, 2*records)
 	for range 2 {
 		_, before := progress()
