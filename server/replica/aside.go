@@ -2,18 +2,19 @@ package replica
 
 import "valkey/server/repl"
 
-// Sessions is what a replica asks of the kept sessions.
+// Sessions is the table in which a replica stores the receipts of its primary's kept sessions.
 type Sessions interface {
-	// HasTable reports whether the server could answer for the sessions of its last primary.
+	// HasTable reports whether the server holds receipts, and so could answer for the sessions of its last primary.
 	HasTable() bool
-	// TakeAside takes a message that the primary has sent beside its stream.
+	// TakeAside handles an aside message, in which the primary sends receipts between two commands of its stream.
 	TakeAside(message []byte)
-	// BeginForeign precedes the first command of a stream that has brought no such message, and WriteForeign each write.
+	// BeginForeign is called before the first command of a stream that has brought no aside message. WriteForeign is
+	// called before each write of such a stream.
 	BeginForeign()
 	WriteForeign()
 }
 
-// isAside reports whether a command is such a message, which is no part of the history.
+// isAside reports whether argv is an aside message, which does not count towards the replication offset.
 func isAside(argv [][]byte) bool { return len(argv) == 2 && string(argv[0]) == repl.AsideCommand }
 
 // receipting says whether a link's stream comes with receipts.
@@ -25,7 +26,7 @@ const (
 	receiptsCome
 )
 
-// noteForeign precedes a command of a stream that has brought no message aside.
+// noteForeign tells Sessions that a command is about to run from a stream that has brought no receipts.
 func (f *primaryLink) noteForeign(isWrite bool) {
 	if f.receipts == receiptsUnknown {
 		f.receipts = receiptsMissing

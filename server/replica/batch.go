@@ -7,32 +7,36 @@ import (
 	"valkey/configs"
 )
 
-// Waking a loop, or writing to the AOF, costs more than a small batch of the stream does. So a link ends its batches
-// itself, and lets their effects gather until the next tick. They are written before anybody learns of them: a loop
-// commits before it replies, and the link before it acknowledges.
+// Waking an event loop, or writing to the AOF, costs more than a small batch of the stream does. So the link does the
+// end-of-batch work itself, and lets the AOF writes accumulate until the next tick. They are written before anyone can
+// learn of them: a loop commits the AOF before it replies, and the link before it acknowledges.
 
 const (
-	// gatheredBytesMax is how much of the stream may gather before it is written to the AOF.
+	// gatheredBytesMax is how much of the stream may accumulate before it is written to the AOF.
 	gatheredBytesMax = 256 << 10
 	// unseenWorkMax is how long a link may work without a wait before it wakes a loop. That also wakes the runtime's
 	// monitor thread, without which a busy link would keep clients waiting; see package sockets.
 	unseenWorkMax = 2 * time.Millisecond
 )
 
-// gathered is what a link's batches have left undone. It belongs to the link's goroutine, except for unwritten.
+// gathered tracks the work that a link's batches have deferred. It belongs to the link's goroutine, except for
+// unwritten.
 type gathered struct {
-	offset    int64         // The link has committed the stream up to here.
-	work      time.Duration // The batches since the link last waited or woke a loop have taken this long.
-	unwritten atomic.Bool   // The latest batch was allowed to leave its effects unwritten.
+	// offset is the replication offset up to which the link has written the stream to the AOF.
+	offset int64
+	// work is the time spent in batches since the link last waited or woke a loop.
+	work time.Duration
+	// unwritten is set if the latest batch was allowed to defer its AOF write.
+	unwritten atomic.Bool
 }
 
-// batch is locked for commands of the stream.
+// batch is like locked, but for executing the stream: it avoids waking a loop, and may defer the AOF write.
 func (f *primaryLink) batch(do func() error) error {
 	r, g := f.r, &f.gathered
 	r.Storage.Lock(false)
 	start := r.Engine.Front.Monotonic()
 	gathers := r.Config.Appendfsync != configs.FsyncAlways && r.Config.MinSyncReplicas == 0
-	g.unwritten.Store(gathers) // This precedes the new offset, which another goroutine may acknowledge at once.
+	g.unwritten.Store(gathers) // Set before do advances the offset, which another goroutine may acknowledge at once.
 	err := errReplaced
 	if r.primary == f {
 		err = do()
@@ -53,7 +57,8 @@ func (f *primaryLink) batch(do func() error) error {
 	return nil
 }
 
-// durable precedes each acknowledgement, in any goroutine. It writes what has gathered, and returns Storage.Synced.
+// durable writes any deferred effects to the AOF, and returns Storage.Synced. It is called before each acknowledgement,
+// on any goroutine.
 func (f *primaryLink) durable() int64 {
 	if f.gathered.unwritten.Load() {
 		f.r.Storage.Commit()

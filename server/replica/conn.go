@@ -9,32 +9,36 @@ import (
 	"valkey/internal/wake"
 )
 
-// primaryConn is the connection below the client that executes a primary's stream: session.Link. Its methods are
-// called under the engine lock.
+// primaryConn implements session.Link for the client that executes the primary's stream. Its methods are called under
+// the engine lock.
 type primaryConn struct {
 	conn   net.Conn
 	client *session.Client
-	wake   chan struct{} // primaryLink.wake
-	ahead  *int64        // primaryLink.ahead
-	killed func()        // is told when the link is ended here, which its goroutine may see much later
+	// wake is primaryLink.wake.
+	wake chan struct{}
+	// ahead points to primaryLink.ahead.
+	ahead *int64
+	// killed is called as soon as the link is closed locally, which its goroutine may notice much later.
+	killed func()
 }
 
-// Notify lets the stream go on, or ends it.
+// Notify wakes the link's goroutine if it waits for a blocked command. If the client has been killed, it closes the
+// connection.
 func (c *primaryConn) Notify() {
 	if c.client.CloseASAP {
-		_ = c.conn.Close() // which ends the link
+		_ = c.conn.Close() // The link's next read fails, which ends it.
 		c.killed()
 	}
 	wake.Up(c.wake)
 }
 
-// Unsent is nothing: replies to a primary are thrown away.
+// Unsent is always empty, since replies to a primary are discarded.
 func (c *primaryConn) Unsent() resp.Unsent { return resp.Unsent{} }
 
-// Retain has nothing to do: a batch of the stream stays where it is until all of it is executed.
+// Retain does nothing, since a batch's buffer stays valid until all of its commands have been executed.
 func (c *primaryConn) Retain(int) (release func()) { return func() {} }
 
-// QueryBuffer is what has been received and not been executed.
+// QueryBuffer returns the bytes that have been received but not executed, as both size and capacity.
 func (c *primaryConn) QueryBuffer() (used, capacity int) { return int(*c.ahead), int(*c.ahead) }
 
 // FD is the socket's descriptor.

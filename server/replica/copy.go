@@ -16,7 +16,7 @@ import (
 	"valkey/store/envelope"
 )
 
-// copy receives the primary's data and puts it in the place of this server's.
+// copy receives the snapshot of a full sync, and replaces this server's data with it.
 func (f *primaryLink) copy(l *link.Link) error {
 	p, err := l.Copy()
 	if err != nil {
@@ -32,7 +32,7 @@ func (f *primaryLink) copy(l *link.Link) error {
 	return l.Copied(err)
 }
 
-// unloadableError ends a link whose copy this server cannot load until an operator acts.
+// unloadableError ends a link whose snapshot this server cannot load until an operator acts.
 type unloadableError struct{ error }
 
 func (f *primaryLink) replaceData(p *link.Payload) error {
@@ -44,7 +44,7 @@ func (f *primaryLink) replaceData(p *link.Payload) error {
 	}); err != nil {
 		return err
 	}
-	// The link's codec ends here: the copy may become the data file, which earlier releases have to read.
+	// Decompress here: the snapshot may become the RDB file, which earlier releases must be able to read.
 	plain := envelope.NewReader(&counted{from: p, counts: [2]*atomic.Int64{&f.copied, &r.input}})
 	received, head, err := f.examine(plain)
 	if err != nil {
@@ -68,8 +68,8 @@ func (f *primaryLink) replaceData(p *link.Payload) error {
 	})
 }
 
-// examine looks at the beginning of a copy, so that one of the wrong history is refused before it is received. It
-// gives the whole copy.
+// examine checks the snapshot's header, so that a snapshot that must not replace the data is refused before it is
+// received. The returned reader yields the whole snapshot, including the header.
 func (f *primaryLink) examine(copied io.Reader) (io.Reader, snapshot.Head, error) {
 	copied, head, broken := snapshot.Look(copied)
 	var stay time.Duration
@@ -78,7 +78,7 @@ func (f *primaryLink) examine(copied io.Reader) (io.Reader, snapshot.Head, error
 		if err != nil {
 			return cmp.Or(broken, err)
 		}
-		set, _ := syncset.ParseSet(head.SyncSet) // none or unreadable: no members
+		set, _ := syncset.ParseSet(head.SyncSet) // A missing or malformed in-sync set has no members.
 		err = f.step(core.Opened{
 			Lost: head.Lost, SecondID: head.SecondID, SecondOffset: head.SecondOffset, Broken: broken != nil,
 			Empty: head.Empty, Unplaced: head.Unplaced, HasSet: len(set.Members) > 0,
@@ -98,7 +98,8 @@ func (f *primaryLink) examine(copied io.Reader) (io.Reader, snapshot.Head, error
 	return copied, head, err
 }
 
-// noteDiscarded counts the last bytes of this server's history, which the primary never had. The engine lock is held.
+// noteDiscarded counts and logs the last n bytes of this server's history, which the primary never had and the full
+// sync discards. The caller holds the engine lock.
 func (r *Replica) noteDiscarded(n int64) {
 	h := r.history
 	r.discarded += n
@@ -107,18 +108,19 @@ func (r *Replica) noteDiscarded(n int64) {
 			"this copy")
 }
 
-// clear makes everybody who copies this server begin anew, as its data does.
+// clear is called when the data is dropped for a full sync. It disconnects this server's replicas and drops the
+// backlog, so that they take a full sync too.
 func (f *primaryLink) clear() {
-	_ = f.step(core.Cleared{}) // which asks for nothing
+	_ = f.step(core.Cleared{}) // This event cannot end the connection.
 	f.r.DropReplicas()
 	f.r.history.Stop()
 	f.r.history.RestoreRecord("", "")
 }
 
-// adopt makes the primary's history this server's, once its data is. The head of the copy names the database that the
-// stream has selected.
+// adopt takes over the primary's replication id and offset, once the snapshot is loaded. db is the stream's selected
+// database according to the snapshot's header.
 func (f *primaryLink) adopt(db int) {
-	_ = f.step(core.Copied{}) // which asks for nothing
+	_ = f.step(core.Copied{}) // This event cannot end the connection.
 	f.idle = 0
 	f.r.unloadable = ""
 	r, a := f.r, f.answer
@@ -134,7 +136,7 @@ func (f *primaryLink) adopt(db int) {
 	r.history.Adopt(a.ID, a.Offset, db)
 }
 
-// counted is a reader with counters of what it has read.
+// counted is a reader that adds the number of bytes read to two counters.
 type counted struct {
 	from   io.Reader
 	counts [2]*atomic.Int64

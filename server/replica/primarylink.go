@@ -21,52 +21,78 @@ import (
 	"valkey/server/replica/core"
 )
 
-// primaryLink is the work of following one primary, from a REPLICAOF to the next. The engine lock guards its fields.
+// primaryLink is the state of replicating one primary, across reconnects, from one REPLICAOF to the next. The engine
+// lock guards its fields.
 type primaryLink struct {
-	r        *Replica
-	core     *core.Replica
-	address  configs.HostPort
-	ctx      context.Context // until there is another primary
-	cancel   context.CancelFunc
-	handover func(accepted bool) // the primary is asked to take over first; nil once it has answered
-	retry    time.Duration       // until the next try
-	refusals int                 // copies in a row that held what this server cannot represent
+	r       *Replica
+	core    *core.Replica
+	address configs.HostPort
+	// ctx ends when the server stops following this primary.
+	ctx    context.Context
+	cancel context.CancelFunc
+	// handover is set in a FAILOVER, and is called with whether the new primary has agreed to take over. It is nil once
+	// that has answered.
+	handover func(accepted bool)
+	// retry is the delay before the next connection attempt.
+	retry time.Duration
+	// refusals counts the consecutive snapshots that held data which this server cannot represent.
+	refusals int
 
-	fingerprint uint64 // of the address
+	// fingerprint is the repl.Fingerprint of address.
+	fingerprint uint64
 
-	link      *link.Link
-	codecs    []string      // that it has offered
-	answer    link.Answer   // what the primary decided
-	copyBytes int64         // of the copy that is under way; 0 if nobody knows
-	copied    atomic.Int64  // bytes of it, counted as they come
-	discards  int64         // bytes of the history that it lacks
-	accepted  bool          // its head has been examined, and it will replace the data
-	leftMs    clock.Instant // when the core last turned the primary down
+	link *link.Link
+	// codecs lists the compression codecs that were offered on link.
+	codecs []string
+	// answer is the primary's reply to PSYNC.
+	answer link.Answer
+	// copyBytes is the size of the snapshot being received, or 0 if it is unknown.
+	copyBytes int64
+	// copied counts the bytes of that snapshot received so far.
+	copied atomic.Int64
+	// discards is how many bytes of this server's history the snapshot lacks.
+	discards int64
+	// accepted is set once the snapshot's header has passed examine, so that it will replace the data.
+	accepted bool
+	// leftMs is when the core last refused the primary's answer or snapshot.
+	leftMs clock.Instant
 
-	client     *session.Client // executes the stream; nil unless that is followed
-	down       bool            // the latest stream has ended, at Replica.downMs
-	ahead      int64           // bytes received and not yet part of the history
-	held       []byte          // of them, those of a transaction whose EXEC is to come
-	waited     bool            // the next command waited for a pause or a task: it has run, or is about to
-	idle       int64           // bytes at the end of the history in which the primary only kept the link alive
-	ackWanted  bool
-	fileWanted int64 // up to where the primary waits for the append-only file; 0 when it does not
+	// client executes the stream. It is nil while there is no stream.
+	client *session.Client
+	// down is set when the latest stream has ended, at Replica.downMs.
+	down bool
+	// ahead is the number of bytes received but not yet added to the history.
+	ahead int64
+	// held holds the executed bytes of a transaction whose EXEC has not come yet. They are part of ahead.
+	held []byte
+	// waited is set if the next command was blocked by a pause or a long task. The engine runs it when the wait ends, so
+	// it must not be executed again.
+	waited bool
+	// idle is the number of bytes at the end of the history that change no data, such as PINGs.
+	idle      int64
+	ackWanted bool
+	// fileWanted is the offset of the last REPLCONF GETACK, to acknowledge again once the AOF has reached it; 0 for none.
+	fileWanted int64
 	gathered   gathered
 	window     []engine.Prepared
-	wake       chan struct{} // holds one signal that the client may go on; more are the same signal
+	// wake signals that the blocked client may continue. It has capacity 1, so pending signals are merged.
+	wake chan struct{}
 
-	live        bool // all that came before the replica could take it has been executed
-	awaitsUsers bool // the primary's users have yet to come; until then the link is not up, and acknowledges for no set
+	// live is set once the stream that was buffered during the full sync has been executed.
+	live bool
+	// awaitsUsers is set until the primary's ACL users have arrived. Until then the link is not up, and sends no
+	// strict-mode acknowledgement.
+	awaitsUsers bool
 	receipts    receipting
 }
 
-// run follows the primary until there is another one.
+// run connects to the primary again and again, until the server stops following it.
 func (f *primaryLink) run() {
 	for {
 		err := f.connection()
 		var retry time.Duration
 		replaced := f.locked(func() error {
-			_ = f.disconnect(err) // which is about a connection that is over
+			_ = f.disconnect(err) // Its error could only end the connection, which is over already.
 			retry = max(f.retry, f.pauseAfter(err))
 			return nil
 		})
@@ -83,14 +109,15 @@ func (f *primaryLink) run() {
 	}
 }
 
-// The longest pause between two copies that are refused for their content. In strict mode writes may be waiting.
+// The longest pause before retrying a full sync whose snapshot could not be loaded. It is shorter in strict mode, where
+// writes may be waiting for this replica.
 const (
 	refusedPauseMax       = time.Minute
 	strictRefusedPauseMax = 8 * time.Second
 )
 
-// pauseAfter returns the least pause after a connection that ended with an error. A copy refused for its content
-// costs the primary a snapshot, and the next will be refused as well until an operator acts, so the pause doubles.
+// pauseAfter returns the minimum pause after a connection that ended with err. An unloadable snapshot has cost the
+// primary a full sync, and the next will fail as well until an operator acts, so the pause doubles each time.
 func (f *primaryLink) pauseAfter(err error) time.Duration {
 	if !errors.As(err, new(unloadableError)) || f.core.Returns() {
 		f.refusals = 0
@@ -104,7 +131,8 @@ func (f *primaryLink) pauseAfter(err error) time.Duration {
 	return min(time.Second<<min(f.refusals-1, 8), longest)
 }
 
-// connection is the life of one connection.
+// connection runs one connection to the primary: the handshake, a full sync if needed, and then the stream until an
+// error ends it.
 func (f *primaryLink) connection() error {
 	l, err := f.dial()
 	if err != nil {
@@ -119,7 +147,7 @@ func (f *primaryLink) connection() error {
 	if err == nil {
 		err = f.answered(answer)
 	}
-	if err == nil && answer.Verdict == link.DualChannel { // the copy comes over a second connection
+	if err == nil && answer.Verdict == link.DualChannel { // The snapshot comes over a second connection.
 		if answer, err = l.AskBeside(); err == nil {
 			err = f.answered(answer)
 		}
@@ -142,7 +170,7 @@ func (f *primaryLink) connection() error {
 // errReplaced ends a link whose primary is no longer the server's.
 var errReplaced = errors.New("the server follows another primary now")
 
-// locked runs a function under the engine lock, unless the server has turned to another primary.
+// locked runs do under the engine lock. It returns errReplaced instead if the server no longer follows this primary.
 func (f *primaryLink) locked(do func() error) (err error) {
 	f.r.Storage.Locked(func() {
 		if f.r.primary != f {
@@ -154,7 +182,7 @@ func (f *primaryLink) locked(do func() error) (err error) {
 	return err
 }
 
-// step has the core decide, and does what it says. An error ends the connection.
+// step passes ev to the core, and carries out the actions that it returns. An error means that the connection must end.
 func (f *primaryLink) step(ev core.Event) (err error) {
 	for _, a := range f.core.Step(ev, f.r.own(), f.r.now()) {
 		switch a := a.(type) {
@@ -203,7 +231,7 @@ func (f *primaryLink) dial() (*link.Link, error) {
 	})
 }
 
-// introduce is what the primary is told of this server.
+// introduce records l as the current link, and returns what the handshake tells the primary about this server.
 func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error) {
 	r, c := f.r, f.r.Config
 	err = f.locked(func() error {
@@ -220,7 +248,7 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 		case c.ReplicaAnnouncePort != 0:
 			who.Port = c.ReplicaAnnouncePort
 		case c.TlsReplication && c.TlsPort != 0:
-			who.Port = c.TlsPort // what it would be reached by if it were the primary
+			who.Port = c.TlsPort // Others would reach this server on that port if it were the primary.
 		}
 		if c.StrictCluster() {
 			me := routing.Of(&r.Engine.Parts).View().Myself
@@ -239,7 +267,7 @@ func (f *primaryLink) introduce(l *link.Link) (who link.Introduction, err error)
 // errLater ends a connection whose primary cannot serve a replica yet.
 var errLater = errors.New("the primary asks to be tried again")
 
-// answered takes the primary's verdict.
+// answered handles the primary's reply to PSYNC.
 func (f *primaryLink) answered(a link.Answer) error {
 	return f.locked(func() error {
 		if h := f.handover; h != nil {
@@ -258,14 +286,15 @@ func (f *primaryLink) answered(a link.Answer) error {
 			ev.Verdict = core.OldCopy
 		case link.Later:
 			return errLater
-		case link.DualChannel, link.Undecided: // another answer follows
+		case link.DualChannel, link.Undecided: // The answer on the second connection follows.
 			return nil
 		}
 		return f.step(ev)
 	})
 }
 
-// resume takes up the stream where it was left. Those who copy this server have to hear of another id.
+// resume continues the stream after a partial resync. id is the primary's new replication id, or empty if it is
+// unchanged. A new id disconnects this server's replicas, so that they learn it.
 func (f *primaryLink) resume(id string) {
 	h := f.r.history
 	if id != "" {
@@ -274,21 +303,21 @@ func (f *primaryLink) resume(id string) {
 	}
 	h.Activate()
 	if h.Missed().Commands == 0 {
-		f.r.unloadable = "" // no copy is needed any more
+		f.r.unloadable = "" // No full sync is needed any more.
 	}
 	f.r.Log.Info().Msg("The primary resumes the stream from its backlog")
 }
 
-// leave ends the work for good.
+// leave stops following this primary for good.
 func (f *primaryLink) leave() {
 	f.cancel()
 	if f.link != nil {
-		f.link.HangUp() // before REPLICAOF replies: the old primary must not list this replica any more
+		f.link.HangUp() // Hang up before REPLICAOF replies, so that the old primary no longer lists this replica.
 	}
-	_ = f.disconnect(nil) // which can tell nothing
+	_ = f.disconnect(nil) // Its error could only end the connection, which is over already.
 }
 
-// noteDown records when the stream has ended, the first time that it is told.
+// noteDown records when the stream has ended, and announces it. Further calls for the same stream do nothing.
 func (f *primaryLink) noteDown() {
 	if !f.down {
 		f.down, f.r.downMs = true, f.r.Engine.Now()
@@ -296,7 +325,8 @@ func (f *primaryLink) noteDown() {
 	}
 }
 
-// disconnect puts down what belongs to a connection: what has been executed stays, what has not is forgotten.
+// disconnect cleans up after a connection that ended with err. Executed commands stay, and those that were only
+// received are dropped.
 func (f *primaryLink) disconnect(err error) error {
 	r := f.r
 	r.Strict.Unlinked()
@@ -309,7 +339,7 @@ func (f *primaryLink) disconnect(err error) error {
 	if cl := f.client; cl != nil {
 		f.client, lost.Followed = nil, true
 		r.lastCommand = cl.LastCommand
-		if f.waited && cl.Block == nil { // a command has run that is in no offset
+		if f.waited && cl.Block == nil { // A blocked command has run, but is not counted in the offset.
 			lost.Corrupt, lost.MayReturn = true, false
 			r.history.Renew()
 		}

@@ -22,38 +22,45 @@ import (
 
 // Options are what a Replica needs.
 type Options struct {
-	Context context.Context // of the server
+	// Context ends when the server stops.
+	Context context.Context
 	Config  *configs.Config
 	Engine  *engine.Engine
 	Storage *persist.Storage
 	Log     *shell.Log
-	Version string // of Valkey that this server is compatible with
+	// Version is the version of Valkey that this server is compatible with.
+	Version string
 
-	Certificates func() *tls.Config // for connections to primaries; nil is without TLS
-	DropReplicas func()             // closes the links of those who copy this server: its history is another one
-	Pause        *shell.Pause       // where a test stops the process, before a stream is asked for
-	EndBatch     func()             // It does what follows from a batch's changes, under the engine lock.
-	Strict       Strict
-	Sessions     Sessions
-	Users        Users
+	// Certificates returns the TLS configuration for connections to primaries, or nil for plain TCP.
+	Certificates func() *tls.Config
+	// DropReplicas disconnects this server's replicas. It is called when the replication id changes.
+	DropReplicas func()
+	// Pause lets a test stop the process in a dual-channel sync, just before the stream is requested.
+	Pause *shell.Pause
+	// EndBatch does the server's end-of-batch work. It is called under the engine lock.
+	EndBatch func()
+	Strict   Strict
+	Sessions Sessions
+	Users    Users
 }
 
-// Strict is what a replica asks of strict mode.
+// Strict is the part of strict mode that a replica calls.
 type Strict interface {
-	// Grant is told that the replica has taken something from its primary. It returns the run id under which that is
-	// acknowledged as a member of a set, or "" if it is not, and the lease that the acknowledgement grants.
+	// Grant is called when the replica has executed something from its primary. It returns the run id with which to
+	// acknowledge that as a member of an in-sync set, or "" for no such acknowledgement, and the lease that the
+	// acknowledgement grants.
 	Grant(from *link.Link) (run string, lease time.Duration)
-	// Unlinked is told that the replica takes nothing more from that link.
+	// Unlinked is called when the connection to the primary has ended.
 	Unlinked()
-	// Examine says why a copy with a record, an ancestry and an offset must not replace the data, and for how long the
-	// link should then stay open.
+	// Examine returns an error if a snapshot with the given in-sync set record, ancestry and offset must not replace the
+	// data. stay is how long the link should then remain open.
 	Examine(record, ancestry string, offset int64) (stay time.Duration, err error)
-	// Ended is the set that the server led until it became a replica, or zero.
+	// Ended returns the number of the in-sync set that the server led until it became a replica, or zero.
 	Ended() syncset.Number
 }
 
-// Replica is the server as the replica of primaries, one after the other. The engine lock guards it; methods want that
-// unless they say otherwise.
+// Replica is the server's role as a replica, across changes of its primary. Its methods need the engine lock unless
+// they say otherwise.
 type Replica struct {
 	Options
 	history *repl.History
@@ -62,18 +69,25 @@ type Replica struct {
 	primary *primaryLink // nil on a primary
 	running sync.WaitGroup
 	repairs core.Repairs
-	// unloadable is why the latest copy could not be loaded; it is empty once one has been, or on a primary.
+	// unloadable is why the latest full sync's snapshot could not be loaded. It is empty after a successful load, and on a
+	// primary.
 	unloadable string
 
-	lastCommand string        // of the stream, for CLIENT LIST
-	downMs      clock.Instant // since when there has been no stream; 0 while there is one, or never was
-	discarded   int64         // bytes of the history that copies have replaced; see noteDiscarded
-	reservePeak int64         // of the links before
-	lastSyncMs  int64         // see engine.PrimaryLink; it begins again when a primary becomes a replica
-	input       atomic.Int64  // bytes from primaries
+	// lastCommand is the stream's last command, kept across reconnects for CLIENT LIST.
+	lastCommand string
+	// downMs is when the stream ended. It is 0 while the link is up, or if it never was.
+	downMs clock.Instant
+	// discarded is the total bytes of history that full syncs have discarded; see noteDiscarded.
+	discarded int64
+	// reservePeak is the peak size of the dual-channel buffer on an earlier connection.
+	reservePeak int64
+	// lastSyncMs is the duration of the latest full sync. It is reset to -1 when a primary becomes a replica.
+	lastSyncMs int64
+	// input is the total bytes received from primaries.
+	input atomic.Int64
 }
 
-// Open makes a zero Replica ready: the server is a primary.
+// Open makes a zero Replica ready. The server starts as a primary.
 func (r *Replica) Open(o Options) {
 	r.Options, r.history = o, o.Engine.History
 	r.setLimits()
@@ -88,17 +102,17 @@ func (r *Replica) renegotiate() error {
 	return nil
 }
 
-// setLimits follows the directives that a link asks for without the lock. As in Valkey, who limits what replicas may
-// leave with a primary limits what they take.
+// setLimits copies the directives that a link reads without the engine lock. As in Valkey, the hard output limit for
+// replicas also limits what a replica buffers in a dual-channel sync.
 func (r *Replica) setLimits() {
 	r.limits.Timeout.Store(r.Config.ReplTimeout * int64(time.Second))
 	r.limits.Reserve.Store(r.Config.ClientOutputBufferLimit[configs.OutputReplica].Hard)
 }
 
-// Follow makes the server a replica of another primary than now. handover is for a primary that hands its role to the
-// other: it hears whether that takes it. Begin has to come next.
+// Follow makes the server a replica of address, and ends the link to any earlier primary. Begin must be called next.
+// handover is nil except in a FAILOVER, where it is called with whether the new primary has agreed to take over.
 func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool)) {
-	resumes := true // whoever took over may have our own history, and then lacks nothing
+	resumes := true // A former primary tries PSYNC too: its successor may have its whole history.
 	if old := r.primary; old != nil {
 		old.leave()
 		resumes = old.core.Resumes()
@@ -115,10 +129,11 @@ func (r *Replica) Follow(address configs.HostPort, handover func(accepted bool))
 }
 
 // Begin connects to the primary.
-func (r *Replica) Begin() { r.running.Go(r.primary.run) } // the Replica's, see Wait; ends with the link's ctx
+// Wait waits for this goroutine, which ends with the link's ctx.
+func (r *Replica) Begin() { r.running.Go(r.primary.run) }
 
-// Detach ends the stream from the primary, and connects again after a pause. The offset stands still from now until
-// then. Without a stream it does nothing.
+// Detach ends the stream from the primary, and reconnects after pause. The replication offset does not change in
+// between. If there is no stream, it does nothing.
 func (r *Replica) Detach(pause time.Duration) {
 	if r.primary == nil || r.primary.client == nil {
 		return
@@ -126,7 +141,7 @@ func (r *Replica) Detach(pause time.Duration) {
 	r.Log.Info().Msg("Leaving the primary's stream while the sentinels choose its successor")
 	r.Follow(r.primary.address, nil)
 	f := r.primary
-	r.running.Go(func() { // the Replica's, see Wait; ends with the link's ctx
+	r.running.Go(func() { // Wait waits for this goroutine, which ends with the link's ctx.
 		select {
 		case <-f.ctx.Done():
 		case <-time.After(pause):
@@ -135,8 +150,8 @@ func (r *Replica) Detach(pause time.Duration) {
 	})
 }
 
-// BeginLoaded connects to it at the start, when the server has loaded what it had. Data that came from this
-// primary is guarded as it was before the restart.
+// BeginLoaded is Begin for startup, once the server has loaded its data. If that data came from this primary, it stays
+// protected against a primary that has lost its own, as before the restart.
 func (r *Replica) BeginLoaded() {
 	f, from := r.primary, r.history.Source()
 	f.core = core.New(f.name(), r.history.Active())
@@ -146,7 +161,8 @@ func (r *Replica) BeginLoaded() {
 	r.Begin()
 }
 
-// Readdress is Follow and Begin for the same primary at a new address. The data stays guarded against its copies.
+// Readdress is Follow and Begin for the same primary at a new address. The data stays protected against a full sync
+// from a primary that has lost its own.
 func (r *Replica) Readdress(address configs.HostPort) {
 	old := r.primary
 	r.Follow(address, nil)
@@ -160,7 +176,7 @@ func (r *Replica) Readdress(address configs.HostPort) {
 	r.Begin()
 }
 
-// Leave makes the server a primary. It reports whether it was none.
+// Leave stops replicating, which makes the server a primary. It reports whether the server was a replica.
 func (r *Replica) Leave() bool {
 	if r.primary == nil {
 		return false
@@ -174,13 +190,14 @@ func (r *Replica) Leave() bool {
 	return true
 }
 
-// Wait waits until no goroutine is left, when the server's context has ended. It takes no lock.
+// Wait blocks until all link goroutines have ended. It is called after the server's context has ended, and takes no
+// lock.
 func (r *Replica) Wait() { r.running.Wait() }
 
-// On reports whether the server copies another one.
+// On reports whether the server is a replica.
 func (r *Replica) On() bool { return r.primary != nil }
 
-// Primary is the address of the primary that is copied; empty when there is none.
+// Primary returns the address of the server's primary, or "" if it has none.
 func (r *Replica) Primary() string {
 	if r.primary == nil {
 		return ""
@@ -188,12 +205,13 @@ func (r *Replica) Primary() string {
 	return r.primary.name()
 }
 
-// Lacks reports whether something before a wire offset has not been executed and may still come over the link.
+// Lacks reports whether the stream is still up, and has not been executed up to offset, which counts from 1 as in
+// PSYNC.
 func (r *Replica) Lacks(offset int64) bool {
 	return r.primary != nil && r.primary.client != nil && r.history.Offset()+1 < offset
 }
 
-// SendAck is the primary's REPLCONF GETACK: it is answered when what came before it has been executed.
+// SendAck handles the primary's REPLCONF GETACK. The answer is sent once the commands before it have been executed.
 func (r *Replica) SendAck() {
 	if r.primary != nil {
 		r.primary.ackWanted = true
@@ -207,8 +225,8 @@ func (r *Replica) Acknowledge() {
 	}
 }
 
-// CopyVerdict reports whether a full copy on the present connection has been accepted. While the data is kept from a
-// primary that has lost it, refusedMs is when a copy was last refused; otherwise it is 0.
+// CopyVerdict reports whether a full sync on the current connection has been accepted. While the replica withholds its
+// data from a primary that has lost it, refusedMs is when it last refused a full sync; otherwise it is 0.
 func (r *Replica) CopyVerdict() (accepted bool, refusedMs clock.Instant) {
 	f := r.primary
 	switch {
@@ -227,7 +245,8 @@ func (r *Replica) Introduce(run string) {
 	}
 }
 
-// Synced has the primary told that the append-only file holds, by now, what it asked about.
+// Synced takes the offset up to which the AOF is durable. Once that covers the primary's last REPLCONF GETACK, it sends
+// another acknowledgement.
 func (r *Replica) Synced(durable int64) {
 	if f := r.primary; f != nil && f.fileWanted > 0 && durable >= f.fileWanted && f.link != nil {
 		f.fileWanted = 0
@@ -235,21 +254,24 @@ func (r *Replica) Synced(durable int64) {
 	}
 }
 
-// Traffic is how many bytes came from primaries, and how many of the own history their copies lacked.
+// Traffic returns the total bytes received from primaries, and the bytes of this server's history that full syncs have
+// discarded.
 func (r *Replica) Traffic() (input uint64, discarded int64) {
 	return uint64(r.input.Load()), r.discarded
 }
 
-// Link is how the server stands with its primary; nil on a primary.
+// Link returns the status of the link to the primary, for INFO and ROLE. It returns nil on a primary.
 func (r *Replica) Link() *engine.PrimaryLink {
 	f := r.primary
 	if f == nil {
 		return nil
 	}
 	state, downMs := f.core.State(), r.downMs
-	if state == core.Connected && f.client != nil && f.down { // its goroutine is about to say so
+	// The link was killed, which its goroutine has not noticed yet.
+	if state == core.Connected && f.client != nil && f.down {
 		state = core.Connect
-	} else if state == core.Connected && f.link.HungUp() { // likewise
+	} else if state == core.Connected && f.link.HungUp() {
+		// The primary has hung up, which the link's goroutine has not noticed yet.
 		state, downMs = core.Connect, r.Engine.Now()
 	}
 	p := &engine.PrimaryLink{
@@ -289,8 +311,8 @@ func (r *Replica) Contact() (up bool, heardMs clock.Instant, ok bool) {
 	return true, f.link.HeardMs(), true
 }
 
-// reserve is how much of the primary's stream waits for its copy to be loaded, and the most that the latest copy with a
-// second connection had wait.
+// reserve returns how many bytes of the stream are buffered while a dual-channel sync loads its snapshot, and the peak
+// of that number in the latest such sync.
 func (r *Replica) reserve() (held, peak int64) {
 	if r.primary.link != nil {
 		held, peak = r.primary.link.Reserve()
@@ -301,7 +323,7 @@ func (r *Replica) reserve() (held, peak int64) {
 	return held, peak
 }
 
-// own is what the core is told of the server.
+// own collects the server state and settings that the core decides by.
 func (r *Replica) own() core.Own {
 	second, _ := r.history.Second()
 	strict := r.Config.MinSyncReplicas > 0

@@ -17,7 +17,7 @@ import (
 	"valkey/store"
 )
 
-// begin makes the client that executes the stream.
+// begin creates the client that executes the stream.
 func (f *primaryLink) begin(l *link.Link) error {
 	return f.locked(func() error {
 		r, e := f.r, f.r.Engine
@@ -25,11 +25,11 @@ func (f *primaryLink) begin(l *link.Link) error {
 		cl.Link = &primaryConn{conn: l.Conn(), client: cl, wake: f.wake, ahead: &f.ahead, killed: f.noteDown}
 		f.down, f.receipts = false, receiptsUnknown
 		e.Front.Connect(cl)
-		e.Stats.Connections--                 // nobody connected to this server
-		cl.User, cl.Authenticated = nil, true // it may do everything
+		e.Stats.Connections--                 // This is not a connection that the server has accepted.
+		cl.User, cl.Authenticated = nil, true // The primary's commands bypass ACLs.
 		cl.DB, cl.LastCommand = max(r.history.DB(), 0), r.lastCommand
 		f.client = cl
-		e.FromRedis = e.FromRedis || l.IsRedis() // A stream that resumes brings no snapshot to tell that.
+		e.FromRedis = e.FromRedis || l.IsRedis() // After a partial resync, no snapshot shows that the primary is Redis.
 		offer := l.Offer()
 		r.Users.Linked(offer.Key, offer.Shares)
 		f.live, f.awaitsUsers = false, offer.Shares && r.Config.ReplicateAcl
@@ -41,8 +41,8 @@ func (f *primaryLink) begin(l *link.Link) error {
 	})
 }
 
-// renegotiate closes a link that has offered other codecs than repl-compression allows by now: a stream cannot change
-// its codec. The next link resumes. One that is in a full sync finishes that first.
+// renegotiate closes the link if the codecs that it offered differ from those that repl-compression allows now, since a
+// stream cannot switch codecs. The next link resumes. A link in a full sync finishes that first.
 func (f *primaryLink) renegotiate() {
 	if f.client != nil && !slices.Equal(f.codecs, f.r.Config.ReplCompression.Codecs()) {
 		f.r.Log.Info().Msg("Closing the link to the primary, as repl-compression has changed")
@@ -50,22 +50,22 @@ func (f *primaryLink) renegotiate() {
 	}
 }
 
-// noteApplied says what is to be acknowledged.
+// noteApplied tells the link the offset to acknowledge.
 func (f *primaryLink) noteApplied() {
 	if !f.core.Legacy() {
 		f.link.SetApplied(f.r.history.Offset())
 	}
 }
 
-// noteSource says from whom the history is, up to its end.
+// noteSource records in the history which primary the stream comes from, and when it last arrived.
 func (f *primaryLink) noteSource() {
 	f.r.history.SetSource(repl.Source{Primary: f.fingerprint, Heard: f.r.Engine.Wall().Seconds(), Idle: f.idle})
 }
 
-// errLinkKilled means that somebody has closed the link with CLIENT KILL.
+// errLinkKilled means that the link's client was closed locally, as by CLIENT KILL.
 var errLinkKilled = errors.New("the link was closed by CLIENT KILL")
 
-// execute takes a batch: commands of the stream, and messages with the primary's users between them.
+// execute runs a batch of the stream, and applies any messages with the primary's ACL users between its commands.
 func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 	if len(b.Commands) == 0 {
 		return f.caughtUp(l)
@@ -88,7 +88,7 @@ func (f *primaryLink) execute(l *link.Link, b *link.Batch) error {
 	}
 }
 
-// executeCommands runs commands of the stream. It holds the lock for a bounded time, again and again.
+// executeCommands runs the commands of b, in several holds of the engine lock of about holdMax each.
 func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 	for at, done := 0, 0; at < len(b.Commands); {
 		var blocked, ack bool
@@ -124,7 +124,7 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 			return err
 		}
 		if ack {
-			l.Acknowledge() // after the commit
+			l.Acknowledge() // Only now, after batch has committed the AOF.
 		}
 		if blocked {
 			if err := f.waitForClient(); err != nil {
@@ -135,12 +135,12 @@ func (f *primaryLink) executeCommands(l *link.Link, b *link.Batch) error {
 	return nil
 }
 
-// caughtUp: the data is the primary's.
+// caughtUp marks the link as up once the replica has executed all that was buffered, and starts the acknowledgements.
 func (f *primaryLink) caughtUp(l *link.Link) error {
 	var v syncAck
 	err := f.locked(func() error {
 		f.live = true
-		if f.awaitsUsers { // which the primary may send only after the first acknowledgement
+		if f.awaitsUsers { // The primary may send its users only after the first acknowledgement.
 			return nil
 		}
 		f.r.downMs, v = 0, f.syncAck()
@@ -155,12 +155,14 @@ func (f *primaryLink) caughtUp(l *link.Link) error {
 	return f.sendSyncAck(l, v)
 }
 
-// syncAck is what a replica in strict mode is about to acknowledge as a member of a set.
+// syncAck is an acknowledgement that a strict replica is about to send, as a member of an in-sync set.
 type syncAck struct {
-	run    string // empty: nothing
+	// run is the replica's run id. If it is empty, nothing is sent.
+	run    string
 	offset int64
 	lease  time.Duration
-	synced bool // it counts only once the append-only file holds it
+	// synced is set if offset may be acknowledged only once the AOF holds it.
+	synced bool
 }
 
 func (f *primaryLink) syncAck() syncAck {
@@ -169,13 +171,13 @@ func (f *primaryLink) syncAck() syncAck {
 	}
 	v := syncAck{offset: f.r.history.Offset(), synced: f.r.Storage.KeepsAll()}
 	v.run, v.lease = f.r.Strict.Grant(f.link)
-	if v.synced && f.r.Storage.Durable() < 0 { // the log waits for its first base
+	if v.synced && f.r.Storage.Durable() < 0 { // The AOF is still waiting for its first base.
 		v.offset = 0
 	}
 	return v
 }
 
-// sendSyncAck sends the acknowledgement, after the commit and without the lock.
+// sendSyncAck sends v. It is called after the AOF commit, without the engine lock.
 func (f *primaryLink) sendSyncAck(l *link.Link, v syncAck) error {
 	if v.run == "" {
 		return nil
@@ -186,11 +188,11 @@ func (f *primaryLink) sendSyncAck(l *link.Link, v syncAck) error {
 	return l.SendSyncAck(v.run, v.offset, v.lease)
 }
 
-// holdMax is how long a batch keeps others from the data.
+// holdMax is how long the stream may hold the engine lock at a time.
 const holdMax = 300 * time.Microsecond
 
-// holdAll runs commands for a while, and takes the messages about kept sessions between them. It returns the number and
-// the size of both.
+// holdAll runs cmds for about holdMax, and handles the aside messages (receipts) among them. It returns how many of
+// cmds it has consumed, and their size in bytes.
 func (f *primaryLink) holdAll(cmds []link.Command, raw []byte) (n, size int) {
 	e := f.r.Engine
 	start := e.Front.Monotonic()
@@ -211,12 +213,12 @@ func (f *primaryLink) holdAll(cmds []link.Command, raw []byte) (n, size int) {
 	}
 }
 
-// hold runs commands up to the next such message, for a while from start on, and adds what they were to the history. It
-// returns their number and size. One that has to wait is not among them: the engine runs it when the wait is over, and
-// it is counted then.
+// hold runs cmds up to the next aside message, or until holdMax after start, and appends their bytes to the history. It
+// returns their number and size. A command that blocks is not included: the engine runs it when the wait is over, and a
+// later call counts it.
 func (f *primaryLink) hold(cmds []link.Command, raw []byte, start int64) (n, size int) {
 	e, cl := f.r.Engine, f.client
-	whole := 0 // bytes of raw up to the end of a command outside of transactions, or of a transaction
+	whole := 0 // whole is the length of the prefix of raw that ends outside a transaction.
 	for n < len(cmds) && !isAside(cmds[n].Argv) && cl.Block == nil && !cl.CloseASAP && f.client != nil {
 		if n > 0 && e.Front.Duration(start) >= holdMax {
 			break
@@ -236,7 +238,7 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte, start int64) (n, siz
 				f.r.history.SetAhead(len(f.held) + size)
 				e.Execute(&f.window[i])
 			}
-			cl.W.Buf = cl.W.Buf[:0] // a primary wants no replies
+			cl.W.Buf = cl.W.Buf[:0] // Replies to the primary are discarded.
 			if f.waited = cl.Block != nil; f.waited || cl.CloseASAP || f.client == nil {
 				break
 			}
@@ -246,7 +248,7 @@ func (f *primaryLink) hold(cmds []link.Command, raw []byte, start int64) (n, siz
 			if !idle {
 				f.idle = 0
 			} else if argv := ahead[i].Argv; len(argv) == 2 && command.IsToken(argv[0], "PING") {
-				before := len(f.held) + size - ahead[i].Size // executed, and not yet in the history
+				before := len(f.held) + size - ahead[i].Size // bytes that were executed but are not in the history yet
 				f.r.history.ReadRecord(string(argv[1]), f.r.history.Offset()+int64(before))
 			}
 			if cl.Multi == nil {
@@ -265,8 +267,8 @@ func keepsAlive(argv [][]byte) bool {
 	return len(argv) == 0 || repl.ChangesNothing(argv[0])
 }
 
-// record adds executed bytes to the history, but those of a transaction only once it is whole: a link that breaks in
-// the middle of one goes on before it.
+// record appends raw[:whole] to the history, and holds back the rest, which is an unfinished transaction. A link that
+// breaks inside a transaction therefore resumes at its MULTI.
 func (f *primaryLink) record(raw []byte, whole, db int) {
 	if whole > 0 {
 		f.r.history.AppendRaw(f.held, db)
@@ -279,10 +281,10 @@ func (f *primaryLink) record(raw []byte, whole, db int) {
 	}
 }
 
-// heldKept is the largest buffer that is kept for the next transaction that comes in parts.
+// heldKept is the largest capacity of primaryLink.held that is kept for reuse.
 const heldKept = 64 << 10
 
-// waitForClient waits until the client's command has run: a pause held it back.
+// waitForClient blocks until the stream's current command, which a pause has held back, has run.
 func (f *primaryLink) waitForClient() error {
 	for waits := true; waits; {
 		select {

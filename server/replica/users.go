@@ -5,15 +5,17 @@ import (
 	"valkey/server/repl/link"
 )
 
-// Users is what a replica asks of replicate-acl.
+// Users receives the ACL users that the primary sends under replicate-acl.
 type Users interface {
-	// Linked is told what the primary has offered in the handshake, when its stream begins.
+	// Linked is called when the stream begins, with the digest key that the primary has offered and whether it shares its
+	// users.
 	Linked(key string, shares bool)
-	// Receive takes the users that the primary has sent.
+	// Receive applies the users that the primary has sent, as the text of an ACL file.
 	Receive(text string)
 }
 
-// beforeUsers counts the commands, and their bytes, that come before the primary's next message with its users.
+// beforeUsers returns the number and the total size of the commands that precede the first REPLCONF USERS message in
+// cmds.
 func beforeUsers(cmds []link.Command) (n, size int) {
 	for i := range cmds {
 		if argv := cmds[i].Argv; len(argv) == 3 && command.IsToken(argv[0], "REPLCONF") && command.IsToken(argv[1], "USERS") {
@@ -24,7 +26,8 @@ func beforeUsers(cmds []link.Command) (n, size int) {
 	return len(cmds), size
 }
 
-// takeUsers takes such a message, which is no part of the history. pending bytes have been received behind it.
+// takeUsers applies a REPLCONF USERS message, which does not count towards the replication offset. pending is the
+// number of bytes received after it.
 func (f *primaryLink) takeUsers(l *link.Link, message link.Command, pending int) error {
 	catchesUp := false
 	if err := f.locked(func() error {

@@ -5,85 +5,104 @@ import (
 	"time"
 )
 
-// State is how far a replica is with its primary; the words are ROLE's.
+// State is the state of the link to the primary, spelled as ROLE shows it.
 type State string
 
 // The states, in the order in which a connection goes through them.
 const (
-	Connect    State = "connect" // waits for the next try
+	Connect    State = "connect" // waiting for the next connection attempt
 	Connecting State = "connecting"
 	Handshake  State = "handshake"
 	Sync       State = "sync"
 	Connected  State = "connected"
 )
 
-// Position is where a copy is made in the history of its primary.
+// Position is the replication id and offset at which the primary takes a snapshot.
 type Position struct {
-	ID     string // empty if the primary named none
-	Offset int64  // -1 if it counts none
+	ID     string // empty if the primary sent none
+	Offset int64  // -1 if the primary counts no offsets
 }
 
-// Own is what the server has itself at a moment.
+// Own is the replica's own state and settings, as passed to each Step.
 type Own struct {
-	ID, Second string // of its history, and of the one that this continues
+	// ID and Second are the current and the previous replication id.
+	ID, Second string
 	Offset     int64
-	Idle       int64         // the last bytes before it, in which the primary only kept the link alive
-	Heard      int64         // when the stream came last, in Unix seconds
-	Empty      bool          // there is no data
-	Keep       time.Duration // for how long data is kept that the primary has lost: replica-keep-data-seconds
-	Strict     bool          // the server is in strict mode
-	Promised   bool          // and its data has a set, so strict mode guards that: without a time limit or a guess
+	// Idle is the number of bytes just before Offset that change no data, such as PINGs.
+	Idle int64
+	// Heard is when stream bytes last arrived, in Unix seconds.
+	Heard int64
+	// Empty is set if the server has no keys.
+	Empty bool
+	// Keep is replica-keep-data-seconds: how long the replica refuses a full sync from a primary that has lost data.
+	Keep time.Duration
+	// Strict is set in strict mode.
+	Strict bool
+	// Promised is set in strict mode if the data has an in-sync set's record. Strict mode then protects the data, without
+	// a time limit or heuristics, and Keep does not apply.
+	Promised bool
 }
 
-// Replica decides about one primary, from a REPLICAOF to the next.
+// Replica is the state machine for following one primary, from one REPLICAOF to the next.
 type Replica struct {
-	primary string // its address, for texts
+	// primary is the primary's address, for log messages.
+	primary string
 	state   State
-	resumes bool     // the stream can be gone on with from where the own history ends
-	legacy  bool     // the primary counts no offsets
-	copy    Position // that is under way
-	tried   time.Duration
-	copyAt  time.Duration // when the primary announced that copy
-	guard   lossGuard
+	// resumes is set if the replica may ask for a partial resync from its current offset.
+	resumes bool
+	// legacy is set if the primary counts no offsets, as after SYNC.
+	legacy bool
+	// copy is the position of the full sync in progress.
+	copy  Position
+	tried time.Duration
+	// copyAt is when the primary announced that full sync.
+	copyAt time.Duration
+	guard  lossGuard
 
 	mayReturn bool // see Lost.MayReturn
 
-	failed bool // a copy has, or the stream behind it, since a stream last ended without a fault
-	brief  int  // streams in a row that ended within retryRefused of their try; in strict mode, handshakes too
+	// failed is set if a full sync, or the stream after it, has failed since a stream last ended without a fault.
+	failed bool
+	// brief counts the consecutive streams that ended within retryRefused of their connection attempt. In strict mode,
+	// failed handshakes count too.
+	brief int
 
-	own Own // of the present step
+	// own, now and out are the inputs and the output of the current Step.
+	own Own
 	now time.Duration
 	out []Action
 }
 
-// New begins with a primary. resumes says that the server's own history may be a part of the primary's.
+// New returns the state machine for following primary. resumes says that the server's history may be part of the
+// primary's, so that a partial resync is worth trying.
 func New(primary string, resumes bool) *Replica {
 	return &Replica{primary: primary, state: Connect, resumes: resumes}
 }
 
-// Restarted begins with the primary from which the server had got its data before it was started again.
+// Restarted is New for the primary from which the server got its data before a restart. The lossGuard protects that
+// data from the start.
 func Restarted(primary string) *Replica {
 	r := New(primary, true)
 	r.guard.followed = true
 	return r
 }
 
-// State is how far the replica is.
+// State returns the state of the link.
 func (r *Replica) State() State { return r.state }
 
-// Resumes reports whether the stream can be gone on with. Without that only a copy helps.
+// Resumes reports whether the replica may ask for a partial resync. Otherwise it needs a full sync.
 func (r *Replica) Resumes() bool { return r.resumes }
 
-// Returns reports whether the next connection goes back to the stream after a repair that has failed.
+// Returns reports whether the next connection resumes the stream because a repairing full sync has failed.
 func (r *Replica) Returns() bool { return r.mayReturn && r.resumes }
 
-// CopyAt is when the primary announced the latest copy.
+// CopyAt returns when the primary announced the latest full sync.
 func (r *Replica) CopyAt() time.Duration { return r.copyAt }
 
 // Legacy reports whether the primary counts no offsets.
 func (r *Replica) Legacy() bool { return r.legacy }
 
-// Step takes in what happened at time now, and says what is to be done.
+// Step handles ev, which happened at now, and returns the actions to carry out.
 func (r *Replica) Step(ev Event, own Own, now time.Duration) []Action {
 	r.own = own
 	r.now = now
@@ -120,13 +139,13 @@ func (r *Replica) warn(format string, args ...any) {
 	r.do(Note{Warning: true, Text: fmt.Sprintf(format, args...)})
 }
 
-// answered is the primary's verdict.
+// answered handles the primary's reply to PSYNC.
 func (r *Replica) answered(ev Answered) {
 	r.legacy = ev.Verdict == OldCopy
-	r.mayReturn = r.mayReturn && !r.resumes // there is one try
+	r.mayReturn = r.mayReturn && !r.resumes // Resuming after a failed repair is tried only once.
 	switch {
 	case ev.Verdict == GoOn && !r.resumes:
-		// It would leave this server with half a data set.
+		// Resuming would leave this server with only part of the data.
 		r.do(Leave{Why: "the primary continues a history that this replica does not have"})
 	case ev.Verdict == GoOn:
 		// Matched by Valkey's tests: "Successful partial resynchronization".
@@ -150,9 +169,10 @@ func (r *Replica) answered(ev Answered) {
 	}
 }
 
-// Tries begin so far apart: some time where the primary refused the replica or copies fail one after the other, hardly
-// any where it served it, as what is missing may not be kept for long. Longer waits would spare the primary copies, and
-// leave the replica without data when whatever failed is mended.
+// The time between the starts of two connection attempts. retryRefused applies if the primary refused the replica, or
+// full syncs fail repeatedly. retryServed applies if the link worked, and is short because the backlog may not keep the
+// missing bytes for long. Longer waits would spare the primary full syncs, but leave the replica without data after the
+// fault is fixed.
 const (
 	retryRefused = time.Second
 	retryServed  = 20 * time.Millisecond
@@ -162,15 +182,15 @@ const (
 // acknowledgements from the replica's user.
 const briefMax = 20
 
-// urgentTries is how many handshakes in a row may fail at once in strict mode, where writes wait for the replica. After
-// a failover one does, when the sentinels disconnect the new primary's clients.
+// urgentTries is how many failed handshakes in a row are retried at once in strict mode, where writes wait for the
+// replica. One fails after a failover, when the sentinels disconnect the new primary's clients.
 const urgentTries = 5
 
-// lost is the end of a connection.
+// lost handles the end of a connection, and schedules the next attempt.
 func (r *Replica) lost(ev Lost) {
 	wait := retryRefused
 	switch {
-	case r.state == Sync, ev.Corrupt: // either costs the primary another copy
+	case r.state == Sync, ev.Corrupt: // Either case costs the primary another full sync.
 		if !r.failed {
 			wait = retryServed
 		}

@@ -12,18 +12,18 @@ import (
 	"valkey/server/replica/core"
 )
 
-// TestScripts runs testdata. A `run` leads one replica through a line of input after the other, and shows what it does
-// and how it stands after each. Time stands still but for `wait`.
+// TestScripts runs the scripts in testdata. A `run` feeds one replica its input line by line, and shows the actions and
+// the state after each. Time advances only in `wait`.
 //
-//	own id=A offset=100 second=Z keep=60 empty     what the server has
+//	own id=A offset=100 second=Z keep=60 empty     the server's state
 //	own ... idle=14 heard=1000                     and what it knows of the stream's end
-//	own ... promised                               it is in strict mode, and its data has a set
-//	follow [resumes]                               another primary
+//	own ... promised                               it is in strict mode, and its data has an in-sync set
+//	follow [resumes]                               it follows another primary
 //	dial, meet, clear, copied, stream, caught-up   the event of that name
 //	answer copy|old|go-on id=B offset=7
-//	open [lost] [second=A offset=90] [broken]      the head of the copy
-//	open lost empty                                that of one without a key
-//	open unplaced=900                              that of a primary whose file had no history
+//	open [lost] [second=A offset=90] [broken]      the header of the snapshot
+//	open lost empty                                the header of a snapshot without keys
+//	open unplaced=900                              the header from a primary whose file had no replication id
 //	lose [followed] [corrupt] [silent]
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
@@ -38,7 +38,8 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// TestBriefStreams: a primary that drops the replica as soon as it streams is asked once a second, until one lasts.
+// TestBriefStreams: if the primary keeps dropping the replica as soon as the stream starts, the replica slows down to
+// one attempt a second, until a stream lasts.
 func TestBriefStreams(t *testing.T) {
 	r, now := core.New("10.0.0.1:6379", true), time.Duration(0)
 	try := func(lasts time.Duration) time.Duration {
@@ -70,7 +71,7 @@ type script struct {
 	now     time.Duration
 }
 
-// words are what stands behind the verb of a line.
+// words holds the arguments that follow the verb of a script line, by name.
 type words map[string]string
 
 func (w words) has(name string) bool { _, ok := w[name]; return ok }

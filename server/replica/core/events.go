@@ -7,39 +7,52 @@ import "time"
 type Event interface{ event() }
 
 type (
-	// Dialing says that a try begins.
+	// Dialing says that a connection attempt begins.
 	Dialing struct{}
-	// Met says that the primary is connected, and about to be asked.
+	// Met says that the connection is established, and the handshake is about to begin.
 	Met struct{}
-	// Answered is what it decided.
+	// Answered says that the primary has replied to PSYNC.
 	Answered struct {
 		Verdict Verdict
-		Place   Position // of the copy; with GoOn the id of the history alone
+		// Place is the position of the snapshot. With GoOn only its ID is used.
+		Place Position
 	}
-	// Opened tells of the head of the copy, which has been read.
+	// Opened says that the header of the snapshot has been read, and what that tells about the primary.
 	Opened struct {
-		Lost         bool   // its writer has no data, or began without
-		Empty        bool   // it has none
-		Unplaced     int64  // it began with a file outside of any history, saved at this Unix time; else 0
-		SecondID     string // the history that the writer's continues
-		SecondOffset int64  // up to this wire offset
-		Broken       bool   // it has ended already
-		HasSet       bool   // the sentinels have given its writer a set of strict mode
+		// Lost is set if the primary has no data, or started without any.
+		Lost bool
+		// Empty is set if the snapshot has no keys.
+		Empty bool
+		// Unplaced is non-zero if the primary started from a file without a replication id. It is the Unix time at which that
+		// file was saved.
+		Unplaced int64
+		// SecondID is the primary's previous replication id.
+		SecondID string
+		// SecondOffset is the offset, counted from 1, up to which SecondID is valid.
+		SecondOffset int64
+		// Broken is set if the snapshot ended, or was malformed, within its header.
+		Broken bool
+		// HasSet is set if the sentinels have given the primary an in-sync set.
+		HasSet bool
 	}
-	// Cleared says that the data has gone to make room for the copy.
+	// Cleared says that the old data has been dropped, before the snapshot is loaded.
 	Cleared struct{}
-	// Copied says that the copy is the data.
+	// Copied says that the snapshot has been loaded, and has replaced the data.
 	Copied struct{}
 	// Streams says that the stream is executed from now on.
 	Streams struct{}
-	// CaughtUp says that everything is executed that came while the copy was loaded.
+	// CaughtUp says that the stream that was buffered during the load has been executed.
 	CaughtUp struct{}
 	// Lost says that the connection has ended.
 	Lost struct {
-		Followed  bool // the stream had begun
-		Corrupt   bool // it made no sense, or what is executed of it is not known
-		MayReturn bool // the copy that Corrupt asks for is a repair, and the stream can be resumed if that fails
-		Silent    bool // nothing came any more
+		// Followed is set if the stream had begun.
+		Followed bool
+		// Corrupt is set if the stream was malformed, or the data may not match the offset, so that a full sync is needed.
+		Corrupt bool
+		// MayReturn is set if that full sync is only a repair, so that the stream can be resumed if it fails.
+		MayReturn bool
+		// Silent is set if the primary has timed out.
+		Silent bool
 	}
 )
 
@@ -53,27 +66,28 @@ func (Streams) event()  {}
 func (CaughtUp) event() {}
 func (Lost) event()     {}
 
-// Verdict is a primary's answer to a replica.
+// Verdict is a primary's answer to PSYNC.
 type Verdict int
 
-// The verdicts.
+// The answers to PSYNC.
 const (
-	GoOn     Verdict = iota // the stream goes on where the replica's history ends
-	FullCopy                // a copy of everything comes, and the stream from there
-	OldCopy                 // likewise, from a primary that counts no offsets
+	GoOn     Verdict = iota // A partial resync: the stream resumes at the replica's offset.
+	FullCopy                // A full sync: a snapshot follows, and then the stream from its offset.
+	OldCopy                 // A full sync by SYNC, from a primary that counts no offsets.
 )
 
-// Action is what a replica is to do, in order.
+// Action is an output of [Replica.Step]. The shell carries the actions out in order.
 type Action interface{ action() }
 
 type (
-	// Resume takes the stream up; under another id of the history unless that is empty.
+	// Resume continues the stream. ID is the primary's new replication id, or empty if it is unchanged.
 	Resume struct{ ID string }
-	// Take goes on with the copy: it may replace the data. Discards is how many bytes of the own history it lacks.
+	// Take proceeds with the full sync, which may replace the data. Discards is how many bytes of this server's history
+	// the snapshot lacks.
 	Take struct{ Discards int64 }
 	// Leave ends the connection.
 	Leave struct{ Why string }
-	// Retry tries again after a while.
+	// Retry schedules the next connection attempt, After from now.
 	Retry struct{ After time.Duration }
 	// Note is a line for the log.
 	Note struct {

@@ -2,28 +2,37 @@ package core
 
 import "time"
 
-// lossGuard keeps a replica from losing its data to a primary that lost its own: one that came back at its address,
-// with a history that has nothing to do with the replica's, is shorter, and began with nothing or with a file from
-// before it had replicas; or with one that continues the replica's from a place before its end, as an older data file
-// does. It belongs to a Replica, so that whoever says REPLICAOF takes whatever comes.
+// lossGuard keeps a replica from losing its data to a primary that has lost its own. It refuses a full sync from a
+// primary that has come back at the same address in one of two states:
+//
+//   - Its history is unrelated to the replica's and shorter, and it started empty or from a file saved before it had
+//     replicas.
+//   - Its history branches off the replica's before the replica's offset, as after a restart from an older RDB file.
+//
+// The guard is part of a Replica, so a new REPLICAOF starts without it and accepts any full sync.
 type lossGuard struct {
-	followed bool          // the stream of this primary has been executed, by this process or the one before
-	refused  bool          // a copy was
-	since    time.Duration // that
-	lost     string        // the history that was refused: what comes into it later does not make up for what is lost
-	older    bool          // it is one that continues ours
+	// followed is set once this primary's stream has been executed, by this process or before its restart.
+	followed bool
+	// refused is set once a full sync has been refused.
+	refused bool
+	// since is when the first full sync was refused.
+	since time.Duration
+	// lost is the replication id that was refused. Later writes under that id do not make up for the lost data.
+	lost string
+	// older is set if the refused history branches off this replica's.
+	older bool
 }
 
 const reborn = "the primary lost data that this replica has"
 
-// doubts says whether a copy must be looked at before it may replace the data.
+// doubts reports whether the snapshot at p must have its header checked before it may replace the data.
 func (r *Replica) doubts(p Position) bool {
 	own := &r.own
 	return r.guard.followed && p.Offset >= 0 && p.ID != own.ID && p.ID != own.Second && !own.Empty &&
 		r.KeepsFor(*own, r.now) > 0
 }
 
-// KeepsFor is how long the data is still kept from the primary's copies.
+// KeepsFor returns how much longer the replica would refuse a full sync from a primary that has lost data.
 func (r *Replica) KeepsFor(own Own, now time.Duration) time.Duration {
 	if own.Promised {
 		return 0
@@ -34,11 +43,11 @@ func (r *Replica) KeepsFor(own Own, now time.Duration) time.Duration {
 	return max(own.Keep-(now-r.guard.since), 0)
 }
 
-// Refuses reports whether a copy was refused.
+// Refuses reports whether a full sync has been refused since the last stream.
 func (r *Replica) Refuses() bool { return r.guard.refused }
 
-// refusedBefore refuses a copy before it comes, if it is of a history that was refused already. In strict mode
-// the primary may have got a set since, which only the copy's head tells.
+// refusedBefore reports whether the snapshot at p can be refused unread, because its replication id was refused before.
+// In strict mode it cannot: the primary may have got an in-sync set since, which only the snapshot's header shows.
 func (r *Replica) refusedBefore(p Position) bool {
 	g := &r.guard
 	if r.own.Strict {
@@ -47,25 +56,29 @@ func (r *Replica) refusedBefore(p Position) bool {
 	return g.refused && p.ID == g.lost && r.doubts(p) && (g.older || p.Offset < r.own.Offset || r.own.unwritten())
 }
 
-// unwritten reports whether the history has no write. All data is from before it then, and no other one is shorter.
+// unwritten reports whether the history contains no write. All data then predates it, and no other history can be
+// shorter.
 func (o *Own) unwritten() bool { return o.Offset == o.Idle }
 
-// opened is the last moment before data is given up for a copy.
+// opened decides from the snapshot's header whether it may replace the data. This is the last chance to refuse.
 func (r *Replica) opened(ev Opened) {
-	beyond := int64(0) // bytes of our history that are not part of the one that the copy is of
+	beyond := int64(0) // beyond is how many bytes of our history the primary's history lacks.
 	if ev.SecondID == r.own.ID && ev.SecondOffset > 0 {
 		beyond = r.own.Offset - (ev.SecondOffset - 1)
 	}
-	if beyond <= r.own.Idle { // a primary that ends asks its replicas how far they are, and its data file lacks that
+	// Idle bytes are no loss: a stopping primary may send a GETACK that its RDB file does not cover.
+	if beyond <= r.own.Idle {
 		beyond = 0
 	}
-	chosen := r.own.Strict && ev.HasSet // the sentinels have compared the data, and writes wait for this replica
+	// The sentinels have compared the servers' data, and writes are waiting for this replica.
+	chosen := r.own.Strict && ev.HasSet
 	if r.doubts(r.copy) && !chosen {
 		if ev.Broken {
 			r.do(Leave{Why: "the copy ends within its header"})
 			return
 		}
-		// A primary also forgets its history when it has had no replica for long: what it saves then is newer than ours.
+		// Compare the times: a primary also forgets its history after a long time without replicas, but a file that it saves
+		// then is newer than our data.
 		seeded := ev.Unplaced > 0 && ev.Unplaced <= r.own.Heard
 		shorter := r.copy.Offset < r.own.Offset-r.own.Idle
 		if (ev.Lost || seeded) && shorter || ev.Empty && r.own.unwritten() || beyond > 0 {
@@ -76,13 +89,13 @@ func (r *Replica) opened(ev Opened) {
 	if r.guard.refused {
 		r.warn("The data that was kept is given up for the primary's copy")
 	}
-	r.do(Take{Discards: beyond}) // a copy that makes no sense is for the load to tell
+	r.do(Take{Discards: beyond}) // If the snapshot is malformed, the load will report that.
 }
 
-// refuse keeps the data. older says that the copy's history continues ours.
+// refuse rejects the full sync and keeps the data. older says that the snapshot's history branches off ours.
 func (r *Replica) refuse(ev Opened, older bool) {
 	g := &r.guard
-	r.state = Handshake // it got no further, and the next try takes its time
+	r.state = Handshake // Count this as a failed handshake, so that the next attempt is delayed.
 	g.lost, g.older = r.copy.ID, older
 	if !g.refused {
 		g.refused, g.since = true, r.now

@@ -5,8 +5,10 @@ import "time"
 // Repairs paces the full syncs that a replica takes because a command of its primary has failed on it. The first one is
 // due at once. If the failure keeps coming back, they get rarer, as each costs the primary a snapshot.
 type Repairs struct {
-	last  time.Duration // when the last one began
-	pause time.Duration // from then to the next; 0 before the first
+	// last is when the last repair began.
+	last time.Duration
+	// pause is the minimum time from last to the next repair. It is 0 before the first.
+	pause time.Duration
 }
 
 // pauseRange is the first pause between two repairs, and the longest.
