@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// Adopted is a setting of one of Redis's modules that has another value than it had up to release 0.4.0, which skipped
-// such settings and had valkey-search's defaults under every name. Name is Redis's directive.
+// Adopted is a setting of one of Redis's modules whose effective value differs from that in releases up to 0.4.0. Those
+// releases skipped such settings, and used valkey-search's defaults whatever name the module was loaded under. Name is
+// Redis's directive.
 type Adopted struct {
 	Setting
 	Former string
@@ -16,9 +17,10 @@ type Adopted struct {
 	Ours *Directive
 }
 
-// adopted returns them once all lines are read. A line with our own name has always been applied.
+// adopted returns the Adopted settings, once all lines are read. It leaves out a setting that a line sets by this
+// server's own name for it, which every release has applied.
 func (l *loader) adopted(c *Config) (all []Adopted) {
-	const scorerDefault = "BM25STD" // The empty value of search.default-scorer stands for it.
+	const scorerDefault = "BM25STD" // An empty search.default-scorer means this scorer.
 	defaults := Defaults()
 	for _, setting := range redisSettings {
 		d, ok := Lookup(setting.ours)

@@ -2,17 +2,18 @@ package configs
 
 import "strings"
 
-// arguments is what the arguments of the program ask for.
+// arguments is the parsed command line.
 type arguments struct {
 	file  string
 	stdin bool
-	lines string // the options as lines of a file
+	// lines holds the options, converted to the lines of a configuration file.
+	lines string
 }
 
-// parseArgs turns options into lines: "--name" begins one, and what follows, up to the next option, are its values. A
-// value may begin with dashes, since the word right after a name is always a value. Three manners are kept: --save
-// without a value means an empty one, --sentinel without a value chooses the program, and "--port 7000" may be a single
-// argument.
+// parseArgs turns options into lines: "--name" begins a line, and the words up to the next option are its values. A
+// value may begin with dashes, since the word right after a name is always a value. There are three special cases, as
+// in Valkey: --save without a value means an empty value, --sentinel without a value selects the sentinel, and "--port
+// 7000" may be a single argument.
 func parseArgs(args []string) arguments {
 	var out arguments
 	first := 0
@@ -21,7 +22,7 @@ func parseArgs(args []string) arguments {
 		first = 1
 	}
 	var b strings.Builder
-	valued := true // the option begun last has a value, so that another may begin
+	valued := true // valued says that the last option has a value, so that a new option may begin.
 	for i := first; i < len(args); i++ {
 		arg := args[i]
 		switch {

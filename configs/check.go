@@ -7,9 +7,10 @@ import (
 	"valkey/internal/hosts"
 )
 
-// Checks of single values, with Valkey's texts.
+// Validators for single values. Their error texts are Valkey's.
 
-// checkFileName is for names of files that live in dir; what is what such a name is called.
+// checkFileName returns a validator for the name of a file inside dir, which must not be a path. what is the noun for
+// such a name in the error text.
 func checkFileName(directive, what string) func(string) error {
 	return func(s string) error {
 		if s == "" {
@@ -31,7 +32,7 @@ func checkNotEmpty(directive string) func(string) error {
 	}
 }
 
-// checkLocale takes the locales that order strings by their bytes, as we do.
+// checkLocale accepts only the locales that sort strings by their bytes, as this server does.
 func checkLocale(s string) error {
 	switch s {
 	case "", "C", "POSIX":
@@ -47,7 +48,8 @@ func checkHashSeed(s string) error {
 	return nil
 }
 
-// titleVariables are what proc-title-template may name; the value is an example, empty where it may be.
+// titleVariables maps each variable of proc-title-template to an example value, which is empty if the real value may
+// be.
 var titleVariables = map[string]string{
 	"title": "", "listen-addr": "*:6379", "server-mode": "", "config-file": "-", "port": "6379", "tls-port": "0",
 	"unixsocket": "",
@@ -98,7 +100,8 @@ func checkNodeName(s string) error {
 	return nil
 }
 
-// isNodeText reports whether s can stand in the cluster's file without being taken for part of its format.
+// isNodeText reports whether s can be written to the cluster's nodes file without being mistaken for part of its
+// syntax.
 func isNodeText(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; c <= ',' || c == 0x7f || strings.IndexByte(`;<=>?@[]^{|}~\`, c) >= 0 {
@@ -136,7 +139,7 @@ func checkIPv6(s string) error {
 	return nil
 }
 
-// checkHost takes an address, a host name, or nothing.
+// checkHost accepts an IP address, a host name, or the empty string.
 func checkHost(s string) error {
 	if s != "" && !hosts.IsHost(s, true) {
 		return refusal("must be an IP address or a host name")

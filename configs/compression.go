@@ -17,7 +17,8 @@ var rdbcompressionNames = []string{"no", "yes", "lzf", "lz4", "zstd"}
 // String is the word that the configuration uses.
 func (v Rdbcompression) String() string { return enumName(rdbcompressionNames, v) }
 
-// On reports whether strings are compressed wherever no codec compresses the whole, as in the reply to DUMP.
+// On reports whether individual strings are compressed where no codec compresses the whole payload, as in the reply to
+// DUMP.
 func (v Rdbcompression) On() bool { return v != RdbcompressionNo }
 
 // ReplCompression is the best codec that a replication link may use.

@@ -1,7 +1,7 @@
 package configs
 
-// Config is the configuration of a running server: the values, where they came from, and what happens when they change.
-// It belongs to one owner, who reads and changes it under its own lock.
+// Config is the configuration of a running server: the values, where they came from, and the callbacks for changes. It
+// has no lock; its single owner reads and changes it under the owner's lock.
 type Config struct {
 	Server
 
@@ -12,7 +12,7 @@ type Config struct {
 	// InDir says that the process has made Dir its working directory.
 	InDir bool
 
-	// Sentinel holds what the sentinel lines of the file say and a rewrite puts there; nil in a data server.
+	// Sentinel holds the values of the file's `sentinel` lines, which a rewrite writes back. It is nil in a data server.
 	Sentinel *Sentinel
 
 	// HasState says that a sentinel's file had a current-epoch line, which every rewrite adds and a template lacks.
@@ -24,29 +24,36 @@ type Config struct {
 	// Warnings are about lines that were skipped, or that probably do not mean what was intended.
 	Warnings []string
 
-	// Adopted are the settings that Redis's module names have changed since release 0.4.0, as of the start.
+	// Adopted lists, as of startup, the settings of Redis's modules whose values differ from those in releases up to
+	// 0.4.0.
 	Adopted []Adopted
 
-	// UserLines gives the roles and users as CONFIG REWRITE writes them, a whole line each. While it is nil, the lines of
-	// the file stay as they are.
+	// UserLines returns the role and user lines for CONFIG REWRITE, each a complete line. If it is nil, a rewrite leaves
+	// those lines of the file alone.
 	UserLines func() []string
 
 	// Libraries are the loadmodule lines that name no built-in module, in order.
 	Libraries []Library
-	// LoadedLibraries gives the libraries that are loaded now, for CONFIG REWRITE. It is nil in the static server.
+	// LoadedLibraries returns the libraries that are loaded now, for CONFIG REWRITE. It is nil in the static server.
 	LoadedLibraries func() []Library
 
-	unloaded []string     // the paths of libraries that were unloaded, whose lines a rewrite removes
-	offered  []offer      // the settings for libraries that none has taken yet
-	foreign  []*Directive // the directives of the loaded libraries
+	// unloaded lists the paths of libraries that were unloaded, whose lines a rewrite removes.
+	unloaded []string
+	// offered holds the settings for libraries that no library has taken yet.
+	offered []offer
+	// foreign holds the directives that loaded libraries have registered.
+	foreign []*Directive
 
-	includesDefaultUser bool    // an included file defines the default user
-	outsidePassword     *string // requirepass, if an included file or the command line has set it
+	// includesDefaultUser is set if an included file defines the default user.
+	includesDefaultUser bool
+	// outsidePassword is the value of requirepass if an included file or the command line has set it, or else nil.
+	outsidePassword *string
 
-	// inherited has the values that directives take without a line in File, where that is not their default: an
-	// included file sets them, or this program has another default.
+	// inherited holds the value that a directive has without a line in File, where that is not the table's default: an
+	// included file sets it, or this program has another default.
 	inherited map[*Directive]string
-	included  map[*Directive]bool // those of them that an included file sets
+	// included marks the directives in inherited that an included file sets.
+	included map[*Directive]bool
 
 	hooks   map[*Directive]*hook
 	changes uint64
@@ -55,8 +62,8 @@ type Config struct {
 // Changes counts the calls of Set that have succeeded.
 func (c *Config) Changes() uint64 { return c.changes }
 
-// NeedsDefaultUser reports whether File needs a line for the default user to override what stands outside it, even if
-// that user follows from requirepass.
+// NeedsDefaultUser reports whether File needs a line for the default user even if requirepass implies that user, in
+// order to override an included file or the command line.
 func (c *Config) NeedsDefaultUser() bool {
 	return c.includesDefaultUser || c.outsidePassword != nil && *c.outsidePassword != c.Requirepass
 }
@@ -67,16 +74,15 @@ func (c *Config) HasImageHttpBind() bool {
 	return c.isInherited(d) && !c.included[d]
 }
 
-// hook is what follows a change of some directives.
+// hook is the callback that applies a change of one or more directives; see OnChange.
 type hook struct{ apply func() error }
 
-// New gives a Config with the defaults, whose Dir is the root.
+// New returns a Config with the defaults. Its Dir is "/".
 func New() *Config { return &Config{Server: Defaults()} }
 
-// OnChange has apply called after CONFIG SET has changed one or several of the named directives: once, with all new
-// values in place. When it fails, all old values come back, every function called so far is called again with those,
-// and the client gets the error's text. A directive has one such function; an unknown or second one is a mistake of the
-// caller and panics.
+// OnChange registers apply to be called after CONFIG SET has changed one or more of the named directives: once, with
+// all new values in place. If it fails, the old values are restored, every callback that has run is called again, and
+// the client gets the error's text. A directive has at most one callback; an unknown name or a second callback panics.
 func (c *Config) OnChange(apply func() error, names ...string) {
 	h := &hook{apply}
 	for _, name := range names {

@@ -15,14 +15,15 @@ type Description struct {
 	Domain
 }
 
-// Domain is the values that a directive takes.
+// Domain describes the values that a directive accepts.
 type Domain struct {
 	Type   string   // bool, numeric, string, enum or special
-	Values []string // of an enum
-	Range  []string // of a number: the least and the greatest
+	Values []string // the allowed words of an enum
+	Range  []string // the minimum and maximum of a number
 }
 
-// Describe describes the directives that Get finds, by name. An alias follows the name that it stands for.
+// Describe returns descriptions of the directives that Get finds for patterns, sorted by name. An alias comes right
+// after its main name.
 func (c *Config) Describe(patterns ...string) []Description {
 	var all []Description
 	for _, s := range c.Get(patterns...) {
@@ -68,7 +69,7 @@ func domainOf(k kind) Domain {
 	return Domain{Type: "special"}
 }
 
-// The kinds that are not special.
+// The domain methods describe each kind for CONFIG INFO. A kind without one is reported as "special".
 
 func (yesno) domain() Domain { return Domain{Type: "bool"} }
 

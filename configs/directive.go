@@ -13,50 +13,69 @@ type Flag uint
 
 // The flags of a directive.
 const (
-	Immutable   Flag = 1 << iota // set at the start only
-	Sensitive                    // its value never shows up in logs
-	Hidden                       // a pattern of CONFIG GET finds it only if it finds no other
-	Protected                    // CONFIG SET needs enable-protected-configs
-	DenyLoading                  // CONFIG SET is refused while data is loading
-	MultiArg                     // its value is a list of words
-	Debug                        // shown in the crash report
-	Own                          // not known to Valkey 9.1: no pattern of CONFIG GET finds it, only its name
-	Volatile                     // setting it to the same value still takes effect: what it names may have changed
+	// Immutable directives can be set only at startup.
+	Immutable Flag = 1 << iota
+	// Sensitive directives never have their values logged.
+	Sensitive
+	// Hidden directives are found by CONFIG GET only under their exact names, never by a pattern.
+	Hidden
+	// Protected directives can be changed by CONFIG SET only as enable-protected-configs allows.
+	Protected
+	// DenyLoading directives cannot be changed by CONFIG SET while data is loading.
+	DenyLoading
+	// MultiArg directives have a list of words as their value.
+	MultiArg
+	// Debug directives are the ones that Valkey shows in its crash report. CONFIG INFO reports the flag.
+	Debug
+	// Own directives are unknown to Valkey 9.1. A CONFIG GET pattern finds them only if it matches no other directive.
+	Own
+	// Volatile directives take effect even when set to the same value, since the file that they name may have changed.
+	Volatile
 )
 
 // Directive is one row of the table: everything there is to know about one directive.
 type Directive struct {
-	Name    string
-	Alias   string // an older name, equal in every use
-	Flags   Flag
-	Doc     string  // one line or two for the sample file
-	Inert   string  // why it has no effect here although it is accepted and kept; empty if it has one
-	Pending string  // the feature without which it has no effect yet; empty if it has one
-	Topic   string  // the heading it stands under
-	Module  *Module // that it exists with; nil for the core
+	Name string
+	// Alias is an older name, which is accepted wherever Name is.
+	Alias string
+	Flags Flag
+	// Doc is a description of one or two lines, for the sample file.
+	Doc string
+	// Inert says why the directive has no effect here, although it is accepted and kept. It is empty if it has an effect.
+	Inert string
+	// Pending names the missing feature without which the directive has no effect. It is empty if it has an effect.
+	Pending string
+	// Topic is the heading under which the sample file lists the directive.
+	Topic string
+	// Module is the built-in module that the directive belongs to, or nil for the core server.
+	Module *Module
 
-	library   string // the module of a loaded library that has registered it; it then has no field
-	defaulted bool   // see DefaultDirectives
+	// library is the module name of the loaded library that registered the directive, if any. Such a directive has no
+	// field in Server.
+	library   string
+	defaulted bool // see DefaultDirectives
 
-	kind  kind
-	index []int // of its field in Server, which may be a field of an embedded struct
+	kind kind
+	// index is the reflect index of the directive's field in Server, which may be in an embedded struct.
+	index []int
 }
 
-// topic is a heading and the rows under it. A pending feature of the topic is that of every row.
+// topic is a heading of the sample file, and the directives under it. Its pending and module apply to all of its rows.
 type topic struct {
 	title   string
 	pending string
-	module  *Module // of every row
+	module  *Module
 	rows    []Directive
 }
 
-// table is all rows, in order, and the way from every name to its row.
+// table holds all directives, in order, with an index by name.
 type table struct {
-	rows   []*Directive
-	byName map[string]*Directive // both names, lower case
+	rows []*Directive
+	// byName is keyed by both the name and the alias, in lower case.
+	byName map[string]*Directive
 }
 
-// loadTable gives the one table, which never changes.
+// loadTable returns the table of directives, which is built once and never changes.
 var loadTable = sync.OnceValue(func() *table {
 	t := &table{byName: map[string]*Directive{}}
 	server := reflect.TypeFor[Server]()
@@ -101,7 +120,7 @@ func fieldName(name string) string {
 // Field is the name of the directive's field in Server.
 func (d *Directive) Field() string { return fieldName(d.Name) }
 
-// Directives gives all rows in the order of the sample file. They are not to be changed.
+// Directives returns all directives in the order of the sample file. The caller must not modify them.
 func Directives() []*Directive { return loadTable().rows }
 
 // Lookup finds a directive by either of its names, in any case.
@@ -120,7 +139,7 @@ func (d *Directive) Default() string {
 	return d.get(&s)
 }
 
-// field gives a pointer to the directive's field.
+// field returns a pointer to the directive's field in s, or nil for a library's directive.
 func (d *Directive) field(s *Server) any {
 	if d.library != "" {
 		return nil
@@ -132,7 +151,7 @@ func (d *Directive) set(s *Server, args []string) error { return d.kind.set(d.fi
 
 func (d *Directive) get(s *Server) string { return d.kind.get(d.field(s)) }
 
-// Defaults gives a Server with every directive at its default. Its Dir is the root.
+// Defaults returns a Server with every directive at its default. Its Dir is "/".
 func Defaults() Server {
 	var s Server
 	for _, d := range Directives() {
@@ -146,8 +165,8 @@ func (d *Directive) NoEffect() string {
 	return "The directive " + d.Name + " is set but has no effect: " + cmp.Or(d.Inert, d.Pending+" is not supported")
 }
 
-// Ineffective gives the directives that were set to something, although setting them has no effect here: the server
-// tells its operator about them at the start.
+// Ineffective returns the directives that have no effect here but were set to a non-default value. The server warns
+// about them at startup.
 func (s *Server) Ineffective() []*Directive {
 	var all []*Directive
 	for _, d := range Directives() {

@@ -2,7 +2,7 @@ package configs
 
 import "valkey/internal/invariant"
 
-// enumName is the wire name of value v; a value outside the table is a broken promise of ours.
+// enumName returns the configuration word for v. A value outside names is a bug.
 func enumName[T ~int](names []string, v T) string {
 	invariant.Check(v >= 0 && int(v) < len(names), "configs: enum value %d of %v", v, names)
 	return names[v]
@@ -131,7 +131,7 @@ type OomScoreAdj int
 const (
 	OomScoreNo       OomScoreAdj = iota
 	OomScoreRelative             // written "yes"
-	oomScoreSynonym              // "relative", taken as "yes"
+	oomScoreSynonym              // written "relative", which means the same as "yes"
 	OomScoreAbsolute
 )
 
@@ -154,7 +154,7 @@ var aclPubsubDefaultNames = []string{"allchannels", "resetchannels"}
 // String is the word that the configuration uses.
 func (v AclPubsubDefault) String() string { return enumName(aclPubsubDefaultNames, v) }
 
-// ProtectedAction is who may use a dangerous facility.
+// ProtectedAction says which clients may use a dangerous feature such as DEBUG: none, all, or local ones.
 type ProtectedAction int
 
 // The values of ProtectedAction.
@@ -252,7 +252,7 @@ var replDisklessLoadNames = []string{"disabled", "on-empty-db", "swapdb", "flush
 // String is the word that the configuration uses.
 func (v ReplDisklessLoad) String() string { return enumName(replDisklessLoadNames, v) }
 
-// SetAside is when a server keeps data that a full sync or a start would destroy.
+// SetAside says when a server saves a copy of data that a full sync or a restart would destroy.
 type SetAside int
 
 // The values of SetAside.
@@ -298,7 +298,8 @@ var clusterReplicaNoFailoverNames = []string{"no", "yes", "if-empty"}
 // String is the word that the configuration uses.
 func (v ClusterReplicaNoFailover) String() string { return enumName(clusterReplicaNoFailoverNames, v) }
 
-// ClusterPreferredEndpointType is what CLUSTER SLOTS and redirections call a node.
+// ClusterPreferredEndpointType is how CLUSTER SLOTS and redirections identify a node: by IP address, by host name, or
+// not at all.
 type ClusterPreferredEndpointType int
 
 // The values of ClusterPreferredEndpointType.

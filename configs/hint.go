@@ -13,7 +13,7 @@ import (
 // Valkey's refusals say that a line is wrong, but rarely why. The hints here name the likely cause and the remedy. They
 // go to the log, so they quote no value that could be a password.
 
-// hint explains a line that was refused; it is empty if the refusal says it all.
+// hint returns the likely cause and remedy for the refused line text, or "" if the error message is enough.
 func hint(text string) string {
 	if slip := findSlip(text); slip != "" {
 		return slip
@@ -38,7 +38,7 @@ func hint(text string) string {
 	return nameHint(name)
 }
 
-// statements are the lines that are no rows of the table, with the hint for each.
+// statements maps the keywords of lines that are not in the table of directives to the hint for each.
 var statements = map[string]string{
 	"include":        "The form is: include <file or pattern>, in quotes if it contains spaces.",
 	"rename-command": `The form is: rename-command <command> <new name>, with "" to remove the command.`,
@@ -50,20 +50,21 @@ var statements = map[string]string{
 
 var (
 	quotedText = regexp.MustCompile(`"(\\.|[^"\\])*"|'(\\'|[^'])*'`)
-	// trailingComment does not match the hash of a password, which also begins with #.
+	// trailingComment matches a comment after a value, but not a password hash, which also begins with #.
 	trailingComment = regexp.MustCompile(`\s(#([^0-9a-fA-F]|$|[0-9a-fA-F]{1,15}([^0-9a-fA-F]|$))|(;|//)(\s|$))`)
 	assignment      = regexp.MustCompile(`^[\w-]+(\s*=|:)`)
 	variable        = regexp.MustCompile(`\$\{\w+(:-.*)?\}|[\s>"]\$[A-Z][A-Z_]{3,}("|\s|$)|\{\{ .* \}\}`)
 	homeFolder      = regexp.MustCompile(`^(include|unixsocket|[a-z-]*(file|dir))\s+["']?~/`)
 )
 
-// findSlip finds habits from other kinds of files that mean something else here. A line with one may still load.
+// findSlip returns a hint if text uses the syntax of other file formats, such as "=" or a trailing comment, and
+// otherwise "". Such a line may still load.
 func findSlip(text string) string {
 	if suspect := textfile.Suspect(text); suspect != "" {
 		return suspect
 	}
 	switch {
-	case !strings.ContainsAny(text, "#;/[=:${"): // most lines, which need no regular expression
+	case !strings.ContainsAny(text, "#;/[=:${"): // Most lines end here, without running a regular expression.
 	case strings.HasPrefix(text, ";"), strings.HasPrefix(text, "//"), strings.HasPrefix(text, "["):
 		return "This file has no sections, and a comment begins with #."
 	case assignment.MatchString(text):

@@ -31,11 +31,11 @@ func (l *loader) include(place SourceLine, name string) error {
 		l.parse(name, strings.Count(text, "\n")+1, text)
 	}
 	l.depth--
-	l.saved = false // save points behind an include replace those in it
+	l.saved = false // A save line after an include replaces the included save points.
 	return nil
 }
 
-// glob gives the files that match an absolute pattern, in order.
+// glob returns the files that match an absolute pattern, in order.
 func (l *loader) glob(pattern string) []string {
 	found := []string{"/"}
 	for part := range strings.SplitSeq(strings.Trim(pattern, "/"), "/") {
@@ -79,7 +79,7 @@ func (l *loader) readFile(name string) (string, error) {
 	return text, nil
 }
 
-// definition is a line that may stand only once for what it names, such as a user.
+// definition is a line that defines something, such as a user, that may be defined only once.
 type definition interface {
 	// defines returns what the line defines, or "" if it may be repeated.
 	defines() string

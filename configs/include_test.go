@@ -8,7 +8,7 @@ import (
 	"valkey/internal/vfs"
 )
 
-// restart rewrites the file twice, which must change it only once, and loads it again.
+// restart rewrites the file twice, checks that the second rewrite changes nothing, and loads the file again.
 func restart(t *testing.T, c *Config, src Source) *Config {
 	t.Helper()
 	var texts [2]string
@@ -20,7 +20,7 @@ func restart(t *testing.T, c *Config, src Source) *Config {
 		if err != nil {
 			t.Fatal(err)
 		}
-		data, _ := vfs.ReadFile(src.FS, c.File, fileBytesMax) // Load has just read it
+		data, _ := vfs.ReadFile(src.FS, c.File, fileBytesMax) // The file is known to be readable.
 		texts[i] = string(data)
 	}
 	if texts[0] != texts[1] {

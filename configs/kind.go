@@ -5,33 +5,34 @@ import (
 	"strings"
 )
 
-// lineKind is the type of a value on the lines of a file: how it is read and written. A field is a pointer to the
-// directive's field of a Server or a Sentinel.
+// lineKind is the type of a directive's value: it parses the value from a file's line, and formats it again. The field
+// argument of its methods points to the directive's field in a Server or a Sentinel.
 type lineKind interface {
-	// set reads the words that follow the directive's name: exactly one, but for a MultiArg directive and for rows of a
-	// sentinel that say otherwise. On an error, whose text is Valkey's, the field may be left in any state.
+	// set parses args, the words after the directive's name, into field. There is exactly one word, except for MultiArg
+	// directives and sentinel directives that declare otherwise. An error has Valkey's text, and may leave the field in
+	// any state.
 	set(field any, args []string) error
-	// lines writes the value as lines of a file; none at all makes the file forget the directive.
+	// lines formats the value as lines of a file. If it returns none, a rewrite removes the directive from the file.
 	lines(field any) []line
 }
 
-// kind is the type of a directive's value also for CONFIG.
+// kind is a lineKind that also supports CONFIG GET and SET.
 type kind interface {
 	lineKind
 	// reset sets the default.
 	reset(field any)
-	// get writes the value as CONFIG GET shows it.
+	// get formats the value as CONFIG GET shows it.
 	get(field any) string
 }
 
-// line is what stands after the name on a line of the file. A line with the default value, where forced is false, is
-// written only if the file has one already.
+// line is the text after the directive's name on a line of the file. Unless forced is set, as it is for a non-default
+// value, a rewrite writes the line only in place of an existing one.
 type line struct {
 	text   string
 	forced bool
 }
 
-// refusal is why a value cannot be taken, in Valkey's words.
+// refusal is the error for an invalid value, in Valkey's words.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
@@ -44,8 +45,9 @@ const (
 
 // yesno is a directive with a value of yes or no.
 type yesno struct {
-	def   bool
-	check func(bool) error // nil takes both
+	def bool
+	// check validates the value; nil accepts both.
+	check func(bool) error
 }
 
 func (k yesno) reset(field any) { *field.(*bool) = k.def }
@@ -75,9 +77,11 @@ func (k yesno) lines(field any) []line { return []line{{k.get(field), *field.(*b
 
 // text is a directive with any text as its value.
 type text struct {
-	def   string
-	unset bool               // the empty string means: not set; the file then has no line
-	check func(string) error // nil takes all
+	def string
+	// unset makes the empty string mean "not set", for which a rewrite writes no line.
+	unset bool
+	// check validates the value; nil accepts any.
+	check func(string) error
 }
 
 func (k text) reset(field any) { *field.(*string) = k.def }
@@ -102,7 +106,7 @@ func (k text) lines(field any) []line {
 	return []line{{quote(v), v != k.def}}
 }
 
-// enum is a directive with one of some words as its value: T(i) is words[i].
+// enum is a directive whose value is one of words. The value T(i) stands for words[i].
 type enum[T ~int] struct {
 	words []string
 	def   T

@@ -12,23 +12,27 @@ const HostProgram = "valkey-server-modules"
 
 // Library is a shared library to be loaded: a loadmodule line that names no built-in module, or MODULE LOAD.
 type Library struct {
-	Path     string
-	Args     []string
-	Settings []Setting  // the CONFIG pairs of MODULE LOADEX
-	Place    SourceLine // of the line; zero for MODULE LOAD
+	Path string
+	Args []string
+	// Settings holds the CONFIG pairs of MODULE LOADEX.
+	Settings []Setting
+	// Place is the loadmodule line. It is zero for MODULE LOAD.
+	Place SourceLine
 
-	// Without is empty if the server must not start without the library, which was chosen on purpose and may guard
-	// access. For one that a distribution loads for everybody, it says what is missing then.
+	// Without marks the library as optional, and says what is missing if it cannot be loaded. That applies to libraries
+	// that a distribution loads for everybody. If it is empty, the server must not start without the library, which was
+	// chosen on purpose and may guard access.
 	Without string
 
-	// Beside is the built-in module that the same line has switched on, or nil. The two share their name. Of a command
-	// that both have, the library's runs only for keys of its own types.
+	// Beside is the built-in module that the same line has switched on, or nil. The two share their name. For a command
+	// that both have, the library's version runs only on keys of the library's types.
 	Beside *Module
 
-	included bool // the line stands in an included file
+	// included is set if the line is in an included file.
+	included bool
 }
 
-// without returns Library.Without.
+// without computes the value of l.Without, from the library's file name.
 func (c *Config) without(l *Library) string {
 	switch path.Base(l.Path) {
 	case "redistimeseries.so":
@@ -86,7 +90,7 @@ func (c *Config) rewriteLibraries(r *rewriter) (missing []Library) {
 	})
 }
 
-// offer is a line that sets a directive which a library may register.
+// offer is a configuration line for a directive that does not exist yet, but that a library may register when it loads.
 type offer struct {
 	Setting
 	place    SourceLine
@@ -103,8 +107,8 @@ func (o offer) refusal() *LoadError {
 	return o.place.Refuse("Module Configuration detected without loadmodule directive or no ApplyConfig call: aborting")
 }
 
-// CheckTaken refuses the first line with a directive that none of the loaded libraries has. One of Redis's only gets a
-// warning, as distributions set those for everybody.
+// CheckTaken returns an error for the first line whose directive none of the loaded libraries has registered. A
+// directive of Redis's modules only gets a warning, as distributions set those for everybody.
 func (c *Config) CheckTaken() error {
 	for _, o := range c.offered {
 		switch {

@@ -104,7 +104,8 @@ func TestLibraryDirectives(t *testing.T) {
 	}
 }
 
-// TestLibraryInPlaceOfABuiltInModule: under another file name, it gets the directives that the built-in one would have.
+// TestLibraryInPlaceOfABuiltInModule: a library that is loaded under another file name gets the settings that the
+// built-in module of the same name would have got.
 func TestLibraryInPlaceOfABuiltInModule(t *testing.T) {
 	c := loadFiles(t, "loadmodule /lib/real-bloom.so\nbf.bloom-capacity 5\n", "")
 	var capacity int64

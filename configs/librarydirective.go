@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Applier is what a library does after CONFIG SET has changed some of its directives. One that several directives share
-// is called once. See Config.OnChange.
+// Applier is a library's callback for when CONFIG SET has changed some of its directives. An Applier that several
+// directives share is called once. See Config.OnChange.
 type Applier = hook
 
 // NewApplier makes an Applier of a function.
@@ -59,8 +59,8 @@ func (c *Config) Lookup(name string) (*Directive, bool) {
 	return c.foreign[i], true
 }
 
-// InitDirectives gives each directive of a library its first value: the last of the settings, else of the lines that
-// the configuration had for it, else the default. It returns the settings that it has no use for.
+// InitDirectives sets each directive of a library to its initial value: the last match in settings, or else its last
+// line in the configuration, or else its default. It returns the settings that match no directive.
 func (c *Config) InitDirectives(module string, settings []Setting) (unused []Setting, err error) {
 	unused = slices.Clone(settings)
 	for _, d := range c.foreign {
@@ -92,8 +92,8 @@ func (c *Config) InitDirectives(module string, settings []Setting) (unused []Set
 	return unused, nil
 }
 
-// DefaultDirectives gives each directive of a library its default. The library may then change the values, and
-// InitDirectives leaves those that have no setting.
+// DefaultDirectives sets each directive of a library to its default. The library may then change the values, and
+// InitDirectives does not reset those that have no setting.
 func (c *Config) DefaultDirectives(module string) error {
 	for _, d := range c.foreign {
 		if d.library != module {
@@ -107,7 +107,7 @@ func (c *Config) DefaultDirectives(module string) error {
 	return nil
 }
 
-// takeOffer removes the lines for a directive, and returns the last.
+// takeOffer removes the lines for d from c.offered, and returns the last of them.
 func (c *Config) takeOffer(d *Directive) (last offer, found bool) {
 	c.offered = slices.DeleteFunc(c.offered, func(o offer) bool {
 		mine := d.answersTo(o.Name)
@@ -119,7 +119,7 @@ func (c *Config) takeOffer(d *Directive) (last offer, found bool) {
 	return last, found
 }
 
-// restoreForeign gives the directives of libraries among some rows their old values again.
+// restoreForeign rolls back the directives in rows that belong to libraries, setting rows[i] to old[i].
 func (c *Config) restoreForeign(rows []*Directive, old []string) (err error) {
 	for i, d := range rows {
 		if d.library != "" {

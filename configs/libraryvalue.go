@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Value is the type of a library's directive, with the means to reach its value, which the library keeps.
+// Value is the type of a library's directive, together with the accessors for its value, which the library stores.
 type Value interface {
 	kind
 	// start and startWithDefault set the first value.
@@ -16,19 +16,20 @@ type Value interface {
 	isList() bool
 }
 
-// Access reaches a value in a library.
+// Access holds the getter and setter for a value that a library stores.
 type Access[T comparable] struct {
 	Get func() T
 	Set func(T) error
 }
 
-// BoolValue is yes or no.
+// BoolValue returns the Value for a yes/no directive.
 func BoolValue(def bool, a Access[bool]) Value { return keptValue[bool]{yesno{def: def}, a} }
 
-// TextValue is any text.
+// TextValue returns the Value for a string directive.
 func TextValue(def string, a Access[string]) Value { return keptValue[string]{text{def: def}, a} }
 
-// NumberValue is an integer from low to high. A number of bytes may have a unit.
+// NumberValue returns the Value for an integer directive from low to high. If bytes is set, the number may have a unit
+// such as mb.
 func NumberValue(def, low, high int64, bytes bool, a Access[int64]) Value {
 	k := number{def: def, min: low, max: high}
 	if bytes {
@@ -37,7 +38,7 @@ func NumberValue(def, low, high int64, bytes bool, a Access[int64]) Value {
 	return keptValue[int64]{k, a}
 }
 
-// UnsignedValue is NumberValue for all of 64 bits.
+// UnsignedValue is NumberValue for the full range of uint64.
 func UnsignedValue(def, low, high uint64, bytes bool, a Access[uint64]) Value {
 	return keptValue[uint64]{unsigned{def, low, high, bytes}, a}
 }
@@ -48,12 +49,13 @@ type Choice struct {
 	Number int32
 }
 
-// ChoiceValue is one of some words, or if flags is set several, whose numbers are joined bit by bit.
+// ChoiceValue returns the Value for a directive that is one of choices. If flags is set it may be several, whose
+// numbers are ORed together.
 func ChoiceValue(def int32, choices []Choice, flags bool, a Access[int32]) Value {
 	return keptValue[int32]{choice{def, choices, flags}, a}
 }
 
-// keptValue is a kind whose field is in a library.
+// keptValue wraps a kind for a value that a library stores, instead of a field of Server.
 type keptValue[T comparable] struct {
 	kind   kind
 	access Access[T]
@@ -153,7 +155,7 @@ func (k choice) set(field any, args []string) error {
 	return nil
 }
 
-// get prefers one word to several, and of several those that come first.
+// get returns the word whose number equals the value. Failing that it combines flags, preferring the earlier choices.
 func (k choice) get(field any) string {
 	left := *field.(*int32)
 	if i := slices.IndexFunc(k.choices, func(c Choice) bool { return c.Number == left }); i >= 0 {

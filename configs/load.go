@@ -15,15 +15,19 @@ import (
 
 // Source is where a configuration comes from.
 type Source struct {
-	FS    vfs.FS
-	Dir   string    // the working folder of the process, absolute; Dir of the result starts from it
-	Args  []string  // of the program, without its name
-	Stdin io.Reader // read if an argument "-" asks for it
+	FS vfs.FS
+	// Dir is the absolute working directory of the process, and the initial value of the dir directive.
+	Dir string
+	// Args are the program's arguments, without its name.
+	Args []string
+	// Stdin is read if an argument "-" asks for it.
+	Stdin io.Reader
 
-	// Texts, unless nil, is given all that is read. What it has already is not read again.
+	// Texts, unless nil, caches all that is read. A text that it already has is not read again.
 	Texts Texts
 
-	// Sentinel says that the program is a sentinel: sentinel lines are read, and the file must be there for state.
+	// Sentinel says that the program is a sentinel. It then accepts `sentinel` lines, and needs a file in which to store
+	// its state.
 	Sentinel bool
 
 	// Unprotected makes protected-mode default to no, and http-bind to all addresses, as in container images.
@@ -34,7 +38,7 @@ type Source struct {
 // the same configuration, though a pipe can be read only once.
 type Texts map[string][]byte
 
-// get gives the text of a name, which is read unless it is known.
+// get returns the cached text for name, or else calls read and caches the result.
 func (t Texts) get(name string, read func() ([]byte, error)) ([]byte, error) {
 	if data, ok := t[name]; ok {
 		return data, nil
@@ -46,8 +50,9 @@ func (t Texts) get(name string, read func() ([]byte, error)) ([]byte, error) {
 	return data, err
 }
 
-// Load reads the configuration that the arguments name: [file] [-] [--name value…]… with "-" at either end. Of what
-// stands in the defaults, the file, standard input and the arguments, the later wins. An error is a *LoadError.
+// Load reads the configuration that the arguments name: [file] [-] [--name value…]… with "-" at either end. The file
+// overrides the defaults, standard input overrides the file, and the options override them all. An error is a
+// *LoadError.
 func Load(src Source) (*Config, error) {
 	c := New()
 	c.Dir = src.Dir
@@ -88,23 +93,29 @@ type loader struct {
 	inherited  map[*Directive]string // see Config
 	included   map[*Directive]bool   // see Config
 	overruling overruling
-	saved      bool       // a save line was read: those of the defaults are gone, and further ones add to it
-	depth      int        // of the include being read
-	files      int        // read so far
-	refused    *LoadError // the first line that was refused
+	// saved is set once a save line has replaced the default save points. Further save lines add to it.
+	saved bool
+	// depth is the nesting depth of the include being read; 0 outside any.
+	depth int
+	// files counts the files read so far.
+	files int
+	// refused is the error for the first line that was refused.
+	refused *LoadError
 
 	moduleLines []moduleLine
-	redisLines  []offer // These set what the modules of Redis have; the later wins.
-	libraries   []Library
+	// redisLines holds the settings of Redis's modules, in order. A later one overrides an earlier one.
+	redisLines []offer
+	libraries  []Library
 
 	sentinel *Sentinel // nil in a data server
 	queued   []sentinelLine
 
-	warnings   []string
-	unreported int // warnings beyond warningsMax
+	warnings []string
+	// unreported counts the warnings beyond warningsMax.
+	unreported int
 }
 
-// setDefault gives a directive another default than the table's.
+// setDefault overrides the table's default for a directive.
 func (l *loader) setDefault(name string, values ...string) {
 	d, _ := Lookup(name)
 	if err := d.set(l.server, values); err != nil {
@@ -175,7 +186,8 @@ func (l *loader) warn(place SourceLine, format string, args ...any) {
 	l.warnings = append(l.warnings, place.String()+": "+fmt.Sprintf(format, args...))
 }
 
-// parse reads the lines of a text of which the first fileLines are from file.
+// parse applies the lines of text. The first fileLines lines come from file, and the rest from standard input or the
+// command line.
 func (l *loader) parse(file string, fileLines int, text string) {
 	for n, line := range textfile.Lines(text) {
 		if n > fileLines {
@@ -193,7 +205,8 @@ func (l *loader) parse(file string, fileLines int, text string) {
 	}
 }
 
-// logging are the directives that are still read after a refusal, so that it can be written to the log.
+// logging lists the directives that are still applied after a line was refused, so that the error can be written to the
+// log.
 var logging = []string{"dir", "include", "logfile", "log-format", "log-timestamp-format", "syslog-enabled",
 	"syslog-ident", "syslog-facility"}
 
@@ -254,7 +267,7 @@ func (l *loader) directive(place SourceLine, name string, args []string) error {
 	case isRedisOnly(name) && len(args) >= 1:
 		return l.redisLine(place, name, strings.Join(args, " "))
 	case name == "sentinel" && len(args) == 0 && l.sentinel != nil:
-		return nil // the argument that chooses the program
+		return nil // The option --sentinel only selects the program.
 	case name == "sentinel" && l.sentinel == nil:
 		return refusal("sentinel directive while not in sentinel mode")
 	case name == "sentinel":
@@ -302,7 +315,8 @@ func (l *loader) set(place SourceLine, d *Directive, args []string) error {
 	return nil
 }
 
-// checkDir is done at once, because includes further down are relative to dir.
+// checkDir verifies that dir is a directory. It runs as soon as the line is read, because later includes are relative
+// to dir.
 func (l *loader) checkDir() error {
 	f, err := l.fs.Stat(l.server.Dir)
 	if err != nil {
@@ -314,7 +328,7 @@ func (l *loader) checkDir() error {
 	return nil
 }
 
-// finish checks what no single line can be blamed for.
+// finish runs the checks that depend on more than one line.
 func (l *loader) finish() error {
 	if l.server.Logfile != "" {
 		name := joinPath(l.server.Dir, l.server.Logfile)
@@ -325,7 +339,7 @@ func (l *loader) finish() error {
 				Hint:   "logfile is " + name + "; its folder must exist, and this user must be allowed to write there.",
 			}
 		}
-		_ = f.Close() // nothing was written: it was only opened to see whether it can be
+		_ = f.Close() // Nothing was written; the file was only opened as a test.
 	}
 	if err := l.server.CheckStrict(); err != nil {
 		return &LoadError{Reason: err.Error()}

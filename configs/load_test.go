@@ -46,7 +46,8 @@ func TestLoadArguments(t *testing.T) {
 	for _, tc := range []struct {
 		args []string
 		in   string
-		want string // settings that must be there, as name=value in a list
+		// want lists the expected settings, each as name=value.
+		want string
 	}{
 		{nil, "", "port=6379, save=3600 1 300 100 60 10000, dir=/srv"},
 		{[]string{"--port", "7000", "--save", "900", "1"}, "", "port=7000, save=900 1"},
@@ -132,7 +133,7 @@ func TestSaveBehindInclude(t *testing.T) {
 	}
 }
 
-// TestLoadRefusals also shows the form in which the program prints them.
+// TestLoadRefusals checks the errors for bad configurations, in the form in which the program prints them.
 func TestLoadRefusals(t *testing.T) {
 	report := func(file string, line int, text, reason string) string {
 		where := ""

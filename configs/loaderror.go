@@ -9,8 +9,10 @@ import (
 
 // SourceLine is where a line was read.
 type SourceLine struct {
-	File string // empty for the command line and standard input
-	Line int    // from 1 on; the command line follows the file, as if it stood below it
+	// File is empty for the command line and standard input.
+	File string
+	// Line counts from 1. The command line is numbered as if it followed the file.
+	Line int
 	Text string
 }
 
@@ -66,7 +68,7 @@ func (e *LoadError) Report(version string) string {
 	return b.String()
 }
 
-// Strerror gives an error as Valkey words it: for one of the operating system, the system's text alone.
+// Strerror formats err as Valkey does: for an operating system error, only the system's text, capitalized.
 func Strerror(err error) string {
 	errno, ok := errors.AsType[syscall.Errno](err)
 	if !ok {

@@ -14,13 +14,14 @@ type Module struct {
 	Name string
 	// File is the usual file name of Valkey's library that it stands in for. No file needs to exist.
 	File string
-	// RedisFiles are those of Redis's library. Under them the module answers as Redis does; see Server.AsRedis.
+	// RedisFiles are the file names of Redis's library. Loaded under one of them, the module answers as Redis does; see
+	// Server.AsRedis.
 	RedisFiles []string
-	// Prefix begins the names of its commands, in lower case.
+	// Prefix is the common prefix of the module's command names, in lower case.
 	Prefix string
 }
 
-// The modules.
+// The built-in modules.
 var (
 	JSONModule = Module{
 		Name: "json", Prefix: "json.", File: "libjson.so", RedisFiles: []string{"rejson.so", "librejson.so"},
@@ -32,7 +33,7 @@ var (
 // Modules returns all modules.
 func Modules() []*Module { return []*Module{&JSONModule, &BloomModule, &SearchModule} }
 
-// ModuleAt returns the module that loadmodule means by a name or a path, or nil.
+// ModuleAt returns the built-in module that file, the name or path in a loadmodule line, refers to, or nil.
 func ModuleAt(file string) *Module {
 	for _, m := range Modules() {
 		if strings.EqualFold(file, m.Name) || path.Base(file) == m.File || m.isRedisFile(file) {
@@ -60,7 +61,7 @@ func (m *Module) Advice() string {
 		"'loadmodule %s')", m.Name, m.RedisFiles[0])
 }
 
-// ModuleList names the modules that there are, for a refusal.
+// ModuleList returns the names of the built-in modules, for an error message.
 func ModuleList() string {
 	var names []string
 	for _, m := range Modules() {
@@ -69,13 +70,15 @@ func ModuleList() string {
 	return strings.Join(names, ", ")
 }
 
-// LoadedModule is a loadmodule line.
+// LoadedModule is a loadmodule line that names a built-in module.
 type LoadedModule struct {
 	*Module
-	Path string // as it was written
+	// Path is the name or path as the line has it.
+	Path string
 	Args []string
 
-	inFile bool // a configuration file has the line, so a rewrite need not add it
+	// inFile is set if a configuration file has the line, so that a rewrite need not add it.
+	inFile bool
 }
 
 // HasModule reports whether a module is on.
@@ -83,8 +86,8 @@ func (s *Server) HasModule(m *Module) bool {
 	return slices.ContainsFunc(s.Loadmodule, func(l LoadedModule) bool { return l.Module == m })
 }
 
-// AsRedis reports whether a module is on under the name of Redis's library. Where Redis's module and Valkey's answer
-// differently, this alone decides.
+// AsRedis reports whether m was loaded under the file name of Redis's library. Where Redis's module and Valkey's answer
+// differently, this alone decides which is imitated.
 func (s *Server) AsRedis(m *Module) bool {
 	return slices.ContainsFunc(s.Loadmodule, func(l LoadedModule) bool { return l.Module == m && l.AsRedis() })
 }
@@ -92,10 +95,10 @@ func (s *Server) AsRedis(m *Module) bool {
 // AsRedis reports whether the line names Redis's library.
 func (l LoadedModule) AsRedis() bool { return l.isRedisFile(l.Path) }
 
-// has reports whether a directive exists in this server: those of a module do while it is on.
+// has reports whether d exists in this server. A module's directive exists only while the module is on.
 func (s *Server) has(d *Directive) bool { return d.Module == nil || s.HasModule(d.Module) }
 
-// loadModule switches a built-in module on, or notes a library.
+// loadModule handles a loadmodule line: it switches a built-in module on, or records a library to be loaded later.
 func (l *loader) loadModule(place SourceLine, file string, args []string) error {
 	m := ModuleAt(file)
 	switch {
@@ -123,7 +126,7 @@ func (l *loader) loadModule(place SourceLine, file string, args []string) error 
 func (l *loader) moduleArgs(place SourceLine, m *Module, args []string) error {
 	var unknown []string
 	for len(args) > 0 {
-		if args[0] == "--use-coordinator" { // the only one without a value
+		if args[0] == "--use-coordinator" { // This is the only argument without a value.
 			args = slices.Concat(args[:1], []string{"yes"}, args[1:])
 		}
 		name, dashed := strings.CutPrefix(args[0], "--")
@@ -138,16 +141,18 @@ func (l *loader) moduleArgs(place SourceLine, m *Module, args []string) error {
 		}
 		args = args[2:]
 	}
-	if len(unknown) > 0 { // A value may be a password.
+	if len(unknown) > 0 { // Only the first is logged, since a value may be a password.
 		l.warn(place, "%s and any other unknown arguments have no effect on the built-in module: use its directives, %s.*",
 			unknown[0], m.Name)
 	}
 	return nil
 }
 
-// moduleLine is a line that sets a directive of a module, which loadmodule may follow.
+// moduleLine is a line that sets a module's directive. It is checked at the end, since its loadmodule line may come
+// later.
 type moduleLine struct {
-	module *Module // nil if no built-in module has the directive
+	// module is nil if no built-in module has the directive.
+	module *Module
 	offer
 }
 
@@ -159,7 +164,8 @@ func (l *loader) noteModuleLine(place SourceLine, m *Module, name string, args [
 	l.moduleLines = append(l.moduleLines, moduleLine{m, offer{setting, place, l.depth > 0}})
 }
 
-// finishModules leaves the directives that no built-in module takes to the libraries, or refuses the first of them.
+// finishModules offers the module directives that no built-in module takes to the libraries. If there are no libraries,
+// it returns an error for the first of them.
 func (l *loader) finishModules(c *Config) error {
 	l.finishRedisModules(c)
 	c.Adopted = l.adopted(c)
@@ -179,7 +185,8 @@ func (l *loader) finishModules(c *Config) error {
 	return nil
 }
 
-// rewriteModules adds a line for each module that no file names: the file has its directives now.
+// rewriteModules adds a loadmodule line for each module that no file names, since the rewritten file has that module's
+// directives.
 func (c *Config) rewriteModules(r *rewriter) {
 	named := map[*Module]bool{}
 	for _, i := range r.free["loadmodule"] {

@@ -55,7 +55,8 @@ func TestSettingsOfValkeySearch(t *testing.T) {
 	}
 }
 
-// TestRewriteKeepsModules: the file gets the modules of the command line once, so that it loads without them.
+// TestRewriteKeepsModules: a rewrite adds the command line's modules to the file, once, so that the file loads without
+// those arguments.
 func TestRewriteKeepsModules(t *testing.T) {
 	fsys := vfs.NewMem()
 	put(t, fsys, "f", "loadmodule json\n")

@@ -38,7 +38,7 @@ var notifyLetters = []struct {
 	{'n', NotifyNew}, {'K', NotifyKeyspace}, {'E', NotifyKeyevent}, {'m', NotifyKeyMiss},
 }
 
-// notifyInsideA is what A hides when the flags are shown.
+// notifyInsideA is the flags whose letters are left out when A is shown.
 const notifyInsideA = NotifyAll | NotifyNew
 
 // String writes the flags as CONFIG GET shows them.

@@ -13,10 +13,11 @@ type unit int
 
 const (
 	plain         unit = iota
-	memory             // with an optional b, k, kb, m, mb, g or gb
-	memoryPercent      // the same, or a percentage, kept as a negative number
-	memorySigned       // the same, or a plain negative number
-	plainOrMemory      // read as either, but written plain, as Valkey 9.1 takes no unit there
+	memory             // a size with an optional b, k, kb, m, mb, g or gb
+	memoryPercent      // like memory, or a percentage, which is stored as a negative number
+	memorySigned       // like memory, or a plain negative number
+	// parsed as plain or memory, but written plain, since Valkey 9.1 accepts no unit for these directives
+	plainOrMemory
 	octal
 )
 
@@ -44,7 +45,7 @@ func (k number) parse(s string) (int64, error) {
 	switch k.unit {
 	case memory, memoryPercent, memorySigned:
 		if v, ok := ParseMemory(s); ok {
-			// Above MaxInt64 it turns negative, and out of range.
+			// A value above MaxInt64 turns negative, and so fails the range check.
 			return int64(v), nil
 		}
 		if k.unit == memorySigned {
@@ -113,7 +114,7 @@ func (k number) lines(field any) []line {
 	return []line{{text, v != k.def}}
 }
 
-// wideMemory is a directive whose value may take all of 64 bits: 0 is its default and means no limit.
+// wideMemory is a memory directive with the full range of uint64. Its default is 0, which means no limit.
 type wideMemory struct{}
 
 func (wideMemory) reset(field any) { *field.(*uint64) = 0 }
@@ -134,7 +135,7 @@ func (wideMemory) lines(field any) []line {
 	return []line{{formatMemory(v), v != 0}}
 }
 
-// parseInt reads a decimal in the one form that prints back equal: no plus, no leading zero, no space.
+// parseInt parses a decimal integer in canonical form only: no plus sign, no leading zero, no space.
 func parseInt(s string) (int64, bool) {
 	v, err := strconv.ParseInt(s, 10, 64)
 	return v, err == nil && strconv.FormatInt(v, 10) == s
@@ -148,8 +149,8 @@ var memoryUnits = []struct {
 	{"", 1}, {"b", 1}, {"k", 1e3}, {"kb", 1 << 10}, {"m", 1e6}, {"mb", 1 << 20}, {"g", 1e9}, {"gb", 1 << 30},
 }
 
-// ParseMemory reads a number of bytes. No digits at all are 0, as for Valkey; a number that does not fit is refused,
-// where Valkey lets the product wrap round.
+// ParseMemory parses a size in bytes, with an optional unit. A value without digits is 0, as in Valkey. A size that
+// overflows is refused, whereas Valkey lets it wrap around.
 func ParseMemory(s string) (uint64, bool) {
 	digits := strings.TrimLeft(s, "0123456789")
 	name, digits := digits, s[:len(s)-len(digits)]

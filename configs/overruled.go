@@ -1,12 +1,14 @@
 package configs
 
-// overruling finds the edits that have no effect because of a line that a rewrite has added further down.
+// overruling detects lines that have no effect because a rewrite has added a line for the same directive further down.
 type overruling struct {
-	marked string             // the main file, once its rewriteMark has been read
-	last   map[string]setting // by what is set
+	// marked is the path of the main file once its rewriteMark has been read, and empty before.
+	marked string
+	// last holds the latest line for each setting, by name.
+	last map[string]setting
 }
 
-// setting is the line that has set something last.
+// setting is the latest line that has set a directive, with its value.
 type setting struct {
 	place SourceLine
 	value string

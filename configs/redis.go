@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// redisTuning are the directives of Redis 7.4 to 8.12 that Valkey lacks, and without which no answer changes unnoticed:
-// they tune, or belong to commands that are unknown here. They are listed by name so that a typo is still refused.
+// redisTuning lists the directives of Redis 7.4 to 8.12 that Valkey lacks, and that can be skipped without silently
+// changing any reply: they only tune, or belong to commands that are unknown here. They are listed by name so that a
+// typo is still refused.
 var redisTuning = strings.Fields(`
 	aof-load-broken aof-load-broken-max-size aof-load-corrupt-tail-max-size
 	cluster-compatibility-sample-ratio cluster-slot-migration-handoff-max-lag-bytes
@@ -18,11 +19,15 @@ var redisTuning = strings.Fields(`
 	hash-rdb-load-min-template-entries hash-rdb-load-template-disassembly-threshold
 	backupdirname backup-sealed-ttl slowlog-entry-max-argc slowlog-entry-max-string-len stream-stats`)
 
-// shortfall is a directive of Redis whose meaning this server has only for one value.
+// shortfall describes a directive of Redis that this server does not implement. It behaves as Redis does for at most
+// one value.
 type shortfall struct {
-	same    string // With this value nothing is missing.
-	instead string // This is what happens with any other, and what to do about it.
-	// refused is false only for a line that a release has started with, and so must start with again.
+	// same is the value with which Redis behaves like this server, or empty for none.
+	same string
+	// instead describes what this server does for any other value, and what to do about it.
+	instead string
+	// refused makes any other value a startup error instead of a warning. It is false only for lines that an earlier
+	// release accepted, which must keep loading.
 	refused bool
 }
 
@@ -61,7 +66,7 @@ func isRedisOnly(name string) bool {
 		strings.HasPrefix(name, "search-")
 }
 
-// redisLine takes a directive that only Redis has.
+// redisLine handles a directive that only Redis has: it applies it, skips it with a warning, or refuses it.
 func (l *loader) redisLine(place SourceLine, name, value string) error {
 	short, fallsShort := redisShortfalls[name]
 	switch {
@@ -89,7 +94,8 @@ var redisValues = map[string]map[string]string{
 // and rate limit, and the four channels for the fields of a key.
 var redisEvents = strings.NewReplacer("o", "", "c", "", "a", "", "r", "", "S", "", "T", "", "I", "", "V", "")
 
-// translate replaces a value that only Redis has, and reports that.
+// translate replaces a value that only Redis has by the nearest one here, with a warning. Other values are returned
+// unchanged.
 func (l *loader) translate(place SourceLine, d *Directive, value string) string {
 	ours, found := redisValues[d.Name][strings.ToLower(value)]
 	if d.Name == "notify-keyspace-events" {

@@ -12,9 +12,12 @@ import (
 // front, and Redis Stack as an argument of loadmodule.
 type redisSetting struct {
 	directive string
-	argument  string // It is empty if there is none.
-	ours      string // This directive of a built-in module has the same meaning. It is empty if there is none.
-	// ceiling, unless 0, is the largest value of ours. It stands for larger ones, and for Redis's 0, which is no limit.
+	// argument is the setting's name as a loadmodule argument, or empty if it has none.
+	argument string
+	// ours is the directive of a built-in module with the same meaning, or empty if there is none.
+	ours string
+	// ceiling, unless 0, is the maximum of the directive ours. It replaces larger values, and Redis's 0, which means no
+	// limit.
 	ceiling uint64
 }
 
@@ -64,7 +67,7 @@ var redisSettings = []redisSetting{
 // a value, and allows a first filter of 2³⁰ items.
 var redisDefaults = []Setting{{"search.default-dialect", "1"}, {"bf.bloom-memory-usage-limit", "4294967296"}}
 
-// redisSettingNamed returns the setting of a directive in any case, or nil.
+// redisSettingNamed returns the setting whose directive is name, ignoring case, or nil.
 func redisSettingNamed(name string) *redisSetting {
 	i := slices.IndexFunc(redisSettings, func(s redisSetting) bool { return strings.EqualFold(s.directive, name) })
 	if i < 0 {
@@ -73,7 +76,8 @@ func redisSettingNamed(name string) *redisSetting {
 	return &redisSettings[i]
 }
 
-// standIn returns the directive of a built-in module that a name of Redis means, if the module has Redis's name.
+// standIn returns the built-in module's directive that stands in for Redis's directive name. It finds one only if that
+// module was loaded under Redis's file name.
 func (s *Server) standIn(name string) (*Directive, bool) {
 	if setting := redisSettingNamed(name); setting != nil {
 		if d, ok := Lookup(setting.ours); ok && s.AsRedis(d.Module) {
@@ -83,7 +87,7 @@ func (s *Server) standIn(name string) (*Directive, bool) {
 	return nil, false
 }
 
-// ourValue returns the value as the directive's stand-in takes it.
+// ourValue returns the value for the built-in directive that stands in for s, with the ceiling applied.
 func (s Setting) ourValue() string {
 	if setting := redisSettingNamed(s.Name); setting != nil && setting.ceiling > 0 {
 		if n, err := strconv.ParseUint(s.Value, 10, 64); err == nil && (n == 0 || n > setting.ceiling) {
@@ -93,13 +97,14 @@ func (s Setting) ourValue() string {
 	return s.Value
 }
 
-// answersTo reports whether a name means a library's directive. Redis's own modules need no prefix.
+// answersTo reports whether name refers to d, a library's directive. The settings of Redis's modules also match without
+// the module prefix.
 func (d *Directive) answersTo(name string) bool {
 	return strings.EqualFold(d.Name, name) ||
 		redisSettingNamed(name) != nil && strings.EqualFold(d.Name, d.library+"."+name)
 }
 
-// redisArgs takes the arguments that a module of Redis has, and returns the others.
+// redisArgs applies the loadmodule arguments that Redis's version of m knows, and returns the others.
 func (l *loader) redisArgs(place SourceLine, m *Module, args []string) (rest []string, err error) {
 	directives := l.redisLines
 	l.redisLines = nil
@@ -137,12 +142,12 @@ func (l *loader) finishRedisModules(c *Config) {
 	}
 }
 
-// setUnderOurs sets a directive unless a line sets it by its own name. A rewrite writes such a line only once the value
-// has changed, so that the file still serves Redis and earlier releases.
+// setUnderOurs sets d from line, a setting under Redis's name, unless another line sets d by its own name. A rewrite
+// writes d's own name only once the value has changed, so that the file still works with Redis and earlier releases.
 func (l *loader) setUnderOurs(d *Directive, line offer) {
 	next := *l.server
 	if err := d.set(&next, []string{line.ourValue()}); err != nil {
-		l.warn(line.place, "%s is skipped: %v", line.Name, err) // Earlier releases have started with any value.
+		l.warn(line.place, "%s is skipped: %v", line.Name, err) // Only a warning, since earlier releases accepted any value.
 		return
 	}
 	own := slices.IndexFunc(l.moduleLines, func(m moduleLine) bool { return m.Name == d.Name })
@@ -188,7 +193,7 @@ func (c *Config) ArgumentsOf(l Library) []string {
 	return args
 }
 
-// addRedisBloom has RedisBloom's library loaded beside the built-in module, if its file is there.
+// addRedisBloom arranges for RedisBloom's library to be loaded beside the built-in module, if its file exists.
 func (l *loader) addRedisBloom(place SourceLine, file string, args []string) {
 	const lacking = "these of its commands are not available: BF.SCANDUMP, BF.LOADCHUNK, CF.*, CMS.*, TDIGEST.* and TOPK.*"
 	if _, err := l.fs.Stat(joinPath(l.server.Dir, file)); err != nil {

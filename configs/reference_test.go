@@ -136,7 +136,8 @@ func sentinelDefault(d *SentinelDirective) string {
 	return lines[0].text
 }
 
-// sentinelChangedBy names what changes a directive. A test in testenv/compat checks that on a running sentinel.
+// sentinelChangedBy says how d can be changed on a running sentinel, for the manual. A test in testenv/compat verifies
+// that.
 func sentinelChangedBy(d *SentinelDirective) string {
 	mutableInValkey := []string{
 		"resolve-hostnames", "announce-hostnames", "announce-ip", "announce-port", "sentinel-user", "sentinel-pass",

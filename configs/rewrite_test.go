@@ -69,7 +69,7 @@ func TestRewritten(t *testing.T) {
 	}
 }
 
-// TestRewriteAclfile shows that users of a file of their own leave this one.
+// TestRewriteAclfile: with an aclfile, a rewrite removes the user lines from the configuration file.
 func TestRewriteAclfile(t *testing.T) {
 	c := New()
 	c.Aclfile = "users.acl"
@@ -88,7 +88,7 @@ const (
 	rewriteFile = "/etc/valkey/valkey.conf"
 )
 
-// rewriteReady gives a file system with the old file and a Config that would write the new one.
+// rewriteReady returns a file system with the old file, and a Config that would write the new one.
 func rewriteReady(t *testing.T) (*vfs.Mem, *Config) {
 	t.Helper()
 	mem := vfs.NewMem()
@@ -134,8 +134,8 @@ func TestRewrite(t *testing.T) {
 	}
 }
 
-// TestRewriteCrash takes the power away before every operation, with many ideas of what reached the disk: the file is
-// the old one or the new one, whole.
+// TestRewriteCrash simulates a power cut before every operation, with many variants of what reached the disk. The file
+// must be entirely the old one or entirely the new one.
 func TestRewriteCrash(t *testing.T) {
 	mem, c := rewriteReady(t)
 	points, news := 0, 0

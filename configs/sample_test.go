@@ -59,7 +59,7 @@ func sample() string {
 	return b.String()
 }
 
-// mute comments out what must not be set where it does not have to be.
+// mute returns "# " for a directive that the sample file must show only as a comment, and otherwise "".
 func mute(d *Directive) string {
 	if d.Name == "dir" || d.Has(Own) || d.Module != nil {
 		return "# "
@@ -67,7 +67,7 @@ func mute(d *Directive) string {
 	return ""
 }
 
-// choices gives the words of an enum.
+// choices returns the words of an enum.
 func choices(d *Directive) string {
 	var s Server
 	err := d.set(&s, []string{"no such word"})
@@ -92,8 +92,8 @@ func comment(text string) string {
 	return b.String() + line + "\n"
 }
 
-// TestSample keeps the sample file and the table equal, both ways: the file is what the table gives, and loading it
-// changes nothing.
+// TestSample keeps the sample file and the table equal, both ways: the file is what the table generates, and loading it
+// changes no value.
 func TestSample(t *testing.T) {
 	want := sample()
 	if *update {

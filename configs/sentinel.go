@@ -2,10 +2,11 @@ package configs
 
 import "time"
 
-// Sentinel is what the sentinel lines of a file say, settings and state alike. A sentinel changes it and has the file
-// rewritten; slices are replaced or changed by its owner alone.
+// Sentinel holds the values of a file's `sentinel` lines, both settings and state. The sentinel changes it and then
+// rewrites the file. Only its owner may replace or modify its slices.
 type Sentinel struct {
-	MyID         string // 40 characters; empty until the first start has chosen one
+	// MyID is the sentinel's id of 40 characters. It is empty until the first start has chosen one.
+	MyID         string
 	CurrentEpoch uint64
 
 	AnnounceIP          string
@@ -13,10 +14,12 @@ type Sentinel struct {
 	AnnounceHostnames   bool
 	ResolveHostnames    bool
 	DenyScriptsReconfig bool
-	User, Pass          string // what this sentinel shows to the others; empty is none
+	// User and Pass are the credentials with which this sentinel logs in to the others; empty means none.
+	User, Pass string
 
-	// Settings that a stock sentinel does not know. A rewrite changes a line of one and never adds it.
-	BootstrapExpect   int64 // 0: as many as the monitored primaries need
+	// Settings that a stock sentinel does not know. A rewrite updates their lines, but adds one only for a directive that
+	// is mutable (see SentinelDirective).
+	BootstrapExpect   int64 // 0: as many sentinels as the monitored primaries need
 	QuorumPeers       []HostPort
 	QuorumForgetAfter time.Duration
 	CloseWhenIsolated bool
@@ -28,8 +31,9 @@ type Sentinel struct {
 
 // MonitoredPrimary is one primary with the settings and the state that the file has for it.
 type MonitoredPrimary struct {
-	Name    string
-	Address HostPort // of the replica already promoted, while a failover is about to end
+	Name string
+	// Address is the primary's address. Near the end of a failover, it is already that of the promoted replica.
+	Address HostPort
 	Quorum  int64
 
 	DownAfter             time.Duration
@@ -72,12 +76,12 @@ const (
 	defaultParallelSyncs     = 1
 )
 
-// NewSentinel gives a Sentinel with the defaults that watches nothing.
+// NewSentinel returns a Sentinel with the default settings and no monitored primary.
 func NewSentinel() *Sentinel {
 	return &Sentinel{DenyScriptsReconfig: true, QuorumForgetAfter: defaultQuorumForgetAfter}
 }
 
-// NewMonitoredPrimary gives a primary with the default settings.
+// NewMonitoredPrimary returns a primary with the default settings.
 func NewMonitoredPrimary(name string, address HostPort, quorum int64) MonitoredPrimary {
 	return MonitoredPrimary{Name: name, Address: address, Quorum: quorum, DownAfter: defaultDownAfter,
 		FailoverTimeout: defaultFailoverTimeout, ParallelSyncs: defaultParallelSyncs}

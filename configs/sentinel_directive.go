@@ -7,40 +7,51 @@ import (
 
 // SentinelDirective is one row of the sentinel's table: what may follow the word sentinel on a line.
 type SentinelDirective struct {
-	Name  string
-	Alias string // an older name, equal in every use
-	Form  string // of the value, for the sample file
-	Doc   string
-	State bool // the sentinel writes it, nobody else has to
-	Own   bool // a stock sentinel does not know it
+	Name string
+	// Alias is an older name, which is accepted wherever Name is.
+	Alias string
+	// Form is an example of the arguments, for the sample file and for hints.
+	Form string
+	Doc  string
+	// State marks a line that the sentinel writes itself, and that an operator need not.
+	State bool
+	// Own marks a directive that a stock sentinel does not know.
+	Own bool
 
-	kind    lineKind
-	field   fieldOf // of the value; a row of a primary ignores the first
-	words   []int   // how many may follow, without the name of the primary
-	phase   phase
-	check   func(*loader, []string) error // after the others, with the same words; nil takes all
-	refused error                         // instead of the kind's own refusal; nil keeps that
-	keeps   bool                          // a line with the default stays where there is one
-	drops   bool                          // a line that cannot be used is dropped: what it says is found out again
+	kind lineKind
+	// field returns a pointer to the value. For a per-primary directive it ignores its first argument, the Sentinel.
+	field fieldOf
+	// words lists the allowed numbers of arguments, not counting the primary's name.
+	words []int
+	phase phase
+	// check validates the arguments after all other checks; nil accepts any.
+	check func(*loader, []string) error
+	// refused, unless nil, replaces the error that kind returns.
+	refused error
+	// keeps makes a rewrite keep an existing line even if it has the default value.
+	keeps bool
+	// drops makes loading skip an unusable line, since the sentinel rediscovers what it says.
+	drops bool
 
 	// mutable marks a directive of our own that SENTINEL CONFIG SET changes. Only the file remembers that change, so
 	// the line is added although stock Sentinel would refuse it.
 	mutable bool
 }
 
-// phase is when a line is read: the order of a file's lines does not matter.
+// phase is the pass in which a sentinel line is applied, so that the order of a file's lines does not matter.
 type phase int
 
 const (
-	phaseGlobal  phase = iota // what later phases depend on
-	phaseMonitor              // declares a primary
-	phasePrimary              // speaks of a declared one, whose name comes first
+	phaseGlobal  phase = iota // Settings of the sentinel as a whole, on which later phases depend.
+	phaseMonitor              // The line that declares a primary.
+	phasePrimary              // Lines about a declared primary, whose name is their first argument.
 )
 
-// key is the directive as the rewriter knows it.
+// key returns the name under which the rewriter indexes the directive's lines.
 func (d *SentinelDirective) key() string { return "sentinel " + d.Name }
 
-// sentinelRows is the rows in the order in which a rewrite adds their lines, and the way from every name to its row.
+// sentinelRows holds all sentinel directives, in the order in which a rewrite adds their lines, with an index by name
+// and alias.
 type sentinelRows struct {
 	rows   []*SentinelDirective
 	byName map[string]*SentinelDirective
@@ -66,7 +77,7 @@ var sentinelTable = sync.OnceValue(func() *sentinelRows {
 	return t
 })
 
-// SentinelDirectives gives all rows. They are not to be changed.
+// SentinelDirectives returns all sentinel directives. The caller must not modify them.
 func SentinelDirectives() []*SentinelDirective { return sentinelTable().rows }
 
 // lookupSentinel finds a directive by either of its names, in any case; nil if there is none.
@@ -74,11 +85,11 @@ func lookupSentinel(name string) *SentinelDirective {
 	return sentinelTable().byName[strings.ToLower(name)]
 }
 
-// rewriteSentinel puts the lines of a sentinel: the rows about a primary together for each, the others in their order.
+// rewriteSentinel writes the sentinel lines to r in table order, with the lines about each primary grouped together.
 func (s *Sentinel) rewriteSentinel(r *rewriter) {
 	rows := SentinelDirectives()
-	// A directive of our own is written only to a file that has it, which stock Sentinel refuses anyway. There it is
-	// written for every primary: one must not take the line of another.
+	// A directive of our own is written only to a file that already has it, and that stock Sentinel therefore refuses
+	// anyway. It is then written for every primary, so that one primary's line does not displace another's.
 	inFile := map[*SentinelDirective]bool{}
 	for _, d := range rows {
 		inFile[d] = len(r.free[d.key()]) > 0

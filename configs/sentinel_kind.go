@@ -10,7 +10,7 @@ import (
 	"valkey/internal/hosts"
 )
 
-// Refusals of values, in Valkey's words.
+// Errors for invalid values, in Valkey's words.
 const (
 	errSentinelStatement = refusal("Unrecognized sentinel configuration statement.")
 	errNoSuchPrimary     = refusal("No such master with specified name.")
@@ -61,7 +61,7 @@ const (
 	errBudget = refusal("A failover budget is 1 to 32 failovers in 1 to 31536000 seconds, or 0 0 for none.")
 )
 
-// budget is a number of failovers and a number of seconds.
+// budget is the kind of failover-budget: a number of failovers and a number of seconds.
 type budget struct{}
 
 func (budget) set(field any, args []string) error {
@@ -84,7 +84,7 @@ func (budget) lines(field any) []line {
 	return []line{{strconv.Itoa(b.Failovers) + " " + strconv.Itoa(int(b.Window/time.Second)), b.Failovers != 0}}
 }
 
-// epoch is a logical time, which is always written.
+// epoch is the kind of the epoch counters. A rewrite always writes their lines, even for 0.
 type epoch struct{}
 
 func (epoch) set(field any, args []string) error {
@@ -98,7 +98,7 @@ func (epoch) set(field any, args []string) error {
 
 func (epoch) lines(field any) []line { return []line{{strconv.FormatUint(*field.(*uint64), 10), true}} }
 
-// identity is myid.
+// identity is the kind of myid, the sentinel's id.
 type identity struct{}
 
 const myIDLength = 40
@@ -111,7 +111,8 @@ func (identity) set(field any, args []string) error {
 	return nil
 }
 
-// isID tells whether a text may be a sentinel's id: forty hex digits where Valkey or we have drawn them.
+// isID reports whether s can be a sentinel's id: 40 letters or digits. The ids that Valkey and this program generate
+// are hexadecimal.
 func isID(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') {
@@ -128,8 +129,8 @@ func (identity) lines(field any) []line {
 	return nil
 }
 
-// instances is a list of addresses, one a line. One that is there already is not added: a file that names a replica
-// twice is healed, where Valkey refuses it.
+// instances is a list of addresses, one per line. Duplicates are ignored, so a file that names a replica twice loads,
+// although Valkey refuses it.
 type instances struct{}
 
 func (k instances) set(field any, args []string) error {
@@ -155,7 +156,7 @@ func (instances) lines(field any) []line {
 	return lines
 }
 
-// monitored is what follows the name on a monitor line.
+// monitored is the kind of a monitor line: the host, port and quorum after the primary's name.
 type monitored struct{}
 
 func (monitored) set(field any, args []string) error {
@@ -174,12 +175,12 @@ func (monitored) lines(field any) []line {
 	return []line{{p.Address.text() + " " + strconv.FormatInt(p.Quorum, 10), true}}
 }
 
-// peers is the other sentinels of a primary.
+// peers is the kind of known-sentinel: the other sentinels that monitor a primary.
 type peers struct{}
 
 func (peers) set(field any, args []string) error {
 	if len(args) == 2 {
-		return nil // an old form without the id, of no use
+		return nil // An old form of the line has no id, and is ignored.
 	}
 	a, err := parseInstance(args)
 	if err != nil {
@@ -204,7 +205,7 @@ func (peers) lines(field any) []line {
 	return lines
 }
 
-// renames is the commands that the instances of a group know under another name.
+// renames is the kind of rename-command: the commands that a primary and its replicas know under another name.
 type renames struct{}
 
 func (renames) set(field any, args []string) error {
@@ -227,7 +228,7 @@ func (renames) lines(field any) []line {
 // text writes an address as the words of a line.
 func (a HostPort) text() string { return Word(a.Host) + " " + strconv.FormatInt(a.Port, 10) }
 
-// parseInstance reads a host and a port. Whether the host may be a name is another question.
+// parseInstance parses a host and a port. It does not validate the host; checkInstance does.
 func parseInstance(args []string) (HostPort, error) {
 	port, ok := parseInt(args[1])
 	if !ok || port < 0 || port > portMax {
@@ -236,7 +237,7 @@ func parseInstance(args []string) (HostPort, error) {
 	return HostPort{args[0], port}, nil
 }
 
-// checkInstance refuses a name where addresses are wanted.
+// checkInstance refuses a host that is not an IP address, unless it is a host name and resolve-hostnames is on.
 func checkInstance(l *loader, args []string) error {
 	if !hosts.IsHost(args[0], l.sentinel.ResolveHostnames) {
 		return errInstanceHost
@@ -244,7 +245,7 @@ func checkInstance(l *loader, args []string) error {
 	return nil
 }
 
-// checkExecutable makes the check that a script is there and may be run.
+// checkExecutable returns a check that a script exists and is executable. The check fails with refused.
 func checkExecutable(refused error) func(*loader, []string) error {
 	return func(l *loader, args []string) error {
 		info, err := l.fs.Stat(joinPath(l.server.Dir, args[0]))

@@ -9,14 +9,15 @@ import (
 	"valkey/internal/vfs"
 )
 
-// sentinelLine is a line that waits until all have been read.
+// sentinelLine is a `sentinel` line that is queued until the whole configuration has been read.
 type sentinelLine struct {
 	place     SourceLine
 	directive *SentinelDirective
 	args      []string
 }
 
-// queueSentinel takes the words after sentinel. A line may speak of a primary that a later one declares, so it is kept.
+// queueSentinel queues a line, given its words after `sentinel`. It cannot be applied yet, since it may refer to a
+// primary that a later line declares.
 func (l *loader) queueSentinel(place SourceLine, args []string) error {
 	d := lookupSentinel(args[0])
 	if d == nil {
@@ -38,8 +39,8 @@ func (l *loader) queueSentinel(place SourceLine, args []string) error {
 	return nil
 }
 
-// loadSentinel reads the lines that have been kept: settings of the sentinel, then the primaries, then what is about
-// one.
+// loadSentinel applies the queued lines in three phases: the sentinel's own settings, the monitor lines, and then the
+// lines about each primary.
 func (l *loader) loadSentinel() error {
 	for _, phase := range []phase{phaseGlobal, phaseMonitor, phasePrimary} {
 		for _, line := range l.queued {
@@ -59,12 +60,12 @@ func (l *loader) loadSentinel() error {
 	return nil
 }
 
-// hasState is for Config.HasState.
+// hasState reports whether there is a current-epoch line; see Config.HasState.
 func (l *loader) hasState() bool {
 	return slices.ContainsFunc(l.queued, func(line sentinelLine) bool { return line.directive.Name == "current-epoch" })
 }
 
-// refuseSentinel adds the hints that depend on other lines.
+// refuseSentinel returns the LoadError for line, with the hints that depend on other lines.
 func (l *loader) refuseSentinel(line sentinelLine, err error) *LoadError {
 	refused := line.place.Refuse(Strerror(err))
 	switch {
@@ -77,7 +78,8 @@ func (l *loader) refuseSentinel(line sentinelLine, err error) *LoadError {
 	return refused
 }
 
-// unless is the error that refuses a line, or nil with a warning where the line is dropped instead.
+// unless returns err, which refuses the line at place, unless drops is set. In that case it warns that the line is
+// dropped, and returns nil.
 func (l *loader) unless(drops bool, place SourceLine, err error) error {
 	if !drops {
 		return err
@@ -90,7 +92,8 @@ func (l *loader) unless(drops bool, place SourceLine, err error) error {
 	return nil
 }
 
-// isKnown tells whether a line that cannot be split into words is about what a sentinel knows.
+// isKnown reports whether text, a line that cannot be split into words, has a directive that may be dropped, such as
+// known-replica.
 func isKnown(text string) bool {
 	words := strings.Fields(text[:min(len(text), wordBytesMax)])
 	if len(words) < 2 || !strings.EqualFold(words[0], "sentinel") {
@@ -135,8 +138,8 @@ func (l *loader) setSentinel(d *SentinelDirective, args []string) error {
 	return nil
 }
 
-// checkStateFile sees whether the file can be written. Its folder need not be, as with Valkey: containers often
-// have the file mounted into a read-only folder.
+// checkStateFile verifies that a sentinel can write its configuration file. As with Valkey, the folder need not be
+// writable: containers often mount the file into a read-only folder.
 func checkStateFile(fsys vfs.FS, file string) error {
 	if file == "" {
 		return &LoadError{Reason: "A sentinel saves its state in its configuration file, so it cannot start without one"}
@@ -145,6 +148,6 @@ func checkStateFile(fsys vfs.FS, file string) error {
 	if err != nil {
 		return &LoadError{Reason: "Sentinel config file " + file + " is not writable: " + Strerror(err) + ". Exiting..."}
 	}
-	_ = f.Close() // nothing was written
+	_ = f.Close() // Nothing was written, so nothing can be lost.
 	return nil
 }

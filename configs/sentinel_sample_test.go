@@ -13,7 +13,7 @@ const sentinelSampleHead = `# The configuration of valkey-sentinel: every sentin
 # Comments are kept. The order of the lines does not matter. Times are in milliseconds.
 `
 
-// sentinelServerLines is what the sample says about the process.
+// sentinelServerLines are the ordinary server directives in the sample sentinel.conf.
 var sentinelServerLines = []Setting{{"port", "26379"}, {"protected-mode", "no"}, {"daemonize", "no"},
 	{"pidfile", "/var/run/valkey-sentinel.pid"}, {"loglevel", "notice"}, {"logfile", `""`}, {"dir", "/tmp"},
 	{"acllog-max-len", "128"}}
@@ -55,7 +55,7 @@ func sentinelSample() string {
 	return b.String()
 }
 
-// sentinelMute comments out what has no default.
+// sentinelMute returns "# " for a directive without a default, which the sample shows only as a comment.
 func sentinelMute(d *SentinelDirective) string {
 	s := NewSentinel()
 	p := NewMonitoredPrimary("mymaster", HostPort{}, 1)
@@ -67,8 +67,8 @@ func sentinelMute(d *SentinelDirective) string {
 	return "# "
 }
 
-// TestSentinelSample keeps the sample and the table equal, both ways: the file is what the table gives, loading it
-// changes no default, and each of its lines is one that the table takes.
+// TestSentinelSample keeps the sample and the table equal, both ways: the file is what the table generates, loading it
+// changes no default, and each of its lines is valid.
 func TestSentinelSample(t *testing.T) {
 	want := sentinelSample()
 	if *update {

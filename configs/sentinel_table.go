@@ -2,7 +2,7 @@ package configs
 
 import "math"
 
-// fieldOf is the way to the value of a row.
+// fieldOf returns a pointer to the field that holds a directive's value.
 type fieldOf = func(*Sentinel, *MonitoredPrimary) any
 
 func ofSentinel(field func(*Sentinel) any) fieldOf {
@@ -13,10 +13,10 @@ func ofPrimary(field func(*MonitoredPrimary) any) fieldOf {
 	return func(_ *Sentinel, p *MonitoredPrimary) any { return field(p) }
 }
 
-// oneWord is what follows most directives.
+// oneWord is SentinelDirective.words for a directive with a single argument.
 var oneWord = []int{1}
 
-// yesOrNo is Valkey's refusal of anything else.
+// yesOrNo returns Valkey's error for a value of the option what that is neither yes nor no.
 func yesOrNo(what string) error { return refusal("Please specify yes or no for the " + what) }
 
 func sentinelIdentity() []SentinelDirective {
@@ -39,7 +39,7 @@ func sentinelIdentity() []SentinelDirective {
 	}
 }
 
-// sentinelWatch is the rows of what a primary is watched with.
+// sentinelWatch returns the directives that concern one monitored primary.
 func sentinelWatch() []SentinelDirective {
 	return []SentinelDirective{
 		{Name: "monitor", Form: "mymaster 127.0.0.1 6379 2", words: []int{3}, kind: monitored{}, phase: phaseMonitor,
@@ -56,7 +56,7 @@ func sentinelWatch() []SentinelDirective {
 			Doc: "Milliseconds allowed for each step of a failover, and before a replica that follows the wrong " +
 				"primary is reconfigured."},
 		{Name: "parallel-syncs", Form: "mymaster 1", words: oneWord, phase: phasePrimary,
-			kind:  number{defaultParallelSyncs, math.MinInt32, math.MaxInt32, plain}, // Valkey takes any
+			kind:  number{defaultParallelSyncs, math.MinInt32, math.MaxInt32, plain}, // Valkey accepts any value.
 			field: ofPrimary(func(p *MonitoredPrimary) any { return &p.ParallelSyncs }),
 			Doc:   "Number of replicas reconfigured at the same time after a promotion; at least 1."},
 		{Name: "notification-script", Form: "mymaster /var/valkey/notify.sh", words: oneWord, phase: phasePrimary,
@@ -137,7 +137,7 @@ func sentinelNetwork() []SentinelDirective {
 	}
 }
 
-// sentinelQuorum is the rows that a stock sentinel does not know.
+// sentinelQuorum returns the directives of the sentinels' group, which a stock sentinel does not know.
 func sentinelQuorum() []SentinelDirective {
 	return []SentinelDirective{
 		{Name: "bootstrap-expect", Form: "3", Own: true, words: oneWord, kind: number{0, 1, 1000, plain},

@@ -14,7 +14,8 @@ import (
 	"valkey/internal/vfs"
 )
 
-// loadSentinelText loads a sentinel's file at /srv/s.conf beside a script and a file that is none.
+// loadSentinelText loads text as a sentinel's file at /srv/s.conf, beside an executable script and a file that is not
+// executable.
 func loadSentinelText(t testing.TB, text string, args ...string) (*Config, error) {
 	t.Helper()
 	fsys := vfs.NewMem()
@@ -28,7 +29,7 @@ func loadSentinelText(t testing.TB, text string, args ...string) (*Config, error
 	return Load(Source{FS: fsys, Dir: "/srv", Args: append([]string{"s.conf"}, args...), Sentinel: true})
 }
 
-// TestSentinelLoad reads every directive, each before what it depends on.
+// TestSentinelLoad loads every directive, each on a line above the lines that it depends on.
 func TestSentinelLoad(t *testing.T) {
 	id := strings.Repeat("a1", 20)
 	c, err := loadSentinelText(t, `
@@ -88,7 +89,7 @@ requirepass x
 	m.Replicas = []HostPort{{"r1.example", 1}, {"10.0.0.3", 2}}
 	m.Sentinels = []KnownSentinel{{HostPort{"s2.example", 26380}, id}}
 	n := NewMonitoredPrimary("n", HostPort{"127.0.0.1", 0}, 1)
-	n.ParallelSyncs = 0 // Valkey takes it
+	n.ParallelSyncs = 0 // Valkey accepts 0.
 	want := &Sentinel{MyID: id, CurrentEpoch: 7, AnnounceIP: "1.2.3.4", AnnouncePort: 1234, AnnounceHostnames: true,
 		ResolveHostnames: true, User: "su", Pass: "sp", BootstrapExpect: 5,
 		QuorumPeers: []HostPort{{"10.0.0.9", 26379}, {"peer.example", 26380}}, QuorumForgetAfter: time.Minute,
@@ -143,8 +144,8 @@ func TestSentinelRefused(t *testing.T) {
 	}
 }
 
-// TestSentinelDropsWhatItCannotUse starts without what a file knows and nobody can use, and says so; a file that is
-// written then has none of it.
+// TestSentinelDropsWhatItCannotUse: unusable known-replica and known-sentinel lines are dropped with a warning, and a
+// rewrite leaves them out.
 func TestSentinelDropsWhatItCannotUse(t *testing.T) {
 	id := strings.Repeat("a1", 20)
 	const m = "sentinel monitor m 127.0.0.1 1 1\n"
@@ -186,7 +187,7 @@ func TestSentinelDropsWhatItCannotUse(t *testing.T) {
 	}
 }
 
-// TestSentinelFileTooLarge writes no file that would not be read, and leaves the one that there is.
+// TestSentinelFileTooLarge: a rewrite that would be too large to load again fails, and leaves the old file.
 func TestSentinelFileTooLarge(t *testing.T) {
 	mem := vfs.NewMem()
 	put(t, mem, rewriteFile, "sentinel monitor m 127.0.0.1 1 2\n")
@@ -203,7 +204,7 @@ func TestSentinelFileTooLarge(t *testing.T) {
 	}
 }
 
-// TestSentinelNeedsItsFile refuses to start where state could not be kept.
+// TestSentinelNeedsItsFile: a sentinel refuses to start without a writable file for its state.
 func TestSentinelNeedsItsFile(t *testing.T) {
 	mem := vfs.NewMem()
 	put(t, mem, "/etc/valkey/valkey.conf", "")
@@ -400,7 +401,8 @@ func TestSentinelRoundTrip(t *testing.T) {
 	}
 }
 
-// TestSentinelRewriteCrash takes the power away before every step of a rewrite: the file is one of the two, whole.
+// TestSentinelRewriteCrash simulates a power cut before every step of a rewrite. The file must be entirely the old one
+// or entirely the new one.
 func TestSentinelRewriteCrash(t *testing.T) {
 	mem := vfs.NewMem()
 	put(t, mem, rewriteFile, "sentinel monitor m 127.0.0.1 1 2\n")
@@ -433,7 +435,8 @@ func TestSentinelRewriteCrash(t *testing.T) {
 	}
 }
 
-// FuzzSentinel reads any file; one that is taken survives a rewrite, and every beginning of it is taken or refused.
+// FuzzSentinel loads any file. A file that loads must survive a rewrite, and every prefix of it must load or be
+// refused, without a panic.
 func FuzzSentinel(f *testing.F) {
 	f.Add("sentinel monitor m 127.0.0.1 1 2\nsentinel auth-pass m \"a\\\"b\"\nsentinel known-replica m ::1 1\n")
 	f.Add("sentinel myid 0123456789012345678901234567890123456789\nsentinel known-sentinel m 1.1.1.1 1 " +
@@ -455,7 +458,8 @@ func FuzzSentinel(f *testing.F) {
 	})
 }
 
-// TestSentinelTruncated loads every beginning of a file: a broken word is refused or read, never a panic.
+// TestSentinelTruncated loads every prefix of a file: a truncated word is refused or accepted, but never causes a
+// panic.
 func TestSentinelTruncated(t *testing.T) {
 	c := New()
 	c.Dir, c.Sentinel = "/srv", randomSentinel(rand.New(rand.NewPCG(5, 5)))

@@ -1,7 +1,7 @@
 package configs
 
-// Server is the value of every directive, a field each, named after it: maxmemory-policy is MaxmemoryPolicy. What a
-// directive means, its default and its range stand in its row of the table.
+// Server holds the value of every directive, each in a field named after it: maxmemory-policy is MaxmemoryPolicy. A
+// directive's meaning, default and range are in its row of the table.
 //
 // Numbers keep the unit of the directive (seconds, milliseconds, microseconds as the row says); memory is in bytes.
 // Slices are replaced, never changed in place, so a copy of a Server is a snapshot.
@@ -28,7 +28,7 @@ type Server struct {
 
 	// HTTP.
 	HttpPort  int64
-	HttpBind  []string // like Bind
+	HttpBind  []string // written like Bind
 	HttpToken string
 	HttpTls   bool
 
@@ -94,7 +94,7 @@ type Server struct {
 	ShutdownOnSigint           ShutdownFlags
 	ShutdownOnSigterm          ShutdownFlags
 
-	// Threads and the clock of background work.
+	// Threads and the timing of background work.
 	PriorityPreemptivePollIntervalUs int64
 
 	IoThreads            int64
@@ -218,7 +218,7 @@ type Server struct {
 	ReplMptcp                     bool
 	ReplThrottlingEnabled         bool
 	ReplBacklogSize               int64
-	ReplBacklogTtl                int64 // seconds; 0 never frees it
+	ReplBacklogTtl                int64 // seconds; 0 never frees the backlog
 	MinReplicasToWrite            int64
 	MinReplicasMaxLag             int64 // seconds
 	MinSyncReplicas               int64
@@ -282,13 +282,13 @@ type Server struct {
 	DebugContext                        string
 	EnableDebugAssert                   bool
 	IoThreadsAlwaysActive               bool
-	KeyLoadDelay                        int64 // microseconds a key; negative: one pause every that many keys
+	KeyLoadDelay                        int64 // microseconds per key; -n: one pause every n keys
 	LoadingProcessEventsIntervalBytes   int64
 	LuaEnableInsecureApi                bool
 	MinIoThreadsAvoidCopyReply          int64
 	MinStringSizeAvoidCopyReply         int64
 	MinStringSizeAvoidCopyReplyThreaded int64
-	RdbKeySaveDelay                     int64 // microseconds a key; negative: one pause every that many keys
+	RdbKeySaveDelay                     int64 // microseconds per key; -n: one pause every n keys
 	ReqResLogfile                       string
 	UseExitOnPanic                      bool
 	WatchdogPeriod                      int64 // milliseconds
@@ -296,7 +296,7 @@ type Server struct {
 	SearchSettings
 	SearchInternals
 
-	// Known to files and arguments alone: CONFIG GET and SET do not see these.
+	// Set only by files and arguments: CONFIG GET and SET do not see these.
 	RenameCommand []Rename
 	Loadmodule    []LoadedModule
 
@@ -307,7 +307,7 @@ type Server struct {
 	Role []RoleLine
 }
 
-// BytesOf gives a limit in bytes that is negative for a percentage of maxmemory.
+// BytesOf converts limit to bytes. A negative limit is a percentage of maxmemory.
 func (s *Server) BytesOf(limit int64) int {
 	if limit < 0 {
 		return int(float64(s.Maxmemory) * float64(-limit) / 100)
@@ -315,26 +315,26 @@ func (s *Server) BytesOf(limit int64) int {
 	return int(limit)
 }
 
-// Limits that hz is brought back to, silently as Valkey does.
+// The range to which hz is clamped, silently as in Valkey.
 const (
 	HzMin = 1
 	HzMax = 500
 )
 
-// Rename is one rename-command line; an empty To removes the command. Whether there is such a command is for the owner
-// of the commands to see; Place.Refuse makes its error.
+// Rename is one rename-command line; an empty To removes the command. This package does not check that the command
+// exists: the caller does, and reports an error with Place.Refuse.
 type Rename struct {
 	From, To string
 	Place    SourceLine
 }
 
-// UserLine is one user line: the words after `user`, for the owner of the users to read.
+// UserLine is one `user` line. Words holds the words after the keyword, which the ACL code parses.
 type UserLine struct {
 	Words []string
 	Place SourceLine
 }
 
-// RoleLine is the same for a role.
+// RoleLine is one `role` line, in the same form as a UserLine.
 type RoleLine UserLine
 
 // HostPort is the address of a primary.

@@ -14,10 +14,12 @@ type Setting struct {
 	Name, Value string
 }
 
-// Situation is what CONFIG SET has to know of its caller and of the server.
+// Situation is the state of the client and the server that decides whether CONFIG SET is allowed.
 type Situation struct {
-	Loading   bool // data is being loaded
-	Protected bool // the client may change protected directives
+	// Loading is set while data is being loaded.
+	Loading bool
+	// Protected is set if the client may change protected directives.
+	Protected bool
 }
 
 // ErrLoading refuses a directive that cannot be set while data is being loaded; on the wire it is -LOADING.
@@ -25,7 +27,8 @@ var ErrLoading = errors.New("not while loading")
 
 // SetError is why CONFIG SET refused. Its text is Valkey's, without the code ERR.
 type SetError struct {
-	Name    string // of the directive, as the text shows it
+	// Name is the directive's name, as the error text shows it.
+	Name    string
 	Unknown bool
 	Reason  string
 	// Rollback holds what went wrong when the old values were applied again, for the log; normally nil.
@@ -39,8 +42,8 @@ func (e *SetError) Error() string {
 	return fmt.Sprintf("CONFIG SET failed (possibly related to argument '%s') - %s", e.Name, e.Reason)
 }
 
-// Set changes several directives, all or none: everything is read and checked before anything changes, and when a
-// function of OnChange fails the old values come back. The error is ErrLoading or a *SetError.
+// Set changes several directives, all or none: every value is parsed and checked before anything changes, and the old
+// values are restored if an OnChange callback fails. The error is ErrLoading or a *SetError.
 func (c *Config) Set(settings []Setting, at Situation) error {
 	rows, err := c.settable(settings, at)
 	if err != nil {
@@ -50,7 +53,7 @@ func (c *Config) Set(settings []Setting, at Situation) error {
 	for i, d := range rows {
 		before[i] = d.get(&c.Server)
 	}
-	next := c.Server // a library's values are not among these, and change at once
+	next := c.Server // Set values on a copy. A library's values are not in it, and change at once.
 	for i, d := range rows {
 		if err := d.set(&next, setArgs(d, &next, settings[i].ourValue())); err != nil {
 			rollback := c.restoreForeign(rows[:i+1], before)
@@ -76,7 +79,7 @@ func (c *Config) Set(settings []Setting, at Situation) error {
 	return nil
 }
 
-// settable finds the rows and refuses what cannot be set now, whatever the value.
+// settable looks up the directive of each setting. It returns an error if one cannot be set now, whatever the value.
 func (c *Config) settable(settings []Setting, at Situation) ([]*Directive, error) {
 	rows := make([]*Directive, len(settings))
 	for i, s := range settings {
@@ -93,7 +96,7 @@ func (c *Config) settable(settings []Setting, at Situation) ([]*Directive, error
 		case d.Has(DenyLoading) && at.Loading:
 			return nil, ErrLoading
 		}
-		// The two names of a directive are no duplicates of each other, as for Valkey: the later one wins.
+		// As in Valkey, a directive's name and alias do not count as duplicates: the later one wins.
 		for _, before := range settings[:i] {
 			if strings.EqualFold(before.Name, s.Name) {
 				return nil, &SetError{Name: s.Name, Reason: "duplicate parameter"}
@@ -103,7 +106,8 @@ func (c *Config) settable(settings []Setting, at Situation) ([]*Directive, error
 	return rows, nil
 }
 
-// setArgs gives a value as the words that the directive's kind reads. Unlike a line of a file it knows no quotes.
+// setArgs splits a CONFIG SET value into the words that the directive's kind parses. Unlike on a line of a file, quotes
+// have no meaning. For save, it also clears the old save points.
 func setArgs(d *Directive, s *Server, value string) []string {
 	if d.Name == "save" {
 		s.Save = nil
@@ -117,8 +121,8 @@ func setArgs(d *Directive, s *Server, value string) []string {
 	return strings.Split(value, " ")
 }
 
-// changed gives the hooks of the directives whose value is another in next, each once and in the order of the settings,
-// and the name of a directive that called for it.
+// changed returns the hooks of the directives that are volatile or have a new value in next, each hook once and in the
+// order of settings. names has, for each hook, a directive that triggered it.
 func (c *Config) changed(
 	rows []*Directive, settings []Setting, before []string, next *Server,
 ) (hooks []*hook, names []string) {
@@ -133,12 +137,12 @@ func (c *Config) changed(
 	return hooks, names
 }
 
-// Get gives the directives whose name equals or matches one of the patterns, by name in order. Either name of a
-// directive counts, so both may be among them. A hidden one shows up only under its whole name, and a name without
-// wildcards is given back in the letters it was asked in.
+// Get returns the directives whose name equals or matches one of the patterns, sorted by name. An alias counts as a
+// name, so a directive may appear twice. A hidden directive is found only by its exact name. A name without wildcards
+// is returned as it was spelled in the request.
 func (c *Config) Get(patterns ...string) []Setting {
 	t := loadTable()
-	found := map[string]Setting{} // by lower-case name
+	found := map[string]Setting{} // keyed by lower-case name
 	for _, pattern := range patterns {
 		if !strings.ContainsAny(pattern, "[*?") {
 			name := strings.ToLower(pattern)
@@ -169,8 +173,8 @@ func (c *Config) Get(patterns ...string) []Setting {
 	return all
 }
 
-// matching lists the names of the table that a pattern finds. Those that Valkey 9.1 lacks count only if there is no
-// other, so * gives Valkey's reply and hotkeys-* is still of use.
+// matching lists the names in the table that match pattern. Directives that Valkey 9.1 lacks are listed only if no
+// other matches, so that * yields Valkey's reply and hotkeys-* still works.
 func (c *Config) matching(pattern string) []string {
 	var common, own []string
 	for name, d := range loadTable().byName {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// pairs makes settings of names and values in turn.
+// pairs builds settings from alternating names and values.
 func pairs(words ...string) []Setting {
 	var all []Setting
 	for i := 0; i+1 < len(words); i += 2 {
@@ -17,7 +17,7 @@ func pairs(words ...string) []Setting {
 	return all
 }
 
-// TestSetRefusals holds the texts to those that Valkey 9.1.2 gives.
+// TestSetRefusals compares the error texts with those of Valkey 9.1.2.
 func TestSetRefusals(t *testing.T) {
 	failed := func(name, reason string) string {
 		return "CONFIG SET failed (possibly related to argument '" + name + "') - " + reason
@@ -151,7 +151,8 @@ func TestOnChange(t *testing.T) {
 	if err := c.Set(pairs("port", "1", "maxmemory", "0", "bind", "::1", "tls-cert-file", ""), Situation{}); err != nil {
 		t.Fatal(err)
 	}
-	// One call for two directives with both new values; none where nothing changed, but for what is volatile.
+	// Two changed directives cause one call, with both new values. An unchanged directive causes none, unless it is
+	// volatile.
 	if want := []string{"listen:::1:1", "tls"}; !slices.Equal(calls, want) {
 		t.Errorf("calls %q, not %q", calls, want)
 	}

@@ -3,7 +3,7 @@ package configs
 // ShutdownFlags is the value of shutdown-on-sigint and shutdown-on-sigterm: a set of SHUTDOWN's options.
 type ShutdownFlags int
 
-// The options; none of them is "default".
+// The options of SHUTDOWN. The empty set is written "default".
 const (
 	ShutdownSave ShutdownFlags = 1 << iota
 	ShutdownNosave

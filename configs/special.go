@@ -23,7 +23,7 @@ func (k oomScore) set(field any, args []string) error {
 	return nil
 }
 
-// clamped is a number that is brought to the nearer end of a range narrower than its own.
+// clamped is a number that accepts its whole range, but is then clamped to the narrower range from low to high.
 type clamped struct {
 	number
 	low, high int64
@@ -38,7 +38,8 @@ func (k clamped) set(field any, args []string) error {
 	return nil
 }
 
-// folder is dir: relative to the value before it, as with chdir. Whether it exists is for its users to see.
+// folder is the kind of dir. A relative path is resolved against the previous value, as with chdir. The callers check
+// that it exists.
 type folder struct{}
 
 func (folder) reset(field any) { *field.(*string) = "/" }
@@ -64,7 +65,7 @@ func joinPath(dir, name string) string {
 	return path.Join(dir, name)
 }
 
-// addresses is bind and rdma-bind.
+// addresses is the kind of bind and the other lists of listening addresses.
 type addresses struct{ def []string }
 
 func (k addresses) reset(field any) { *field.(*[]string) = k.def }
@@ -98,10 +99,10 @@ func (k addresses) lines(field any) []line {
 	return []line{{k.get(field), true}}
 }
 
-// savePoints is save. Every line of a file adds to it; whoever begins anew clears it first.
+// savePoints is the kind of save. Its set method appends, so a caller that wants to replace the list clears it first.
 type savePoints struct{}
 
-// defaultSave never changes.
+// defaultSave is shared, and must never be modified.
 var defaultSave = []SavePoint{{3600, 1}, {300, 100}, {60, 10000}}
 
 func (savePoints) reset(field any) { *field.(*[]SavePoint) = defaultSave }
@@ -138,7 +139,7 @@ func (savePoints) get(field any) string {
 	return strings.Join(words, " ")
 }
 
-// lines is forced: without a line the defaults would come back.
+// lines always forces a line, since without one the defaults would come back.
 func (k savePoints) lines(field any) []line {
 	if len(*field.(*[]SavePoint)) == 0 {
 		return []line{{`""`, true}}
@@ -177,7 +178,7 @@ func (outputLimits) set(field any, args []string) error {
 	return nil
 }
 
-// outputClass knows the old word for a replica too, which is the one that CONFIG GET shows.
+// outputClass parses a client class. It also accepts the old word `slave`, which CONFIG GET shows.
 func outputClass(name string) (OutputClass, bool) {
 	if strings.EqualFold(name, "slave") {
 		return OutputReplica, true
@@ -263,7 +264,7 @@ func (events) lines(field any) []line {
 	v := *field.(*NotifyFlags)
 	text := v.String()
 	if v&NotifyAll == NotifyAll && v&NotifyNew != 0 {
-		text += "n" // which String leaves out, but a file must not lose
+		text += "n" // String omits n beside A, but the file must not lose it.
 	}
 	return []line{{quote(text), v != 0}}
 }
@@ -302,7 +303,7 @@ func (k shutdownOptions) lines(field any) []line {
 	return []line{{k.get(field), *field.(*ShutdownFlags) != 0}}
 }
 
-// primary is replicaof.
+// primary is the kind of replicaof.
 type primary struct{}
 
 func (primary) reset(field any) { *field.(*HostPort) = HostPort{} }
@@ -344,7 +345,7 @@ func (k primary) lines(field any) []line {
 // percentiles is latency-tracking-info-percentiles.
 type percentiles struct{}
 
-// defaultPercentiles never changes.
+// defaultPercentiles is shared, and must never be modified.
 var defaultPercentiles = []float64{50, 99, 99.9}
 
 func (percentiles) reset(field any) { *field.(*[]float64) = defaultPercentiles }
@@ -377,7 +378,7 @@ func (percentiles) get(field any) string {
 	return strings.Join(words, " ")
 }
 
-// lines is forced: without a line the defaults would come back.
+// lines always forces a line, since without one the defaults would come back.
 func (k percentiles) lines(field any) []line {
 	if v := k.get(field); v != "" {
 		return []line{{v, true}}

@@ -8,14 +8,15 @@ import (
 
 // Subnets is the value of priority-subnets.
 type Subnets struct {
-	text     string // as it was given
+	// text is the value as it was configured.
+	text     string
 	prefixes []netip.Prefix
 }
 
 // Any reports whether there is a subnet.
 func (s *Subnets) Any() bool { return len(s.prefixes) > 0 }
 
-// Contains reports whether an address lies in one of the subnets. An IPv4 address does so in its IPv6 form too.
+// Contains reports whether ip lies in one of the subnets. An IPv4-mapped IPv6 address also matches IPv4 subnets.
 func (s *Subnets) Contains(ip netip.Addr) bool {
 	ip = ip.WithZone("")
 	return slices.ContainsFunc(s.prefixes, func(p netip.Prefix) bool {

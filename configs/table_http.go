@@ -15,7 +15,7 @@ func httpTopic() topic {
 	}}
 }
 
-// checkToken takes what every client can put in a header unchanged.
+// checkToken accepts only tokens that every client can put in an HTTP header unchanged.
 func checkToken(s string) error {
 	for _, c := range []byte(s) {
 		if c <= ' ' || c > '~' {

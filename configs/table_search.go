@@ -41,14 +41,16 @@ type SearchSettings struct {
 	SearchLogLevel          string
 }
 
-// The bounds of a query that valkey-search has by default, and those that take their place under Redis's name.
+// Limits on a query's bytes and terms: valkey-search's defaults, and the values that replace them if the module is
+// loaded under Redis's name.
 const (
 	queryBytesDefault, queryBytesAsRedis = 10_240, 1 << 20
 	queryTermsDefault, queryTermsMax     = 1000, 10_000
 )
 
-// SearchQueryBounds returns what the directives for the bytes and terms of a query stand for. RediSearch has no such
-// limits, and its libraries send long lists of tags and whole passages, so under its name the defaults are wider.
+// SearchQueryBounds returns the effective limits on a query's bytes and terms, given the values of the two directives.
+// RediSearch has no such limits, and its client libraries send long lists of tags and whole passages, so the defaults
+// are wider if the module is loaded under its name.
 func (s *Server) SearchQueryBounds(bytes, terms int64) (bytesMax, termsMax int) {
 	asRedis := s.AsRedis(&SearchModule)
 	if asRedis && bytes == queryBytesDefault {

@@ -11,8 +11,8 @@ import (
 	"valkey/internal/vfs"
 )
 
-// TestUnits reads the systemd units: each starts its program with arguments that it takes, is told when it is ready,
-// and lets it write where it has to.
+// TestUnits checks the systemd units: each starts its program with valid arguments, is notified when it is ready, and
+// lets it write where it has to.
 func TestUnits(t *testing.T) {
 	for _, unit := range []string{"valkey-server", "valkey-server@", "valkey-sentinel", "valkey-sentinel@"} {
 		settings := readUnit(t, unit+".service")
@@ -41,7 +41,8 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// TestEveryUnitOutlastsALateAddress wants restarts without a limit, and a sandbox in which addresses can be listed.
+// TestEveryUnitOutlastsALateAddress: so that a service survives an IP address that is configured late, every unit must
+// restart without a limit, and its sandbox must allow listing the addresses.
 func TestEveryUnitOutlastsALateAddress(t *testing.T) {
 	files, err := filepath.Glob("*.service")
 	if err != nil || len(files) == 0 {
@@ -58,7 +59,7 @@ func TestEveryUnitOutlastsALateAddress(t *testing.T) {
 	}
 }
 
-// TestInstances holds the unit of several servers to that of one: they differ in the names alone.
+// TestInstances compares each template unit (name@.service) with its plain unit: they may differ only in names.
 func TestInstances(t *testing.T) {
 	for _, unit := range []string{"valkey-server", "valkey-sentinel"} {
 		t.Run(unit, func(t *testing.T) { compareUnits(t, readUnit(t, unit+".service"), readUnit(t, unit+"@.service")) })
@@ -79,7 +80,7 @@ func compareUnits(t *testing.T, one, several map[string]string) {
 	}
 }
 
-// readUnit gives the settings of a unit by section and name. A setting with several lines has all of them.
+// readUnit returns the settings of a unit, keyed by section and name. A setting with several lines has all of them.
 func readUnit(t *testing.T, file string) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(file)

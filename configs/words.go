@@ -4,17 +4,19 @@ import "valkey/frontend/resp"
 
 // splitWords splits a line into words by the rules of [resp.SplitWords]. ok is false when a quote is not closed.
 func splitWords(line string) (words []string, ok bool) {
-	parts, ok := resp.SplitWords([]byte(line+" "), nil) // the space keeps a final \" an escape, as in Valkey's files
+	// The added space keeps a final \" an escape, as in Valkey's files.
+	parts, ok := resp.SplitWords([]byte(line+" "), nil)
 	for _, part := range parts {
 		words = append(words, string(part))
 	}
 	return words, ok
 }
 
-// quote writes s in double quotes, so that splitWords gives it back whatever it holds.
+// quote returns s in double quotes, escaped so that splitWords restores it whatever it holds.
 func quote(s string) string { return string(resp.AppendQuoted(nil, s)) }
 
-// Word writes a word for a line: as it is, or in quotes if it would not be read back or would draw a warning.
+// Word formats s as a word of a configuration line: unchanged, or in quotes if it would otherwise be misread or draw a
+// warning.
 func Word(s string) string {
 	if plainWord(s) && findSlip("name "+s) == "" {
 		return s
