@@ -17,7 +17,7 @@ import (
 	"valkey/testenv"
 )
 
-// relaunch ends a server and starts it again in its folder, with something done to the folder in between.
+// relaunch stops a server, calls between, and starts the server again in the same directory.
 func relaunch(t *testing.T, stop func() error, dir string, between func(), args ...string) (string, func() error) {
 	t.Helper()
 	if err := stop(); err != nil {
@@ -32,7 +32,8 @@ func relaunch(t *testing.T, stop func() error, dir string, between func(), args 
 	return socket, stop
 }
 
-// stockAppends appends to the last increment what a Valkey would, that knows of no notes.
+// stockAppends appends text to the AOF's last increment as stock Valkey would, without a note of the replication
+// offset.
 func stockAppends(t *testing.T, dir, text string) (name string) {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(dir, "appendonlydir", "*.incr.aof"))
@@ -59,8 +60,8 @@ func replicationField(t *testing.T, socket, name string) string {
 
 const stockSet = "*2\r\n$6\r\nSELECT\r\n$1\r\n1\r\n*3\r\n$3\r\nSET\r\n$5\r\nstock\r\n$1\r\n1\r\n"
 
-// TestPrimaryRestartsFromLog: a primary that starts again from its append-only file has a new history, which continues
-// the old one for replicas that have no more of that than the file.
+// TestPrimaryRestartsFromLog: a primary that restarts from its append-only file gets a new replication id. Replicas of
+// the old id can resume unless they are further than the file.
 func TestPrimaryRestartsFromLog(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -88,7 +89,7 @@ func TestPrimaryRestartsFromLog(t *testing.T) {
 		t.Errorf("who has more than the file: %q", got)
 	}
 
-	// A Valkey writes to the file: the old history is as it was, and what was written comes behind it.
+	// Stock Valkey appends to the file: the old history is unchanged, and the new writes follow it.
 	id = replicationField(t, socket, "master_replid")
 	socket, stop = relaunch(t, stop, dir, func() { stockAppends(t, dir, stockSet) })
 	in = asked(t, socket, fmt.Sprintf("PSYNC %s %d", id, offset+1))
@@ -102,7 +103,7 @@ func TestPrimaryRestartsFromLog(t *testing.T) {
 		t.Errorf("the stream goes on with %q", words)
 	}
 
-	// More than a batch is no torn end: the history is not gone on with.
+	// More than a batch after the last note cannot be a torn write, so replicas cannot resume.
 	id = replicationField(t, socket, "master_replid")
 	offset = replicationOffset(t, socket)
 	socket, stop = relaunch(t, stop, dir, func() {
@@ -117,7 +118,8 @@ func TestPrimaryRestartsFromLog(t *testing.T) {
 	}
 }
 
-// TestEditedLogIsNoHistory: an operator takes a FLUSHALL out of the file. Replicas that have run it must get a copy.
+// TestEditedLogIsNoHistory: an operator takes a FLUSHALL out of the file. Replicas that have run it must get a full
+// sync.
 func TestEditedLogIsNoHistory(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -147,8 +149,8 @@ func TestEditedLogIsNoHistory(t *testing.T) {
 	}
 }
 
-// TestReplicaRestartsFromLog: a replica that starts again from its append-only file goes on where that ends, without
-// what the file has behind its last note.
+// TestReplicaRestartsFromLog: a replica that restarts from its append-only file resumes at the last replication offset
+// noted there, and drops whatever follows that note.
 func TestReplicaRestartsFromLog(t *testing.T) {
 	p := newCopying(t)
 	host, port, _ := net.SplitHostPort(p.l.Addr().String())
@@ -200,7 +202,7 @@ func TestReplicaRestartsFromLog(t *testing.T) {
 	}
 }
 
-// replicationOffset is the end of a server's history.
+// replicationOffset returns a server's master_repl_offset.
 func replicationOffset(t *testing.T, socket string) int64 {
 	t.Helper()
 	n, err := strconv.ParseInt(replicationField(t, socket, "master_repl_offset"), 10, 64)

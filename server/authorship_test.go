@@ -13,7 +13,8 @@ import (
 	"valkey/testenv"
 )
 
-// emptySnapshot returns one whose head has names and values, each shorter than 64 bytes.
+// emptySnapshot returns an RDB file without keys. aux holds the names and values of its AUX fields, each shorter than
+// 64 bytes.
 func emptySnapshot(aux ...string) string {
 	text := "REDIS0011"
 	for i := 0; i < len(aux); i += 2 {
@@ -22,15 +23,16 @@ func emptySnapshot(aux ...string) string {
 	return text + "\xff\x00\x00\x00\x00\x00\x00\x00\x00"
 }
 
-// These are the bases of Redis, of a release up to 0.4.0, and of release 0.5.0 under Redis's names.
+// AOF bases as written by Redis, by a release up to 0.4.0, and by release 0.5.0 with its modules loaded under Redis's
+// names.
 var (
 	baseOfRedis = emptySnapshot("redis-ver", "7.2.4")
 	baseOf040   = emptySnapshot("valkey-ver", "9.1.2")
 	baseOf050   = emptySnapshot("valkey-ver", "9.1.2", "modules-as-redis", "json search")
 )
 
-// loggedAs spells commands and annotations, which semicolons separate, as a log has them. A checksum need not be right
-// to show who has written it.
+// loggedAs encodes semicolon-separated commands and annotations in AOF format. A checksum need not be valid to show
+// which server wrote the file.
 func loggedAs(script string) (log []byte) {
 	for line := range strings.SplitSeq(script, ";") {
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, "#") {
@@ -42,7 +44,7 @@ func loggedAs(script string) (log []byte) {
 	return log
 }
 
-// logFolder makes a server's folder with an append-only file.
+// logFolder makes a server directory with an append-only file that consists of base and the commands in script.
 func logFolder(t *testing.T, base, script string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -61,7 +63,8 @@ func logFolder(t *testing.T, base, script string) (dir string) {
 	return dir
 }
 
-// replayed starts a server on a folder, and returns its reply to the last of some commands, or why it has not started.
+// replayed starts a server in dir and runs commands. It returns the last reply, or the error if the server does not
+// start.
 func replayed(t *testing.T, dir, module string, commands ...string) (reply string) {
 	t.Helper()
 	socket, stop, err := launch(t, vfs.OS{}, dir, "--dir", dir, "--appendonly", "yes", "--loadmodule", module)
@@ -141,7 +144,7 @@ func TestAJSONWriteReplaysAsItWasFirstServed(t *testing.T) {
 			}
 			later := []string{c.module, "rejson.so", "json"}
 			if strings.Contains(name, "has served") || strings.Contains(name, "has trimmed") {
-				later = later[:1] // Those releases have left no word of the module's name.
+				later = later[:1] // Those releases did not record the name under which the module was loaded.
 			}
 			for _, module := range later {
 				if got := replayed(t, dir, module, "SET other 2", "JSON.GET k"); got != c.want {
@@ -224,7 +227,8 @@ func TestAStreamMeansWhatItsPrimaryMeant(t *testing.T) {
 	}
 }
 
-// The replica's base is a Redis's, but its log has gone on under a primary of ours, whose stream it resumes.
+// The replica's AOF base was written by Redis, but the AOF has continued under a primary of this project, whose stream
+// the replica resumes.
 func TestABaseOfRedisSaysNothingOfALaterPrimary(t *testing.T) {
 	dir := logFolder(t, baseOfRedis, "#RH:0 "+copiedID+" 1000 0")
 	p := newCopying(t)

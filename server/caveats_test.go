@@ -42,7 +42,7 @@ func (l logged) count(text string) int {
 	return strings.Count(string(log), text)
 }
 
-// warnsOnce checks that the log lacks a text, and has it once after some commands.
+// warnsOnce checks that the log lacks text, and contains it exactly once after commands have run.
 func (l logged) warnsOnce(text string, commands ...string) {
 	l.t.Helper()
 	before := l.count(text)

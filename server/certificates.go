@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// tlsDirectives are those whose change makes a new configuration.
+// tlsDirectives lists the directives whose change rebuilds the TLS configuration.
 var tlsDirectives = []string{
 	"tls-cert-file", "tls-key-file", "tls-key-file-pass", "tls-client-cert-file", "tls-client-key-file",
 	"tls-client-key-file-pass", "tls-ca-cert-file", "tls-ca-cert-dir", "tls-auth-clients", "tls-protocols", "tls-ciphers",
@@ -13,7 +13,7 @@ var tlsDirectives = []string{
 	"tls-alt-cert-file", "tls-alt-key-file", "tls-alt-key-file-pass",
 }
 
-// watchTLS registers what changes of the configuration do.
+// watchTLS registers the callbacks that apply a CONFIG SET of the TLS directives.
 func (s *Server) watchTLS() {
 	c := s.config
 	c.OnChange(s.certificates.Update, tlsDirectives...)
@@ -22,7 +22,7 @@ func (s *Server) watchTLS() {
 		"max-new-tls-connections-per-cycle")
 }
 
-// rebindTLS listens on tls-port, having read the certificates.
+// rebindTLS reloads the certificates, and then listens on the new tls-port.
 func (s *Server) rebindTLS() error {
 	if err := s.certificates.Update(); err != nil {
 		return err

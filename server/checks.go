@@ -12,7 +12,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// checks are the answers to load balancers. The methods without a request need the engine lock.
+// checks implements the HTTP health checks for load balancers. The methods that take no web.Request need the engine
+// lock.
 type checks struct {
 	s     *Server
 	probe *lagProbe
@@ -30,8 +31,8 @@ func (c *checks) health() web.Verdict {
 	return web.Verdict{}
 }
 
-// ready passes while the server serves data and has room for a new client. The checks of a role do not ask for room: a
-// load balancer that finds a server down may close the connections that it has.
+// ready passes while the server serves data and can accept another client. The primary and replica checks ignore
+// maxclients, because a load balancer that finds a server down may close its existing connections.
 func (c *checks) ready() web.Verdict {
 	v := c.serving()
 	if !c.s.engine.Front.HasRoom(false, c.s.loops.Loops()[0].EmptyLinks()) && v.Status == 0 {
@@ -67,8 +68,8 @@ func (c *checks) serving() web.Verdict {
 
 const reasonClusterDown = "the cluster is down"
 
-// clusterDown reports whether the server is a node of a cluster that is down. A node that knows no slot's owner does
-// not count: it has to be reachable before its cluster can be created.
+// clusterDown reports whether the server is a node of a cluster that is down. It is false while no slot is assigned,
+// since the nodes have to be reachable before their cluster can be created.
 func (c *checks) clusterDown() bool {
 	v := routing.View(&c.s.engine.Parts)
 	return v != nil && !v.OK && len(v.Runs) > 0
@@ -110,14 +111,15 @@ func (c *checks) replica() web.Verdict {
 	return web.Verdict{}
 }
 
-// replicaWithin is replica with the optional limit lag. Any other parameter is refused: a misspelt limit must not pass.
+// replicaWithin is the replica check with an optional query parameter, lag=<bytes>, that limits the replication lag.
+// Any other parameter is refused, so that a misspelt limit cannot pass.
 func (c *checks) replicaWithin(r web.Request) web.Verdict {
 	if r.URL.RawQuery == "" {
 		return r.Judge(c.replica)
 	}
 	query := r.URL.Query()
 	limit, valid := configs.ParseMemory(query.Get("lag"))
-	hasNumber := strings.ContainsAny(query.Get("lag"), "0123456789") // ParseMemory takes none for 0
+	hasNumber := strings.ContainsAny(query.Get("lag"), "0123456789") // ParseMemory accepts a value without digits, as 0.
 	if !valid || !hasNumber || len(query) > 1 {
 		return web.Verdict{Status: http.StatusBadRequest, Reason: "the only parameter is lag=<bytes>, as in lag=10mb"}
 	}

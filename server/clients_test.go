@@ -15,8 +15,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestLastCommandOfPrimary: CLIENT LIST of a replica shows the stream's last command for the primary's link, also where
-// a new connection goes on with the stream.
+// TestLastCommandOfPrimary: CLIENT LIST on a replica shows the stream's last command for the primary's link, also after
+// a partial resync on a new connection.
 func TestLastCommandOfPrimary(t *testing.T) {
 	p := newCopying(t)
 	host, port, _ := net.SplitHostPort(p.l.Addr().String())
@@ -43,7 +43,8 @@ func TestLastCommandOfPrimary(t *testing.T) {
 	testenv.Eventually(t, time.Minute, "the link shows the command before it", shows("set"))
 }
 
-// TestProtocolErrorsAreReplies: CLIENT REPLY holds them back; the connection is closed all the same.
+// TestProtocolErrorsAreReplies: CLIENT REPLY suppresses protocol errors like any reply; the connection is closed all
+// the same.
 func TestProtocolErrorsAreReplies(t *testing.T) {
 	socket := start(t)
 	for mode, want := range map[string]string{
@@ -68,7 +69,8 @@ func TestLargeValueIsSent(t *testing.T) {
 	}
 }
 
-// TestUnreadCopiesCount: where copies are asked for, unread ones are memory of clients, for which keys are evicted.
+// TestUnreadCopiesCount: if large values are configured to be copied into replies, unread replies count as client
+// memory, and cause keys to be evicted.
 func TestUnreadCopiesCount(t *testing.T) {
 	socket := start(t, "--min-string-size-avoid-copy-reply", "0")
 	const size, replies = 1 << 20, 20
@@ -85,8 +87,8 @@ func TestUnreadCopiesCount(t *testing.T) {
 	}
 }
 
-// TestUnreadValuesAreShared: clients that do not read large values keep no copies of them, and are sent the value as it
-// was.
+// TestUnreadValuesAreShared: unread replies share a large value instead of copying it, and still deliver the value as
+// it was when the command ran.
 func TestUnreadValuesAreShared(t *testing.T) {
 	socket := start(t)
 	const size, readers, each = 1 << 20, 20, 20
@@ -128,7 +130,7 @@ func TestUnreadValuesAreShared(t *testing.T) {
 	})
 }
 
-// TestTooManyClientsWanted: the refusal says how many there can be.
+// TestTooManyClientsWanted: the error for too high a maxclients says how many clients are possible.
 func TestTooManyClientsWanted(t *testing.T) {
 	got := readLine(t, asked(t, start(t), "CONFIG SET maxclients 2147483647"))
 	if !regexp.MustCompile(`specified number of clients, try with \d+$`).MatchString(got) {
@@ -155,7 +157,8 @@ func (u *user) expectArray(items ...string) {
 	}
 }
 
-// TestUnreadMessagesCountOnce: large messages are memory of clients until their last subscriber has read them or gone.
+// TestUnreadMessagesCountOnce: a large Pub/Sub message counts as client memory, once, until its last subscriber has
+// read it or disconnected.
 func TestUnreadMessagesCountOnce(t *testing.T) {
 	socket := start(t, "--client-output-buffer-limit", "pubsub 0 0 0")
 	const size, messages, all = 1 << 20, 20, 20 << 20

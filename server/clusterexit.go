@@ -29,14 +29,16 @@ func (s *Server) checkSafeExit(o engine.ShutdownOptions) error {
 	return errOwnsSlots
 }
 
-// movesSlots reports whether a shutdown has to wait for a slot move that can no longer be called off.
+// movesSlots reports whether a shutdown has to wait for a slot move that is too far along to be cancelled.
 func (s *Server) movesSlots() bool { return s.cluster != nil && s.loaded && s.cluster.DelaysExit() }
 
-// redirectsClients reports whether a shutdown has to wait while a shard's former primary names its successor.
+// redirectsClients reports whether a shutdown has to wait because this server has just stopped being its shard's
+// primary, and still redirects clients to the new primary with MOVED.
 func (s *Server) redirectsClients() bool { return s.shard != nil && s.shard.DelaysExit() }
 
-// nameHeir is SHUTDOWN FAILOVER: the last command of the stream tells a replica to take over that has all of it and
-// knows the shard's slots. If that does not arrive, the cluster fails over as it does after a crash.
+// nameHeir implements SHUTDOWN FAILOVER in a cluster. It picks a replica that has the whole replication stream and
+// knows the shard's slots, and appends a last command that tells it to take over. If the command does not arrive, the
+// cluster fails over as it does after a crash.
 func (s *Server) nameHeir() {
 	v := routing.View(&s.engine.Parts)
 	if v == nil || v.Myself.Replica || s.shard != nil {

@@ -14,7 +14,7 @@ import (
 	"valkey/server/cluster/slotmove"
 )
 
-// mode is what INFO calls the server.
+// mode returns the server mode that INFO shows.
 func mode(clustered bool) string {
 	if clustered {
 		return "cluster"
@@ -22,7 +22,8 @@ func mode(clustered bool) string {
 	return "standalone"
 }
 
-// databases keeps all those of a fleet that becomes a strict cluster.
+// databases returns how many databases the store needs. A strict cluster gets the larger of the two settings, so that a
+// fleet that is converted into one keeps all its databases.
 func databases(c *configs.Config) int {
 	switch {
 	case c.StrictCluster():
@@ -33,7 +34,8 @@ func databases(c *configs.Config) int {
 	return int(c.Databases)
 }
 
-// openCluster makes the server a node of a cluster, if it is to be one.
+// openCluster sets up the router, the cluster node and the slot mover if cluster-enabled is on, and the shard in a
+// strict cluster.
 func (s *Server) openCluster() error {
 	if !s.config.ClusterEnabled {
 		return nil
@@ -68,17 +70,19 @@ func (s *Server) openCluster() error {
 	return nil
 }
 
-// followRole tells a shard that the server's role or its set may have changed.
+// followRole tells the shard of a strict cluster, if there is one, that the server's role or in-sync set may have
+// changed.
 func (s *Server) followRole() {
 	if s.shard != nil {
 		s.shard.Follow()
 	}
 }
 
-// awaitsReplicas reports whether the server is a restarted primary of a cluster whose clients wait for a full sync.
+// awaitsReplicas reports whether the server is a cluster primary that has restarted, and makes its clients wait until
+// its replicas have seen a full sync.
 func (s *Server) awaitsReplicas() bool { return s.cluster != nil && s.cluster.AwaitsReplicas() }
 
-// replicasOfTarget counts the replicas that could replace the node to which MIGRATE sends a key.
+// replicasOfTarget counts the replicas that could be promoted in place of the node to which MIGRATE sends key.
 func (s *Server) replicasOfTarget(address string, key []byte) (count int) {
 	v := routing.View(&s.engine.Parts)
 	if v == nil {
@@ -112,13 +116,13 @@ func (s *Server) stepShard(nowMs clock.Instant) (nextMs clock.Instant) {
 	return s.shard.Step(nowMs)
 }
 
-// clusterMember is the server as its cluster node sees it.
+// clusterMember is the adapter through which the cluster node controls the server's role.
 type clusterMember struct{ s *Server }
 
 func (m clusterMember) Follow(primary configs.HostPort, moved bool) {
 	switch {
 	case !m.s.loaded:
-		m.s.replica.Follow(primary, nil) // BeginLoaded comes when the data is loaded
+		m.s.replica.Follow(primary, nil) // loadData starts the link, with BeginLoaded.
 	case moved:
 		m.s.replica.Readdress(primary)
 	default:

@@ -9,26 +9,29 @@ import (
 	"time"
 )
 
-// By default the collector lets the heap double. Most of this heap is buffers without pointers, such as the backlog,
-// which cost nothing to collect; doubling them would leave as much garbage resident, outside used_memory. So only the
-// part with pointers may double, and the rest of the garbage follows the rate of allocation.
+// By default the garbage collector lets the heap double. Most of this heap is buffers without pointers, such as the
+// backlog, which cost nothing to scan; doubling them would leave as much garbage resident, outside used_memory. So only
+// the part with pointers may double, and the further allowance for garbage depends on the allocation rate.
 const (
-	// collectorFloor is the size of a block that is never touched, so it costs address space and no memory. It lets the
-	// collector's goal be several times a tiny heap without GOGC above 100, which a sudden growth would multiply.
+	// collectorFloor is the size of the ballast, a block that is never touched and so costs address space but no memory.
+	// It lets the collector's goal be several times a tiny heap without a GOGC above 100, which would multiply a sudden
+	// growth of the heap.
 	collectorFloor = 16 << 20
 
-	// The rest is what is allocated in garbagePeriod, between garbageMin and garbageMax bytes, and at least one part in
-	// garbageParts of the heap.
+	// The further allowance for garbage is what is allocated in garbagePeriod, clamped between garbageMin and garbageMax
+	// bytes, and at least 1/garbageParts of the live heap.
 	garbageMin    = 2 << 20
 	garbageMax    = 8 << 20
 	garbageParts  = 16
 	garbagePeriod = 250 * time.Millisecond
 )
 
-// collection is the heap after a collection, in bytes.
+// collection describes the heap after a garbage collection, in bytes.
 type collection struct {
-	live, scanned int // scanned is the part with pointers
-	perSecond     int // allocated since the collection before
+	// live is the live heap, and scanned is the part of it that contains pointers.
+	live, scanned int
+	// perSecond is the allocation rate since the previous collection.
+	perSecond int
 }
 
 // percent is the GOGC for the next collection.
@@ -45,7 +48,7 @@ var paceCollector = sync.OnceFunc(func() {
 	}
 })
 
-// collectorPace is what one adjustment leaves for the next.
+// collectorPace is the state that is kept from one GOGC adjustment to the next.
 type collectorPace struct {
 	at        time.Time
 	allocated uint64
@@ -61,9 +64,11 @@ func (p *collectorPace) adjust() {
 		perSecond: int(float64(allocated-p.allocated) / max(time.Since(p.at), time.Microsecond).Seconds()),
 	}.percent()
 	p.at, p.allocated = time.Now(), allocated
-	if differs := percent > p.percent*5/4 || percent < p.percent*4/5; differs { // a change stops the world
+	// Small changes are skipped, since SetGCPercent stops the world.
+	if differs := percent > p.percent*5/4 || percent < p.percent*4/5; differs {
 		p.percent = percent
 		debug.SetGCPercent(percent)
 	}
-	runtime.AddCleanup(new(*int), (*collectorPace).adjust, p) // the next collection frees this object
+	// The next collection frees this dummy object, which runs adjust again.
+	runtime.AddCleanup(new(*int), (*collectorPace).adjust, p)
 }

@@ -6,7 +6,8 @@ func TestGarbageFollowsTheRateOfAllocation(t *testing.T) {
 	const mb, small = 1 << 20, collectorFloor + 2<<20
 	for name, test := range map[string]struct {
 		collection
-		least, most int // bytes of garbage
+		// least and most bound the expected allowance for garbage, in bytes.
+		least, most int
 	}{
 		"a quiet server":           {collection{small, mb, mb}, 2 * mb, 3 * mb},
 		"busy scripts":             {collection{small, mb, 1000 * mb}, 8 * mb, 9 * mb},

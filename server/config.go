@@ -54,13 +54,14 @@ func (s *Server) watchConfig() {
 	c.OnChange(func() error { return shell.EnterDir(c) }, "dir")
 }
 
-// What clients are told when new addresses cannot be listened on.
+// The error texts that CONFIG SET returns when the server cannot listen on the new addresses.
 const (
 	refusalPort = "Unable to listen on this port. Check server logs."
 	refusalBind = "Failed to bind to specified addresses."
 )
 
-// rebind listens on new addresses before it leaves the old ones: all or none. A client is told why as refusal.
+// rebind switches to the configured addresses, all or none: it listens on the new ones before it closes the old. On
+// failure it logs the cause, and returns refusal as the error for the client.
 func (s *Server) rebind(listen func([]string, int) error, port int64, refusal string) error {
 	var binds []string
 	if port != 0 {
@@ -76,7 +77,8 @@ func (s *Server) rebind(listen func([]string, int) error, port int64, refusal st
 	return nil
 }
 
-// fitProcs tells the runtime how many goroutines wait in system calls: the loops, and with TLS a handshaker.
+// fitProcs adjusts GOMAXPROCS to the number of goroutines that wait in system calls: the event loops, and one more for
+// TLS handshakes.
 func (s *Server) fitProcs() {
 	waiters := s.Loops()
 	if s.engine.Config.TlsPort != 0 {
@@ -85,7 +87,7 @@ func (s *Server) fitProcs() {
 	shell.FitProcs(waiters, s.loops.Affinity())
 }
 
-// setLoops changes how many event loops share the clients that come from now on.
+// setLoops applies io-threads: it sets how many event loops share the clients that connect from now on.
 func (s *Server) setLoops() error {
 	s.fitProcs()
 	if err := s.loops.SetLoops(s.Loops()); err != nil {
@@ -95,10 +97,10 @@ func (s *Server) setLoops() error {
 	return nil
 }
 
-// scoreOOM tells the kernel how soon to end the server when memory runs out, by its role.
+// scoreOOM sets the process's score for the kernel's OOM killer, which depends on the server's role.
 func (s *Server) scoreOOM() error { return s.oomScore.Apply(s.log.Logger, s.config, s.replica.On()) }
 
-// setMaxclients raises the limit of open files when more clients are wanted, or refuses.
+// setMaxclients raises the open-file limit to fit maxclients. It fails if the system does not allow that many files.
 func (s *Server) setMaxclients() error {
 	want := s.config.Maxclients
 	s.facts.FileLimit = shell.RaiseFileLimit(s.log.Logger, s.config)

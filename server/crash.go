@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// stacksBytes is how much of all goroutines' stacks goes into a report.
+// stacksBytes limits the size of the goroutine stack dump in a report.
 const stacksBytes = 1 << 20
 
 // stacks writes what every goroutine is doing to the log.
@@ -27,8 +27,8 @@ func (s *Server) stacks(title string) {
 // crashCode is the exit code of a panic.
 const crashCode = 2
 
-// reportCrash is deferred where commands run: what panics, an invalid access to memory among it, is told in the log
-// before it ends the process.
+// reportCrash is deferred wherever commands run. It logs a panic, including an invalid memory access, with the stacks
+// of all goroutines, and exits.
 func (s *Server) reportCrash() {
 	v := recover()
 	if v == nil {
@@ -41,11 +41,11 @@ func (s *Server) reportCrash() {
 	// Matched by Valkey's tests: "crashed by signal".
 	s.log.Error().Msgf("Valkey %s crashed by %s", s.facts.Version, what)
 	s.stacks("crash")
-	os.Exit(crashCode) // a panic that went on would repeat all that, and run what was deferred over broken state
+	os.Exit(crashCode) // Panicking again would repeat the report, and run deferred calls on broken state.
 }
 
-// onCrashSignals reports what the server is doing at SIGALRM, and at SIGABRT, which then ends it. It returns when ctx
-// ends.
+// onCrashSignals logs all goroutine stacks on SIGALRM and on SIGABRT. SIGABRT then kills the process. It returns when
+// ctx ends.
 func (s *Server) onCrashSignals(ctx context.Context) {
 	ch := make(chan os.Signal, 1)
 	signal.Notify(ch, syscall.SIGABRT, syscall.SIGALRM)
@@ -65,7 +65,7 @@ func (s *Server) onCrashSignals(ctx context.Context) {
 			s.log.Error().Msgf("Valkey %s crashed by signal: %d", s.facts.Version, syscall.SIGABRT)
 			s.stacks("SIGABRT")
 			signal.Reset(syscall.SIGABRT)
-			_ = syscall.Kill(os.Getpid(), syscall.SIGABRT) // the process's own, which may always signal itself
+			_ = syscall.Kill(os.Getpid(), syscall.SIGABRT) // A process may always signal itself.
 		}
 	}
 }

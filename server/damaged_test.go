@@ -9,10 +9,11 @@ import (
 	"valkey/internal/vfs"
 )
 
-// TestDamagedDataFile: the log says in the words that operators look for what a load has dropped or refused.
+// TestDamagedDataFile: the log says what a load has dropped or refused, in the words that operators search for.
 func TestDamagedDataFile(t *testing.T) {
 	for name, c := range map[string]struct {
-		value  string // with its type, behind which comes the key
+		// value is one RDB entry: the type byte, the key and the encoded value.
+		value  string
 		starts bool
 		log    []string
 	}{

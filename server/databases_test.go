@@ -9,7 +9,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestALogWithMoreDatabasesIsRefused names a database that the server lacks in each way that a command can.
+// TestALogWithMoreDatabasesIsRefused loads AOFs that refer to a database which the server lacks, in each way that a
+// command can.
 func TestALogWithMoreDatabasesIsRefused(t *testing.T) {
 	modes := map[string][]string{
 		"'databases' to 3":         {"--databases", "2"},

@@ -1,7 +1,7 @@
-// Package server is the data server's shell: it joins event loops, engine, store and configuration, and owns what
-// they must not know: the process, its log, its signals, its files.
+// Package server is the data server's shell. It connects the event loops, the engine, the store and the configuration,
+// and owns what those must not depend on: the process, its log, its signals and its files.
 //
-// One lock joins the loops and the engine: a loop reads and parses without it, takes it once for everything that it
-// has read, executes, releases it, and writes. The first loop also ticks (engine.Cron). Start reading at
-// Server.Serve, then handler.Run.
+// One lock, the engine lock, is shared by all loops. A loop reads and parses without it, takes it once to execute
+// everything that it has read (a round), releases it, and writes the replies. The first loop also runs the periodic
+// tick (engine.Cron). Start reading at Server.Serve, then handler.Run.
 package server

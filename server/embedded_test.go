@@ -10,10 +10,11 @@ import (
 	"valkey/internal/vfs"
 )
 
-// between is a command as it stands between the keys of a snapshot.
+// between encodes a command as it is embedded between the keys of an RDB file.
 func between(words ...string) string { return string(resp.AppendCommand([]byte{0xf2}, words...)) }
 
-// saved92 makes a data file of Valkey 9.2 in a new working folder, and returns both.
+// saved92 writes an RDB file in Valkey 9.2's format to a new working directory. It returns the directory and the file's
+// content.
 func saved92(t *testing.T, parts ...string) (dir, file string) {
 	t.Helper()
 	dir, file = t.TempDir(), "VALKEY081"+strings.Join(parts, "")+"\xff\x00\x00\x00\x00\x00\x00\x00\x00"

@@ -15,7 +15,8 @@ const (
 
 // Wire errors of PSYNC.
 const (
-	errFailingOver       = resp.Error("NOMASTERLINK Can't SYNC while failing over") // the server will be a replica soon
+	// The server is about to become a replica.
+	errFailingOver       = resp.Error("NOMASTERLINK Can't SYNC while failing over")
 	errTakeoverOfPrimary = resp.Error("ERR PSYNC FAILOVER can't be sent to a master.")
 	errTakeoverHistory   = resp.Error("ERR PSYNC FAILOVER replid must match my replid.")
 )

@@ -68,7 +68,7 @@ func (h host) AbortFailover() error {
 	return nil
 }
 
-// abortFailover goes on as the primary.
+// abortFailover cancels the FAILOVER, and keeps this server as the primary, or makes it the primary again.
 func (s *Server) abortFailover(why string) {
 	s.log.Info().Str("target", s.failover.Target()).Str("reason", why).Msg("FAILOVER is given up")
 	if s.failover.State() == core.HandingOver {
@@ -83,7 +83,8 @@ func (s *Server) endFailover() {
 	s.engine.Pauses.End(waiting.ForFailover)
 }
 
-// stepFailover does what comes next of a failover. It returns when to look again at the latest.
+// stepFailover advances a FAILOVER that waits for a replica to catch up. It returns the latest time at which it must
+// run again, or 0.
 func (s *Server) stepFailover(nowMs clock.Instant) (nextMs clock.Instant) {
 	f := &s.failover
 	if f.State() != core.WaitingForSync || !s.engine.Front.PipelinesFinished() {
@@ -113,14 +114,14 @@ func (s *Server) stepFailover(nowMs clock.Instant) (nextMs clock.Instant) {
 	return f.NextMs(nowMs)
 }
 
-// handOver makes this server the target's replica, and the target the primary. Writers that come now are held like
-// those that came before: READONLY would be an answer that those never see.
+// handOver makes this server a replica of the target, and asks the target to become the primary. New writers are held
+// like those that already wait, instead of getting a READONLY error that the earlier ones never see.
 func (s *Server) handOver() {
 	s.follow(configs.HostPort{Host: s.failover.Host, Port: int64(s.failover.Port)}, s.failoverAnswered)
 	s.engine.Pauses.HoldWriters()
 }
 
-// failoverAnswered is told whether the target of a failover has taken over.
+// failoverAnswered is the callback that reports whether the target of a FAILOVER has taken over.
 func (s *Server) failoverAnswered(ok bool) {
 	switch {
 	case s.failover.State() != core.HandingOver:

@@ -10,8 +10,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestReplicaTellsOfItsFile: a replica whose primary asks how far it is answers again when its append-only file has
-// what was asked about, though nothing more of the stream comes.
+// TestReplicaTellsOfItsFile: after REPLCONF GETACK, a replica acknowledges a second time once its append-only file has
+// reached that offset, even if the stream is idle.
 func TestReplicaTellsOfItsFile(t *testing.T) {
 	for _, policy := range []string{"always", "everysec"} {
 		t.Run(policy, func(t *testing.T) {

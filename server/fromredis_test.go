@@ -91,7 +91,8 @@ func TestReplicaThatMissesACommandIsNotHealthy(t *testing.T) {
 	for name, c := range map[string]struct {
 		command    []string
 		appendonly string
-		copies     int // a known command is worth one more at once
+		// copies is the expected number of full syncs. A known command that fails causes a second one at once.
+		copies int
 	}{
 		"vadd": {[]string{"VADD", "v", "VALUES", "1", "1", "e"}, "no", 1},
 		"set":  {[]string{"SET", "k", "v", "AN-OPTION-OF-THE-FUTURE"}, "yes", 2},

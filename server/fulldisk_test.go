@@ -14,7 +14,7 @@ import (
 	"valkey/testenv"
 )
 
-// fullDisk is a disk that can be full for the append-only file.
+// fullDisk is a file system on which writes to the append-only file fail, as on a full disk, while on is set.
 type fullDisk struct {
 	vfs.FS
 	on atomic.Bool
@@ -40,8 +40,8 @@ func (f *fullDiskFile) Write(p []byte) (int, error) {
 	return f.File.Write(p)
 }
 
-// TestNoLogNoError: an append-only file that takes no writes refuses them no longer once it is turned off; turned on
-// again, it says anew how it stands.
+// TestNoLogNoError: turning off an AOF that cannot be written lets clients write again. Turned back on, the AOF reports
+// its current state, not the old error.
 func TestNoLogNoError(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -85,7 +85,8 @@ func TestNoLogNoError(t *testing.T) {
 	}
 }
 
-// TestNoPlaceForLog: an append-only file that cannot be made is refused when it is asked for, not in the log alone.
+// TestNoPlaceForLog: if the append-only file cannot be created, the command that turns it on fails. The error does not
+// just go to the log.
 func TestNoPlaceForLog(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -110,7 +111,8 @@ func TestNoPlaceForLog(t *testing.T) {
 	}
 }
 
-// TestNoWritesWithoutABase turns the log on while its base cannot be written. No restart could replay a write then.
+// TestNoWritesWithoutABase turns the AOF on while its base cannot be written. Writes must be refused, as no restart
+// could replay them.
 func TestNoWritesWithoutABase(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -137,7 +139,7 @@ func TestNoWritesWithoutABase(t *testing.T) {
 		t.Error("the server stops, although no file has its data")
 	}
 	full.Store(false)
-	asked(t, socket, "BGREWRITEAOF") // An automatic try may be five seconds away.
+	asked(t, socket, "BGREWRITEAOF") // The automatic retry may be five seconds away.
 	testenv.Eventually(t, time.Minute, "writes are taken", answers("SET k v", "+OK"))
 	if err := stop(); err != nil {
 		t.Error(err)

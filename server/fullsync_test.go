@@ -9,8 +9,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestReplicaWaitsForNoTimer has a replica come while a save runs that it cannot share. Its copy begins with the batch
-// in which the save ends, and not when the timer that looks after replicas fires. So no two batches see an idle server.
+// TestReplicaWaitsForNoTimer connects a replica during a save that it cannot share. Its full sync must begin in the
+// batch in which the save ends, not when the replication timer fires, so that the server never appears idle in between.
 func TestReplicaWaitsForNoTimer(t *testing.T) {
 	for range 3 { // The timer may fire at the right moment by chance.
 		socket := start(t, "--repl-diskless-sync-delay", "0", "--rdb-key-save-delay", "10000", "--save", "")
@@ -23,7 +23,7 @@ func TestReplicaWaitsForNoTimer(t *testing.T) {
 		go func() { // It ends with the reply, or with the connection.
 			for {
 				line, err := replica.ReadString('\n')
-				if err != nil || line != "\n" { // An empty line is a sign of life.
+				if err != nil || line != "\n" { // An empty line is a keepalive.
 					begun.Store(strings.HasPrefix(line, "+FULLRESYNC "))
 					return
 				}

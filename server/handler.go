@@ -16,7 +16,7 @@ import (
 	"valkey/server/sessions"
 )
 
-// handler is what the event loops call: netloop.Handler over the engine.
+// handler implements netloop.Handler: it passes what the event loops read to the engine.
 type handler struct{ s *Server }
 
 // Open registers a new connection, or turns it away.
@@ -36,33 +36,36 @@ func (h *handler) Open(c *netloop.Conn) (reject []byte) {
 
 // Run executes a round: everything that one loop has read from all its connections.
 func (h *handler) Run(r *netloop.Round) {
-	debug.SetPanicOnFault(true) // of this goroutine: an invalid access is reported like any other panic
+	debug.SetPanicOnFault(true) // An invalid memory access on this goroutine becomes a panic, for reportCrash.
 	l, ok := r.Loop.State.(*lane)
 	if !ok {
 		l = &lane{conns: h.s.conns.ForLoop()}
 		r.Loop.State = l
 	}
 	reads := l.resolve(h.s.engine, r)
-	// Without reads, the shared lock only moves the prefetching out of the exclusive one, which is not worth a wait.
+	// If there are no reads to run, the shared lock would only move prefetching out of the exclusive lock, which is not
+	// worth waiting for.
 	shared := l.parallel && len(r.Commands) > 0 && l.reader.Enter(reads, clock.Read)
 	afterDue := shared && h.share(r, l)
 	if !shared || afterDue || len(l.rest)+len(r.Notified)+len(r.Grown) > 0 {
 		l.lockExclusive(h.s.engine)
 		h.execute(r, l, shared)
 	}
-	clear(l.requests) // which would keep clients and their arguments alive
+	clear(l.requests) // Stale entries would keep clients and their arguments alive.
 	l.rest = l.rest[:0]
 	h.s.storage.Commit()
 }
 
-// share is the part of a round under the shared lock, which it releases. It returns what Reader.Leave does.
+// share runs the part of a round that needs only the shared lock, and releases that lock. afterDue reports that clients
+// hold too much memory, so that the round must take the exclusive lock to run Engine.After.
 func (h *handler) share(r *netloop.Round, l *lane) (afterDue bool) {
 	defer h.s.reportCrash()
 	l.read(r, !h.s.shutdown.Done && h.s.strict.Steady())
 	return l.reader.Leave(r.Loop.Index, len(r.Commands)-len(l.rest))
 }
 
-// execute is the part of a round under the exclusive lock, which it releases: what share has left, or else all of it.
+// execute runs the part of a round that needs the exclusive lock, and releases that lock. If shared is set, it runs
+// only the commands that share has left; otherwise it runs them all.
 func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	e := h.s.engine
 	defer e.Unlock()
@@ -82,7 +85,7 @@ func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	}
 	l.conns.FlushAll(r.Notified, r.Grown)
 	l.setParallel(e, h.s.Loops() > 1)
-	if l.parallel { // above maxmemory the next reads could not run in parallel
+	if l.parallel { // Evict now, since reads cannot run in parallel while memory is above maxmemory.
 		e.Evictor.Start()
 	}
 	next, more := h.s.after()
@@ -105,13 +108,14 @@ func (h *handler) runAll(r *netloop.Round, l *lane) {
 	}
 }
 
-// runAt executes command i of a round if its connection is ready, and sends the replies after the connection's last.
+// runAt executes command i of a round if its connection is ready. After a connection's last command it flushes the
+// replies.
 func (h *handler) runAt(r *netloop.Round, l *lane, i int) {
 	cmd := &r.Commands[i]
 	if l.requests[i].Client.HasLeft() {
 		cmd.Conn.Hold(flow.ForClient)
 	} else if h.s.engine.Front.ShortOfMemory() && r.Ready(i) {
-		cmd.Conn.Hold(flow.ForServer) // until the Flush below
+		cmd.Conn.Hold(flow.ForServer) // The Flush below ends this hold.
 	}
 	if r.Take(i) {
 		h.run(&l.conns, cmd, &l.requests[i])
@@ -126,7 +130,7 @@ func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepar
 	cl := p.Client
 	switch {
 	case cl.CloseASAP:
-	case h.s.shutdown.Done: // the data is on its disk as it is: no write may be acknowledged any more
+	case h.s.shutdown.Done: // The final save is done, so no more writes may be acknowledged.
 		cl.CloseASAP = !sessions.GiveUp(cl)
 	case sessions.Concerns(cl) && h.s.sessions.Take(conns, cmd, cl):
 	case cmd.Err == nil:
@@ -140,7 +144,7 @@ func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepar
 	conns.After(cmd.Conn, cl)
 }
 
-// Closed forgets a connection's client.
+// Closed releases the client of a connection that has ended.
 func (h *handler) Closed(c *netloop.Conn) {
 	cl, ok := c.State.(*session.Client)
 	if !ok {
@@ -154,14 +158,14 @@ func (h *handler) Closed(c *netloop.Conn) {
 	c.State = nil
 }
 
-// Note takes a ticket that a front port has released.
+// Note handles a front port's notice that it no longer needs the kept session with this ticket.
 func (h *handler) Note(ticket [mux.NoteBytes]byte) {
 	h.s.engine.Lock()
 	defer h.s.engine.Unlock()
 	h.s.sessions.Coverage.Release(ticket)
 }
 
-// Tick does the timed work of the first loop and says when it wants to be called next.
+// Tick does the first loop's periodic work, and returns when it should be called next.
 func (h *handler) Tick() clock.Instant {
 	next := h.tick()
 	h.s.storage.Commit()
@@ -172,7 +176,7 @@ func (h *handler) tick() clock.Instant {
 	e := h.s.engine
 	e.Lock()
 	defer e.Unlock()
-	now := clock.Read() // under the lock, so that no other loop has seen a later time
+	now := clock.Read() // Read under the lock, so that no other loop has seen a later time.
 	e.Begin(now)
 	h.s.before()
 	if ms := e.Now(); ms >= h.s.nextCronMs {
@@ -184,7 +188,9 @@ func (h *handler) tick() clock.Instant {
 	next, more := h.s.after()
 	e.Front.EndCycle(0, clock.Read().Sub(now), 0)
 	if more || again {
-		return 0 // at once: now lies behind the loop's look at the clock, and a wait for it takes a millisecond
+		// Tick again at once. Returning now would cost a millisecond's wait, as it is later than the loop's own clock
+		// reading.
+		return 0
 	}
 	h.s.nextTickMs = h.s.nextCronMs
 	for _, ms := range []clock.Instant{next, step} {

@@ -15,9 +15,9 @@ import (
 	"valkey/testenv"
 )
 
-// TestFailoverAsks: a failover asks the replicas how far they are, and goes on with an answer that leaves the question
-// out, as the answer of one is that gives it while it reads the question. Who waits to be told waits for a second, and
-// all writers with them.
+// TestFailoverAsks: FAILOVER sends REPLCONF GETACK, and accepts an offset that excludes the GETACK itself, as a replica
+// that answers while executing it reports. Waiting for the next periodic ACK instead would hold all writers for a
+// second.
 func TestFailoverAsks(t *testing.T) {
 	dir := t.TempDir()
 	file := dataFile(map[string]string{"repl-id": copiedID, "repl-offset": "1000", "repl-stream-db": "0"},
@@ -78,16 +78,20 @@ func TestFailoverAsks(t *testing.T) {
 	})
 }
 
-// overtaken is a replica with its primary's request to take over from it, which names writes that are yet to come.
+// overtaken is a replica that has received PSYNC FAILOVER from its primary, with an offset that the stream has yet to
+// reach.
 type overtaken struct {
 	socket string
-	link   net.Conn // the stream
-	order  net.Conn // the request
+	// link carries the replication stream.
+	link net.Conn
+	// order carries the PSYNC FAILOVER.
+	order net.Conn
 }
 
 const (
 	lateWrite = "*3\r\n$3\r\nSET\r\n$4\r\nlate\r\n$3\r\ntwo\r\n"
-	copiedEnd = 1000 + len("*3\r\n$3\r\nSET\r\n$4\r\nlast\r\n$3\r\none\r\n") // copying's stream
+	// copiedEnd is the offset at which the stream of the fake primary (copying) ends.
+	copiedEnd = 1000 + len("*3\r\n$3\r\nSET\r\n$4\r\nlast\r\n$3\r\none\r\n")
 )
 
 func newOvertaken(t *testing.T) *overtaken {
@@ -129,7 +133,7 @@ func newOvertaken(t *testing.T) *overtaken {
 	return o
 }
 
-// answer is the one to the request.
+// answer reads the replica's reply to the PSYNC FAILOVER.
 func (o *overtaken) answer(t *testing.T) string {
 	t.Helper()
 	in := bufio.NewReader(o.order)
@@ -156,7 +160,8 @@ func TestTakeoverWaitsForStream(t *testing.T) {
 	}
 }
 
-// TestTakeoverAfterLink: what is missing cannot come any more when the link has ended.
+// TestTakeoverAfterLink: a pending takeover stops waiting when the link ends, since the missing writes can no longer
+// arrive.
 func TestTakeoverAfterLink(t *testing.T) {
 	o := newOvertaken(t)
 	o.link.Close()
@@ -185,7 +190,7 @@ func TestTakeoverGivenUp(t *testing.T) {
 	}
 }
 
-// TestTakeoverSuperseded: another primary for the replica ends a request that waits.
+// TestTakeoverSuperseded: REPLICAOF with another primary cancels a pending takeover.
 func TestTakeoverSuperseded(t *testing.T) {
 	o := newOvertaken(t)
 	host, port, _ := net.SplitHostPort(newCopying(t).l.Addr().String())
@@ -200,8 +205,9 @@ func TestTakeoverSuperseded(t *testing.T) {
 	}
 }
 
-// TestPromotionAwaitsStream: what has come from the primary is executed before the replica takes its place, also when
-// that is ordered in a transaction, as sentinels do. The first command takes long enough for others to come between.
+// TestPromotionAwaitsStream: a replica executes everything received from its primary before it is promoted, also if the
+// promotion comes in a transaction, as from sentinels. The stream's first command is slow enough for clients' commands
+// to arrive meanwhile.
 func TestPromotionAwaitsStream(t *testing.T) {
 	for _, order := range [][]string{{"REPLICAOF NO ONE"}, {"MULTI", "SLAVEOF NO ONE", "EXEC"}} {
 		p := newCopying(t)
@@ -235,8 +241,9 @@ func TestPromotionAwaitsStream(t *testing.T) {
 	}
 }
 
-// TestPromotionCutsStream: REPLICAOF NO ONE may come between two commands that were received together. What the new
-// primary has is the stream up to the offset that it names, where others can go on with it, and nothing comes later.
+// TestPromotionCutsStream: REPLICAOF NO ONE may run between two commands of the stream that were received together. The
+// new primary has exactly the stream up to the offset that it reports, from which others can resume, and executes none
+// of it later.
 func TestPromotionCutsStream(t *testing.T) {
 	p := newCopying(t)
 	host, port, _ := net.SplitHostPort(p.l.Addr().String())

@@ -10,24 +10,28 @@ import (
 	"valkey/internal/clock"
 )
 
-// The collector runs when the Go heap has grown, and commands allocate next to nothing on it. So what a big reply, a
-// script or a load has left there would stay resident for minutes. A trim collects it and gives it back to the system.
+// The garbage collector runs when the Go heap has grown, and commands allocate next to nothing on it. So garbage from a
+// big reply, a script or a load would stay resident for minutes. A trim collects it and returns the memory to the
+// system.
 const (
 	heapPeriod = time.Second
-	// trimGrowth is by how much the heap must have grown since the last trim.
+	// trimGrowth is how many bytes the heap must have grown since the last trim before it is trimmed again.
 	trimGrowth = 2 << 20
-	// trimLive is how much must have survived a trim for it to be repeated, as those buffers may have been let go since.
+	// trimLive is the heap size above which a trim is repeated even without growth, since buffers that survived the last
+	// trim may have been released since.
 	trimLive = collectorFloor + 16<<20
-	// The heap is quiet after quietPeriods in which less than one part in quietParts of it was allocated each.
+	// The heap counts as quiet after quietPeriods periods in a row, in each of which at most 1/quietParts of its size was
+	// allocated.
 	quietPeriods = 3
 	quietParts   = 16
-	// repeatPeriods lie between trims that are repeated.
+	// repeatPeriods is the number of quiet periods before a trim is repeated without growth; see trimLive.
 	repeatPeriods = 10
-	// A trim is followed by a rest of so many times its duration.
+	// trimRest is the pause after a trim, as a multiple of the trim's duration.
 	trimRest = 100
 
-	// Under maxmemory the data takes the place of what clients let go, so that cannot wait for a quiet heap. It is trimmed
-	// once it is leftMin bytes, and one part in leftParts of maxmemory. The rest is leftRest times the trim's duration.
+	// Under maxmemory, data fills the memory that clients release, so a trim cannot wait for a quiet heap. It runs once
+	// clients have released at least leftMin bytes and 1/leftParts of maxmemory. The pause after it is leftRest times its
+	// duration.
 	leftMin   = 8 << 20
 	leftParts = 64
 	leftRest  = 4
@@ -35,8 +39,10 @@ const (
 
 // heapReading is the state of the Go heap, in bytes.
 type heapReading struct {
-	held      uint64 // from the system
-	allocated uint64 // since the process began
+	// held is the heap memory that has not been returned to the system.
+	held uint64
+	// allocated is the total of all allocations since the process began.
+	allocated uint64
 }
 
 func readHeap() heapReading {
@@ -50,12 +56,15 @@ func readHeap() heapReading {
 
 // trimPolicy decides when the heap is trimmed: never while it is being reused.
 type trimPolicy struct {
-	trimmed   uint64 // held after the last trim, or the least since
-	allocated uint64 // at the last reading
-	quiet     int    // periods in a row
+	// trimmed is the size of the heap after the last trim, or its smallest size since.
+	trimmed uint64
+	// allocated is heapReading.allocated of the last reading.
+	allocated uint64
+	// quiet counts the consecutive periods with little allocation.
+	quiet int
 }
 
-// due takes the reading at the end of a period.
+// due records r, the reading at the end of a period, and reports whether to trim now.
 func (t *trimPolicy) due(r heapReading) bool {
 	t.quiet++
 	if r.allocated-t.allocated > r.held/quietParts {
@@ -65,19 +74,20 @@ func (t *trimPolicy) due(r heapReading) bool {
 	return t.quiet >= quietPeriods && r.held > t.trimmed+trimGrowth || t.quiet >= repeatPeriods && r.held > trimLive
 }
 
-// done takes the reading after a trim.
+// done resets the policy to r, the reading after a trim.
 func (t *trimPolicy) done(r heapReading) { *t = trimPolicy{trimmed: r.held, allocated: r.allocated} }
 
-// leavers decides when the heap is trimmed for what clients have let go.
+// leavers decides when to trim the heap because clients have released their buffers.
 type leavers struct {
-	// peak is the most bytes that they have held outside the arena, less half of what each trim was for. Connections close
-	// after their clients have gone, so one trim may come too early.
+	// peak is the most bytes that clients have held outside the arena. Each trim lowers it by only half of the released
+	// bytes, so that another trim follows: connections close after their clients have gone, and one trim may come too
+	// early.
 	peak int
-	// rested is when the next trim may begin.
+	// rested is the earliest time at which the next trim may begin.
 	rested clock.Instant
 }
 
-// due takes what clients hold outside the arena.
+// due reports whether to trim now. clients is the number of bytes that clients hold outside the arena.
 func (l *leavers) due(now clock.Instant, clients, maxmemory int) bool {
 	l.peak = max(l.peak, clients)
 	left := l.peak - clients
@@ -88,17 +98,20 @@ func (l *leavers) due(now clock.Instant, clients, maxmemory int) bool {
 	return true
 }
 
-// heapTrimmer trims the heap when that is due. The server's tick asks it: a timer of its own would be much of an idle
-// server's cost.
+// heapTrimmer trims the heap when a trim is due. The server's tick polls it, because a separate timer would be much of
+// an idle server's CPU cost.
 type heapTrimmer struct {
 	headroom shell.Headroom
-	trimming atomic.Bool // meanwhile the fields below are the trimming goroutine's
+	// trimming is set while the trimming goroutine runs, which then owns the fields below.
+	trimming atomic.Bool
 	policy   trimPolicy
-	next     clock.Instant // of the next reading
-	leavers  leavers
+	// next is when the heap is read next.
+	next    clock.Instant
+	leavers leavers
 }
 
-// tend runs under the engine lock.
+// tend reads the heap once per heapPeriod, and trims it if the policy says so or memory has been short. It runs under
+// the engine lock.
 func (h *heapTrimmer) tend(now clock.Instant) {
 	if h.trimming.Load() || now < h.next {
 		return
@@ -120,7 +133,7 @@ func (h *heapTrimmer) follow(now clock.Instant, clients, maxmemory int) {
 
 func (h *heapTrimmer) trim() {
 	h.trimming.Store(true)
-	go func() { // ends by itself
+	go func() { // The goroutine ends by itself after one trim.
 		defer h.trimming.Store(false)
 		began := time.Now()
 		debug.FreeOSMemory()

@@ -10,9 +10,11 @@ import (
 func TestHeapIsTrimmedWhenQuiet(t *testing.T) {
 	const base, big = collectorFloor + 4<<20, 200 << 20
 	for _, c := range []struct {
-		name             string
-		held, left, rate uint64 // before a trim, after one, and allocated in each period
-		want             []int  // the periods with a trim
+		name string
+		// held and left are the heap's size before and after a trim, and rate is what is allocated in each period.
+		held, left, rate uint64
+		// want lists the periods in which a trim is expected.
+		want []int
 	}{
 		{"nothing has happened", base, base, 0, nil},
 		{"a big reply has been sent", big, base, 0, []int{3}},

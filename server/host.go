@@ -9,16 +9,16 @@ import (
 	"valkey/server/persist"
 )
 
-// host is the process as the engine sees it: session.Host, engine.Process, engine.Topology and engine.Replicas. Its
-// methods run under the engine lock.
+// host adapts the Server to the interfaces that the engine calls: session.Host, engine.Process, engine.Topology and
+// engine.Replicas. Its methods run under the engine lock.
 type host struct{ s *Server }
 
-// Log writes a line.
+// Log writes a line to the server's log.
 func (h host) Log(level int, message string, fields ...session.LogField) {
 	h.s.log.Line(level, message, fields...)
 }
 
-// Facts gives what only the process knows.
+// Facts returns what INFO shows about the process, such as its port, mode and configuration file.
 func (h host) Facts() session.Facts {
 	f := h.s.facts
 	if f.Port = int(h.s.config.Port); f.Port == 0 {
@@ -32,10 +32,10 @@ func (h host) Facts() session.Facts {
 	return f
 }
 
-// Usage is what the process has taken of the machine.
+// Usage returns the process's resource usage.
 func (host) Usage() session.Usage { return shell.Usage() }
 
-// SystemMemory is the resident memory of the process, and that of the machine.
+// SystemMemory returns the resident memory of the process and the total memory of the machine, in bytes.
 func (host) SystemMemory() (resident, machine uint64) {
 	return shell.ResidentBytes(), shell.MachineBytes()
 }
@@ -49,7 +49,7 @@ func (h host) SaveUsers() error { return shell.SaveUsers(&h.s.engine.Front) }
 // Traffic adds up the loops' counters.
 func (h host) Traffic() session.Traffic { return shell.Traffic(h.s.loops) }
 
-// RewriteConfig writes the present configuration to the file that the server was started with.
+// RewriteConfig writes the current configuration to the file that the server was started with.
 func (h host) RewriteConfig(all bool) error {
 	rewrite := h.s.config.Rewrite
 	if all {
@@ -63,16 +63,18 @@ func (h host) RewriteConfig(all bool) error {
 	return nil
 }
 
-// debugging is the process as DEBUG sees it: engine.Debug.
+// debugging implements engine.Debug, the hooks of the DEBUG command.
 type debugging struct {
-	s                *Server
-	*persist.Storage // reloads, and is slow on demand
+	s *Server
+	// Storage provides Reload, LoadLog and SlowLog.
+	*persist.Storage
 }
 
-// PauseSweep stops the loops from taking query buffers back.
+// PauseSweep stops, or lets resume, the loops' reclaiming of query buffers from idle connections.
 func (d debugging) PauseSweep(on bool) { d.s.loops.PauseSweep(on) }
 
-// StopAtCopies is DEBUG PAUSE-AFTER-FORK, for a server that does not fork.
+// StopAtCopies implements DEBUG PAUSE-AFTER-FORK. This server does not fork, so it stops itself during a full sync
+// instead.
 func (d debugging) StopAtCopies(on bool) { d.s.pause.Set(on) }
 
 // KeepStreams is DEBUG DELAY-RDB-CLIENT-FREE-SECONDS.

@@ -30,11 +30,11 @@ func (s *Server) serveHTTP(ctx context.Context) error {
 	w.Handle("/", func(web.Request) web.Reply {
 		return web.Text(http.StatusNotFound, "a server has /health, /ready, /primary, /replica and /metrics")
 	})
-	go w.Serve(ctx) // ends with ctx; what it has left running only reads under the lock
+	go w.Serve(ctx) // It ends with ctx. Requests that outlive it only read, under the lock.
 	return nil
 }
 
-// observe runs a function that only reads under the engine lock. Like INFO, it need not wait for a busy script.
+// observe runs read under the engine lock; read must change nothing. Like INFO, it need not wait for a busy script.
 func (s *Server) observe(read func()) {
 	s.engine.Lock()
 	defer s.engine.Unlock()
@@ -42,7 +42,8 @@ func (s *Server) observe(read func()) {
 	read()
 }
 
-// metrics takes INFO in one hold of the engine lock, and makes the series outside it.
+// metrics serves /metrics. It collects INFO in one hold of the engine lock, and converts it to metrics outside the
+// lock.
 func (s *Server) metrics(r web.Request) web.Reply {
 	type scrape struct {
 		text  []byte

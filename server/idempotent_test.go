@@ -8,7 +8,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestRepeatedMessagesAreRecognizedAfterAnyEvent has a stream that is large enough to be saved and loaded in pieces.
+// TestRepeatedMessagesAreRecognizedAfterAnyEvent uses a stream key that is large enough to be saved and loaded in
+// pieces.
 func TestRepeatedMessagesAreRecognizedAfterAnyEvent(t *testing.T) {
 	const messages = 9000
 	for _, args := range [][]string{

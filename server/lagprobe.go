@@ -14,15 +14,19 @@ import (
 )
 
 const (
-	probeMax      = time.Second            // for the primary's answer
-	probeReuse    = 200 * time.Millisecond // of a measurement, so that checks cannot be used to flood the primary
-	probeBytesMax = 1 << 20                // of the answer
+	// probeMax limits the wait for the primary's answer.
+	probeMax = time.Second
+	// probeReuse is how long a measurement is reused, so that health checks cannot be used to flood the primary.
+	probeReuse = 200 * time.Millisecond
+	// probeBytesMax limits the size of the primary's answer.
+	probeBytesMax = 1 << 20
 )
 
-// lagProbe measures how far a replica is behind. The stream cannot tell: what the primary has yet to send is not in it.
-// So the probe asks the primary for its offset, over a connection that it opens for the purpose.
+// lagProbe measures how far a replica is behind. The replication stream cannot tell, as it shows nothing of what the
+// primary has yet to send. So the probe asks the primary for its offset, over a separate connection.
 type lagProbe struct {
-	last chan lagSample // of one; empty while a measurement is under way
+	// last holds the latest sample. It has capacity 1, and is empty during a measurement, so it also acts as a lock.
+	last chan lagSample
 }
 
 type lagSample struct {
@@ -37,7 +41,7 @@ func newLagProbe() *lagProbe {
 	return p
 }
 
-// measure returns the lag in bytes. Requests that come together share one measurement.
+// measure returns the lag in bytes. Concurrent requests share one measurement.
 func (p *lagProbe) measure(r web.Request, s *Server) (int64, error) {
 	sample := <-p.last
 	if time.Since(sample.at) >= probeReuse {
@@ -48,7 +52,7 @@ func (p *lagProbe) measure(r web.Request, s *Server) (int64, error) {
 	return sample.bytes, sample.err
 }
 
-// streamPosition is a place in the replication stream.
+// streamPosition is a replication id and an offset in that stream.
 type streamPosition struct {
 	id     string
 	offset int64
@@ -80,7 +84,7 @@ func measureLag(r web.Request, s *Server) (int64, error) {
 	return max(theirs.offset-ours.offset, 0), err
 }
 
-// askPosition asks the primary where its stream ends.
+// askPosition asks the primary for its replication id and offset.
 func askPosition(ctx context.Context, primary peer.Access) (p streamPosition, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeMax)
 	defer cancel()

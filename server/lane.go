@@ -10,16 +10,20 @@ import (
 	"valkey/server/engine"
 )
 
-// lane is what the handler keeps for one event loop, as its State.
+// lane is the handler's state for one event loop. It is stored in the loop's State field.
 type lane struct {
-	requests []engine.Prepared // the round's commands, resolved
-	rest     []int             // the indexes of those that are left for the exclusive lock
-	conns    shell.Conns
-	parallel bool           // io-threads was above 1 in the loop's last exclusive round
-	reader   *engine.Reader // nil until parallel is first set
+	// requests holds the round's commands, after their lookup in the command table.
+	requests []engine.Prepared
+	// rest holds the indexes of the requests that are left for the exclusive lock.
+	rest  []int
+	conns shell.Conns
+	// parallel is set if io-threads was above 1 when the loop last held the exclusive lock.
+	parallel bool
+	// reader runs reads under the shared lock. It is nil until parallel is first set.
+	reader *engine.Reader
 }
 
-// setParallel needs the exclusive lock.
+// setParallel turns parallel reads on or off for this loop. The caller must hold the exclusive lock.
 func (l *lane) setParallel(e *engine.Engine, on bool) {
 	l.parallel = on
 	if on && l.reader == nil {
@@ -35,12 +39,13 @@ func (l *lane) lockExclusive(e *engine.Engine) {
 	}
 }
 
-// resolve looks the commands of a round up, without a lock. It reports whether a connection begins with a read that can
-// run in parallel.
+// resolve looks up the commands of a round, without a lock. It reports whether the first command of any connection is a
+// read that can run in parallel.
 func (l *lane) resolve(e *engine.Engine, r *netloop.Round) (reads bool) {
 	l.requests = slices.Grow(l.requests[:0], len(r.Commands))[:len(r.Commands)]
 	for i := range l.requests {
-		cmd, p := &r.Commands[i], &l.requests[i] // filled in place: a copy would wait for the stores that built it
+		// Filled in place: copying a freshly built struct would stall the CPU on the stores that built it.
+		cmd, p := &r.Commands[i], &l.requests[i]
 		p.Client = cmd.Conn.State.(*session.Client)
 		p.Argv = cmd.Args
 		p.Size = cmd.Size
@@ -57,11 +62,12 @@ func (l *lane) resolve(e *engine.Engine, r *netloop.Round) (reads bool) {
 	return false
 }
 
-// read runs the leading reads of each connection under the shared lock, which the caller holds, and prefetches for all
-// other commands. It notes those in rest.
+// read runs the leading reads of each connection under the shared lock, which the caller holds. For all other commands
+// it only prefetches, and adds their indexes to l.rest.
 func (l *lane) read(r *netloop.Round, allowed bool) {
 	l.conns.AccountTo(l.reader.Front())
-	var stopped *netloop.Conn // whose later commands have to stay behind one that is left
+	// Once a command of this connection is left for the exclusive lock, its later commands must be too.
+	var stopped *netloop.Conn
 	for from := 0; from < len(l.requests); from += engine.PrepareWindow {
 		window := l.requests[from:min(from+engine.PrepareWindow, len(l.requests))]
 		l.reader.Prefetch(window)

@@ -30,7 +30,7 @@ func newIdle(t testing.TB, args ...string) *Server {
 	return s
 }
 
-// TestSettingsKeepReadsParallel holds the shared lock, so that a read which needs the exclusive one would not end.
+// TestSettingsKeepReadsParallel holds the shared lock, so that a read which needs the exclusive lock would hang.
 func TestSettingsKeepReadsParallel(t *testing.T) {
 	for _, settings := range []string{
 		"--io-threads 2",
@@ -50,7 +50,7 @@ func TestSettingsKeepReadsParallel(t *testing.T) {
 			other := s.engine.NewReader(0, nil)
 			other.Enter(true, clock.Read)
 			replyBytes := make(chan int)
-			go func() { replyBytes <- run("GET k") }() // ends at the latest when the other reader leaves
+			go func() { replyBytes <- run("GET k") }() // It ends at the latest when the test releases the shared lock.
 			select {
 			case n := <-replyBytes:
 				other.Leave(0, 0)

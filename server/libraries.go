@@ -10,11 +10,12 @@ import (
 	"valkey/server/engine"
 )
 
-// AttachLibraries makes the host of shared libraries, which registers itself with the engine.
+// AttachLibraries creates the host that loads modules from shared libraries. The host registers itself with the engine.
 type AttachLibraries = func(*engine.Engine) engine.Libraries
 
-// openModulesAndUsers is the last step of New. A library may call any command while it loads, and the users' rules may
-// name its commands. The lock is held because it may start threads.
+// openModulesAndUsers loads the module libraries and then the ACL users. It is the last step of New, because a library
+// may call any command while it loads, and the users' rules may name its commands. It holds the engine lock because a
+// library may start threads.
 func (s *Server) openModulesAndUsers(attach AttachLibraries) error {
 	e, c := s.engine, s.config
 	e.Lock()
@@ -50,8 +51,9 @@ func (s *Server) openModulesAndUsers(attach AttachLibraries) error {
 	return nil
 }
 
-// whyNotLoaded stands in for the host in the static server. That server does not look for the other one on behalf of an
-// optional library whose file is missing, so installing it would not help.
+// whyNotLoaded replaces the library loader in the static build, and returns why l cannot be loaded. The error normally
+// advises installing the server that can load libraries. For an optional library whose file is missing that would not
+// help, as the static server does not look for the other server in that case.
 func whyNotLoaded(l configs.Library) error {
 	if _, err := os.Stat(l.Path); err != nil && l.Without != "" {
 		return fmt.Errorf("%s: %s", l.Path, configs.Strerror(err))

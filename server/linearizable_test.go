@@ -12,7 +12,8 @@ import (
 	"valkey/testenv/chaos/history"
 )
 
-// requestsFor returns the object and the pipeline of an action. The last reply is that of the action.
+// requestsFor returns the name of the object that a acts on, and the pipeline that performs it. The pipeline's last
+// reply is the action's result.
 func requestsFor(a history.Action, generation int) (object string, pipeline [][]any) {
 	name := func(kind string) string { return fmt.Sprint(kind, generation) }
 	counter := name("counter")
@@ -22,7 +23,8 @@ func requestsFor(a history.Action, generation int) (object string, pipeline [][]
 	switch a.Verb {
 	case history.Get:
 		return counter, [][]any{{"GET", counter}}
-	case history.Add: // behind a read, so that the connection has a part under each lock
+	case history.Add:
+		// A read comes first, so that the pipeline runs partly under the shared lock and partly under the exclusive lock.
 		return counter, [][]any{{"EXISTS", counter}, {"INCRBY", counter, a.Value}}
 	case history.Range:
 		return list, [][]any{{"LRANGE", list, 0, -1}}
@@ -35,7 +37,7 @@ func requestsFor(a history.Action, generation int) (object string, pipeline [][]
 	}
 }
 
-// valuesOf returns a reply as the model has it: without OKs, and with "" for a null among values.
+// valuesOf flattens a reply into the model's form: without OKs, and with "" for a null inside an array.
 func valuesOf(reply any, nested bool) (values []string) {
 	switch r := reply.(type) {
 	case []any:
@@ -53,8 +55,8 @@ func valuesOf(reply any, nested bool) (values []string) {
 	return values
 }
 
-// TestParallelReadsAreLinearizable has clients on four loops read and write the same few keys, and judges their history
-// as make chaos does.
+// TestParallelReadsAreLinearizable makes clients on four loops read and write the same few keys, and checks their
+// history as `make chaos` does.
 func TestParallelReadsAreLinearizable(t *testing.T) {
 	const clients, generations, requests = 8, 60, 10
 	verbs := []history.Verb{history.Get, history.Add, history.Range, history.Push, history.GetBoth, history.SetBoth,
@@ -64,7 +66,7 @@ func TestParallelReadsAreLinearizable(t *testing.T) {
 	for n := range conns {
 		conns[n] = testenv.Connect(t, socket)
 	}
-	for generation := range generations { // short histories keep the search quick
+	for generation := range generations { // Short histories keep the linearizability check quick.
 		var group sync.WaitGroup
 		for n, c := range conns {
 			group.Go(func() {

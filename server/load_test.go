@@ -33,8 +33,8 @@ func start(t testing.TB, args ...string) string {
 	return socket
 }
 
-// launch is start with a file system and a folder, and with a server that stop ends. An error says why it did not
-// start.
+// launch is like start, but takes the file system and the directory, and leaves it to the caller to stop the server.
+// err says why the server did not start.
 func launch(t testing.TB, fsys vfs.FS, dir string, args ...string) (socket string, stop func() error, err error) {
 	t.Helper()
 	socket = filepath.Join(dir, "s")
@@ -71,7 +71,8 @@ func launch(t testing.TB, fsys vfs.FS, dir string, args ...string) (socket strin
 type client struct {
 	conn    net.Conn
 	request []byte
-	reply   []byte // room for all replies
+	// reply is a buffer for all replies of the pipeline.
+	reply []byte
 }
 
 func dial(t testing.TB, socket string) *client {
@@ -84,7 +85,7 @@ func dial(t testing.TB, socket string) *client {
 	return &client{conn: conn}
 }
 
-// batch sets the pipeline: n commands, and the bytes of all their replies.
+// batch sets the pipeline to n commands, whose replies have a total size of replies bytes.
 func (c *client) batch(n, replies int, command func(i int) string) {
 	var b bytes.Buffer
 	for i := range n {
@@ -116,13 +117,14 @@ const loadValue = "0123456789012345678901234567890123456789012345678901234567890
 // loadKeys is how many keys the benchmark spreads over, and how many elements a big value has.
 const loadKeys = 200_000
 
-// load is commands whose cost matters, with the size of their replies. Those of the types find a big value, which takes
-// another form than a small one.
+// load is a workload: a command whose cost matters, and the size of its reply. Commands on collections run against a
+// big value, which has a different encoding from a small one.
 type load struct {
 	name    string
 	command func(i int) string
 	reply   int
-	fill    func() string // makes the big value, whose length it replies
+	// fill returns the command that creates the big value. Its reply is the value's length.
+	fill func() string
 }
 
 var loads = []load{
@@ -154,7 +156,8 @@ var loads = []load{
 
 func element(i int) string { return fmt.Sprintf("element:%012d", i) }
 
-// many returns a command that adds as many elements as there are keys. What is empty stands for another one each time.
+// many returns a fill function whose command repeats the arguments in each, loadKeys times. An empty argument is
+// replaced by a different element each time.
 func many(command, key string, each ...string) func() string {
 	return func() string {
 		args := []string{command, key}
@@ -167,7 +170,7 @@ func many(command, key string, each ...string) func() string {
 	}
 }
 
-// ready makes the value that a load needs.
+// ready creates the big value that the load needs, if any.
 func (l *load) ready(t testing.TB, c *client) {
 	t.Helper()
 	if l.fill != nil {
@@ -204,8 +207,8 @@ func BenchmarkServer(b *testing.B) {
 	}
 }
 
-// TestLoopAllocatesNothing: a command costs no allocation from the socket to the reply. The client's own are none
-// either, so the process' count is the server's; background work gets a hundredth of an allocation a command.
+// TestLoopAllocatesNothing: a command costs no allocation from the socket to the reply. The test's client allocates
+// nothing either, so the process's count is the server's. Background work is allowed 0.01 allocations per command.
 func TestLoopAllocatesNothing(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("the checks of invariants allocate")
@@ -216,7 +219,7 @@ func TestLoopAllocatesNothing(t *testing.T) {
 		l.ready(t, c)
 	}
 	allocatesNothing(t, c)
-	// Nor does the check of a user with rules on commands, keys and databases.
+	// The ACL check allocates nothing either, for a user with rules on commands, keys and databases.
 	c.batch(2, len("+OK\r\n+OK\r\n"), func(i int) string {
 		return []string{
 			wire("ACL", "SETUSER", "u", "on", "nopass", "+@all", "-@dangerous", "~key:*", "~n:*", "~[lshz]*", "db=0"),
@@ -239,7 +242,7 @@ func allocatesNothing(t *testing.T, c *client) {
 			c.do(t)
 		}
 		c.batch(depth, depth*l.reply, l.command)
-		for range 20 { // buffers, histograms, and the counters' first values
+		for range 20 { // Warm up buffers, histograms and the counters' first values.
 			c.do(t)
 		}
 		var before, after runtime.MemStats

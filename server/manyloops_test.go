@@ -22,7 +22,7 @@ const (
 	// modelSocketWork is what an unpipelined request costs its loop outside the handler, on the machine of docs/bench.md.
 	modelSocketWork = 9 * time.Microsecond
 	modelKeys       = 1_000_000
-	modelSpan       = 500 * time.Millisecond // of one measurement
+	modelSpan       = 500 * time.Millisecond // modelSpan is the duration of one measurement.
 )
 
 var modelGet, modelSet, modelValue = []byte("GET"), []byte("SET"), bytes.Repeat([]byte("x"), 64)
@@ -76,7 +76,7 @@ func serveModel(b *testing.B) *Server {
 	return s
 }
 
-// modelRate returns the requests a second of so many loops.
+// modelRate measures the requests per second with the given number of loops.
 func modelRate(b *testing.B, s *Server, loops, clients int) float64 {
 	b.Helper()
 	s.storage.Locked(func() { s.config.IoThreads = int64(loops) })
@@ -99,7 +99,7 @@ func modelRate(b *testing.B, s *Server, loops, clients int) float64 {
 	return float64(requests.Load()) / time.Since(began).Seconds()
 }
 
-// modelLoop has a command for each of its clients.
+// modelLoop is a simulated event loop, with one command for each of its clients.
 type modelLoop struct {
 	offline  *netloop.Offline
 	commands []netloop.Command
@@ -138,7 +138,8 @@ func (l *modelLoop) round(b *testing.B, draw func(client int) (key int, write bo
 
 // sleepOnThread keeps the goroutine's P, as a loop does while it reads and writes its sockets.
 func sleepOnThread(d time.Duration) {
-	_, _, _ = unix.RawSyscall6(unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, 1, 0, 0, 0, 0) // instead of 50 µs
+	// a timer slack of 1 ns instead of 50 µs
+	_, _, _ = unix.RawSyscall6(unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, 1, 0, 0, 0, 0)
 	left := unix.NsecToTimespec(int64(d))
 	for errno := unix.EINTR; errno == unix.EINTR; {
 		_, _, errno = unix.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&left)), uintptr(unsafe.Pointer(&left)), 0)

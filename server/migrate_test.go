@@ -13,7 +13,7 @@ import (
 	"valkey/testenv"
 )
 
-// target is another server as MIGRATE sees it, which answers when and what a test wants.
+// target is a fake destination server for MIGRATE. The test decides what it answers, and when.
 type target struct {
 	t    *testing.T
 	l    net.Listener
@@ -52,7 +52,7 @@ func (g *target) accept() {
 	g.conn, g.in = conn, bufio.NewReader(conn)
 }
 
-// expect reads a command and holds it against words; "*" is any.
+// expect reads a command and compares it with words, in which "*" matches any word.
 func (g *target) expect(words ...string) {
 	g.t.Helper()
 	if got := readCommand(g.t, g.in); !alike(got, words) {
@@ -79,7 +79,7 @@ func (g *target) answer(lines ...string) {
 	}
 }
 
-// migrate is the beginning of a MIGRATE to the target.
+// migrate returns the words of a MIGRATE of key to the target, followed by more.
 func (g *target) migrate(key string, more ...string) []string {
 	_, port, _ := net.SplitHostPort(g.l.Addr().String())
 	return append([]string{"MIGRATE", "127.0.0.1", port, key, "2", "10000"}, more...)
@@ -108,7 +108,7 @@ func readCommand(t *testing.T, in *bufio.Reader) (words []string) {
 	return words
 }
 
-// user is a client that speaks word by word.
+// user is a minimal client, which sends commands and reads replies as separate steps.
 type user struct {
 	t    *testing.T
 	conn net.Conn
@@ -136,7 +136,7 @@ func (u *user) send(words ...string) {
 	}
 }
 
-// reply reads a reply: its line, or the text that follows.
+// reply reads a reply, and returns the content of a bulk string, or else the reply's line.
 func (u *user) reply() string {
 	u.t.Helper()
 	line := readLine(u.t, u.in)
@@ -164,7 +164,7 @@ func (u *user) expect(want string) {
 	}
 }
 
-// blocked waits until so many clients wait.
+// blocked waits until INFO shows n blocked clients.
 func (u *user) blocked(n int) {
 	u.t.Helper()
 	testenv.Eventually(u.t, 10*time.Second, fmt.Sprintf("%d blocked clients", n), func() bool {
@@ -186,7 +186,7 @@ func TestMigrateMovesAKey(t *testing.T) {
 	g.expect("AUTH", "me", "secret")
 	g.expect("SELECT", "2")
 	g.expect("RESTORE", "k", "0", "*", "REPLACE")
-	// Whoever touches the key waits, everybody else does not.
+	// Clients that touch the migrating key wait; all others are served.
 	b.send("GET", "k")
 	c.do("+OK", "MULTI")
 	c.do("+QUEUED", "SET", "k", "new")
@@ -203,7 +203,7 @@ func TestMigrateMovesAKey(t *testing.T) {
 	d.do(":1", "DEL", "k")
 }
 
-// TestMigrateHugeValue: what is packed in several holds of the lock arrives as one value.
+// TestMigrateHugeValue: a value that is serialized over several holds of the engine lock arrives in one piece.
 func TestMigrateHugeValue(t *testing.T) {
 	g, socket := newTarget(t), start(t)
 	a, b := newUser(t, socket), newUser(t, socket)
@@ -296,7 +296,7 @@ func TestMigrateReplacesABrokenLink(t *testing.T) {
 		a.do(":0", "EXISTS", "k")
 		g.hangUp()
 	}
-	// One that breaks again is told, and nothing is lost.
+	// If the new connection breaks too, the client gets an error, and the key is not lost.
 	a.do("+OK", "SET", "k", "value")
 	a.send(g.migrate("k")...)
 	g.accept()
@@ -327,7 +327,7 @@ func TestMigrateGivesUpInTime(t *testing.T) {
 	a.do("value", "GET", "k")
 }
 
-// Inside a transaction the keys are carried before the next command runs.
+// Inside a transaction, MIGRATE transfers the keys before the next command runs.
 func TestMigrateInsideATransaction(t *testing.T) {
 	g, socket := newTarget(t), start(t, "--rdbcompression", "no")
 	a, b := newUser(t, socket), newUser(t, socket)

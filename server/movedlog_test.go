@@ -18,7 +18,7 @@ func TestLogFollowsDir(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			old, dir := t.TempDir(), t.TempDir()
-			t.Chdir(old) // and back at the end: CONFIG SET dir moves the process
+			t.Chdir(old) // This restores the working directory at the end, since CONFIG SET dir changes it.
 			c, stop := onDisk(t, vfs.OS{}, dir, "--appendonly", "yes")
 			say(c, "SET stale 1")
 			stop()
@@ -36,13 +36,13 @@ func TestLogFollowsDir(t *testing.T) {
 	}
 }
 
-// TestLogStaysWithoutAPlace: where the new dir takes no append-only file, the rewrite fails and the old one goes on.
+// TestLogStaysWithoutAPlace: if no AOF can be created in the new dir, the rewrite fails and the old AOF stays in use.
 func TestLogStaysWithoutAPlace(t *testing.T) {
 	t.Run("no folder", func(t *testing.T) { logStays(t, "appendonlydir") })
 	t.Run("bad manifest", func(t *testing.T) { logStays(t, "appendonlydir/appendonly.aof.manifest") })
 }
 
-// logStays has a server move its log to a dir in which an empty file is in the way.
+// logStays tells a server to move its AOF to a dir in which an empty file named obstacle is in the way.
 func logStays(t *testing.T, obstacle string) {
 	t.Helper()
 	old, dir := t.TempDir(), t.TempDir()
@@ -68,7 +68,7 @@ func logStays(t *testing.T, obstacle string) {
 	}
 }
 
-// TestLogReplacesAnOldOne: a log that is turned on continues the manifest that it finds, and removes the old parts.
+// TestLogReplacesAnOldOne: an AOF that is turned on continues the manifest that it finds, and removes the old parts.
 func TestLogReplacesAnOldOne(t *testing.T) {
 	dir := t.TempDir()
 	for _, life := range []string{"CONFIG SET appendonly yes", "BGREWRITEAOF", "CONFIG SET appendonly yes"} {
@@ -83,7 +83,7 @@ func TestLogReplacesAnOldOne(t *testing.T) {
 	}
 }
 
-// TestDirIsResolved: files stay in their folder when the link that dir named is removed.
+// TestDirIsResolved: if dir names a symlink, the files stay in its target after the symlink is removed.
 func TestDirIsResolved(t *testing.T) {
 	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
 	t.Chdir(dir)
@@ -102,7 +102,7 @@ func TestDirIsResolved(t *testing.T) {
 	}
 }
 
-// TestHalfBaseIsRemoved: the start removes the file of a rewrite that a crash has ended.
+// TestHalfBaseIsRemoved: startup removes the temporary file of a rewrite that a crash has interrupted.
 func TestHalfBaseIsRemoved(t *testing.T) {
 	dir := t.TempDir()
 	_, stop := onDisk(t, vfs.OS{}, dir, "--appendonly", "yes")

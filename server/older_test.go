@@ -11,9 +11,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestOlderPrimary: a primary that comes back with an older data file, whose history continues the replica's from
-// before its end, does not get the replica's data; when the operator says so it does, and what is lost is counted
-// and told.
+// TestOlderPrimary: a primary restarts from an older RDB file, so its history branches off before the replica's offset.
+// The replica keeps its data until the operator says otherwise, and then counts and logs what is lost.
 func TestOlderPrimary(t *testing.T) {
 	p := newCopying(t)
 	host, port, _ := net.SplitHostPort(p.l.Addr().String())
@@ -28,7 +27,8 @@ func TestOlderPrimary(t *testing.T) {
 	})
 	p.mu.Lock()
 	p.id = strings.Repeat("e", 40)
-	p.head = map[string]string{"repl-id2": copiedID, "repl-second-offset": "1001"} // ends with the first copy
+	// The old history ends where the first full sync did.
+	p.head = map[string]string{"repl-id2": copiedID, "repl-second-offset": "1001"}
 	conn := p.conns[len(p.conns)-1]
 	p.mu.Unlock()
 	conn.Close()
@@ -52,7 +52,7 @@ func TestOlderPrimary(t *testing.T) {
 	testenv.Eventually(t, time.Minute, "the copy is taken", func() bool {
 		return replicationField(t, socket, "master_link_status") == "up"
 	})
-	if got := replicationField(t, socket, "discarded_bytes"); got != "32" { // SET last one
+	if got := replicationField(t, socket, "discarded_bytes"); got != "32" { // the size of "SET last one"
 		t.Errorf("discarded_bytes:%s", got)
 	}
 	if !log("discarded with this copy bytes=32 from=1000 history=" + copiedID + " to=1032")() {
@@ -64,8 +64,8 @@ func TestOlderPrimary(t *testing.T) {
 	}
 }
 
-// TestPrimaryLacksOnlyAQuestion: a primary that ends may ask its replicas how far they are after it has saved, and
-// comes back with a history that ends before that. It has lost nothing.
+// TestPrimaryLacksOnlyAQuestion: a primary that shuts down may send REPLCONF GETACK after its final save, and so
+// restart with a history that lacks only that command. The replica must not count this as data loss.
 func TestPrimaryLacksOnlyAQuestion(t *testing.T) {
 	p := newCopying(t)
 	p.last = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n"
@@ -79,7 +79,7 @@ func TestPrimaryLacksOnlyAQuestion(t *testing.T) {
 	})
 	p.mu.Lock()
 	p.id = strings.Repeat("e", 40)
-	p.head = map[string]string{"repl-id2": copiedID, "repl-second-offset": "1033"} // behind SET
+	p.head = map[string]string{"repl-id2": copiedID, "repl-second-offset": "1033"} // just after the SET
 	conn := p.conns[len(p.conns)-1]
 	p.mu.Unlock()
 	conn.Close()

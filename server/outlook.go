@@ -7,17 +7,18 @@ import (
 	"valkey/server/engine/state"
 )
 
-// memoryLimitMs is for how long a reading of the system's limit is used.
+// memoryLimitMs is how long a reading of the system's memory limit is cached.
 const memoryLimitMs = 10_000
 
-// forecaster makes the server's outlook: info.Forecaster. The engine lock guards it.
+// forecaster implements info.Forecaster: it builds the outlook, the facts from which sentinels derive early warnings.
+// The engine lock guards it.
 type forecaster struct {
 	s           *Server
 	memoryBytes int
 	readAgainMs clock.Instant
 }
 
-// Outlook is what a sentinel is told.
+// Outlook returns the server's current outlook, for a sentinel.
 func (f *forecaster) Outlook() outlook.Outlook {
 	c := f.s.config
 	if now := f.s.engine.Now(); now >= f.readAgainMs {
@@ -39,7 +40,8 @@ func (f *forecaster) Outlook() outlook.Outlook {
 	return o
 }
 
-// refusal is how the server would refuse a write as a primary, whatever its replicas do.
+// refusal returns why the server would refuse writes as a primary, whatever its replicas do, or "" if it would accept
+// them.
 func (f *forecaster) refusal() string {
 	switch e, limit := f.s.engine, f.s.config.Maxmemory; {
 	case e.States.Any(state.Disk):

@@ -7,7 +7,7 @@ import (
 	"valkey/frontend/outlook"
 )
 
-// outlookFor is what a server tells a sentinel, after some commands that are answered with OK.
+// outlookFor runs commands, which must reply OK, and returns the outlook that the server then reports to a sentinel.
 func outlookFor(t *testing.T, socket string, commands ...string) outlook.Outlook {
 	t.Helper()
 	commands = append(commands, "CLIENT SETNAME sentinel-0123abcd-cmd")

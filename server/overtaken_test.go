@@ -12,11 +12,12 @@ import (
 	"valkey/testenv"
 )
 
-// stallingDisk holds up one sync of a file whose name contains a text, once it is armed.
+// stallingDisk, once armed, blocks one fsync of a file whose name contains text.
 type stallingDisk struct {
 	vfs.FS
-	text            string
-	armed           atomic.Int32 // counts matching syncs down to the one that stalls
+	text string
+	// armed counts down the matching fsyncs; the one that brings it to 0 stalls.
+	armed           atomic.Int32
 	stalled, resume chan struct{}
 }
 
@@ -53,7 +54,7 @@ func awaitSnapshots(t *testing.T, c *testenv.Client) {
 	})
 }
 
-// TestCancelledSaveKeepsTheNewerFile: a save is cancelled during its last sync, and overtaken by another.
+// TestCancelledSaveKeepsTheNewerFile: a save is cancelled during its last fsync, and another save finishes first.
 func TestCancelledSaveKeepsTheNewerFile(t *testing.T) {
 	disk := newStallingDisk(".rdb")
 	c, stop := onDisk(t, disk, t.TempDir(), "--save", "9999 1")

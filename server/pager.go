@@ -8,18 +8,19 @@ import (
 	"valkey/store"
 )
 
-// What is touched ahead of a big data set lasts for a tick of 100 ms at 160 MB/s of growth, faster than one loop fills
-// memory. While it grows, small steps keep each short.
+// The pager faults in prefaultBytes ahead of a big data set. That covers a tick of 100 ms at 160 MB/s of growth, which
+// is faster than one loop fills memory. While the data grows, it runs every prefaultPause, so that each step stays
+// short.
 const (
 	prefaultPause = 10 * time.Millisecond
 	prefaultBytes = 16 << 20
 )
 
-// pager keeps a few megabytes of the arena touched ahead of its growth, so that no command waits for the kernel to zero
-// a page. The server's tick wakes it: a timer of its own would be much of an idle server's cost.
+// pager faults in a few megabytes of the arena ahead of its growth, so that no command waits for the kernel to zero a
+// page. The server's tick wakes it, because a separate timer would be much of an idle server's CPU cost.
 //
-// Its thread must not have a lower priority: on a busy machine that would wait for seconds while it holds one of the
-// runtime's processors, and every collection would stop the whole server until it has run.
+// Its thread must not have a lower priority. On a busy machine such a thread could wait for seconds while it holds one
+// of the runtime's processors, and every garbage collection would stop the whole server until it has run.
 type pager struct {
 	store *store.Store
 	wake  chan struct{}
@@ -32,7 +33,7 @@ func (p pager) tend() {
 	}
 }
 
-// run works until ctx ends.
+// run faults pages in whenever the pager is woken, until ctx ends.
 func (p pager) run(ctx context.Context) {
 	for {
 		select {

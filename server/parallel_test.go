@@ -21,8 +21,8 @@ func wordsOf(line string) (all []any) {
 	return all
 }
 
-// parallelReads has a call of every command that may run in parallel. Each key exists once small and once big, and #
-// stands for its size.
+// parallelReads has a call of every command that may run in parallel. Each key exists in a small and a big version, and
+// # stands for the size in its name.
 var parallelReads = []string{
 	"GET s#", "STRLEN s#", "MGET s# no", "GETRANGE s# 0 9", "SUBSTR s# 0 9", "BITCOUNT s#", "BITPOS s# 1", "GETBIT s# 1",
 	"EXISTS s# no", "TOUCH s#", "TYPE s#", "TTL s#", "PTTL s#", "EXPIRETIME s#", "PEXPIRETIME s#",
@@ -81,8 +81,8 @@ func TestEveryParallelCommandIsTried(t *testing.T) {
 	}
 }
 
-// TestReadsInParallel gives the race detector every parallel handler on four loops, beside a writer. The replies must
-// be those of a transaction, which runs exclusively, and every count must be exact.
+// TestReadsInParallel runs every parallel handler on four loops beside a writer, for the race detector. The replies
+// must equal those from a transaction, which runs under the exclusive lock, and every statistic must be exact.
 func TestReadsInParallel(t *testing.T) {
 	const readers, rounds = 8, 10
 	socket := start(t, parallelOptions...)
@@ -119,7 +119,7 @@ func TestReadsInParallel(t *testing.T) {
 	}
 	group.Wait()
 
-	const fresh = 5 // the counter of a new key
+	const fresh = 5 // the LFU counter of a new key
 	if got := admin.Do("OBJECT", "FREQ", "hot"); got != int64(fresh+readers*rounds) {
 		t.Errorf("after %d uses, the frequency of a key is %v", readers*rounds, got)
 	}

@@ -13,10 +13,10 @@ import (
 	"valkey/server/persist"
 )
 
-// recoverDatabases is how many databases a log may use. An unused one costs a pointer.
+// recoverDatabases is how many databases an AOF under recovery may use. An unused database costs only a pointer.
 const recoverDatabases = "65536"
 
-// Recover writes the state at a point of an append-only file as a dump.
+// Recover replays an append-only file up to point, and writes the resulting data to the RDB file dump.
 func Recover(point aof.Point, dump, version string) (persist.Recovered, error) {
 	s, err := newRecovering(dump, version)
 	if err != nil {
@@ -26,7 +26,7 @@ func Recover(point aof.Point, dump, version string) (persist.Recovered, error) {
 	return s.storage.Recover(point, dump)
 }
 
-// Salvage writes all that can be read of some logs as a dump.
+// Salvage replays whatever is readable of the given AOFs, and writes the resulting data to the RDB file dump.
 func Salvage(logs [][]aof.Extent, dump, version string) (persist.Salvaged, error) {
 	s, err := newRecovering(dump, version)
 	if err != nil {
@@ -41,15 +41,17 @@ func Salvage(logs [][]aof.Extent, dump, version string) (persist.Salvaged, error
 func newRecovering(dump, version string) (*Server, error) {
 	args := []string{"--save", "", "--loglevel", "warning", "--databases", recoverDatabases}
 	for _, m := range configs.Modules() {
-		args = append(args, "--loadmodule", m.RedisFiles[0]) // under that name it reads the logs of both kinds
+		// Under Redis's file name, the module can replay the AOFs of both Redis and Valkey.
+		args = append(args, "--loadmodule", m.RedisFiles[0])
 	}
 	c, err := configs.Load(configs.Source{FS: vfs.OS{}, Dir: filepath.Dir(dump), Args: args})
 	if err != nil {
 		return nil, err
 	}
-	c.BusyReplyThreshold = math.MaxInt32 // no loop would resume a script that has yielded
+	c.BusyReplyThreshold = math.MaxInt32 // A script must never yield, as no event loop runs to resume it.
 	s, err := New(Options{Config: c, Version: version, keepsSlots: true})
-	if err == nil { // The map tells restore that the dump is one shard's, and must not empty the others.
+	// A slot map in the dump tells restore that the dump is one shard's, and must not empty the other shards.
+	if err == nil {
 		engine.Register[routing.MapHolder](s.engine, new(slotmap.Rules))
 	}
 	return s, err

@@ -13,7 +13,8 @@ import (
 	"valkey/testenv"
 )
 
-// recovered writes dump.rdb with the state before the last flush, and returns what that has printed.
+// recovered recovers the AOF in dir to dump.rdb, as of just before the last flush command. It returns what the recovery
+// has printed.
 func recovered(t *testing.T, dir string) (output string, err error) {
 	t.Helper()
 	archive, err := aof.OpenArchive(vfs.OS{}, dir)

@@ -30,7 +30,8 @@ func startTarget(t *testing.T, args ...string) (address, socket string) {
 	return "127.0.0.1:" + port, start(t, append([]string{"--bind", "127.0.0.1", "--port", port}, args...)...)
 }
 
-// rehearsed has a server try some addresses, after commands that are answered with OK.
+// rehearsed runs commands, which must reply OK, and then makes the server rehearse a connection to each of addresses.
+// It returns the outcomes.
 func rehearsed(t *testing.T, socket string, addresses []string, commands ...string) (results []string) {
 	t.Helper()
 	in := asked(t, socket, commands...)

@@ -13,7 +13,7 @@ import (
 	"valkey/testenv"
 )
 
-// say sends commands that semicolons separate, and returns the last reply as text.
+// say sends semicolon-separated commands, and returns the last reply as text.
 func say(c *testenv.Client, commands string) (reply string) {
 	for command := range strings.SplitSeq(commands, ";") {
 		var words []any
@@ -25,7 +25,8 @@ func say(c *testenv.Client, commands string) (reply string) {
 	return reply
 }
 
-// TestOddStatesLoadAgain: both kinds of file restore these states, and loading sends nothing to replicas.
+// TestOddStatesLoadAgain: both the RDB file and the AOF restore unusual states of the data, and loading sends nothing
+// to replicas.
 func TestOddStatesLoadAgain(t *testing.T) {
 	const importing = "CONFIG SET import-mode yes; HSET h f 1 g 2;"
 	for _, tt := range []struct{ name, writes, read, want string }{
@@ -71,8 +72,8 @@ func TestOddStatesLoadAgain(t *testing.T) {
 	}
 }
 
-// TestWriteAfterReloadLasts: a key or field that DEBUG RELOAD drops as expired is deleted on the replica and in the log
-// too. Otherwise a later write would inherit its deadline there.
+// TestWriteAfterReloadLasts: a key or field that DEBUG RELOAD drops as expired is deleted on the replica and in the AOF
+// too. Otherwise a later write would inherit its expiry time there.
 func TestWriteAfterReloadLasts(t *testing.T) {
 	port, err := testenv.FreePort()
 	if err != nil {
@@ -113,7 +114,8 @@ func TestNoWriteAfterTheFinalSave(t *testing.T) {
 	}
 }
 
-// TestReplicaGoesWhileLogIsReloaded: DEBUG LOADAOF sends replicas nothing, and still hears when one of them goes.
+// TestReplicaGoesWhileLogIsReloaded: DEBUG LOADAOF sends replicas nothing, and the server still notices a replica that
+// disconnects meanwhile.
 func TestReplicaGoesWhileLogIsReloaded(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -143,7 +145,8 @@ func TestReplicaGoesWhileLogIsReloaded(t *testing.T) {
 	}
 }
 
-// TestPersistenceCounters: rdb_saves counts what was asked for or due, and CONFIG RESETSTAT sets all of them back.
+// TestPersistenceCounters: rdb_saves counts the saves that a command or a save point has started, and CONFIG RESETSTAT
+// resets all persistence counters.
 func TestPersistenceCounters(t *testing.T) {
 	c, stop := onDisk(t, vfs.OS{}, t.TempDir(), "--save", "1000 1000")
 	defer stop()
@@ -177,13 +180,14 @@ func TestRenamedSetIsLoaded(t *testing.T) {
 	}
 }
 
-// lateSave is a disk on which a background save stalls just before its rename, until a foreground save has its name.
+// lateSave is a disk on which a background save stalls just before its rename, until a foreground save has renamed its
+// own file into place.
 type lateSave struct {
 	vfs.FS
 	stalled, saved, ended chan struct{}
 }
 
-// inBackground reports whether a file is the temporary one of a background save.
+// inBackground reports whether name is the temporary file of a background save.
 func inBackground(name string) bool { return strings.Count(filepath.Base(name), "-") == 2 }
 
 func (d lateSave) Create(name string, mode fs.FileMode) (vfs.File, error) {

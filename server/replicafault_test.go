@@ -17,22 +17,29 @@ import (
 	"valkey/testenv"
 )
 
-// copying is a primary that gives everybody a full copy, and a command behind it.
+// copying is a fake primary. It gives every replica a full sync, followed by the command "SET last one".
 type copying struct {
 	l     net.Listener
 	sides sync.WaitGroup
 	mu    sync.Mutex
 	conns []net.Conn
-	asked int    // for a copy
-	id    string // of the history; empty is copiedID
-	head  map[string]string
-	file  []byte // the copy; nil is one of this server's version
-	psync string // the last PSYNC's words
-	last  string // of the stream
+	// asked counts the requests for a full sync.
+	asked int
+	// id is the replication id; empty means copiedID.
+	id   string
+	head map[string]string
+	// file is the RDB file to send; if it is nil, one is generated in a version that this server reads.
+	file []byte
+	// psync is the last PSYNC command received.
+	psync string
+	// last is sent at the end of the stream.
+	last string
 
-	resumes bool // A stream that resumes has last too.
+	// resumes makes the primary send last after a partial resync too.
+	resumes bool
 
-	applied, durable string // as last acknowledged
+	// applied and durable are the offsets in the replica's last REPLCONF ACK.
+	applied, durable string
 }
 
 const copiedID = "0123456789abcdef0123456789abcdef01234567"
@@ -81,7 +88,7 @@ func (p *copying) serve(conn net.Conn) {
 		var n int
 		if _, err := fmt.Fscanf(in, "*%d\r\n", &n); err != nil {
 			if b, perr := in.Peek(1); perr == nil && b[0] == '\n' {
-				_, _ = in.Discard(1) // a sign of life
+				_, _ = in.Discard(1) // a keepalive newline
 				continue
 			}
 			return
@@ -134,10 +141,10 @@ func (p *copying) serve(conn net.Conn) {
 	}
 }
 
-// logIsOn reports whether the append-only file has what it is to have, and nothing is about to be done to it.
+// logIsOn reports whether the AOF is on, with no rewrite running or scheduled.
 func logIsOn(t *testing.T, socket string) bool {
 	t.Helper()
-	info := readBulk(t, asked(t, socket, "INFO persistence")) // of one moment
+	info := readBulk(t, asked(t, socket, "INFO persistence")) // One INFO, so that all fields are of the same moment.
 	for _, field := range []string{"aof_enabled:1", "aof_rewrite_in_progress:0", "aof_rewrite_scheduled:0"} {
 		if !strings.Contains(info, field+"\r\n") {
 			return false
@@ -146,12 +153,13 @@ func logIsOn(t *testing.T, socket string) bool {
 	return true
 }
 
-// restartEvery is how many faults share a start afterwards: each server takes a terabyte of addresses for good.
+// restartEvery limits the restart check to every n-th fault, since each server keeps a terabyte of address space for
+// good.
 const restartEvery = 2
 
-// TestReplicaWhoseDiskFails fails the N-th file operation of a replica, N = 1, 2, …, while it takes a copy: it ends
-// with the copy and what came behind it, and a start without its primary finds both in its append-only file, also when
-// the power was lost after the end.
+// TestReplicaWhoseDiskFails fails the N-th file operation of a replica, N = 1, 2, …, during a full sync. The replica
+// must end up with the snapshot and the stream after it. A restart without the primary must find both in the AOF, even
+// if the power was lost after the shutdown.
 func TestReplicaWhoseDiskFails(t *testing.T) {
 	for n := 1; ; n++ {
 		hit := true
@@ -170,12 +178,12 @@ func TestReplicaWhoseDiskFails(t *testing.T) {
 			}
 			faulty := vfs.NewFaulty(disk, n, syscall.ENOSPC)
 			socket, stop, err := launch(t, faulty, dir, "--appendonly", "yes", "--appendfsync", "everysec",
-				"--replica-ignore-disk-write-errors", "yes") // else it ends at the next command, which may come in between
+				"--replica-ignore-disk-write-errors", "yes") // Otherwise the replica exits if a command arrives during the fault.
 			if err != nil {
 				if !faulty.Hit() {
 					t.Fatal(err)
 				}
-				return // a start that fails is another matter
+				return // A failure at startup is not what this test is about.
 			}
 			host, port, _ := net.SplitHostPort(p.l.Addr().String())
 			if ok := readLine(t, asked(t, socket, "REPLICAOF "+host+" "+port)); ok != "+OK" {
@@ -192,7 +200,7 @@ func TestReplicaWhoseDiskFails(t *testing.T) {
 				return
 			}
 			left := disk.CrashClone(0)
-			if !hit && faulty.Hit() { // the last sync
+			if !hit && faulty.Hit() { // The fault hit the final fsync, so skip the power loss.
 				left = disk
 			}
 			if socket, stop, err = launch(t, left, dir, "--appendonly", "yes"); err != nil {
@@ -212,7 +220,7 @@ func TestReplicaWhoseDiskFails(t *testing.T) {
 				t.Errorf("%d copies without a fault", p.asked)
 			}
 		})
-		if !hit { // but perhaps at the end
+		if !hit { // The fault came after the full sync, if at all: every operation is covered.
 			if n < 30 {
 				t.Errorf("only %d operations", n)
 			}

@@ -16,7 +16,8 @@ import (
 	"valkey/testenv"
 )
 
-// dataFile is a data file in the format of version 11: fields of its head, and keys of two databases with deadlines.
+// dataFile returns an RDB file of version 11, with the AUX fields aux, and with keys in two databases, with expiry
+// times.
 func dataFile(aux map[string]string, keys ...string) []byte {
 	b := []byte("REDIS0011")
 	text := func(s string) { b = append(append(b, byte(len(s))), s...) }
@@ -40,7 +41,7 @@ func dataFile(aux map[string]string, keys ...string) []byte {
 	return append(b, 0xff, 0, 0, 0, 0, 0, 0, 0, 0) // no checksum
 }
 
-// asked sends words over a connection of its own, for as long as the test lasts.
+// asked sends lines over a new connection, which stays open until the test ends, and returns a reader of the replies.
 func asked(t *testing.T, socket string, lines ...string) *bufio.Reader {
 	t.Helper()
 	conn, err := net.Dial("unix", socket)
@@ -57,8 +58,8 @@ func asked(t *testing.T, socket string, lines ...string) *bufio.Reader {
 	return bufio.NewReader(conn)
 }
 
-// TestExpiredAtStart: a replica that goes on with the history of a primary's data file is told which keys of the file
-// had expired when the primary started with it.
+// TestExpiredAtStart: a replica that resumes from the offset in a primary's RDB file is sent deletions for the keys
+// that had expired when the primary loaded that file.
 func TestExpiredAtStart(t *testing.T) {
 	const id = "0123456789abcdef0123456789abcdef01234567"
 	for _, lazy := range []string{"yes", "no"} {
@@ -90,8 +91,8 @@ func TestExpiredAtStart(t *testing.T) {
 	}
 }
 
-// TestExpiredAtStartWithoutHistory: a data file of no history leaves no stream to go on with. The offset has moved, as
-// Valkey's has.
+// TestExpiredAtStartWithoutHistory: an RDB file without a replication id leaves no stream to resume. The deletions of
+// expired keys still advance the offset, as in Valkey.
 func TestExpiredAtStartWithoutHistory(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "dump.rdb"), dataFile(nil, "a expired", "b"), 0o644); err != nil {
@@ -116,7 +117,8 @@ func readBulk(t *testing.T, in *bufio.Reader) string {
 	return string(b[:n])
 }
 
-// TestLoadAOFOverABase: the commands of the file follow its base beneath another command, which assertions must allow.
+// TestLoadAOFOverABase: DEBUG LOADAOF replays the AOF's commands after its base, nested inside the DEBUG command. The
+// assertions must allow that.
 func TestLoadAOFOverABase(t *testing.T) {
 	c, stop := onDisk(t, vfs.NewMem(), t.TempDir())
 	defer stop()

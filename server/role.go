@@ -15,7 +15,8 @@ import (
 	"valkey/server/strict"
 )
 
-// follow makes the server a replica of another primary than now. handover is that of replica.Replica.Follow.
+// follow makes the server a replica of address, in place of any earlier primary. handover is nil except in a FAILOVER;
+// see replica.Replica.Follow.
 func (s *Server) follow(address configs.HostPort, handover func(accepted bool)) {
 	s.dropTakeover()
 	s.sessions.Coverage.Following()
@@ -23,12 +24,12 @@ func (s *Server) follow(address configs.HostPort, handover func(accepted bool)) 
 	s.replica.Follow(address, handover)
 	s.replica.Begin()
 	s.followRole()
-	if handover == nil { // else when it has taken place: until then it may be aborted
+	if handover == nil { // A FAILOVER may still be aborted, so failoverAnswered does this once the target accepts.
 		s.sessions.HandOver()
 		s.engine.EndWaits(s.engine.Front.OrderedBySentinel())
 	}
 	s.engine.Repl.RefreshGoodReplicas()
-	_ = s.scoreOOM() // which logs why it failed, here and below
+	_ = s.scoreOOM() // scoreOOM logs its own failures, here and in promote.
 	s.engine.Observers.Announce(observe.Announcement{Kind: observe.RoleChanged})
 }
 
@@ -42,7 +43,7 @@ func (s *Server) promote() {
 	second, upTo := s.history.Second()
 	s.log.Info().Str("old_id", second).Int64("offset", upTo).Str("new_id", s.history.ID()).
 		Msg("The replication history continues under a new id")
-	s.primary.DropAll() // they go on under the new id
+	s.primary.DropAll() // The replicas reconnect, and resume under the new id.
 	s.engine.Repl.RefreshGoodReplicas()
 	_ = s.scoreOOM()
 	s.storage.RestartLog()
@@ -51,7 +52,7 @@ func (s *Server) promote() {
 	s.engine.Observers.Announce(observe.Announcement{Kind: observe.RoleChanged})
 }
 
-// runningSession is strict.Options.Running.
+// runningSession identifies the kept session whose command is running, for strict.Options.Running.
 func (s *Server) runningSession() (r strict.Running) {
 	r.Session, r.Number = s.sessions.Coverage.Running()
 	return r
@@ -74,15 +75,17 @@ func (h host) Promote() {
 // its writers back for as long.
 const takeoverWait = 3 * time.Second
 
-// takeover is a primary's request to take over from it that has overtaken the primary's stream: it comes over a
-// connection of its own.
+// takeover is a pending PSYNC FAILOVER, the primary's request that this replica take over. The request comes over a
+// separate connection, and has arrived before the end of the replication stream.
 type takeover struct {
-	client  *session.Client // the old primary
-	sync    engine.Sync
-	untilMs clock.Instant // when the server takes over without the rest of the stream
+	// client is the old primary's connection.
+	client *session.Client
+	sync   engine.Sync
+	// untilMs is when the server stops waiting, and takes over without the rest of the stream.
+	untilMs clock.Instant
 }
 
-// Synchronize is PSYNC and SYNC. A primary may ask this server to take over from it first.
+// Synchronize implements PSYNC and SYNC. With PSYNC FAILOVER, this server's primary first asks it to take over.
 func (h host) Synchronize(cl *session.Client, y engine.Sync) error {
 	s := h.s
 	if y.Failover {
@@ -96,12 +99,12 @@ func (h host) Synchronize(cl *session.Client, y engine.Sync) error {
 	return s.primary.Synchronize(cl, y)
 }
 
-// requestTakeover makes this replica the primary, as its primary asks. It reports whether that, and the answer, have to
-// wait for the stream.
+// requestTakeover handles PSYNC FAILOVER, which promotes this replica. waits reports that the promotion and the reply
+// are deferred until the rest of the stream has arrived.
 func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool, err error) {
 	s.log.Info().Str("history", y.ID).Msg("The primary asks this replica to take over")
 	switch {
-	case s.strict.Awaited(): // the sentinels' order came first
+	case s.strict.Awaited(): // The sentinels' order has promoted this server already.
 		s.strict.Release(y.Ended)
 		return false, nil
 	case !s.replica.On():
@@ -124,7 +127,7 @@ func (s *Server) takeOver(cl *session.Client, y engine.Sync) {
 	s.log.Info().Str("client", s.engine.Front.ClientForLog(cl)).Msg("Now a primary, by FAILOVER")
 }
 
-// dropTakeover closes the connection of a takeover that waits: the server has got other orders.
+// dropTakeover cancels a pending takeover, which a newer order has superseded, and closes its connection.
 func (s *Server) dropTakeover() {
 	if s.takeover != nil {
 		s.engine.Front.Kill(s.takeover.client)
@@ -132,8 +135,8 @@ func (s *Server) dropTakeover() {
 	}
 }
 
-// stepTakeover takes over once the stream is complete, the link has ended or the time is over. It returns when it has
-// to run at the latest.
+// stepTakeover completes a pending takeover once the stream has arrived in full, the link has ended or the wait has
+// timed out. It returns the latest time at which it must run again, or 0.
 func (s *Server) stepTakeover(nowMs clock.Instant) (nextMs clock.Instant) {
 	t := s.takeover
 	if t == nil {
@@ -156,7 +159,7 @@ func (s *Server) stepTakeover(nowMs clock.Instant) (nextMs clock.Instant) {
 	}
 	s.takeover = nil
 	s.takeOver(cl, t.sync)
-	t.sync.Failover = false // it has taken place
+	t.sync.Failover = false // The takeover is done; what remains is an ordinary PSYNC.
 	if err := s.primary.Synchronize(cl, t.sync); err != nil {
 		cl.W.Error(err.Error())
 		s.engine.Stats.CountError(err.Error())
@@ -165,19 +168,19 @@ func (s *Server) stepTakeover(nowMs clock.Instant) (nextMs clock.Instant) {
 	return 0
 }
 
-// Obey is a sentinel's order of strict mode.
+// Obey carries out a sentinel's order in strict mode, and returns the server's report.
 func (h host) Obey(o syncset.Order) syncset.Report {
 	defer h.s.followRole()
 	return h.s.strict.Obey(o, h.s.failover.State() != core.HandingOver)
 }
 
-// SendAck is the primary's REPLCONF GETACK.
+// SendAck answers the primary's REPLCONF GETACK.
 func (h host) SendAck() { h.s.replica.SendAck() }
 
-// Primary is the address of the primary that is copied.
+// Primary returns the address of the primary that this server replicates.
 func (h host) Primary() string { return h.s.replica.Primary() }
 
-// Replication is INFO's.
+// Replication returns the replication status for INFO.
 func (h host) Replication() engine.Replication {
 	s := h.s
 	input, discarded := s.replica.Traffic()
@@ -188,17 +191,18 @@ func (h host) Replication() engine.Replication {
 	}
 }
 
-// Acknowledged is told that a replica has said how far it is.
+// Acknowledged is called when the replica cl has acknowledged an offset.
 func (h host) Acknowledged(cl *session.Client) {
 	h.s.primary.Acknowledged(cl)
 	h.s.strict.Acknowledged(cl)
 }
 
-// Dropped is told that a replica is gone.
+// Dropped is called when the replica cl has disconnected.
 func (h host) Dropped(cl *session.Client) {
 	h.s.primary.Dropped(cl)
 	h.s.strict.Dropped(cl)
 }
 
-// AwaitsStream reports whether a client gets a snapshot whose replica has yet to ask for the stream.
+// AwaitsStream reports whether the client with this id is the snapshot connection of a dual-channel full sync whose
+// replica has yet to ask for the stream.
 func (h host) AwaitsStream(id uint64) bool { return h.s.primary.AwaitsStream(id) }

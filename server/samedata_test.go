@@ -21,12 +21,15 @@ const (
 	sameDataProcs = 12
 )
 
-// condition is something that must not matter to the data.
+// condition is a setting or an activity that must not affect the data.
 type condition struct {
-	name  string
-	args  []string // of the server
-	every int      // batches between two
-	say   []any    // such commands
+	name string
+	// args are extra arguments for the server.
+	args []string
+	// every is the number of batches between two runs of say.
+	every int
+	// say is a command to run periodically.
+	say []any
 }
 
 var conditions = []condition{
@@ -44,7 +47,8 @@ var conditions = []condition{
 	{name: "reloads", every: 25, say: []any{"DEBUG", "RELOAD"}},
 }
 
-// limits are the arguments for small encodings of so many elements. Streams keep their nodes, which XTRIM ~ shows.
+// limits returns the arguments that limit the compact encodings to n elements. The size of stream nodes is left alone,
+// since XTRIM ~ makes it visible.
 func limits(n string) []string {
 	return []string{
 		"--hash-max-listpack-entries", n, "--set-max-listpack-entries", n, "--zset-max-listpack-entries", n,
@@ -52,8 +56,8 @@ func limits(n string) []string {
 	}
 }
 
-// TestSameData makes the same writes under conditions that must not matter, drawn by seed: the data is the same in the
-// end, there, on a replica that came in the middle, and after a restart. Another restart comes in the middle.
+// TestSameData makes the same writes under conditions, drawn by seed, that must not affect the data. The data must end
+// up the same on the server, on a replica that joined halfway, and after a restart. The server also restarts halfway.
 func TestSameData(t *testing.T) {
 	for seed := range uint64(sameDataSeeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -126,7 +130,7 @@ func underConditions(t *testing.T, rng *rand.Rand, writes [][]any, plain *testen
 	same("the server after a restart", server)
 }
 
-// onDisk starts a server that has a disk of its own, with a folder that also exists outside, and connects to it.
+// onDisk starts a server on the file system disk, and connects to it. dir must also exist on the real file system.
 func onDisk(t *testing.T, disk vfs.FS, dir string, args ...string) (c *testenv.Client, stop func()) {
 	t.Helper()
 	here, err := os.Getwd()
@@ -144,7 +148,7 @@ func onDisk(t *testing.T, disk vfs.FS, dir string, args ...string) (c *testenv.C
 	}
 	c = testenv.Connect(t, socket)
 	c.Do("PING")
-	runtime.GOMAXPROCS(sameDataProcs) // each server has allowed for itself alone
+	runtime.GOMAXPROCS(sameDataProcs) // Each server has set GOMAXPROCS as if it were alone in the process.
 	return c, func() {
 		if err := end(); err != nil {
 			t.Error(err)

@@ -102,7 +102,7 @@ func TestSearchMemoryCounts(t *testing.T) {
 	wantReply(t, c.Pipeline(words("FT.DROPINDEX idx"), words("INFO search")), "search_used_memory_bytes:0\r")
 }
 
-// TestSearchEvictsOnlyTheExcess: what an evicted key frees in an index counts at once, also in a graph.
+// TestSearchEvictsOnlyTheExcess: the index memory that an evicted key frees counts at once, also in an HNSW graph.
 func TestSearchEvictsOnlyTheExcess(t *testing.T) {
 	const keys = 4000
 	for _, field := range []string{
@@ -132,7 +132,8 @@ func TestSearchEvictsOnlyTheExcess(t *testing.T) {
 	}
 }
 
-// TestSearchSharesTheBackfill: every index gets all of its keys, wherever the scan for the others is at its start.
+// TestSearchSharesTheBackfill: indexes share one backfill scan, and each gets all of its keys, however far the scan is
+// when the index is created.
 func TestSearchSharesTheBackfill(t *testing.T) {
 	const keys, indexes = 5000, 9
 	_, c := startSearch(t)
@@ -220,7 +221,8 @@ func TestSearchKeepsPace(t *testing.T) {
 	wantReply(t, got[5], fmt.Sprintf("[%d]", keys+1))
 }
 
-// TestSearchIsCountedOnce: a query runs twice in the engine, but is one command, whose wait is not its time.
+// TestSearchIsCountedOnce: a query runs twice in the engine, but counts as one command, and its wait does not count as
+// execution time.
 func TestSearchIsCountedOnce(t *testing.T) {
 	_, c := startSearch(t)
 	c.Pipeline(createIndex, countAll, words("FT.SEARCH idx @n:{a}"))
@@ -229,7 +231,7 @@ func TestSearchIsCountedOnce(t *testing.T) {
 	wantReply(t, stats, "search_successful_requests_count:1\r")
 }
 
-// TestSearchDistancesAreExact, though a graph rounds long vectors.
+// TestSearchDistancesAreExact: replies have exact distances, although an HNSW graph rounds long vectors.
 func TestSearchDistancesAreExact(t *testing.T) {
 	const keys, dim = 200, 512
 	_, c := startSearch(t)
@@ -271,7 +273,8 @@ func TestSearchInScriptsObeysACL(t *testing.T) {
 	wantReply(t, c.Do("EVAL", "return redis.call('FT.SEARCH', 'idx', '*')", 0), "permission to access the key prefix")
 }
 
-// TestSearchDefinitionsInFiles: a file has definitions only while there are indexes, and opens without the module too.
+// TestSearchDefinitionsInFiles: an RDB file has index definitions only while there are indexes, and also loads without
+// the module.
 func TestSearchDefinitionsInFiles(t *testing.T) {
 	dir := t.TempDir()
 	_, c := startSearch(t, "--dir", dir)
@@ -299,7 +302,8 @@ func TestSearchDefinitionsInFiles(t *testing.T) {
 	}
 }
 
-// TestSearchDefinitionsAsStored reads the first form of the field. A limit that has been lowered since does not apply.
+// TestSearchDefinitionsAsStored loads the first format of the AUX field search-indexes. A limit that has been lowered
+// since the save does not apply.
 func TestSearchDefinitionsAsStored(t *testing.T) {
 	const stored = "*2\r\n$6\r\nSELECT\r\n$1\r\n1\r\n" +
 		"*7\r\n$9\r\nFT.CREATE\r\n$3\r\nidx\r\n$6\r\nSCHEMA\r\n$1\r\nn\r\n$7\r\nNUMERIC\r\n$1\r\nt\r\n$3\r\nTAG\r\n"
@@ -313,7 +317,8 @@ func TestSearchDefinitionsAsStored(t *testing.T) {
 	wantReply(t, c.Pipeline(words("SELECT 1"), words("FT.SEARCH idx @n:[7,7]")), "[OK [1 k [n 7]]]")
 }
 
-// TestSearchVersionsAsStored reads what follows the indexes in that field, in a cluster.
+// TestSearchVersionsAsStored loads the entries that follow the index definitions in the AUX field search-indexes, in a
+// cluster.
 func TestSearchVersionsAsStored(t *testing.T) {
 	var stored []byte
 	for _, command := range [][]string{

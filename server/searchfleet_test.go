@@ -84,7 +84,7 @@ func (f *searchFleet) define(db int) {
 	}
 }
 
-// events are what happens to a fleet between writes.
+// events returns, by name, the disruptions that a test applies to the fleet between writes.
 func (f *searchFleet) events() map[string]func() {
 	return map[string]func(){
 		"SWAPDB":       func() { f.primary.must("SWAPDB", 0, 1) },
@@ -116,7 +116,7 @@ func (f *searchFleet) events() map[string]func() {
 			f.primary.Do("BGREWRITEAOF")
 			f.primary.await("aof_rewrite_scheduled", "0")
 			f.primary.restart()
-			f.replica.must("REPLICAOF", "NO", "ONE") // which also forces a full sync, without a wait for the next attempt
+			f.replica.must("REPLICAOF", "NO", "ONE") // This also forces a full sync, without waiting for the next reconnect.
 			f.replica.must("SET", "diverged", 1)
 			f.replica.follow(f.primary)
 		},
@@ -193,7 +193,7 @@ func (f *searchFleet) check(t *testing.T, m model, when string) (matches int) {
 
 // TestSearchDefinitionsLast: added fields, aliases and the deletions of a drop outlast whatever happens to a fleet.
 func TestSearchDefinitionsLast(t *testing.T) {
-	const keys = 1000 // several slices
+	const keys = 1000 // enough to take several time slices
 	for _, args := range [][]string{
 		{"--appendonly", "yes", "--aof-use-rdb-preamble", "no"}, {"--appendonly", "no"},
 	} {

@@ -16,12 +16,13 @@ import (
 	"valkey/testenv"
 )
 
-// The model of search: random writes, random queries, and brute force over what plain commands show of the keyspace.
+// The reference model of search: random writes and random queries, checked by brute force over the keyspace as plain
+// commands read it.
 
 const (
 	modelKeys = 300
 	modelDim  = 4
-	// modelTTLMs is the longest deadline that the model waits for.
+	// modelTTLMs is the longest TTL whose expiry the model waits for.
 	modelTTLMs = 20
 )
 
@@ -30,7 +31,7 @@ var (
 	modelWords = []string{"cat", "car", "dog", "elk", "fox", "hen"} // too short to be stemmed
 )
 
-// modelIndexes returns the definitions, the one of hashes and the one of JSON documents.
+// modelIndexes returns the FT.CREATE commands of two indexes, one on hashes and one on JSON documents.
 func modelIndexes() (commands [][]any) {
 	const vector = " VECTOR %s 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC L2"
 	for _, line := range []string{
@@ -90,12 +91,13 @@ func (m model) vector() []float32 {
 	return v
 }
 
-// text may begin with a word that is longer than what the index keeps to sort by.
+// text returns random words. They may begin with a word that is longer than the prefix that the index keeps for
+// sorting.
 func (m model) text() string {
 	return m.pick([]string{"", strings.Repeat("z", 40) + " "}) + m.some(modelWords, " ")
 }
 
-// place is on the equator, where a degree is 111.2 km.
+// place returns random coordinates on the equator, where a degree is 111.2 km.
 func (m model) place() string { return strconv.Itoa(m.IntN(20)) + ",0" }
 
 // write returns a command that changes a key. It may fail, as on a key of another type.
@@ -190,7 +192,7 @@ func (m model) wordsFilter() (string, func(*record) bool) {
 	return word, hasText(word)
 }
 
-// rangeFilter is filter for one condition on the number, the place or the vector.
+// rangeFilter is filter for one condition on the number, the location or the vector.
 func (m model) rangeFilter(near []float32) (string, func(*record) bool) {
 	n := float64(m.IntN(50))
 	switch m.IntN(5) {
@@ -204,7 +206,7 @@ func (m model) rangeFilter(near []float32) (string, func(*record) bool) {
 			lon, err := strconv.Atoi(strings.TrimSuffix(r.G, ",0"))
 			return err == nil && max(lon-center, center-lon) <= degrees
 		}
-	case 3: // with this epsilon a graph misses nothing
+	case 3: // With this epsilon, an HNSW search misses nothing.
 		return fmt.Sprintf("@v:[VECTOR_RANGE %v $v]=>{$epsilon: 1e9}", n*10_000+1),
 			func(r *record) bool { return r.V != nil && r.distance(near) <= n*10_000+1 }
 	}
@@ -250,7 +252,7 @@ func records(t *testing.T, c *testenv.Client, index string) (all []*record) {
 	return all
 }
 
-// set takes a field of a hash, if its value fits.
+// set stores a hash field in the record, if its value is valid for the field's type.
 func (r *record) set(field, value string) {
 	switch field {
 	case "t":
@@ -324,7 +326,8 @@ func (m model) check(t *testing.T, what string, c *testenv.Client, index string)
 	return matches
 }
 
-// placesOf returns the rank of records by a text, in a direction. Those without one are last.
+// placesOf returns a function that ranks records by text, ascending if direction is 1 and descending if -1. Records
+// without a text rank last.
 func placesOf(all []*record, text func(*record) string, direction float64) func(*record) float64 {
 	var texts []string
 	for _, r := range all {
@@ -350,7 +353,7 @@ func (q rankedQuery) command(index string) []any {
 	return []any{"FT.SEARCH", index, text, "VERBATIM", "NOCONTENT", "WITHSCORES", "LIMIT", 0, rankedCount}
 }
 
-// bm25 returns the score of a word by the textbook, for a field of weight 2.
+// bm25 returns a function that computes the textbook BM25 score of word in a record, for a field of weight 2.
 func bm25(all []*record, word string) func(*record) float64 {
 	const k1, b, weight = 1.2, 0.75, 2
 	length := func(r *record) float64 { return weight * float64(len(strings.Fields(r.W))) }
@@ -366,7 +369,7 @@ func bm25(all []*record, word string) func(*record) float64 {
 	}
 }
 
-// check holds a reply to have the best scores in order, each with a key that has it.
+// check verifies that reply has the best scores in order, each with a key that has that score.
 func (q rankedQuery) check(t *testing.T, what string, reply any, all []*record) {
 	t.Helper()
 	heavy := bm25(all, q.heavy)
@@ -399,7 +402,7 @@ type ranking struct {
 	want []*record
 }
 
-// check holds a reply to be a page of the wanted records by a rank. Those of equal rank may come in any order.
+// check verifies that reply is the given page of r.want, sorted by rank. Records of equal rank may come in any order.
 func (r *ranking) check(reply any, total, offset, count int, rank func(*record) float64) {
 	r.t.Helper()
 	slices.SortFunc(r.want, func(a, b *record) int { return cmp.Compare(rank(a), rank(b)) })

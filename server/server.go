@@ -38,27 +38,36 @@ import (
 	"valkey/store/rdb"
 )
 
-// Options are what New needs of the process.
+// Options are the parameters of New.
 type Options struct {
-	Config  *configs.Config
-	Version string       // of Valkey that this server is compatible with
-	Build   string       // of this program
-	Title   *shell.Title // nil leaves the process list as it is
-	FS      vfs.FS       // of the data; nil is the operating system's
+	Config *configs.Config
+	// Version is the version of Valkey that this server is compatible with.
+	Version string
+	// Build identifies the build of this program.
+	Build string
+	// Title sets the process title. If it is nil, the title is left alone.
+	Title *shell.Title
+	// FS is the file system for the data files; nil means the operating system's.
+	FS vfs.FS
 
-	Libraries AttachLibraries // nil in the static build
+	// Libraries is nil in the static build, which cannot load shared libraries.
+	Libraries AttachLibraries
 
-	keepsSlots bool // The store can drop a slot's keys, as the log of a cluster's node may ask.
+	// keepsSlots makes the store index keys by slot outside cluster mode too. Replaying a cluster node's AOF may need to
+	// drop a slot's keys.
+	keepsSlots bool
 }
 
 // Server is one data server.
 type Server struct {
-	config   *configs.Config // guarded by the engine lock once Serve has begun
-	store    *store.Store
-	engine   *engine.Engine
-	history  *repl.History // the engine's
+	config *configs.Config // guarded by the engine lock once Serve has begun
+	store  *store.Store
+	engine *engine.Engine
+	// history is the same as engine.History.
+	history  *repl.History
 	failover core.Failover
-	takeover *takeover // that waits for the stream; nil if none does. Guarded by the engine lock
+	// takeover is a PSYNC FAILOVER that waits for the end of the stream, or nil. The engine lock guards it.
+	takeover *takeover
 	loops    *netloop.Server
 	log      *shell.Log
 	title    *shell.Title
@@ -68,7 +77,8 @@ type Server struct {
 	oomScore     shell.OOMScore // guarded by the engine lock
 	certificates shell.Certificates
 	nextCronMs   clock.Instant // guarded by the engine lock
-	nextTickMs   clock.Instant // when the first loop ticks next at the latest; guarded by the engine lock
+	// nextTickMs is the latest time at which the first loop ticks next. The engine lock guards it.
+	nextTickMs clock.Instant
 
 	migrator keytransfer.Migrator
 	workers  workers
@@ -79,25 +89,31 @@ type Server struct {
 	sessions sessions.Keeper
 	users    aclsync.Sync
 	cluster  *cluster.Node   // nil unless cluster-enabled
-	mover    *slotmove.Mover // likewise
-	shard    *shard.Shard    // It is nil outside a strict cluster.
-	pause    shell.Pause     // DEBUG PAUSE-AFTER-FORK, for a server that does not fork
+	mover    *slotmove.Mover // nil unless cluster-enabled
+	shard    *shard.Shard    // nil outside a strict cluster
+	// pause implements DEBUG PAUSE-AFTER-FORK; see debugging.StopAtCopies.
+	pause shell.Pause
 
 	fs       vfs.FS
 	storage  persist.Storage
 	uploads  persist.Uploads
 	shutdown shutdown
-	loaded   bool  // the data is; guarded by the engine lock
-	fatal    error // why the server cannot go on; guarded by the engine lock
+	// loaded is set once the data has been loaded at startup. The engine lock guards it.
+	loaded bool
+	// fatal is the error that forces the server to stop, or nil. The engine lock guards it.
+	fatal error
 
-	ctx     context.Context // until the server stops
-	stop    context.CancelFunc
-	ready   chan struct{} // closed when the data is loaded
-	ballast []byte        // see collectorFloor
+	// ctx ends when the server stops.
+	ctx  context.Context
+	stop context.CancelFunc
+	// ready is closed when the data is loaded.
+	ready chan struct{}
+	// ballast is never touched; see collectorFloor.
+	ballast []byte
 	heap    heapTrimmer
 }
 
-// New makes a server out of a configuration: everything but listening.
+// New builds a server from a configuration. It does not listen or load data until Serve is called.
 func New(o Options) (*Server, error) {
 	s := &Server{
 		config: o.Config, title: o.Title, fs: o.FS, ballast: make([]byte, collectorFloor), ready: make(chan struct{}),
@@ -131,7 +147,7 @@ func New(o Options) (*Server, error) {
 		Config: c, Engine: s.engine, FS: s.fs, Log: s.log, Version: s.facts.Version, Wake: s.loops.Wake,
 	})
 	s.pause.Log = s.log
-	s.ctx, s.stop = context.WithCancel(context.Background()) // Serve ends it
+	s.ctx, s.stop = context.WithCancel(context.Background()) // Serve cancels it.
 	s.migrator.Open(keytransfer.Options{
 		Context: s.ctx, Config: c, Engine: s.engine, Locked: s.batch, Certificates: s.certificates.MigrationClient,
 		Log: s.log, Replicas: s.replicasOfTarget,
@@ -156,7 +172,7 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	if c.Replicaof.Host != "" {
-		s.replica.Follow(c.Replicaof, nil) // BeginLoaded comes when the data is loaded
+		s.replica.Follow(c.Replicaof, nil) // loadData starts the link, with BeginLoaded.
 	}
 	s.watchConfig()
 	s.watchTLS()
@@ -199,7 +215,7 @@ func (s *Server) openEngine(keepsSlots bool) error {
 	return nil
 }
 
-// newTable joins the families, with rename-command applied.
+// newTable builds the command table from all command families and modules, and applies rename-command.
 func newTable(modules families.Modules, renames []configs.Rename) (*engine.Table, error) {
 	table := command.NewTable(modules.Commands()...)
 	for _, r := range renames {
@@ -244,18 +260,18 @@ func (s *Server) run(ctx context.Context) error {
 		s.storage.KeepLog(ctx)
 	}()
 	certificates := make(chan struct{})
-	go s.certificates.Reload(ctx, certificates) // likewise
-	began := *s.config                          // which others change from now on
+	go s.certificates.Reload(ctx, certificates) // Owned by run, which waits for it; ends with ctx.
+	began := *s.config                          // A copy, since CONFIG SET may change the original from now on.
 	if s.cluster != nil {
 		s.cluster.BeginLoading()
 	}
-	go func() { // likewise; ends with the load, or with ctx
+	go func() { // Owned by run, which waits for it; ends with the load, or with ctx.
 		defer close(load)
 		if s.loadData(ctx) {
 			shell.TellReady(s.log.Logger, &began)
 		}
 	}()
-	select { // what loads in no time need not be told as an error to the first clients
+	select { // Wait briefly, so that the first clients get no LOADING error if the load is quick.
 	case <-load:
 	case <-time.After(engine.LoadGrace):
 	}
@@ -291,8 +307,8 @@ func (s *Server) run(ctx context.Context) error {
 	return err
 }
 
-// loadData loads what the server had when it ended: what it cannot load must not be served, nor saved over. It reports
-// whether clients are served now.
+// loadData loads the data from disk at startup, and reports whether clients are served now. If the load fails it stops
+// the server, which must neither serve partial data nor overwrite the files.
 func (s *Server) loadData(ctx context.Context) bool {
 	err := s.storage.LoadAtStart(ctx)
 	if ctx.Err() != nil {
@@ -311,7 +327,7 @@ func (s *Server) loadData(ctx context.Context) bool {
 		return false
 	}
 	s.storage.Locked(func() {
-		_ = s.scoreOOM() // which logs why it failed
+		_ = s.scoreOOM() // scoreOOM logs its own failures.
 		s.strict.Resume()
 		s.storage.Serve()
 		if s.replica.On() {
@@ -337,14 +353,14 @@ func (s *Server) Serve(ctx context.Context) error {
 	defer context.AfterFunc(ctx, s.stop)()
 	ctx = s.ctx
 	go s.onSignals(ctx, shell.CatchSignals()) // ends with ctx
-	go s.onCrashSignals(ctx)                  // likewise
+	go s.onCrashSignals(ctx)                  // ends with ctx
 	paceCollector()
 	s.heap.policy.done(readHeap())
 	return s.run(ctx)
 }
 
 // Close releases the data set and its terabyte of address space. It may be called once Serve has returned. A process
-// that exits then has no need to.
+// that is about to exit need not call it.
 func (s *Server) Close() error {
 	s.engine.Close()
 	return s.store.Close()

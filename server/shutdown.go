@@ -22,15 +22,17 @@ import (
 	"valkey/server/primary/core"
 )
 
-// shutdown is the end of the server on its way: asked for, waiting for replicas, done. Guarded by the engine lock, but
-// for what signals write.
+// shutdown is the state of a shutdown in progress: requested, waiting for replicas, or done. The engine lock guards all
+// fields except signal.
 type shutdown struct {
 	core.Shutdown
 	succession core.Succession
 
-	signal  atomic.Int32 // that asks for it; 0: none
+	// signal is the number of the signal that has requested a shutdown, or 0.
+	signal  atomic.Int32
 	options engine.ShutdownOptions
-	held    bool // a script that has changed data holds it up, which is logged
+	// held is set once the log has said that a script which has changed data delays the shutdown.
+	held bool
 }
 
 // Shutdown is SHUTDOWN. It reports whether the client has to wait for the outcome.
@@ -51,7 +53,7 @@ func (h host) CancelShutdown() bool {
 	return true
 }
 
-// ending is what the core decides by.
+// ending collects the facts from which core.Shutdown decides its next step.
 func (s *Server) ending() core.Ending {
 	return core.Ending{
 		Signalled: s.shutdown.signal.Load() != 0,
@@ -91,7 +93,8 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 	return true, nil
 }
 
-// shutdownCron begins what a signal asked for, and ends a wait. It returns when that ends.
+// shutdownCron starts a shutdown that a signal has requested, and finishes a shutdown whose wait is over. It returns
+// the deadline of the wait, or 0.
 func (s *Server) shutdownCron(nowMs clock.Instant) (nextMs clock.Instant) {
 	d := &s.shutdown
 	if d.succession.Waiting() {
@@ -99,11 +102,11 @@ func (s *Server) shutdownCron(nowMs clock.Instant) (nextMs clock.Instant) {
 		return 0 // The next tick is soon enough.
 	}
 	if d.UntilMs == 0 && d.signal.Load() == 0 {
-		return 0 // as after nearly every batch
+		return 0 // The common case: no shutdown is under way.
 	}
 	switch d.Next(s.ending(), nowMs) {
 	case core.Finish:
-		_ = s.finishShutdown() // it has logged why not, and told the clients
+		_ = s.finishShutdown() // On failure, it has logged the cause and told the clients.
 	case core.StopScript:
 		s.stopScript()
 	case core.ObeySignal:
@@ -118,8 +121,8 @@ func (s *Server) shutdownCron(nowMs clock.Instant) (nextMs clock.Instant) {
 	return 0
 }
 
-// stopScript ends a script that runs for long, so that the server can end. One that has changed data is waited for:
-// half of its changes must not be saved.
+// stopScript kills a long-running script, so that the server can shut down. A script that has changed data is left to
+// finish, since half of its changes must not be saved.
 func (s *Server) stopScript() {
 	d := &s.shutdown
 	if err := s.engine.Scripts().Stop(); err != nil && !d.held {
@@ -141,7 +144,8 @@ func (s *Server) optionsOfSignal(sig syscall.Signal) engine.ShutdownOptions {
 	}
 }
 
-// finishShutdown makes the data safe and stops the loops, or says why not and goes on.
+// finishShutdown saves the data and stops the loops. If it cannot, it logs why, cancels the shutdown, and returns an
+// error.
 func (s *Server) finishShutdown() error {
 	d := &s.shutdown
 	s.primary.TellLagging()
@@ -156,8 +160,9 @@ func (s *Server) finishShutdown() error {
 	}
 	s.engine.Observers.Announce(observe.Announcement{Kind: observe.ShutsDown})
 	d.Done = true
-	s.engine.Pauses.PauseWrites(waiting.ForShutdown) // commands that were waiting must not write either
-	s.loops.CloseListeners()                         // who sees its connection end must not find another one
+	s.engine.Pauses.PauseWrites(waiting.ForShutdown) // Commands that were waiting must not write either.
+	// A client that sees its connection close must not be able to reconnect.
+	s.loops.CloseListeners()
 	s.stop()
 	return nil
 }
@@ -188,7 +193,7 @@ func (s *Server) makeSafe(o engine.ShutdownOptions) error {
 	return nil
 }
 
-// cancelShutdown goes on serving; clients that wait for the end are told.
+// cancelShutdown resumes normal service. Clients that wait in SHUTDOWN get an error.
 func (s *Server) cancelShutdown() {
 	d := &s.shutdown
 	d.signal.Store(0)
@@ -220,11 +225,11 @@ func (s *Server) onSignals(ctx context.Context, ch chan os.Signal) {
 	}
 }
 
-// removeStaleFiles removes what processes that are no more were writing in the folder. What a process of this one's
-// number left is of an earlier one.
+// removeStaleFiles removes the temporary files in dir that were left by processes that have exited. A file with this
+// process's pid must come from an earlier process with the same pid.
 func removeStaleFiles(log zerolog.Logger, dir string) {
 	for _, pattern := range []string{"temp-*.rdb", "temp-*.spill"} {
-		names, _ := filepath.Glob(filepath.Join(dir, pattern)) // the pattern is a good one
+		names, _ := filepath.Glob(filepath.Join(dir, pattern)) // Glob fails only on a malformed pattern.
 		for _, name := range names {
 			var pid int
 			if n, _ := fmt.Sscanf(filepath.Base(name), "temp-%d", &pid); n == 0 || pid <= 0 {
@@ -242,12 +247,12 @@ func removeStaleFiles(log zerolog.Logger, dir string) {
 	}
 }
 
-// removeTempFiles removes what the process was writing in its folder.
+// removeTempFiles removes this process's temporary files from the working directory.
 func removeTempFiles() {
 	for _, pattern := range []string{"temp-%d.*", "temp-%d-*"} {
-		names, _ := filepath.Glob(fmt.Sprintf(pattern, os.Getpid())) // the patterns are good ones
+		names, _ := filepath.Glob(fmt.Sprintf(pattern, os.Getpid())) // Glob fails only on a malformed pattern.
 		for _, name := range names {
-			_ = os.Remove(name) // nobody is left to be told
+			_ = os.Remove(name) // The process is exiting, so a failure is not reported.
 		}
 	}
 }

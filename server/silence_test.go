@@ -58,7 +58,7 @@ func TestPrimaryDropsOnlySilentReplicas(t *testing.T) {
 		}
 		return conn
 	}
-	loading := replica("1", true) // has its copy, and sends empty lines
+	loading := replica("1", true) // This replica receives its snapshot, and sends keepalive newlines.
 	listed := func(want ...string) func() bool {
 		return func() bool {
 			if _, err := io.WriteString(loading, "\n"); err != nil {
@@ -75,8 +75,8 @@ func TestPrimaryDropsOnlySilentReplicas(t *testing.T) {
 		}
 	}
 	testenv.Eventually(t, time.Minute, "the first has its copy", listed("port=1,state=online"))
-	replica("2", true)  // has its copy, and says nothing
-	replica("3", false) // takes nothing of its copy
+	replica("2", true)  // This replica receives its snapshot, and stays silent.
+	replica("3", false) // This replica reads none of its snapshot.
 	testenv.Eventually(t, time.Minute, "the others are there", listed("connected_slaves:3"))
 	a.do("+OK", "CONFIG", "SET", "repl-timeout", "2")
 	testenv.Eventually(t, time.Minute, "the others are dropped", listed("connected_slaves:1", "port=1,"))

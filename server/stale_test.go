@@ -10,8 +10,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// TestStaleFiles: what processes that are no more were writing is removed at the start; what is being written, or has
-// another name, stays.
+// TestStaleFiles: startup removes the temporary files of processes that have exited. Files of running processes, and
+// files with other names, stay.
 func TestStaleFiles(t *testing.T) {
 	dir := t.TempDir()
 	gone := exec.Command("true")

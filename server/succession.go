@@ -10,8 +10,9 @@ import (
 	"valkey/server/primary/core"
 )
 
-// askForSuccessor begins a shutdown with FAILOVER under sentinels, and reports whether that has to wait. INFO carries
-// the request. The message only makes the sentinels read INFO at once, so a client that forges it gains nothing.
+// askForSuccessor begins a SHUTDOWN FAILOVER by asking the sentinels to promote a replica, and reports whether the
+// shutdown has to wait for that. The request itself is in INFO. The published message only makes the sentinels read
+// INFO at once, so a client that forges it gains nothing.
 func (s *Server) askForSuccessor(timeoutMs int64) (waits bool) {
 	if s.config.ElectingCluster() || !s.shutdown.succession.Ask(s.prospects(), timeoutMs, s.engine.Now()) {
 		return false
@@ -32,7 +33,7 @@ func (s *Server) prospects() core.Prospects {
 	}
 }
 
-// stepSuccession continues the shutdown once its wait for a successor is over. A script that has yielded ends first.
+// stepSuccession continues the shutdown once the wait for a new primary is over. A busy script has to end first.
 func (s *Server) stepSuccession(nowMs clock.Instant) {
 	d := &s.shutdown
 	if s.engine.Busy() {

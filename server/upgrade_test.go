@@ -111,7 +111,7 @@ func TestTheAdvisedRulesRestoreEveryUser(t *testing.T) {
 
 var advice = regexp.MustCompile(`(?m) # .* about=(\S+) ([^\s:]+).* restore=.*$`)
 
-// advised starts a server on a folder, and returns the kinds and names that its log warns of.
+// advised starts a server in dir, and returns the kinds and names in the upgrade warnings that it logs.
 func advised(t *testing.T, dir string, args ...string) string {
 	t.Helper()
 	log := filepath.Join(t.TempDir(), "log")

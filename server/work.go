@@ -7,7 +7,7 @@ import (
 	"valkey/server/primary/core"
 )
 
-// before begins a batch of an event loop, engine lock held.
+// before begins a batch of an event loop. The caller holds the engine lock.
 func (s *Server) before() {
 	s.strict.Begin()
 	if o := &s.engine.Observers; o.WantAnnouncements() {
@@ -15,11 +15,11 @@ func (s *Server) before() {
 	}
 }
 
-// after ends a batch, engine lock held: everything that follows from what has changed. Each part returns when it has to
-// run next at the latest, 0 for no such time. more says that the engine has work left right now.
+// after ends a batch, under the engine lock: it lets every part of the server react to what has changed. nextMs is the
+// earliest time at which some part must run again, or 0 for none. more reports that the engine has work left right now.
 func (s *Server) after() (nextMs clock.Instant, more bool) {
 	var busMs clock.Instant
-	if s.cluster != nil { // first, as it may change the role or end a pause
+	if s.cluster != nil { // The cluster goes first, as it may change the role or end a pause.
 		busMs = s.cluster.Tend(s.engine.Now())
 		s.followRole()
 	}
@@ -30,7 +30,8 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 	}
 	sessionsMs := s.sessions.Step(now)
 	s.replica.Synced(s.storage.Durable())
-	quiet := s.failover.EndMs > 0 && !s.engine.Changes.Allows(change.Heartbeat) // the target would never catch up
+	// A FAILOVER with a timeout suppresses PINGs to replicas, or its target would never catch up.
+	quiet := s.failover.EndMs > 0 && !s.engine.Changes.Allows(change.Heartbeat)
 	handingOver := s.failover.State() == core.WaitingForSync
 	for _, ms := range [...]clock.Instant{
 		s.stepShard(now), s.stepMover(now), s.stepFailover(now), s.stepTakeover(now), s.strict.Step(now, handingOver),
@@ -45,7 +46,7 @@ func (s *Server) after() (nextMs clock.Instant, more bool) {
 	return nextMs, more
 }
 
-// tickBy wakes the first loop if its next tick would be too late for what after has returned.
+// tickBy wakes the first loop if its next tick is later than nextMs, or if more is set. Both are results of after.
 func (s *Server) tickBy(nextMs clock.Instant, more bool) {
 	if more || nextMs > 0 && nextMs < s.nextTickMs {
 		s.nextTickMs = nextMs
@@ -53,14 +54,15 @@ func (s *Server) tickBy(nextMs clock.Instant, more bool) {
 	}
 }
 
-// endBatch ends a batch that has run beside the loops, in the goroutine that has run it. Waking a loop for that would
-// cost more than a small batch does.
+// endBatch does the end-of-batch work for a batch that ran outside the event loops, on the goroutine that ran it.
+// Waking a loop for that would cost more than a small batch does.
 func (s *Server) endBatch() {
 	s.before()
 	s.tickBy(s.after())
 }
 
-// batch is Storage.Locked for small, frequent batches.
+// batch runs do under the engine lock, like Storage.Locked, but ends the batch itself instead of waking a loop. It
+// suits small, frequent batches.
 func (s *Server) batch(do func()) {
 	s.storage.Lock(false)
 	do()
@@ -69,7 +71,7 @@ func (s *Server) batch(do func()) {
 	s.storage.Commit()
 }
 
-// endBusy lets those go on who wait for a command that will not end any more.
+// endBusy releases, at exit, the goroutines that wait for a suspended command, which will never finish.
 func (s *Server) endBusy() {
 	s.engine.Lock()
 	defer s.engine.Unlock()

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// workers are the engine's engine.Workers.
+// workers implements engine.Workers: it runs the engine's background goroutines.
 type workers struct {
 	s       *Server
 	running sync.WaitGroup
