@@ -29,27 +29,28 @@ import (
 	"valkey/server/engine/waiting"
 )
 
-// Server is what a node needs of the server that it is part of. All of it is called under the engine lock.
+// Server is what a Node needs from the data server that it runs in. All methods are called under the engine lock.
 type Server interface {
-	// Follow makes the server a replica of another primary than now, and Promote a primary. moved says that the
-	// primary is the same node at a new address.
+	// Follow makes the server a replica of a new primary, and Promote makes it a primary. moved means that the primary is
+	// the same node as before, at a new address.
 	Follow(primary configs.HostPort, moved bool)
 	Promote()
-	// Contact is how the server stands with its primary; ok is false on a primary.
+	// Contact reports whether the replication link is up, and when it last carried anything. ok is false on a primary.
 	Contact() (up bool, heardMs clock.Instant, ok bool)
-	// CopyVerdict is whether a replica has accepted its primary's full copy, or when it last refused one.
+	// CopyVerdict reports whether the replica has accepted a full sync from its primary. refusedMs is when it last refused
+	// a full sync that would lose data, or 0.
 	CopyVerdict() (accepted bool, refusedMs clock.Instant)
-	// Loading reports whether data is being loaded, and whether that is a copy that has arrived in full.
+	// Loading reports whether data is being loaded, and whether it comes from a full sync that was received completely.
 	Loading() (loading, received bool)
-	// Acknowledge has a replica tell its primary its offset.
+	// Acknowledge makes a replica report its replication offset to its primary.
 	Acknowledge()
-	// Fail stops the server, which cannot go on.
+	// Fail stops the server because of a fatal error.
 	Fail(err error)
 }
 
-// SlotMover is what a node needs of the mover of its slots. It is called under the engine lock.
+// SlotMover is what a Node needs from the code that runs atomic slot migrations. It is called under the engine lock.
 type SlotMover interface {
-	// Jobs returns the atomic migrations, to be read.
+	// Jobs returns the atomic migrations, for reading only.
 	Jobs() *slotjob.Jobs
 	// Review ends the jobs that a new topology has completed or made impossible.
 	Review()
@@ -57,58 +58,72 @@ type SlotMover interface {
 
 // Shard is what a node of a strict cluster needs of its shard. It is called under the engine lock.
 type Shard interface {
-	// Standing is what the node shows of the shard.
+	// Standing returns the shard's slot map and this server's role in the shard, for the node to announce.
 	Standing() core.Shard
-	// Dispute says that another shard claims some of its slots.
+	// Dispute reports that the given shard claims slots that are in this shard's map.
 	Dispute(shard string)
 }
 
 // Options are what Open needs.
 type Options struct {
-	Context context.Context // until the server stops
+	// Context ends when the server stops.
+	Context context.Context
 	Config  *configs.Config
 	Engine  *engine.Engine
 	Router  *routing.Router
 	Mover   SlotMover
-	Shard   Shard // It is nil outside a strict cluster.
-	Server  Server
-	FS      vfs.FS
-	Log     *shell.Log
-	TLS     *shell.Certificates
-	Wake    func() // has the server end a batch soon; called without the engine lock
-	Seed    uint64 // unpredictable: the node's ID is drawn from it
+	// Shard is nil outside a strict cluster.
+	Shard  Shard
+	Server Server
+	FS     vfs.FS
+	Log    *shell.Log
+	TLS    *shell.Certificates
+	// Wake makes the server's event loop finish a batch soon. It is called without the engine lock.
+	Wake func()
+	// Seed must be unpredictable, because a new node's ID is drawn from it.
+	Seed uint64
 }
 
-// Node is this server's membership of a cluster. Its fields are guarded by the engine lock.
+// Node connects this server to a cluster: it runs the core rules and carries out their actions. Its fields are guarded
+// by the engine lock.
 type Node struct {
 	Options
 	rules    *core.Node
 	settings core.Settings
 	faults   routing.Faults
 	seen     observed
-	pinned   bool // see Pin
+	// pinned is set once a module has forbidden failover and replica migration; see Pin.
+	pinned bool
 
 	file      nodesFile
 	listeners []net.Listener
 	links     map[core.LinkID]*link
-	unsent    []*link // that have packets which their writers have not been given
-	lastIn    core.LinkID
-	overflows int64 // links that were closed for their send buffer
+	// unsent lists the links with packets that have not yet been handed to their writer goroutines.
+	unsent []*link
+	lastIn core.LinkID
+	// overflows counts the links that were closed for exceeding cluster-link-sendbuf-limit.
+	overflows int64
 
-	linksIn, linksOut atomic.Int64 // that were established; their goroutines count them
+	// linksIn and linksOut count the links established so far. The links' goroutines update them without the lock.
+	linksIn, linksOut atomic.Int64
 
-	linked   context.Context // outlasts Context by the farewell
-	unlink   context.CancelFunc
-	warnedMs atomic.Int64 // when a link's fault was last logged as a warning
+	// linked is the parent context of all links. It outlives Context, so that Close can still send the last packets.
+	linked context.Context
+	unlink context.CancelFunc
+	// warnedMs is when a link error was last logged as a warning.
+	warnedMs atomic.Int64
 
-	awaitedSave uint64 // the latest that a client waits for; 0 for none
+	// awaitedSave is the serial of the latest nodes file save that a client waits for, or 0.
+	awaitedSave uint64
 
-	tickedMs clock.Instant // 0 until the node has joined the bus
-	stirred  bool          // an action has changed the server, and not only the bus
-	running  sync.WaitGroup
+	// tickedMs is the time of the last tick. It is 0 until the node has joined the bus.
+	tickedMs clock.Instant
+	// stirred is set when an action has changed the server, and not only the bus. locked then wakes the event loop.
+	stirred bool
+	running sync.WaitGroup
 }
 
-// Open reads the nodes file or makes one, and gives the server its role and the engine its topology.
+// Open reads or creates the nodes file, and then sets the server's role and the engine's topology from it.
 func (n *Node) Open(o Options) error {
 	n.Options, n.links = o, map[core.LinkID]*link{}
 	n.linked, n.unlink = context.WithCancel(context.WithoutCancel(o.Context))
@@ -146,9 +161,9 @@ func (n *Node) Open(o Options) error {
 	return nil
 }
 
-// BeginLoading joins the bus for the load at the start, unless the node is a primary whose replicas could elect a
+// BeginLoading joins the bus before the startup load, unless the node is a primary whose replicas could elect a
 // successor. Such a primary stays silent, as in Valkey, so that a replica takes over if the load outlasts the node
-// timeout. It takes the engine lock.
+// timeout. BeginLoading takes the engine lock.
 func (n *Node) BeginLoading() {
 	n.locked(func() {
 		if len(n.Report().View().Myself.Replicas) == 0 || n.Shard != nil {
@@ -157,7 +172,7 @@ func (n *Node) BeginLoading() {
 	})
 }
 
-// Begin says that the data is loaded. It runs under the engine lock.
+// Begin tells the node that the startup load has ended, and joins the bus if necessary. It runs under the engine lock.
 func (n *Node) Begin() {
 	n.seen.loaded, n.seen.dirty = true, n.Engine.Keyspace.Dirty()
 	n.reconcile()
@@ -166,16 +181,17 @@ func (n *Node) Begin() {
 	}
 }
 
-// Poll has the rules look at the server now.
+// Poll makes the rules check the server's state now, without waiting for the next tick.
 func (n *Node) Poll() { n.step(core.Poll{}) }
 
-// AwaitsReplicas reports whether this primary has restarted, and serves no client until its replicas have seen a copy.
+// AwaitsReplicas reports whether this primary has restarted, and refuses clients until the replicas that are ahead of
+// it have accepted or refused a full sync.
 func (n *Node) AwaitsReplicas() bool { return n.rules.AwaitsReplicas() }
 
 // Yielding reports whether a replica may be about to replace this primary.
 func (n *Node) Yielding() bool { return n.rules.Yielding() }
 
-// MayName reports whether this primary may tell a replica to take over at its exit.
+// MayName reports whether this primary, when it shuts down, may tell the replica with the ID heir to take over.
 func (n *Node) MayName(heir string) bool { return n.rules.MayName(n.now(), heir) }
 
 // DelaysExit reports whether a shutdown should wait for the end of a slot move, or for a replica to learn of it.
@@ -188,14 +204,15 @@ func (n *Node) join() {
 		n.step(core.Moved{})
 	}
 	n.tickedMs = n.Engine.Now() - core.TickMs
-	n.running.Go(n.keepFile) // the Node's, see Close; ends with the context
+	n.running.Go(n.keepFile) // Close waits for this goroutine, which ends with Context.
 	for _, ln := range n.listeners {
-		n.running.Go(func() { n.accept(ln) }) // likewise; ends with the listener
+		n.running.Go(func() { n.accept(ln) }) // Close waits for this goroutine, which ends when ln is closed.
 	}
 }
 
-// reconcile compares the keys with the slots: after a load, and after a promotion, since the old primary may have died
-// before it passed on that it had lost a slot.
+// reconcile tells the rules which slots have keys here, so that they can compare that with slot ownership. It runs
+// after the startup load, and after a promotion, since the old primary may have died before it replicated the loss of a
+// slot.
 func (n *Node) reconcile() {
 	var withKeys topology.Slots
 	for s := range slot.Count {
@@ -206,8 +223,8 @@ func (n *Node) reconcile() {
 	n.step(core.Loaded{WithKeys: &withKeys})
 }
 
-// Close saves the node's state and waits for its goroutines, once the context has ended. It takes the engine lock.
-// After an exit that is not orderly, the other nodes take this one to have crashed.
+// Close saves the node's state and waits for its goroutines. Context must have ended. Close takes the engine lock.
+// Unless orderly is set, the other nodes treat the exit as a crash.
 func (n *Node) Close(orderly bool) {
 	n.Engine.Lock()
 	last := n.rules.Snapshot()
@@ -225,7 +242,7 @@ func (n *Node) Close(orderly bool) {
 	n.file.close()
 }
 
-// sayFarewell returns when the last packets are written, or after farewellMax.
+// sayFarewell sends the pongs that announce an orderly exit. It returns when they are written, or after farewellMax.
 func (n *Node) sayFarewell() {
 	n.Engine.Lock()
 	for _, s := range n.rules.Farewell() {
@@ -240,11 +257,11 @@ func (n *Node) sayFarewell() {
 	}
 }
 
-// tickSlackMs is how early or late a tick may be, so that the server's own tick brings it and no second timer wakes.
+// tickSlackMs is how early or late a tick may be. The slack lets it share the server's tick, without a second timer.
 const tickSlackMs = core.TickMs / 10
 
-// Tend runs at the end of each of the server's batches, and returns when it has to run next at the latest; 0 for no
-// such time. What the batch has published leaves here, together.
+// Tend runs at the end of each of the server's batches, and sends together all messages that the batch has published.
+// It returns the latest time at which it must run again, or 0 for no deadline.
 func (n *Node) Tend(nowMs clock.Instant) (nextMs clock.Instant) {
 	if !n.joined() || n.Context.Err() != nil {
 		return 0
@@ -269,8 +286,8 @@ func (n *Node) Tend(nowMs clock.Instant) (nextMs clock.Instant) {
 	return n.tickedMs + core.TickMs + tickSlackMs
 }
 
-// locked runs f under the engine lock, also while a script has yielded, unless the server is stopping. Only if f has
-// changed the server does that end a batch, which would cost more than a ping does.
+// locked runs f under the engine lock, even while a script has yielded, unless the server is stopping. It wakes the
+// event loop only if f has changed the server, because a wake-up costs more than handling a ping.
 func (n *Node) locked(f func()) {
 	n.Engine.Lock()
 	n.Engine.Begin(clock.Read())
@@ -285,7 +302,7 @@ func (n *Node) locked(f func()) {
 	}
 }
 
-// post is step for those who do not hold the engine lock.
+// post is step for callers that do not hold the engine lock.
 func (n *Node) post(e core.Event) { n.locked(func() { n.step(e) }) }
 
 func (n *Node) step(e core.Event) { n.perform(n.rules.Step(n.now(), e)) }
@@ -303,7 +320,7 @@ func (n *Node) perform(actions []core.Action) {
 	n.transmit()
 }
 
-// enact is perform that leaves packets with their links, unsent.
+// enact carries out actions like perform, but leaves outgoing packets queued on their links.
 func (n *Node) enact(actions []core.Action) {
 	promoted := false
 	for _, action := range actions {
@@ -330,7 +347,7 @@ func (n *Node) enact(actions []core.Action) {
 			promoted = true
 		case core.Flush:
 			n.Engine.Keyspace.FlushAll(n.Config.LazyfreeLazyUserFlush)
-			n.Engine.Effects.RecordWords("FLUSHALL") // or the append-only file would bring the keys back
+			n.Engine.Effects.RecordWords("FLUSHALL") // Without this record, the AOF would bring the keys back.
 			n.Engine.Storage.Flushed()
 		case core.Route:
 			n.Router.SetTopology(a.View)

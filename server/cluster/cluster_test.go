@@ -36,7 +36,8 @@ func TestPacketsAreReadUpToTheLimit(t *testing.T) {
 	}
 }
 
-// TestPacketsKeepTheirOrder fills a socket, so that some are written at once, some in part, and some by the writer.
+// TestPacketsKeepTheirOrder fills a socket, so that some packets are written directly, some partly, and some by the
+// writer goroutine.
 func TestPacketsKeepTheirOrder(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -69,7 +70,7 @@ func TestPacketsKeepTheirOrder(t *testing.T) {
 	if l.queuedBytes.Load() == 0 {
 		t.Fatal("the socket has taken everything")
 	}
-	go l.write(conn) // ends with the test
+	go l.write(conn) // The goroutine ends with the test.
 	send(100)
 	got := make([]byte, len(want))
 	if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, want) {

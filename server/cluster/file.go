@@ -17,21 +17,25 @@ import (
 
 const (
 	nodesFileMode = 0o644
-	complaintMs   = 30_000 // between warnings about the same trouble
+	complaintMs   = 30_000 // minimum interval between warnings about the same problem
 )
 
 // nodesFile is nodes.conf on the disk.
 type nodesFile struct {
 	fs   vfs.FS
 	name string
-	home *configs.Config // has only the folder that the server was started in
-	lock vfs.File        // beside the file, which every save replaces
+	// home holds only the directory that the server was started in, against which a relative name is resolved.
+	home *configs.Config
+	// lock is a separate lock file, because every save replaces the nodes file itself.
+	lock vfs.File
 
-	next    chan core.Save // the latest that waits
-	written chan uint64    // holds the serial on the disk; whoever has taken it may write
+	// next holds the latest save that has yet to be written.
+	next chan core.Save
+	// written holds the serial of the save on disk. It is also a mutex: only the goroutine that took the value may write.
+	written chan uint64
 }
 
-// open takes the file for this process and reads it. It returns nil if there is none, or an empty one.
+// open locks the nodes file for this process and parses it. It returns nil if the file is missing or empty.
 func (f *nodesFile) open(fsys vfs.FS, c *configs.Config) (stored *nodesfile.File, err error) {
 	f.fs = fsys
 	f.name = c.ClusterConfigFile
@@ -72,9 +76,9 @@ func (f *nodesFile) path() string {
 	return shell.PathInDir(f.home, f.name)
 }
 
-func (f *nodesFile) close() { _ = f.lock.Close() } // nothing was written
+func (f *nodesFile) close() { _ = f.lock.Close() } // Nothing was written to the lock file.
 
-// schedule hands a save to keepFile in place of one that still waits. Only the holder of the engine lock calls it.
+// schedule hands save to keepFile, replacing any save that is still queued. The caller must hold the engine lock.
 func (f *nodesFile) schedule(save core.Save) {
 	select {
 	case <-f.next:
@@ -83,7 +87,7 @@ func (f *nodesFile) schedule(save core.Save) {
 	f.next <- save
 }
 
-// write makes a save durable, unless a later one already is.
+// write makes save durable, unless a later save already is.
 func (f *nodesFile) write(save core.Save) (err error) {
 	serial := <-f.written
 	if save.Serial > serial {

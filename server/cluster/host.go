@@ -18,7 +18,8 @@ func (n *Node) Publish(channel, message []byte, shard bool) {
 	n.publish(core.Published{Channel: channel, Payload: message, Shard: shard})
 }
 
-// PublishToOtherShards is Publish for a message that this node's replicas get with the stream.
+// PublishToOtherShards is like Publish, but skips this node's shard, whose replicas get the message in the replication
+// stream.
 func (n *Node) PublishToOtherShards(channel, message []byte) {
 	n.publish(core.Published{Channel: channel, Payload: message, Streamed: true})
 }
@@ -29,7 +30,7 @@ func (n *Node) publish(p core.Published) {
 		return
 	}
 	now := n.now()
-	now.Busy = true // the caller may be a script
+	now.Busy = true // The caller may be a script, so role changes and key deletions must wait.
 	n.enact(n.rules.Step(now, p))
 }
 
@@ -39,12 +40,13 @@ func (n *Node) SendForModule(m topology.ModuleMessage) (ok bool) {
 		return false
 	}
 	now := n.now()
-	now.Busy = true // the caller may be in a transaction
+	now.Busy = true // The caller may be in a transaction, so role changes and key deletions must wait.
 	n.enact(n.rules.Step(now, core.ModuleSent(m)))
 	return true
 }
 
-// Pin takes effect with the next tick.
+// Pin keeps this node, as a replica, from taking over or migrating to another primary. It takes effect at the next
+// tick.
 func (n *Node) Pin() { n.pinned = true }
 
 // Order carries out a subcommand of CLUSTER.
@@ -64,14 +66,15 @@ func (n *Node) SaveNodes() error {
 	return nil
 }
 
-// AwaitSave returns a check of whether all that the node has promised so far is in the nodes file.
+// AwaitSave returns a function that reports whether all changes so far to this node's vote, epoch, role and slots have
+// reached the nodes file.
 func (n *Node) AwaitSave() (saved func() bool) {
 	serial := n.rules.Promised()
 	n.awaitedSave = serial
 	return func() bool { return n.rules.Durable(serial) }
 }
 
-// report adds what only the shell knows.
+// report extends core.Report with the link statistics that only the shell knows.
 type report struct {
 	core.Report
 	n *Node
@@ -84,10 +87,10 @@ func (r report) Info() string {
 		r.Report.Info(), r.n.overflows, r.n.linksIn.Load(), r.n.linksOut.Load())
 }
 
-// Report is how the node stands.
+// Report returns read access to the node's state, for CLUSTER INFO, NODES and the like.
 func (n *Node) Report() routing.Report { return report{n.rules.Report(), n} }
 
-// resetStats starts the counts of CLUSTER INFO again.
+// resetStats zeroes the counters of CLUSTER INFO.
 func (n *Node) resetStats() {
 	n.rules.ResetStats()
 	n.overflows = 0
@@ -107,13 +110,13 @@ func (r report) Links() (links []routing.Link) {
 	return links
 }
 
-// The values of routing.Faults.DropType that are no type.
+// Special values of routing.Faults.DropType, which otherwise holds a message type.
 const (
 	dropNone = -1
 	dropAll  = -2
 )
 
-// Impair changes DEBUG's switches.
+// Impair applies change to the faults that DEBUG injects into the bus.
 func (n *Node) Impair(change func(*routing.Faults)) {
 	change(&n.faults)
 	n.Configure()

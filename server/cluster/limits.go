@@ -3,13 +3,16 @@ package cluster
 import "time"
 
 const (
-	packetBytesMax    = 4 << 20 // of a packet that carries no client's message
-	publishedBytesMax = 1 << 30 // of a channel and a message together
-	linksMax          = 1 << 15 // connections of the bus
+	packetBytesMax = 4 << 20 // packetBytesMax limits a packet that carries no Pub/Sub or module message.
+	// publishedBytesMax limits a Pub/Sub message together with its channel, or a module's message.
+	publishedBytesMax = 1 << 30
+	linksMax          = 1 << 15 // linksMax is the number of bus connections at which no more are accepted.
 	nodesFileBytesMax = 64 << 20
 
-	linkBufferBytes = 16 << 10 // in each direction; a ping among 1,000 nodes fits
-	batchMax        = 64       // messages that take the engine lock together
+	// linkBufferBytes is the size of a link's read and write buffers. A ping in a cluster of 1,000 nodes fits.
+	linkBufferBytes = 16 << 10
+	batchMax        = 64 // batchMax is the most messages that are handled in one hold of the engine lock.
 
-	farewellMax = 200 * time.Millisecond // by which a node that does not read can delay an exit
+	// farewellMax is the longest that a peer that does not read can delay this node's exit.
+	farewellMax = 200 * time.Millisecond
 )

@@ -21,18 +21,25 @@ import (
 
 // link is one connection of the bus: a goroutine reads it, and another one writes it.
 type link struct {
-	id     core.LinkID
-	ctx    context.Context // until it is closed
+	id core.LinkID
+	// ctx ends when the link is closed.
+	ctx    context.Context
 	cancel context.CancelFunc
 
-	tls     *tls.Config   // nil for a plain one
-	timeout time.Duration // for connecting, and again for the handshake of TLS
+	// tls is nil for a link without TLS.
+	tls *tls.Config
+	// timeout limits the dial and, separately, the TLS handshake.
+	timeout time.Duration
 
-	plain atomic.Pointer[sockets.QuietConn] // once it is connected, unless it has TLS
+	// plain is the connection, for writeAtOnce. It is nil until the link is connected, and always nil with TLS.
+	plain atomic.Pointer[sockets.QuietConn]
 
-	unsent      net.Buffers      // guarded by the engine lock
-	queue       chan net.Buffers // all packets that wait for the writer, as one element; filled under the engine lock
-	queuedBytes atomic.Int64     // of both, and of those being written
+	// unsent holds the packets that have not been handed to the writer yet. It is guarded by the engine lock.
+	unsent net.Buffers
+	// queue holds all packets that wait for the writer, as a single element. It is filled under the engine lock.
+	queue chan net.Buffers
+	// queuedBytes is the total size of the packets in unsent, in queue, and being written.
+	queuedBytes atomic.Int64
 }
 
 func (n *Node) newLink(id core.LinkID) *link {
@@ -41,7 +48,8 @@ func (n *Node) newLink(id core.LinkID) *link {
 	l.timeout = max(time.Duration(n.settings.NodeTimeoutMs)*time.Millisecond, time.Second)
 	if n.Config.TlsCluster {
 		l.tls = n.TLS.Loaded().Client
-		if id < 0 { // a certificate is the bus's only password, whatever tls-auth-clients says
+		// Inbound links need a client certificate whatever tls-auth-clients says: the bus has no other authentication.
+		if id < 0 {
 			l.tls = n.TLS.Loaded().Server.Clone()
 			l.tls.ClientAuth, l.tls.SessionTicketsDisabled = tls.RequireAndVerifyClientCert, true
 		}
@@ -63,7 +71,7 @@ func (n *Node) dial(d core.Dial) {
 	if source := net.ParseIP(n.Config.BindSourceAddr); source != nil {
 		dialer.LocalAddr = &net.TCPAddr{IP: source}
 	}
-	n.running.Go(func() { // the Node's, see Close; ends with the link
+	n.running.Go(func() { // Close waits for this goroutine, which ends with the link.
 		conn, err := dialer.DialContext(l.ctx, "tcp", net.JoinHostPort(d.Host, strconv.Itoa(d.Port)))
 		if err != nil {
 			n.post(core.Closed{Link: l.id, Refused: errors.Is(err, syscall.ECONNREFUSED)})
@@ -85,8 +93,8 @@ func (n *Node) send(s core.Send) {
 	l.queuedBytes.Add(int64(len(s.Packet)))
 }
 
-// writeAtOnce writes a lone short packet as far as the socket takes it, unless the writer has any. Waking the writer
-// would cost more than the write.
+// writeAtOnce writes a single short packet directly, as far as the socket accepts it without blocking. Waking the
+// writer goroutine would cost more than the write. It does nothing if other packets are queued on the link.
 func (l *link) writeAtOnce() {
 	conn, packet := l.plain.Load(), l.unsent[0]
 	if conn == nil || l.queuedBytes.Load() != int64(len(packet)) || len(packet) > linkBufferBytes {
@@ -115,7 +123,7 @@ func (n *Node) transmit() {
 	n.unsent = slices.Delete(n.unsent, 0, len(n.unsent))
 }
 
-// emptyQueueBytes is what Valkey counts for a send buffer that holds nothing.
+// emptyQueueBytes is the size that Valkey reports for an empty send buffer.
 const emptyQueueBytes = 48
 
 // closeOverflowing enforces cluster-link-sendbuf-limit. It runs at ticks, so that a burst which the socket takes at
@@ -135,7 +143,8 @@ func (n *Node) closeOverflowing() {
 	}
 }
 
-// complainOf logs what is wrong with a connection: as a warning now and then, since the other end will try again.
+// complainOf logs an error on conn. The other end keeps retrying, so only one line per complaintMs is a warning, and
+// the others are verbose.
 func (n *Node) complainOf(conn net.Conn, what string, err error) {
 	level := session.LogVerbose
 	now := clock.Now()
@@ -146,7 +155,7 @@ func (n *Node) complainOf(conn net.Conn, what string, err error) {
 	n.Log.Line(level, what+" on the cluster bus", session.LogText("addr", conn.RemoteAddr().String()), session.LogErr(err))
 }
 
-// secure makes the handshake of TLS, if the link has it.
+// secure performs the TLS handshake, if the link uses TLS.
 func (l *link) secure(conn net.Conn) (net.Conn, error) {
 	if l.tls == nil {
 		return conn, nil
@@ -167,7 +176,7 @@ func (n *Node) serve(l *link, raw net.Conn) {
 	defer n.post(core.Closed{Link: l.id})
 	conn, err := l.secure(sockets.Quiet(raw))
 	if err != nil {
-		if l.ctx.Err() == nil && !errors.Is(err, io.EOF) { // a probe of the port says nothing
+		if l.ctx.Err() == nil && !errors.Is(err, io.EOF) { // A port probe just closes the connection, and is not logged.
 			n.complainOf(raw, "TLS has failed", err)
 		}
 		l.cancel()
@@ -182,7 +191,7 @@ func (n *Node) serve(l *link, raw net.Conn) {
 	} else {
 		n.linksIn.Add(1)
 	}
-	n.running.Go(func() { l.write(conn) }) // the Node's, see Close; ends with the link
+	n.running.Go(func() { l.write(conn) }) // Close waits for this goroutine, which ends with the link.
 	r := bufio.NewReaderSize(conn, linkBufferBytes)
 	for l.ctx.Err() == nil {
 		if err := n.receiveBatch(l, conn, r); err != nil {

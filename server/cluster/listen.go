@@ -13,7 +13,7 @@ import (
 	"valkey/server/cluster/core"
 )
 
-// acceptPause is the wait after a failed accept, which most likely lacked a file descriptor.
+// acceptPause is the wait after a failed accept, whose likeliest cause is a lack of file descriptors.
 const acceptPause = 100 * time.Millisecond
 
 // Listen opens the bus port on the addresses of bind. Connections wait there until the node joins the bus.
@@ -42,7 +42,7 @@ func (n *Node) Listen() error {
 	return nil
 }
 
-// listeningPort is that of the bus, which stays where it is when port changes.
+// listeningPort returns the port that the bus listens on, which does not change with CONFIG SET port.
 func (n *Node) listeningPort() int64 {
 	if len(n.listeners) == 0 {
 		return n.busPort()
@@ -50,7 +50,8 @@ func (n *Node) listeningPort() int64 {
 	return int64(n.listeners[0].Addr().(*net.TCPAddr).Port)
 }
 
-// listensOn reports whether other nodes can reach the bus at an address, or whether that cannot be told.
+// listensOn reports whether the bus listens on ip. If the machine's addresses cannot be listed, a wildcard listener is
+// assumed to cover ip.
 func (n *Node) listensOn(ip net.IP) bool {
 	own, err := net.InterfaceAddrs()
 	isOwn := err != nil || ip.IsLoopback() || slices.ContainsFunc(own, func(a net.Addr) bool {
@@ -86,7 +87,7 @@ func (n *Node) accept(ln net.Listener) {
 			conn.Close()
 			continue
 		}
-		n.running.Go(func() { n.serve(l, conn) }) // the Node's, see Close; ends with the link
+		n.running.Go(func() { n.serve(l, conn) }) // Close waits for this goroutine, which ends with the link.
 	}
 }
 

@@ -9,16 +9,22 @@ import (
 
 // observed is what the shell remembers of the server between steps.
 type observed struct {
-	loaded  bool  // the load at the start has ended
-	dirty   int64 // Keyspace.Dirty at that time
-	written bool  // it has been different at the end of a batch
+	// loaded is set once the startup load has ended.
+	loaded bool
+	// dirty is Keyspace.Dirty at the end of the startup load.
+	dirty int64
+	// written is set once the data has changed since the startup load.
+	written bool
 
-	offset    int64          // at the last step
-	followers int            // likewise
-	acks      []topology.Ack // reused by each step
+	// offset is the replication offset at the last step.
+	offset int64
+	// followers is the number of connected replicas at the last step.
+	followers int
+	// acks is a buffer that each step reuses.
+	acks []topology.Ack
 }
 
-// now describes the server to the rules.
+// now returns the current time and server state, which the rules take with every step.
 func (n *Node) now() core.Now {
 	e, seen := n.Engine, &n.seen
 	n.noteWrites()
@@ -40,29 +46,32 @@ func (n *Node) now() core.Now {
 		now.CopyAccepted, now.CopyRefusedMs = n.Server.CopyVerdict()
 		loading, received := n.Server.Loading()
 		now.Copying = loading && seen.loaded
-		now.Busy = now.Busy || received // another primary would end the load, and leave the replica empty
+		now.Busy = now.Busy || received // Following another primary would abort the load, and leave the replica empty.
 	}
 	now.Offset = announcedOffset(e.History, isReplica)
 	return now
 }
 
-// noteWrites has to run after every batch, since a save resets Keyspace.Dirty.
+// noteWrites records whether the data has changed since the startup load. It must run after every batch, since a save
+// resets Keyspace.Dirty.
 func (n *Node) noteWrites() {
 	if n.seen.loaded && n.Engine.Keyspace.Dirty() != n.seen.dirty {
 		n.seen.written = true
 	}
 }
 
-// replicationChanged reports whether the rules have to look at replication before the next tick.
+// replicationChanged reports whether the offset or the number of replicas has changed enough that the rules must be
+// polled before the next tick.
 func (n *Node) replicationChanged() bool {
-	if n.Shard != nil { // No election depends on it there.
+	if n.Shard != nil { // A strict cluster has no elections that depend on replication.
 		return false
 	}
 	return n.Engine.History.Offset()-n.seen.offset >= core.AckBytes || len(n.Engine.Repl.Replicas()) != n.seen.followers
 }
 
-// announcedOffset is 0 for a replica that has given up its data for a copy that is not loaded yet. One that has
-// missed a command ranks behind the replicas that have run it.
+// announcedOffset returns the replication offset that the node gossips, by which replicas are ranked in elections. It
+// is 0 for a replica that has dropped its data for an unfinished full sync. After a replicated command has failed here,
+// it stays at that command's offset, so the replicas that ran the command rank higher.
 func announcedOffset(h *repl.History, isReplica bool) int64 {
 	if isReplica && !h.Active() {
 		return 0

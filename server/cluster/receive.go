@@ -13,16 +13,17 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// batch is messages that have come together, and take the engine lock together.
+// batch holds messages that arrived together on a link, and are handled in one hold of the engine lock.
 type batch struct {
 	received []core.Received
-	messages [batchMax]wire.Message // that they point to
+	// messages is the storage that the entries of received point into.
+	messages [batchMax]wire.Message
 }
 
-// batches are shared by the links, of which few receive at a time.
+// batches is a pool shared by all links, since only a few of them receive at any time.
 var batches = sync.Pool{New: func() any { return new(batch) }}
 
-// receiveBatch waits for a packet, reads on while whole ones are buffered, and hands them to the rules.
+// receiveBatch waits for a packet, also reads the complete packets already buffered, and hands them all to the rules.
 func (n *Node) receiveBatch(l *link, conn net.Conn, r *bufio.Reader) error {
 	packet, err := readPacket(r)
 	if err != nil {
@@ -33,18 +34,20 @@ func (n *Node) receiveBatch(l *link, conn net.Conn, r *bufio.Reader) error {
 		m := &b.messages[len(b.received)]
 		invalid := m.Decode(packet)
 		if invalid != nil {
-			_, m.Type, _ = wire.Length([wire.PrefixLength]byte(packet)) // as readPacket has
+			_, m.Type, _ = wire.Length([wire.PrefixLength]byte(packet)) // readPacket has already validated the prefix.
 			n.complainOf(conn, "Dropping an invalid "+m.Type.String()+" packet", invalid)
 		}
 		b.received = append(b.received, core.Received{Link: l.id, Message: m, Bytes: len(packet), Dropped: invalid != nil})
 		if len(b.received) == batchMax || !hasPacket(r) {
 			break
 		}
-		packet, _ = readPacket(r) // which only slices the buffer, so the packets before it stay valid
+		// The packet is buffered, so this cannot fail or refill r, and the earlier packets stay valid.
+		packet, _ = readPacket(r)
 	}
 	n.locked(func() { n.receive(b.received) })
 	for _, received := range b.received {
-		received.Message.Channel, received.Message.Payload = nil, nil // may be long
+		// These may be large, so the pool must not keep them alive.
+		received.Message.Channel, received.Message.Payload = nil, nil
 	}
 	b.received = b.received[:0]
 	batches.Put(b)
@@ -81,8 +84,8 @@ func peekLength(r *bufio.Reader) (int, error) {
 	return length, nil
 }
 
-// readPacket returns a packet that is good until r is filled again. For a long one it takes memory as the bytes come,
-// not as the length promises.
+// readPacket returns a packet that is valid until r's buffer is refilled. For a packet larger than that buffer, it
+// allocates as the bytes arrive rather than trusting the declared length.
 func readPacket(r *bufio.Reader) ([]byte, error) {
 	length, err := peekLength(r)
 	if err != nil {
@@ -90,7 +93,7 @@ func readPacket(r *bufio.Reader) ([]byte, error) {
 	}
 	if length <= r.Size() {
 		packet, err := r.Peek(length)
-		_, _ = r.Discard(len(packet)) // they are buffered
+		_, _ = r.Discard(len(packet)) // Discarding buffered bytes cannot fail.
 		return packet, err
 	}
 	packet := bytes.NewBuffer(make([]byte, 0, r.Size()+bytes.MinRead))

@@ -16,7 +16,7 @@ import (
 
 const busPortOffset = 10000
 
-// basePort is the port for clients that the bus lies above.
+// basePort returns the client port from which the default bus port is derived, by adding busPortOffset.
 func (n *Node) basePort() int64 {
 	if n.Config.TlsCluster {
 		return n.Config.TlsPort
@@ -41,8 +41,8 @@ var (
 		"back that cluster up, and restore it into a strict one")
 )
 
-// checkMode keeps a node from starting in another kind of cluster than it has been in. The rules of either would give
-// up the keys of the other.
+// checkMode refuses to start a strict cluster's node in an ordinary cluster, or the reverse. The rules of either mode
+// would drop the keys that the node acquired in the other.
 func checkMode(stored *nodesfile.File, strict bool) error {
 	for i := range stored.Nodes {
 		line := &stored.Nodes[i]
@@ -59,8 +59,8 @@ func checkMode(stored *nodesfile.File, strict bool) error {
 	return nil
 }
 
-// watchConfig has the directives of the rules take effect at once. Every tick finds changes of those that are not the
-// cluster's own.
+// watchConfig makes changes to the cluster's directives take effect at once. Changes to general directives that the
+// rules also use, such as appendonly, are picked up at the next tick.
 func (n *Node) watchConfig() {
 	n.Config.OnChange(func() error { n.Configure(); return nil },
 		"cluster-announce-ip", "cluster-announce-port", "cluster-announce-tls-port", "cluster-announce-bus-port",
@@ -82,7 +82,7 @@ func (n *Node) Configure() {
 
 func (n *Node) readSettings() core.Settings {
 	c := n.Config
-	bounded := func(v int64) int64 { return min(v, math.MaxInt32) } // so that products do not overflow
+	bounded := func(v int64) int64 { return min(v, math.MaxInt32) } // The cap keeps products of settings from overflowing.
 	return core.Settings{
 		Endpoint: topology.Endpoint{
 			IP:      c.ClusterAnnounceIp,
