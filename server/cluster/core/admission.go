@@ -9,26 +9,29 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// admission turns away the two kinds of node whose messages would destroy data: a member of another cluster, whose
-// claims would take slots and their keys, and a second process with a member's ID. Neither gets an answer, so it takes
-// nothing from this node either.
+// admission rejects the two kinds of node whose messages would destroy data: a node of another cluster, whose slot
+// claims would make this node drop keys, and a clone, which is a second process with a member's ID. Neither gets an
+// answer, so this node's claims cannot affect it either.
 type admission struct {
 	n        *Node
 	warnedMs clock.Instant
 }
 
 const (
-	warningPauseMs = 30_000 // a node that is turned away keeps dialing
-	probeStageMs   = 80     // the least wait for an answer from the old address of a member; a tick ends it
+	// warningPauseMs is the minimum interval between warnings, since a rejected node keeps dialing.
+	warningPauseMs = 30_000
+	// probeStageMs is the minimum wait for an answer from a member's old address, in each stage of a probe (see doubt). It
+	// is checked at ticks.
+	probeStageMs = 80
 )
 
-// admits reports whether a full message may be read, and otherwise closes its link.
+// admits reports whether m, a message with a full header, may be processed. If not, it closes l.
 func (a *admission) admits(l *link, m *wire.Message) bool {
 	n := a.n
 	known := n.known(m.Sender)
 	outsider := n.settings.Strict && !n.directory.admits(known, m)
 	if l.member != nil && !l.member.is(wire.Handshake) && (!outsider || l.member != known) {
-		return true // its first message has decided
+		return true // The link was checked when its first message arrived.
 	}
 	at := senderAddress(l, m)
 	switch {
@@ -41,7 +44,7 @@ func (a *admission) admits(l *link, m *wire.Message) bool {
 		if itself := m.BusPort == n.myself.BusPort && l.remoteIP == l.localIP; l.inbound() && !itself {
 			a.warnOfClone(known, at)
 		}
-		return true // the answer ends its handshake
+		return true // The pong shows the sender its own ID, which ends its handshake.
 	case known == nil && !n.settings.Strict && a.foreign(m):
 		a.warn("The node %s at %s:%d belongs to another cluster and is ignored: joining the two would delete keys. To add "+
 			"it to this one, move its data and run CLUSTER RESET on it.", m.Sender, at.IP, at.Port)
@@ -57,33 +60,34 @@ func (a *admission) admits(l *link, m *wire.Message) bool {
 	return false
 }
 
-// foreign reports whether a stranger belongs to another cluster: it has heard from no member of this one, and has
-// other owners for the slots.
+// foreign reports whether the unknown sender of m belongs to another cluster: it has heard from no member of this
+// cluster, and its view of slot ownership conflicts with this node's.
 func (a *admission) foreign(m *wire.Message) bool {
 	n := a.n
 	heardOfMember := func(g wire.Gossip) bool { return g.PongReceivedSec != 0 && n.known(g.ID) != nil }
 	if !m.Type.Gossips() || n.known(m.Primary) != nil || slices.ContainsFunc(m.Gossip, heardOfMember) {
 		return false
 	}
-	if m.Slots.Empty() { // then it serves only if the nodes that it knows own slots
+	if m.Slots.Empty() { // A sender without slots reports its cluster as up only if other nodes there own slots.
 		return !m.Down && len(m.Gossip) > 0 && n.detector.ok
 	}
 	for s := range m.Slots.All() {
-		if owner := n.owners[s]; owner != nil && !owner.failing() { // a lost primary may be replaced in this way
+		// A new node may claim the slots of a failing primary, to replace it.
+		if owner := n.owners[s]; owner != nil && !owner.failing() {
 			return true
 		}
 	}
 	return false
 }
 
-// linked reports whether both links with a member stand, and it has not been silent for the timeout.
+// linked reports whether the inbound and outbound links with m are both up, and m is neither suspected nor failed.
 func (m *member) linked() bool { return m.in != nil && m.out != nil && m.out.up && !m.failing() }
 
 func (m *member) doubted() bool { return m.rival != wire.Address{} }
 
-// doubt handles a member's ID from a second address. Either the member has moved and left its old links hanging, or the
-// newcomer is a clone. A probe of the old address tells which: first a ping, then a new dial, which the kernel accepts
-// even for a process that is stalled.
+// doubt starts a probe when m's ID arrives from a second address, at. Either m has moved and left its old links
+// hanging, or the newcomer is a clone. Probing the old address tells which: first with a ping, then with a new dial,
+// which the kernel accepts even for a stalled process.
 func (a *admission) doubt(m *member, at wire.Address) {
 	if !m.doubted() {
 		m.rival, m.doubtedMs = at, a.n.now.Ms
@@ -91,7 +95,7 @@ func (a *admission) doubt(m *member, at wire.Address) {
 	}
 }
 
-// tick advances the probes.
+// tick advances the probes that doubt has started.
 func (a *admission) tick() {
 	n := a.n
 	for _, m := range n.members {

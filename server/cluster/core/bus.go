@@ -9,22 +9,27 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// link is a connection. Two nodes have two: each pings on the one that it has dialed.
+// link is a bus connection. Each pair of nodes has two, and each node sends its pings on the link that it dialed.
 type link struct {
-	id                LinkID
-	member            *member // nil while an inbound link's sender is unknown
-	stranger          string  // the ID that such a sender has given
+	id LinkID
+	// member is the node at the other end. It is nil while an inbound link's sender is unknown.
+	member *member
+	// stranger is the ID that an unknown sender has given, while member is nil.
+	stranger          string
 	localIP, remoteIP string
 	createdMs         clock.Instant
 	up                bool
-	answered          bool // a pong has come, so the other end knows who sends light messages here
-	extensible        bool
-	byName            bool // it was dialed by hostname
+	// answered is set once a pong has arrived. The other end then knows who this node is, so light messages, which name no
+	// sender, may be used.
+	answered   bool
+	extensible bool
+	// byName is set if the link was dialed by hostname rather than by IP address.
+	byName bool
 }
 
 func (l *link) inbound() bool { return l.id < 0 }
 
-// traffic counts the packets of one direction.
+// traffic counts the packets sent or received, and their bytes, by message type.
 type traffic struct{ messages, bytes [wire.Types]int64 }
 
 func (t *traffic) count(kind wire.Type, bytes int) {
@@ -34,27 +39,32 @@ func (t *traffic) count(kind wire.Type, bytes int) {
 	}
 }
 
-// bus keeps a link to every member, and holds packets back while a promise is not durable.
+// bus keeps a link to every member. It holds all outgoing packets while a change to this node's vote, epoch, role or
+// slots has yet to be saved (see Node.promise).
 type bus struct {
 	n      *Node
 	links  map[LinkID]*link
 	lastID LinkID
 	ticks  int
 
-	held           []Send
-	heldBytes      int
-	awaited, saved uint64 // serials of saves
-	announcing     bool   // all members get a pong when the step ends
+	held      []Send
+	heldBytes int
+	// awaited is the serial of the Save that packets must wait for, and saved is the latest serial that is durable.
+	awaited, saved uint64
+	// announcing is set if all members are to get a pong at the end of this step.
+	announcing bool
 
-	draft   wire.Message // see message
-	durable wire.Header  // This primary's latest message that waited for no save had this header.
+	// draft is the buffer that the method message reuses.
+	draft wire.Message
+	// durable is the header of this primary's latest message that depended on no pending save; see overtake.
+	durable wire.Header
 	stats   struct{ sent, received traffic }
 }
 
 const (
 	redialsPerTimeout = 20
 	justLostMs        = 5 * TickMs
-	addressWaitMs     = 1000 // for a dial by address, if a dial by name could follow
+	addressWaitMs     = 1000 // addressWaitMs limits a dial by IP address, if the member's hostname could be tried instead.
 	randomPingTicks   = 10
 	randomPingDraws   = 5
 	gossipLeast       = 3
@@ -73,12 +83,12 @@ func (b *bus) tick() {
 		case m.out == nil:
 			b.redial(m)
 		case m.out.byName && m.in != nil:
-			b.close(m.out) // the member has told its address meanwhile
+			b.close(m.out) // The member has connected meanwhile, so its IP address is known.
 		case !m.out.up && !m.out.byName && b.mayHaveMoved(m) && now.MsSince(m.out.createdMs) > min(timeout/4, addressWaitMs):
-			b.close(m.out) // so that its name is tried before it is suspected
+			b.close(m.out) // Give up on the IP address, to try the hostname before the member is suspected.
 		case now.MsSince(m.out.createdMs) > timeout && m.pingSentMs != 0 &&
 			now.MsSince(max(m.pingSentMs, m.heardMs)) > timeout/2:
-			b.close(m.out) // the fault may be the connection's alone
+			b.close(m.out) // Reconnect, since only the connection may be at fault.
 		case m.out.up && m.pingSentMs == 0 && (now.MsSince(m.pongMs) > interval || n.claims.misinformed(m)):
 			b.greet(m.out, wire.Ping)
 		}
@@ -89,7 +99,7 @@ func (b *bus) tick() {
 	}
 }
 
-// pingRandom pings, of a few members, the one that has not answered for longest.
+// pingRandom draws a few members at random, and pings the one whose last pong is oldest.
 func (b *bus) pingRandom() {
 	var oldest *member
 	for range randomPingDraws {
@@ -104,16 +114,18 @@ func (b *bus) pingRandom() {
 	}
 }
 
-// redial dials at every tick while there is reason to expect news, and else a few times in a timeout.
+// redial reconnects to m. It dials at every tick while m's state is likely to change, and otherwise redialsPerTimeout
+// times per node timeout.
 func (b *bus) redial(m *member) {
-	justLost := b.n.now.Ms-m.inboundLostMs < justLostMs // a process that dies may still accept a dial, and reset it
+	justLost := b.n.now.Ms-m.inboundLostMs < justLostMs // A dying process may still accept a dial, and then reset it.
 	urgent := justLost || m.in != nil || b.n.crashWatch.watches(m)
 	if urgent || b.n.now.msSince(m.dialedMs) >= b.n.settings.NodeTimeoutMs/redialsPerTimeout {
 		b.dial(m)
 	}
 }
 
-// dial counts as a ping, so that a member that cannot be reached is timed from the first attempt.
+// dial opens the outbound link to m. A dial counts as a ping, so that the timeout of an unreachable member runs from
+// the first attempt.
 func (b *bus) dial(m *member) {
 	n := b.n
 	host := m.IP
@@ -133,14 +145,16 @@ func (b *bus) dial(m *member) {
 	n.act(Dial{b.lastID, host, m.BusPort})
 }
 
-// mayHaveMoved reports whether every other dial of a member should go to its hostname. A link by name changes no
-// address: it tells the member where this node is, and the member's own ping then tells its address.
+// mayHaveMoved reports whether m is lost and has a hostname, in which case dials alternate between IP address and
+// hostname. A link dialed by hostname changes no address: it tells m where this node is, and m's ping then brings m's
+// new address.
 func (b *bus) mayHaveMoved(m *member) bool {
 	lost := m.in == nil && (m.failing() || m.displaced || m.heardMs == 0)
 	return lost && m.Hostname != "" && m.BusPort != 0 && !isLoopback(cmp.Or(m.IP, b.n.myself.IP))
 }
 
-// isLoopback reports whether an address is one that never moves. Clusters on it often announce names that do not exist.
+// isLoopback reports whether ip is a loopback address. Nodes there never move, and often announce hostnames that do not
+// resolve.
 func isLoopback(ip string) bool {
 	parsed, err := netip.ParseAddr(ip)
 	return err == nil && parsed.IsLoopback()
@@ -171,14 +185,14 @@ func (b *bus) closed(e Closed) {
 	case l.inbound():
 	case e.Refused:
 		b.n.crashWatch.refused(m)
-	case l.answered && b.n.now.Ms-m.dialedMs >= TickMs: // find out at once whether the process has gone
+	case l.answered && b.n.now.Ms-m.dialedMs >= TickMs: // Redial at once, to learn whether the process has gone.
 		b.dial(m)
 	default:
 		m.refusals = 0
 	}
 }
 
-// close accepts nil.
+// close closes l and detaches it from its member. l may be nil.
 func (b *bus) close(l *link) {
 	if l == nil {
 		return
@@ -194,13 +208,14 @@ func (b *bus) close(l *link) {
 	}
 }
 
-// bind makes an inbound link a member's, in place of an older one.
+// bind makes l the inbound link of m, and closes the previous one.
 func (b *bus) bind(l *link, m *member) {
 	b.close(m.in)
 	l.member, m.in = m, l
 }
 
-// adopt binds the link on which a member has spoken while it was a stranger. It pings there again only once answered.
+// adopt gives m, whose handshake has just ended, the newest inbound link on which it spoke while it was still unknown.
+// This cannot wait for m's next ping there, which m sends only after it has got an answer.
 func (b *bus) adopt(m *member) {
 	var latest *link
 	for _, l := range b.links {
@@ -227,7 +242,7 @@ func (b *bus) sever(e Severed) {
 	}
 }
 
-// message makes one with this node's header. It is good until the next call.
+// message returns a message of the given kind with this node's header. It is valid until the next call.
 func (b *bus) message(kind wire.Type) *wire.Message {
 	n := b.n
 	me, head := n.myself, n.myself.head()
@@ -270,7 +285,8 @@ func (b *bus) greeting(l *link, kind wire.Type) *wire.Message {
 	n, m := b.n, b.message(kind)
 	m.Hints |= wire.Extensible
 	m.Marks.Set(wire.InSync, l.member != nil && l.member.toldInSync)
-	if n.handover.agreed && l.member == n.handover.heir && !n.now.Busy { // a script that has begun may still write
+	// A running script may still write, so the offset is not final.
+	if n.handover.agreed && l.member == n.handover.heir && !n.now.Busy {
 		m.Hints |= wire.Paused
 	}
 	m.Gossip = b.gossipFor(l.member)
@@ -280,15 +296,16 @@ func (b *bus) greeting(l *link, kind wire.Type) *wire.Message {
 			Hostname: me.Hostname, Name: me.name, ClientIPv4: me.ClientIPv4, ClientIPv6: me.ClientIPv6, Zone: me.Zone,
 			ClientPort: me.ClientTCPPort, ClientTLSPort: me.ClientTLSPort, ShardID: me.shard, Bans: n.membership.listBans(),
 		}
-		if l.member != nil && l.member.is(wire.ReadsNack) { // Valkey 9.1 would log a warning for every ping
+		// Valkey 9.1 does not know this extension, and would log a warning for every ping.
+		if l.member != nil && l.member.is(wire.ReadsNack) {
 			m.Extensions.Priority = me.priority
 		}
 	}
 	return m
 }
 
-// overtake sends a pong without InSync ahead of the packets that wait for a save. It repeats an earlier header, and so
-// tells nothing that a crash could take back.
+// overtake sends a pong without the InSync mark on l, bypassing the packets that are held for a save. The pong repeats
+// an earlier header, so it reveals nothing that a crash could undo.
 func (b *bus) overtake(l *link) {
 	if b.saved < b.awaited && b.durable.Sender == b.n.myself.id && b.durable.Primary == "" {
 		packet := wire.Encode(&wire.Message{Type: wire.Pong, Header: b.durable})
@@ -297,7 +314,8 @@ func (b *bus) overtake(l *link) {
 	}
 }
 
-// farewell is a pong without ElectsEarly on both links of every member, so that no older packet is read after it.
+// farewell returns the pongs that announce an orderly exit. They lack the ElectsEarly mark, so no replica treats the
+// exit as a crash. Each goes on both links of a member, so that no older packet is read after it.
 func (b *bus) farewell() (last []Send) {
 	for _, member := range b.n.members {
 		for _, l := range member.openLinks() {
@@ -311,10 +329,12 @@ func (b *bus) farewell() (last []Send) {
 	return last
 }
 
-// gossipFor describes a random share of the members, and all suspected ones so that reports reach a quorum soon.
+// gossipFor returns the gossip entries for a message to receiver: a random sample of the members, plus all suspected
+// members so that failure reports reach a quorum soon.
 func (b *bus) gossipFor(receiver *member) []wire.Gossip {
 	n := b.n
-	chosen, others := make([]*member, 0, 8), make([]*member, 0, 64) // on the stack, unless the cluster is large
+	// Both slices stay on the stack, unless the cluster is large.
+	chosen, others := make([]*member, 0, 8), make([]*member, 0, 64)
 	for _, m := range n.members {
 		switch {
 		case m == receiver || m.is(wire.Myself|wire.Handshake|wire.NoAddress):
@@ -341,7 +361,7 @@ func (b *bus) gossipFor(receiver *member) []wire.Gossip {
 	return gossip
 }
 
-// send accepts a nil link.
+// send encodes m and queues it on l. It does nothing if l is nil.
 func (b *bus) send(l *link, m *wire.Message) {
 	if l != nil {
 		b.queue(l, m.Type, wire.Encode(m))
@@ -357,7 +377,7 @@ func (b *bus) queue(l *link, kind wire.Type, packet []byte) {
 	b.held, b.heldBytes = append(b.held, Send{l.id, packet}), b.heldBytes+len(packet)
 }
 
-// peers yields the members that have a link and a name.
+// peers yields the members that have an outbound link and have completed their handshake.
 func (b *bus) peers(yield func(*member) bool) {
 	for _, m := range b.n.members {
 		if m.out != nil && !m.is(wire.Handshake) && !yield(m) {
@@ -373,7 +393,7 @@ func (b *bus) broadcast(m *wire.Message) {
 	}
 }
 
-// inform sends a pong, which asks for no answer, to the members that are wanted.
+// inform sends an unsolicited pong, which needs no answer, to each peer for which wanted returns true.
 func (b *bus) inform(wanted func(*member) bool) {
 	for peer := range b.peers {
 		if wanted(peer) {
@@ -431,7 +451,7 @@ func (b *bus) sendForModule(e ModuleSent) {
 	}
 }
 
-// flush ends a step: packets leave, in their order, unless a promise has yet to become durable.
+// flush releases the queued packets in order at the end of a step, unless they must wait for a save of the nodes file.
 func (b *bus) flush() {
 	if b.announcing {
 		b.announcing = false

@@ -8,24 +8,25 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// claims decides who owns a slot: the primary that claims it in the latest epoch.
+// claims decides who owns each slot: the primary that claims it with the highest config epoch.
 type claims struct {
-	n    *Node
-	lost *topology.Slots // whose keys have to go once the server is not busy; nil for none
+	n *Node
+	// lost holds the slots whose keys must be deleted once the server is not busy, or nil.
+	lost *topology.Slots
 
-	// taken is the Save that records the slots of the last atomic import. Writers wait for it, because a node that
-	// restarts without it deletes the keys of those slots.
+	// taken is the serial of the Save that records the slots of the last atomic import. Writers wait for that save,
+	// because a node that restarts without it deletes the keys of those slots.
 	taken uint64
 }
 
-// fromPrimary applies the greeting of a member that says it is a primary.
+// fromPrimary applies a ping, pong or meet whose sender says that it is a primary.
 func (c *claims) fromPrimary(sender *member, m *wire.Message) {
 	n := c.n
 	promoted := !sender.is(wire.Primary)
 	if promoted {
 		n.makePrimary(sender)
 	}
-	if x := m.Extensions; x != nil && x.ShardID != "" { // the claim is judged by it
+	if x := m.Extensions; x != nil && x.ShardID != "" { // The shard is set first, because apply judges the claim by it.
 		n.setShard(sender, x.ShardID)
 	}
 	if promoted || sender.slots != m.Slots {
@@ -38,14 +39,15 @@ func (c *claims) fromPrimary(sender *member, m *wire.Message) {
 			n.unclaimed[i] &^= b
 		}
 	}
-	// Of two primaries with one epoch, the one with the smaller ID takes a new one.
+	// If two primaries have the same config epoch, the one with the smaller ID takes a new epoch.
 	if me := n.myself; me.is(wire.Primary) && m.ConfigEpoch == me.epoch && me.id < sender.id {
 		c.takeNextEpoch()
 		n.note(Notice, "Node %s has the same config epoch as this one, which moves on to epoch %d", sender, me.epoch)
 	}
 }
 
-// fromReplica applies the greeting of a member that says it is a replica, unless that is older than what is known.
+// fromReplica applies a ping, pong or meet whose sender says that it is a replica. If the message is older than what
+// this node knows, fromReplica ignores it and reports it as stale.
 func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 	n, primary := c.n, c.n.known(m.Primary)
 	if primary == sender {
@@ -53,8 +55,8 @@ func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 	}
 	if !sender.is(wire.Replica) {
 		sameShard := primary != nil && primary.shard == sender.shard
-		// A stale message is accepted if it moves no slots and promotes no node; the next message corrects it. Rejecting
-		// it could go on for ever, since an empty primary may have a later epoch than the primary that it joins.
+		// A stale message is accepted if it moves no slots and promotes no node; the next message corrects it. Otherwise the
+		// sender could be ignored for ever, since an empty primary may have a later epoch than the primary that it joins.
 		changesOwner := sameShard && (sender.slotCount > 0 || primary.is(wire.Replica))
 		switch {
 		case changesOwner && max(sender.epoch, primary.head().epoch) > m.ConfigEpoch:
@@ -92,7 +94,7 @@ func (c *claims) fromReplica(sender *member, m *wire.Message) (stale bool) {
 	return false
 }
 
-// succeed has the slots that are open with a former primary go on with its successor.
+// succeed redirects the slots that are importing from or migrating to former, so that they name its successor.
 func (c *claims) succeed(former, successor *member) {
 	n := c.n
 	var imports, exports int
@@ -134,7 +136,7 @@ func (c *claims) changeTarget(s int, to *member) {
 	c.n.migrating[s], c.n.changed = to, true
 }
 
-// correct tells a member about the owner of slots that it claims.
+// correct sends an UPDATE with owner's epoch and slots to a member whose view of those slots is outdated.
 func (c *claims) correct(to, owner *member) {
 	// Matched by Valkey's test suite: "has old slots configuration, sending an UPDATE message about".
 	c.n.note(Verbose, "Node %s has old slots configuration, sending an UPDATE message about %s", to, owner)
@@ -143,7 +145,7 @@ func (c *claims) correct(to, owner *member) {
 	c.n.bus.send(to.out, m)
 }
 
-// updated applies another node's correction.
+// updated applies an UPDATE message, in which sender reports a third node's newer claim.
 func (c *claims) updated(sender *member, m *wire.Message) {
 	n, owner := c.n, c.n.known(m.About)
 	if owner == nil || owner == n.myself || owner.epoch >= m.Claim.Epoch {
@@ -156,11 +158,12 @@ func (c *claims) updated(sender *member, m *wire.Message) {
 	c.apply(owner, m.Claim.Epoch, &m.Claim.Slots)
 }
 
-// apply gives a primary the slots that its claim wins.
+// apply gives sender those of the claimed slots that it wins at epoch. If this node's shard loses slots, this node
+// drops their keys or becomes sender's replica.
 func (c *claims) apply(sender *member, epoch uint64, claimed *topology.Slots) {
 	n := c.n
 	head, sameShard := n.myself.head(), sender.shard == n.myself.shard
-	var taken topology.Slots // from this node's shard
+	var taken topology.Slots // the slots that sender takes from this node's shard
 	contested := false
 	for s := range sender.slots.All() {
 		n.unclaimed.Add(s)
@@ -201,12 +204,13 @@ func (c *claims) apply(sender *member, epoch uint64, claimed *topology.Slots) {
 	}
 }
 
-// granted reports whether this node has told another to take a slot.
+// granted reports whether this node, as the source of an atomic migration, has allowed the member to take slot s.
 func (c *claims) granted(to *member, s int) bool {
 	return slices.ContainsFunc(c.n.now.Grants, func(g topology.Grant) bool { return g.To == to.id && g.Slots.Has(s) })
 }
 
-// closeTakenSlot ends the migration of a slot that has got a new owner, unless that is a failover at either end.
+// closeTakenSlot clears the migrating or importing state of slot s, which has a new owner, unless the change of owner
+// is a failover in the source's or the target's shard.
 func (c *claims) closeTakenSlot(s int, owner *member, sameShard bool) {
 	n := c.n
 	if target := n.migrating[s]; target != nil && !sameShard {
@@ -223,8 +227,8 @@ func (c *claims) closeTakenSlot(s int, owner *member, sameShard bool) {
 	}
 }
 
-// followOpenSlots handles the open slots that a primary does not claim: it may have succeeded their target, or be their
-// source and have given them up.
+// followOpenSlots updates the migrating and importing slots that sender, a primary, does not claim. sender may have
+// replaced their target in a failover, or it may be their source and have given them up.
 func (c *claims) followOpenSlots(sender *member, epoch uint64, claimed *topology.Slots) {
 	n := c.n
 	for s, target := range n.migrating {
@@ -255,7 +259,7 @@ func (c *claims) takeNextEpoch() {
 	n.announce()
 }
 
-// bumpEpoch makes this node's claim the latest without a vote, unless it is already.
+// bumpEpoch gives this node the highest config epoch without a vote, unless it has that already.
 func (c *claims) bumpEpoch() {
 	n := c.n
 	for _, m := range n.members {
@@ -267,7 +271,7 @@ func (c *claims) bumpEpoch() {
 	}
 }
 
-// reconcile has a primary take the unassigned slots in which it has keys, and drop the keys of others' slots.
+// reconcile makes a primary claim the unassigned slots in which it has keys, and drop its keys in other nodes' slots.
 func (c *claims) reconcile(withKeys *topology.Slots) {
 	n := c.n
 	if !n.myself.is(wire.Primary) || n.settings.Strict {
@@ -300,10 +304,10 @@ func (c *claims) enact() {
 	if c.lost == nil || n.now.Busy {
 		return
 	}
-	for s := range n.myself.slots.All() { // a slot may have come back while the server was busy
+	for s := range n.myself.slots.All() { // A slot may have come back while the server was busy.
 		c.lost.Remove(s)
 	}
-	if n.myself.is(wire.Primary) { // a replica's keys are its primary's business
+	if n.myself.is(wire.Primary) { // A replica leaves the deletion to its primary.
 		n.act(DropKeys{c.lost})
 	}
 	c.lost = nil

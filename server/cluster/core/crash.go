@@ -10,32 +10,39 @@ import (
 
 // crashWatch decides when a replica may hold an early election: one that replaces a crashed primary before the node
 // timeout. Waiting would let the primary restart with all its writes, so the replica must have them all. An early
-// election flags no node as failed, so the cluster is as it would have been if the election is lost.
+// election flags no node as failed, so losing it leaves the cluster unchanged.
 //
-// The primary tells each replica whether it is in sync, and takes that back as soon as the replica lags.
+// The primary tells each replica whether it is in sync, and withdraws that mark as soon as the replica lags.
 type crashWatch struct {
 	n *Node
 
-	offsets [lagTicks]int64 // of this node at its last ticks, the oldest first
-	toldMs  clock.Instant   // when the voters were last told of a replica that lags
+	// offsets holds this node's replication offset at each of the last ticks, oldest first.
+	offsets [lagTicks]int64
+	// toldMs is when this primary last sent its offset to the voters because a replica lagged.
+	toldMs clock.Instant
 
-	acknowledged int64         // the offset that this replica last acknowledged for this purpose
-	explainedMs  clock.Instant // the primary's inboundLostMs in the last crash that was explained in the log
+	// acknowledged is the offset at which acknowledge last made this replica report to its primary.
+	acknowledged int64
+	// explainedMs identifies the last crash that explain has logged, by the primary's inboundLostMs.
+	explainedMs clock.Instant
 }
 
 const (
-	// lagTicks is how long a replica in sync may take to acknowledge a write.
+	// lagTicks is how many ticks a replica may take to acknowledge a write and still count as in sync.
 	lagTicks = 4
-	// lagBytesMax is how far it may trail a primary with an append-only file: about what its socket can receive.
+	// lagBytesMax is how far an in-sync replica may trail a primary that has an AOF: about what the replica's socket can
+	// buffer.
 	lagBytesMax = 256 << 10
-	// AckBytes is how far the offset may move between two steps.
+	// AckBytes is how far the replication offset may advance before the shell must send a Poll, and before a replica
+	// acknowledges it without waiting for a tick.
 	AckBytes = lagBytesMax / 4
 
-	refusalsEnough = 3   // refused dials in a row that count as a crash
-	togetherMs     = 250 // within which a crash ends both the stream and the bus link
-	// blindMs is the longest gap between refusals in which the primary cannot have restarted and served.
+	refusalsEnough = 3 // refusalsEnough is the number of consecutive refused dials that count as a crash.
+	// togetherMs is how close in time the replication link and the bus link must end, for a crash to be the cause.
+	togetherMs = 250
+	// blindMs is the longest gap between refused dials that is too short for the primary to have restarted and served.
 	blindMs = startDelayMs / 2
-	// tellsPerTimeout limits how often a replica that keeps falling behind costs a packet to every voter.
+	// tellsPerTimeout limits how often per node timeout a primary sends a pong to every voter because a replica lags.
 	tellsPerTimeout = 4
 )
 
@@ -52,8 +59,8 @@ func (w *crashWatch) step() {
 	w.acknowledge(AckBytes)
 }
 
-// acknowledge has a replica report its offset once that has moved by some bytes. By itself it reports only every
-// second.
+// acknowledge makes a replica report its offset to its primary once the offset has advanced by at least bytes.
+// Otherwise a replica reports only once a second.
 func (w *crashWatch) acknowledge(bytes int64) {
 	n, primary := w.n, w.n.myself.primary
 	wanted := primary != nil && w.electsEarly(primary) && n.now.Following
@@ -68,7 +75,8 @@ func (w *crashWatch) electsEarly(m *member) bool {
 	return w.n.settings.DetectCrashes && m.marks.Has(wire.ElectsEarly)
 }
 
-// review tells the replicas of a primary when they fall out of sync, and with mayRise when they are in sync again.
+// review tells this primary's replicas when they fall out of sync. If mayRise is set, it also tells them when they are
+// back in sync.
 func (w *crashWatch) review(mayRise bool) {
 	n := w.n
 	for _, r := range n.myself.replicas {
@@ -77,13 +85,13 @@ func (w *crashWatch) review(mayRise bool) {
 			continue
 		}
 		r.toldInSync = inSync
-		for _, l := range r.openLinks() { // so that no older packet is the last one that the replica reads
+		for _, l := range r.openLinks() { // Use both links, so that the replica cannot read an older mark last.
 			if !inSync {
-				n.bus.overtake(l) // clients are answered while the save runs
+				n.bus.overtake(l) // Clients are answered during a save, so this news cannot wait for one.
 			}
 			n.bus.greet(l, wire.Pong)
 		}
-		// The replica may be cut off. The voters learn the offset, and refuse a candidate that is short of it.
+		// The replica may be unreachable, so send the offset to the voters too. They refuse a candidate that is behind it.
 		if !inSync && n.now.msSince(w.toldMs) > n.settings.NodeTimeoutMs/tellsPerTimeout {
 			w.toldMs = n.now.Ms
 			n.bus.inform((*member).votes)
@@ -102,7 +110,8 @@ func (w *crashWatch) keepsUp(replica *member) bool {
 	return acked >= w.offsets[0] && !tooFar
 }
 
-// refused records that a member's machine has refused a dial.
+// refused records that a dial to m was refused. It drops m's InSync mark if m could have restarted and served since it
+// was last checked.
 func (w *crashWatch) refused(m *member) {
 	now := w.n.now.Ms
 	if m.in == nil && now-max(m.refusedMs, m.inboundLostMs) > blindMs {
@@ -115,7 +124,8 @@ func (w *crashWatch) refused(m *member) {
 // gone reports whether nothing has listened at a member's address since its links ended.
 func (m *member) gone() bool { return m.refusals > 0 && m.in == nil }
 
-// watches reports whether a member is this replica's primary, and is gone after calling the replica in sync.
+// watches reports whether m is this replica's primary, has stopped listening while its last message marked this replica
+// as in sync, and is not flagged as failed yet.
 func (w *crashWatch) watches(m *member) bool {
 	return m == w.n.myself.primary && m.gone() && m.marks.Has(wire.InSync) && !m.is(wire.Failed)
 }
@@ -129,7 +139,7 @@ func (w *crashWatch) hasWholeStream() bool {
 	crashed := primary.refusals >= refusalsEnough && n.now.Ms-primary.refusedMs <= blindMs
 	apartMs := n.role.primaryHeardMs() - primary.inboundLostMs
 	endedByCrash := !n.now.Following && max(apartMs, -apartMs) <= togetherMs
-	// A stalled process reads the end of its links late, and may have missed a whole life of the primary.
+	// A stalled process notices closed links late, so the primary may have restarted and crashed again unseen.
 	witnessed := primary.inboundLostMs-n.stalledMs > stallMs
 	return crashed && endedByCrash && witnessed && n.myself.offset >= max(primary.offset, 1)
 }
@@ -170,8 +180,8 @@ func (w *crashWatch) votesEarly(m *member) bool {
 	return m.votes() && w.electsEarly(m) && m.out != nil && m.out.up && !m.failing()
 }
 
-// objection says why a candidate gets no vote in an early election, or "". One refusal is enough here, so that the
-// voter has its evidence by the time that the candidate has counted to refusalsEnough.
+// objection returns why candidate gets no vote in an early election, or "". A voter needs only one refused dial to the
+// primary, so that it has its evidence by the time the candidate has counted refusalsEnough.
 func (w *crashWatch) objection(candidate *member, m *wire.Message) string {
 	switch primary := candidate.primary; {
 	case !w.n.settings.DetectCrashes || !primary.gone():
@@ -184,9 +194,9 @@ func (w *crashWatch) objection(candidate *member, m *wire.Message) string {
 	return ""
 }
 
-// replaced reports whether a member is a primary that has crashed or exited, and has lost its slots to its replica.
-// Until it is flagged, clients see two primaries in its shard. Flagging it costs nothing, since the flag of a node
-// without slots is cleared by its first pong.
+// replaced reports whether m is a primary that has crashed or exited, and whose replica has taken over its slots. Until
+// m is flagged as failed, clients see two primaries in its shard. Flagging it early is harmless, since a node without
+// slots loses the flag with its first pong.
 func (w *crashWatch) replaced(m *member) bool {
 	left := m.heardMs != 0 && m.in == nil && (m.out == nil || !m.out.up)
 	if !w.n.settings.DetectCrashes || !left || !m.is(wire.Primary) || m.votes() {

@@ -10,25 +10,31 @@ import (
 
 // detector finds failed members, and judges whether the cluster can serve.
 type detector struct {
-	n          *Node
-	ok         bool
-	trouble    string        // why it is not, as last logged
-	startedMs  clock.Instant // when the load at the start ended
-	minorityMs clock.Instant // when this node last reached no majority
+	n  *Node
+	ok bool
+	// trouble is why the cluster is down, as last logged.
+	trouble string
+	// startedMs is when the startup load ended.
+	startedMs clock.Instant
+	// minorityMs is when this node was last unable to reach a majority of the voters.
+	minorityMs clock.Instant
 	tickedMs   clock.Instant
 }
 
 const (
-	startDelayMs   = 2000 // in which a restarted primary may hear that it was replaced
+	// startDelayMs is how long a restarted primary waits before serving, so that it can hear whether it was replaced.
+	startDelayMs   = 2000
 	rejoinLeastMs  = 500
 	rejoinMostMs   = 5000
-	reportTimeouts = 2 // for how many node timeouts a report counts
-	undoTimeouts   = 2 // for how many a failed primary is left to its replicas
+	reportTimeouts = 2 // reportTimeouts is how long a failure report stays valid, in node timeouts.
+	// undoTimeouts is how long a primary with slots stays flagged as failed even if it answers, in node timeouts. That
+	// gives its replicas time to take over.
+	undoTimeouts = 2
 )
 
 func (d *detector) tick() {
 	n := d.n
-	// A node that was stopped itself has answers waiting that it has not read: it judges at the next tick.
+	// If this process was stalled, pongs may be waiting unread, so it suspects no member until the next tick.
 	stalled := d.tickedMs != 0 && n.now.msSince(d.tickedMs) > max(n.settings.NodeTimeoutMs/2, 5*TickMs)
 	d.tickedMs = n.now.Ms
 	for _, m := range n.members {
@@ -39,7 +45,7 @@ func (d *detector) tick() {
 	}
 }
 
-// examine suspects a member that has been silent for the timeout, or has been replaced after its end.
+// examine flags m as suspected (PFAIL) if it has been silent for the node timeout, or has gone and been replaced.
 func (d *detector) examine(m *member) {
 	n := d.n
 	if m.is(wire.Myself|wire.Handshake) || m.failing() {
@@ -51,7 +57,7 @@ func (d *detector) examine(m *member) {
 		return
 	}
 	n.note(Notice, "Node %s does not answer, and is suspected (PFAIL)", m)
-	m.flags |= wire.Suspected // which no view shows and no restart keeps
+	m.flags |= wire.Suspected // The flag is in no view and survives no restart, so changed is not set.
 	if n.myself.votes() && (m.votes() || replaced) {
 		n.bus.inform((*member).votes)
 	}
@@ -63,7 +69,7 @@ func (d *detector) expireReports(m *member) {
 	maps.DeleteFunc(m.reports, func(by *member, ms clock.Instant) bool { return ms < oldestMs || !by.votes() })
 }
 
-// reported records a member's report on whether another one is down.
+// reported records or withdraws a failure report: the gossip of member by says whether member about is down.
 func (d *detector) reported(by, about *member, down bool) {
 	if !down || !by.votes() || about.is(wire.Failed) {
 		delete(about.reports, by)
@@ -80,7 +86,7 @@ func (d *detector) reported(by, about *member, down bool) {
 	d.tally(about)
 }
 
-// tally declares a member failed that this node suspects, once a majority of the voters does.
+// tally declares m failed if this node suspects it and a majority of the voters agrees.
 func (d *detector) tally(m *member) {
 	n := d.n
 	if !m.is(wire.Suspected) {
@@ -111,7 +117,7 @@ func (d *detector) markFailed(m *member) {
 	d.n.changed = true
 }
 
-// told believes another node's verdict.
+// told applies a FAIL message, in which another member declares that the node id has failed.
 func (d *detector) told(by *member, id string) {
 	if m := d.n.known(id); m != nil && !m.is(wire.Failed|wire.Myself) {
 		d.n.note(Notice, "Node %s declares that node %s has failed (FAIL)", by, m)
@@ -119,7 +125,7 @@ func (d *detector) told(by *member, id string) {
 	}
 }
 
-// answered takes a member's pong.
+// answered records a pong from m. It clears m's Suspected flag, and its Failed flag where that is allowed.
 func (d *detector) answered(m *member) {
 	n := d.n
 	m.pongMs, m.pingSentMs = n.now.Ms, 0
@@ -143,7 +149,7 @@ func (d *detector) warmingUp() bool {
 	return d.n.myself.is(wire.Primary) && !d.ok && d.n.now.Ms-d.startedMs < startDelayMs
 }
 
-// judge sets the cluster's state.
+// judge decides whether the cluster state is ok or fail, and logs changes.
 func (d *detector) judge() {
 	n := d.n
 	served, reachable := 0, 0
@@ -187,7 +193,8 @@ func (d *detector) judge() {
 	}
 }
 
-// judgeCoverage sets the state of a strict cluster, which only informs: each shard serves whenever it has its lease.
+// judgeCoverage sets the cluster state in a strict cluster: ok if every slot has an owner that has not failed. The
+// state is only informational there, since each shard serves whenever its primary holds the lease.
 func (d *detector) judgeCoverage() {
 	served := 0
 	for _, m := range d.n.members {

@@ -6,30 +6,38 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// Shard is how the server stands in a strict cluster.
+// Shard describes the server's shard in a strict cluster, and the server's role in it.
 type Shard struct {
-	Map    *slotmap.Map // Map is nil until the server has one.
-	Tenure uint64       // Tenure is that of slotmap.Now.
-	Serves bool         // The server holds the lease.
+	// Map is the shard's slot map. It is nil until the server has one.
+	Map *slotmap.Map
+	// Tenure identifies the server's current term as the shard's primary, and is 0 outside one; see slotmap.Now.
+	Tenure uint64
+	// Serves is set while the server holds the strict-mode lease.
+	Serves bool
 }
 
 // directory keeps the roster of a strict cluster, where the bus decides nothing and only tells clients where to go.
-// Sentinels choose a shard's primary, and the shard's map gives it its slots. A wrong entry costs a redirection.
+// Sentinels choose a shard's primary, and the shard's slot map gives it its slots. A wrong entry costs a redirection.
 //
 // Each shard has at most one primary in the roster, its head: the member that has announced itself in the latest epoch.
-// A server takes a new epoch when it is told to lead and when it gains slots. After that it defends its place only
-// while it holds the lease, so the true primary has the last word.
+// A server takes a new epoch when it is told to lead and when it gains slots. After that it outbids a rival's epoch
+// only while it holds the lease, so the true primary wins in the end.
 type directory struct {
 	n *Node
 
-	tenure uint64       // This node has announced this tenure.
-	shown  *slotmap.Map // The roster has the slots of this map for head.
-	head   *member
-	outbid bool // Another node's epoch hides this one's role or slots from a third.
+	// tenure is the latest Shard.Tenure for which this node has announced itself as primary.
+	tenure uint64
+	// shown is the slot map that was last applied to the roster, where its slots were assigned to head.
+	shown *slotmap.Map
+	head  *member
+	// outbid is set when a rival's epoch makes other nodes disregard this node's role or slots. tick then takes a new
+	// epoch.
+	outbid bool
 	lapse  lapse
 }
 
-// admits reports whether a message comes from a node of the same strict cluster. Every greeting names its shard.
+// admits reports whether m comes from a node of the same strict cluster. A ping, pong or meet is judged by its shard
+// ID; any other message needs a known sender.
 func (d *directory) admits(known *member, m *wire.Message) bool {
 	cluster := slotmap.ClusterOf(d.n.myself.shard)
 	if !m.Type.Gossips() {
@@ -48,7 +56,7 @@ func (d *directory) headOf(shard string) *member {
 	return nil
 }
 
-// enter puts a member into a shard, as a replica of its head if that is known.
+// enter moves m into shard, as a replica of the shard's primary if that is known. m loses its slots and replicas.
 func (d *directory) enter(m *member, shard string) {
 	n := d.n
 	n.moveSlots(m, nil)
@@ -60,7 +68,7 @@ func (d *directory) enter(m *member, shard string) {
 	n.makeReplica(m, d.headOf(shard))
 }
 
-// install makes a member the head of its shard.
+// install makes head the primary of its shard. It gets the former primary's slots, and the others become its replicas.
 func (d *directory) install(head *member) {
 	n, former := d.n, d.headOf(head.shard)
 	if former == head {
@@ -72,7 +80,7 @@ func (d *directory) install(head *member) {
 		n.moveSlots(former, head)
 		n.unclaimed = unclaimed
 		if former != n.myself {
-			former.setOffset(0) // It may be dead, so clients are not sent to it until it speaks again.
+			former.setOffset(0) // The former primary may be dead. Offset 0 keeps clients away until it is heard again.
 		}
 	}
 	for _, m := range n.members {
@@ -86,7 +94,8 @@ func (d *directory) install(head *member) {
 	}
 }
 
-// led takes the news that a member has led its shard in an epoch. It reports whether the member is the head now.
+// led applies the news that m was its shard's primary in epoch. It reports whether m is the shard's primary in the
+// roster afterward.
 func (d *directory) led(m *member, epoch uint64) bool {
 	n, head := d.n, d.headOf(m.shard)
 	switch {
@@ -124,7 +133,8 @@ func (d *directory) greeted(sender *member, m *wire.Message) {
 	}
 }
 
-// claim gives the head of another shard the slots that its claim wins. Only this shard's own map takes a slot from it.
+// claim gives sender, the primary of another shard, the claimed slots that it wins. It never wins a slot that this
+// shard's map owns: only a change of that map gives one up.
 func (d *directory) claim(sender *member, claimed *topology.Slots) {
 	n, own := d.n, new(topology.Slots)
 	if sender.shard == n.myself.shard {
@@ -154,7 +164,7 @@ func (d *directory) claim(sender *member, claimed *topology.Slots) {
 	}
 }
 
-// updated takes another node's reason for not believing this one.
+// updated applies an UPDATE message, which names the rival that another node believes instead of this node.
 func (d *directory) updated(m *wire.Message) {
 	n, about := d.n, d.n.known(m.About)
 	switch {
@@ -166,7 +176,7 @@ func (d *directory) updated(m *wire.Message) {
 	}
 }
 
-// tick answers an outbid, at a pace that two rivals cannot turn into a storm.
+// tick takes a new epoch if this node was outbid. Doing so only once per tick keeps two rivals from flooding the bus.
 func (d *directory) tick() {
 	if d.outbid && d.n.now.Shard.Serves {
 		d.takeEpoch()
@@ -183,7 +193,8 @@ func (d *directory) takeEpoch() {
 	n.claims.takeNextEpoch()
 }
 
-// step brings the roster in line with the server. A load passes through old maps, which must not be announced.
+// step brings the roster in line with the server's role and slot map. It waits for the startup load, which replays old
+// maps that must not be announced.
 func (d *directory) step() {
 	n, me, s := d.n, d.n.myself, d.n.now.Shard
 	if s.Map == nil || n.now.Loading {
@@ -204,7 +215,7 @@ func (d *directory) step() {
 	}
 }
 
-// ownHead returns the head of this node's shard, or nil.
+// ownHead returns the primary of this node's shard, or nil if it is unknown.
 func (d *directory) ownHead() *member {
 	if head := d.n.myself.head(); head.is(wire.Primary) {
 		return head
@@ -212,7 +223,8 @@ func (d *directory) ownHead() *member {
 	return nil
 }
 
-// showSlots gives the head the slots of the map, and sends the clients of given slots to their targets.
+// showSlots applies the slot map to the roster. Owned slots go to this shard's primary, and slots that were given away
+// go to the primary of their target shard, so that clients are redirected there.
 func (d *directory) showSlots() {
 	n, m, head := d.n, d.shown, d.head
 	gained, lost := false, false
@@ -248,7 +260,7 @@ func (d *directory) showSlots() {
 	}
 }
 
-// askOwners pings the other heads, whose pongs fill the gaps in the roster.
+// askOwners pings the other shards' primaries, whose pongs tell who owns the slots that are unassigned here.
 func (d *directory) askOwners() {
 	for peer := range d.n.bus.peers {
 		if peer.is(wire.Primary) && peer.out.up {
@@ -257,13 +269,13 @@ func (d *directory) askOwners() {
 	}
 }
 
-// mayReintroduce reports whether this node may meet a member again that has forgotten it. A shard without slots is
-// forgotten when it is removed, and must stay out.
+// mayReintroduce reports whether this node may send another MEET to m, which has forgotten it. A shard without slots
+// may have been removed from the cluster on purpose, and must stay out.
 func (d *directory) mayReintroduce(m *member) bool {
 	return m.shard == d.n.myself.shard || d.n.myself.head().slotCount > 0
 }
 
-// refusal returns the error for an order that a strict cluster does not take, or nil.
+// refusal returns the error for a CLUSTER subcommand that a strict cluster does not allow, or nil.
 func (d *directory) refusal(verb topology.Verb) error {
 	switch verb {
 	case topology.Meet, topology.Forget:

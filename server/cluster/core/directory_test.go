@@ -12,10 +12,11 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// strictWorld is a strict cluster. The test acts as its sentinels and its streams.
+// strictWorld simulates a strict cluster. The test plays the part of the sentinels and the replication streams.
 type strictWorld struct {
 	*world
-	shards  [][]*machine // The primary of each comes first.
+	// shards lists the machines of each shard, the primary first.
+	shards  [][]*machine
 	tenures uint64
 }
 
@@ -36,7 +37,7 @@ func newStrictWorld(t *testing.T, seed uint64, shards int) *strictWorld {
 
 func (w *strictWorld) addShard(id string, slots *topology.Slots) []*machine {
 	empty := slotmap.Of(slotmap.Record{Shard: id})
-	claim, _ := empty.Claim(slots, 1) // Version 1 is above all of an empty map.
+	claim, _ := empty.Claim(slots, 1) // Version 1 is higher than any version in an empty map.
 	var servers []*machine
 	for range 3 {
 		m := w.addMachine()
@@ -81,7 +82,7 @@ func (w *strictWorld) move(slots *topology.Slots, from, to int) {
 	w.write(to, prepared.Completion())
 }
 
-// directs reports whether a machine sends every slot to the primary of its owner, and knows the servers that run.
+// directs reports whether m routes every slot to the primary of the shard that owns it, and knows all running servers.
 func (w *strictWorld) directs(m *machine) bool {
 	for _, servers := range w.shards {
 		primary := m.view.Node(servers[0].id())
@@ -168,7 +169,7 @@ func TestSlotsThatNoShardClaimsAreNotRedirected(t *testing.T) {
 	w.awaitAgreement("all know of the move", 100)
 	silent := w.shards[2][0]
 	silent.setCut(true)
-	for _, m := range w.shards[1] { // The target returns from old disks.
+	for _, m := range w.shards[1] { // The move's target is restored from old disks.
 		m.shard.Map = before
 		m.step(core.Poll{})
 	}

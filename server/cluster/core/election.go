@@ -9,30 +9,38 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// election is both sides of a vote: a replica's bid for its primary's slots, and a primary's answer.
+// election implements both sides of a failover vote: a replica's bid for its primary's slots, and a voter's answer.
 type election struct {
 	n *Node
 
-	early             bool          // the primary has crashed, and is not flagged as failed; see crashWatch
-	startMs           clock.Instant // when votes are asked for; 0 while there is no bid
+	// early is set if the primary has crashed but is not yet flagged as failed; see crashWatch.
+	early bool
+	// startMs is when this replica will request votes, or did. It is 0 while there is no bid.
+	startMs           clock.Instant
 	rank, primaryRank int
-	epoch             uint64 // in which they were asked for; 0 before
-	quorum            int    // at that time
-	vouched           bool   // only votes with the mark Vouched count; see validity
-	voters, deniers   []*member
+	// epoch is the epoch in which votes were requested, or 0 before the request.
+	epoch uint64
+	// quorum is the number of votes that were needed at the time of the request.
+	quorum int
+	// vouched is set if only votes with the Vouched mark count; see validity.
+	vouched         bool
+	voters, deniers []*member
 
-	defeats int           // bids in a row that were denied
-	retryMs clock.Instant // before which none follows
+	// defeats counts the consecutive bids that were denied.
+	defeats int
+	// retryMs is the earliest time for the next bid.
+	retryMs clock.Instant
 
-	obstacle string // the last one that was logged
+	// obstacle is the last logged reason why this replica cannot take over.
+	obstacle string
 }
 
 const (
 	delayMostMs    = 500
-	delayDivisor   = 30 // of the node timeout
+	delayDivisor   = 30 // delayDivisor divides the node timeout to give the base delay of an election, up to delayMostMs.
 	emptyDelayMs   = 500
 	attemptLeastMs = 2000
-	defeatsMax     = 16 // that lengthen the pause
+	defeatsMax     = 16 // defeatsMax caps how many defeats double the pause between bids.
 )
 
 func (e *election) reset() { *e = election{n: e.n} }
@@ -46,11 +54,11 @@ func (e *election) step() {
 	early := !manual && n.crashWatch.mayStand()
 	automatic := primary != nil && (primary.is(wire.Failed) || early) && !n.settings.NoFailover
 	if primary == nil || !automatic && !manual || n.settings.Pinned {
-		// The bid ends, or the next failure would find this replica waiting for it to run out. Its epoch is for the log.
+		// Drop the bid, or after the next failure this replica would wait for it to expire. The epoch is kept for the log.
 		*e = election{n: n, epoch: e.epoch}
 		return
 	}
-	if early != e.early { // an early election that was lost must not delay the regular one
+	if early != e.early { // A lost early election must not delay the regular one.
 		*e = election{n: n, early: early}
 	}
 	if obstacle := e.unfit(); obstacle != "" && !manual {
@@ -77,12 +85,12 @@ func (e *election) step() {
 	}
 }
 
-// needed is how many votes win. It does not fall during a bid: a voter that drops out of this node's roster may have a
-// successor that is not in the roster yet.
+// needed returns the number of votes that win. It never falls during a bid: a voter that drops out of this node's
+// roster may have a successor that is not in the roster yet.
 func (e *election) needed() int { return max(e.quorum, e.n.electionQuorum()) }
 
-// persistent reports whether the bid is repeated soon after any denial. Such a bid often meets voters that have only
-// just started, or have not seen the crash yet.
+// persistent reports whether the bid is retried soon whatever the reason for a denial. That holds for early elections
+// and for takeovers from a restarted primary, whose voters often have only just started or have not seen the crash yet.
 func (e *election) persistent() bool { return e.early || e.n.handover.automatic }
 
 func (e *election) attemptMs() int64 {
@@ -99,7 +107,7 @@ func (e *election) blocked(obstacle string) {
 	}
 }
 
-// unfit says why this replica must not start an election by itself, or "".
+// unfit returns why this replica must not start an automatic election, or "".
 func (e *election) unfit() string {
 	n, s := e.n, &e.n.settings
 	switch {
@@ -113,17 +121,18 @@ func (e *election) unfit() string {
 	return ""
 }
 
-// wouldLoseData reports whether a replica is empty while one with data could take over.
+// wouldLoseData reports whether the replica m is empty while a sibling with data could take over.
 func (m *member) wouldLoseData() bool {
 	return m.offset == 0 && slices.ContainsFunc(m.primary.replicas, (*member).couldTakeOver)
 }
 
-// precedes reports whether a replica is elected before another one.
+// precedes reports whether replica m ranks ahead of o in an election: by offset, then priority, then ID.
 func (m *member) precedes(o *member) bool {
 	return cmp.Or(cmp.Compare(o.offset, m.offset), cmp.Compare(m.priority, o.priority), byID(m, o)) < 0
 }
 
-// ranks counts the replicas of this shard, and the failed shards, whose elections come before this one.
+// ranks counts the elections that go before this replica's: rank counts its better siblings, and primaryRank the other
+// failed shards with a smaller shard ID.
 func (e *election) ranks() (rank, primaryRank int) {
 	n, me := e.n, e.n.myself
 	for _, m := range me.primary.replicas {
@@ -142,7 +151,8 @@ func (e *election) ranks() (rank, primaryRank int) {
 	return rank, primaryRank
 }
 
-// unrivaled reports whether no other bid can come first: every sibling has seen the failure, so its offset is final.
+// unrivaled reports whether this replica can request votes without delay: it ranks first, and every sibling has seen
+// the primary fail, so the siblings' offsets are final.
 func (e *election) unrivaled() bool {
 	me := e.n.myself
 	unaware := func(m *member) bool { return m != me && !m.is(wire.PrimaryFailed) }
@@ -152,7 +162,7 @@ func (e *election) unrivaled() bool {
 
 func (e *election) delayMs() int64 { return min(e.n.settings.NodeTimeoutMs/delayDivisor, delayMostMs) }
 
-// postpone moves the start back by as much as the ranks have worsened.
+// postpone delays the vote request in proportion to how much this replica's ranks have worsened.
 func (e *election) postpone() {
 	rank, primaryRank := e.ranks()
 	rank, primaryRank = max(rank, e.rank), max(primaryRank, e.primaryRank)
@@ -181,7 +191,7 @@ func (e *election) schedule(manual bool) {
 	n.bus.inform(func(m *member) bool { return m.primary == me.primary })
 }
 
-// ask asks for votes once it is this replica's turn.
+// ask requests votes in a new epoch, once it is this replica's turn.
 func (e *election) ask(manual bool) {
 	n := e.n
 	unrivaled := e.unrivaled()
@@ -207,7 +217,7 @@ func (e *election) ask(manual bool) {
 	switch {
 	case e.early:
 		m.Marks |= wire.Early
-	case manual || unrivaled: // the request may overtake the verdict on its way to a voter
+	case manual || unrivaled: // With unrivaled, the request may reach a voter before the FAIL message does.
 		m.Hints |= wire.ForceAck
 	}
 	n.bus.broadcast(m)
@@ -224,8 +234,8 @@ func (e *election) acknowledged(voter *member, m *wire.Message) {
 	}
 }
 
-// denied gives a bid up once it cannot reach a majority, as after a split vote. The next one follows after a random
-// pause that doubles, so that candidates stop colliding and a hopeless bid does not use up epochs.
+// denied counts a denial, and abandons the bid once it cannot reach a majority, as after a split vote. The next bid
+// follows a random pause that doubles, so that candidates stop colliding and a hopeless bid does not use up epochs.
 func (e *election) denied(voter *member, d wire.Denial) {
 	n := e.n
 	worthRepeating := d.Reason.Passing() || e.persistent()
@@ -248,7 +258,7 @@ func (e *election) denied(voter *member, d wire.Denial) {
 	}
 }
 
-// overtaken gives a bid up whose epoch another primary has reached, so that the next one begins at once.
+// overtaken abandons the bid if the primary by has reached the bid's epoch, so that the next bid can begin at once.
 func (e *election) overtaken(by *member) {
 	if e.epoch != 0 && by.epoch >= e.epoch {
 		// Matched by Valkey's test suite: "Failover election in progress for epoch", "Resetting the election".
@@ -258,8 +268,8 @@ func (e *election) overtaken(by *member) {
 	}
 }
 
-// vote answers a replica's request, on the link that has just carried it: the other one may be down. A refusal is
-// silent to a replica that cannot read one.
+// vote answers candidate's vote request on l, the link that carried it, since the other link may be down. A denial is
+// sent only if the candidate supports AuthNack.
 func (e *election) vote(l *link, candidate *member, m *wire.Message) {
 	n := e.n
 	if candidate.primary == n.myself {
@@ -290,7 +300,7 @@ func (e *election) vote(l *link, candidate *member, m *wire.Message) {
 	}
 }
 
-// objection says why a request gets no vote; the reason is 0 if it gets one.
+// objection returns why candidate's request m gets no vote. reason is 0 if the vote is granted.
 func (e *election) objection(candidate *member, m *wire.Message) (reason wire.Reason, why string) {
 	n := e.n
 	forceAck := m.Hints&wire.ForceAck != 0
@@ -309,7 +319,7 @@ func (e *election) objection(candidate *member, m *wire.Message) (reason wire.Re
 	case !forceAck && !early && !candidate.primary.is(wire.Failed):
 		return wire.PrimaryUp, "its primary has not failed"
 	case candidate.primary == n.myself && (n.now.Deciding || n.claims.misinformed(candidate)):
-		return wire.AlreadyVoted, "a slot move of its shard is being completed" // the candidate soon tries again
+		return wire.AlreadyVoted, "a slot move of its shard is being completed" // This reason makes the candidate retry soon.
 	case m.Marks.Has(wire.Vouched) && candidate.outlived:
 		return wire.NotSafe, "it was down while its primary still ran"
 	case !forceAck && candidate.wouldLoseData():

@@ -26,7 +26,7 @@ const (
 		"ERR The user can assign a config epoch only when the node does not know any other node.")
 )
 
-// Wire errors of a strict cluster.
+// Error replies to the CLUSTER subcommands that a strict cluster does not allow.
 const (
 	errStrictFailover  = resp.Error("ERR Sentinels choose the primaries of a strict cluster: use SENTINEL FAILOVER")
 	errStrictReplicate = resp.Error("ERR A server joins a shard of a strict cluster with REPLICAOF")

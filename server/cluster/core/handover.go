@@ -5,37 +5,48 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// handover is a manual failover, on either side. The primary holds its writers back and tells its final offset; the
-// replica reaches that, and then holds an election without delay.
+// handover is a manual failover (CLUSTER FAILOVER), on either side. The primary pauses writes and announces its final
+// offset; the replica reaches that offset, and then holds an election without delay.
 //
-// A hand-over and the end of an atomic move exclude each other, and the first one goes ahead: the primary agrees only
-// while no move is being decided, and decides none while it is yielding.
+// A hand-over and the last phase of an atomic slot move exclude each other, and whichever begins first goes ahead: the
+// primary agrees only while no move is being decided (Now.Deciding), and decides none while it is yielding.
 type handover struct {
-	n     *Node
-	endMs clock.Instant // The hand-over times out then. It is 0 unless one is running.
+	n *Node
+	// endMs is when the hand-over times out. It is 0 unless one is running.
+	endMs clock.Instant
 
-	heir    *member // on the primary: the replica that asked
-	askedAt int64   // the primary's offset at that time
-	heirAt  int64   // the heir's offset at that time
-	agreed  bool    // the primary holds its writers back for the heir
-	// unwritten says that the request holds only while the primary has taken no write since its start.
+	// heir is, on the primary, the replica that requested the hand-over.
+	heir *member
+	// askedAt is the primary's offset at the time of the request, which the heir should reach before writes pause.
+	askedAt int64
+	// heirAt is the heir's offset at the time of the request.
+	heirAt int64
+	// agreed is set once the primary pauses writes for the heir.
+	agreed bool
+	// unwritten is set if the request is valid only while the primary has taken no write since it started.
 	unwritten bool
-	holding   bool          // as the shell was last told
-	bidMs     clock.Instant // when a replica of this primary last asked for votes
+	// holding is the value of the last HoldWrites action.
+	holding bool
+	// bidMs is when a replica of this primary last requested votes.
+	bidMs clock.Instant
 
-	unasked   bool // on the replica: the request waits until the replica could catch up
-	hasTarget bool // the primary has told its offset
+	// unasked is set on the replica while it delays its request, until couldCatchUp is true.
+	unasked bool
+	// hasTarget is set once the primary has announced its final offset, which is in target.
+	hasTarget bool
 	target    int64
-	ready     bool // the election may begin
-	automatic bool // its kind is afterRestart
+	// ready is set once the election may begin.
+	ready bool
+	// automatic is set if the failover is of the kind afterRestart.
+	automatic bool
 }
 
 type failoverKind int
 
 const (
 	coordinated  failoverKind = iota // CLUSTER FAILOVER
-	forced                           // with FORCE: the primary is not asked
-	afterRestart                     // see restart
+	forced                           // CLUSTER FAILOVER FORCE, which does not ask the primary
+	afterRestart                     // a takeover from a primary that restarted with less data; see restart
 )
 
 func (h *handover) reset() { *h = handover{n: h.n, holding: h.holding, bidMs: h.bidMs} }
@@ -62,7 +73,7 @@ func (h *handover) start(kind failoverKind) {
 	}
 }
 
-// couldCatchUp reports whether this replica could take over soon if its primary held the writers back.
+// couldCatchUp reports whether this replica could take over soon if its primary paused writes.
 func (h *handover) couldCatchUp() bool {
 	n, primary := h.n, h.n.myself.primary
 	return primary != nil && (n.now.Following || n.role.refusesCopy() || n.myself.offset == primary.offset)
@@ -76,7 +87,8 @@ func (h *handover) ask() {
 	n.bus.send(n.myself.primary.out, m)
 }
 
-// requested is a replica's request to its primary. With the mark Unwritten, it holds only for a primary without writes.
+// requested handles, on a primary, a replica's request for a manual failover. A request with the Unwritten mark is
+// valid only while the primary has taken no write since it started.
 func (h *handover) requested(l *link, replica *member, marks wire.Marks) {
 	outranked := marks.Has(wire.Unwritten) && h.heir != nil && h.heir.offset > replica.offset
 	if replica.primary != h.n.myself || outranked {
@@ -87,7 +99,7 @@ func (h *handover) requested(l *link, replica *member, marks wire.Marks) {
 	h.heir, h.heirAt = replica, replica.offset
 	h.agreed = renewed
 	h.unwritten = marks.Has(wire.Unwritten)
-	if !marks.Has(wire.Unsynced) { // a replica that refuses this primary's copy never reaches its offset
+	if !marks.Has(wire.Unsynced) { // A replica that refuses this primary's full sync would never reach the offset.
 		h.askedAt = h.n.myself.offset
 	}
 	// Matched by Valkey's test suite: "Manual failover requested by replica".
@@ -96,7 +108,7 @@ func (h *handover) requested(l *link, replica *member, marks wire.Marks) {
 	h.n.bus.greet(l, wire.Ping)
 }
 
-// objection says why this primary does not hold its writers back for its heir yet, or "".
+// objection returns why this primary does not yet pause writes for the replica that asked to take over, or "".
 func (h *handover) objection() string {
 	switch {
 	case h.n.now.Deciding:
@@ -111,17 +123,17 @@ func (h *handover) objection() string {
 	return ""
 }
 
-// wouldCatchUp reports whether the heir, at its pace since the request, would reach this primary's offset before
-// the timeout. Waiting longer would only use up that time, because the writers keep the heir behind.
+// wouldCatchUp reports whether the heir, at its pace since the request, would reach this primary's current offset
+// before the timeout. If so, delaying the pause only wastes that time, because new writes keep the heir behind.
 func (h *handover) wouldCatchUp() bool {
-	const sampleMs = 3 * TickMs // A shorter time would take one burst for the pace.
+	const sampleMs = 3 * TickMs // A shorter sample could mistake a single burst for the pace.
 	leftMs := h.endMs.MsSince(h.n.now.Ms)
 	spentMs := h.n.settings.ManualTimeoutMs - leftMs
 	gained, behind := h.heir.offset-h.heirAt, h.n.myself.offset-h.heir.offset
 	return spentMs >= sampleMs && gained > 0 && float64(gained)*float64(leftMs) >= float64(behind)*float64(spentMs)
 }
 
-// agree begins to hold the writers back if it is time, and reports whether it has.
+// agree starts pausing writes for the heir if there is no objection. It reports whether this call started the pause.
 func (h *handover) agree() bool {
 	if h.heir == nil || h.agreed || h.objection() != "" {
 		return false
@@ -135,7 +147,7 @@ func (h *handover) yielding() bool {
 	return h.agreed || h.bidMs != 0 && h.n.now.msSince(h.bidMs) <= h.n.settings.ManualTimeoutMs
 }
 
-// paused takes the offset of a member that holds its writers back.
+// paused records the final offset of sender, which has paused writes, if this replica asked it for a hand-over.
 func (h *handover) paused(sender *member) {
 	if h.endMs != 0 && !h.unasked && sender == h.n.myself.primary && !h.hasTarget {
 		h.hasTarget, h.target = true, sender.offset
@@ -151,8 +163,8 @@ func (h *handover) lost(m *member) {
 
 func (h *handover) catchingUp() bool { return h.hasTarget && !h.ready }
 
-// hasReached reports whether this replica has all writes of its primary's clients. An import of slots is not held back,
-// and carries the stream beyond the final offset.
+// hasReached reports whether this replica has all writes of its primary's clients. The offset may exceed target,
+// because a slot import is not paused and keeps extending the replication stream.
 func (h *handover) hasReached() bool {
 	offset := h.n.myself.offset
 	return offset == h.target || offset > h.target && h.n.now.Following
@@ -185,7 +197,7 @@ func (h *handover) step() {
 	}
 }
 
-// cause explains a timeout before which no writer was held back.
+// cause returns, for the log, why a manual failover timed out before writes were paused, or "".
 func (h *handover) cause() string {
 	switch {
 	case h.unasked:

@@ -6,19 +6,21 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// lapseMs is how long slots stay with a head that has stopped claiming them. A move's target claims them far sooner.
+// lapseMs is how long slots stay assigned to a primary that has stopped claiming them. The target of a slot move claims
+// them far sooner.
 const lapseMs = 5000
 
 // lapse finds the slots of a strict cluster that no shard owns, as after a restore of a move's target. Left with their
 // last known owners, they would send clients from one shard to the other for ever.
 type lapse struct {
-	slots   topology.Slots // These have been unclaimed ever since sinceMs.
+	// slots have been unclaimed without interruption since sinceMs.
+	slots   topology.Slots
 	sinceMs clock.Instant
 	dueMs   clock.Instant
 }
 
-// dropLapsed leaves slots without an owner once all heads have been heard, and none has claimed them. While a head is
-// silent it may be their owner, and the former owner can still send clients there.
+// dropLapsed unassigns slots that have been unclaimed for lapseMs, once every other shard's primary has been heard
+// from. A silent primary may be their new owner, and the former owner can still redirect clients to it.
 func (d *directory) dropLapsed() {
 	n, l := d.n, &d.lapse
 	for i, bits := range &n.unclaimed {

@@ -1,10 +1,11 @@
 package core
 
-// Limits of what other nodes, or a disk that hangs, can make a node hold.
+// Limits on the memory that other nodes, or a hanging disk, can make a node use.
 const (
-	membersMax   = 16384    // nodes that are known or being met
-	bansMax      = 16384    // forgotten nodes
-	heldBytesMax = 64 << 20 // packets that wait for a save; beyond it their links are closed
-	textBytesMax = 256      // an announced name
+	membersMax = 16384 // nodes that are known or in a handshake
+	bansMax    = 16384 // forgotten nodes that are still banned
+	// heldBytesMax limits the packets held for a save. Beyond it, a link that queues another packet is closed.
+	heldBytesMax = 64 << 20
+	textBytesMax = 256 // the length of an announced name or address
 	banSecMax    = 1 << 32
 )

@@ -22,37 +22,53 @@ const (
 type machine struct {
 	w        *world
 	name, ip string
-	change   func(*core.Settings) // may be nil
-	skewMs   int64                // of its wall clock
-	gainedMs int64                // by its monotonic clock
+	// change adjusts the node's settings. It may be nil.
+	change func(*core.Settings)
+	// skewMs is how far the machine's wall clock is ahead.
+	skewMs int64
+	// gainedMs is how far the machine's monotonic clock has jumped ahead.
+	gainedMs int64
 
-	node    *core.Node // nil while it is down
-	life    int
-	stopped bool     // as by SIGSTOP
-	backlog []func() // what has come meanwhile
-	cut     bool     // on the smaller side of the network
-	ends    map[core.LinkID]*end
-	lastIn  core.LinkID
+	// node is nil while the process is down.
+	node *core.Node
+	life int
+	// stopped is set while the process is suspended, as by SIGSTOP.
+	stopped bool
+	// backlog holds the events that have arrived while the process was stopped.
+	backlog []func()
+	// cut is set while the machine is on the minority side of a network partition.
+	cut    bool
+	ends   map[core.LinkID]*end
+	lastIn core.LinkID
 
-	deafTo      *machine // It drops that machine's packets.
-	rejectedBy  *machine // That machine's firewall refuses its dials.
-	lateUntilMs int64    // before which no packet of its bus arrives
+	// deafTo is a machine whose packets this one drops.
+	deafTo *machine
+	// rejectedBy is a machine whose firewall refuses this one's dials.
+	rejectedBy *machine
+	// lateUntilMs delays all bus packets from and to this machine until that time.
+	lateUntilMs int64
 
-	disk    []byte
-	parsed  *nodesfile.File // of disk; nil until asked for
-	savedMs int64           // when the latest save is durable
+	disk []byte
+	// parsed caches the parsed form of disk. It is nil until first needed.
+	parsed *nodesfile.File
+	// savedMs is when the latest save becomes durable.
+	savedMs int64
 	saves   int
 
-	view    *topology.View
-	holds   bool
-	dropped int  // slots whose keys it has deleted
-	loading bool // at its start
-	busy    bool // with a script
+	view  *topology.View
+	holds bool
+	// dropped counts the slots whose keys the machine has deleted.
+	dropped int
+	// loading is set during the startup load.
+	loading bool
+	// busy is set while a script runs.
+	busy    bool
 	copying bool
 	replication
 	mover
 
-	shard    core.Shard // It is zero outside a strict cluster.
+	// shard is zero outside a strict cluster.
+	shard    core.Shard
 	disputes []string
 
 	sentPackets, sentBytes int64
@@ -65,7 +81,7 @@ func (w *world) addMachine() *machine {
 	return m
 }
 
-// readdress gives the machine an IP address that none has had.
+// readdress gives the machine an IP address that has never been used.
 func (m *machine) readdress() {
 	w := m.w
 	delete(w.hosts, m.ip)
@@ -112,7 +128,7 @@ func (m *machine) start() {
 	m.mover = mover{jobs: slotjob.New(uint64(m.life))}
 	m.node = core.New(m.instant(), m.settings(), file, w.rand.Uint64())
 	m.step(core.Poll{})
-	m.guarded = guarded && m.primary == source // the data file names where the data came from
+	m.guarded = guarded && m.primary == source // The data file records which primary the data came from.
 	if ip := m.view.Myself.IP; ip != "" && ip != m.ip {
 		m.step(core.Moved{})
 	}
@@ -127,7 +143,7 @@ func (m *machine) start() {
 	m.later(w.ms+w.rand.Int64N(core.TickMs), tick)
 }
 
-// later does something in the machine's process, unless that has ended by then.
+// later schedules do to run in the machine's process at time ms, unless the process has ended by then.
 func (m *machine) later(ms int64, do func()) {
 	life := m.life
 	m.w.at(ms, func() {
@@ -137,7 +153,7 @@ func (m *machine) later(ms int64, do func()) {
 	})
 }
 
-// execute does something in the machine's process, once that runs.
+// execute runs do in the machine's process: at once, or when the stopped process resumes.
 func (m *machine) execute(do func()) {
 	if m.stopped {
 		m.backlog = append(m.backlog, do)
@@ -277,7 +293,7 @@ func (m *machine) perform(actions []core.Action, ordered bool) {
 		case core.Follow:
 			primary := w.hosts[a.Host]
 			if primary == nil {
-				primary = &machine{w: w, view: &topology.View{Myself: new(topology.Node)}} // nobody is there
+				primary = &machine{w: w, view: &topology.View{Myself: new(topology.Node)}} // No machine has that address.
 			}
 			m.follow(primary, m.guarded && a.Moved)
 			m.dialsIP, m.dialsPort = a.Host, a.Port

@@ -11,15 +11,17 @@ import (
 
 // membership is how nodes come to know each other, change their addresses, and are forgotten.
 type membership struct {
-	n    *Node
-	bans map[string]clock.Instant // until when gossip cannot bring a forgotten node back
-	// bannedUntilMs is the end of the others' ban on this node. Until then it sends no MEET that no operator asked for.
+	n *Node
+	// bans maps the ID of a forgotten node to the time until which gossip cannot bring it back.
+	bans map[string]clock.Instant
+	// bannedUntilMs is when the other nodes' ban on this node ends. Until then it sends a MEET only on an operator's
+	// order.
 	bannedUntilMs clock.Instant
 }
 
 const (
 	handshakeLeastMs = 1000
-	clockSkewMs      = 500 // by which another node's time of a pong may lie ahead
+	clockSkewMs      = 500 // clockSkewMs is how far in the future a gossiped pong time may be and still be accepted.
 )
 
 func (s *membership) handshakeMs() int64 { return max(s.n.settings.NodeTimeoutMs, handshakeLeastMs) }
@@ -28,7 +30,7 @@ func (s *membership) tick() {
 	n := s.n
 	now := n.now.Ms
 	maps.DeleteFunc(s.bans, func(_ string, untilMs clock.Instant) bool { return untilMs < now })
-	for _, m := range slices.Backward(n.members) { // which a drop does not disturb
+	for _, m := range slices.Backward(n.members) { // Going backward makes it safe to drop members.
 		oneSided := m.out != nil && m.out.up && m.in == nil && now.MsSince(max(m.inboundLostMs, m.metMs)) > s.handshakeMs()
 		switch {
 		case m.is(wire.Handshake):
@@ -71,7 +73,8 @@ func (s *membership) listBans() (bans []wire.Ban) {
 	return bans
 }
 
-// enroll adds a member at an address and dials it. It returns nil if it cannot.
+// enroll adds a member with the address at, and dials it. It returns nil if the roster is full or the IP address is
+// unusable.
 func (s *membership) enroll(id string, flags wire.Flags, at wire.Address) *member {
 	if len(s.n.members) >= membersMax || clean(at.IP) == "" {
 		return nil
@@ -82,7 +85,7 @@ func (s *membership) enroll(id string, flags wire.Flags, at wire.Address) *membe
 	return m
 }
 
-// clientPorts returns a member's ports in the order of the wire.
+// clientPorts returns pointers to m's two client ports in wire order: the TLS port comes first if the bus uses TLS.
 func (m *member) clientPorts() (port, other *int) {
 	if m.settings.BusTLS {
 		return &m.TLSPort, &m.TCPPort
@@ -120,8 +123,8 @@ func senderAddress(l *link, m *wire.Message) wire.Address {
 	return at
 }
 
-// identify finds the sender of a message, nil for a stranger, and ends a handshake. It reports false if the message
-// must not be read.
+// identify returns the sender of m, or nil if it is unknown or is this node. It also completes a pending handshake on
+// l. ok is false if the message must be ignored.
 func (s *membership) identify(l *link, m *wire.Message) (sender *member, ok bool) {
 	n, expected := s.n, l.member
 	sender = n.known(m.Sender)
@@ -157,17 +160,17 @@ func (s *membership) finishHandshake(l *link, known *member, m *wire.Message) (s
 	met.flags = met.flags&^wire.Handshake | m.Flags&(wire.Primary|wire.Replica)
 	n.bus.adopt(met)
 	n.note(Notice, "Met node %s", met)
-	n.bus.greet(l, wire.Ping) // the other side may have dropped what came before its own handshake ended
+	n.bus.greet(l, wire.Ping) // Ping again: the peer may have ignored what arrived before its own handshake ended.
 	return met, true
 }
 
-// mismatch handles a link on which another node answers than the one that it belongs to. answerer is nil for a
-// stranger, which has most likely been installed in the member's place: the member has failed then. If a known node
-// answers, addresses have been shuffled, and the member has the node timeout to tell its new one.
+// mismatch handles a message on l from a node other than l's member. answerer is nil for an unknown node, which has
+// most likely been installed in the member's place, so the member is declared failed. If a known node answers,
+// addresses have been shuffled, and the member has the node timeout to announce its new address.
 func (s *membership) mismatch(l *link, answerer *member) {
 	n, m := s.n, l.member
 	n.bus.close(l)
-	if l.inbound() || l.byName { // a name may lag behind its node
+	if l.inbound() || l.byName { // A hostname may still resolve to its node's old address.
 		return
 	}
 	if answerer != nil {
@@ -183,7 +186,7 @@ func (s *membership) mismatch(l *link, answerer *member) {
 	m.flags |= wire.NoAddress
 	var at wire.Address
 	if m.Hostname != "" {
-		at.BusPort = m.BusPort // to dial it by
+		at.BusPort = m.BusPort // The port is kept for dials by hostname.
 	}
 	m.setAddress(at)
 	n.changed = true
@@ -192,7 +195,7 @@ func (s *membership) mismatch(l *link, answerer *member) {
 	}
 }
 
-// moved has the node relearn its address, from the next node that reaches it.
+// moved forgets this node's learned IP address, so that it is learned again from the next node that connects.
 func (s *membership) moved() {
 	if n := s.n; n.settings.Endpoint.IP == "" {
 		n.note(Notice, "This node no longer has the address %s.", n.myself.IP)
@@ -200,7 +203,8 @@ func (s *membership) moved() {
 	}
 }
 
-// greeted handles what a ping or meet does before it is answered. sender is nil for a stranger.
+// greeted handles a ping or meet before the pong is sent: it learns this node's IP address, and starts the handshake
+// for a meet. sender is nil for an unknown node.
 func (s *membership) greeted(l *link, sender *member, m *wire.Message) {
 	n, me := s.n, s.n.myself
 	learns := n.settings.Endpoint.IP == "" && (m.Type == wire.Meet || me.IP == "")
@@ -238,7 +242,8 @@ func (s *membership) move(m *member, at wire.Address) {
 	s.n.note(Notice, "Node %s has moved to %s", m, m.address())
 }
 
-// readGossip takes what a sender says about others. Of a stranger's meet, nil, it takes no reports.
+// readGossip applies what sender says about other nodes. sender is nil for a meet from an unknown node, whose failure
+// reports are ignored.
 func (s *membership) readGossip(sender *member, gossip []wire.Gossip) {
 	n := s.n
 	for _, g := range gossip {
@@ -261,7 +266,7 @@ func (s *membership) readGossip(sender *member, gossip []wire.Gossip) {
 		}
 		pongMs := n.now.Clocks.InstantOf(clock.Wall(g.PongReceivedSec) * 1000)
 		if m.pingSentMs == 0 && len(m.reports) == 0 && pongMs <= n.now.Ms+clockSkewMs {
-			m.pongMs = max(m.pongMs, pongMs) // which saves most pings
+			m.pongMs = max(m.pongMs, pongMs) // Trusting another node's pong saves most pings.
 		}
 		if m.failing() {
 			s.move(m, g.Address)
@@ -289,8 +294,10 @@ func (s *membership) readExtensions(sender *member, x *wire.Extensions) {
 		leftMs := int64(min(b.LeftSec, banSecMax)) * 1000
 		switch m := n.index[b.ID]; {
 		case m == n.myself:
-			s.bannedUntilMs = max(s.bannedUntilMs, n.now.inMs(leftMs+1000)) // the seconds are rounded down
-		case m != nil && n.settings.Strict && m.slotCount > 0: // It still redirects clients to the slots' new owner.
+			// The extra second makes up for LeftSec being rounded down.
+			s.bannedUntilMs = max(s.bannedUntilMs, n.now.inMs(leftMs+1000))
+		case m != nil && n.settings.Strict && m.slotCount > 0:
+			// Keep the member, which still redirects clients to the new owner of its slots.
 		case m != nil && m != n.myself.primary && m != sender:
 			s.ban(b.ID, leftMs)
 			s.drop(m)

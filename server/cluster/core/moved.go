@@ -7,9 +7,9 @@ import (
 
 // This file keeps a failover from undoing a slot move. A replica inherits the slots that it believes its primary to
 // have, and claims them in a new epoch. If it has missed a move, it takes slots whose keys its shard has dropped, or
-// drops the keys of slots that its shard has got.
+// drops the keys of slots that its shard has imported.
 
-// observe takes the slots that a member's message gives its shard.
+// observe records which slots sender believes its shard to own, according to a message header.
 func (c *claims) observe(sender *member, slots *topology.Slots) {
 	if sender.primary == c.n.myself && !c.n.settings.Strict {
 		if sender.shardSlots == nil {
@@ -27,7 +27,8 @@ func (c *claims) observe(sender *member, slots *topology.Slots) {
 	}
 }
 
-// misinformed reports whether a member is a replica of this primary that would inherit the wrong slots.
+// misinformed reports whether m is a replica of this primary that has missed a slot move, and so would inherit the
+// wrong slots in a failover.
 func (c *claims) misinformed(m *member) bool {
 	n, believed := c.n, m.shardSlots
 	if m.primary != n.myself || believed == nil || *believed == n.myself.slots {
@@ -41,8 +42,8 @@ func (c *claims) misinformed(m *member) bool {
 	return false
 }
 
-// instruct corrects a replica whose greeting shows that it has missed a move from or to its shard. It would learn of
-// that only from the move's target, which may be dead or cut off.
+// instruct sends an UPDATE to a replica whose message m shows that it has missed a slot move from or to its shard.
+// Otherwise it would learn of the move only from the target, which may be dead or unreachable.
 func (c *claims) instruct(replica *member, m *wire.Message) {
 	n, primary := c.n, replica.primary
 	if m.Slots == primary.slots || !primary.is(wire.Primary) {
@@ -56,7 +57,8 @@ func (c *claims) instruct(replica *member, m *wire.Message) {
 	}
 }
 
-// spread tells the replicas of both shards that a target has taken slots of this primary, before their keys go.
+// spread tells the replicas of both shards that target has taken slots from this primary. It runs before the slots'
+// keys are deleted.
 func (c *claims) spread(target *member) {
 	for peer := range c.n.bus.peers {
 		if peer.primary == c.n.myself || peer.primary == target {
@@ -66,7 +68,8 @@ func (c *claims) spread(target *member) {
 	c.n.bus.inform(func(m *member) bool { return m.head() == target })
 }
 
-// imported notes that this node's shard has got a slot with its keys from another shard, which may be nil.
+// imported records that this node's shard has imported slot s from source, so that claims to s by the nodes of source's
+// shard count as outdated. source may be nil.
 func (c *claims) imported(s int, source *member) {
 	for _, m := range c.n.members {
 		if source != nil && m.head() == source.head() && m.head() != c.n.myself.head() {
@@ -78,14 +81,15 @@ func (c *claims) imported(s int, source *member) {
 	}
 }
 
-// isOutdated reports whether a member claims a slot of this shard only because it has not heard of the slot's move.
-// Such a claim loses whatever its epoch, as the keys are here.
+// isOutdated reports whether claimant claims slot s only because it has not heard that s has moved to this shard. Such
+// a claim loses whatever its epoch, as the keys are here.
 func (c *claims) isOutdated(claimant *member, s int) bool {
 	movesBack := c.n.migrating[s] != nil || c.granted(claimant, s)
 	return claimant.outdated != nil && claimant.outdated.Has(s) && !movesBack
 }
 
-// defend outbids an outdated claim, so that the other nodes reject it too.
+// defend takes a config epoch above that of a member with an outdated claim, so that the other nodes reject the claim
+// too.
 func (c *claims) defend(against *member) {
 	n := c.n
 	n.currentEpoch = max(n.currentEpoch, against.epoch)

@@ -8,7 +8,8 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// move is a cluster of five shards, in which a majority of the voters is at neither end of a move.
+// move is a test cluster for slot moves. It has five shards, so that a majority of the voters is neither source nor
+// target.
 type move struct {
 	*world
 	source, target, sourceHeir, targetHeir *machine
@@ -45,7 +46,7 @@ func (m move) wantKeys(least int64) {
 
 const allKeys = 2 * oldKeys
 
-// TestAFailoverWaitsForTheEndOfAMove has the target's claim come late, and the failover begin meanwhile.
+// TestAFailoverWaitsForTheEndOfAMove delays the target's claim of the slot, and starts a failover meanwhile.
 func TestAFailoverWaitsForTheEndOfAMove(t *testing.T) {
 	for _, event := range incidents[:2] {
 		m := newMove(t)
@@ -91,7 +92,7 @@ func TestAMoveFailsUnlessAReplicaOfTheTargetHasTheKeys(t *testing.T) {
 	}
 }
 
-// TestAReplicaHearsOfAMoveFromOthers keeps a replica from hearing either end of a move, and then has it take over.
+// TestAReplicaHearsOfAMoveFromOthers cuts a replica off from both ends of a slot move, and then makes it take over.
 func TestAReplicaHearsOfAMoveFromOthers(t *testing.T) {
 	for shard := range 2 {
 		m := newMove(t)
@@ -132,7 +133,7 @@ func TestASuccessorDoesNotTakeAMovedSlotBack(t *testing.T) {
 	m.moveKeys(m.source, m.target)
 	m.target.lateUntilMs = m.ms + 800
 	m.orderShard(m.target, topology.SlotNode, m.target)
-	m.source.order(topology.Order{Verb: topology.BumpEpoch}) // so that the election has a later epoch than the target
+	m.source.order(topology.Order{Verb: topology.BumpEpoch}) // This gives the election a later epoch than the target's.
 	m.run(2 * core.TickMs)
 	m.sourceHeir.order(topology.Order{Verb: topology.Failover})
 	m.wantKeys(allKeys)

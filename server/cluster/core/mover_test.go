@@ -12,13 +12,17 @@ import (
 // watchedSlot is the one slot whose keys the machines model; see data.keys.
 const watchedSlot = 7
 
-// mover runs a machine's atomic moves by the product's rules, as package slotmove does.
+// mover runs a machine's atomic slot moves with the real slotjob rules, as package slotmove does.
 type mover struct {
-	jobs    *slotjob.Jobs
-	job     *slotjob.Job // the latest
-	peer    *machine     // at its other end
-	peerMs  int64        // when what was sent last arrives there
-	exiting bool         // a shutdown waits, and holds the writers back
+	jobs *slotjob.Jobs
+	// job is the latest job.
+	job *slotjob.Job
+	// peer is the machine at the other end of job.
+	peer *machine
+	// peerMs is when the last message sent to peer arrives.
+	peerMs int64
+	// exiting is set while a shutdown is waiting, with writes paused.
+	exiting bool
 }
 
 func (m *machine) jobsNow() slotjob.Now {
@@ -39,7 +43,7 @@ func (m *machine) export(to *machine) {
 	}
 }
 
-// tell has something happen at the other end of the job's connection, behind all that was sent before.
+// tell schedules arrive to run at the other end of the job's connection, after everything sent before.
 func (m *machine) tell(arrive func(peer *machine)) {
 	peer := m.peer
 	m.peerMs = max(m.peerMs, m.w.ms+1+m.w.rand.Int64N(10))
@@ -116,7 +120,7 @@ func (m *machine) setKeys(keys int64) {
 	}
 }
 
-// tendMove is the mover's work of one tick, and a client's write to the watched slot.
+// tendMove does one tick of the mover's work, and makes a client write to the watched slot.
 func (m *machine) tendMove() {
 	if m.job != nil {
 		m.move(m.jobs.Release(m.jobsNow()))

@@ -7,12 +7,15 @@ import (
 
 // end is one side of a connection, which delivers in order or not at all.
 type end struct {
-	m        *machine
-	id       core.LinkID
-	other    *end
-	early    []core.Received // sent while it was being dialed
-	latestMs int64           // when what was sent last arrives
-	dead     bool            // something was lost in a partition: nothing more arrives, and nobody is told
+	m     *machine
+	id    core.LinkID
+	other *end
+	// early holds the packets that were sent while the connection was being dialed.
+	early []core.Received
+	// latestMs is when the last packet sent from this end arrives.
+	latestMs int64
+	// dead is set once a partition has lost a packet. Nothing more arrives, and neither end is told.
+	dead bool
 }
 
 func (e *end) open() bool { return e.m.ends[e.id] == e }
@@ -40,7 +43,7 @@ func (m *machine) dial(d core.Dial) {
 	})
 }
 
-// accept works while the process is stopped, as a kernel does.
+// accept accepts a connection even while the process is stopped, as a kernel does.
 func (m *machine) accept(from *end) {
 	m.lastIn--
 	e := &end{m: m, id: m.lastIn, other: from}
@@ -58,7 +61,7 @@ func (m *machine) send(s core.Send) {
 		m.w.fail("%s sends an unreadable packet: %v", m.name, err)
 	}
 	m.sentPackets, m.sentBytes = m.sentPackets+1, m.sentBytes+int64(len(s.Packet))
-	if !m.settings().Strict { // There a claim decides nothing.
+	if !m.settings().Strict { // In a strict cluster, claims on the bus decide nothing, so the referee ignores them.
 		m.w.referee.sent(m, message)
 	}
 	if e := m.ends[s.Link]; e != nil {
@@ -66,7 +69,7 @@ func (m *machine) send(s core.Send) {
 	}
 }
 
-// transmit has something arrive at the other end, behind all that was sent before.
+// transmit schedules arrive to run at the other end, after everything sent before.
 func (e *end) transmit(arrive func()) {
 	w, o := e.m.w, e.other
 	e.latestMs = max(e.latestMs, w.ms+1+w.rand.Int64N(10), e.m.lateUntilMs, o.m.lateUntilMs)

@@ -13,7 +13,8 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// Node is the state machine. Its parts each keep the state of one job, and reach each other through it.
+// Node is the state machine of one cluster node. Each of its parts keeps the state of one job, and reaches the other
+// parts through the Node.
 type Node struct {
 	roster
 	settings Settings
@@ -21,7 +22,8 @@ type Node struct {
 	random   uint64
 	actions  []Action
 
-	stalledMs clock.Instant // when this process last resumed after a stall
+	// stalledMs is when this process last resumed after a stall; see stallMs.
+	stalledMs clock.Instant
 
 	bus        bus
 	membership membership
@@ -34,23 +36,28 @@ type Node struct {
 	election   election
 	handover   handover
 	role       role
-	directory  directory // It replaces claims and the six parts above in a strict cluster.
+	// directory is used in a strict cluster, in place of claims and the six parts above.
+	directory directory
 
-	view     *topology.View
-	serial   uint64        // of the latest Snapshot
-	saving   uint64        // of the latest Save that a step has asked for
-	savingMs clock.Instant // when it asked
-	unsaved  bool          // the file has to be written again
+	view *topology.View
+	// serial is the serial of the latest Snapshot.
+	serial uint64
+	// saving is the serial of the latest Save action.
+	saving uint64
+	// savingMs is when the latest Save action was issued.
+	savingMs clock.Instant
+	// unsaved is set while the nodes file needs another save.
+	unsaved bool
 }
 
 // stallMs is the longest pause between two steps that is not a stall.
 const stallMs = 5 * TickMs
 
-// capabilities are the flags by which a node says what it reads.
+// capabilities are the flags that tell other nodes which optional messages this node understands.
 const capabilities = wire.ReadsExtensions | wire.ReadsLightPublish | wire.ReadsRepeatedMeet | wire.ReadsNack
 
-// New makes a node from its file, or a new one if that is nil. IDs and delays are drawn from the seed. The
-// first Step tells the shell the node's role and topology.
+// New creates a node from its parsed nodes file, or a fresh node if file is nil. Random IDs and delays are drawn from
+// seed. The first Step tells the shell the node's role and topology.
 func New(nowMs clock.Instant, settings Settings, file *nodesfile.File, seed uint64) *Node {
 	n := &Node{settings: settings, now: Now{Ms: nowMs}, random: seed}
 	n.index = map[string]*member{}
@@ -129,17 +136,18 @@ func (n *Node) tickRoles() {
 	n.role.tick()
 }
 
-// Hurried reports whether the node waits for the server: for the end of a script, or for replication to reach an offset
-// while the primary holds writers back.
+// Hurried reports whether the node needs a Poll after every batch. That is so while it waits for a script or a load to
+// end, or for replication to reach the offset at which the primary has paused writes.
 func (n *Node) Hurried() bool { return n.now.Busy || n.handover.catchingUp() }
 
-// AwaitsReplicas reports whether this primary has restarted, and serves no client until its replicas have seen a copy.
+// AwaitsReplicas reports whether this primary has restarted, and refuses clients until the replicas that are ahead of
+// it have accepted or refused a full sync.
 func (n *Node) AwaitsReplicas() bool { return n.restart.waiting() }
 
-// Yielding reports whether a replica may be about to replace this primary, so that no slot move may be decided.
+// Yielding reports whether a replica may be about to replace this primary. No slot move may be finalized meanwhile.
 func (n *Node) Yielding() bool { return n.handover.yielding() }
 
-// MayName reports whether this primary may tell a replica to take over at its exit.
+// MayName reports whether this primary, when it shuts down, may tell the replica with the ID heir to take over.
 func (n *Node) MayName(now Now, heir string) bool {
 	m := n.known(heir)
 	return m != nil && !now.Deciding && !n.claims.misinformed(m)
@@ -152,17 +160,17 @@ func (n *Node) DelaysExit(now Now) bool {
 	})
 }
 
-// Promised returns the number of the Save that has all promises so far.
+// Promised returns the serial of the Save that covers all changes so far to this node's vote, epoch, role and slots.
 func (n *Node) Promised() uint64 { return n.bus.awaited }
 
-// Durable reports whether the Save with a number, or a later one, is on the disk.
+// Durable reports whether the Save with the given serial, or a later one, is on disk.
 func (n *Node) Durable(serial uint64) bool { return n.bus.saved >= serial }
 
-// Farewell returns the last packets of a node that exits in order, after which the others give it the whole timeout to
-// come back. They may leave once a Snapshot is durable. No step follows.
+// Farewell returns the last packets of an orderly shutdown, which make the other nodes wait the full node timeout for
+// this node to return. They may be sent once a Snapshot is durable. Step must not be called afterward.
 func (n *Node) Farewell() []Send { return n.bus.farewell() }
 
-// ResetStats starts the counts of packets again.
+// ResetStats zeroes the packet counters.
 func (n *Node) ResetStats() { n.bus.stats.sent, n.bus.stats.received = traffic{}, traffic{} }
 
 func (n *Node) begin(now Now) {
@@ -178,13 +186,14 @@ func (n *Node) begin(now Now) {
 	}
 	me, offset := n.myself, n.role.offset()
 	if me.is(wire.Replica) && (me.offset == 0) != (offset == 0) {
-		n.bus.announcing = true // voters refuse a replica without data while a sibling has some
+		n.bus.announcing = true // Voters refuse an empty replica while a sibling has data, so tell them at once.
 	}
 	me.setOffset(offset)
 }
 
-// finishStep does what follows from a step. The order matters: the server has its new role before commands are routed
-// by it, writers that were held are routed anew, and a packet leaves only behind the save that it depends on.
+// finishStep derives the role, the save and the view from the roster, and returns the step's actions. Their order
+// matters: the server has its new role before commands are routed by it, paused writers are routed by the new view, and
+// a packet is sent only after the save that it depends on.
 func (n *Node) finishStep() []Action {
 	n.stepRoles()
 	n.save()
@@ -222,13 +231,14 @@ func (n *Node) note(level Level, format string, args ...any) {
 	n.act(Note{level, fmt.Sprintf(format, args...)})
 }
 
-// promise marks a change of this node's own vote, epoch, role or slots. No packet leaves until it is durable.
+// promise records a change to this node's vote, epoch, role or slots. No packet is sent until the change is durable in
+// the nodes file, so a crash cannot make the node forget what it has told others.
 func (n *Node) promise() {
 	n.changed = true
 	n.bus.awaited = n.serial + 1
 }
 
-// announce is promise for a change that all nodes should hear at once.
+// announce is like promise, and also sends a pong to all nodes so that they hear of the change at once.
 func (n *Node) announce() {
 	n.promise()
 	n.bus.announcing = true
@@ -243,7 +253,7 @@ func (n *Node) newID() string {
 	return fmt.Sprintf("%016x%016x%08x", splitmix.Next(r), splitmix.Next(r), uint32(splitmix.Next(r)))
 }
 
-// newMember adds a member. It has a shard of its own until it says otherwise.
+// newMember adds a member to the roster, with a random shard ID until it announces its real one.
 func (n *Node) newMember(id string, flags wire.Flags) *member {
 	m := &member{id: id, shard: n.newID(), settings: &n.settings, flags: flags}
 	m.createdMs, m.inboundLostMs = n.now.Ms, n.now.Ms
@@ -270,7 +280,7 @@ func (n *Node) configure(s Settings) {
 	n.settings = s
 }
 
-// clean drops a text that would break the nodes file.
+// clean returns s, or "" if s is too long or would break the format of the nodes file.
 func clean(s string) string {
 	if len(s) > textBytesMax || !nodesfile.IsText(s) {
 		return ""
@@ -285,7 +295,7 @@ func cleanEndpoint(e topology.Endpoint) topology.Endpoint {
 	return e
 }
 
-// address is how the log names a member's place.
+// address returns m's IP address and client port, for the log.
 func (m *member) address() string {
 	port := m.wireAddress().Port
 	if ip, err := netip.ParseAddr(m.IP); err == nil {

@@ -7,7 +7,8 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// oldKeys is how many keys the watched slot has before a move. Fewer than that cannot be a loss of recent writes.
+// oldKeys is how many keys the watched slot has before a move. A lower count afterward means that old keys were lost,
+// and not only recent writes.
 const oldKeys = 1_000_000
 
 func (w *world) ownerOfWatched() *machine {
@@ -19,14 +20,15 @@ func (w *world) ownerOfWatched() *machine {
 	return present[i]
 }
 
-// incident is something that meets a slot move, in the shard of a primary.
+// incident is a failover, shutdown or crash that strikes one shard during a slot move.
 type incident struct {
-	lossless bool // docs/cluster.md promises that no acknowledged write is lost
+	// lossless is set if docs/cluster.md promises that the incident loses no acknowledged write.
+	lossless bool
 	strike   func(primary, replica *machine)
 }
 
 func orderAt(verb topology.Verb) func(_, replica *machine) {
-	return func(_, replica *machine) { _ = replica.try(topology.Order{Verb: verb}) } // a refusal is an outcome too
+	return func(_, replica *machine) { _ = replica.try(topology.Order{Verb: verb}) } // A refusal is a valid outcome too.
 }
 
 var incidents = []incident{
@@ -45,7 +47,8 @@ func (w *world) disturb(source, target *machine) {
 		target.record("ITS BUS IS LATE")
 		target.lateUntilMs = w.ms + forMs
 	case 1:
-		each(replicas, func(r *machine) { r.hang(w.timeoutMs/2 + forMs) }) // a shorter one is the gap of early elections
+		// A shorter hang could fall into the known gap of early elections; see DESIGN.md.
+		each(replicas, func(r *machine) { r.hang(w.timeoutMs/2 + forMs) })
 	case 2:
 		each(replicas, func(r *machine) {
 			r.record("IS DEAF TO THE TARGET")
@@ -58,17 +61,17 @@ func (w *world) disturb(source, target *machine) {
 	}
 }
 
-// orderShard gives a primary a CLUSTER SETSLOT, which its replicas apply first.
+// orderShard runs CLUSTER SETSLOT on primary's replicas and then on primary, in the order that a real server uses.
 func (w *world) orderShard(primary *machine, verb topology.Verb, other *machine) {
 	o := topology.Order{Verb: verb, Slot: watchedSlot, ID: other.id(), FromPrimary: true}
 	for _, r := range w.replicasOf(primary) {
-		_ = r.try(o) // the node that it names may have become a replica
+		_ = r.try(o) // This may fail if other has become a replica.
 	}
 	o.FromPrimary = false
 	_ = primary.try(o)
 }
 
-// moveKeys is a move key by key, up to its last step.
+// moveKeys migrates the watched slot key by key, stopping before the final CLUSTER SETSLOT NODE.
 func (w *world) moveKeys(source, target *machine) {
 	w.orderShard(target, topology.SlotImporting, source)
 	w.orderShard(source, topology.SlotMigrating, target)
@@ -77,8 +80,8 @@ func (w *world) moveKeys(source, target *machine) {
 	w.run(3 * core.TickMs)
 }
 
-// moveDuringIncident moves a slot, in either way, while a shard at one of its ends fails over. The slot must keep its
-// old keys, and after a planned failover all its writes.
+// moveDuringIncident moves a slot, atomically or key by key, while the source's or the target's shard fails over. The
+// slot must keep its old keys, and after a planned failover all its writes.
 func (w *world) moveDuringIncident() {
 	w.t.Helper()
 	source := w.ownerOfWatched()
@@ -100,7 +103,7 @@ func (w *world) moveDuringIncident() {
 	}
 	event, replica := incidents[w.rand.IntN(len(incidents))], w.pick(w.replicasOf(struck))
 	w.disturb(source, target)
-	const leadMs = 40 // by which the incident may come first
+	const leadMs = 40 // The move starts this late, so that the incident can come first.
 	w.at(w.ms+leadMs, func() {
 		if source.node != nil || struck == source && len(target.view.Importing) > 0 {
 			begin()

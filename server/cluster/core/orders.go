@@ -8,7 +8,8 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// Order carries out an operator's order. After an error, which is for the client, the order has changed nothing.
+// Order carries out a CLUSTER subcommand that changes the topology. If it returns an error, which is the reply for the
+// client, the order has changed nothing.
 func (n *Node) Order(now Now, o topology.Order) ([]Action, error) {
 	n.begin(now)
 	err := operator{n}.order(o)
@@ -67,7 +68,7 @@ func (p operator) order(o topology.Order) error {
 			n.claims.imported(s, n.owners[s])
 		}
 		p.assignAll(o.Slots, n.myself)
-		n.claims.takeNextEpoch() // also if it has the latest: an UPDATE about an epoch that is known is ignored
+		n.claims.takeNextEpoch() // Even if this node has the highest epoch, since an UPDATE with a known epoch is ignored.
 		n.claims.taken = n.Promised()
 	}
 	return nil
@@ -126,14 +127,14 @@ func (p operator) setSlot(o topology.Order) error {
 		n.importing[s] = other
 	}
 	opened := o.Verb == topology.SlotMigrating || o.Verb == topology.SlotImporting
-	if opened && !o.FromPrimary { // a replica deletes no keys at its start
+	if opened && !o.FromPrimary { // Only a primary needs the save: a replica deletes no keys at startup.
 		n.promise()
 	}
 	n.changed = true
 	return nil
 }
 
-// giveSlot ends a migration, on any node.
+// giveSlot is CLUSTER SETSLOT NODE, which ends a key-by-key migration. It may run on any node.
 func (p operator) giveSlot(s int, owner *member, hasKeys bool) {
 	n, me := p.n, p.n.myself
 	head, old := me.head(), n.owners[s]

@@ -8,7 +8,8 @@ import (
 // saveRestMs is the minimum interval between saves that no packet waits for: a resharding changes every roster often.
 const saveRestMs = 2 * TickMs
 
-// save asks for one Save at a time: in a large cluster, changes come faster than files can be formatted.
+// save issues a Save if one is due. Only one is in flight at a time: in a large cluster, changes come faster than the
+// file can be formatted.
 func (n *Node) save() {
 	due := n.bus.awaited > n.saving || n.now.Ms-n.savingMs >= saveRestMs
 	if n.unsaved = n.unsaved || n.changed; n.unsaved && due && n.bus.saved >= n.saving {
@@ -20,7 +21,7 @@ func (n *Node) save() {
 	}
 }
 
-// Snapshot returns a Save of the present state.
+// Snapshot returns a Save of the current state, with a new serial.
 func (n *Node) Snapshot() Save {
 	f := nodesfile.File{CurrentEpoch: n.currentEpoch, LastVoteEpoch: n.lastVoteEpoch, BusTLS: n.settings.BusTLS}
 	f.Current = n.validity.current
@@ -49,7 +50,7 @@ func (n *Node) line(m *member) nodesfile.Node {
 	return line
 }
 
-// convertMarks copies open slots, with another form of the node at their other end.
+// convertMarks copies a map of migrating or importing slots, and applies convert to the node that each slot names.
 func convertMarks[From, To any](marks map[int]From, convert func(From) To) map[int]To {
 	converted := make(map[int]To, len(marks))
 	for s, end := range marks {
@@ -64,12 +65,12 @@ func (n *Node) restore(f *nodesfile.File) {
 	for i := range f.Nodes {
 		line := &f.Nodes[i]
 		m := n.newMember(line.ID, line.Flags&^wire.Suspected)
-		m.Endpoint, m.name = line.Endpoint, line.Name // a stored failure has no time, so the first pong clears it
+		m.Endpoint, m.name = line.Endpoint, line.Name // failedMs stays 0, so the first pong clears a stored Failed flag.
 		m.outlived = m.is(wire.Failed)
 		if line.ShardID != "" {
 			m.shard = line.ShardID
 		}
-		if line.Primary == "" { // a replica's line shows its primary's
+		if line.Primary == "" { // A replica's line shows its primary's epoch.
 			m.epoch = line.Epoch
 		}
 		n.currentEpoch = max(n.currentEpoch, line.Epoch)

@@ -9,7 +9,7 @@ import (
 
 const validityFactor = 10
 
-// absence is what keeps the replicas of a shard from their primary before a power cut.
+// absence says whether, and how, a shard's replicas were out of touch with their primary before a power cut.
 type absence int
 
 const (
@@ -19,8 +19,8 @@ const (
 	absences
 )
 
-// cutPower crashes all machines, and starts all but one primary. A replica of that must take over, unless none was in
-// step with it: then the shard has to wait for the primary's data.
+// cutPower crashes all machines, and restarts them all except one primary. A replica of that primary must take over,
+// unless none was in sync with it: then the shard has to wait for the primary's data.
 func (w *world) cutPower(before absence) {
 	w.t.Helper()
 	replica, slot := w.pickReplica()

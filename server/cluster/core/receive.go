@@ -2,11 +2,11 @@ package core
 
 import "valkey/server/cluster/wire"
 
-// receive applies a message, in Valkey's order.
+// receive applies a message that arrived on l. The steps are in the same order as Valkey's.
 func (n *Node) receive(l *link, m *wire.Message) {
 	if m.Light {
 		if l.member == nil || l.member.is(wire.Handshake) {
-			n.bus.close(l) // nothing says who sent it
+			n.bus.close(l) // A light message names no sender, and neither does this link.
 			return
 		}
 		l.member.heardMs = n.now.Ms
@@ -72,7 +72,7 @@ func (n *Node) deliver(sender *member, m *wire.Message) {
 	}
 }
 
-// readHeader takes what any full message says about a known sender.
+// readHeader applies the header of m, a full (not light) message from a known sender.
 func (n *Node) readHeader(l *link, sender *member, m *wire.Message) {
 	const copied = wire.ReadsLightPublish | wire.ReadsRepeatedMeet | wire.PrimaryFailed | wire.ReadsNack
 	sender.flags = sender.flags&^copied | m.Flags&copied
@@ -80,7 +80,7 @@ func (n *Node) readHeader(l *link, sender *member, m *wire.Message) {
 		sender.flags |= wire.ReadsExtensions
 	}
 	sender.heardMs, sender.refusals = n.now.Ms, 0
-	if m.Type.Gossips() { // other messages are broadcast, and have no marks for one receiver
+	if m.Type.Gossips() { // Other messages are broadcast, so they lack per-receiver marks such as InSync.
 		sender.marks = m.Marks
 	}
 	sender.setOffset(m.Offset)

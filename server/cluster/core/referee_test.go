@@ -8,19 +8,24 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// referee holds a world to the rules of safety. It sees packets, disks and promotions, and asks no node.
+// referee checks the safety invariants of a simulated cluster. It observes packets, disks and promotions, and never
+// queries a node.
 type referee struct {
 	w *world
 	// unvoted is set once an operator has raised an epoch without a vote, by a takeover or by moving a slot. Two nodes
 	// may then pick the same one, and disagree about who votes.
 	unvoted bool
 
-	voted     map[ballot]bool
-	standing  map[*machine]uint64 // the epoch of its latest request
-	tally     map[ballot]int      // of a candidate: the votes that have reached it
-	winners   map[uint64]*machine
-	orderedMs map[*machine]int64                   // when an operator last told it to fail over
-	claims    map[uint64]map[string]topology.Slots // by epoch and claimant
+	voted map[ballot]bool
+	// standing holds the epoch of each machine's latest vote request.
+	standing map[*machine]uint64
+	// tally counts the votes that have reached each candidate in each epoch.
+	tally   map[ballot]int
+	winners map[uint64]*machine
+	// orderedMs holds when an operator last told each machine to fail over.
+	orderedMs map[*machine]int64
+	// claims holds the claimed slots, by epoch and claimant.
+	claims map[uint64]map[string]topology.Slots
 }
 
 type ballot struct {
@@ -54,7 +59,8 @@ func (r *referee) sent(by *machine, m *wire.Message) {
 	}
 }
 
-// claimed wants a primary's epoch to be durable, and no slot to have two owners in one epoch.
+// claimed checks that a primary claims slots only in an epoch that it has saved, and that no slot has two owners in one
+// epoch.
 func (r *referee) claimed(by *machine, m *wire.Message) {
 	claims := r.claims[m.ConfigEpoch]
 	if claims == nil {
@@ -67,7 +73,7 @@ func (r *referee) claimed(by *machine, m *wire.Message) {
 	}
 	nodes := by.stored().Nodes
 	own := nodes[slices.IndexFunc(nodes, func(n nodesfile.Node) bool { return n.Flags.Has(wire.Myself) })]
-	if own.Epoch < m.ConfigEpoch && own.Primary == "" { // it may have stepped down while the packet was held
+	if own.Epoch < m.ConfigEpoch && own.Primary == "" { // The sender may have stepped down while the packet was held.
 		r.w.fail("%s claims in epoch %d before that is durable", by.name, m.ConfigEpoch)
 	}
 	for other, slots := range claims {
@@ -86,7 +92,7 @@ func (r *referee) delivered(to *machine, m *wire.Message) {
 	}
 }
 
-// elected wants a replica that promotes itself to have got the votes of a majority, and to be alone in its epoch.
+// elected checks that a replica that promotes itself has a majority of the votes, and is the only winner in its epoch.
 func (r *referee) elected(m *machine) {
 	epoch := r.standing[m]
 	if votes := r.tally[ballot{m, epoch}]; !r.unvoted && (votes <= r.w.primaries/2 || r.winners[epoch] != nil) {
@@ -102,11 +108,13 @@ func (r *referee) ordered(m *machine, o topology.Order) {
 	}
 }
 
-// keptWrites wants a promotion that Valkey would not have made to discard no write of the old primary. Valkey promotes
-// on an operator's order, and once the old primary is flagged as failed; restartInTime checks that no flag comes early.
+// keptWrites checks that a promotion that Valkey would not have made discards no write of the old primary. Valkey
+// promotes on an operator's order, and once the old primary is flagged as failed; restartInTime checks that no flag
+// comes early.
 func (r *referee) keptWrites(m *machine) {
 	old := m.primary
-	ordered := r.w.ms-r.orderedMs[m] <= m.settings().ManualTimeoutMs+2*r.w.timeoutMs // its clock may jump by as much
+	// The extra two timeouts allow for jumps of m's clock.
+	ordered := r.w.ms-r.orderedMs[m] <= m.settings().ManualTimeoutMs+2*r.w.timeoutMs
 	if !ordered && !m.view.Myself.Shard().Failed && !m.has(old.last) {
 		r.w.fail("%s replaces %s, which has not failed, and lacks its writes", m.name, old.name)
 	}

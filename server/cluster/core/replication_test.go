@@ -9,22 +9,25 @@ import (
 )
 
 const (
-	retryMs    = 1000    // between a replica's attempts to sync
+	retryMs    = 1000    // the pause between a replica's attempts to sync
 	keepMs     = 8000    // replica-keep-data-seconds
 	burstBytes = 1 << 20 // more than the sockets between a primary and its replica hold
 )
 
-// write is an acknowledged write, and through its predecessors a whole history.
+// write is an acknowledged write. It links to its predecessor, so it also stands for the whole history up to it.
 type write struct {
 	before *write
-	count  int // of writes up to this one
+	// count is the number of writes up to and including this one.
+	count int
 }
 
 // data is what a server holds. It is on the disk before it is acknowledged, as with appendfsync always.
 type data struct {
 	offset int64
-	last   *write // nil for none
-	keys   int64  // in watchedSlot
+	// last is the latest write, or nil.
+	last *write
+	// keys is the number of keys in watchedSlot.
+	keys int64
 }
 
 // has reports whether the data contains a write and all before it.
@@ -40,30 +43,44 @@ func (d data) has(w *write) bool {
 // every tick, and gives it to the replicas' sockets before it replies.
 type replication struct {
 	data
-	loaded  data // what the process started with
-	written bool // the process has taken a write
+	// loaded is the data that the process started with.
+	loaded data
+	// written is set once the process has taken a write.
+	written bool
 
-	primary   *machine
-	dialsIP   string // where it was told that the primary is
+	primary *machine
+	// dialsIP and dialsPort are the primary's address, as the last Follow action gave it.
+	dialsIP   string
 	dialsPort int
-	stream    *stream       // nil while the link is down
-	heardMs   clock.Instant // by the machine's clock
-	retryMs   int64
+	// stream is nil while the replication link is down.
+	stream *stream
+	// heardMs is when the link last carried anything, by the machine's clock.
+	heardMs clock.Instant
+	retryMs int64
 
-	guarded   bool          // the data came from this primary
-	refusedMs int64         // since when its copies are refused; 0 if they are not
-	againMs   clock.Instant // of the latest refusal, by the machine's clock
+	// guarded is set if the data came from the current primary, so that a full sync that would lose it is refused.
+	guarded bool
+	// refusedMs is when the replica began to refuse the primary's full syncs, or 0.
+	refusedMs int64
+	// againMs is the time of the latest refusal, by the machine's clock.
+	againMs clock.Instant
 
-	syncless bool // the primary closes the link and refuses a new one, as after a change of password
-	lagging  bool // the link carries nothing, though its end gets through
-	hung     bool // the link carries nothing at all
+	// syncless makes the primary close the link and refuse a new one, as after a password change.
+	syncless bool
+	// lagging stops data on the link, but the replica still notices when the link closes.
+	lagging bool
+	// hung stops everything on the link, even the news that it has closed.
+	hung bool
 }
 
 // stream is a replication link.
 type stream struct {
-	life    int   // of the primary's process
-	arrived data  // in the replica's socket
-	acked   int64 // as the primary has received it
+	// life identifies the run of the primary's process that the link belongs to.
+	life int
+	// arrived is the data that has reached the replica's socket.
+	arrived data
+	// acked is the replica's offset in the last acknowledgement that reached the primary.
+	acked int64
 }
 
 func (m *machine) following() bool { return m.stream != nil }
@@ -87,7 +104,7 @@ func (m *machine) acks() (acks []topology.Ack) {
 	return acks
 }
 
-// take acknowledges a write of some size.
+// take makes the primary execute and acknowledge a write of the given size.
 func (m *machine) take(bytes int64) {
 	next := &write{before: m.last, count: 1}
 	if m.last != nil {
@@ -130,7 +147,7 @@ func (m *machine) acknowledge() {
 	}
 }
 
-// replicate is the server's work of one tick.
+// replicate does one tick of the server's work: a primary takes a write, and a replica syncs.
 func (m *machine) replicate() {
 	switch {
 	case m.serves():
@@ -145,7 +162,8 @@ func (m *machine) replicate() {
 	}
 }
 
-// connect models the handshake, and the guard against a primary that started with a part of the replica's history.
+// connect models the replication handshake, and the replica's refusal of a primary that restarted with only part of the
+// replica's history.
 func (m *machine) connect() {
 	w, p := m.w, m.primary
 	if m.syncless || w.ms < m.retryMs {
@@ -220,13 +238,13 @@ func (m *machine) follow(primary *machine, guarded bool) {
 	m.retryMs = 0
 }
 
-// empty has a replica lose its data, and get no new copy.
+// empty makes a replica lose its data, and keeps it from syncing again.
 func (m *machine) empty() {
 	m.disconnect()
 	m.data, m.syncless = data{}, true
 }
 
-// fallBehind has a replica miss a burst of writes, and all that follows it.
+// fallBehind makes a replica miss a burst of writes, and all later ones.
 func (m *machine) fallBehind() {
 	if m.stream != nil && m.primary.serves() {
 		m.record("FALLS BEHIND")
@@ -235,7 +253,7 @@ func (m *machine) fallBehind() {
 	}
 }
 
-// hang stops a replication link for a while, without a word to either end.
+// hang stalls the replication link for forMs, without either end being told.
 func (m *machine) hang(forMs int64) {
 	if !m.hung {
 		m.record("ITS STREAM HANGS")

@@ -29,7 +29,8 @@ func (n *Node) buildView() *topology.View {
 			m.shown.Primary, primary.Replicas = primary, append(primary.Replicas, m.shown)
 		}
 	}
-	if d := &n.directory; d.shown != nil && d.head == nil { // The keys are here, although the primary is unknown.
+	// This node has the shard's keys, although it does not know the shard's primary.
+	if d := &n.directory; d.shown != nil && d.head == nil {
 		n.myself.shown.Slots = *d.shown.Owned
 	}
 	v.IndexSlots(n.view)
@@ -43,16 +44,16 @@ func (n *Node) buildView() *topology.View {
 // Report answers questions about a node between its steps.
 type Report struct{ n *Node }
 
-// Report returns one.
+// Report returns read access to n's state.
 func (n *Node) Report() Report { return Report{n} }
 
-// View is the topology of the latest Route.
+// View returns the topology of the latest Route action.
 func (r Report) View() *topology.View { return r.n.view }
 
-// ConfigEpoch is the epoch of this node's own claim.
+// ConfigEpoch returns this node's config epoch.
 func (r Report) ConfigEpoch() uint64 { return r.n.myself.epoch }
 
-// FailureReports is how many voters report that a node is down.
+// FailureReports returns how many voters report that the node id is down.
 func (r Report) FailureReports(id string) int {
 	if m := r.n.index[id]; m != nil {
 		return len(m.reports)
@@ -60,7 +61,7 @@ func (r Report) FailureReports(id string) int {
 	return 0
 }
 
-// Standings has an entry for every member, those being met included.
+// Standings returns the status of every member, including those still in a handshake.
 func (r Report) Standings() (all []topology.Standing) {
 	for _, m := range r.n.members {
 		all = append(all, topology.Standing{
@@ -71,11 +72,11 @@ func (r Report) Standings() (all []topology.Standing) {
 	return all
 }
 
-// Reaches reports whether this node has dialed a member.
+// Reaches reports whether this node has an outbound link to the node id, even if it is still being dialed.
 func (r Report) Reaches(id string) bool { return r.n.index[id] != nil && r.n.index[id].out != nil }
 
-// Describe is a node's line of CLUSTER NODES, with the address that a kind of client reaches it at. Without an ID it
-// is the lines of all nodes, those being met included, each with its newline.
+// Describe returns the CLUSTER NODES line of the node id, with the address that suits client. If id is empty, it
+// returns the lines of all nodes, including those in a handshake, each ending in a newline.
 func (r Report) Describe(id string, client topology.Client) string {
 	if id != "" {
 		line := r.n.line(r.n.index[id])
@@ -107,7 +108,7 @@ func (r Report) Links() (links []Link) {
 	return links
 }
 
-// Info is CLUSTER INFO, as far as the rules know it.
+// Info returns the text of CLUSTER INFO, except for the link counters that the shell adds.
 func (r Report) Info() string {
 	n := r.n
 	type tally struct{ slots, nodes, voters int }

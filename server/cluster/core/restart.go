@@ -8,20 +8,28 @@ import (
 )
 
 // restart handles a primary that has come back with less data than its replica has. The primary does not serve until
-// its replicas have compared their data with its own. A replica that refuses the primary's copy begins a manual
-// failover by itself, to which the primary agrees only if it has taken no write since its start.
+// its replicas have compared their data with its own. A replica that refuses the primary's full sync begins a manual
+// failover by itself, to which the primary agrees only if it has taken no write since it started.
 type restart struct {
 	n *Node
 
-	served    bool          // this node has served since its start
-	unsynced  bool          // as this replica last told its shard, with its final offset for the siblings to rank by
-	written   bool          // as this primary last told its shard
-	refusedMs clock.Instant // since when this replica could take over; 0 while it cannot
+	// served is set once this node has seen the cluster state ok since it started.
+	served bool
+	// unsynced is set while this replica has data, but has neither a link to its primary nor an accepted full sync.
+	// Changes are sent to the shard at once, with the final offset by which the siblings rank themselves.
+	unsynced bool
+	// written is set once this primary has taken a write since it started. Changes are sent to the shard at once.
+	written bool
+	// refusedMs is when mayTakeOver became true, or 0 while it is false.
+	refusedMs clock.Instant
 }
 
 const (
-	compareMostMs = 5000 // after its load, for which a primary waits for its replicas' comparison
-	siblingTurnMs = 1500 // for each sibling that ranks higher: more than the pause between two attempts to sync
+	// compareMostMs is the longest that a primary waits after its startup load for its replicas to compare their data.
+	compareMostMs = 5000
+	// siblingTurnMs is how long a replica waits for each sibling that ranks higher. It exceeds the pause between two sync
+	// attempts.
+	siblingTurnMs = 1500
 )
 
 // waiting reports whether this primary has yet to serve, and a replica that is ahead of it may still refuse its data.
@@ -64,7 +72,7 @@ func (r *restart) step() {
 		n.note(Warning, "Primary %s has restarted without data that this replica has. Taking over from it.", me.primary)
 		h.start(afterRestart)
 	case h.automatic && h.endMs.MsSince(n.now.Ms) < n.settings.ManualTimeoutMs/2:
-		h.start(afterRestart) // before the primary lets its writers go on
+		h.start(afterRestart) // Renew the request before the primary's write pause times out.
 	}
 }
 
@@ -74,10 +82,11 @@ func (r *restart) mayTakeOver() bool {
 	if !r.unsynced || !n.role.refusesCopy() || !primary.votes() || primary.is(wire.Failed) {
 		return false
 	}
-	return primary.marks.Has(wire.Unwritten) && n.now.Ms-n.stalledMs > stallMs // a stall leaves old packets to read
+	// After a stall, newer packets may still be unread.
+	return primary.marks.Has(wire.Unwritten) && n.now.Ms-n.stalledMs > stallMs
 }
 
-// rank counts the siblings that have the better right to take over.
+// rank counts the connected, unsynced siblings that rank ahead of this replica.
 func (r *restart) rank() (rank int64) {
 	me := r.n.myself
 	for _, m := range me.primary.replicas {

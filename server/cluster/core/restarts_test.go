@@ -9,8 +9,8 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// lags are the ways in which a replica comes to lack writes at its primary's crash. Each returns at the moment of the
-// crash.
+// lags are the ways to make replicas miss writes before their primary crashes. Each function returns at the moment when
+// the primary should crash.
 var lags = map[string]func(replicas []*machine, w *world){
 	"a closed link": func(replicas []*machine, w *world) {
 		each(replicas, func(r *machine) { r.syncless = true })
@@ -42,7 +42,7 @@ func each(machines []*machine, do func(*machine)) {
 }
 
 // restartInTime crashes machines and restarts them well within the node timeout. Valkey changes no role then, loses no
-// write, and goes on serving at the other nodes.
+// write, and keeps serving at the other nodes.
 func (w *world) restartInTime(crashed ...*machine) {
 	w.t.Helper()
 	each(crashed, (*machine).crash)
@@ -65,8 +65,8 @@ func (w *world) restartInTime(crashed ...*machine) {
 }
 
 const (
-	startMs   = 2000 // for which a primary waits after its start before it serves
-	compareMs = 5000 // for which it waits at most, if a replica is ahead
+	startMs   = 2000 // how long a primary waits after starting before it serves
+	compareMs = 5000 // the longest that it waits if a replica is ahead of it
 )
 
 func (m *machine) seesFailure() bool {
@@ -119,7 +119,7 @@ func (w *world) returnWithLess(primary *machine, emptied bool, meanwhile func(*m
 	}
 }
 
-// restartOnce tries one of the restarts above.
+// restartOnce runs one of the restart scenarios above, chosen at random.
 func (w *world) restartOnce() {
 	w.t.Helper()
 	replica, _ := w.pickReplica()
@@ -138,7 +138,7 @@ func (w *world) restartOnce() {
 	w.heal()
 }
 
-// seldomPings keeps nodes from learning by chance what they must be told.
+// seldomPings makes pings rare, so that nodes cannot learn by chance what they should be told explicitly.
 func seldomPings(s *core.Settings) { s.NoRandomPing, s.NodeTimeoutMs = true, 60_000 }
 
 func TestACrashAheadOfItsReplicasIsWaitedFor(t *testing.T) {
@@ -190,7 +190,7 @@ func TestAllPrimariesReturnEmpty(t *testing.T) {
 	}
 }
 
-// TestAnEmptyPrimaryTakesNoWriteWhileVotesAreMissing has the election outlast cluster-manual-failover-timeout.
+// TestAnEmptyPrimaryTakesNoWriteWhileVotesAreMissing makes the election outlast cluster-manual-failover-timeout.
 func TestAnEmptyPrimaryTakesNoWriteWhileVotesAreMissing(t *testing.T) {
 	w := newCluster(t, 3, seldomPings, func(s *core.Settings) { s.ManualTimeoutMs = 1000 })
 	voters := w.machines[1:3]
@@ -200,7 +200,8 @@ func TestAnEmptyPrimaryTakesNoWriteWhileVotesAreMissing(t *testing.T) {
 	})
 }
 
-// TestATakeoverEndsWithThePrimarysFirstWrite has a fast clock end the primary's pause during the election.
+// TestATakeoverEndsWithThePrimarysFirstWrite advances the primary's clock, so that its write pause ends during the
+// election.
 func TestATakeoverEndsWithThePrimarysFirstWrite(t *testing.T) {
 	w := newCluster(t, 3, seldomPings)
 	primary := w.machines[0]
@@ -221,7 +222,7 @@ func TestATakeoverEndsWithThePrimarysFirstWrite(t *testing.T) {
 	}
 }
 
-// missRestart has a replica miss its primary's empty restart, so that each has writes that the other lacks.
+// missRestart restarts a primary empty without its replica noticing, so that each has writes that the other lacks.
 func missRestart(t *testing.T) (w *world, primary, replica *machine) {
 	t.Helper()
 	w = newCluster(t, 3)
@@ -250,7 +251,7 @@ func TestALateReplicaNeedsAnOperator(t *testing.T) {
 	}
 }
 
-// TestAWriteStopsATakeoverFromARestartedPrimary has the replica miss the news of the write.
+// TestAWriteStopsATakeoverFromARestartedPrimary keeps the news of the write from reaching the replica.
 func TestAWriteStopsATakeoverFromARestartedPrimary(t *testing.T) {
 	w := newCluster(t, 3, seldomPings)
 	primary, replica := w.machines[0], w.machines[3]
@@ -270,7 +271,7 @@ func TestAWriteStopsATakeoverFromARestartedPrimary(t *testing.T) {
 	}
 }
 
-// TestARefusalConcernsOneLifeOfThePrimary has the primary restart again, now with writes that the replica lacks.
+// TestARefusalConcernsOneLifeOfThePrimary restarts the primary a second time, with writes that the replica lacks.
 func TestARefusalConcernsOneLifeOfThePrimary(t *testing.T) {
 	w, primary, replica := missRestart(t)
 	w.await("the replica has just refused", 2*retryMs, func() bool {
@@ -282,7 +283,7 @@ func TestARefusalConcernsOneLifeOfThePrimary(t *testing.T) {
 	w.await("the replica follows", 3*retryMs, func() bool { return replica.following() && replica.has(written) })
 }
 
-// TestVotersKnowWhatACutOffReplicaLacks has the primary's warning not reach its replica.
+// TestVotersKnowWhatACutOffReplicaLacks keeps a lagging replica from hearing that it is no longer in sync.
 func TestVotersKnowWhatACutOffReplicaLacks(t *testing.T) {
 	w := newCluster(t, 3, seldomPings)
 	primary, replica := w.machines[0], w.machines[3]
@@ -295,11 +296,12 @@ func TestVotersKnowWhatACutOffReplicaLacks(t *testing.T) {
 	}
 }
 
-// TestAReplicaAloneCannotDeclareACrash has a firewall reset and refuse the replica's connections to its primary.
+// TestAReplicaAloneCannotDeclareACrash uses a firewall that resets and refuses the replica's connections to its
+// primary.
 func TestAReplicaAloneCannotDeclareACrash(t *testing.T) {
 	w := newCluster(t, 3)
 	primary, replica := w.machines[0], w.machines[3]
-	primary.holds = true // so that the replica lacks nothing
+	primary.holds = true // Pause writes, so that the replica lacks none.
 	w.run(5 * core.TickMs)
 	replica.rejectedBy, replica.deafTo = primary, primary
 	replica.closeLinksWith(primary)
@@ -324,7 +326,8 @@ func TestAPrimaryThatHasEndedIsFlaggedOnceItIsReplaced(t *testing.T) {
 func TestASaveDoesNotHideThatAReplicaLags(t *testing.T) {
 	w := newCluster(t, 3)
 	primary, replica := w.machines[0], w.machines[3]
-	primary.order(topology.Order{Verb: topology.AddSlots, Slots: new(topology.Slots)}) // a promise
+	// This forces a save that holds back packets.
+	primary.order(topology.Order{Verb: topology.AddSlots, Slots: new(topology.Slots)})
 	replica.fallBehind()
 	w.restartInTime(primary)
 }
@@ -390,7 +393,7 @@ func TestAScriptEndsBeforeTheServerChangesItsRole(t *testing.T) {
 	primary, replica := w.machines[0], w.machines[3]
 	primary.runScript(timeoutMs)
 	replica.order(topology.Order{Verb: topology.ForceFailover})
-	w.awaitOwner(500, replica) // the machine fails a Follow that comes too early
+	w.awaitOwner(500, replica) // The simulated machine fails the test if it gets a Follow action too early.
 	w.await("the old primary follows", timeoutMs, primary.following)
 }
 

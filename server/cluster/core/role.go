@@ -10,17 +10,21 @@ import (
 type role struct {
 	n *Node
 
-	following  Follow // as the shell was last told; zero on a primary
+	// following is the address that the server was last told to replicate. It is zero on a primary.
+	following  Follow
 	followedID string
-	foreign    bool // the data is another shard's until the replication link has been up
-	flushing   bool
-	linkedMs   clock.Instant // since when the replica has taken data over its present link; 0 without one
+	// foreign is set while the data may belong to another shard, until the link to the new primary comes up.
+	foreign  bool
+	flushing bool
+	// linkedMs is when the replica began to take data over its current replication link, or 0 without a link.
+	linkedMs clock.Instant
 }
 
-// orphanedLeastMs is how long a primary lacks replicas before one migrates to it: after a failover they take a moment.
+// orphanedLeastMs is how long a primary must lack replicas before one migrates to it. After a failover, its replicas
+// need a moment to follow it.
 const orphanedLeastMs = 5000
 
-// offset is the one that this node announces. Another shard's data counts as none.
+// offset returns the replication offset that this node announces. It is 0 while the data is another shard's.
 func (r *role) offset() int64 {
 	r.foreign = r.foreign && !(r.enacted() && r.n.now.Following)
 	if r.foreign {
@@ -29,14 +33,16 @@ func (r *role) offset() int64 {
 	return r.n.now.Offset
 }
 
-// enacted reports whether the server follows the primary that the roster names. It may not while it is busy.
+// enacted reports whether the server has been told to follow the primary that the roster names. That is delayed while
+// the server is busy.
 func (r *role) enacted() bool {
 	primary := r.n.myself.primary
 	return primary != nil && primary.id == r.followedID
 }
 
-// refusesCopy reports whether this replica keeps data that its primary has lost. The refused copy must have come from
-// the process that answers on the bus: not from an earlier one, nor from another node at its address.
+// refusesCopy reports whether this replica has refused a full sync, to keep data that its primary has lost. The full
+// sync must have come from the process that answers on the bus: not from an earlier one, nor from another node at its
+// address.
 func (r *role) refusesCopy() bool {
 	if !r.enacted() || r.foreign {
 		return false
@@ -77,8 +83,8 @@ func (r *role) observe() {
 	}
 }
 
-// displaced handles a member at whose address another one answers. If this replica has connected there since it last
-// heard from its primary, the data may be the other node's.
+// displaced handles the discovery that another node answers at m's address. If m is this replica's primary, and the
+// replication link came up after m was last heard, the data may be the other node's.
 func (r *role) displaced(m *member) {
 	if m == r.n.myself.primary && r.linkedMs > m.heardMs {
 		r.foreign = true
@@ -98,11 +104,11 @@ func (r *role) leaveChain() {
 	}
 }
 
-// mayLead reports whether the data is whole. Every promotion passes here: a load that it cut short would leave the
-// shard with a part of its keys, or none.
+// mayLead reports whether the data is complete: no load or script is in progress. Every promotion checks it, since
+// interrupting a load would leave the shard with only some of its keys, or none.
 func (r *role) mayLead() bool { return !r.n.now.Busy && !r.n.now.Copying }
 
-// takeOver makes this replica the primary of its shard, in an epoch that it has got.
+// takeOver makes this replica the primary of its shard. The caller has already given it a new config epoch.
 func (r *role) takeOver() {
 	n, old := r.n, r.n.myself.primary
 	invariant.Check(r.mayLead(), "cluster: a replica takes over in the middle of a load or a script")
@@ -119,7 +125,7 @@ func (r *role) promote() {
 	n.announce()
 }
 
-// secede makes this node the only one of a new shard. A replica loses its data.
+// secede makes this node the primary and only member of a new shard. If it was a replica, its data is flushed.
 func (r *role) secede() {
 	n := r.n
 	r.flushing = n.myself.is(wire.Replica)
@@ -144,7 +150,7 @@ func (r *role) enact() {
 			want.Port = primary.TLSPort
 		}
 		if primary.displaced {
-			want.Port = 0 // nothing listens there, so the replica cannot copy another shard's data
+			want.Port = 0 // Nothing listens on port 0, so the replica cannot sync another shard's data.
 		}
 		if want != r.following || primary.id != r.followedID {
 			moved := primary.id == r.followedID && !r.foreign
@@ -167,7 +173,8 @@ func (m *member) healthyReplicas() (count int) {
 	return count
 }
 
-// tick moves this replica to a primary that has lost all of its own, if its shard can best spare one.
+// tick performs replica migration: it moves this replica to a primary that has lost all its replicas, if this shard has
+// the most replicas to spare.
 func (r *role) tick() {
 	n, me := r.n, r.n.myself
 	var orphan *member
@@ -191,7 +198,7 @@ func (r *role) tick() {
 	if siblings < most || siblings <= max(n.settings.MigrationBarrier, 1) {
 		return
 	}
-	for _, m := range n.members { // of all the replicas that could go, the one with the smallest ID does
+	for _, m := range n.members { // Among the replicas that could migrate, only the one with the smallest ID does.
 		if m.id < me.id && m.primary != nil && !m.failing() && m.primary.healthyReplicas() == most {
 			return
 		}

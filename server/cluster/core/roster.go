@@ -12,57 +12,91 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// member is what this node knows about a node, itself included. An instant of 0 is never.
+// member is what this node knows about one node of the cluster, which may be itself. A time of 0 means never.
 type member struct {
-	id       string    // unique in the roster; a random placeholder during a handshake
-	shard    string    // equal to its primary's if it has one
-	name     string    // for people; may be empty
-	settings *Settings // this node's, shared by all members
+	// id is unique in the roster. During a handshake it is a random placeholder.
+	id string
+	// shard is the shard ID. A replica has the same as its primary.
+	shard string
+	// name is the human-readable node name, and may be empty.
+	name string
+	// settings points to this node's settings, not to the member's.
+	settings *Settings
 	topology.Endpoint
 
-	flags    wire.Flags // never both Primary and Replica, nor both Suspected and Failed
-	marks    wire.Marks // of its latest ping, pong or meet
-	primary  *member    // nil unless it is a replica whose primary is known
-	replicas []*member  // exactly the members whose primary it is, ordered by ID
+	// flags never has both Primary and Replica, nor both Suspected and Failed.
+	flags wire.Flags
+	// marks are the header marks of the member's latest ping, pong or meet.
+	marks wire.Marks
+	// primary is nil unless the member is a replica whose primary is known.
+	primary *member
+	// replicas are exactly the members whose primary is this member, ordered by ID.
+	replicas []*member
 
-	slots     topology.Slots // exactly those that roster.owners gives it; only roster.assign changes them
-	slotCount int            // the size of slots
-	epoch     uint64         // of its own claim; a replica's is unused, see head
-	offset    int64          // of replication, as it last announced; 0 for a replica without data
-	priority  uint32         // among replicas with equal offsets, the lowest is elected
+	// slots mirrors roster.owners for this member. Only roster.assign changes it.
+	slots topology.Slots
+	// slotCount is the number of slots in slots.
+	slotCount int
+	// epoch is the member's config epoch. A replica's is unused; see head.
+	epoch uint64
+	// offset is the replication offset that the member last announced. It is 0 for a replica without data.
+	offset int64
+	// priority breaks ties between replicas with equal offsets: the lowest is elected.
+	priority uint32
 
-	// shardSlots are the slots of its shard in its latest message. They are kept only for this primary's replicas.
+	// shardSlots are the slots that the member's latest message showed for its shard. They are kept only for this
+	// primary's replicas.
 	shardSlots *topology.Slots
 	// outdated are the slots that this node's shard has imported from the member's, and that the member has not been
 	// seen to give up yet. It is nil for none.
 	outdated *topology.Slots
 
-	out, in *link          // dialed by this node and by the member; each is nil or listed in bus.links
-	shown   *topology.Node // its entry in the latest view; nil during a handshake
+	// out is the link that this node dialed, and in the link that the member dialed. Each is nil or listed in bus.links.
+	out, in *link
+	// shown is the member's entry in the latest view. It is nil during a handshake.
+	shown *topology.Node
 
-	createdMs     clock.Instant // when it was added; a handshake expires from then on
-	dialedMs      clock.Instant // of the latest dial; 0 again once its address changes
-	byName        bool          // that dial went to its hostname
-	metMs         clock.Instant // when it was last sent a MEET
-	inboundLostMs clock.Instant // when in last became nil; at first, createdMs
-	pingSentMs    clock.Instant // The oldest unanswered ping or dial was sent then. It is 0 if all are answered.
-	pongMs        clock.Instant // of the latest pong, received by this node or reported in gossip
-	heardMs       clock.Instant // of the latest message that this node received from it
+	// createdMs is when the member was added. The handshake timeout runs from then.
+	createdMs clock.Instant
+	// dialedMs is when the member was last dialed. It is reset to 0 when the address changes.
+	dialedMs clock.Instant
+	// byName is set if the latest dial went to the member's hostname.
+	byName bool
+	// metMs is when the member was last sent a MEET.
+	metMs clock.Instant
+	// inboundLostMs is when the inbound link last closed. It starts as createdMs.
+	inboundLostMs clock.Instant
+	// pingSentMs is when the oldest unanswered ping or dial was sent. It is 0 if all are answered.
+	pingSentMs clock.Instant
+	// pongMs is the time of the member's latest pong, received by this node or reported in gossip.
+	pongMs clock.Instant
+	// heardMs is when this node last received any message from the member.
+	heardMs clock.Instant
 
-	failedMs   clock.Instant             // when it was last flagged Failed; 0 if the flag came from the file
-	reports    map[*member]clock.Instant // when each voter last said that it is down; empty while it is flagged Failed
-	orphanedMs clock.Instant             // since when it has owned slots without a healthy replica; 0 otherwise
+	// failedMs is when the member was last flagged Failed. It is 0 if the flag came from the nodes file.
+	failedMs clock.Instant
+	// reports holds when each voter last said that the member is down. It is empty while the member is flagged Failed.
+	reports map[*member]clock.Instant
+	// orphanedMs is when the member, a primary with slots, was first seen without a healthy replica. Otherwise it is 0.
+	orphanedMs clock.Instant
 
-	outlived bool // it is a replica that was flagged Failed when its primary was last heard
+	// outlived is set for a replica that was flagged Failed when its primary was last heard, and so may have stale data.
+	outlived bool
 
-	refusals   int           // dials in a row that were refused; any message or other outcome resets the count
-	refusedMs  clock.Instant // of the latest refusal
-	toldInSync bool          // what this node tells it; false unless it replicates this node
+	// refusals counts consecutive refused dials. Any message, or any other outcome of a dial, resets it.
+	refusals int
+	// refusedMs is when a dial was last refused.
+	refusedMs clock.Instant
+	// toldInSync is whether this node marks the member as in sync. It is false unless the member is its replica.
+	toldInSync bool
 
-	displaced bool // another member has answered at its address, and it has neither moved nor answered since
+	// displaced is set when another member has answered at this member's address, until this member moves or answers.
+	displaced bool
 
-	rival     wire.Address  // a second address that has shown its ID; zero unless admission is probing the first
-	doubtedMs clock.Instant // when that probe began
+	// rival is a second address from which the member's ID has arrived. It is zero unless admission is probing the first.
+	rival wire.Address
+	// doubtedMs is when the probe for rival began.
+	doubtedMs clock.Instant
 }
 
 func (m *member) is(f wire.Flags) bool { return m.flags.Has(f) }
@@ -79,7 +113,8 @@ func (m *member) openLinks() []*link {
 	return slices.DeleteFunc([]*link{m.out, m.in}, func(l *link) bool { return l == nil || !l.up })
 }
 
-// setOffset needs no new view: offsets change with every packet, and a view has an entry for every slot.
+// setOffset updates the offset in the current view in place. Offsets change with every packet, and rebuilding a view is
+// costly, as it has an entry for every slot.
 func (m *member) setOffset(offset int64) {
 	m.offset = offset
 	if m.shown != nil {
@@ -87,7 +122,7 @@ func (m *member) setOffset(offset int64) {
 	}
 }
 
-// head is the member whose slots and epoch stand for m's shard.
+// head returns the member whose slots and epoch stand for m's shard: m's primary if that is known, or else m.
 func (m *member) head() *member { return cmp.Or(m.primary, m) }
 
 // String is how the log names a member.
@@ -95,21 +130,25 @@ func (m *member) String() string { return m.id + " (" + cmp.Or(m.name, m.address
 
 func byID(a, b *member) int { return strings.Compare(a.id, b.id) }
 
-// roster is the members, their roles and their slots: what the nodes file holds.
+// roster holds the members with their roles and slots: the state that is saved in the nodes file.
 type roster struct {
-	myself  *member
-	members []*member // ordered by ID, so that a run depends only on its seed
+	myself *member
+	// members is ordered by ID, so that a run depends only on its seed.
+	members []*member
 	index   map[string]*member
 
-	owners               [slot.Count]*member
-	unclaimed            topology.Slots // whose owner has stopped claiming them: any claim wins
+	owners [slot.Count]*member
+	// unclaimed holds the slots whose owner has stopped claiming them. Any claim wins such a slot, whatever its epoch.
+	unclaimed            topology.Slots
 	migrating, importing map[int]*member
-	// vacancies has one slot of each primary that has left its shard, for as long as no successor has claimed it.
+	// vacancies holds one slot of each primary that has left its shard, until a successor claims that slot. Each entry
+	// counts as a voter in electionQuorum.
 	vacancies []int
 
 	currentEpoch, lastVoteEpoch uint64
 
-	changed bool // since the last save and view
+	// changed is set when this step has changed the roster, which then needs a new view and a save.
+	changed bool
 }
 
 func (r *roster) add(m *member) {
@@ -147,7 +186,7 @@ func (r *roster) remove(m *member) {
 	}
 }
 
-// known returns the member with an ID, unless that is only the placeholder of a handshake.
+// known returns the member with the given id, or nil if there is none or it is still in a handshake.
 func (r *roster) known(id string) *member {
 	if m := r.index[id]; m != nil && !m.is(wire.Handshake) {
 		return m
@@ -155,7 +194,7 @@ func (r *roster) known(id string) *member {
 	return nil
 }
 
-// assign gives a slot to a member, or to nobody.
+// assign makes m the owner of slot s. A nil m leaves the slot unassigned.
 func (r *roster) assign(s int, m *member) {
 	if old := r.owners[s]; old != nil {
 		old.slots.Remove(s)
@@ -177,8 +216,8 @@ func (r *roster) moveSlots(from, to *member) {
 	}
 }
 
-// vacate takes the slots from a member that has become a replica elsewhere. Unless it had given them up, it has a
-// successor that this node has not heard from, and that counts toward the majority of an election.
+// vacate unassigns the slots of m, which has become a replica in another shard. Unless m had given them up, it has a
+// successor that this node has not heard from, so a vacancy is recorded to count toward the majority of an election.
 func (r *roster) vacate(m *member) {
 	for s := range m.slots.All() {
 		if !r.unclaimed.Has(s) {
@@ -213,7 +252,8 @@ func (r *roster) makePrimary(m *member) {
 	r.changed = true
 }
 
-// makeReplica also moves m into the shard of p, which is nil if it is unknown. m must have no slots.
+// makeReplica makes m a replica of p, and moves it into p's shard. p is nil if the primary is unknown. m must have no
+// slots.
 func (r *roster) makeReplica(m, p *member) {
 	r.detach(m)
 	m.flags = m.flags&^(wire.Primary|wire.HadReplicas) | wire.Replica
@@ -246,7 +286,7 @@ func (r *roster) voters() (n int) {
 
 func (r *roster) quorum() int { return r.voters()/2 + 1 }
 
-// electionQuorum also counts the primaries that this node knows only by their vacancies.
+// electionQuorum is like quorum, but also counts the unknown successors of primaries that have left their shards.
 func (r *roster) electionQuorum() int { return (r.voters()+len(r.vacancies))/2 + 1 }
 
 // newerOwner returns a member other than claimant that holds one of the slots in a later epoch, or nil.

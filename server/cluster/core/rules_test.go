@@ -87,7 +87,8 @@ func TestAReplicaTellsAtOnceThatItHasData(t *testing.T) {
 	w.awaitOwner(600, replica)
 }
 
-// TestACrashIsHurriedThoughTheListenerClosesLast has the first dials reach a process that the kernel is taking apart.
+// TestACrashIsHurriedThoughTheListenerClosesLast lets the first dials reach a dying process, whose listening socket is
+// still open.
 func TestACrashIsHurriedThoughTheListenerClosesLast(t *testing.T) {
 	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs = 60_000 })
 	dying := w.machines[0]
@@ -183,7 +184,7 @@ func TestAMinorityElectsNobody(t *testing.T) {
 func TestAManualFailoverWaitsForTheStream(t *testing.T) {
 	w := newCluster(t, 3)
 	old, heir := w.machines[0], w.machines[3]
-	for _, behind := range []*bool{&heir.syncless, &old.lagging} { // the roles are swapped in the second round
+	for _, behind := range []*bool{&heir.syncless, &old.lagging} { // The roles are swapped in the second round.
 		*behind = true
 		w.run(500)
 		heir.order(topology.Order{Verb: topology.Failover})
@@ -208,7 +209,7 @@ func TestAManualFailoverWaitsForTheLastWrite(t *testing.T) {
 	heir.fallBehind()
 	heir.order(topology.Order{Verb: topology.Failover})
 	w.run(core.TickMs)
-	heir.stream.arrived = old.data // all that was written before the request
+	heir.stream.arrived = old.data // The heir gets all that was written before its request.
 	old.take(1)
 	w.run(1000)
 	if !old.holds || heir.primary != old {
@@ -218,7 +219,8 @@ func TestAManualFailoverWaitsForTheLastWrite(t *testing.T) {
 	w.awaitOwner(500, heir)
 }
 
-// TestWritersAreHeldForAReplicaThatWouldCatchUp gives the replica a backlog that takes less than the timeout, or more.
+// TestWritersAreHeldForAReplicaThatWouldCatchUp gives the replica a backlog that takes either less or more than the
+// manual failover timeout. Writes must pause only in the first case.
 func TestWritersAreHeldForAReplicaThatWouldCatchUp(t *testing.T) {
 	for backlogMs, wanted := range map[int64]bool{3000: true, 8000: false} {
 		w := newCluster(t, 3)
@@ -289,7 +291,8 @@ func TestWritersWaitUntilImportedSlotsAreSaved(t *testing.T) {
 	}
 }
 
-// TestOnlyACrashIsHurried has primaries that leave in order, or never said that they would, restart within the timeout.
+// TestOnlyACrashIsHurried checks that no early election replaces a primary that exits in order, or that takes no part
+// in early elections, and then restarts within the node timeout.
 func TestOnlyACrashIsHurried(t *testing.T) {
 	for name, end := range map[string]func(*machine){
 		"an orderly exit": (*machine).exit,
@@ -339,7 +342,7 @@ func TestASplitVoteIsRepeatedAtOnce(t *testing.T) {
 	}
 }
 
-// TestADeniedStaleClaimIsRepeatedAtOnce has a replica stand that has missed its primary's latest epoch.
+// TestADeniedStaleClaimIsRepeatedAtOnce uses a candidate that has missed its primary's latest epoch.
 func TestADeniedStaleClaimIsRepeatedAtOnce(t *testing.T) {
 	w := newCluster(t, 3)
 	old := slices.MinFunc(w.machines[:3], func(a, b *machine) int {
@@ -362,7 +365,7 @@ func TestPriorityDecidesBetweenEqualReplicas(t *testing.T) {
 	for _, pair := range [][2]int{{3, 6}, {6, 3}} {
 		w := newCluster(t, 4)
 		w.machines[pair[1]].configure(func(s *core.Settings) { s.Priority = 10 })
-		w.machines[0].holds = true // so that the offsets become equal
+		w.machines[0].holds = true // Pause writes, so that the offsets become equal.
 		w.run(timeoutMs)
 		w.machines[0].crash()
 		w.awaitOwner(1000, w.machines[pair[0]])
@@ -382,14 +385,15 @@ func TestALoneEmptyReplicaStandsUnlessToldNotTo(t *testing.T) {
 	}
 }
 
-// TestVotersRefuseAnEmptyReplica has the empty one stand, as Valkey's does, because it does not see its sibling.
+// TestVotersRefuseAnEmptyReplica hides a sibling with data from an empty replica, so that the empty one stands for
+// election, as it would in Valkey.
 func TestVotersRefuseAnEmptyReplica(t *testing.T) {
 	w := newCluster(t, 4)
 	full, empty := w.machines[3], w.machines[6]
 	empty.empty()
 	empty.deafTo = full
 	w.run(2 * timeoutMs)
-	full.runScript(5 * timeoutMs) // so that it does not stand itself
+	full.runScript(5 * timeoutMs) // This keeps the replica with data from standing itself.
 	w.machines[0].crash()
 	w.run(3 * timeoutMs)
 	if empty.primary == nil || !w.logged(w.machines[1], "it has no data") {
@@ -429,9 +433,10 @@ func TestNodesFindEachOtherByNameWhenAllAddressesChange(t *testing.T) {
 }
 
 func TestTwoClustersDoNotJoin(t *testing.T) {
-	for _, pair := range [][2]int{{0, 0}, {1, 4}, {3, 3}, {6, 0}, {0, 6}, {6, 6}} { // 6 is a primary without slots
+	// Machine 6 is a primary without slots.
+	for _, pair := range [][2]int{{0, 0}, {1, 4}, {3, 3}, {6, 0}, {0, 6}, {6, 6}} {
 		w := newWorld(t, 1, layout{primaries: 3, replicas: 3, slots: 60, timeoutMs: timeoutMs})
-		w.referee.unvoted = true // both count their epochs from 0
+		w.referee.unvoted = true // Both clusters count their epochs from 0.
 		var clusters [2][]*machine
 		for i := range clusters {
 			clusters[i] = append(w.form(), w.addMachine())
@@ -497,7 +502,7 @@ func TestAForgottenNodeStaysAwayDuringItsBan(t *testing.T) {
 	}
 }
 
-// TestAReplicaCopiesNoOtherShard has another primary get the address of the replica's own.
+// TestAReplicaCopiesNoOtherShard gives the address of a replica's primary to the primary of another shard.
 func TestAReplicaCopiesNoOtherShard(t *testing.T) {
 	w := newCluster(t, 3, func(s *core.Settings) { s.NodeTimeoutMs = 15_000 })
 	gone := w.machines[0]
@@ -531,7 +536,6 @@ func TestANodeReturnsAtAnotherAddressWhileItsOldLinksHang(t *testing.T) {
 	}
 }
 
-// TestAnOldPingDoesNotPinAReplicaAsAPrimary has a ping from before CLUSTER REPLICATE come late, over the other link.
 func TestAnUnknownSuccessorCountsTowardTheMajority(t *testing.T) {
 	w := newWorld(t, 1, layout{primaries: 4, replicas: 5, slots: 60, timeoutMs: timeoutMs})
 	w.install()
@@ -549,6 +553,7 @@ func TestAnUnknownSuccessorCountsTowardTheMajority(t *testing.T) {
 	}
 }
 
+// TestAnOldPingDoesNotPinAReplicaAsAPrimary delivers a ping from before CLUSTER REPLICATE late, over the other link.
 func TestAnOldPingDoesNotPinAReplicaAsAPrimary(t *testing.T) {
 	w := newCluster(t, 3)
 	late, listener := w.machines[3], w.machines[1]

@@ -10,7 +10,7 @@ import (
 
 var nodes = flag.Int("nodes", 24, "the size of TestLargeCluster's cluster")
 
-// TestLargeCluster measures a cluster with the default timeout and one replica a primary; -v shows the figures.
+// TestLargeCluster measures a cluster with the default node timeout and one replica per primary; -v shows the figures.
 func TestLargeCluster(t *testing.T) {
 	const timeoutMs, restMs = 15_000, 60_000
 	w := newWorld(t, 1, layout{primaries: *nodes / 2, replicas: *nodes / 2, slots: slot.Count, timeoutMs: timeoutMs})

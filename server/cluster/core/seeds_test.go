@@ -18,10 +18,10 @@ var (
 	logLines  = flag.Int("lines", 80, "how much of the nodes' logs a failure shows")
 )
 
-// TestSeeds takes a cluster through a storm of faults and orders, under the eyes of the referee. It must then heal, and
-// still do each of its jobs in time.
+// TestSeeds runs a cluster through random faults and operator commands, while the referee checks safety. The cluster
+// must then heal, and still fail over, restart and forget nodes in time.
 func TestSeeds(t *testing.T) {
-	percent := debug.SetGCPercent(400) // the heap is small, and many views of 128 KiB pass through it
+	percent := debug.SetGCPercent(400) // The heap is small and many views pass through it, so collect less often.
 	t.Cleanup(func() { debug.SetGCPercent(percent) })
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -63,8 +63,8 @@ const (
 
 func (w *world) pick(machines []*machine) *machine { return machines[w.rand.IntN(len(machines))] }
 
-// storm strikes often in the middle of what the last fault has set off. With unvoted, operators also take over and move
-// slots.
+// storm injects random faults, often while the cluster is still reacting to the previous one. With unvoted, operators
+// also run takeovers and move slots, which raise epochs without a vote.
 func (w *world) storm(unvoted bool) {
 	w.loss, w.referee.unvoted = 0.02, unvoted
 	restart := func(end func(*machine)) func(*machine) {
@@ -76,7 +76,7 @@ func (w *world) storm(unvoted bool) {
 	order := func(verb topology.Verb) func(*machine) {
 		return func(m *machine) {
 			if !m.busy {
-				_ = m.try(topology.Order{Verb: verb}) // a primary refuses
+				_ = m.try(topology.Order{Verb: verb}) // A primary refuses the order, which is fine.
 			}
 		}
 	}
@@ -111,7 +111,7 @@ func (w *world) crashPrimaryOf(m *machine) {
 	}
 }
 
-// takeSlot has a primary end the import of a slot, if it is another one's.
+// takeSlot makes the primary m import a random slot and assign it to itself, if another node owns that slot.
 func (w *world) takeSlot(m *machine) {
 	s := w.rand.IntN(w.slots)
 	if source := m.view.Owner(s); m.primary == nil && !m.busy && source != nil && source != m.view.Myself {
@@ -121,7 +121,7 @@ func (w *world) takeSlot(m *machine) {
 	}
 }
 
-// mend ends one of a machine's faults, and reports whether it had any.
+// mend repairs one of a machine's faults, and reports whether it had any.
 func (m *machine) mend() bool {
 	switch {
 	case m.node == nil:
@@ -138,12 +138,12 @@ func (m *machine) mend() bool {
 	return true
 }
 
-// heal mends everything, and waits until the cluster has settled and all that was under way has ended.
+// heal repairs all faults, and waits until the cluster has settled and everything in progress has ended.
 func (w *world) heal() {
 	w.t.Helper()
 	w.loss = 0
 	for _, m := range w.machines {
-		for m.skewMs = 0; m.mend(); { // gossip from a clock that is ahead delays suspicion by as much
+		for m.skewMs = 0; m.mend(); { // Reset the skew too: gossip from a fast clock delays suspicion by that much.
 		}
 	}
 	unsettledMs := w.ms
@@ -159,7 +159,7 @@ func (w *world) replicasOf(primary *machine) []*machine {
 	return slices.DeleteFunc(w.present(), func(m *machine) bool { return m.primary != primary })
 }
 
-// pickReplica returns a replica of a primary with slots, and one of those.
+// pickReplica returns a random replica whose primary has slots, and one of those slots.
 func (w *world) pickReplica() (replica *machine, slot int) {
 	replica = w.pick(slices.DeleteFunc(w.present(), func(m *machine) bool {
 		return m.primary == nil || m.primary.view.Myself.Slots.Empty()
@@ -167,8 +167,8 @@ func (w *world) pickReplica() (replica *machine, slot int) {
 	return replica, replica.primary.view.Myself.Slots.Ranges()[0].First
 }
 
-// pickHeir is pickReplica that also has the replica's siblings fall behind. It picks again if the replica leaves
-// meanwhile for a primary that the storm has left without any.
+// pickHeir is like pickReplica, but also makes the replica's siblings fall behind. It picks again if the replica
+// meanwhile migrates to a primary that the storm has left without replicas.
 func (w *world) pickHeir() (heir *machine, slot int) {
 	heir, slot = w.pickReplica()
 	old := heir.primary
@@ -182,7 +182,7 @@ func (w *world) pickHeir() (heir *machine, slot int) {
 	return heir, slot
 }
 
-// losePrimary wants a primary that is lost in any way to be replaced in time, and not by a replica that lags.
+// losePrimary checks that a primary that is lost in any way is replaced in time, and not by a replica that lags.
 func (w *world) losePrimary() {
 	w.t.Helper()
 	heir, slot := w.pickHeir()
@@ -206,7 +206,7 @@ func (w *world) losePrimary() {
 	w.heal()
 }
 
-// handOver wants a manual failover to lose no write.
+// handOver checks that a manual failover loses no write.
 func (w *world) handOver() {
 	w.t.Helper()
 	heir, slot := w.pickReplica()
@@ -229,7 +229,7 @@ func (w *world) handOver() {
 	w.await("all know of the handover", 500, func() bool { return w.routes(slot, heir) })
 }
 
-// forgetReplica tells one node to forget a dead one, which must then stay forgotten by all, over lossy links.
+// forgetReplica tells one node to forget a dead replica. All nodes must then forget it for good, even over lossy links.
 func (w *world) forgetReplica() {
 	w.t.Helper()
 	gone, _ := w.pickReplica()

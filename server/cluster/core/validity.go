@@ -2,19 +2,21 @@ package core
 
 import "valkey/server/cluster/wire"
 
-// validity decides whether a replica's data is recent enough for an automatic election. That goes by the age of its
-// link, which a restart forgets, and a power cut restarts every node. A replica that has had no link since its start
-// therefore needs two witnesses: its nodes file says that it was current while it last ran, and each voter knows that
-// the primary did not outlive it.
+// validity decides whether a replica's data is recent enough for an automatic election. That depends on how long its
+// replication link has been silent, which a restart forgets, and a power cut restarts every node. A replica that has
+// had no link since it started therefore needs two kinds of evidence: its nodes file says that its data was recent when
+// it last ran, and each voter confirms that the primary did not keep running after the replica had failed.
 type validity struct {
-	n       *Node
-	current bool // as in the nodes file
+	n *Node
+	// current is set while this replica's data is recent and is kept in an AOF. It is saved as nodesfile.File.Current.
+	current bool
 }
 
 // restarted reports whether this replica has had no link to its primary since its start.
 func (v *validity) restarted() bool { return v.n.role.primaryHeardMs() == 0 }
 
-// recent reports whether the link is young enough. Without one, the age counts from the end of the load.
+// recent reports whether this replica has heard from its primary as recently as cluster-replica-validity-factor
+// requires. If it has had no link since it started, the age counts from the end of the startup load.
 func (v *validity) recent() bool {
 	n, s := v.n, &v.n.settings
 	sinceMs := n.role.primaryHeardMs()
@@ -27,7 +29,8 @@ func (v *validity) recent() bool {
 	return n.now.msSince(sinceMs)-s.NodeTimeoutMs <= s.ReplPingMs+s.NodeTimeoutMs*s.ValidityFactor
 }
 
-// step keeps the file up to date. Only an append-only file brings the data back as it was.
+// step updates current, and schedules a save when it changes. current requires an AOF, since nothing else restores the
+// data as it was.
 func (v *validity) step() {
 	n := v.n
 	if current := n.myself.primary != nil && n.settings.AppendOnly && v.recent(); current != v.current {
@@ -35,13 +38,14 @@ func (v *validity) step() {
 	}
 }
 
-// allows reports whether this replica may stand by itself.
+// allows reports whether this replica's data is recent enough for it to start an automatic election.
 func (v *validity) allows() bool { return v.n.settings.ValidityFactor == 0 || v.recent() }
 
-// needsVouching reports whether only the votes count whose voters have checked this replica's absence.
+// needsVouching reports whether this replica may count only votes with the Vouched mark, by which a voter confirms that
+// the primary did not keep running while the replica was down.
 func (v *validity) needsVouching() bool { return v.n.settings.ValidityFactor > 0 && v.restarted() }
 
-// heard notes which replicas a primary has outlived, on a message from it.
+// heard runs on each message from primary. It records which of its replicas are flagged as failed while it still runs.
 func (v *validity) heard(primary *member) {
 	for _, r := range primary.replicas {
 		r.outlived = r.is(wire.Failed)

@@ -14,30 +14,37 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// world is machines in virtual time, and the network between them. A run depends only on its seed.
+// world simulates machines, and the network between them, in virtual time. A run depends only on its seed.
 type world struct {
-	t        *testing.T
-	rand     *rand.Rand
-	ms       int64
-	agenda   agenda
-	tasks    int64 // ever scheduled
+	t      *testing.T
+	rand   *rand.Rand
+	ms     int64
+	agenda agenda
+	// tasks counts the tasks ever scheduled.
+	tasks    int64
 	machines []*machine
-	hosts    map[string]*machine // by IP address and by name
-	lastIP   int
-	log      []entry
+	// hosts finds a machine by IP address or by hostname.
+	hosts  map[string]*machine
+	lastIP int
+	log    []entry
 	layout
 
-	loss    float64 // the share of packets that break their connection
-	keys    int64   // Clients were told that watchedSlot has this many; 0 while they do not write there.
+	// loss is the probability that a packet breaks its connection.
+	loss float64
+	// keys is how many keys watchedSlot must have, by the writes acknowledged to clients. It is 0 while they do not write
+	// there.
+	keys    int64
 	referee referee
 }
 
 // layout is the shape of a cluster. Its first machines are the primaries; machine i replicates i modulo their number.
 type layout struct {
 	primaries, replicas int
-	slots               int // that are served, from 0 on; with fewer than all a run takes less time
-	timeoutMs           int64
-	change              func(*core.Settings) // may be nil
+	// slots is how many slots are served, starting at slot 0. Fewer slots make a run faster.
+	slots     int
+	timeoutMs int64
+	// change adjusts every node's settings. It may be nil.
+	change func(*core.Settings)
 }
 
 type entry struct {
@@ -104,7 +111,7 @@ func (w *world) fail(format string, args ...any) {
 	w.t.Fatalf("%s%d: %s", &b, w.ms-1e12, fmt.Sprintf(format, args...))
 }
 
-// logged reports whether a machine has written a line with a text.
+// logged reports whether the machine by has logged a line that contains text.
 func (w *world) logged(by *machine, text string) bool {
 	return slices.ContainsFunc(w.log, func(e entry) bool { return e.by == by && strings.Contains(e.text, text) })
 }
@@ -121,7 +128,7 @@ func (w *world) await(what string, limitMs int64, holds func() bool) (tookMs int
 	return w.ms - began
 }
 
-// slotsOf is the range that a primary starts with.
+// slotsOf returns the slots that the primary with the given index starts with.
 func (l layout) slotsOf(primary int) (slots topology.Slots) {
 	for s := primary * l.slots / l.primaries; s < (primary+1)*l.slots/l.primaries; s++ {
 		slots.Add(s)
@@ -150,11 +157,11 @@ func (w *world) form() []*machine {
 		m.order(topology.Order{Verb: topology.Replicate, ID: joined[i%w.primaries].id()})
 	}
 	w.await("the cluster forms", 10*w.timeoutMs, func() bool { return w.agree(joined) })
-	w.run(w.timeoutMs) // until everyone has heard that the replicas have data
+	w.run(w.timeoutMs) // Wait until all nodes have heard that the replicas have data.
 	return joined
 }
 
-// install gives the machines of a cluster the files that they would have after forming it, which saves time.
+// install gives the machines the nodes files of an already formed cluster, which is faster than form.
 func (w *world) install() {
 	w.t.Helper()
 	var file nodesfile.File
@@ -180,7 +187,7 @@ func (w *world) install() {
 	w.await("the cluster serves", 10*w.timeoutMs, w.settled)
 }
 
-// present are the machines that run and are on the larger side of the network.
+// present returns the machines that are running and are on the majority side of the network.
 func (w *world) present() []*machine {
 	return slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return !m.runs() || m.cut })
 }
@@ -191,8 +198,8 @@ func (w *world) all(holds func(*machine) bool) bool {
 
 func (w *world) settled() bool { return w.agree(w.present()) }
 
-// agree reports whether machines all serve, see each other in the roles that they have, and replicate no replica; and
-// whether each slot has exactly one primary among them, to which all route it.
+// agree reports whether the machines have converged: all serve, all know each other's true roles, none replicates a
+// replica, and each slot has exactly one primary among them, to which all route it.
 func (w *world) agree(machines []*machine) bool {
 	var owned topology.Slots
 	count := 0
@@ -217,7 +224,7 @@ func (w *world) agree(machines []*machine) bool {
 	return count == w.slots && owned.Len() == w.slots
 }
 
-// routes reports whether all machines that are present serve, and send a slot to an owner.
+// routes reports whether all present machines serve, and route slot to owner.
 func (w *world) routes(slot int, owner *machine) bool {
 	return w.all(func(m *machine) bool {
 		return m.view.OK && m.view.Owner(slot) != nil && m.view.Owner(slot).ID == owner.id()
