@@ -14,29 +14,34 @@ import (
 	"valkey/server/cluster/wire"
 )
 
-// Node is one line.
+// Node is one node's line in the nodes file or in CLUSTER NODES.
 type Node struct {
 	ID, ShardID string
 	topology.Endpoint
-	Name    string // for people
-	Flags   wire.Flags
-	Primary string // its ID; empty if there is none or it is unknown
+	// Name is the human-readable node name.
+	Name  string
+	Flags wire.Flags
+	// Primary is the ID of the node's primary. It is empty if there is none or it is unknown.
+	Primary string
 
-	PingSentMs, PongReceivedMs clock.Wall // 0 for none
+	// PingSentMs and PongReceivedMs are Unix times, or 0 for none.
+	PingSentMs, PongReceivedMs clock.Wall
 	Epoch                      uint64
 	Connected                  bool
 	Slots                      topology.Slots
-	Migrating, Importing       map[int]string // the ID at the other end; only the node's own line has them
+	// Migrating and Importing map a slot to the ID of the node at the other end. Only the line flagged myself has them.
+	Migrating, Importing map[int]string
 }
 
 // File is a whole nodes file.
 type File struct {
 	Nodes                       []Node
 	CurrentEpoch, LastVoteEpoch uint64
-	BusTLS                      bool // an address has the TLS port, and the plain one follows it
+	// BusTLS is set if the port in a node's address is its TLS port. The plain port is then an auxiliary field.
+	BusTLS bool
 	// Current says that the node is a replica whose data was recent enough for an election when the file was written.
 	Current bool
-	// Warnings tell, each with its line, what Parse has found edited, or has had to repair or leave out.
+	// Warnings describe, with line numbers, what Parse found edited, or had to repair or skip.
 	Warnings []string
 }
 
@@ -50,7 +55,7 @@ var flagWords = []struct {
 	{wire.Failed, "fail"}, {wire.Handshake, "handshake"}, {wire.NoAddress, "noaddr"}, {wire.NoFailover, "nofailover"},
 }
 
-// IsText reports whether s can stand in a line without being taken for part of the format.
+// IsText reports whether s can be used as a name or address in a line: it has no character that the format reserves.
 func IsText(s string) bool {
 	return !strings.ContainsFunc(s, func(c rune) bool {
 		return c <= ',' || strings.ContainsRune(";<=>?@[]^{|}~\\\x7f", c)

@@ -53,7 +53,7 @@ func TestAReplicaRemembersThatItIsCurrent(t *testing.T) {
 	}
 }
 
-// confirm deletes the sums, as a refusal may tell an operator to.
+// confirm deletes the checksum line, as an error message may tell an operator to do.
 func confirm(text []byte) []byte {
 	return regexp.MustCompile(`vars lineSums .*\n`).ReplaceAll(text, nil)
 }
@@ -72,8 +72,8 @@ func TestThePortsFollowTheBus(t *testing.T) {
 	}
 }
 
-// TestDamageAtAnyByteIsFound wants a refusal or a warning, unless the file says what it said before. The vote is never
-// lost.
+// TestDamageAtAnyByteIsFound expects an error or a warning for a damaged file, unless its meaning is unchanged.
+// lastVoteEpoch must never be lost.
 func TestDamageAtAnyByteIsFound(t *testing.T) {
 	_, f := valkeysFile(t)
 	me := slices.IndexFunc(f.Nodes, func(n Node) bool { return n.isMyself() })
@@ -82,7 +82,7 @@ func TestDamageAtAnyByteIsFound(t *testing.T) {
 	text := f.Format()
 	for i, was := range text {
 		damaged := [][]byte{append(text[:i:i], text[i+1:]...)}
-		if i > bytes.Index(text, []byte(" 0-3"))+2 { // a shorter file has no slot to vote for
+		if i > bytes.Index(text, []byte(" 0-3"))+2 { // Cut any earlier, the node would have no slots and so no vote to lose.
 			damaged = append(damaged, text[:i])
 		}
 		for _, b := range []byte{was ^ 1, was ^ 0x20, 0, ' ', '\n', '7'} {
@@ -133,7 +133,7 @@ func TestEdits(t *testing.T) {
 	}
 }
 
-// verdict is the refusal of a file, or its warnings.
+// verdict returns the error from parsing text, or else its warnings.
 func verdict(text string) string {
 	f, err := Parse([]byte(text), false)
 	if err != nil {
@@ -142,7 +142,8 @@ func verdict(text string) string {
 	return strings.Join(f.Warnings, "; ")
 }
 
-// TestFileOfRelease16e15aba has sums without a copy of the vote, so an edit of its epochs needs a confirmation.
+// TestFileOfRelease16e15aba reads a file that has checksums but no copy of lastVoteEpoch, so an operator must confirm
+// an edit of its epochs.
 func TestFileOfRelease16e15aba(t *testing.T) {
 	text, err := os.ReadFile("testdata/16e15aba.conf")
 	if got := verdict(string(text)); err != nil || got != "" {

@@ -18,7 +18,7 @@ import (
 
 // Error says where a file is damaged, and how.
 type Error struct {
-	Line   int // from 1
+	Line   int // counted from 1
 	Reason string
 }
 
@@ -26,15 +26,17 @@ func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Rea
 
 const busPortOffset = 10000
 
-// parser reads one line after the other, and keeps the first fault.
+// parser parses a nodes file line by line, and keeps the first error.
 type parser struct {
-	file  File
-	line  int
-	lines map[string]int // by ID
+	file File
+	line int
+	// lines maps a node ID to its line number.
+	lines map[string]int
 	owned topology.Slots
 	err   error
 
-	voteLine int // that has given lastVoteEpoch; 0 until one has
+	// voteLine is the number of the line with lastVoteEpoch, or 0 if none has been seen.
+	voteLine int
 	sums     sums
 }
 
@@ -53,9 +55,9 @@ func (p *parser) fail(format string, args ...any) {
 	}
 }
 
-// Parse reads a nodes file. It accepts what Valkey does, unless a vote would be lost or a slot have two owners. Exactly
-// one node of the result has the flag Myself, and every ID that it refers to is that of a node. busTLS says which port
-// an address has in the old form, which does not tell. The error is an *Error.
+// Parse parses a nodes file. It accepts what Valkey does, unless a vote would be lost or a slot would have two owners.
+// Exactly one node of the result has the flag Myself, and every ID that the result refers to has a Node. busTLS says
+// whether an address has the TLS port, for old lines that do not say. The error is an *Error.
 func Parse(data []byte, busTLS bool) (*File, error) {
 	text, err := textfile.Decode(data)
 	if err != nil {
@@ -85,8 +87,8 @@ func Parse(data []byte, busTLS bool) (*File, error) {
 	return &p.file, nil
 }
 
-// fields returns the words of a line without their quotes, and none of a comment. A name may contain a space that is
-// not ASCII's. A zero byte ends the line, as in Valkey.
+// fields splits line into words and strips their quotes. It returns nil for a comment line. Only ASCII spaces separate
+// words, since a name may contain others. A zero byte ends the line, as in Valkey.
 func fields(line string) []string {
 	line, _, _ = strings.Cut(line, "\x00")
 	words := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c >= '\t' && c <= '\r' })
@@ -101,7 +103,8 @@ func fields(line string) []string {
 
 func isVars(words []string) bool { return strings.EqualFold(words[0], "vars") }
 
-// number reads the digits that a word begins with, as Valkey does. It returns 0 in place of more than a limit.
+// number parses the leading digits of word, as Valkey does. It returns 0 if there are none or the value exceeds most.
+// what names the field in the warning.
 func (p *parser) number(word, what string, most uint64) uint64 {
 	digits := strings.TrimSuffix(word, strings.TrimLeft(word, "0123456789"))
 	n, err := strconv.ParseUint(digits, 10, 64)
@@ -116,7 +119,8 @@ func (p *parser) number(word, what string, most uint64) uint64 {
 
 func (p *parser) port(word string) int { return int(p.number(word, "port", math.MaxUint16)) }
 
-// slot fails on a word that is no slot: to guess would give the node a slot of another.
+// slot parses a slot number. Unlike number it fails on a bad one, since a guess could give the node another node's
+// slot.
 func (p *parser) slot(word string) int {
 	n, err := strconv.ParseUint(word, 10, 64)
 	if err != nil || n >= slot.Count {
@@ -133,7 +137,7 @@ func (p *parser) id(word string) string {
 	return word
 }
 
-// text leaves out a name or address that cannot be one. The bus tells the right one.
+// text returns word, or "" with a warning if it is not a valid name or address. Gossip later supplies the right value.
 func (p *parser) text(word string) string {
 	if !IsText(word) {
 		p.warn("%.50q is left out: it has a character that an address or name cannot have", word)
@@ -142,7 +146,8 @@ func (p *parser) text(word string) string {
 	return word
 }
 
-// clientIP does not quote a wrong value, which may be the internal secret of a Redis node.
+// clientIP returns word if it is an IP address, or else "". The warning omits the value, which may be the internal
+// secret of a Redis node.
 func (p *parser) clientIP(word string) string {
 	if word != "" && !wire.IsIP(word) {
 		p.warn("an address for clients is left out: it is no IP address")
@@ -244,11 +249,11 @@ func (p *parser) address(n *Node, word string) {
 			n.ClientTCPPort = p.port(value)
 		case "client-tls-port":
 			n.ClientTLSPort = p.port(value)
-		case "tls-port": // the address has the other one
+		case "tls-port": // The port in the address is then the plain one.
 			n.TCPPort, n.TLSPort = first, p.port(value)
 		case "tcp-port":
 			n.TCPPort, n.TLSPort = p.port(value), first
-		case "replica-priority": // of Valkey 9.2. It is not written, as 9.1 would refuse it; every ping carries it.
+		case "replica-priority": // Valkey 9.2 writes this. Format omits it, as 9.1 would refuse it and every ping carries it.
 			p.number(value, "priority", math.MaxUint32)
 		default:
 			p.warn("the unknown field %.50q is left out", name)
@@ -304,7 +309,8 @@ func (p *parser) slots(n *Node, word string) {
 	}
 }
 
-// resolveReferences wants one line for the node itself, and adds the nodes that are named but have no line.
+// resolveReferences checks that exactly one line is flagged myself, and adds the nodes that are referred to but have no
+// line.
 func (p *parser) resolveReferences() {
 	end, selves := p.line, 0
 	var added []Node

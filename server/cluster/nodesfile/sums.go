@@ -8,14 +8,15 @@ import (
 	"strings"
 )
 
-// sumsVariable holds what shows that a file was edited. Valkey skips a variable that it does not know, and writes the
-// file without it. The variable has a line of its own before the last one:
+// sumsVariable names the variable that holds the checksums, which reveal edits to the file. Valkey skips a variable
+// that it does not know, and rewrites the file without it. The variable has its own line, before the last one:
 //
 //	vars lineSums vote:<lastVoteEpoch> lineSums <line>/<addresses>,...,<list>
 //
-// Each other line has two CRC-32s of its words: one without its addresses, and one of them alone. The last sum is that
-// of the list before it. The copy of the vote stands under the same name because release 16e15aba refuses any other
-// variable, and reads only the last value. So does File.Current, as `lineSums current` before the list.
+// Every other line has two CRC-32s in the list: one of its words without the addresses, and one of the addresses alone.
+// The last sum covers the list before it. The copy of lastVoteEpoch reuses the variable's name because release 16e15aba
+// refuses any other variable, and reads only the last value. For the same reason, File.Current is written as
+// `lineSums current` before the list.
 const sumsVariable = "lineSums"
 
 const (
@@ -25,7 +26,8 @@ const (
 
 // sums are the values of sumsVariable in a file.
 type sums struct {
-	line    int // 0 in a file without them
+	// line is the number of the line with the checksums, or 0 if the file has none.
+	line    int
 	list    string
 	vote    uint64
 	hasVote bool
@@ -58,7 +60,8 @@ func sumsLine(lines []string, f *File) string {
 // addressFields are the auxiliary fields that say where a node is.
 var addressFields = []string{"client-ipv4", "client-ipv6", "tls-port", "tcp-port"}
 
-// sumsOf is a line's entry in the list. Its addresses are ip:port@busport, the hostname and the addressFields.
+// sumsOf returns the pair of checksums for a line. The second covers its addresses: ip:port@busport, the hostname and
+// the addressFields.
 func sumsOf(words []string) string {
 	if isVars(words) {
 		return sum(strings.Join(words, " ")) + "/" + sum("")
@@ -77,8 +80,8 @@ func sumsOf(words []string) string {
 	return sum(rest) + "/" + sum(strings.Join(addresses, ","))
 }
 
-// findEdits warns of the lines that differ from those that this server wrote. It reports whether the file has sums
-// that vouch for its epochs.
+// findEdits warns about each line that does not match its checksums. It reports whether the file has checksums and they
+// confirm the line with the epochs.
 func (p *parser) findEdits(lines [][]string) (epochsIntact bool) {
 	if p.sums.line == 0 {
 		return false

@@ -2,16 +2,21 @@ package topology
 
 // ModuleMessage is what a module sends to the same module on other nodes.
 type ModuleMessage struct {
-	Node    string // the ID of the node at the other end; empty for all nodes
-	Module  uint64 // made of the module's name
-	Type    uint8  // chosen by the module
+	// Node is the ID of the receiver when sending, or of the sender when receiving. Empty means all nodes.
+	Node string
+	// Module is an ID derived from the module's name.
+	Module uint64
+	// Type is a message type that the module defines.
+	Type    uint8
 	Payload []byte
 }
 
-// Standing is what a node knows of a member beyond its View.
+// Standing is the status of a node that a View does not show.
 type Standing struct {
-	ID         string
-	Pending    bool // it is being met, or its address is lost
-	Suspected  bool // by this node
+	ID string
+	// Pending is set if the node is still in a handshake, or its address is unknown.
+	Pending bool
+	// Suspected is set if this node suspects it of having failed (PFAIL).
+	Suspected  bool
 	NoFailover bool
 }

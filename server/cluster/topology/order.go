@@ -28,20 +28,25 @@ const (
 
 // Order is a subcommand of CLUSTER that changes the topology.
 type Order struct {
-	Verb          Verb
-	ID            string // of a node
+	Verb Verb
+	// ID is the ID of the node that the order names.
+	ID            string
 	IP            string
 	Port, BusPort int
 	Slot          int
 	Slots         *Slots
 	Epoch         uint64
 
-	FromPrimary bool // it came in the replication stream
-	HasKeys     bool // this node holds keys: in Slot if the verb reads that, else any
-	DryRun      bool // a verb that reads Slot is only checked
+	// FromPrimary is set if the order came in the replication stream.
+	FromPrimary bool
+	// HasKeys is set if this node has keys: in Slot if the verb uses Slot, or else anywhere.
+	HasKeys bool
+	// DryRun only checks the order, without applying it. It applies to the verbs that use Slot.
+	DryRun bool
 }
 
-// Grant is slots that this node has told the target of a migration to take. That node's claim wins whatever its epoch.
+// Grant is a set of slots that this node has told To, the target of a migration, to take. The target's claim of them
+// wins whatever its epoch.
 type Grant struct {
 	To    string
 	Slots *Slots
@@ -49,6 +54,7 @@ type Grant struct {
 
 // Ack is the offset up to which a replica has acknowledged this primary's stream.
 type Ack struct {
-	ID     string // empty for a replica before Valkey 9, which does not tell it
+	// ID is the replica's node ID. It is empty before Valkey 9, where replicas do not send it.
+	ID     string
 	Offset int64
 }

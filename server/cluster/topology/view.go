@@ -11,19 +11,22 @@ import (
 type (
 	// Slots is a set of hash slots.
 	Slots = slot.Set
-	// Range is a run of them.
+	// Range is a range of consecutive hash slots.
 	Range = slot.Range
 )
 
-// Endpoint is how a node is reached. A port of 0 and an empty text are not announced.
+// Endpoint holds the addresses of a node. Zero ports and empty strings are not announced.
 type Endpoint struct {
-	IP               string // empty while the node does not know its own address
+	// IP is empty while the node does not know its own address.
+	IP               string
 	TCPPort, TLSPort int
 	BusPort          int
 
-	Hostname                     string
-	ClientIPv4, ClientIPv6       string // given to clients in place of IP
-	ClientTCPPort, ClientTLSPort int    // given to clients in place of TCPPort and TLSPort
+	Hostname string
+	// ClientIPv4 and ClientIPv6, if set, are given to clients instead of IP.
+	ClientIPv4, ClientIPv6 string
+	// ClientTCPPort and ClientTLSPort, if set, are given to clients instead of TCPPort and TLSPort.
+	ClientTCPPort, ClientTLSPort int
 	Zone                         string
 }
 
@@ -32,41 +35,51 @@ type Node struct {
 	ID, ShardID string
 	Endpoint
 
-	Replica  bool
-	Primary  *Node   // nil for a primary, and for a replica whose primary is unknown
-	Replicas []*Node // ordered by ID
-	Failed   bool    // a majority of the primaries holds it to be down
-	Offset   int64   // of replication, as the node last reported it; guarded by the engine lock
-	Slots    Slots   // that it owns; none for a replica
+	Replica bool
+	// Primary is nil for a primary, and for a replica whose primary is unknown.
+	Primary *Node
+	// Replicas is ordered by ID.
+	Replicas []*Node
+	// Failed is set if a majority of the primaries considers the node down (FAIL).
+	Failed bool
+	// Offset is the replication offset that the node last reported. It is guarded by the engine lock.
+	Offset int64
+	// Slots are the slots that the node owns. A replica has none.
+	Slots Slots
 }
 
-// View is the cluster at one moment. Once it has been handed out, only the nodes' offsets and the cache change.
+// View is the cluster at one moment. Once it is published, only the nodes' offsets and SlotsReplies change.
 type View struct {
 	Myself *Node
-	Nodes  []*Node // ordered by ID, Myself included
-	OK     bool    // false while the cluster is down
+	// Nodes is ordered by ID, and includes Myself.
+	Nodes []*Node
+	// OK is false while the cluster is down.
+	OK bool
 
-	// Migrating and Importing are the open slots of Myself's shard, with the node at the other end.
+	// Migrating and Importing hold the slots that Myself's shard is moving key by key, with the node at the other end.
 	Migrating, Importing map[int]*Node
 
-	Runs  []Run     // the slots that have an owner, in ascending order; set by IndexSlots
-	runOf *runIndex // nil before IndexSlots
+	// Runs covers the slots that have an owner, in ascending order. IndexSlots sets it.
+	Runs []Run
+	// runOf is nil before IndexSlots.
+	runOf *runIndex
 
 	// SlotsReplies caches the replies to CLUSTER SLOTS, which clients poll. The engine lock guards it.
 	SlotsReplies map[string][]byte
 }
 
-// Run is a longest range of slots with one owner.
+// Run is a maximal range of consecutive slots with the same owner.
 type Run struct {
 	Range
 	Owner *Node
 }
 
-// runIndex has for each slot 1 + its place in View.Runs, or 0 if nobody serves the slot. It holds no pointers, so that
-// views can share it and the collector skips it: a resharding makes several views for every slot.
+// runIndex maps each slot to 1 + its index in View.Runs, or to 0 if the slot has no owner. It holds no pointers, so
+// that views can share it and the garbage collector skips it: a resharding creates several views per moved slot.
 type runIndex [slot.Count]uint16
 
-// IndexSlots derives the owners of the slots from the nodes. The previous view, which may be nil, saves work.
+// IndexSlots builds Runs and the slot index from the nodes' slots. It reuses the index of previous, which may be nil,
+// if the ranges are the same.
 func (v *View) IndexSlots(previous *View) {
 	v.Runs = nil
 	for _, n := range v.Nodes {
@@ -97,7 +110,7 @@ func (v *View) Owner(slot int) *Node {
 	return v.Runs[v.runOf[slot]-1].Owner
 }
 
-// LastOfRun returns the last of the slots from one on that all have the same owner. It is that slot if it has none.
+// LastOfRun returns the last slot of the Run that contains slot, or slot itself if it has no owner.
 func (v *View) LastOfRun(slot int) int {
 	if v.Owner(slot) == nil {
 		return slot

@@ -16,8 +16,8 @@ var (
 	errExtension = errors.New("an extension has an impossible length")
 )
 
-// Length returns the length of the packet that begins with prefix, and its type. After an error the stream cannot be
-// read on.
+// Length returns the length and type of the packet that begins with prefix. After an error, framing is lost and the
+// connection must be closed.
 func Length(prefix [PrefixLength]byte) (int, Type, error) {
 	if string(prefix[:len(signature)]) != signature {
 		return 0, 0, errSignature
@@ -78,7 +78,7 @@ func IsIP(s string) bool {
 	return err == nil
 }
 
-// ip returns an empty text in place of one that is no IP address.
+// ip reads a text field, and returns "" if it is not an IP address.
 func (d *decoder) ip(width int) string {
 	if s := d.text(width); IsIP(s) {
 		return s
@@ -94,7 +94,8 @@ func (d *decoder) id() string {
 	return s
 }
 
-// Decode reads a whole packet. Channel and Payload are slices of it. A message of an unknown type has only its header.
+// Decode parses a whole packet. The result's Channel and Payload alias packet. For an unknown message type, only the
+// header is parsed.
 func Decode(packet []byte) (*Message, error) {
 	m := new(Message)
 	if err := m.Decode(packet); err != nil {
@@ -103,7 +104,7 @@ func Decode(packet []byte) (*Message, error) {
 	return m, nil
 }
 
-// Decode is the function Decode into a message that is used again. After an error its content is unspecified.
+// Decode is like the function Decode, but reuses m. After an error, m's content is unspecified.
 func (m *Message) Decode(packet []byte) error {
 	if len(packet) < PrefixLength {
 		return errLength
@@ -181,7 +182,7 @@ func (d *decoder) body(m *Message, gossip, extensions int) {
 		channel, payload := d.u32(), d.u32()
 		m.Channel, m.Payload = d.raw(channel), d.raw(payload)
 	case Module:
-		m.ModuleID = bits.ReverseBytes64(d.u64()) // the only number of the bus that is little-endian
+		m.ModuleID = bits.ReverseBytes64(d.u64()) // This is the only little-endian number on the bus.
 		length := d.u32()
 		m.ModuleType, m.Payload = uint8(d.u8()), d.raw(length)
 	case AuthRequest, AuthAck, ManualStart:
@@ -201,7 +202,7 @@ func (d *decoder) gossip() (g Gossip) {
 	return g
 }
 
-// extension reads one into x, and skips one of an unknown type.
+// extension reads one extension into x, or skips it if its type is unknown.
 func (d *decoder) extension(x *Extensions) {
 	length, kind := d.u32(), d.u16()
 	d.raw(2)
@@ -217,7 +218,7 @@ func (d *decoder) extension(x *Extensions) {
 	case extName:
 		x.Name = value.text(whole)
 	case extClientIPv4:
-		x.ClientIPv4 = value.ip(whole) // Redis 8 sends its internal secret under this number
+		x.ClientIPv4 = value.ip(whole) // Redis 8 sends its internal secret with this extension type.
 	case extClientIPv6:
 		x.ClientIPv6 = value.ip(whole)
 	case extZone:

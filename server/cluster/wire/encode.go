@@ -24,7 +24,7 @@ func Encode(m *Message) []byte {
 		size += headerLength + len(m.Gossip)*gossipLength + len(extensions)
 	}
 	e := append(make(encoder, 0, size), signature...)
-	e.u32(0) // the length, once it is known
+	e.u32(0) // The length is filled in at the end.
 	e.u16(version)
 	if m.Light {
 		e.u16(0)
@@ -98,7 +98,7 @@ func (e *encoder) gossip(g *Gossip) {
 	e.u16(0)
 }
 
-// extensions writes them in Valkey's order, and returns how many there are.
+// extensions encodes the non-empty fields of x in Valkey's order, and returns how many extensions it wrote.
 func (e *encoder) extensions(x *Extensions) (count int) {
 	if x == nil {
 		return 0

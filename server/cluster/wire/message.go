@@ -22,7 +22,7 @@ const (
 	Module
 	PublishShard
 	AuthNack
-	Types // how many are known
+	Types // the number of known types
 )
 
 var typeNames = [Types]string{
@@ -48,19 +48,19 @@ type Flags uint16
 const (
 	Primary Flags = 1 << iota
 	Replica
-	Suspected // by one node: PFAIL
-	Failed    // by a majority's word: FAIL
+	Suspected // PFAIL: this node alone finds it unreachable.
+	Failed    // FAIL: a majority of the primaries finds it unreachable.
 	Myself
 	Handshake
 	NoAddress
-	Meeting     // it is greeted with MEET
-	HadReplicas // replicas may migrate to it
+	Meeting     // The node is to be greeted with MEET instead of PING.
+	HadReplicas // The node has had replicas, so others may migrate to it when it has none.
 	NoFailover
 	ReadsExtensions
 	ReadsLightPublish
-	ReadsRepeatedMeet // the same bit says that it reads light messages of modules
-	PrimaryFailed     // it is a replica that has seen its primary fail
-	ReadsNack         // and the extension for priority, both of Valkey 9.2
+	ReadsRepeatedMeet // The same bit says that the node reads light module messages.
+	PrimaryFailed     // The node is a replica that has seen its primary fail.
+	ReadsNack         // The node reads AuthNack and the priority extension of Valkey 9.2.
 )
 
 // Has reports whether any of the flags g is set.
@@ -74,30 +74,34 @@ func (f *Flags) Set(g Flags, on bool) {
 	}
 }
 
-// Hints qualify one message.
+// Hints are flags that apply to one message, rather than to a node.
 type Hints uint8
 
 // The hints of a message.
 const (
-	Paused     Hints = 1 << iota // the sender holds writers back for a manual failover
-	ForceAck                     // vote although the sender's primary has not failed
-	Extensible                   // the sender reads extensions
+	Paused     Hints = 1 << iota // The sender has paused writes for a manual failover.
+	ForceAck                     // The receiver is to vote even if the sender's primary has not failed.
+	Extensible                   // The sender reads extensions.
 )
 
-// Marks are this server's additions to a header. They fill its last byte, which Valkey sets to zero and does not read.
-// Valkey fills the three bytes of hints from the other end. The highest bit must stay clear: earlier releases take it
-// as leave to fail the sender over as soon as it crashes, whatever its replicas have.
+// Marks are header flags that only this server understands. They fill the header's last byte, which Valkey sets to zero
+// and does not read. That byte is the last of three for hints, which Valkey fills from the first. The highest bit must
+// stay clear: earlier releases take it as permission to fail the sender over as soon as it crashes, even if its
+// replicas lag.
 type Marks uint8
 
 // The marks of a message.
 const (
-	ElectsEarly Marks = 0x40 >> iota // the sender takes part in early elections
-	InSync                           // the receiver is the sender's replica, and keeps up with its stream
-	Early                            // the request for votes belongs to an early election
-	Unwritten                        // the shard's primary has taken no write since its start; on ManualStart, a condition
-	Unsynced                         // the sender is a replica that has not compared its data with its primary's yet
-	// Vouched is on a request for votes if the candidate has had no link since its start, and on a vote if the voter
-	// has checked such a candidate.
+	// The sender takes part in early elections, which replace a crashed primary before the node timeout.
+	ElectsEarly Marks = 0x40 >> iota
+	InSync            // The receiver is the sender's replica, and keeps up with its replication stream.
+	Early             // The vote request belongs to an early election.
+	// The sender is a primary that has taken no write since it started. On ManualStart, the request is valid only if the
+	// receiver is such a primary.
+	Unwritten
+	Unsynced // The sender is a replica that has not compared its data with its primary's yet.
+	// Vouched on a vote request says that the candidate has had no replication link since it started. On a vote, it says
+	// that the voter has not seen the primary keep running while the candidate was down.
 	Vouched
 )
 
@@ -114,35 +118,41 @@ func (m *Marks) Set(g Marks, on bool) {
 
 // Address is where a node listens.
 type Address struct {
-	IP        string // empty in a header unless the sender announces one
-	Port      int    // for clients: the one with TLS if the bus has TLS, else the plain one
-	OtherPort int    // for clients: the one that Port is not
+	// IP is empty in a header unless the sender announces an address.
+	IP string
+	// Port is the client port with TLS if the bus uses TLS, or else the plain one.
+	Port int
+	// OtherPort is the other client port: plain if Port has TLS, and the reverse.
+	OtherPort int
 	BusPort   int
 }
 
 // Header is what every full message says about its sender. A replica gives its primary's ConfigEpoch and Slots.
 type Header struct {
-	Sender  string
-	Primary string // empty if the sender is one
+	Sender string
+	// Primary is the ID of the sender's primary. It is empty if the sender is a primary.
+	Primary string
 	Address
 	CurrentEpoch, ConfigEpoch uint64
 	Offset                    int64
 	Slots                     topology.Slots
 	Flags                     Flags
 	Hints                     Hints
-	Down                      bool // the cluster's state, as the sender sees it
-	Marks                     Marks
+	// Down is set if the sender sees the cluster state as fail.
+	Down  bool
+	Marks Marks
 }
 
 // Gossip is what the sender knows about a third node.
 type Gossip struct {
 	ID string
 	Address
-	PingSentSec, PongReceivedSec uint32 // Unix time; 0 for none
+	// PingSentSec and PongReceivedSec are Unix times, or 0 for none.
+	PingSentSec, PongReceivedSec uint32
 	Flags                        Flags
 }
 
-// Ban asks all nodes to forget one, and not to learn it again for a while.
+// Ban tells the receiver to forget the node ID, and not to learn it again from gossip for LeftSec seconds.
 type Ban struct {
 	ID      string
 	LeftSec uint64
@@ -154,7 +164,8 @@ type Extensions struct {
 	ClientPort, ClientTLSPort                    int
 	Bans                                         []Ban
 	ShardID                                      string
-	Priority                                     uint32 // among replicas with equal offsets, the lowest is elected
+	// Priority breaks ties between replicas with equal offsets: the lowest is elected.
+	Priority uint32
 }
 
 // Claim is a primary's slots, with the epoch in which it claims them.
@@ -177,33 +188,43 @@ const (
 	StaleClaim
 )
 
-// Passing reports whether a request in a later epoch may get the vote.
+// Passing reports whether the reason is transient, so that a request in a later epoch may get the vote.
 func (r Reason) Passing() bool { return r == OldEpoch || r == AlreadyVoted || r == StaleClaim }
 
-// Denial is a voter's no.
+// Denial is a voter's refusal of a vote request.
 type Denial struct {
-	Epoch  uint64 // of the request
+	// Epoch is the epoch of the request.
+	Epoch  uint64
 	Reason Reason
 }
 
 // Message is one packet of the bus.
 type Message struct {
-	Type  Type
-	Light bool // it has no Header
+	Type Type
+	// Light is set for a short packet that has no Header, which Pub/Sub and module messages may use.
+	Light bool
 	Header
 
-	Gossip     []Gossip    // Ping, Pong and Meet
-	Extensions *Extensions // likewise; nil for none
+	// Gossip is set in Ping, Pong and Meet.
+	Gossip []Gossip
+	// Extensions may be set in Ping, Pong and Meet. It is nil for none.
+	Extensions *Extensions
 
-	About string // Fail and Update: a node's ID
-	Claim *Claim // Update
+	// About is the ID of the node that a Fail or Update is about.
+	About string
+	// Claim is set in Update.
+	Claim *Claim
 
-	Denial Denial // AuthNack
+	// Denial is set in AuthNack.
+	Denial Denial
 
-	Channel, Payload []byte // Publish and PublishShard; Module has only a payload
+	// Channel and Payload are set in Publish and PublishShard. Module has only a Payload.
+	Channel, Payload []byte
 
-	ModuleID   uint64 // Module: made of its name
-	ModuleType uint8  // Module: chosen by it
+	// ModuleID identifies the module of a Module message, and is derived from its name.
+	ModuleID uint64
+	// ModuleType is the type of a Module message, as the module defines it.
+	ModuleType uint8
 }
 
 // IDLength is the length of the ID of a node or shard.
@@ -221,7 +242,7 @@ func IsID(s string) bool {
 
 // The sizes of a packet's parts, in bytes.
 const (
-	PrefixLength = 14 // enough for Length
+	PrefixLength = 14 // the start of a packet that Length needs
 
 	lightLength     = 16
 	headerLength    = 2256

@@ -66,7 +66,8 @@ func TestAPacketOfAnotherLengthIsRefused(t *testing.T) {
 	}
 }
 
-// TestAdditionsLieWhereValkeyExpectsThem has the layouts of Valkey 9.2, and the marks that no Valkey reads.
+// TestAdditionsLieWhereValkeyExpectsThem checks the byte layout of Valkey 9.2's additions, and of the marks that no
+// Valkey reads.
 func TestAdditionsLieWhereValkeyExpectsThem(t *testing.T) {
 	header := Header{Sender: strings.Repeat("a", IDLength), Flags: ReadsNack, Hints: Extensible, Marks: InSync}
 	for tail, m := range map[string]*Message{
@@ -87,7 +88,8 @@ func TestAdditionsLieWhereValkeyExpectsThem(t *testing.T) {
 	}
 }
 
-// TestRedisSecretIsNoAddress: Redis 8 sends 40 hex digits under the number of Valkey's cluster-announce-client-ipv4.
+// TestRedisSecretIsNoAddress covers Redis 8, which sends 40 hex digits with the extension type that Valkey uses for
+// cluster-announce-client-ipv4.
 func TestRedisSecretIsNoAddress(t *testing.T) {
 	for sent, want := range map[string]string{strings.Repeat("5e", 20): "", "192.0.2.1": "192.0.2.1"} {
 		m, err := Decode(golden(t, Ping))
@@ -131,7 +133,7 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		if m.Extensions != nil && reflect.DeepEqual(*m.Extensions, Extensions{}) {
-			m.Extensions = nil // it had only unknown or empty ones
+			m.Extensions = nil // The packet had only unknown or empty extensions.
 		}
 		if again, err := Decode(Encode(m)); err != nil || !reflect.DeepEqual(m, again) {
 			t.Fatalf("%+v became %+v, %v", m, again, err)
