@@ -11,7 +11,8 @@ import (
 	"valkey/server/engine"
 )
 
-// Addresses names the nodes of a cluster to one client, which reaches them in the same way as it has reached this node.
+// Addresses picks the address of each node for one client, which is assumed to reach other nodes as it reached this
+// one: with the same IP family, and with or without TLS.
 type Addresses struct {
 	Preferred configs.ClusterPreferredEndpointType
 	topology.Client
@@ -31,14 +32,14 @@ func AddressesFor(cfg *configs.Config, cl *session.Client) Addresses {
 // AddressesOf returns the addresses for the caller of a command.
 func AddressesOf(c *engine.Call) Addresses { return AddressesFor(c.Config, c.Caller()) }
 
-// IP is a node's address in the client's family.
+// IP returns n's IPv4 or IPv6 address, whichever suits the client.
 func (a Addresses) IP(n *topology.Node) string { return n.IPFor(a.Client) }
 
-// Port is a node's port for the client's kind of connection.
+// Port returns n's TLS or plain port, whichever suits the client.
 func (a Addresses) Port(n *topology.Node) int { return n.PortFor(a.Client) }
 
-// Endpoint is a node's name as cluster-preferred-endpoint-type asks. An empty one means the host that the client is
-// connected to.
+// Endpoint returns n's IP address or hostname, as cluster-preferred-endpoint-type asks. An empty result tells the
+// client to use the host that it is connected to.
 func (a Addresses) Endpoint(n *topology.Node) string {
 	switch a.Preferred {
 	case configs.EndpointHostname:

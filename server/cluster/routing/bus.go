@@ -16,7 +16,7 @@ func BusOf(server *engine.Parts) Bus {
 	return engine.Feature[Bus](server)
 }
 
-// LinkBytes is what waits to be sent on the links of a server's bus.
+// LinkBytes returns the number of bytes queued for sending on all links of the server's bus.
 func LinkBytes(server *engine.Parts) (n int64) {
 	if bus := BusOf(server); bus != nil {
 		for _, l := range bus.Report().Links() {
@@ -26,7 +26,7 @@ func LinkBytes(server *engine.Parts) (n int64) {
 	return n
 }
 
-// AppendAcks lists how far the replicas that receive a server's stream have acknowledged it.
+// AppendAcks appends to acks the offset that each online replica of the server has acknowledged.
 func AppendAcks(acks []topology.Ack, server *engine.Parts) []topology.Ack {
 	for _, cl := range server.Repl.Replicas() {
 		if r := cl.Replica; r.State == session.ReplicaOnline && !cl.CloseASAP {
@@ -36,40 +36,41 @@ func AppendAcks(acks []topology.Ack, server *engine.Parts) []topology.Ack {
 	return acks
 }
 
-// Bus is this node's membership of a cluster, as commands use it.
+// Bus is what commands need from this server's cluster node.
 type Bus interface {
-	// Publish sends a message to the subscribers of all other nodes, or to those of this node's shard.
+	// Publish sends a Pub/Sub message to all other nodes or, if shard is set, only to those of this node's shard.
 	Publish(channel, message []byte, shard bool)
-	// PublishToOtherShards sends one to the subscribers of the nodes outside this node's shard.
+	// PublishToOtherShards sends a Pub/Sub message to the nodes outside this node's shard.
 	PublishToOtherShards(channel, message []byte)
-	// Order changes the topology, or returns an error that the client is told.
+	// Order changes the topology, or returns the error reply for the client.
 	Order(o topology.Order) error
 	// SaveNodes writes the nodes file under the engine lock.
 	SaveNodes() error
-	// AwaitSave returns a check of whether the nodes file has this node's present slots, open ones included. Clients
-	// that wait for replicas are looked at again after that save.
+	// AwaitSave returns a function that reports whether this node's current slots, including migrating and importing ones,
+	// have reached the nodes file. Clients that wait for replicas are checked again after that save.
 	AwaitSave() (saved func() bool)
 	// Report describes the state of the node.
 	Report() Report
 	// Impair makes the bus misbehave, for tests.
 	Impair(change func(*Faults))
-	// KillLinks closes the connections to a node, from it, or both. An empty id means all nodes.
+	// KillLinks closes the outbound link to the node id, the inbound link from it, or both. An empty id means all nodes.
 	KillLinks(id string, to, from bool)
 }
 
-// ModuleBus is that membership as loaded modules use it.
+// ModuleBus is what loaded modules need from this server's cluster node.
 type ModuleBus interface {
-	// SendForModule sends a module's message. It fails if that is too large, or is for one node to which no link leads.
+	// SendForModule sends a module's message. It fails if the message is too large, or its target node has no link.
 	SendForModule(m topology.ModuleMessage) (ok bool)
-	// Pin keeps this node, as a replica, from taking over and from migrating to another primary, until it ends.
+	// Pin keeps this node, as a replica, from taking over or migrating to another primary, for the life of the process.
 	Pin()
 	// Report describes the state of the node.
 	Report() Report
 }
 
-// Libraries is the host of loaded modules, as the cluster uses it. The static server has none.
+// Libraries is what the cluster needs from the host of loaded modules. The statically linked server has no such host.
 type Libraries interface {
-	// Receive takes another node's message, whose payload it must not keep. It may be called while a command has yielded.
+	// Receive delivers a module message from another node, and must not retain its payload. It may be called while a
+	// command has yielded.
 	Receive(m topology.ModuleMessage)
 	// MayMoveSlots returns the error for a client if a module cannot take part in an atomic migration.
 	MayMoveSlots() error
@@ -79,11 +80,12 @@ type Libraries interface {
 type Report interface {
 	// Info is the text of CLUSTER INFO.
 	Info() string
-	// Describe is a node's line of CLUSTER NODES, as a kind of client is to see it. An empty id means all nodes.
+	// Describe returns the CLUSTER NODES line of the node id, with the address that suits client. An empty id means all
+	// nodes.
 	Describe(id string, client topology.Client) string
-	// View is the present topology.
+	// View returns the current topology.
 	View() *topology.View
-	// Standings has an entry for every member, those being met included.
+	// Standings returns the status of every known node, including those still in a handshake.
 	Standings() []topology.Standing
 	// FailureReports is how many primaries report that a node is down.
 	FailureReports(id string) int
@@ -101,9 +103,10 @@ type Link struct {
 	QueuedBytes int64
 }
 
-// Faults are DEBUG's switches of the bus.
+// Faults are the faults that DEBUG can inject into the bus.
 type Faults struct {
-	DropType       int // of the messages that are dropped on arrival; -1 for none, -2 for all
+	// DropType is the type of message to drop on arrival: -1 for none, -2 for all.
+	DropType       int
 	CloseOnDrop    bool
 	NoRandomPing   bool
 	NoReconnection bool

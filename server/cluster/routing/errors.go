@@ -11,7 +11,7 @@ import (
 // ErrNoCluster refuses a command that needs cluster mode.
 const ErrNoCluster = resp.Error("ERR This instance has cluster support disabled")
 
-// Wire errors of a cluster's nodes.
+// Error replies of cluster nodes.
 const (
 	errCrossSlot       = resp.Error("CROSSSLOT Keys in request don't hash to the same slot")
 	errTryAgain        = resp.Error("TRYAGAIN Multiple keys request during rehashing of slot")
@@ -22,22 +22,22 @@ const (
 	errScriptCrossSlot = resp.Error("ERR Script attempted to access keys that do not hash to the same slot")
 )
 
-// Wire errors of a strict cluster's nodes.
+// Error replies that only the nodes of a strict cluster give.
 const (
 	errUnsettled     = resp.Error("CLUSTERDOWN This node does not know at the moment who serves its slots")
 	errNoData        = resp.Error("CLUSTERDOWN This replica has no copy of its primary's data yet")
 	errMayBeReplaced = resp.Error("CLUSTERDOWN This primary may have been replaced: ask another node")
 )
 
-// These errors concern only some of a shard's slots, so their code is one after which no library repeats a command.
-// When the first command of a pipeline gets CLUSTERDOWN or TRYAGAIN, go-redis repeats the ones that succeeded as well.
+// These errors concern only some of a shard's slots, so they use a code that no client library retries. When the first
+// command of a pipeline gets CLUSTERDOWN or TRYAGAIN, go-redis also repeats the commands that succeeded.
 const (
 	errSlotPrepared  = resp.Error("SLOTDOWN The outcome of this slot's move is not known yet")
 	errFlushPrepared = resp.Error("SLOTDOWN A slot move to this shard is being decided")
 	errSlotUnowned   = resp.Error("SLOTDOWN No known shard owns this slot")
 )
 
-// errRedirection is MOVED or ASK. Clients split the address at its last colon: one of IPv6 has no brackets.
+// errRedirection builds a MOVED or ASK error. An IPv6 address gets no brackets, since clients split at the last colon.
 func errRedirection(word string, slot int, endpoint string, port int) resp.Error {
 	return resp.Error(fmt.Sprintf("%s %d %s:%d", word, slot, endpoint, port))
 }
@@ -47,11 +47,11 @@ func errScriptDown(name string) resp.Error {
 	return engine.Errorf("Can not execute a command '%s' while the cluster is down", name)
 }
 
-// errScriptDownWrite does so where reads are still served.
+// errScriptDownWrite refuses a script's write command while the cluster is down but still serves reads.
 func errScriptDownWrite(name string) resp.Error {
 	return engine.Errorf("Can not execute a write command '%s' while the cluster is down and readonly", name)
 }
 
-// ErrShardData ends the load of a shard's files on a server that is no node of a strict cluster.
+// ErrShardData aborts the loading of a strict cluster shard's data on a server that is not in a strict cluster.
 var ErrShardData = errors.New("the data is that of a strict cluster's shard, which needs both cluster-enabled yes " +
 	"and min-sync-replicas. The tasks backup and restore take it elsewhere")

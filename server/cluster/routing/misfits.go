@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine/state"
 )
 
-// Misfit is something that clients of a fleet do, and that will not work once the fleet is a cluster.
+// Misfit is a kind of client request that works in a fleet, but will fail once the fleet becomes a cluster.
 type Misfit struct {
 	Kind    string
 	Subject string // Subject is a command's name, or a database's number.
@@ -24,8 +24,8 @@ const (
 	misfitUnavailable = "unavailable"  // A cluster refuses the command, or this form of it.
 )
 
-// misfits counts them on a node of a strict cluster that has no map yet. Subjects come from the command table and the
-// range of databases, which bounds the counts' number.
+// misfits counts each Misfit on a node of a strict cluster that has no slot map yet. Subjects are command names and
+// database numbers, which bounds the size of the maps.
 type misfits struct {
 	counts    map[Misfit]int64
 	databases map[int]int64
@@ -38,7 +38,7 @@ func (m *misfits) count(kind, subject string) {
 	m.counts[Misfit{kind, subject}]++
 }
 
-// note looks at a client's command, for which SlotOf has returned an error or nil.
+// note counts the misfits of a client's command. crossSlot is the error that SlotOf returned for it, if any.
 func (m *misfits) note(c *engine.Call, crossSlot error) {
 	if crossSlot != nil {
 		m.count(misfitCrossSlot, c.Cmd.FullName)
@@ -57,7 +57,7 @@ type MisfitCount struct {
 	Count int64
 }
 
-// Misfits lists what has occurred since the start or CONFIG RESETSTAT, in order.
+// Misfits returns the counts since startup or CONFIG RESETSTAT, sorted.
 func (r *Router) Misfits() (all []MisfitCount) {
 	for misfit, count := range r.misfits.counts {
 		all = append(all, MisfitCount{misfit, count})
@@ -71,7 +71,8 @@ func (r *Router) Misfits() (all []MisfitCount) {
 	return all
 }
 
-// Unavailable reports whether a call that no cluster allows has to be refused. A fleet that may become one counts it.
+// Unavailable reports whether c, a command that cluster mode forbids, must be refused. A node that still acts as a
+// standalone server allows it, and counts it as a Misfit.
 func Unavailable(c *engine.Call) bool {
 	if c.Server.States.Any(state.Unsharded) && !c.Replayed() {
 		Of(c.Server).misfits.count(misfitUnavailable, c.Cmd.FullName)

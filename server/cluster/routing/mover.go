@@ -7,8 +7,8 @@ import (
 	"valkey/server/engine"
 )
 
-// Mover moves slots between nodes, as commands and snapshots use it. Arguments are those after the subcommand of
-// CLUSTER, and errors are for the client.
+// Mover is what commands and snapshots need from the code that moves slots between nodes. args are the arguments after
+// the CLUSTER subcommand, and errors are replies for the client.
 type Mover interface {
 	// Export is CLUSTER MIGRATESLOTS, and Cancel is CLUSTER CANCELSLOTMIGRATIONS.
 	Export(args [][]byte) error
@@ -17,38 +17,40 @@ type Mover interface {
 	Track(args [][]byte) error
 	// Finish is CLUSTER SYNCSLOTS FINISH.
 	Finish(args [][]byte, replayed bool) error
-	// Follow applies a CLUSTER SETSLOT of the primary, once this replica knows the node that it names.
+	// Follow applies a CLUSTER SETSLOT from the primary, as soon as this replica knows the node that it names.
 	Follow(o topology.Order)
-	// Impair changes DEBUG's switches.
+	// Impair applies change to the faults that DEBUG injects into migrations.
 	Impair(change func(*slotjob.Faults))
 
-	// Import is a source's CLUSTER SYNCSLOTS ESTABLISH. The client belongs to the job from then on.
+	// Import handles CLUSTER SYNCSLOTS ESTABLISH from a source node. From then on, cl is the import job's connection.
 	Import(cl *session.Client, args [][]byte) error
-	// Announced takes the arguments of a source's CLUSTER SYNCSLOTS CAPA.
+	// Announced handles CLUSTER SYNCSLOTS CAPA from a source node, which may announce the size of the slots.
 	Announced(cl *session.Client, args [][]byte)
-	// Post gives an event to the job that a client belongs to.
+	// Post delivers e to the job whose connection is cl.
 	Post(cl *session.Client, e slotjob.Event)
 
-	// Jobs returns the atomic migrations, to be read.
+	// Jobs returns the atomic migrations, for reading only.
 	Jobs() *slotjob.Jobs
-	// Usage is what the jobs take now.
+	// Usage returns the resources that the jobs currently use.
 	Usage() MoveUsage
-	// OpenSlots lists the slots that move key by key, in the form of a snapshot's field.
+	// OpenSlots encodes the slots that are migrating or importing key by key, for an auxiliary field of a snapshot.
 	OpenSlots() string
-	// Loaded adopts what a loaded snapshot says about slots. Only a primary's open slots count.
+	// Loaded adopts the imports and open slots that a loaded snapshot lists. openSlots is ignored unless the snapshot came
+	// from this replica's primary.
 	Loaded(imports []slotjob.Stored, openSlots string, fromPrimary bool)
 }
 
 // MoverOf returns a server's slot mover, or nil outside cluster mode.
 func MoverOf(server *engine.Parts) Mover { return engine.Feature[Mover](server) }
 
-// MoveUsage is what atomic migrations take of a node.
+// MoveUsage describes the resources that atomic migrations use on a node.
 type MoveUsage struct {
-	ImportBytes, ExportBytes int // of their connections' buffers
+	// ImportBytes and ExportBytes are the sizes of the buffers of the migrations' connections.
+	ImportBytes, ExportBytes int
 	Snapshotting             bool
 }
 
-// MoveUsageOf is zero outside cluster mode.
+// MoveUsageOf returns the server's MoveUsage, which is zero outside cluster mode.
 func MoveUsageOf(server *engine.Parts) MoveUsage {
 	if mover := MoverOf(server); mover != nil {
 		return mover.Usage()

@@ -17,8 +17,8 @@ import (
 // NoSlot is the slot of a command without keys.
 const NoSlot = -1
 
-// route redirects or refuses a client's command unless this node serves its keys. It runs again whenever the command
-// does, so a writer that has waited is never executed on a former owner.
+// route redirects or refuses a client's command unless this node serves its keys. It runs again each time the command
+// is retried, so a write that has waited never runs on a former owner.
 func (r *Router) route(c *engine.Call) engine.Verdict {
 	n, err := r.locate(c)
 	if r.strict != nil {
@@ -30,8 +30,9 @@ func (r *Router) route(c *engine.Call) engine.Verdict {
 	return engine.Redirect(err)
 }
 
-// servesAtOnce is route for a parallel read. It passes only what leaves no trace in the router or the client:
-// keys of one slot that is served here and not on the move, while no slot is counted.
+// servesAtOnce is the variant of route for reads under the shared engine lock, so it must change neither router nor
+// client. It passes only keys in a single slot that is served here and is not migrating, and only while slot statistics
+// are off.
 func (r *Router) servesAtOnce(c *engine.Call, keys []engine.KeyName) bool {
 	v, cl := r.view, c.Client
 	if len(keys) == 0 || !v.OK || c.Config.ClusterSlotStatsEnabled || cl.Route != (session.Route{}) {
@@ -51,15 +52,15 @@ func (r *Router) servesAtOnce(c *engine.Call, keys []engine.KeyName) bool {
 	return (owner == v.Myself || readsCopy && owner == v.Myself.Shard()) && v.Migrating[n] == nil && !r.unsettled(n)
 }
 
-// locate is SlotOf that also books the command's cost to the slot.
+// locate is like SlotOf, and also records the slot in the client's Route, so that the command's cost is charged to it.
 func (r *Router) locate(c *engine.Call) (n int, err error) {
 	n, err = r.SlotOf(c)
 	c.Client.Route.Slot, c.Client.Route.Keyed = n, n != NoSlot
 	return n, err
 }
 
-// routeNested refuses a command of a script or a module whose keys are not served here, or lie in a script's second
-// slot. The caller cannot be redirected, as it may have written already.
+// routeNested refuses a command from a script or a module if its keys are not served here, or if the script has already
+// used another slot. The caller cannot be redirected, as it may have written already.
 func (r *Router) routeNested(c *engine.Call) engine.Verdict {
 	if c.Client.Replays {
 		return engine.Proceed()
@@ -98,7 +99,7 @@ func (r *Router) routeNested(c *engine.Call) engine.Verdict {
 func leavesScriptSlot(c *engine.Call, n int) bool {
 	switch caller := &c.Caller().Route; {
 	case c.Script() == nil, c.Script().CrossSlot:
-		caller.Keyed = false // the script's cost belongs to no single slot
+		caller.Keyed = false // The script's cost belongs to no single slot.
 	case n == NoSlot:
 	case caller.Keyed && caller.Slot != n:
 		return true
@@ -108,10 +109,11 @@ func leavesScriptSlot(c *engine.Call, n int) bool {
 	return false
 }
 
-// routeBlocked returns the error that ends a client's wait for keys in the current topology, or nil.
+// routeBlocked returns the error with which cl, a client blocked on keys, must be unblocked in the current topology, or
+// nil.
 func (r *Router) routeBlocked(cl *session.Client) error {
 	v, n := r.view, cl.Route.Slot
-	if n == NoSlot { // The wait began before the server had a map.
+	if n == NoSlot { // The client blocked before the server had a slot map.
 		return errCrossSlot
 	}
 	if !r.server.RoutesBySlot(cl) {
@@ -138,7 +140,8 @@ func (r *Router) routeTo(n int, c *engine.Call) error {
 	case r.strict == nil:
 	case r.servesAsFleet(c):
 		return nil
-	case r.unsettled(n) && !(r.strict.Overdue.Has(n) && r.strict.Fenced()): // Strict mode then says what is wrong.
+	case r.unsettled(n) && !(r.strict.Overdue.Has(n) && r.strict.Fenced()):
+		// A fenced primary gets strict mode's own error for an overdue slot.
 		return r.strict.whyUnsettled(n)
 	}
 	owner := v.Owner(n)
@@ -176,8 +179,8 @@ func (r *Router) routeTo(n int, c *engine.Call) error {
 	return r.redirection("MOVED", n, owner, cl)
 }
 
-// openSlot returns the node that a slot is moving to, or whether it is moving here. A replica follows its primary in
-// this only for clients that read from it.
+// openSlot returns the node that slot n is migrating to, or whether n is being imported here. A replica takes its
+// primary's migrations into account only for READONLY clients.
 func (r *Router) openSlot(n int, cl *session.Client) (target *topology.Node, importing bool) {
 	v := r.view
 	if v.Myself.Replica && !cl.ReadOnly {
@@ -212,8 +215,8 @@ func (r *Router) redirection(word string, n int, to *topology.Node, cl *session.
 	return errRedirection(word, n, a.Endpoint(to), a.Port(to))
 }
 
-// SlotOf returns the slot of a call's keys, or of those that its EXEC would use. It is NoSlot if there are none, and
-// with an error.
+// SlotOf returns the slot of c's keys or, for EXEC, of the queued commands' keys. It returns NoSlot if there are no
+// keys, and NoSlot with a CROSSSLOT error if they span slots.
 func (r *Router) SlotOf(c *engine.Call) (n int, err error) {
 	if hash, ok := c.OnlyKeyHash(); ok {
 		return store.SlotOf(hash), nil
@@ -236,7 +239,7 @@ func (r *Router) SlotOf(c *engine.Call) (n int, err error) {
 func (r *Router) keys(cmd *command.Decl, argv [][]byte) []command.KeyRef {
 	r.refs = r.refs[:0]
 	if len(cmd.Keys) == 0 || cmd.Keys[0].Flags&command.NotKey == 0 {
-		r.refs, _ = cmd.AppendKeys(argv, r.refs) // a malformed call is refused when it runs
+		r.refs, _ = cmd.AppendKeys(argv, r.refs) // A malformed command is refused later, when it runs.
 		return r.refs
 	}
 	first, last := cmd.Keys[0].Index, cmd.Keys[0].Index
@@ -249,14 +252,17 @@ func (r *Router) keys(cmd *command.Decl, argv [][]byte) []command.KeyRef {
 	return r.refs
 }
 
-// census is what a command finds of its keys in a slot that is being moved.
+// census summarizes which of a command's keys exist here, in a slot that is being migrated.
 type census struct {
-	present, missing bool // at least one key exists, or does not
-	several          bool // the keys have more than one name
-	changesDB        bool // a key would go to another database, which the migration may have finished
+	// present and missing are set if at least one key exists, and if at least one does not.
+	present, missing bool
+	// several is set if the command names more than one distinct key.
+	several bool
+	// changesDB is set if a key would go to another database, whose keys may have been migrated already.
+	changesDB bool
 }
 
-// count looks a call's keys up without a trace. A command that is only being queued is counted by its EXEC.
+// count looks up c's keys without side effects. For a command that MULTI is only queuing, the lookups are left to EXEC.
 func (r *Router) count(c *engine.Call, flags command.Flag) (found census) {
 	db := c.Client.DB
 	queued := c.Client.Multi != nil && !c.Cmd.Is("exec")

@@ -1,6 +1,6 @@
-// Package routing is the part of cluster mode that commands meet. It decides whether this node runs a command or
-// redirects it (route.go), counts what each slot costs (slotstats.go), and declares what the CLUSTER commands need from
-// the bus (bus.go) and from the slot mover (mover.go).
+// Package routing is the part of cluster mode that commands pass through. It decides whether this node runs a command
+// or redirects it (route.go), counts what each slot costs (slotstats.go), and declares what the CLUSTER commands need
+// from the bus (bus.go) and from the slot mover (mover.go).
 package routing
 
 import (
@@ -21,14 +21,19 @@ import (
 // Router routes the commands of one node. The engine lock guards it.
 type Router struct {
 	server *engine.Parts
-	on     state.Set      // is set from the first SetTopology on
-	view   *topology.View // immutable; nil until then
-	usage  []SlotUsage    // by slot; nil until cluster-slot-stats-enabled has counted something
+	// on is the engine state that enables routing. The first SetTopology sets it.
+	on state.Set
+	// view is the current topology, which is immutable. It is nil before the first SetTopology.
+	view *topology.View
+	// usage is indexed by slot. It is nil until something is counted under cluster-slot-stats-enabled.
+	usage []SlotUsage
 
-	strict  *Strict // It is nil outside a strict cluster.
+	// strict is nil outside a strict cluster.
+	strict  *Strict
 	misfits misfits
 
-	refs []command.KeyRef // scratch space
+	// refs is the buffer that keys reuses.
+	refs []command.KeyRef
 }
 
 // Attach adds a router to an engine, whose store must keep its keys by slots. Routing begins with SetTopology.
@@ -68,8 +73,8 @@ func View(server *engine.Parts) *topology.View {
 	return nil
 }
 
-// SetTopology routes by a view from now on. Clients that block for keys, or subscribe to shard channels, of a slot that
-// is no longer served here are notified.
+// SetTopology makes v the view to route by. For slots that are no longer served here, it redirects the clients blocked
+// on keys, and unsubscribes clients from shard channels.
 func (r *Router) SetTopology(v *topology.View) {
 	old := r.view
 	r.view = v
@@ -89,7 +94,7 @@ func (r *Router) SetTopology(v *topology.View) {
 	}
 }
 
-// redirectBlocked ends the waits for keys that can no longer be served here.
+// redirectBlocked unblocks, with an error, the clients that are blocked on keys that this node no longer serves.
 func (r *Router) redirectBlocked() {
 	if !r.server.Waiting.AnyKeys() {
 		return
@@ -132,7 +137,7 @@ func RunsScript(c *engine.Call) bool {
 	return false
 }
 
-// flushSlotSince is the first version, as in session.Replica, that has CLUSTER FLUSHSLOT.
+// flushSlotSince is the first Valkey version with CLUSTER FLUSHSLOT, encoded like session.Replica.Version.
 const flushSlotSince = 9 << 16
 
 // DropSlots deletes the keys of slots that this primary does not own, and returns the slots that had keys. The keys
@@ -144,7 +149,7 @@ const flushSlotSince = 9 << 16
 func (r *Router) DropSlots(slots *slot.Set) (dropped slot.Set) {
 	log := r.server.Effects
 	tooOld := func(cl *session.Client) bool { return cl.Replica.Version < flushSlotSince }
-	var tellModules func(db int, key []byte) // unlike clients, they may have indexed the keys
+	var tellModules func(db int, key []byte) // Modules are told, unlike clients, as they may have indexed the keys.
 	if listener := r.server.Events.ListenerOf(configs.NotifyGeneric); listener != nil {
 		tellModules = func(db int, key []byte) { listener(configs.NotifyGeneric, "del", db, key) }
 	}

@@ -6,20 +6,21 @@ import (
 	"valkey/server/engine"
 )
 
-// MapHolder keeps the slot map of a server's data. That is a Shard, or the server that makes a dump of a shard's log.
+// MapHolder keeps the slot map that belongs to a server's data. It is a Shard, or a stand-in in the temporary server
+// that turns a shard's AOF into a dump.
 type MapHolder interface {
-	// Map is nil until the server has one.
+	// Map returns the slot map, or nil if the server has none yet.
 	Map() *slotmap.Map
-	// Load takes the map of a snapshot that has become the data. It may be nil.
+	// Load replaces the map with that of a snapshot that was just loaded. m may be nil.
 	Load(m *slotmap.Map)
-	// Replay applies a record of the primary's stream or of the append-only file.
+	// Replay applies a change of the map from the replication stream or the AOF.
 	Replay(record slotmap.Record)
 }
 
-// MapHolderOf returns nil for a server whose data can have no map.
+// MapHolderOf returns the server's MapHolder, or nil if its data cannot have a slot map.
 func MapHolderOf(server *engine.Parts) MapHolder { return engine.Feature[MapHolder](server) }
 
-// Shard is a server's part in a strict cluster, as commands use it. Errors are for the client.
+// Shard is what commands need from a server's shard in a strict cluster. Errors are replies for the client.
 type Shard interface {
 	MapHolder
 
@@ -27,28 +28,35 @@ type Shard interface {
 	Adopt() error
 	Create(cluster string) error
 	Claim(slots *slot.Set, version uint64) error
-	// Answer is the reply to another shard's CLUSTER SYNCSLOTS ASK about some slots.
+	// Answer returns the slot map in reply to CLUSTER SYNCSLOTS ASK, by which the shard asker inquires about slots.
 	Answer(asker string, slots *slot.Set) (*slotmap.Map, error)
 
-	// Status is what INFO tells.
+	// Status returns the shard's state for INFO.
 	Status() ShardStatus
 }
 
 // ShardOf returns a server's shard, or nil outside a strict cluster.
 func ShardOf(server *engine.Parts) Shard { return engine.Feature[Shard](server) }
 
-// ShardStatus is how a node of a strict cluster stands. The counts without another unit are of slots.
+// ShardStatus is the state of a strict cluster's node, for INFO. The counts from Owned to Superseded are of slots.
 type ShardStatus struct {
-	State         string // It is "fleet", "adopted" or "shard".
-	BusPort       int
-	UnmetReplicas int // So many of this server's replicas are not known on the bus.
-	KnownShards   int // The count includes this one.
+	// State is "fleet" (no slot map yet), "adopted" (the only shard, made from a fleet) or "shard".
+	State   string
+	BusPort int
+	// UnmetReplicas counts this server's replicas that are not yet known on the cluster bus.
+	UnmetReplicas int
+	// KnownShards includes this shard.
+	KnownShards int
 
 	Cluster, ID string
-	Ranges      []slot.Range // These are the owned slots.
-	Synced      bool         // No record waits for the disk of a member.
+	// Ranges are the owned slots.
+	Ranges []slot.Range
+	// Synced is set unless a change of the slot map has yet to reach the disk of a server in the in-sync set.
+	Synced bool
 
 	Owned, Exporting, Importing, Prepared int
-	Unsettled                             int // Commands on these have waited too long, and are refused.
-	Superseded                            int // Only slots that still have keys count.
+	// Unsettled counts the slots whose commands are refused, because no server for them became known in time.
+	Unsettled int
+	// Superseded counts the slots that another shard has a newer version of, and that still have keys here.
+	Superseded int
 }

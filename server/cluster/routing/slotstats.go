@@ -11,7 +11,7 @@ import (
 // SlotUsage is what the commands for a slot have cost since the slot came to this shard.
 type SlotUsage struct{ Us, BytesIn, BytesOut int64 }
 
-// multiBytes is the size of the request MULTI.
+// multiBytes is the size of the MULTI command in RESP.
 const multiBytes = len("*1\r\n$5\r\nMULTI\r\n")
 
 // Usage returns the usage of a slot.
@@ -29,7 +29,7 @@ func (r *Router) usageOf(n int) *SlotUsage {
 	return &r.usage[n]
 }
 
-// forgetMoved zeroes the slots that are in only one of two sets.
+// forgetMoved zeroes the usage of the slots that this shard has gained or lost, going from had to has.
 func (r *Router) forgetMoved(had, has *topology.Slots) {
 	for n := range r.usage {
 		if had.Has(n) != has.Has(n) {
@@ -38,8 +38,8 @@ func (r *Router) forgetMoved(had, has *topology.Slots) {
 	}
 }
 
-// locateForStats finds the slot that a command of the primary counts for. A command in several slots counts for no
-// slot.
+// locateForStats finds the slot to charge for a command from the primary's stream. A cross-slot command is charged to
+// no slot.
 func (r *Router) locateForStats(c *engine.Call) engine.Verdict {
 	if c.Config.ClusterSlotStatsEnabled {
 		_, _ = r.locate(c)
@@ -47,7 +47,7 @@ func (r *Router) locateForStats(c *engine.Call) engine.Verdict {
 	return engine.Proceed()
 }
 
-// finished counts a command for its slot, and clears the client's route.
+// finished charges a completed command to its slot, and clears the client's Route.
 func (r *Router) finished(done *observe.Completion) {
 	cl := done.Client
 	cl.Route.BytesIn += done.RequestBytes
@@ -56,7 +56,7 @@ func (r *Router) finished(done *observe.Completion) {
 	}
 	if cl.Route.Keyed && r.server.Config.ClusterSlotStatsEnabled {
 		if done.Cmd.Is("exec") {
-			cl.Route.BytesIn += multiBytes // whose slot was not known when it came
+			cl.Route.BytesIn += multiBytes // MULTI's slot was not known when it arrived.
 		}
 		r.countUsage(done)
 	}
@@ -64,7 +64,7 @@ func (r *Router) finished(done *observe.Completion) {
 	cl.Route = session.Route{Asking: asks}
 }
 
-// unblocked is finished for a wait that has ended without its command running again.
+// unblocked is like finished, for a blocked command that has ended without running again.
 func (r *Router) unblocked(done *observe.Completion) {
 	if done.Client.Route.Keyed && r.server.Config.ClusterSlotStatsEnabled {
 		r.countUsage(done)
@@ -72,8 +72,8 @@ func (r *Router) unblocked(done *observe.Completion) {
 	done.Client.Route = session.Route{}
 }
 
-// countUsage adds a command whose time is already in its statistics. The slot gets the whole microseconds by which
-// those have grown, so that both add up to the same sum.
+// countUsage charges a command to its slot. The command's time is already in its command statistics, and the slot gets
+// the whole microseconds by which those grew, so that slot and command totals agree despite rounding.
 func (r *Router) countUsage(done *observe.Completion) {
 	cl, totalNs := done.Client, r.server.Metrics.Of(done.Cmd.ID).Ns
 	u := r.usageOf(cl.Route.Slot)

@@ -12,12 +12,13 @@ import (
 
 // Strict is what the router has to know in a strict cluster, beyond the view.
 type Strict struct {
-	// Unsettled are the slots for which this node can neither serve nor name a server, or nil. Commands wait for those
-	// that are not Overdue.
+	// Unsettled are the slots that this node can neither serve nor redirect, or nil. Commands on them wait, until the slot
+	// is also in Overdue; then they are refused.
 	Unsettled, Overdue *slot.Set
-	// Prepared are the slots whose keys another shard may have dropped already, or nil. No flush may take them.
+	// Prepared are the imported slots whose move is undecided, or nil. The source may have dropped their keys already, so
+	// no flush may delete them here.
 	Prepared *slot.Set
-	// Comparing says that this primary's data may have gone back, and that it waits for the other shards' maps.
+	// Comparing is set while this primary, whose data may have been rolled back, waits for the other shards' slot maps.
 	Comparing bool
 
 	// Misleads reports whether a client of this replica may have connected to reach the primary.
@@ -26,13 +27,14 @@ type Strict struct {
 	Fenced func() bool
 }
 
-// SetStrict routes by the rules of a strict cluster from now on.
+// SetStrict switches the router to the rules of a strict cluster, or updates their inputs, and rechecks waiting
+// commands.
 func (r *Router) SetStrict(s Strict) {
 	r.strict = &s
 	r.server.Pauses.Recheck()
 }
 
-// routeStrict is route for a command whose slot is n, or for which SlotOf has failed.
+// routeStrict is route in a strict cluster. n and err are the results of SlotOf.
 func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 	if r.server.States.Any(state.Unsharded) {
 		if n != NoSlot && r.lacksData() {
@@ -59,13 +61,14 @@ func (r *Router) routeStrict(c *engine.Call, n int, err error) engine.Verdict {
 	return engine.Redirect(err)
 }
 
-// lacksData reports whether this replica has yet to get its first copy. It may have replaced a shard's primary at that
-// address, so a client must not take its empty databases for an answer.
+// lacksData reports whether this replica has yet to complete its first full sync. It may have replaced a shard's
+// primary at the same address, so clients must not get answers from its empty databases.
 func (r *Router) lacksData() bool {
 	return r.server.States.Any(state.Replica) && r.server.History.RecordText() == ""
 }
 
-// mayWait reports whether an error is about to pass.
+// mayWait reports whether a command on slot n should wait instead of getting err: the slot is unsettled, but not yet
+// overdue.
 func (r *Router) mayWait(n int, err error) bool {
 	switch s := r.strict; {
 	case !errors.Is(err, errUnsettled) && !errors.Is(err, errSlotPrepared) && !errors.Is(err, errFlushPrepared):
@@ -90,7 +93,8 @@ func (s *Strict) whyUnsettled(n int) error {
 	return errUnsettled
 }
 
-// whyUnserved returns the error for a slot without an owner. A shard's primary goes on serving its own slots.
+// whyUnserved returns the error for a slot without an owner. In a strict cluster, a primary keeps serving its own
+// slots, so it avoids CLUSTERDOWN.
 func (r *Router) whyUnserved() error {
 	if r.strict != nil && !r.view.Myself.Slots.Empty() {
 		return errSlotUnowned
@@ -98,9 +102,9 @@ func (r *Router) whyUnserved() error {
 	return errSlotUnserved
 }
 
-// servesAsFleet reports whether a command on a slot is left to the rules of a fleet, which serve the reads of a replica
-// and answer READONLY after a failover. An adopted shard cannot tell the connections of Sentinel clients from those of
-// cluster clients. Only a write over a new connection to a replica gives one of the latter away.
+// servesAsFleet reports whether c bypasses slot routing and is handled as in a fleet, where a replica serves reads and
+// answers writes with READONLY. A shard that was adopted from a fleet cannot tell Sentinel clients from cluster
+// clients. Only a write on a new connection to a replica reveals a cluster client.
 func (r *Router) servesAsFleet(c *engine.Call) bool {
 	switch cl := c.Caller(); {
 	case r.server.RoutesBySlot(cl):
@@ -112,7 +116,8 @@ func (r *Router) servesAsFleet(c *engine.Call) bool {
 	}
 }
 
-// routeKeyless holds back the commands without keys that depend on slots.
+// routeKeyless returns an error for a keyless command that depends on slots and cannot run now: CLUSTER SLOTS or SHARDS
+// with a misleading view, or a flush while slots are prepared.
 func (r *Router) routeKeyless(c *engine.Call) error {
 	s := r.strict
 	if c.Cmd.FullName == "cluster|slots" || c.Cmd.FullName == "cluster|shards" {
@@ -129,8 +134,8 @@ func (r *Router) routeKeyless(c *engine.Call) error {
 	return nil
 }
 
-// vouchForView returns an error if the view sends clients to this node, although it does not serve them. They then ask
-// another node, which may know the successor.
+// vouchForView returns an error if the view would send clients to this node although it does not serve them. The
+// clients then ask another node, which may know the new primary.
 func (r *Router) vouchForView() error {
 	switch {
 	case r.view.Myself.Slots.Empty() || r.server.States.Any(state.Loading):
