@@ -6,7 +6,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Wire errors, which Valkey does not have.
+// Error replies that Valkey does not have.
 const (
 	errOnReplica    = resp.Error("READONLY Only the primary changes the slot map")
 	errNotLeading   = resp.Error("TRYAGAIN This primary cannot write at the moment")

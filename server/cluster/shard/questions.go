@@ -14,20 +14,21 @@ import (
 )
 
 const (
-	// questionTimeout ends a question to a primary that is silent, whose successor the bus may know by then.
+	// questionTimeout limits a request for another shard's map. If that shard's primary is silent, the bus may know its
+	// successor by the next attempt.
 	questionTimeout = time.Second
-	// answerBytesMax is enough for a map in which every slot is a run.
+	// answerBytesMax limits an answer. It fits the largest map, which has a separate run for every slot.
 	answerBytesMax = 2 << 20
-	// complaintMs is the time between two warnings about questions that fail.
+	// complaintMs is the minimum interval between warnings about failed questions.
 	complaintMs = 30_000
 )
 
 var errNoPrimary = errors.New("the bus knows no primary of the shard")
 
-// Dispute takes the bus's news that another shard claims slots of this one.
+// Dispute handles the news from the bus that the given shard claims slots of this one.
 func (s *Shard) Dispute(shard string) { s.rules.Dispute(s.now(), shard) }
 
-// ask sends a question to the primary of its shard, as far as the bus knows that.
+// ask requests the slot map of q.Shard from that shard's primary, as the bus knows it.
 func (s *Shard) ask(q *slotmap.Question) {
 	primary := s.primaryOf(q.Shard)
 	if primary == nil {
@@ -39,7 +40,7 @@ func (s *Shard) ask(q *slotmap.Question) {
 	for _, r := range q.Slots().Ranges() {
 		command = append(command, strconv.Itoa(r.First), strconv.Itoa(r.Last))
 	}
-	s.running.Go(func() { // the Shard's, see Wait; ends with questionTimeout or the server
+	s.running.Go(func() { // Wait waits for this goroutine, which ends with Context or after questionTimeout.
 		answer, err := exchange(s.Context, access, command)
 		if s.Context.Err() != nil {
 			return
@@ -63,7 +64,7 @@ func (s *Shard) primaryOf(shard string) *topology.Node {
 	return nil
 }
 
-// exchange runs without the lock.
+// exchange sends command on a new connection, and parses the reply as a slot map. It runs without the engine lock.
 func exchange(ctx context.Context, access peer.Access, command []string) (slotmap.Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()

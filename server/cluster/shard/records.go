@@ -7,14 +7,14 @@ import (
 	"valkey/server/repl"
 )
 
-// Write adds a record to the stream and the map. The keys that it gives up go in the same transaction, so no replica
-// and no file has the one without the other.
+// Write applies record to the slot map and appends it to the replication stream. The keys of the slots that it gives up
+// are deleted in the same transaction, so no replica or AOF has one change without the other.
 func (s *Shard) Write(record slotmap.Record) {
 	log := s.Engine.Effects
 	log.Hold()
 	log.RecordWords("CLUSTER", "SYNCSLOTS", "MAP", record.String())
 	s.rules.Write(s.now(), record)
-	s.Follow() // Clients that wait for keys are redirected before those vanish.
+	s.Follow() // Redirect blocked clients before their keys are deleted.
 	s.Router.DropSlots(record.Dropped())
 	log.Release()
 	if !log.Held() {
@@ -24,13 +24,13 @@ func (s *Shard) Write(record slotmap.Record) {
 	s.Engine.Repl.RequestAcks()
 }
 
-// mark writes a record that changes nothing, so that every member syncs its disk.
+// mark writes an empty record, which makes every server of the in-sync set fsync its AOF.
 func (s *Shard) mark() { s.Write(slotmap.Record{Shard: s.rules.Map().Shard}) }
 
 // Replay implements routing.Shard.
 func (s *Shard) Replay(record slotmap.Record) {
 	s.rules.Replay(record)
-	s.Engine.States.Set(state.Unsharded, false) // The commands that follow have run in a cluster.
+	s.Engine.States.Set(state.Unsharded, false) // The replayed commands that follow were executed in cluster mode.
 	s.syncOwed = !s.Engine.States.Any(state.Loading)
 	s.Follow()
 }
@@ -60,7 +60,7 @@ func (s *Shard) Create(cluster string) error {
 	return s.found(slotmap.Record{Shard: slotmap.NewShardID(cluster, repl.NewID())})
 }
 
-// found writes a shard's first record.
+// found founds the shard: it writes the first record of the slot map.
 func (s *Shard) found(first slotmap.Record) error {
 	switch err := s.mayOrder(); {
 	case s.rules.Map() != nil:
@@ -103,7 +103,7 @@ func (s *Shard) Claim(slots *slot.Set, version uint64) error {
 	return nil
 }
 
-// mayOrder says why an operator cannot change the map here and now.
+// mayOrder returns why an operator cannot change the slot map on this server now, or nil.
 func (s *Shard) mayOrder() error {
 	switch now := s.now(); {
 	case s.Engine.States.Any(state.Replica):

@@ -10,11 +10,12 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// meetAfterMs gives the replicas time to read a shard's first record. They admit no node before that.
+// meetAfterMs delays meeting the replicas after a shard's first record, since they admit no node on the bus until they
+// have read it.
 const meetAfterMs = 20
 
-// tendReplicas introduces the replicas to the bus, so that REPLICAOF is all that a new server needs. It sends away
-// those that sentinels could promote although they would ignore the map.
+// tendReplicas sends a MEET to each replica that the bus does not know, so that a new server needs only REPLICAOF. It
+// disconnects replicas that would ignore the slot map, since sentinels could promote them.
 func (s *Shard) tendReplicas() {
 	if s.rules.Map() == nil {
 		return
@@ -30,7 +31,7 @@ func (s *Shard) tendReplicas() {
 	}
 }
 
-// unmet reports whether a replica is a node that the bus does not know as a part of this shard.
+// unmet reports whether r is a cluster node that the bus does not know yet.
 func (s *Shard) unmet(r *session.Replica) bool {
 	v := s.Router.View()
 	return r.Bus.Port != 0 && v.Node(r.NodeID) == nil

@@ -1,6 +1,6 @@
 // Package shard makes a strict fleet one shard of a cluster. It is the shell around the rules in package slotmap: it
-// puts their records into the stream, asks their questions, and keeps the router, the bus and the mover in line with
-// the map. See DESIGN.md.
+// writes changes of the slot map (records) to the replication stream, asks other shards for their maps (questions), and
+// keeps the router, the bus and the slot mover in line with the map. See DESIGN.md.
 //
 // Start reading at shard.go, then records.go.
 package shard
@@ -26,16 +26,17 @@ import (
 	strictcore "valkey/server/strict/core"
 )
 
-// Strict is the server's strict mode.
+// Strict is what a Shard needs from the server's strict mode.
 type Strict interface {
 	Standing() strictcore.Standing
-	// Synced is up to which offset every member has the stream on its disk, and the address of the one that has least.
+	// Synced returns the offset up to which all servers of the in-sync set have fsynced the stream, and the address of the
+	// one furthest behind.
 	Synced() (offset int64, laggard string)
 }
 
-// Node is the server's place on the cluster bus.
+// Node is what a Shard needs from the server's node on the cluster bus.
 type Node interface {
-	// Poll has the node read Shard.Standing, and publish a view that follows from it.
+	// Poll makes the node read Shard.Standing, and publish a new view if that has changed.
 	Poll()
 	Order(o topology.Order) error
 }
@@ -43,19 +44,20 @@ type Node interface {
 // Mover moves the shard's slots.
 type Mover interface {
 	Jobs() *slotjob.Jobs
-	// Review ends the jobs that a new Shard.Terms has made impossible.
+	// Review ends the jobs that a change of Shard.Terms has made impossible.
 	Review()
-	// Withdraw ends the undecided exports of some slots to a shard.
+	// Withdraw fails the undecided exports to shard that include any of slots.
 	Withdraw(shard string, slots *slot.Set)
-	// Withhold hides the keys of some slots.
+	// Withhold hides the keys of slots from clients, replacing the slots of the previous call.
 	Withhold(slots slot.Set)
-	// AccessTo says how another node's client port is reached.
+	// AccessTo returns the address and credentials for node's client port.
 	AccessTo(node *topology.Node) peer.Access
 }
 
 // Options are what a Shard needs.
 type Options struct {
-	Context context.Context // It ends when the server stops.
+	// Context ends when the server stops.
+	Context context.Context
 	Config  *configs.Config
 	Engine  *engine.Engine
 	Storage *persist.Storage
@@ -73,15 +75,19 @@ type Shard struct {
 
 	seen      conditions
 	unsettled unsettled
-	syncOwed  bool          // A record has reached the append-only file, and no sync has been asked for.
-	meetMs    clock.Instant // The replicas are looked at next at this time.
+	// syncOwed is set when a record has reached the AOF and no fsync has been requested yet.
+	syncOwed bool
+	// meetMs is when tendReplicas runs next.
+	meetMs clock.Instant
 
-	redirectsUntilMs clock.Instant // See DelaysExit.
-	complainedMs     clock.Instant // A failed question was last logged at this time.
-	running          sync.WaitGroup
+	// redirectsUntilMs is until when a former primary delays its shutdown; see DelaysExit.
+	redirectsUntilMs clock.Instant
+	// complainedMs is when the last rate-limited warning was logged; see mayComplain.
+	complainedMs clock.Instant
+	running      sync.WaitGroup
 }
 
-// conditions is all that the router, the bus and the mover have to follow.
+// conditions is the state that the router, the bus and the mover depend on. Follow compares it to detect changes.
 type conditions struct {
 	strictcore.Standing
 	m                    *slotmap.Map
@@ -89,7 +95,7 @@ type conditions struct {
 	mayRecord, comparing bool
 }
 
-// Open makes a zero Shard ready. The node is opened next.
+// Open initializes a zero Shard. It must be called before the cluster node is opened.
 func (s *Shard) Open(o Options) {
 	s.Options = o
 	o.Engine.States.Set(state.Unsharded, true)
@@ -98,15 +104,15 @@ func (s *Shard) Open(o Options) {
 	s.route()
 }
 
-// BeginLoading has a server that was a shard when it stopped answer as a cluster's node until its map is loaded.
+// BeginLoading makes a server that was a shard before its restart answer as a cluster node while its slot map loads.
 func (s *Shard) BeginLoading() {
 	s.Engine.States.Set(state.Unsharded, !slotmap.IsShardID(s.Router.View().Myself.ShardID))
 }
 
-// Wait waits for the open questions, once the server's context has ended. It takes no lock.
+// Wait waits for the requests to other shards to end. Context must have ended. Wait takes no lock.
 func (s *Shard) Wait() { s.running.Wait() }
 
-// redirectMs is how long a former primary stays up for its clients.
+// redirectMs is how long a former primary stays up to redirect its clients.
 const redirectMs = 2000
 
 // DelaysExit reports whether the server has only just ceased to be the primary. Some clients, such as go-redis, learn
@@ -116,13 +122,13 @@ func (s *Shard) DelaysExit() bool { return s.Engine.Now() < s.redirectsUntilMs }
 // Map implements routing.Shard.
 func (s *Shard) Map() *slotmap.Map { return s.rules.Map() }
 
-// Standing is what the bus shows of the shard.
+// Standing returns the slot map and this server's role, for the bus to announce.
 func (s *Shard) Standing() core.Shard {
 	st := s.Strict.Standing()
 	return core.Shard{Map: s.seen.m, Tenure: st.Tenure, Serves: st.Serves}
 }
 
-// Terms is what the mover's rules have to know.
+// Terms returns the state of the shard that the rules for slot migrations need.
 func (s *Shard) Terms() *slotjob.Shard {
 	now := s.now()
 	t := &slotjob.Shard{
@@ -148,7 +154,7 @@ func (s *Shard) kept() *slot.Set {
 	return kept
 }
 
-// now has what every call of the rules needs. Step adds the rest.
+// now returns the inputs that every call of the rules needs. stepRules fills in the others.
 func (s *Shard) now() slotmap.Now {
 	st := s.Strict.Standing()
 	return slotmap.Now{
@@ -157,7 +163,7 @@ func (s *Shard) now() slotmap.Now {
 	}
 }
 
-// Step ends a batch. It returns when it has to run next, or 0 if the server's tick is soon enough.
+// Step runs at the end of each batch. It returns when it must run next, or 0 if the server's tick is soon enough.
 func (s *Shard) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if s.Engine.Busy() {
 		return 0
@@ -200,8 +206,8 @@ func (s *Shard) stepRules() (nextMs clock.Instant) {
 	return due.NextMs
 }
 
-// Follow brings the bus, the mover and the router in line with the server's role and its map. It has to run before a
-// command can meet a change of either. The maps that a load passes through are not shown.
+// Follow brings the bus, the mover and the router in line with the server's role and slot map. After a change of
+// either, it must run before the next command does. It does nothing during a load, which replays outdated maps.
 func (s *Shard) Follow() {
 	if s.Engine.States.Any(state.Loading) {
 		return
@@ -226,8 +232,8 @@ func (s *Shard) Follow() {
 	s.route()
 }
 
-// present decides what clients take the server for, and hides the keys that it does not serve. A server that has lost
-// its map and knows other shards serves no slot, instead of all keys.
+// present sets whether clients see a standalone server or a cluster node, and hides the keys of prepared and superseded
+// slots. A server that has lost its map but knows other shards serves no slot, rather than all keys.
 func (s *Shard) present(m *slotmap.Map) {
 	s.Engine.States.Set(state.Unsharded, m == nil && len(s.otherShards()) == 0)
 	s.Engine.States.Set(state.SoleShard, m != nil && m.Owned.Len() == slot.Count)

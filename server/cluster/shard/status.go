@@ -37,7 +37,7 @@ func (s *Shard) Status() routing.ShardStatus {
 	return st
 }
 
-// moving counts the slots of the running jobs.
+// moving counts the slots that running jobs are exporting and importing.
 func (s *Shard) moving() (exporting, importing int) {
 	var out, in slot.Set
 	for _, j := range s.Mover.Jobs().All() {

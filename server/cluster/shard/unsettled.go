@@ -9,24 +9,26 @@ import (
 	"valkey/server/strict/barrier"
 )
 
-// settleMs is how long commands wait for a slot to settle. It is below the read timeout of go-redis, which repeats a
-// write after it.
+// settleMs is how long commands wait on an unsettled slot before they are refused. It is below the read timeout of
+// go-redis, after which that client would repeat a write.
 const settleMs = 2500
 
-// unsettled are the slots for which this node can neither serve nor name a server.
+// unsettled tracks the slots that this node can neither serve nor redirect, and how long they have been in that state.
 type unsettled struct {
-	all     slot.Set
-	overdue slot.Set // These have been unsettled for settleMs.
-	waits   []wait   // They have the other slots, the oldest first.
+	all slot.Set
+	// overdue are the slots that have been unsettled for at least settleMs.
+	overdue slot.Set
+	// waits holds the slots that are not overdue yet, oldest first.
+	waits []wait
 }
 
-// wait is slots that became unsettled together.
+// wait is a group of slots that became unsettled together, and become overdue at untilMs.
 type wait struct {
 	slots   slot.Set
 	untilMs clock.Instant
 }
 
-// become makes some slots the unsettled ones. Those that already were keep their deadlines.
+// become replaces the set of unsettled slots. Slots that were already unsettled keep their deadlines.
 func (u *unsettled) become(slots *slot.Set, nowMs clock.Instant) {
 	if *slots == u.all {
 		return
@@ -43,7 +45,7 @@ func (u *unsettled) become(slots *slot.Set, nowMs clock.Instant) {
 	u.waits = slices.DeleteFunc(append(u.waits, fresh), func(w wait) bool { return w.slots.Empty() })
 }
 
-// expire reports whether more slots have become overdue.
+// expire marks the slots whose deadline has passed as overdue, and reports whether there were any.
 func (u *unsettled) expire(nowMs clock.Instant) (changed bool) {
 	for len(u.waits) > 0 && nowMs >= u.waits[0].untilMs {
 		u.overdue.Join(&u.waits[0].slots)
@@ -52,10 +54,10 @@ func (u *unsettled) expire(nowMs clock.Instant) (changed bool) {
 	return changed
 }
 
-// undecided returns the slots that are unsettled in the conditions last seen.
+// undecided computes which slots are unsettled, from s.seen.
 func (s *Shard) undecided() *slot.Set {
 	c, slots := &s.seen, new(slot.Set)
-	if c.m == nil { // The view may still have the slots of data that is lost.
+	if c.m == nil { // The view may still show slots whose data is lost.
 		slots.Join(&c.view.Myself.Shard().Slots)
 		return slots
 	}
@@ -63,13 +65,13 @@ func (s *Shard) undecided() *slot.Set {
 	if c.comparing {
 		slots.Join(c.m.Owned)
 	}
-	if c.Tenure == 0 { // The bus has yet to name the shard's primary, or the sentinels to make this server that.
+	if c.Tenure == 0 { // The view shows this server with slots, but the sentinels have not made it the primary.
 		slots.Join(&c.view.Myself.Slots)
 	}
 	return slots
 }
 
-// route tells the router of them.
+// route passes the unsettled and prepared slots to the router.
 func (s *Shard) route() {
 	b := barrier.Of(&s.Engine.Parts)
 	r := routing.Strict{

@@ -6,7 +6,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Wire errors, which Valkey does not have.
+// Error replies that Valkey does not have.
 const (
 	errOtherCluster = resp.Error("ERR The source is a shard of another cluster")
 	errOtherTarget  = resp.Error("ERR The slots are offered to another shard")

@@ -5,13 +5,16 @@ import (
 	"valkey/server/cluster/slotmap"
 )
 
-// storm is the faults of one seed.
+// storm holds the fault settings of one seed.
 type storm struct {
-	perStep float64 // Each step of a move is followed by a fault with this chance.
-	late    float64 // This share of the messages takes up to a second.
+	// perStep is the probability that a fault follows each step of a move.
+	perStep float64
+	// late is the share of messages that are delayed by up to a second.
+	late float64
 
 	restored bool
-	excused  [modelSlots]bool // The restored shard had these slots' last data.
+	// excused marks the slots that may lose data, because the restored shard had their only copy.
+	excused [modelSlots]bool
 }
 
 func (w *world) delayMs() int64 {
@@ -21,7 +24,7 @@ func (w *world) delayMs() int64 {
 	return w.rand.Int64N(5)
 }
 
-// stepTaken follows each step of a move, and may strike any party just then.
+// stepTaken runs after each step of a move, and may inject a fault into any party at that moment.
 func (w *world) stepTaken(by *server, what string) {
 	w.note("%s %s", by, what)
 	if !w.chance(w.perStep) {
@@ -67,7 +70,7 @@ func (sh *shard) powerOff(forMs int64) {
 	}
 }
 
-// rage moves slots under faults. In a third of the seeds a shard then returns from the disks that it had in between.
+// rage moves slots under faults. In a third of the seeds, one shard is then restored from disks saved partway through.
 func (w *world) rage() {
 	w.perStep, w.late = pick(w, []float64{0.03, 0.1, 0.3}), pick(w, []float64{0, 0.02, 0.1})
 	victim := pick(w, w.shards)
@@ -84,7 +87,8 @@ func (w *world) rage() {
 	w.perStep, w.late = 0, 0
 	if w.chance(1.0 / 3) {
 		w.awaitRest()
-		w.run(2000, never) // The last faults and late messages end, since a silent shard is not waited for.
+		// Let the last faults and late messages end, since a restored shard does not wait for a silent one.
+		w.run(2000, never)
 		w.restore(victim, disks)
 	}
 }
@@ -98,7 +102,8 @@ func (sh *shard) preparing() []bool {
 	return prepared
 }
 
-// restore puts older disks back, while a move is under way. Only slots that another shard owns must keep their values.
+// restore replaces the disks of sh with older ones, while a move is under way. Only slots that another shard owns must
+// keep their values.
 func (w *world) restore(sh *shard, disks [][]*entry) {
 	w.move(w.rand.IntN(modelSlots))
 	w.run(w.rand.Int64N(150), never)

@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// CompareMs is how long a primary whose data may have gone back waits for the other shards. A silent one cannot be
-	// told from one that is gone for good, and must not keep this shard down.
+	// CompareMs is how long a primary whose data may have been rolled back waits for the other shards' maps before it
+	// serves. A silent shard may be gone for good, and must not keep this one down.
 	CompareMs = 5000
-	// disputeRestMs is how long an answer settles the disputes that the bus reports.
+	// disputeRestMs is how long after a shard's answer new disputes with that shard are ignored.
 	disputeRestMs = 1000
 	// The pause before a question is repeated doubles from retryLeastMs to retryMostMs.
 	retryLeastMs = 2
@@ -20,30 +20,35 @@ const (
 
 // Question asks the primary of another shard for its map.
 type Question struct {
-	Shard    string
-	prepared []Run // This map has these runs prepared from that shard, and no move is bringing them any more.
+	Shard string
+	// prepared holds the runs that this shard has prepared from Shard, and whose import has lost its connection.
+	prepared []Run
 }
 
-// Slots are those whose moves the other shard has to end before it answers.
+// Slots returns the slots whose moves the other shard must end before it answers.
 func (q *Question) Slots() *slot.Set { return Record{Runs: q.prepared}.Slots(Prepared) }
 
-// inquiries decides when a primary asks other shards. It has at most one question open with each, and takes only the
-// answer to that one: a late "not given" could otherwise meet a later move of the same slots.
+// inquiries decides when a primary asks other shards for their maps. It has at most one question open per shard, and
+// accepts only the answer to that one. Otherwise a late "not given" could be applied to a later move of the same slots.
 type inquiries struct {
 	with []*inquiry
 
-	comparing      bool
-	compareUntilMs clock.Instant // It is 0 until the server could act on an answer.
+	comparing bool
+	// compareUntilMs is the deadline of the comparison. It is 0 until the server is able to act on an answer.
+	compareUntilMs clock.Instant
 }
 
-// inquiry is the dealings with one shard.
+// inquiry is the state of the questions to one other shard.
 type inquiry struct {
-	shard      string
-	open       *Question
-	disputed   bool
-	answeredMs clock.Instant // It is 0 until the shard has answered in this tenure.
-	retryMs    clock.Instant // No question is asked before this time.
-	pauseMs    int64         // The last failure was followed by this pause.
+	shard    string
+	open     *Question
+	disputed bool
+	// answeredMs is when the shard last answered. It is 0 if it has not answered in this tenure.
+	answeredMs clock.Instant
+	// retryMs is the earliest time for the next question.
+	retryMs clock.Instant
+	// pauseMs is the backoff after the last failed question.
+	pauseMs int64
 }
 
 func (is *inquiries) of(shard string) *inquiry {
@@ -84,7 +89,8 @@ func (is *inquiries) step(now Now, m *Map) (due Due) {
 	return due
 }
 
-// compare returns the shards that the comparison waits for, or ends it.
+// compare returns the shards whose answers the comparison of maps still awaits. Once all have answered or CompareMs has
+// passed, it ends the comparison, and returns the shards that stayed silent.
 func (is *inquiries) compare(now Now) (awaited, silent []string) {
 	if !is.comparing {
 		return nil, nil
@@ -102,25 +108,26 @@ func (is *inquiries) compare(now Now) (awaited, silent []string) {
 	}
 	is.comparing = false
 	for _, shard := range awaited {
-		is.of(shard).disputed = true // It is still asked, but no longer waited for.
+		is.of(shard).disputed = true // Keep asking the shard, but stop waiting for it.
 	}
 	return nil, awaited
 }
 
-// answered reports whether a question is the open one, and closes it.
+// answered closes q, and reports whether it was the open question to its shard.
 func (is *inquiries) answered(nowMs clock.Instant, q *Question) bool {
 	i := is.of(q.Shard)
 	if i.open != q {
 		return false
 	}
 	*i = inquiry{shard: i.shard, answeredMs: nowMs}
-	if len(q.prepared) > 0 { // The answer may leave them prepared.
+	if len(q.prepared) > 0 { // The answer may leave the runs prepared, so pause before asking again.
 		i.retryMs = nowMs + retryMostMs
 	}
 	return true
 }
 
-// compareAgain voids the answers that a running comparison has had, except one: they came before slots were owned.
+// compareAgain makes a running comparison ask all shards again, other than except. Their answers were checked before
+// this shard owned the slots that it has just gained.
 func (is *inquiries) compareAgain(except string) {
 	for _, i := range is.with {
 		if is.comparing && i.shard != except {

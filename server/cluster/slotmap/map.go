@@ -22,7 +22,7 @@ import (
 	"valkey/internal/slot"
 )
 
-// State is what a shard has to do with a slot.
+// State is a shard's relation to a slot.
 type State uint8
 
 // The states.
@@ -31,7 +31,7 @@ const (
 	Owned                   // The shard serves the slot.
 	Prepared                // The shard has all keys of the slot from Entry.Peer, which may or may not have given it up.
 	Given                   // The shard has given the slot to Entry.Peer, and dropped its keys.
-	Superseded              // The map of Entry.Peer has shown this one to be outdated. The keys are kept, and hidden.
+	Superseded              // Entry.Peer's map has a newer version of the slot. The keys are kept, but hidden.
 )
 
 // Entry is what a map says of one slot.
@@ -41,7 +41,8 @@ type Entry struct {
 	Peer    string // Peer is the ID of another shard, or empty in the states Absent and Owned.
 }
 
-// reached is the highest version that the entry proves the slot to have had. A prepared move may never be decided.
+// reached returns the highest version that the entry proves the slot to have had. A prepared version does not count,
+// since its move may never be decided.
 func (e Entry) reached() uint64 {
 	if e.State == Prepared {
 		return e.Version - 1
@@ -55,13 +56,14 @@ type Run struct {
 	Entry
 }
 
-// Record is a change of a shard's map. One without runs changes nothing, and only marks a place in the stream.
+// Record is a change of a shard's map. A record without runs changes nothing, but still makes the shard's servers
+// fsync.
 type Record struct {
 	Shard string
 	Runs  []Run // Runs ascend and do not overlap.
 }
 
-// add appends a run that lies above all others.
+// add appends run, whose slots must be higher than all in r. It merges run into the last one if possible.
 func (r *Record) add(run Run) {
 	if n := len(r.Runs); n > 0 && r.Runs[n-1].Entry == run.Entry && r.Runs[n-1].Last+1 == run.First {
 		r.Runs[n-1].Last = run.Last
@@ -70,7 +72,7 @@ func (r *Record) add(run Run) {
 	r.Runs = append(r.Runs, run)
 }
 
-// Slots returns the slots that the record puts into one of some states.
+// Slots returns the slots that the record puts into any of the given states.
 func (r Record) Slots(states ...State) *slot.Set {
 	var ranges []slot.Range
 	for _, run := range r.Runs {
@@ -81,19 +83,21 @@ func (r Record) Slots(states ...State) *slot.Set {
 	return slot.SetOf(ranges...)
 }
 
-// Dropped returns the slots whose keys go with the record. Nothing else deletes the keys of a slot that a map has.
+// Dropped returns the slots whose keys must be deleted together with the record. Nothing else deletes the keys of a
+// slot that the map holds.
 func (r Record) Dropped() *slot.Set { return r.Slots(Given, Absent) }
 
 // Map has an entry for every slot. It is immutable.
 type Map struct {
-	Record // Its runs cover all slots.
+	// The runs of Record cover all slots.
+	Record
 
 	Owned, Prepared, Superseded *slot.Set
 }
 
 var allSlots = slot.Range{First: 0, Last: slot.Count - 1}
 
-// Apply returns the map after a record. A nil map, or one of another shard, counts as empty.
+// Apply returns the map that results from applying r to m. If m is nil or belongs to another shard, it counts as empty.
 func (m *Map) Apply(r Record) *Map {
 	if m == nil || m.Shard != r.Shard {
 		m = &Map{Record: Record{Runs: []Run{{Range: allSlots}}}}
@@ -116,10 +120,10 @@ func (m *Map) Apply(r Record) *Map {
 	return &Map{next, next.Slots(Owned), next.Slots(Prepared), next.Slots(Superseded)}
 }
 
-// Of returns the map that begins with a record.
+// Of returns the map that results from applying r to an empty map.
 func Of(r Record) *Map { return (*Map)(nil).Apply(r) }
 
-// index returns the place of the run that has slot n.
+// index returns the index in m.Runs of the run that contains slot n.
 func (m *Map) index(n int) int {
 	i, _ := slices.BinarySearchFunc(m.Runs, n, func(r Run, n int) int { return r.Last - n })
 	return i
@@ -128,7 +132,7 @@ func (m *Map) index(n int) int {
 // At returns the entry of a slot.
 func (m *Map) At(n int) Entry { return m.Runs[m.index(n)].Entry }
 
-// within yields the map's runs, cut to a range that may be empty.
+// within yields the map's runs that overlap r, clipped to r. r may be empty.
 func (m *Map) within(r slot.Range) iter.Seq[Run] {
 	return func(yield func(Run) bool) {
 		for i := m.index(r.First); r.First <= r.Last && i < len(m.Runs) && m.Runs[i].First <= r.Last; i++ {
@@ -141,7 +145,7 @@ func (m *Map) within(r slot.Range) iter.Seq[Run] {
 	}
 }
 
-// beside yields the pieces of some runs within which the map does not change, each with the map's entry.
+// beside splits runs wherever m's entry changes, and yields each piece together with m's entry for its slots.
 func (m *Map) beside(runs []Run) iter.Seq2[Run, Entry] {
 	return func(yield func(Run, Entry) bool) {
 		for _, run := range runs {
@@ -154,7 +158,7 @@ func (m *Map) beside(runs []Run) iter.Seq2[Run, Entry] {
 	}
 }
 
-// Has reports whether the map says all that a record says.
+// Has reports whether m already has every entry of r.
 func (m *Map) Has(r Record) bool {
 	for run, own := range m.beside(r.Runs) {
 		if run.Entry != own {
@@ -164,7 +168,7 @@ func (m *Map) Has(r Record) bool {
 	return true
 }
 
-// since returns the record that makes this map out of an earlier one.
+// since returns the record that turns earlier into m.
 func (m *Map) since(earlier *Map) Record {
 	change := Record{Shard: m.Shard}
 	for run, old := range earlier.beside(m.Runs) {
@@ -175,12 +179,13 @@ func (m *Map) since(earlier *Map) Record {
 	return change
 }
 
-// Adoption is the first record of a fleet that becomes a cluster's only shard. No other record has version 0.
+// Adoption returns the first record of a fleet that becomes a cluster's only shard. It owns all slots at version 0,
+// which no other record does.
 func Adoption(shard string) Record {
 	return Record{shard, []Run{{allSlots, Entry{State: Owned}}}}
 }
 
-// Adopted reports whether the map is still that of Adoption, so that the shard has all of its cluster's keys.
+// Adopted reports whether the map is unchanged since Adoption, so that the shard has all of its cluster's keys.
 func (m *Map) Adopted() bool { return len(m.Runs) == 1 && m.Runs[0].Entry == Entry{State: Owned} }
 
 // Claim returns the record by which an operator makes the shard the owner of slots, whatever other shards say.

@@ -13,7 +13,7 @@ import (
 	"valkey/server/cluster/slotmap"
 )
 
-// names shortens the IDs of three shards of one cluster, and of X in another one.
+// names expands letters to shard IDs: A, B and C are shards of one cluster, and X is a shard of another.
 var names = strings.NewReplacer(
 	"A", "s"+strings.Repeat("1", 15)+strings.Repeat("a", 24), "B", "s"+strings.Repeat("1", 15)+strings.Repeat("b", 24),
 	"C", "s"+strings.Repeat("1", 15)+strings.Repeat("c", 24), "X", "s"+strings.Repeat("2", 39),
@@ -105,7 +105,7 @@ func TestTargetChecksAnOffer(t *testing.T) {
 	}
 }
 
-// primary is the rules of a server that leads, with the time.
+// primary bundles the Rules of a primary with the Now to call them with.
 type primary struct {
 	slotmap.Rules
 	now slotmap.Now
@@ -121,7 +121,7 @@ func newPrimary(t *testing.T, text string, inherited bool) *primary {
 	return p
 }
 
-// hear gives an answer to the question that is open with its shard, and writes the outcome.
+// hear answers the question in asked that went to the shard named in text, and writes the resulting record.
 func (p *primary) hear(t *testing.T, asked []*slotmap.Question, text string) string {
 	t.Helper()
 	answer := record(t, text)

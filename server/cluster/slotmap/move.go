@@ -16,7 +16,7 @@ func (m *Map) Offer(slots *slot.Set, target string) (offer Record, ok bool) {
 	return offer, true
 }
 
-// MayGive reports whether the map still has the slots of an offer as it did when it made that.
+// MayGive reports whether the map still owns the slots of offer, at the versions that they had when the offer was made.
 func (m *Map) MayGive(offer Record) bool {
 	for run, own := range m.beside(offer.Runs) {
 		if own != (Entry{State: Owned, Version: run.Version - 1}) {
@@ -26,7 +26,8 @@ func (m *Map) MayGive(offer Record) bool {
 	return true
 }
 
-// Prepare returns the record by which the target of an offer says that it has the keys. The error is for the source.
+// Prepare returns the record by which the target of offer states that it has all the keys. An error is the reply for
+// the source.
 func (m *Map) Prepare(offer Record) (Record, error) {
 	if ClusterOf(offer.Shard) != ClusterOf(m.Shard) {
 		return Record{}, errOtherCluster
@@ -46,7 +47,7 @@ func (m *Map) Prepare(offer Record) (Record, error) {
 	return prepared, nil
 }
 
-// Vacate returns the record that forgets which of some slots were superseded. They must have no keys.
+// Vacate returns the record that turns the superseded slots among slots into absent ones. They must have no keys.
 func (m *Map) Vacate(slots *slot.Set) Record {
 	vacant := Record{Shard: m.Shard}
 	for _, r := range slots.Ranges() {
@@ -59,7 +60,7 @@ func (m *Map) Vacate(slots *slot.Set) Record {
 	return vacant
 }
 
-// Completion returns the record that follows one of Prepare, once the source has given the slots.
+// Completion turns a record from Prepare into the record that makes its slots owned, once the source has given them.
 func (r Record) Completion() Record {
 	owned := Record{Shard: r.Shard}
 	for _, run := range r.Runs {
@@ -68,8 +69,8 @@ func (r Record) Completion() Record {
 	return owned
 }
 
-// settled returns the map after the source of some prepared runs has answered for them. The source has ended any move
-// of those runs first, so its answer is final.
+// settled resolves the prepared runs in asked by the map of their source, and returns the resulting map. The source has
+// ended any move of those runs before answering, so its answer is final.
 func (m *Map) settled(asked []Run, source *Map) *Map {
 	var unchanged []Run
 	for run, own := range m.beside(asked) {
@@ -91,8 +92,8 @@ func (m *Map) settled(asked []Run, source *Map) *Map {
 	return m.Apply(outcome)
 }
 
-// compared returns the map without the slots for which another shard's map is newer. That happens only to a shard whose
-// data has gone back, or to slots that have been prepared for long.
+// compared returns m without the slots for which other has a newer version. That happens only if this shard's data was
+// rolled back, or if slots have stayed prepared for long.
 func (m *Map) compared(other *Map) *Map {
 	lost := Record{Shard: m.Shard}
 	for run, theirs := range other.beside(m.Runs) {

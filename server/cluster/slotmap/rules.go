@@ -6,76 +6,86 @@ import (
 	"valkey/internal/slot"
 )
 
-// Now is the time, and how the server stands in strict mode.
+// Now is the input to the rules: the current time, and the server's state in strict mode.
 type Now struct {
 	Ms clock.Instant
 
-	// Tenure numbers the times that this process has been made the primary. It is 0 while the server is no primary.
+	// Tenure numbers this process's terms as the shard's primary. It is 0 while the server is not the primary.
 	Tenure uint64
-	// Inherited says that the tenure continues that of a primary whose member this process was. The data cannot have
-	// gone back then.
+	// Inherited is set if this process was in the previous primary's in-sync set, so that its data cannot have been rolled
+	// back.
 	Inherited bool
-	Set       syncset.Number // Set is the one that the server leads.
-	MayRecord bool           // The server leads a set, and nothing keeps it from writing.
-	Serves    bool           // It holds the lease.
+	// Set is the number of the in-sync set that the server leads.
+	Set syncset.Number
+	// MayRecord is set if the server leads an in-sync set, and nothing keeps it from writing.
+	MayRecord bool
+	// Serves is set while the server holds the lease.
+	Serves bool
 
-	Offset int64 // The replication stream ends here.
-	Synced int64 // Every member of the set has the stream up to here on its disk.
+	// Offset is the server's replication offset.
+	Offset int64
+	// Synced is the offset up to which every server of the in-sync set has fsynced the stream.
+	Synced int64
 
-	Shards    []string  // Shards are the other shards that the bus knows.
-	Importing *slot.Set // Importing are the slots whose move to this shard still has its connection.
+	Shards []string // Shards are the other shards that the bus knows.
+	// Importing are the slots of the imports that are still connected to their source.
+	Importing *slot.Set
 }
 
-// mayDecide reports whether the server may act on answers. One without the lease may have been replaced, and its
-// records would only make its data differ from its successor's.
+// mayDecide reports whether the server may act on other shards' answers. A server without the lease may have been
+// replaced, and its records would only make its data diverge from its successor's.
 func (now *Now) mayDecide() bool { return now.MayRecord && now.Serves }
 
-// Rules keeps the map of one server. On a primary it also knows whether other shards may be told what the map says, and
-// what has to be asked of them. The zero value has no map.
+// Rules keeps the slot map of one server. On a primary it also decides when the map is durable enough to be shown to
+// other shards, and when to ask for theirs. The zero value has no map.
 type Rules struct {
 	m *Map
 
-	// The other fields belong to one tenure.
+	// The fields below are reset whenever the tenure changes.
 	tenure    uint64
 	tail      tail
 	inquiries inquiries
 }
 
-// tail is how far the tenure's last record has come.
+// tail tracks the tenure's last record on its way to the disks of the in-sync set.
 type tail struct {
 	stage stage
-	end   int64          // The record ends here in the stream.
-	set   syncset.Number // It was written under this set.
+	// end is the replication offset at which the record ends.
+	end int64
+	// set is the in-sync set under which the record was written.
+	set syncset.Number
 }
 
 type stage uint8
 
 const (
-	// unwritten is a tenure without a record. Its map may not be told yet: after a power cut, a former primary's disk
-	// could bring back a record that this server has never had.
+	// unwritten means that the tenure has no record yet. The map may not be shown to other shards: after a power cut, a
+	// former primary's disk could bring back a record that this server has never had.
 	unwritten stage = iota
-	appended        // The record may still be among the effects of a running command, so its end is not known.
+	appended        // The record may still be buffered with a running command's effects, so its end offset is unknown.
 	placed
 	synced
 )
 
-// Map is the present map, or nil.
+// Map returns the current map, or nil.
 func (r *Rules) Map() *Map { return r.m }
 
-// Load takes the map of data that has replaced the server's. It may be nil.
+// Load replaces the map with that of newly loaded data. m may be nil.
 func (r *Rules) Load(m *Map) { r.m = m }
 
 // Replay applies a record of the primary's stream or of the append-only file.
 func (r *Rules) Replay(record Record) { r.m = r.m.Apply(record) }
 
-// Write applies a record that the caller adds to the stream, together with the deletion of Record.Dropped.
+// Write applies record to the map. The caller adds it to the replication stream, and deletes the keys of
+// Record.Dropped.
 func (r *Rules) Write(now Now, record Record) {
 	r.follow(now)
 	r.m = r.m.Apply(record)
 	r.tail = tail{stage: appended, set: now.Set}
 }
 
-// follow forgets an earlier tenure. A server whose data may have gone back begins the new one with a comparison.
+// follow resets the per-tenure state if the tenure has changed. A primary whose data may have been rolled back starts
+// by comparing its map with the other shards'.
 func (r *Rules) follow(now Now) {
 	if now.Tenure == r.tenure {
 		return
@@ -89,12 +99,14 @@ func (r *Rules) Synced(now Now) bool {
 	return now.Tenure == r.tenure && r.tail.stage == synced
 }
 
-// Syncing reports whether a record waits for the members' disks, and if that is known, where it ends.
+// Syncing reports whether a record has yet to be fsynced by the whole in-sync set. end is the record's end offset, or 0
+// if that is not known yet.
 func (r *Rules) Syncing() (end int64, waits bool) {
 	return r.tail.end, r.tail.stage == appended || r.tail.stage == placed
 }
 
-// Comparing reports whether the shard's slots must not be served or moved until the other shards have answered.
+// Comparing reports whether this primary is still checking its map against the other shards'. Its slots must not be
+// served or moved meanwhile.
 func (r *Rules) Comparing(now Now) bool {
 	r.follow(now)
 	return r.inquiries.comparing
@@ -108,14 +120,18 @@ func (r *Rules) Idle() bool {
 
 // Due is what Step asks of the caller.
 type Due struct {
-	Mark      bool        // A record without runs has to be written.
-	Questions []*Question // Each ends with Answered or Failed.
-	Silent    []string    // The comparison has ended without these shards.
+	// Mark tells the caller to write a record without runs, which makes the in-sync set fsync.
+	Mark bool
+	// Questions are to be sent. For each, the caller later calls Answered or Failed.
+	Questions []*Question
+	// Silent lists the shards that had not answered when the comparison of maps timed out.
+	Silent []string
 
-	NextMs clock.Instant // A question is to be repeated at this time. It is 0 if none waits.
+	// NextMs is when Step must run again to repeat a question, or 0.
+	NextMs clock.Instant
 }
 
-// Step runs when no command is running.
+// Step tracks the last record's progress, and returns the work that is due. It must be called between commands.
 func (r *Rules) Step(now Now) (due Due) {
 	r.follow(now)
 	if r.m == nil || r.tenure == 0 {
@@ -132,12 +148,14 @@ func (r *Rules) Step(now Now) (due Due) {
 		return due
 	}
 	due = r.inquiries.step(now, r.m)
-	due.Mark = t.stage == placed && t.set != now.Set // A new member syncs its disk only when it reads a record.
+	// A server that has just joined the set fsyncs only when it reads a record.
+	due.Mark = t.stage == placed && t.set != now.Set
 	return due
 }
 
-// Answer returns the map for a shard that asks, or nil if the asker has to come back. With mark, the caller writes a
-// record without runs. Before it passes a map on, the caller ends all moves of the slots that the question names.
+// Answer returns the map for another shard that asks, or nil if the asker must retry later. If mark is set, the caller
+// writes a record without runs. Before it passes a map on, the caller ends all moves of the slots that the question
+// names.
 //
 // Only the holder of the lease answers, because a successor may have given slots away since.
 func (r *Rules) Answer(now Now) (m *Map, mark bool) {
@@ -151,7 +169,8 @@ func (r *Rules) Answer(now Now) (m *Map, mark bool) {
 	return r.m, false
 }
 
-// Answered takes another shard's answer. It returns what follows for this map, which the caller writes if it has runs.
+// Answered handles another shard's answer to q. It returns the resulting change of this map, which the caller writes if
+// it has runs.
 func (r *Rules) Answered(now Now, q *Question, answer Record) Record {
 	r.follow(now)
 	if answer.Shard != q.Shard || !now.mayDecide() {

@@ -57,7 +57,7 @@ func (s *server) serves(n int) bool {
 	return s.leased() && s.rules.Map().Owned.Has(n) && !s.rules.Comparing(s.now())
 }
 
-// command reads a slot's key, or writes on top of what it finds there.
+// command reads the key of slot n or, if writes is set, writes a new value on top of it.
 func (s *server) command(n int, writes bool) {
 	r := reply{slot: n, found: s.data[n], shown: s.data[n], before: s.w.told[n]}
 	if held, untilMs := s.jobs.Held(); writes && (!held.Has(n) || s.w.instant() >= untilMs) {
@@ -116,7 +116,7 @@ func arguments(words ...string) (args [][]byte) {
 
 func (s *server) review() { s.perform(s.jobs.Review(s.jobsNow())) }
 
-// step is the end of a primary's batch.
+// step does what a primary does at the end of a batch.
 func (s *server) step() {
 	if now := s.now(); s.rules.Comparing(now) || !s.rules.Idle() {
 		now.Offset, now.Synced = int64(len(s.log)), int64(s.synced())
@@ -142,7 +142,8 @@ func (s *server) step() {
 	}
 }
 
-// receive has something happen in the present process after a delay, once the network and a pause allow it.
+// receive schedules do in the server's current process after ms, or later if the network is cut or the process is
+// paused.
 func (s *server) receive(ms int64, from *server, do func()) {
 	life := s.life
 	var arrive func()
@@ -191,11 +192,13 @@ func (s *server) answered(q *slotmap.Question, answer *slotmap.Map) {
 
 // link is one end of a move's connection, which delivers in order.
 type link struct {
-	s      *server
-	job    *slotjob.Job
-	to     *server
-	other  *link    // It is nil until the target has accepted the job.
-	queue  []func() // This end has sent these, and they have yet to arrive.
+	s   *server
+	job *slotjob.Job
+	to  *server
+	// other is the other end. It is nil until the target has accepted the job.
+	other *link
+	// queue holds the messages that this end has sent and that have yet to arrive.
+	queue  []func()
 	closed bool
 }
 
@@ -249,7 +252,7 @@ func (s *server) export(r slot.Range, target *server) {
 	}
 }
 
-// establish runs at the target.
+// establish handles the source's ESTABLISH at the target.
 func (l *link) establish() {
 	t := l.to
 	j, actions, err := t.jobs.Import(t.jobsNow(), arguments(l.job.Request()[3:]...))

@@ -10,7 +10,8 @@ import (
 	"valkey/server/cluster/slotmap"
 )
 
-// This file is strict mode as far as a move depends on it: streams, disks, sets, leases and the sentinels' choices.
+// This file models strict mode as far as a move depends on it: replication, disks, in-sync sets, leases and the
+// sentinels' choices.
 
 const (
 	leaseMs     = 120
@@ -20,12 +21,14 @@ const (
 
 // entry is one transaction of a shard's stream.
 type entry struct {
-	set    int // A record of a set has its number.
+	// set is the number of the in-sync set that the entry begins, or 0.
+	set    int
 	slot   int
 	value  *value
 	record *slotmap.Record
 	drop   *slot.Set
-	words  []string // They announce the start or the end of an import.
+	// words is a command that announces the start or the end of an import.
+	words []string
 }
 
 // shard is three servers and what their sentinels know.
@@ -34,10 +37,13 @@ type shard struct {
 	name, id string
 	servers  []*server
 
-	set     int
-	primary *server   // It is nil while the sentinels wait for all servers, to choose the best data.
-	members []*server // These processes have every committed entry, the primary included.
-	heardMs int64     // The primary was last in reach then.
+	set int
+	// primary is nil while the sentinels wait for all servers, to choose the best data.
+	primary *server
+	// members is the in-sync set, including the primary. Each has every committed entry.
+	members []*server
+	// heardMs is when the sentinels last reached the primary.
+	heardMs int64
 }
 
 // server is a machine, and the process on it.
@@ -46,33 +52,39 @@ type server struct {
 	shard *shard
 	name  string
 
-	disk     []*entry
-	syncAtMs int64 // The disk gets the stream at this time.
-	diskFull bool  // The server stays a member, but its disk gets nothing more.
+	disk []*entry
+	// syncAtMs is when the log is next synced to disk.
+	syncAtMs int64
+	// diskFull keeps the disk from getting more entries, while the server stays in the in-sync set.
+	diskFull bool
 	up, cut  bool
 	paused   bool
 	life     int
 
-	log       []*entry
-	data      [modelSlots]*value
-	rules     *slotmap.Rules
-	jobs      *slotjob.Jobs
-	grantedMs int64 // The last lease that the process has granted ends then.
+	log   []*entry
+	data  [modelSlots]*value
+	rules *slotmap.Rules
+	jobs  *slotjob.Jobs
+	// grantedMs is when the last lease that this process has granted ends.
+	grantedMs int64
 	tenures   uint64
 	term      *term
 	links     []*link
-	kept      slot.Set // This is the scratch space of jobsNow.
+	// kept is scratch space for jobsNow.
+	kept slot.Set
 }
 
-// term is a server's time as a primary.
+// term is the state of a server while it is a primary.
 type term struct {
-	inherited  bool
-	set, begin int // The set's record ends at begin.
+	inherited bool
+	// set is the number of the current in-sync set, and begin is the log position where its record ends.
+	set, begin int
 	members    []*server
 	acked      map[*server]int
 	onDisk     map[*server]int
-	leaseMs    int64 // The lease ends then.
-	held       []reply
+	// leaseMs is when the lease ends.
+	leaseMs int64
+	held    []reply
 }
 
 func (s *server) String() string { return s.name }
@@ -163,7 +175,7 @@ func (s *server) synced() int {
 	return least
 }
 
-// sharedLength is the length of a log if the other one continues it, and otherwise 0.
+// sharedLength returns len(log) if log is a prefix of other, and otherwise 0.
 func sharedLength(log, other []*entry) int {
 	if n := len(log); n > 0 && n <= len(other) && log[n-1] == other[n-1] {
 		return n
@@ -225,7 +237,8 @@ func (s *server) replicate() {
 	}
 }
 
-// supervise is the sentinels: they demote former primaries, keep the set to the servers in reach, and fail over.
+// supervise plays the sentinels: it demotes former primaries, limits the in-sync set to reachable servers, and fails
+// over.
 func (sh *shard) supervise() {
 	w, p := sh.w, sh.primary
 	inReach := slices.DeleteFunc(slices.Clone(sh.servers), func(s *server) bool { return !s.acts() || s.cut })
@@ -257,7 +270,7 @@ func (sh *shard) renewSet(inReach []*server) {
 	}
 }
 
-// issue has a server lead a new set.
+// issue makes p lead a new in-sync set with the given replicas.
 func (sh *shard) issue(p *server, replicas []*server) {
 	sh.set++
 	p.append(&entry{set: sh.set})
@@ -269,7 +282,7 @@ func (sh *shard) issue(p *server, replicas []*server) {
 	sh.w.note("%s leads set %d with %s", p, sh.set, replicas)
 }
 
-// failOver promotes the member with most of the stream, once the leases that it has granted have ended.
+// failOver promotes the in-sync replica with the longest log, once the leases that it has granted have ended.
 func (sh *shard) failOver(inReach []*server) {
 	former := sh.primary
 	inReach = slices.DeleteFunc(inReach, func(s *server) bool { return s.term != nil })

@@ -10,18 +10,20 @@ import (
 	"valkey/internal/slot"
 )
 
-// A shard's ID is also its ID on the cluster bus: idMark, the rest of the cluster's ID, and digits of its own. No other
-// node has an ID with that letter, so nodes tell from the ID alone which others belong to their cluster.
+// A shard ID, which is also used on the cluster bus, is its cluster's ID followed by random hex digits. A cluster ID
+// begins with idMark. That letter is no hex digit, so nodes can tell from a shard ID alone whether it belongs to their
+// strict cluster.
 const (
 	idMark          = "s"
 	idLength        = 40
 	clusterIDLength = 16
 )
 
-// VersionMax is the highest version of a claim. It leaves room for more moves than can ever be made.
+// VersionMax is the highest version that an operator's Claim may use. It leaves enough versions for any number of
+// moves.
 const VersionMax = 1 << 60
 
-// format begins the text of a record. A later format gets another word.
+// format is the format version that begins the text of every record.
 const format = "1"
 
 var stateNames = [...]string{"absent", "owned", "prepared", "given", "superseded"}
@@ -29,7 +31,8 @@ var stateNames = [...]string{"absent", "owned", "prepared", "given", "superseded
 // String is the state's name in records and replies.
 func (s State) String() string { return stateNames[s] }
 
-// NewShardID makes an ID out of 40 random hexadecimal digits. An empty cluster begins a new one.
+// NewShardID returns a shard ID in cluster, filled up from random, which has 40 hex digits. If cluster is empty, the ID
+// starts a new cluster.
 func NewShardID(cluster, random string) string {
 	if cluster == "" {
 		cluster = idMark
@@ -56,8 +59,8 @@ func ClusterOf(shard string) string {
 	return shard[:clusterIDLength]
 }
 
-// String is the record as streams and files have it: the format, the shard, and for each run a word such as
-// "0-99:owned:3" or "100-100:given:4:<peer>".
+// String encodes the record for replication streams and files: the format version, the shard ID, and for each run a
+// word such as "0-99:owned:3" or "100-100:given:4:<peer>".
 func (r Record) String() string {
 	b := []byte(format + " " + r.Shard)
 	for _, run := range r.Runs {
@@ -114,5 +117,6 @@ func parseRun(word string) (run Run, ok bool) {
 		return run, len(fields) == 3
 	}
 	run.Peer = fields[len(fields)-1]
-	return run, IsShardID(run.Peer) && (version > 0 || run.State == Superseded) // A tie supersedes version 0.
+	// Only a tie between adopted shards leaves a peer with version 0.
+	return run, IsShardID(run.Peer) && (version > 0 || run.State == Superseded)
 }

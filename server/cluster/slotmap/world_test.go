@@ -13,13 +13,14 @@ import (
 	"valkey/server/cluster/slotmap"
 )
 
-// The model moves slots between three shards of three servers, by the real rules of this package and of slotjob. Strict
-// mode is a premise (strict_test.go), which testenv/sim checks. Any party may crash, pause or be cut off at any step of
-// a move, a shard may lose power, and one may return from older disks (faults_test.go). The invariants are:
+// The model moves slots between three shards of three servers, by the real rules of this package and of slotjob. It
+// assumes that strict mode works (strict_test.go), which testenv/sim checks. Any party may crash, pause or be cut off
+// at any step of a move, a shard may lose power, and one may be restored from older disks (faults_test.go). The
+// invariants are:
 //
 //	one-server    no two servers would run a command on a slot at the same time
 //	linearizable  every reply builds on the last value that any client had been told
-//	moves-end     once all is mended, each slot has one owner and no second copy, and can move again
+//	moves-end     once all faults have ended, each slot has one owner and no second copy, and can move again
 
 var (
 	seeds     = flag.Int("seeds", 40, "how many seeds TestMoves runs")
@@ -28,22 +29,25 @@ var (
 
 const (
 	modelSlots = 4
-	stepMs     = 4 // Servers act this often.
+	stepMs     = 4 // the interval at which servers act
 	stormMs    = 8000
 	mendMs     = 12_000
 )
 
 type world struct {
-	t      *testing.T
-	seed   uint64
-	rand   *rand.Rand
-	ms     int64
-	agenda []task // It is sorted by time, and then by the order of arrival.
+	t    *testing.T
+	seed uint64
+	rand *rand.Rand
+	ms   int64
+	// agenda is sorted by time, and then by order of insertion.
+	agenda []task
 	shards []*shard
 	lines  []string
 	counts map[string]int
 
-	told [modelSlots]*value // A client has seen these values. A nil one is excused by a restored disk.
+	// told holds the latest value of each slot that a client has seen. It is nil if a restored disk may have lost the
+	// value.
+	told [modelSlots]*value
 	storm
 }
 
@@ -56,10 +60,11 @@ type task struct {
 type value struct {
 	parent *value
 	depth  int
-	shard  *shard // It was written there.
+	// shard is where the value was written.
+	shard *shard
 }
 
-// includes reports whether a value is another one, or was written on top of it.
+// includes reports whether v is older, or was written on top of it.
 func (v *value) includes(older *value) bool {
 	for v != nil && older != nil && v.depth > older.depth {
 		v = v.parent
@@ -97,7 +102,7 @@ func (w *world) after(ms int64, do func()) {
 	w.agenda = slices.Insert(w.agenda, at, task{w.ms + ms, do})
 }
 
-// run advances the time until a condition holds, for some milliseconds at most.
+// run advances the time until done returns true, for at most ms, and reports whether it did.
 func (w *world) run(ms int64, done func() bool) bool {
 	for end := w.ms + ms; w.ms < end; w.ms++ {
 		for len(w.agenda) > 0 && w.agenda[0].ms <= w.ms {
@@ -134,7 +139,7 @@ func (w *world) fail(invariant, format string, args ...any) {
 	w.t.Fatalf("%s\nseed %d at %d ms: %s: %s", last, w.seed, w.ms, invariant, fmt.Sprintf(format, args...))
 }
 
-// leaders are the servers that take themselves for primaries.
+// leaders returns the servers that believe they are primaries.
 func (w *world) leaders() (all []*server) {
 	for _, sh := range w.shards {
 		for _, s := range sh.servers {
@@ -146,7 +151,7 @@ func (w *world) leaders() (all []*server) {
 	return all
 }
 
-// serveClients checks that each slot has one server at most, and sends that a command now and then.
+// serveClients checks that at most one server serves each slot, and now and then sends that server a command.
 func (w *world) serveClients() {
 	leaders := w.leaders()
 	for n := range modelSlots {
@@ -166,11 +171,12 @@ func (w *world) serveClients() {
 	}
 }
 
-// reply is sent once the stream is committed up to its mark.
+// reply is a reply to a client, which is held until the log is committed up to the position mark.
 type reply struct {
 	mark, slot   int
 	found, shown *value
-	before       *value // Clients had been told this when the command ran.
+	// before is the latest value that clients had seen when the command ran.
+	before *value
 }
 
 func (w *world) deliver(from *server, r reply) {
@@ -197,7 +203,7 @@ func (w *world) gossip() {
 	}
 }
 
-// having returns the shards whose primaries have a slot in a state.
+// having returns the shards whose primary has slot n in the given state.
 func (w *world) having(n int, state slotmap.State) (all []*shard) {
 	for _, sh := range w.shards {
 		if sh.primary != nil && sh.primary.term != nil && sh.primary.rules.Map().At(n).State == state {
@@ -207,7 +213,7 @@ func (w *world) having(n int, state slotmap.State) (all []*shard) {
 	return all
 }
 
-// move has the owner of a slot send it to another shard, sometimes with the next slot.
+// move makes the owner of slot n export it to another shard, sometimes together with the next slot.
 func (w *world) move(n int) {
 	for _, source := range w.having(n, slotmap.Owned) {
 		target := pick(w, slices.DeleteFunc(slices.Clone(w.shards), func(sh *shard) bool { return sh == source }))
@@ -217,7 +223,7 @@ func (w *world) move(n int) {
 	}
 }
 
-// unrest says what keeps the shards from being at rest, or returns "".
+// unrest returns why the shards have not settled yet, or "".
 func (w *world) unrest() string {
 	for _, sh := range w.shards {
 		p := sh.primary
@@ -247,7 +253,7 @@ func (w *world) awaitRest() {
 	}
 }
 
-// checkOwners wants one owner for each slot, and the keys there and nowhere else.
+// checkOwners checks that each slot has exactly one owner, which has its keys, and that no other shard has them.
 func (w *world) checkOwners() {
 	for n := range modelSlots {
 		owners := w.having(n, slotmap.Owned)
