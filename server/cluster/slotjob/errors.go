@@ -9,7 +9,7 @@ import (
 	"valkey/internal/slot"
 )
 
-// Wire errors.
+// Error replies.
 const (
 	errSyntax         = resp.Error("ERR syntax error")
 	errSlot           = resp.Error("ERR Invalid or out of range slot")
@@ -29,7 +29,7 @@ const (
 	errOtherOwner     = resp.Error("ERR Target node does not agree about current slot ownership")
 	errNoSuchJob      = resp.Error("ERR No such slot migration job")
 
-	// Of our own.
+	// Errors that Valkey does not have.
 	errNameInUse       = resp.Error("ERR A slot migration of that name is running")
 	errNotPrimarysWord = resp.Error("ERR CLUSTER SYNCSLOTS FINISH should only be sent by a primary to its replicas")
 
@@ -59,7 +59,7 @@ func errRangesOverlap(r slot.Range, earlier []slot.Range) resp.Error {
 	return errorf("Slot range %d-%d overlaps with previous range %d-%d.", r.First, r.Last, other.First, other.Last)
 }
 
-// Why jobs fail, as CLUSTER GETSLOTMIGRATIONS tells.
+// The reasons why jobs fail, as CLUSTER GETSLOTMIGRATIONS shows them.
 const (
 	whyUnknownWord   = "Unknown SYNCSLOTS subcommand used"
 	whyWrongState    = "Unexpected state machine transition"

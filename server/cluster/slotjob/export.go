@@ -8,10 +8,11 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// claimWaitMs is how long writers are held at least after the failover is granted, for the target's claim to arrive.
+// claimWaitMs is the minimum time that writes stay paused after the source has granted the slots, so that the target's
+// claim can arrive over the bus.
 const claimWaitMs = 2000
 
-// Export begins the jobs that the arguments of CLUSTER MIGRATESLOTS ask for: all of them, or with an error none.
+// Export starts the jobs that the arguments of CLUSTER MIGRATESLOTS ask for. On an error it starts none.
 func (js *Jobs) Export(now Now, args [][]byte) ([]Action, error) {
 	js.now = now
 	if err := now.mayBegin(); err != nil {
@@ -55,11 +56,12 @@ func (js *Jobs) advanced(j *Job, to State) {
 	js.enter(j, to)
 	if to == WaitingToSnapshot {
 		j.pingedMs = js.now.Ms
-		js.send(j, Ack) // which starts the target's own
+		js.send(j, Ack) // The target starts its own acks once it gets this one.
 	}
 }
 
-// trySnapshot begins the next snapshot. One runs at a time, which leaves the store's other cuts to saves and syncs.
+// trySnapshot starts the next waiting export's snapshot. Only one runs at a time, which leaves the store's other
+// snapshot cuts for saves and full syncs.
 func (js *Jobs) trySnapshot() {
 	in := func(s State) int { return slices.IndexFunc(js.running, func(j *Job) bool { return j.State == s }) }
 	if next := in(WaitingToSnapshot); next >= 0 && in(Snapshotting) < 0 {
@@ -68,7 +70,7 @@ func (js *Jobs) trySnapshot() {
 	}
 }
 
-// sourceHeard reports whether the word is the one that the export waits for.
+// sourceHeard handles w on the source. It reports false if the export does not expect w in its current state.
 func (js *Jobs) sourceHeard(j *Job, w Word) bool {
 	switch {
 	case w == RequestPause && j.State == Replicating:
@@ -91,7 +93,7 @@ func (js *Jobs) sourceHeard(j *Job, w Word) bool {
 	return true
 }
 
-// tryPause holds the writers of an export's slots once its connection has caught up, so that they wait only briefly.
+// tryPause pauses writes to an export's slots once its connection has caught up, so that the pause is brief.
 func (js *Jobs) tryPause(j *Job) {
 	lags := js.now.BacklogBytesMax >= 0 && j.BacklogBytes > js.now.BacklogBytesMax
 	if j.State != WaitingToPause || j.withheld.word != "" || lags || js.now.Yielding || js.now.PreventPause {
@@ -129,7 +131,7 @@ func (js *Jobs) reviewExport(j *Job) {
 	}
 }
 
-// isTarget reports whether a node is an export's target, or has replaced it.
+// isTarget reports whether n is the target of export j, or has replaced the target in a failover.
 func (js *Jobs) isTarget(j *Job, n *topology.Node) bool {
 	target := js.now.View.Node(j.Target)
 	return target != nil && (n == target || n.ShardID == target.ShardID && n.ShardID != js.now.View.Myself.ShardID)

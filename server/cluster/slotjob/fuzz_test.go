@@ -44,7 +44,7 @@ func FuzzArguments(f *testing.F) {
 	})
 }
 
-// try runs a command, and checks that a refusal has no effect.
+// try runs command, and checks that it has no effect if it returns an error.
 func (e *end) try(t *testing.T, command func() ([]slotjob.Action, error)) {
 	t.Helper()
 	listed, imports := e.rules.Len(), e.rules.Imports()

@@ -22,7 +22,7 @@ func (js *Jobs) Import(now Now, args [][]byte) (*Job, []Action, error) {
 	j.Target, j.State = now.View.Myself.ID, WaitingForAck
 	js.add(j)
 	js.note("Importing slots: %s", j)
-	js.act(Action{Verb: DropKeys, Job: j}) // what an abandoned SETSLOT migration has left would be merged with the import
+	js.act(Action{Verb: DropKeys, Job: j}) // Leftovers of an abandoned key-by-key migration would mix with the import.
 	js.act(Action{Verb: Announce, Job: j})
 	return j, js.take(), nil
 }
@@ -53,7 +53,7 @@ func (js *Jobs) checkImport(j *Job) error {
 	return err
 }
 
-// targetHeard reports whether the word is the one that the import waits for.
+// targetHeard handles w on the target. It reports false if the import does not expect w in its current state.
 func (js *Jobs) targetHeard(j *Job, w Word) bool {
 	switch {
 	case js.now.Shard != nil:
@@ -63,7 +63,8 @@ func (js *Jobs) targetHeard(j *Job, w Word) bool {
 		js.withhold(j, RequestPause, js.now.TimeoutMs)
 	case w == Paused && j.State == WaitingForPaused:
 		js.enter(j, FailoverRequested)
-		js.withhold(j, RequestFailover, js.now.PauseMs/2) // it gives up before the source does, and says why
+		// Half the pause makes the target time out first, as it knows the reason.
+		js.withhold(j, RequestFailover, js.now.PauseMs/2)
 	case w == GrantFailover && j.State == FailoverRequested && j.deciding():
 		js.enter(j, FailoverGranted)
 		js.tryTakeOver(j)
@@ -101,16 +102,16 @@ func (js *Jobs) reviewImport(j *Job) {
 	}
 }
 
-// abandon hangs up an import on a server that may not delete its keys. The next primary does that and ends the job, or
-// sends a full copy.
+// abandon closes an import's connection on a server that may no longer delete the imported keys, and leaves the job
+// Tracked. The next primary deletes them and ends the job, or sends a full sync.
 func (js *Jobs) abandon(j *Job) {
 	j.Tracked, j.withheld = true, withheld{}
 	js.enter(j, OccurringOnPrimary)
 	js.act(Action{Verb: HangUp, Job: j})
 }
 
-// Track notes an ESTABLISH of the primary's stream or the append-only file. The topology may be another than it was
-// there, so nothing is checked against it.
+// Track records an import that an ESTABLISH in the replication stream or the AOF announces. The topology may have
+// changed since it was written, so nothing is checked against it.
 func (js *Jobs) Track(now Now, args [][]byte) ([]Action, error) {
 	js.now = now
 	j, err := parseImport(args)
@@ -128,7 +129,8 @@ func (js *Jobs) track(name string, ranges []slot.Range) {
 	js.note("Importing slots: %s", j)
 }
 
-// untrack ends jobs whose keys are taken care of by the stream or the file that says so.
+// untrack ends jobs in state s without deleting their keys, which the replication stream or the loaded file takes care
+// of.
 func (js *Jobs) untrack(jobs []*Job, s State, why string) {
 	for _, j := range jobs {
 		js.enter(j, s)
@@ -138,8 +140,8 @@ func (js *Jobs) untrack(jobs []*Job, s State, why string) {
 	}
 }
 
-// Finish is CLUSTER SYNCSLOTS FINISH, which ends a tracked import. It takes effect only if it comes from the primary or
-// the append-only file, where a job that is unknown is one that a load has ended already.
+// Finish is CLUSTER SYNCSLOTS FINISH, which ends a tracked import. It takes effect only if replayed from the primary or
+// the AOF. An unknown job is no error there, since a load has ended it already.
 func (js *Jobs) Finish(now Now, args [][]byte, replayed bool) ([]Action, error) {
 	js.now = now
 	f, err := parseFinish(args)
@@ -157,13 +159,13 @@ func (js *Jobs) Finish(now Now, args [][]byte, replayed bool) ([]Action, error) 
 	return js.take(), nil
 }
 
-// Stored is an import as a snapshot keeps it.
+// Stored is a running import, as recorded in a snapshot.
 type Stored struct {
 	Name   string
 	Ranges []slot.Range
 }
 
-// Loaded replaces the imports by those of a snapshot that has become the data.
+// Loaded replaces the running imports with those of a snapshot that was just loaded.
 func (js *Jobs) Loaded(now Now, imports []Stored) []Action {
 	js.now = now
 	js.untrack(js.Imports(), Failed, whyLoaded)
@@ -182,7 +184,7 @@ func (js *Jobs) named(name string) *Job {
 	return nil
 }
 
-// overlapping returns the imports that have a slot of some ranges.
+// overlapping returns the running imports that have a slot in ranges.
 func (js *Jobs) overlapping(ranges []slot.Range) []*Job {
 	slots := slot.SetOf(ranges...)
 	return slices.DeleteFunc(js.Imports(), func(j *Job) bool { return !j.Slots.Meets(slots) })

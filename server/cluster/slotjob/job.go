@@ -1,5 +1,8 @@
-// Package slotjob is the rules of atomic slot migration, as a state machine: events and the time go in, actions come
-// out. It speaks Valkey's protocol; see ../slotmove/DESIGN.md.
+// Package slotjob implements the rules of atomic slot migration, as a state machine: events and the time go in, actions
+// come out. It speaks Valkey's protocol; see ../slotmove/DESIGN.md.
+//
+// A migration is an export job on its source and an import job on its target. The two exchange words, which are
+// subcommands of CLUSTER SYNCSLOTS. In this protocol, "failover" means the transfer of the slots to the target.
 //
 // Start reading at job.go, then export.go and import.go.
 package slotjob
@@ -12,7 +15,7 @@ import (
 	"valkey/server/cluster/slotmap"
 )
 
-// State is how far a job has come, in the words of CLUSTER GETSLOTMIGRATIONS.
+// State is a job's progress, named as in CLUSTER GETSLOTMIGRATIONS.
 type State string
 
 // The states of an export, in their order.
@@ -28,7 +31,7 @@ const (
 	FailoverGranted   State = "failover-granted" // also the last state of an import
 )
 
-// The states of an import, in their order. A replica of the target only ever has the last.
+// The states of an import, in their order. A replica of the target only ever has OccurringOnPrimary.
 const (
 	WaitingForAck      State = "waiting-for-ack"
 	ReceivingSnapshot  State = "receiving-snapshot"
@@ -47,7 +50,8 @@ const (
 // Word is a subcommand of CLUSTER SYNCSLOTS that the two ends of a job push to each other. None has a reply.
 type Word string
 
-// The words. Both ends send Ack once a second. The others go back and forth once, in this order, from the source first.
+// The words of the protocol. Both ends send Ack once a second. The others are sent once, in this order, alternating
+// between source and target.
 const (
 	Ack             Word = "ACK"
 	SnapshotEOF     Word = "SNAPSHOT-EOF"
@@ -55,7 +59,7 @@ const (
 	Paused          Word = "PAUSED"
 	RequestFailover Word = "REQUEST-FAILOVER"
 	GrantFailover   Word = "FAILOVER-GRANTED"
-	Capabilities    Word = "CAPA" // of which none is defined yet
+	Capabilities    Word = "CAPA" // announces capabilities; the rules know none, and ignore it
 )
 
 // Known reports whether a word belongs to the protocol.
@@ -69,39 +73,47 @@ func (w Word) Known() bool {
 
 // Job is one migration at one of its ends. Only the rules change it.
 type Job struct {
-	Name           string // 40 characters, the same at both ends
-	Export         bool
-	Source, Target string // node IDs; unknown to a node that only tracks an import
+	// Name has 40 characters, and is the same at both ends.
+	Name   string
+	Export bool
+	// Source and Target are node IDs. They are empty on a node that only tracks an import.
+	Source, Target string
 	Ranges         []slot.Range
-	Slots          *slot.Set // those of Ranges
-	// User and Password are what an export logs in with, if not with primaryuser and primaryauth.
+	// Slots is Ranges as a set.
+	Slots *slot.Set
+	// User and Password are an export's login at the target. If they are empty, primaryuser and primaryauth are used.
 	User, Password string
 
-	State   State
-	Message string // why it has failed
+	State State
+	// Message is why the job failed.
+	Message string
 	// Tracked says that the import runs on another node or ran before a restart, so that this node only hides its keys.
 	Tracked bool
 
 	CreatedMs, UpdatedMs, AckedMs clock.Wall
-	BacklogBytes                  int64 // of an export's writes, by which its connection lags
-	OldBytes                      int64 // of values that writes had the snapshot save
+	// BacklogBytes is how many bytes of writes an export's connection lags behind.
+	BacklogBytes int64
+	// OldBytes is the size of the old values that writes forced the export's snapshot to save.
+	OldBytes int64
 
-	heardMs, pingedMs clock.Instant // when the other end last showed life, and was last sent an Ack
-	heldUntilMs       clock.Instant // the writers of an export's slots; 0 while they run
-	cancelling        bool
-	withheld          withheld
+	// heardMs is when the other end last showed life, and pingedMs is when it was last sent an Ack.
+	heardMs, pingedMs clock.Instant
+	// heldUntilMs is when the write pause on an export's slots expires. It is 0 while writes are not paused.
+	heldUntilMs clock.Instant
+	cancelling  bool
+	withheld    withheld
 
-	// In a strict cluster, record is what this end writes before the move is decided, and tenure is Shard.Tenure at the
-	// job's start.
+	// record and tenure are set only in a strict cluster. record is this end's change of the slot map: the source's gives
+	// the slots away, and the target's marks them prepared. tenure is Shard.Tenure at the job's start.
 	record slotmap.Record
 	tenure uint64
 }
 
-// Ended reports whether the job is only an entry of the log.
+// Ended reports whether the job has succeeded, failed or been cancelled.
 func (j *Job) Ended() bool { return j.State == Success || j.State == Failed || j.State == Cancelled }
 
-// Streams reports whether an export sends the writes to its slots: from the moment of its snapshot until the pause.
-// What expires or is evicted later does so at the target by itself.
+// Streams reports whether an export forwards the writes to its slots, which it does from its snapshot until the pause.
+// Keys that expire or are evicted later are left for the target to remove by itself.
 func (j *Job) Streams() bool {
 	return j.State == Snapshotting || j.State == Replicating || j.State == WaitingToPause
 }

@@ -10,26 +10,28 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// ackPeriodMs is how often each end shows that it is alive.
+// ackPeriodMs is the interval between the Acks by which each end shows that it is alive.
 const ackPeriodMs = 1000
 
 // Jobs are the migrations of one node. The zero value has none.
 type Jobs struct {
-	running []*Job // oldest first
-	log     []*Job // all that are listed, oldest first
+	// running holds the jobs that have not ended, oldest first.
+	running []*Job
+	// log holds the jobs that CLUSTER GETSLOTMIGRATIONS lists, running or ended, oldest first.
+	log []*Job
 
 	now     Now
 	actions []Action
 	random  uint64
 }
 
-// New returns the rules of a node. The seed, from which names are drawn, must be unpredictable.
+// New returns a Jobs without any job. Job names are drawn from seed, which must be unpredictable.
 func New(seed uint64) *Jobs { return &Jobs{random: seed} }
 
-// All yields the jobs that are listed, newest first.
+// All yields the running jobs and the ended ones still in the log, newest first.
 func (js *Jobs) All() iter.Seq2[int, *Job] { return slices.Backward(js.log) }
 
-// Len is how many jobs are listed.
+// Len returns how many jobs All yields.
 func (js *Jobs) Len() int { return len(js.log) }
 
 // Running reports whether there are exports, and imports, that have not ended.
@@ -45,7 +47,7 @@ func (js *Jobs) Imports() []*Job {
 	return slices.DeleteFunc(slices.Clone(js.running), func(j *Job) bool { return j.Export })
 }
 
-// Held returns the slots whose writers have to wait, and until when at most.
+// Held returns the slots whose writes must be paused, and when the last of those pauses expires.
 func (js *Jobs) Held() (slots slot.Set, untilMs clock.Instant) {
 	for _, j := range js.running {
 		if j.heldUntilMs != 0 {
@@ -69,7 +71,7 @@ func (js *Jobs) Grants() (grants []topology.Grant) {
 // Deciding reports whether a move can no longer be called off at this node, and has not ended yet.
 func (js *Jobs) Deciding() bool { return slices.ContainsFunc(js.running, (*Job).deciding) }
 
-// Step applies an event to a job. One that has ended ignores it.
+// Step applies event to j. A job that has ended or is only tracked ignores it.
 func (js *Jobs) Step(now Now, j *Job, event Event) []Action {
 	js.now = now
 	if j.Ended() || j.Tracked {
@@ -126,7 +128,7 @@ func (js *Jobs) closed(j *Job) {
 	}
 }
 
-// Tick sends acknowledgements, ends what has waited too long, and trims the log. It must not come during a load.
+// Tick sends Acks, fails the jobs that have timed out, and trims the log. It must not be called during a load.
 func (js *Jobs) Tick(now Now) []Action {
 	js.now = now
 	for _, j := range slices.Clone(js.running) {
@@ -161,8 +163,8 @@ func (js *Jobs) Tick(now Now) []Action {
 // Idle reports whether Tick has nothing to do.
 func (js *Jobs) Idle(logMax int) bool { return len(js.running) == 0 && len(js.log) <= logMax }
 
-// ping sends an Ack if one is due. The reply to ESTABLISH must be the first thing that the source reads, and a snapshot
-// has the connection to itself.
+// ping sends an Ack if one is due. None is sent during the handshake, where the source must read the reply to ESTABLISH
+// first, nor during the snapshot, which needs the connection to itself.
 func (js *Jobs) ping(j *Job) {
 	switch j.State {
 	case Connecting, Authenticating, Establishing, Snapshotting, WaitingForAck:
@@ -190,10 +192,11 @@ func (js *Jobs) Review(now Now) []Action {
 	return js.take()
 }
 
-// AllSlots is what Flushed is told of a flush that is not of one slot.
+// AllSlots is the slot argument of Flushed for a flush of all slots.
 const AllSlots = -1
 
-// Flushed fails the jobs that move a slot whose keys are about to be deleted. A replica waits for its primary's word.
+// Flushed fails the jobs that move slot n, whose keys are about to be deleted. Tracked imports are left for the primary
+// to end.
 func (js *Jobs) Flushed(now Now, n int) []Action {
 	js.now = now
 	for _, j := range slices.Clone(js.running) {
@@ -221,8 +224,8 @@ func (js *Jobs) enter(j *Job, s State) {
 	j.State, j.UpdatedMs = s, js.now.Wall
 }
 
-// fail ends a job, unless it has granted the failover: the target may own the slots already, so that whatever else
-// happens, only its claim or the end of the pause may release their writers.
+// fail ends j as failed, unless it is an export that has granted the slots. The target may own them already, so only
+// its claim or the end of the pause may release the paused writes.
 func (js *Jobs) fail(j *Job, why string) {
 	switch {
 	case j.granted():
@@ -272,7 +275,7 @@ func (js *Jobs) take() []Action {
 	return actions
 }
 
-// moving returns a job that runs in a direction and has a slot, or nil.
+// moving returns the running export (or import, if export is false) that includes slot n, or nil.
 func (js *Jobs) moving(export bool, n int) *Job {
 	for _, j := range js.running {
 		if j.Export == export && j.Slots.Has(n) {
@@ -282,7 +285,7 @@ func (js *Jobs) moving(export bool, n int) *Job {
 	return nil
 }
 
-// ownerOf returns the node that owns all of some slots, or nil.
+// ownerOf returns the node that owns all of slots, or nil if there is no single owner.
 func ownerOf(v *topology.View, slots *slot.Set) (owner *topology.Node) {
 	for n := range slots.All() {
 		if v.Owner(n) == nil || owner != nil && v.Owner(n) != owner {

@@ -18,7 +18,7 @@ func fields(text string) [][]byte {
 	return bytes.Fields([]byte(strings.NewReplacer("$a", sourceID, "$b", targetID).Replace(text)))
 }
 
-// viewOf has the source own slots 0 to 9, unless they have moved, and the target slot 10.
+// viewOf returns a view in which the target owns slot 10, and the source owns slots 0 to 9 unless moved is set.
 func viewOf(myself int, moved bool) *topology.View {
 	v := &topology.View{Nodes: []*topology.Node{{ID: sourceID}, {ID: targetID}}}
 	v.Myself = v.Nodes[myself]
@@ -38,15 +38,16 @@ var (
 	after  = [2]*topology.View{viewOf(0, true), viewOf(1, true)}
 )
 
-// end is a node with what is on its way to it.
+// end is the source or the target of a migration, with the events that are in flight to it.
 type end struct {
-	rules   *slotjob.Jobs
-	now     slotjob.Now
-	job     *slotjob.Job
-	inbox   []slotjob.Event
-	peer    *end
-	closed  bool
-	took    bool // the slots over
+	rules  *slotjob.Jobs
+	now    slotjob.Now
+	job    *slotjob.Job
+	inbox  []slotjob.Event
+	peer   *end
+	closed bool
+	// took is set once this end has taken over the slots.
+	took    bool
 	dropped int
 }
 
@@ -103,7 +104,7 @@ func establish(t *testing.T) (source, target *end) {
 	return source, target
 }
 
-// disturb does one of the things that can happen to an end at any moment.
+// disturb applies a random one of the events that can interrupt a migration at any moment.
 func (e *end) disturb(r *rand.Rand) {
 	switch r.IntN(4) {
 	case 0:
@@ -224,7 +225,7 @@ func TestPromotionFailsATrackedImport(t *testing.T) {
 	}
 }
 
-// TestTheTargetWaitsForItsReplicas has the target's stream stand at offset 10 when the snapshot ends.
+// TestTheTargetWaitsForItsReplicas ends the snapshot with the target's replication offset at 10.
 func TestTheTargetWaitsForItsReplicas(t *testing.T) {
 	a, b := &topology.Node{ID: "a", Offset: 1}, &topology.Node{ID: "b", Offset: 1}
 	failed, syncing := &topology.Node{ID: "f", Offset: 1, Failed: true}, &topology.Node{ID: "s"}

@@ -7,12 +7,15 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// withheld is a word that the target sends only once its replicas have all that it has received. The source drops the
-// keys as soon as it has granted the slots and heard the claim, so they must then survive the target.
+// withheld is a word whose sending is delayed. The target delays its requests until its replicas have all that it has
+// received: the source drops the keys right after the transfer, so they must survive a loss of the target. In a strict
+// cluster, both ends instead wait for their in-sync set to fsync a record.
 type withheld struct {
-	word    Word // empty if none waits
-	offset  int64
-	untilMs clock.Instant // when the import fails
+	// word is empty if nothing is delayed.
+	word   Word
+	offset int64
+	// untilMs is when the job fails if the word is still delayed.
+	untilMs clock.Instant
 }
 
 func (js *Jobs) withhold(j *Job, w Word, forMs int64) {
@@ -23,12 +26,13 @@ func (js *Jobs) withhold(j *Job, w Word, forMs int64) {
 	}
 }
 
-// Withholds reports whether an import waits for this node's replicas. Release is then due after each acknowledgement.
+// Withholds reports whether a job is delaying a word until this node's replicas catch up. If so, Release must be called
+// after each acknowledgement.
 func (js *Jobs) Withholds() bool {
 	return slices.ContainsFunc(js.running, func(j *Job) bool { return j.withheld.word != "" })
 }
 
-// Release lets the imports go on whose keys the replicas have, and fails those that have waited too long.
+// Release sends the delayed words whose wait for the replicas is over, and fails the jobs that have waited too long.
 func (js *Jobs) Release(now Now) []Action {
 	js.now = now
 	for _, j := range slices.Clone(js.running) {
@@ -57,8 +61,8 @@ func (js *Jobs) release(j *Job) {
 	}
 }
 
-// lacking returns a replica that has yet to acknowledge an offset, or nil. Every replica that could be elected has to,
-// and at least one if this primary has any.
+// lacking returns a replica that has yet to acknowledge offset, or nil if enough have. Enough means every replica that
+// could be elected, and at least one if this primary has any.
 func (now *Now) lacking(offset int64) *topology.Node {
 	acked := map[string]int{}
 	for _, a := range now.Acks {

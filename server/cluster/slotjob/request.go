@@ -31,7 +31,8 @@ func (w *words) take(keyword string) bool {
 	return true
 }
 
-// value reads the value of an option that may be given once.
+// value reads an option's value into *into. It fails if the option is repeated, or if isName is set and the value is
+// not nameBytes long.
 func (w *words) value(into *string, isName bool) error {
 	if *into != "" || len(*w) == 0 || isName && len((*w)[0]) != nameBytes {
 		return errSyntax
@@ -82,7 +83,7 @@ func (w *words) ranges() (ranges []slot.Range, err error) {
 	return ranges, nil
 }
 
-// commonOwner is ownerOf, with the reason if there is no owner.
+// commonOwner is like ownerOf, but returns an error that says why there is no single owner.
 func commonOwner(v *topology.View, ranges []slot.Range) (owner *topology.Node, err error) {
 	for n := range slot.SetOf(ranges...).All() {
 		switch {
@@ -96,7 +97,7 @@ func commonOwner(v *topology.View, ranges []slot.Range) (owner *topology.Node, e
 	return owner, nil
 }
 
-// mayBegin refuses a job on a node that is no primary, or moves slots key by key.
+// mayBegin returns an error if this node is not a primary, or is migrating slots key by key.
 func (now *Now) mayBegin() error {
 	switch v := now.View; {
 	case now.Shard != nil:
@@ -154,7 +155,8 @@ func (js *Jobs) parseExports(w words) (jobs []*Job, err error) {
 	return jobs, nil
 }
 
-// checkExport adds ranges to those that a command has asked for, if they are this node's and not yet on their way.
+// checkExport checks that this node owns ranges and is not exporting them yet. It then adds them to asked, the slots
+// that the same command has named so far, which they must not overlap.
 func (js *Jobs) checkExport(ranges []slot.Range, asked *slot.Set) error {
 	if owner, err := commonOwner(js.now.View, ranges); err != nil {
 		return err
@@ -200,7 +202,7 @@ func parseImport(w words) (j *Job, err error) {
 	return j, err
 }
 
-// finish is what CLUSTER SYNCSLOTS FINISH says.
+// finish holds the arguments of CLUSTER SYNCSLOTS FINISH.
 type finish struct {
 	name, message string
 	state         State
@@ -227,11 +229,11 @@ func parseFinish(w words) (f finish, err error) {
 	return f, err
 }
 
-// Command returns the command that pushes a word.
+// Command returns the CLUSTER SYNCSLOTS command that sends w.
 func (w Word) Command() []string { return []string{"CLUSTER", "SYNCSLOTS", string(w)} }
 
-// Announcement returns the command that begins a job at its target and the target's replicas or, once an import has
-// ended, the one that tells the replicas how.
+// Announcement returns the ESTABLISH command that starts the job on its target and the target's replicas. Once an
+// import has ended, it returns the FINISH command that tells the replicas the outcome.
 func (j *Job) Announcement() []string {
 	if j.Ended() {
 		argv := append(Word("FINISH").Command(), "STATE", string(j.State), "NAME", j.Name)

@@ -9,28 +9,35 @@ import (
 // TickMs is how often the rules expect Tick while a job runs.
 const TickMs = 100
 
-// Now is the time, with all else that the rules have to know of the node.
+// Now is the input to every call of the rules: the current time, and the node's state and settings.
 type Now struct {
-	Ms   clock.Instant
-	Wall clock.Wall // for the times that a job shows
+	Ms clock.Instant
+	// Wall is used for the timestamps that a job reports.
+	Wall clock.Wall
 	View *topology.View
 	// Shard is nil outside a strict cluster.
 	Shard *Shard
 
-	Offset int64          // This node's replication stream ends here.
-	Acks   []topology.Ack // They come from the replicas that receive that stream.
+	// Offset is this node's replication offset.
+	Offset int64
+	// Acks are the offsets that this node's replicas have acknowledged.
+	Acks []topology.Ack
 	// Yielding says that a failover or a shutdown of this primary is under way, so that no move may be decided.
 	Yielding bool
 
-	TimeoutMs       int64 // for which the other end may be silent
-	PauseMs         int64 // for which writers are held at most before the failover is granted
-	BacklogBytesMax int64 // at which they may be held; negative for any
-	LogMax          int   // jobs that are listed
+	// TimeoutMs is how long the other end may be silent.
+	TimeoutMs int64
+	// PauseMs is the longest that writes stay paused before the slots are granted.
+	PauseMs int64
+	// BacklogBytesMax is the largest export backlog at which writes may be paused. Negative means no limit.
+	BacklogBytesMax int64
+	// LogMax is the number of listed jobs above which ended ones are dropped.
+	LogMax int
 
 	Faults
 }
 
-// leads reports whether the server is the one that ends its shard's imports.
+// leads reports whether this server acts as its shard's primary, and so may end imports and delete their keys.
 func (now *Now) leads() bool {
 	if now.Shard != nil {
 		return now.Shard.MayRecord
@@ -38,28 +45,29 @@ func (now *Now) leads() bool {
 	return !now.View.Myself.Replica
 }
 
-// Faults are DEBUG's switches, which keep jobs in a state.
+// Faults are DEBUG switches that keep jobs from advancing past a state.
 type Faults struct{ PreventPause, PreventFailover bool }
 
 // Event is something that has happened to a job.
 type Event interface{ event() }
 
 type (
-	// Advanced says that the source's handshake has come to Authenticating, Establishing or WaitingToSnapshot.
+	// Advanced says that the source's handshake has reached the state To: Authenticating, Establishing or
+	// WaitingToSnapshot.
 	Advanced struct{ To State }
 	// SnapshotPostponed says that the store cannot make another snapshot now.
 	SnapshotPostponed struct{}
-	// SnapshotSent says that only SnapshotEOF is left to send of the snapshot.
+	// SnapshotSent says that the whole snapshot has been sent, except for the closing SnapshotEOF.
 	SnapshotSent struct{ OldBytes int64 }
 	// Lagging tells by how much an export's connection lags behind the writes.
 	Lagging struct{ Bytes int64 }
-	// Received says that the source has sent something.
+	// Received says that data has arrived from the source, which shows that it is alive.
 	Received struct{}
 	// Heard is a word from the other end.
 	Heard struct{ Word Word }
 	// Closed says that the connection has ended.
 	Closed struct{}
-	// Broken ends a job for a reason of the shell's.
+	// Broken fails a job because of an error in the shell, such as a failed dial.
 	Broken struct{ Why string }
 )
 
@@ -76,10 +84,13 @@ func (Broken) event()            {}
 type Action struct {
 	Verb Verb
 	Job  *Job
-	Word Word   // of Send
-	Text string // of Note and Warn
+	// Word is the word for Send.
+	Word Word
+	// Text is the log line for Note and Warn.
+	Text string
 
-	Record slotmap.Record // Write adds this record to the shard's map.
+	// Record is the change of the slot map for Write.
+	Record slotmap.Record
 }
 
 // Verb is the kind of an Action.
@@ -88,12 +99,12 @@ type Verb uint8
 // The verbs.
 const (
 	Dial        Verb = iota + 1 // connect to the target and establish the job
-	Send                        // a word, behind the writes so far
-	Snapshot                    // cut the slots now and send their keys
+	Send                        // send Word, after the writes queued so far
+	Snapshot                    // snapshot the slots now and send their keys
 	HangUp                      // close the connection
 	DropKeys                    // delete the keys of Job.Unclaimed, on its replicas too
 	Announce                    // tell the replicas and the append-only file that an import has begun, or how it has ended
-	AskReplicas                 // have the replicas acknowledge the stream
+	AskReplicas                 // ask the replicas to acknowledge their offsets
 	TakeOver                    // claim the slots in a new epoch
 	Write                       // add a record to the shard's map
 	Note                        // log a line

@@ -7,22 +7,29 @@ import (
 	"valkey/server/cluster/slotmap"
 )
 
-// This file has what differs in a strict cluster. The words are the same, but each of the last three follows a record
-// in the sender's map, and waits until that is on the disks of all its members. No timeout and no epoch decides
-// anything, so a job may fail at any moment: what it leaves undecided, slotmap.Rules settles.
+// This file has what differs in a strict cluster. The protocol's words are the same, but the sender precedes each of
+// the last three with a record in its slot map, and waits until its whole in-sync set has fsynced that record. No
+// timeout and no epoch decides ownership, so a job may fail at any moment: slotmap.Rules settles whatever it leaves
+// undecided.
 
-// Shard is how the server stands in a strict cluster.
+// Shard is the state of the server's shard in a strict cluster.
 type Shard struct {
-	Map       *slotmap.Map
-	Tenure    uint64 // See slotmap.Now. A job ends with the tenure in which it began.
-	MayRecord bool   // The server leads a set, nothing keeps it from writing, and its map is not in doubt.
-	Synced    bool   // See slotmap.Rules.Synced.
-	Lagging   string // Lagging is the address of a member that keeps Synced false, if one is known.
+	Map *slotmap.Map
+	// Tenure identifies the server's term as primary; see slotmap.Now. A job ends with the tenure in which it began.
+	Tenure uint64
+	// MayRecord is set if the server may change the map: it leads an in-sync set, may write, and is not comparing its map
+	// with other shards'.
+	MayRecord bool
+	// Synced is set once the whole in-sync set has fsynced the map's last record; see slotmap.Rules.Synced.
+	Synced bool
+	// Lagging is the address of a server that keeps Synced false, if one is known.
+	Lagging string
 	// Kept are the superseded slots that still have keys.
 	Kept *slot.Set
 }
 
-// lingerMs is how long a source keeps the connection after its last word, for the target to read that and hang up.
+// lingerMs is how long a source keeps the connection open after GrantFailover, so that the target can read it and hang
+// up.
 const lingerMs = 1000
 
 // mayBeginInShard refuses a job on a server that could not record its outcome.
@@ -38,7 +45,7 @@ func mayBeginInShard(s *Shard) error {
 	return nil
 }
 
-// offer gives an export the record with which it will end.
+// offer checks the target of export j, and sets j.record to the record that will give the slots away.
 func (js *Jobs) offer(j *Job) error {
 	s, target := js.now.Shard, js.now.View.Node(j.Target)
 	if target.Replica || target.ShardID == s.Map.Shard || !slotmap.IsShardID(target.ShardID) {
@@ -52,7 +59,7 @@ func (js *Jobs) offer(j *Job) error {
 	return nil
 }
 
-// accept checks the offer of an import, and replaces it by the record with which the target prepares.
+// accept checks the source's offer in j.record, and replaces it with the record that will mark the slots as prepared.
 func (js *Jobs) accept(j *Job) error {
 	s, slots := js.now.Shard, slot.SetOf(j.Ranges...)
 	switch {
@@ -70,14 +77,14 @@ func (js *Jobs) accept(j *Job) error {
 		return err
 	}
 	j.record, j.tenure = prepared, s.Tenure
-	if slots.Meets(s.Map.Superseded) { // The keys that arrive from now on are the job's.
+	if slots.Meets(s.Map.Superseded) { // Clear that state, as the keys that arrive from now on belong to the job.
 		js.act(Action{Verb: Write, Job: j, Record: s.Map.Vacate(slots)})
 	}
 	return nil
 }
 
-// recordAndSay writes a record, and withholds a word until the members have that on their disks. Without a set it fails
-// the job.
+// recordAndSay writes record to the slot map, and delays w until the in-sync set has fsynced it, for at most forMs. It
+// fails the job if the server may not write.
 func (js *Jobs) recordAndSay(j *Job, record slotmap.Record, w Word, forMs int64) {
 	if !js.now.Shard.MayRecord {
 		js.fail(j, whyYielding)
@@ -87,15 +94,16 @@ func (js *Jobs) recordAndSay(j *Job, record slotmap.Record, w Word, forMs int64)
 	js.act(Action{Verb: Write, Job: j, Record: record})
 }
 
-// trySourceDisks delays an export's pause until the members have synced an empty record. A member whose disk is full
-// then fails the move. Found only after the decision, it would leave the slots without a server.
+// trySourceDisks delays an export's pause until the in-sync set has fsynced an empty record. A server whose disk is
+// full then fails the move early. After the decision, a full disk would leave the slots unserved.
 func (js *Jobs) trySourceDisks(j *Job) {
 	if js.now.Shard != nil {
 		js.recordAndSay(j, slotmap.Record{Shard: j.record.Shard}, Paused, js.now.TimeoutMs)
 	}
 }
 
-// targetHeardInShard is targetHeard. The first record only has the members sync the copy while writers still run.
+// targetHeardInShard is targetHeard in a strict cluster. Its first record is empty, and only makes the in-sync set
+// fsync the imported keys before the source pauses writes.
 func (js *Jobs) targetHeardInShard(j *Job, w Word) bool {
 	switch {
 	case w == SnapshotEOF && j.State == ReceivingSnapshot:
@@ -113,7 +121,8 @@ func (js *Jobs) targetHeardInShard(j *Job, w Word) bool {
 	return true
 }
 
-// complete makes the target the owner. It needs no wait: if the record is lost, the source's map still has the outcome.
+// complete makes the target the owner. It waits for no fsync: if the record is lost, the source's map still has the
+// outcome.
 func (js *Jobs) complete(j *Job) {
 	if s := js.now.Shard; !s.MayRecord || !s.Map.Has(j.record) {
 		js.fail(j, whyYielding)
@@ -123,7 +132,8 @@ func (js *Jobs) complete(j *Job) {
 	js.act(Action{Verb: Write, Job: j, Record: j.record.Completion()})
 }
 
-// give decides an export. Its writers are released at once, and wait at the target until that hears the word.
+// give decides an export, by recording that the slots are given away. Paused writers are redirected at once, and wait
+// at the target until it gets GrantFailover.
 func (js *Jobs) give(j *Job) {
 	if s := js.now.Shard; !s.MayRecord || !s.Map.MayGive(j.record) {
 		js.fail(j, whyYielding)
@@ -134,7 +144,7 @@ func (js *Jobs) give(j *Job) {
 	js.recordAndSay(j, j.record, GrantFailover, js.now.TimeoutMs)
 }
 
-// releaseInShard is release.
+// releaseInShard is release in a strict cluster, where a delayed word waits for the in-sync set to fsync a record.
 func (js *Jobs) releaseInShard(j *Job) {
 	s, w := js.now.Shard, j.withheld
 	switch {
@@ -155,14 +165,15 @@ func (js *Jobs) releaseInShard(j *Job) {
 	}
 }
 
-// tryFinish ends an export that has said its last word, once the target has hung up or has had time to.
+// tryFinish ends an export in a strict cluster that has sent GrantFailover, once the target has hung up or lingerMs has
+// passed.
 func (js *Jobs) tryFinish(j *Job, hungUp bool) {
 	if js.now.Shard != nil && j.withheld.word == "" && (hungUp || js.now.Ms-j.heardMs >= lingerMs) {
 		js.end(j, Success, "")
 	}
 }
 
-// reviewInShard ends a job whose tenure is over, or whose slots have changed in the map.
+// reviewInShard ends j if the server's tenure as primary has ended, or if j's slots have changed in the map.
 func (js *Jobs) reviewInShard(j *Job) {
 	switch s := js.now.Shard; {
 	case j.Tracked:
@@ -182,7 +193,8 @@ func (js *Jobs) reviewInShard(j *Job) {
 	}
 }
 
-// Withdraw ends the undecided exports of some slots to a shard, which is about to be told that it has not got them.
+// Withdraw fails the undecided exports to shard that include any of slots. That shard is about to be told that it was
+// not given them, which must stay true.
 func (js *Jobs) Withdraw(now Now, shard string, slots *slot.Set) []Action {
 	js.now = now
 	for _, j := range slices.Clone(js.running) {
@@ -204,7 +216,7 @@ func (js *Jobs) Importing() *slot.Set {
 	return slots
 }
 
-// Moving reports whether a running job has one of some slots.
+// Moving reports whether a running job includes any of slots.
 func (js *Jobs) Moving(slots *slot.Set) bool {
 	return slices.ContainsFunc(js.running, func(j *Job) bool { return j.Slots.Meets(slots) })
 }
@@ -217,7 +229,8 @@ func (j *Job) Request() []string {
 	return append(j.Announcement(), "OFFER", j.record.String())
 }
 
-// Unclaimed returns the slots of an import whose keys belong to the job alone, and so go with it.
+// Unclaimed returns the slots of an import whose keys may be deleted with the job: those that this node does not own,
+// and has not recorded as prepared or superseded.
 func (j *Job) Unclaimed(now Now) *slot.Set {
 	kept := now.View.Myself.Slots
 	if s := now.Shard; s != nil && s.Map != nil {

@@ -8,7 +8,7 @@ import (
 	"valkey/server/engine/observe"
 )
 
-// announce tells the observers of the jobs that have ended or begun since it last ran.
+// announce notifies the engine's observers about the jobs that have begun or ended since it last ran.
 func (m *Mover) announce() {
 	observers := &m.Engine.Observers
 	if !observers.WantAnnouncements() {

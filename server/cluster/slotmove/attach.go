@@ -18,14 +18,14 @@ const (
 	whyImportCommand = "Failed to process command during slot migration. Check logs for more information"
 )
 
-// whyImportUnled ends an import of a strict cluster, whose writes need a set like any others.
+// whyImportUnled is why an import fails in a strict cluster when the target may not write, as without an in-sync set.
 const whyImportUnled = "The target has stopped taking writes"
 
 // attach adds the mover's checks and observers to the engine.
 //
-// The writes of an import were accepted at its source, so the role of this node refuses none of them. But any user who
-// may send SYNCSLOTS can be a source. ACLs therefore apply, only the job's slots may be written, and memory is limited.
-// A refusal fails the job.
+// The writes of an import were already accepted at its source, so this node's role is no reason to refuse them. But any
+// user who may send SYNCSLOTS can act as a source. ACLs therefore apply, only the job's slots may be written, and
+// memory is limited. A refusal fails the job.
 func (m *Mover) attach() {
 	e := m.Engine
 	m.exporting = e.States.New()
@@ -48,7 +48,7 @@ func (m *Mover) inSlots(c *engine.Call) engine.Verdict {
 	if c.Cmd.Is("select") || c.Cmd.FullName == "cluster|syncslots" {
 		return engine.Proceed()
 	}
-	n, _ := m.Router.SlotOf(c) // an error comes with NoSlot
+	n, _ := m.Router.SlotOf(c) // On an error n is NoSlot, which is refused below.
 	j := m.jobOf(c.Client)
 	inJob := n != routing.NoSlot && j != nil && j.Slots.Has(n)
 	if !inJob || routing.RunsScript(c) || c.Cmd.Is("migrate") {
@@ -94,8 +94,8 @@ func (m *Mover) flushing(slot int) {
 	m.perform(m.rules.Flushed(m.now(), slot))
 }
 
-// forward sends an effect to the target of its slot, even if a script keeps it from the replicas: the slot must arrive
-// as it is. An effect without a key stays on this node.
+// forward queues a write's effect for the target of its slot, even if a script has turned replication off, since the
+// target must get the slot's exact content. An effect without a key stays on this node.
 func (m *Mover) forward(e *observe.Effect) {
 	n, keyed := e.Slot()
 	if !keyed || e.DB == effects.AnyDB {

@@ -20,29 +20,36 @@ import (
 	"valkey/store/rdb"
 )
 
-// export is the source's end of a job, as the engine lock's side sees it. The goroutines are in link.go.
+// export is the state of an export job that the engine lock guards. Its goroutines are in link.go.
 type export struct {
-	m      *Mover
-	job    *slotjob.Job
-	client *session.Client // stands for the connection in CLIENT LIST; nil until there is one
+	m   *Mover
+	job *slotjob.Job
+	// client represents the connection in CLIENT LIST. It is nil until the dial has succeeded.
+	client *session.Client
 
-	ctx  context.Context // until the job hangs up
+	// ctx ends when the job closes its connection.
+	ctx  context.Context
 	stop context.CancelFunc
-	wake chan struct{} // one place: there is something to write
+	// wake has capacity 1, and tells the writer goroutine that there is something to write.
+	wake chan struct{}
 
-	queue   queue
-	db      int           // that the stream has selected; noDB at its start
-	pending *slotSnapshot // that the writer has yet to take
+	queue queue
+	// db is the database last selected on the connection, or noDB before the first SELECT.
+	db int
+	// pending is a snapshot that the writer goroutine has yet to pick up, or nil.
+	pending *slotSnapshot
 }
 
-// slotSnapshot is the keys of a job's slots, on their way in the form of a data file.
+// slotSnapshot is a running snapshot of a job's slots, which is read from a pipe in RDB format.
 type slotSnapshot struct {
 	*io.PipeReader
-	job    *snapshot.Job
-	before []chunk // what has to be written first
+	job *snapshot.Job
+	// before holds the chunks queued before the snapshot began, which must be written first.
+	before []chunk
 
-	fs       vfs.FS
-	tempFile string // for aof.Rebuild
+	fs vfs.FS
+	// tempFile is the path of the temporary file for aof.Rebuild.
+	tempFile string
 }
 
 const noDB = -1
@@ -55,10 +62,10 @@ func (m *Mover) dial(j *slotjob.Job) {
 	if j.User != "" {
 		l.target.User, l.target.Password = j.User, j.Password
 	}
-	m.running.Go(l.run) // the Mover's, see Wait; ends with the export's context or its connection
+	m.running.Go(l.run) // Wait waits for this goroutine, which ends with the export's context or its connection.
 }
 
-// AccessTo says how this node reaches the client port of another one.
+// AccessTo returns the address and credentials with which this node reaches node's client port.
 func (m *Mover) AccessTo(node *topology.Node) peer.Access {
 	c, port := m.Config, node.TCPPort
 	if c.TlsReplication {
@@ -82,8 +89,8 @@ func (x *export) send(wire []byte) {
 	wake.Up(x.wake)
 }
 
-// stream queues an effect. It runs in the middle of a command, so a queue beyond its limit only closes the connection,
-// and the job fails when the reader notices.
+// stream queues a write for the target. It runs in the middle of a command, so exceeding the output limit only closes
+// the connection, and the job fails when the reader notices.
 func (x *export) stream(db int, argv [][]byte) {
 	if x.client.CloseASAP {
 		return
@@ -102,7 +109,7 @@ func (x *export) reportLag() {
 	x.m.step(x.job, slotjob.Lagging{Bytes: int64(x.queue.lag(x.m.Engine.Now()))})
 }
 
-// beginSnapshot cuts the job's slots. What is written to them from now on queues up behind the snapshot.
+// beginSnapshot starts a snapshot of the job's slots. Later writes to them are queued, and sent after the snapshot.
 func (x *export) beginSnapshot() {
 	jobs := &x.m.Storage.Jobs
 	r, w := io.Pipe()
@@ -122,14 +129,14 @@ func (x *export) beginSnapshot() {
 		x.m.step(x.job, slotjob.Broken{Why: "Failed to start snapshot: " + err.Error()})
 		return
 	}
-	context.AfterFunc(x.ctx, func() { _ = r.CloseWithError(persist.ErrUnwanted) }) // which ends the snapshot
+	context.AfterFunc(x.ctx, func() { _ = r.CloseWithError(persist.ErrUnwanted) }) // Closing the pipe ends the snapshot.
 	x.send(resp.AppendCommand(nil, x.m.sizeAnnouncement(x.job.Slots)...))
 	x.pending = &slotSnapshot{PipeReader: r, job: job, before: x.queue.chunks, fs: o.FS, tempFile: o.Spill + "-value"}
 	x.queue.chunks = nil
 	wake.Up(x.wake)
 }
 
-// pipeTarget is a snapshot.Target whose reader learns how the snapshot has ended.
+// pipeTarget is a snapshot.Target that writes to a pipe, and passes the snapshot's final error to the pipe's reader.
 type pipeTarget struct{ *io.PipeWriter }
 
 func (pipeTarget) Open() error { return nil }
@@ -139,4 +146,4 @@ func (t pipeTarget) Finish(err error) error {
 	return err
 }
 
-func (t pipeTarget) Cancel(why error) { _ = t.CloseWithError(why) } // which never fails
+func (t pipeTarget) Cancel(why error) { _ = t.CloseWithError(why) } // CloseWithError never fails.

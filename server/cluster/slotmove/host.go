@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine/state"
 )
 
-// Jobs are the atomic migrations, to be read.
+// Jobs returns the atomic migrations, for reading only.
 func (m *Mover) Jobs() *slotjob.Jobs { return m.rules }
 
 // Export is CLUSTER MIGRATESLOTS.
@@ -30,12 +30,12 @@ func (m *Mover) askLibraries() error {
 // Cancel is CLUSTER CANCELSLOTMIGRATIONS.
 func (m *Mover) Cancel() error { return m.obey(m.rules.Cancel(m.now())) }
 
-// Withdraw ends the undecided exports of some slots to a shard.
+// Withdraw fails the undecided exports to shard that include any of slots.
 func (m *Mover) Withdraw(shard string, slots *slot.Set) {
 	m.perform(m.rules.Withdraw(m.now(), shard, slots))
 }
 
-// Import is CLUSTER SYNCSLOTS ESTABLISH of a source.
+// Import handles CLUSTER SYNCSLOTS ESTABLISH from a source node, whose connection is cl.
 func (m *Mover) Import(cl *session.Client, args [][]byte) error {
 	if err := m.askLibraries(); err != nil {
 		return err
@@ -60,15 +60,15 @@ func (m *Mover) obey(actions []slotjob.Action, err error) error {
 	return err
 }
 
-// Post tells a job what has happened to its client.
+// Post delivers e to the job whose connection is cl, if there is one.
 func (m *Mover) Post(cl *session.Client, e slotjob.Event) {
 	if j := m.jobOf(cl); j != nil {
 		m.step(j, e)
 	}
 }
 
-// Review ends the jobs that a new topology has completed or made impossible.
-// During a script or a load that is left to the first Step after it, since a job that fails deletes keys.
+// Review ends the jobs that a new topology has completed or made impossible. During a script or a load it is deferred
+// to the next Step after that, since a job that fails deletes keys.
 func (m *Mover) Review() {
 	m.reviewDue = m.Engine.Busy() || m.Engine.States.Any(state.Loading)
 	if !m.reviewDue {
@@ -76,7 +76,7 @@ func (m *Mover) Review() {
 	}
 }
 
-// Loaded takes over what a snapshot says of slots.
+// Loaded adopts the imports that a loaded snapshot lists and, if the snapshot came from the primary, its open slots.
 func (m *Mover) Loaded(imports []slotjob.Stored, openSlots string, fromPrimary bool) {
 	m.perform(m.rules.Loaded(m.now(), imports))
 	if fromPrimary {
@@ -84,7 +84,7 @@ func (m *Mover) Loaded(imports []slotjob.Stored, openSlots string, fromPrimary b
 	}
 }
 
-// Usage is what the jobs take now.
+// Usage returns the resources that the jobs currently use.
 func (m *Mover) Usage() (u routing.MoveUsage) {
 	for _, i := range m.imports {
 		u.ImportBytes += i.client.Memory
@@ -96,7 +96,7 @@ func (m *Mover) Usage() (u routing.MoveUsage) {
 	return u
 }
 
-// Impair changes DEBUG's switches.
+// Impair applies change to the faults that DEBUG injects into migrations.
 func (m *Mover) Impair(change func(*slotjob.Faults)) {
 	change(&m.faults)
 	m.tickMs = 0

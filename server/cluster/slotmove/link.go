@@ -18,18 +18,19 @@ import (
 // rules end a job whose target is silent, which closes the connection.
 type link struct {
 	*export
-	target    peer.Access
-	establish []string // the command
+	target peer.Access
+	// establish is the CLUSTER SYNCSLOTS ESTABLISH command to send.
+	establish []string
 	conn      *peer.Conn
 }
 
-// What a target may send at most in one reply or word.
+// Limits on a single reply or command from the target.
 const (
 	heardElementsMax = 64
 	heardBytesMax    = 16 << 10
 )
 
-// locked runs a function under the engine lock, unless the job has hung up.
+// locked runs f under the engine lock, unless the job has closed its connection.
 func (l *link) locked(f func()) {
 	l.m.Storage.Locked(func() {
 		if l.ctx.Err() == nil {
@@ -46,14 +47,14 @@ func (l *link) run() {
 		l.post(slotjob.Broken{Why: "Unable to connect to target node: " + cause(err)})
 		return
 	}
-	context.AfterFunc(l.ctx, func() { _ = conn.Close() }) // the job is over, so nothing is lost
+	context.AfterFunc(l.ctx, func() { _ = conn.Close() }) // The job is over, so an error loses nothing.
 	l.conn = conn
 	conn.Replies.Bound(heardElementsMax, heardBytesMax)
 	l.locked(l.register)
 	if !l.handshake() {
 		return
 	}
-	l.m.running.Go(l.write) // the Mover's, see Wait; ends like this one
+	l.m.running.Go(l.write) // Wait waits for this goroutine, which ends with the export's context.
 	l.post(slotjob.Advanced{To: slotjob.WaitingToSnapshot})
 	for l.hear() {
 		continue
@@ -67,12 +68,12 @@ func cause(err error) string {
 	return err.Error()
 }
 
-// register makes the client through which operators see and close the connection.
+// register creates a client for the connection, so that CLIENT LIST shows it and CLIENT KILL can close it.
 func (l *link) register() {
 	e := l.m.Engine
 	l.client = &session.Client{Link: clientLink{l}, SlotLink: session.SlotExport, NoEvict: true}
 	e.Front.Connect(l.client)
-	e.Stats.Connections-- // nobody connected to this server
+	e.Stats.Connections-- // An outbound connection does not count as received.
 	l.client.User, l.client.Authenticated = nil, true
 }
 
@@ -89,7 +90,8 @@ func (l *link) handshake() bool {
 	return l.accepted(err, "Received error during handshake to target: ")
 }
 
-// accepted fails the job if a command of the handshake has ended in an error.
+// accepted reports whether err, the result of a handshake command, is nil. Otherwise it fails the job, with refused as
+// the prefix of an error reply.
 func (l *link) accepted(err error, refused string) bool {
 	if reply, answered := errors.AsType[resp.Error](err); answered {
 		l.post(slotjob.Broken{Why: refused + "-" + string(reply)})
@@ -99,7 +101,7 @@ func (l *link) accepted(err error, refused string) bool {
 	return err == nil
 }
 
-// hear reads a word of the target, and reports whether more may come.
+// hear reads one SYNCSLOTS command from the target and passes it to the rules. It reports whether to keep reading.
 func (l *link) hear() bool {
 	v, err := l.conn.Replies.Read()
 	switch {
@@ -120,7 +122,8 @@ func (l *link) hear() bool {
 	return false
 }
 
-// write sends the queue, and the snapshot in its place.
+// write is the writer goroutine. It sends the queued commands, and the snapshot at the point in the queue where it
+// began.
 func (l *link) write() {
 	for sent := 0; l.ctx.Err() == nil; {
 		var chunks []chunk
@@ -182,7 +185,8 @@ func (l *link) writeSnapshot(s *slotSnapshot) {
 	l.put(resp.AppendCommand(nil, slotjob.SnapshotEOF.Command()...))
 }
 
-// clientLink is a link as its client has it: a session.Link, whose methods are called under the engine lock.
+// clientLink adapts a link to session.Link, for the client that represents it. Its methods are called under the engine
+// lock.
 type clientLink struct{ l *link }
 
 // Notify closes the connection of a client that has been killed. The reader then fails the job.

@@ -8,19 +8,20 @@ import (
 	"valkey/server/cluster/slotjob"
 )
 
-// sizeCapability precedes the bytes that a job's slots take at the source, in a SYNCSLOTS CAPA. Valkey ignores it.
+// sizeCapability is the SYNCSLOTS CAPA argument that precedes the size of a job's slots in bytes. Valkey ignores it.
 const sizeCapability = "data-bytes"
 
-// overshootShare is the part of maxmemory by which an import that has evicted may exceed it. The import's size and the
+// overshootShare lets an import that has evicted keys exceed maxmemory by 1/overshootShare. The import's size and the
 // evictable memory are estimates, and an error in them must not fail a move that has already cost keys.
 const overshootShare = 8
 
-// sizeAnnouncement is the command that tells a target the size of some slots.
+// sizeAnnouncement returns the command that tells the target how many bytes slots take.
 func (m *Mover) sizeAnnouncement(slots *slot.Set) []string {
 	return append(slotjob.Capabilities.Command(), sizeCapability, strconv.Itoa(m.Engine.Store.SlotBytes(slots)))
 }
 
-// Announced takes the arguments of a source's SYNCSLOTS CAPA.
+// Announced handles a source's SYNCSLOTS CAPA. If it gives the size of the slots, Announced works out how much memory
+// the import needs.
 func (m *Mover) Announced(cl *session.Client, args [][]byte) {
 	announcing := m.importOf(m.jobOf(cl))
 	if announcing == nil || len(args) != 2 || string(args[0]) != sizeCapability {
@@ -38,8 +39,8 @@ func (m *Mover) Announced(cl *session.Client, args [][]byte) {
 	announcing.neededBytes = needed
 }
 
-// makeRoom reports whether there is memory for a source's command of some bytes. It evicts only for an import that is
-// known to fit: keys that were evicted for a move that then fails would be lost for nothing.
+// makeRoom reports whether there is memory for an imported command of the given size. It evicts only for an import that
+// is known to fit: keys that were evicted for a move that then fails would be lost for nothing.
 func (m *Mover) makeRoom(cl *session.Client, bytes int) bool {
 	e := m.Engine
 	limit := m.Config.Maxmemory

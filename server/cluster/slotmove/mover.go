@@ -35,52 +35,64 @@ type Node interface {
 
 // Shard is the shard of a strict cluster whose slots move.
 type Shard interface {
-	// Terms is how the shard stands.
+	// Terms returns the state of the shard that the migration rules need.
 	Terms() *slotjob.Shard
-	// Write adds a record to its map.
+	// Write applies record to the shard's slot map, and replicates it.
 	Write(record slotmap.Record)
 }
 
 // Options are what a Mover needs.
 type Options struct {
-	Context      context.Context // until the server stops
-	Config       *configs.Config
-	Engine       *engine.Engine
-	Router       *routing.Router
-	Node         Node
-	Shard        Shard // It is nil outside a strict cluster.
-	Storage      *persist.Storage
-	Log          *shell.Log
-	Certificates func() *tls.Config // for connections to targets; nil is without TLS
-	Seed         uint64             // unpredictable
+	// Context ends when the server stops.
+	Context context.Context
+	Config  *configs.Config
+	Engine  *engine.Engine
+	Router  *routing.Router
+	Node    Node
+	// Shard is nil outside a strict cluster.
+	Shard   Shard
+	Storage *persist.Storage
+	Log     *shell.Log
+	// Certificates returns the TLS configuration for connections to targets, or nil for no TLS.
+	Certificates func() *tls.Config
+	// Seed must be unpredictable, because job names are drawn from it.
+	Seed uint64
 }
 
 // Mover moves slots between this node and others. The engine lock guards it.
 type Mover struct {
 	Options
-	exporting state.Set // is set while exports is not empty
+	// exporting is an engine state that is set while exports is not empty.
+	exporting state.Set
 	rules     *slotjob.Jobs
 	faults    slotjob.Faults
 	exports   []*export
 	imports   []*imported
 	orders    []primaryOrder
-	announced []*slotjob.Job // that run, as far as the observers know
-	tickMs    clock.Instant  // when the rules are ticked next
-	running   sync.WaitGroup
+	// announced holds the jobs whose start the observers have been told of, but not yet their end.
+	announced []*slotjob.Job
+	// tickMs is when the next Tick is due.
+	tickMs  clock.Instant
+	running sync.WaitGroup
 
-	withheld slot.Set // See Withhold.
+	// withheld holds the slots that are hidden in addition to those being imported; see Withhold.
+	withheld slot.Set
 
-	reviewDue bool // the topology has changed during a script or a load
+	// reviewDue is set if the topology has changed during a script or a load; see Review.
+	reviewDue bool
 }
 
-// imported is the source's end of an import, which is a client like any other.
+// imported is a running import on the target, with the source's connection, which is an ordinary client.
 type imported struct {
 	job    *slotjob.Job
 	client *session.Client
-	bytes  uint64 // that had come from it at the last tick
+	// bytes is how much had arrived from the source at the last tick.
+	bytes uint64
 
-	sizeBytes   uint64 // of the slots, as the source has announced it
-	neededBytes uint64 // the least maxmemory under which the import fits; 0 without an announcement
+	// sizeBytes is the size of the slots, as the source has announced it.
+	sizeBytes uint64
+	// neededBytes is the lowest maxmemory under which the import fits. It is 0 if the source has announced no size.
+	neededBytes uint64
 	hasEvicted  bool
 }
 
@@ -94,11 +106,11 @@ func New(o Options) *Mover {
 // Wait waits for the goroutines of the exports, once the server's context has ended. It takes no lock.
 func (m *Mover) Wait() { m.running.Wait() }
 
-// pauseTimeouts is for how many times cluster-manual-failover-timeout writers are held at most.
+// pauseTimeouts is the longest write pause of a migration, in multiples of cluster-manual-failover-timeout.
 const pauseTimeouts = 2
 
-// strictPauseParts shortens that in a strict cluster, where giving up is always safe. The default of 2 s lies below the
-// read timeouts after which clients repeat a write.
+// strictPauseParts divides the longest write pause in a strict cluster, where giving up is always safe. The resulting
+// default of 2 s is below the read timeouts after which clients repeat a write.
 const strictPauseParts = 5
 
 func (m *Mover) now() slotjob.Now {
@@ -118,7 +130,7 @@ func (m *Mover) now() slotjob.Now {
 	return now
 }
 
-// Step does what is due at the end of a batch, and returns when it has to run next; 0 for no such time.
+// Step does the work that is due at the end of a batch. It returns when it must run next, or 0 for no deadline.
 func (m *Mover) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	if m.reviewDue {
 		m.Review()
@@ -140,7 +152,8 @@ func (m *Mover) Step(nowMs clock.Instant) (nextMs clock.Instant) {
 	return m.tickMs
 }
 
-// Tick looks after all jobs now. The first one after a load fails the imports that a primary had been running.
+// Tick does the periodic work of all jobs now. On a primary, the first Tick after a load fails the imports that the
+// loaded data lists as running.
 func (m *Mover) Tick() {
 	m.applyOrders()
 	for _, i := range m.imports {
@@ -158,7 +171,8 @@ func (m *Mover) Tick() {
 
 func (m *Mover) step(j *slotjob.Job, e slotjob.Event) { m.perform(m.rules.Step(m.now(), j, e)) }
 
-// perform carries actions out, and brings the engine in line with the jobs. Either may step the rules again.
+// perform carries out actions, and updates the engine's hidden and paused slots from the jobs. Both may re-enter the
+// rules.
 func (m *Mover) perform(actions []slotjob.Action) {
 	defer m.announce()
 	if len(actions) == 0 {
@@ -172,7 +186,8 @@ func (m *Mover) perform(actions []slotjob.Action) {
 	m.Engine.States.Set(m.exporting, len(m.exports) > 0)
 }
 
-// Withhold hides the keys of some slots beside those of the imports, in place of the slots of its last call.
+// Withhold hides the keys of slots from clients, in addition to those being imported. It replaces the slots of the
+// previous call.
 func (m *Mover) Withhold(slots slot.Set) {
 	m.withheld = slots
 	m.hide()
@@ -211,7 +226,7 @@ func (m *Mover) act(a slotjob.Action) {
 	case slotjob.AskReplicas:
 		m.Engine.Repl.RequestAcks()
 	case slotjob.TakeOver:
-		_ = m.Node.Order(topology.Order{Verb: topology.TakeSlots, Slots: a.Job.Slots}) // which is never refused
+		_ = m.Node.Order(topology.Order{Verb: topology.TakeSlots, Slots: a.Job.Slots}) // TakeSlots is never refused.
 	case slotjob.Write:
 		m.Shard.Write(a.Record)
 	case slotjob.Note:
@@ -221,7 +236,8 @@ func (m *Mover) act(a slotjob.Action) {
 	}
 }
 
-// hangUp closes the connection of a job, if it has one. The lists are replaced, since a loop may be reading them.
+// hangUp closes a job's connection; x and i may be nil. It replaces the slices rather than editing them, since a caller
+// may be ranging over them.
 func (m *Mover) hangUp(x *export, i *imported) {
 	if x != nil {
 		m.exports = without(m.exports, x)
@@ -260,7 +276,7 @@ func (m *Mover) importOf(j *slotjob.Job) *imported {
 	return nil
 }
 
-// jobOf returns the job that a client belongs to; nil once that has hung up.
+// jobOf returns the job whose connection is cl, or nil once the job has closed it.
 func (m *Mover) jobOf(cl *session.Client) *slotjob.Job {
 	for _, i := range m.imports {
 		if i.client == cl {

@@ -12,11 +12,12 @@ import (
 	"valkey/server/cluster/topology"
 )
 
-// primaryOrder is a CLUSTER SETSLOT that a replica has yet to apply. The stream may be ahead of the gossip, so that the
-// node that it names is unknown here, or still taken for a replica. Later orders wait behind it.
+// primaryOrder is a CLUSTER SETSLOT from the primary that this replica has yet to apply. Replication may be ahead of
+// gossip, so the node that it names may be unknown here, or still look like a replica. Later orders wait for it.
 type primaryOrder struct {
 	topology.Order
-	untilMs clock.Instant // when it is given up
+	// untilMs is when the order is dropped if it still fails.
+	untilMs clock.Instant
 }
 
 // Follow applies a CLUSTER SETSLOT of the primary, as soon as this replica can.
@@ -39,13 +40,13 @@ func (m *Mover) applyOrders() {
 	}
 }
 
-// The marks of open slots in a snapshot, which lists them as `609<id,13>id,`.
+// The separators for importing and migrating slots in a snapshot, which lists them as `609<id,13>id,`.
 const (
 	markImporting = "<"
 	markMigrating = ">"
 )
 
-// OpenSlots lists the open slots for a replica that joins.
+// OpenSlots encodes the importing and migrating slots, for the snapshot that a new replica loads.
 func (m *Mover) OpenSlots() string {
 	var text []byte
 	list := func(open map[int]*topology.Node, mark string) {
@@ -58,7 +59,7 @@ func (m *Mover) OpenSlots() string {
 	return string(text)
 }
 
-// adoptOpenSlots makes the primary's open slots this replica's.
+// adoptOpenSlots replaces this replica's importing and migrating slots with the primary's, as OpenSlots encoded them.
 func (m *Mover) adoptOpenSlots(text string) {
 	m.orders = nil
 	v := m.Router.View()

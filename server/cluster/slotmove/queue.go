@@ -3,18 +3,20 @@ package slotmove
 import "valkey/internal/clock"
 
 const (
-	// chunkBytes is the size from which a queue begins a new chunk, so that none grows by copying much.
+	// chunkBytes is the size at which a queue starts a new chunk, so that growing a chunk never copies much.
 	chunkBytes = 64 << 10
-	// lagMs is how long bytes wait before their connection counts as lagging. A younger queue is only what the last
-	// batches have written, and under steady writes there always is one.
+	// lagMs is how long bytes must have waited for their connection to count as lagging. Under steady writes the queue
+	// always holds the last few batches, which is no lag.
 	lagMs = 10
 )
 
 // queue is the commands that wait for an export's connection. The engine lock guards it.
 type queue struct {
 	chunks []chunk
-	bytes  int           // of the chunks, and of those that are being written
-	sentMs clock.Instant // when the first of those that are being written was begun; 0 while there are none
+	// bytes is the total size of chunks and of the chunks that are being written.
+	bytes int
+	// sentMs is the begunMs of the oldest chunk that is being written, or 0 if there is none.
+	sentMs clock.Instant
 }
 
 type chunk struct {
@@ -22,7 +24,7 @@ type chunk struct {
 	begunMs clock.Instant
 }
 
-// add appends what a function appends to a buffer.
+// add calls write to append bytes to the queue's last chunk.
 func (q *queue) add(nowMs clock.Instant, write func([]byte) []byte) {
 	if n := len(q.chunks); n == 0 || len(q.chunks[n-1].wire) >= chunkBytes {
 		q.chunks = append(q.chunks, chunk{begunMs: nowMs})
@@ -33,10 +35,10 @@ func (q *queue) add(nowMs clock.Instant, write func([]byte) []byte) {
 	q.bytes += len(last.wire)
 }
 
-// takeChunks is how many chunks are written between two looks at the queue, which keep its size up to date.
+// takeChunks is the most chunks that take returns at once, so that the queue's size is updated often.
 const takeChunks = 16
 
-// take returns the next chunks. They count until written is called.
+// take removes the next chunks for writing. They still count toward bytes until written is called.
 func (q *queue) take() (taken []chunk) {
 	n := min(len(q.chunks), takeChunks)
 	taken = append(taken, q.chunks[:n]...)
@@ -50,7 +52,7 @@ func (q *queue) take() (taken []chunk) {
 
 func (q *queue) written(bytes int) { q.bytes, q.sentMs = q.bytes-bytes, 0 }
 
-// lag is the bytes that wait, or 0 if none has waited for lagMs.
+// lag returns the number of unsent bytes, or 0 if none has waited for lagMs.
 func (q *queue) lag(nowMs clock.Instant) int {
 	oldest := q.sentMs
 	if oldest == 0 && len(q.chunks) > 0 {
