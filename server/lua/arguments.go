@@ -5,10 +5,10 @@ import "math"
 // Args is the number of arguments of the running Go function.
 func (s *State) Args() int { return s.args }
 
-// Unheard reports whether the running Go function is called as a statement: whatever it returns is dropped.
+// Unheard reports whether the caller discards all results of the running Go function, as in a call statement.
 func (s *State) Unheard() bool { return s.frames[s.depth].want == 0 }
 
-// Arg is argument i, counted from 1; nil where there is none.
+// Arg returns argument i, counted from 1, or Lua's nil if there is no such argument.
 func (s *State) Arg(i int) Value {
 	if uint(i-1) < uint(s.args) {
 		return s.stack[s.base+i-1]
@@ -25,13 +25,13 @@ func (s *State) Push(v Value) {
 	s.top++
 }
 
-// Pop takes back the last Push.
+// Pop undoes the last Push.
 func (s *State) Pop() {
 	s.top--
 	s.stack[s.top] = Value{}
 }
 
-// ArgAny insists on an argument, which may be nil.
+// ArgAny returns argument i, and raises an error if it is missing. An explicit nil is accepted.
 func (s *State) ArgAny(i int) Value {
 	if i > s.args {
 		s.ArgError(i, "value expected")
@@ -39,7 +39,7 @@ func (s *State) ArgAny(i int) Value {
 	return s.Arg(i)
 }
 
-// ArgString is an argument that is a string, or a number as text.
+// ArgString returns argument i as a string. It converts a number, and raises an error for any other type.
 func (s *State) ArgString(i int) string {
 	v := s.Arg(i)
 	if v.IsString() {
@@ -51,7 +51,7 @@ func (s *State) ArgString(i int) string {
 	return string(appendNumber(nil, v.n))
 }
 
-// ArgNumber is an argument that is a number, or a string that reads as one.
+// ArgNumber returns argument i as a number. It converts a numeric string, and raises an error for anything else.
 func (s *State) ArgNumber(i int) float64 {
 	v := s.Arg(i)
 	if v.IsNumber() {
@@ -64,18 +64,19 @@ func (s *State) ArgNumber(i int) float64 {
 	return f
 }
 
-// ArgInteger is a number cut to 64 bits as C does on amd64: what does not fit is the smallest integer.
+// ArgInteger returns argument i truncated to a 64-bit integer. As in C on amd64, a number that does not fit becomes
+// math.MinInt64.
 func (s *State) ArgInteger(i int) int {
-	if v := s.Arg(i); v.IsNumber() { // spares a call
+	if v := s.Arg(i); v.IsNumber() { // This fast path saves a call.
 		return toInteger(v.n)
 	}
 	return toInteger(s.ArgNumber(i))
 }
 
-// ArgInt is a number cut to C's int: the lower 32 bits of ArgInteger.
+// ArgInt returns argument i truncated to C's int: the lower 32 bits of ArgInteger.
 func (s *State) ArgInt(i int) int { return int(int32(s.ArgInteger(i))) }
 
-// ArgTable is an argument that is a table.
+// ArgTable returns argument i, and raises an error unless it is a table.
 func (s *State) ArgTable(i int) *Table {
 	t := s.Arg(i).Table()
 	if t == nil {
@@ -84,7 +85,7 @@ func (s *State) ArgTable(i int) *Table {
 	return t
 }
 
-// OptString is ArgString, or def for an argument that is nil or not there.
+// OptString is like ArgString, but returns def if the argument is nil or missing.
 func (s *State) OptString(i int, def string) string {
 	if s.Arg(i).IsNil() {
 		return def
@@ -92,7 +93,7 @@ func (s *State) OptString(i int, def string) string {
 	return s.ArgString(i)
 }
 
-// OptInteger is ArgInteger, or def for an argument that is nil or not there.
+// OptInteger is like ArgInteger, but returns def if the argument is nil or missing.
 func (s *State) OptInteger(i, def int) int {
 	if s.Arg(i).IsNil() {
 		return def
@@ -100,7 +101,7 @@ func (s *State) OptInteger(i, def int) int {
 	return s.ArgInteger(i)
 }
 
-// OptInt is ArgInt, or def for an argument that is nil or not there.
+// OptInt is like ArgInt, but returns def if the argument is nil or missing.
 func (s *State) OptInt(i, def int) int {
 	if s.Arg(i).IsNil() {
 		return def
@@ -108,7 +109,7 @@ func (s *State) OptInt(i, def int) int {
 	return s.ArgInt(i)
 }
 
-// argType raises that an argument is of the wrong kind.
+// argType raises the error for argument i not being of the kind want.
 func (s *State) argType(i int, want Kind) {
 	got := "no value"
 	if i <= s.args {
@@ -117,7 +118,7 @@ func (s *State) argType(i int, want Kind) {
 	s.ArgError(i, want.String()+" expected, got "+got)
 }
 
-// Integer is a number cut to 64 bits as ArgInteger cuts it. The value must be one.
+// Integer truncates v to 64 bits, as ArgInteger does. v must be a number.
 func (v Value) Integer() int { return toInteger(v.n) }
 
 func toInteger(f float64) int {
@@ -127,7 +128,7 @@ func toInteger(f float64) int {
 	return math.MinInt64
 }
 
-// ToNumber reads a value as a number: numbers, and strings that look like one.
+// ToNumber converts a number or a numeric string to a float64. It reports false for any other value.
 func (v Value) ToNumber() (float64, bool) {
 	switch v.Kind() {
 	case KindNumber:
@@ -138,7 +139,7 @@ func (v Value) ToNumber() (float64, bool) {
 	return 0, false
 }
 
-// AppendText appends a string's bytes or a number's text; false for all other kinds.
+// AppendText appends a string's bytes or a number's text to b. It reports false for all other kinds.
 func (v Value) AppendText(b []byte) ([]byte, bool) {
 	switch v.Kind() {
 	case KindNumber:

@@ -10,7 +10,7 @@ import (
 	"unsafe"
 )
 
-// openBase sets the functions that are globals themselves.
+// openBase registers Lua's basic functions, which are globals rather than fields of a library table.
 func openBase(s *State) {
 	g := s.globals
 	g.SetText("_G", g.Value())
@@ -32,7 +32,7 @@ func openBase(s *State) {
 	s.machine.inext = s.NewFunction(baseInext).Function()
 }
 
-// OpenDeprecated sets getfenv, setfenv and newproxy, which Valkey shows with lua-enable-insecure-api only.
+// OpenDeprecated registers getfenv, setfenv and newproxy, which Valkey offers only with lua-enable-insecure-api.
 func (s *State) OpenDeprecated() {
 	s.Register(s.globals, "getfenv", baseGetEnvironment)
 	s.Register(s.globals, "setfenv", baseSetEnvironment)
@@ -155,7 +155,7 @@ func baseNext(s *State) int {
 	return 2
 }
 
-// baseLoad compiles the pieces that a function gives until it gives none.
+// baseLoad is Lua's load. It calls its argument for pieces of source until that returns nil or "", and compiles them.
 func baseLoad(s *State) int {
 	f, name := s.argCallback(1), s.OptString(2, "=(load)")
 	var source []byte
@@ -190,7 +190,8 @@ func baseLoadString(s *State) int {
 	return s.loaded(s.OptString(2, source), source)
 }
 
-// loaded pushes the function of a chunk, or nil and why there is none.
+// loaded compiles source and pushes the resulting function, or nil and the error message. It returns the number of
+// results.
 func (s *State) loaded(name, source string) int {
 	f, err := s.Load(name, source)
 	if raised, ok := errors.AsType[*Error](err); ok {
@@ -202,8 +203,8 @@ func (s *State) loaded(name, source string) int {
 	return 1
 }
 
-// basePcall is Valkey's own: what redis.call raises, a table, arrives as the text in its field err. Without arguments
-// it calls a boolean.
+// basePcall is Valkey's variant of pcall. If the error is a table with a field err, as redis.call raises, it returns
+// that field instead. Without arguments it fails as if it had called a boolean.
 func basePcall(s *State) int {
 	if s.args == 0 {
 		return s.protected(s.place(Bool(true), nil), 0, Value{})
@@ -225,7 +226,8 @@ func baseXpcall(s *State) int {
 	return s.protected(s.place(s.Arg(1), nil), 0, handler)
 }
 
-// protected calls what stands in slot at, and pushes whether it went well, and its results or its error.
+// protected calls the function in stack slot at with n arguments, like pcall. It pushes true and the results, or false
+// and the error, and returns how many values that is.
 func (s *State) protected(at, n int, handler Value) int {
 	if err := s.try(at, n, handler); err != nil {
 		s.Push(Bool(false))
@@ -275,7 +277,7 @@ func baseSelect(s *State) int {
 	if n < 1 {
 		s.ArgError(1, "index out of range")
 	}
-	return max(s.args-n, 0) // the last arguments are the results
+	return max(s.args-n, 0) // The results are the last arguments, which are already on top of the stack.
 }
 
 func baseToNumber(s *State) int {
@@ -301,8 +303,8 @@ func baseToNumber(s *State) int {
 	return 1
 }
 
-// parseUnsigned reads a number of another base as C's strtoul does: with a sign, and without care for what is too
-// large.
+// parseUnsigned parses t in the given base as C's strtoul does: a minus sign wraps around, and overflow yields the
+// maximum.
 func parseUnsigned(t string, base uint64) (n uint64, ok bool) {
 	for t = cString(t); t != "" && isSpace(t[0]); {
 		t = t[1:]
@@ -347,7 +349,7 @@ func baseToString(s *State) int {
 	return 1
 }
 
-// ToString is what tostring() makes of a value, its metatable's __tostring included.
+// ToString returns what Lua's tostring returns for v, calling its __tostring metamethod if it has one.
 func (s *State) ToString(v Value) Value {
 	if m := s.metatable(v); m != nil {
 		if h := m.GetText("__tostring"); !h.IsNil() {
@@ -363,7 +365,8 @@ func (s *State) ToString(v Value) Value {
 	return s.NewString(v.String())
 }
 
-// address is a made-up address: it is the same in each run.
+// address formats v as tostring does for objects, such as "table: 0x…". The address is made up, so it is the same in
+// every run.
 func (v Value) address() string {
 	if v.Kind() == KindLight {
 		if v.n == 0 {
@@ -399,7 +402,7 @@ func baseUnpack(s *State) int {
 	return n
 }
 
-// argFunction is the function that getfenv and setfenv mean: given itself, or by its level.
+// argFunction returns the function that the first argument of getfenv or setfenv names, directly or by its stack level.
 func (s *State) argFunction(optional bool) *Function {
 	if f := s.Arg(1).Function(); f != nil {
 		return f

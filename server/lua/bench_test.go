@@ -6,7 +6,7 @@ import (
 	"valkey/server/lua"
 )
 
-// window is a script of the kind that applications send: a rate limiter.
+// window is a typical application script: a rate limiter.
 const window = `-- allows ARGV[1] calls in ARGV[2] milliseconds
 local key, most, span = KEYS[1], tonumber(ARGV[1]), tonumber(ARGV[2])
 local used = tonumber(redis.call('GET', key) or 0)
@@ -75,7 +75,7 @@ func BenchmarkNew(b *testing.B) {
 	}
 }
 
-// serverState has a redis.call that answers 1.
+// serverState returns a state with a stub redis.call that returns 1.
 func serverState() *lua.State {
 	s := lua.New(lua.Options{})
 	s.OpenLibraries()

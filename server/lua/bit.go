@@ -22,7 +22,7 @@ func openBit(s *State) {
 	s.Globals().SetText("bit", t.Value())
 }
 
-// foldBits makes a function of one argument and more.
+// foldBits returns a Lua function that combines one or more arguments with f.
 func foldBits(f func(a, b uint32) uint32) GoFunction {
 	return func(s *State) int {
 		a := s.argBits(1)
@@ -33,7 +33,7 @@ func foldBits(f func(a, b uint32) uint32) GoFunction {
 	}
 }
 
-// shiftBits makes a function of bits and a distance, of which five bits count.
+// shiftBits returns a Lua function that applies f to a value and a shift count, which is taken modulo 32.
 func shiftBits(f func(a uint32, n int) uint32) GoFunction {
 	return func(s *State) int {
 		a := s.argBits(1)
@@ -41,8 +41,8 @@ func shiftBits(f func(a uint32, n int) uint32) GoFunction {
 	}
 }
 
-// argBits is a number's lowest 32 bits, rounded to an integer as BitOp rounds: the sum with 2^52+2^51 leaves them in
-// the lowest bits of the double.
+// argBits returns the lowest 32 bits of argument i, rounded to an integer as in LuaBitOp. Adding 2^52+2^51 moves them
+// into the lowest bits of the double.
 func (s *State) argBits(i int) uint32 {
 	v := s.Arg(i)
 	if !v.IsNumber() {
@@ -51,13 +51,13 @@ func (s *State) argBits(i int) uint32 {
 	return uint32(math.Float64bits(v.n + 3<<51))
 }
 
-// pushBits pushes the one result of a function: the bits as an integer with a sign.
+// pushBits pushes b as a signed 32-bit integer, and returns 1, the number of results.
 func (s *State) pushBits(b uint32) int {
 	s.Push(Int(int(int32(b))))
 	return 1
 }
 
-// bitHex is bit.tohex: the lowest digits, in capitals when their number is negative.
+// bitHex is bit.tohex. It formats the lowest n hex digits, in upper case if n is negative.
 func bitHex(s *State) int {
 	b, n := s.argBits(1), 8
 	if s.Args() > 1 {

@@ -1,9 +1,8 @@
 package lua
 
-// Brief reports whether a function ends soon, whatever its arguments: then its host need not be able to let others in
-// while it runs, or to end it. This is a rough look at its code that errs on the safe side. The function is short,
-// without a loop, without a function that it makes or keeps, and names nothing by which it could get one, or that takes
-// as long as its arguments say.
+// Brief reports whether f is sure to end soon whatever its arguments, so that the host need not be able to suspend or
+// kill it. The check is conservative. The bytecode must be short, with no loops, nested functions or upvalues. It must
+// not name anything in longNames, which could yield an arbitrary function or run as long as its arguments say.
 func (f *Function) Brief() bool {
 	p := f.proto
 	if p == nil || len(p.upvalues)+len(p.functions) > 0 || len(p.code) > briefCodeMax {
@@ -17,7 +16,7 @@ func (f *Function) Brief() bool {
 			}
 		case opForPrep, opForIn:
 			return false
-		case opGetIndex, opSelf: // a name that is made up while it runs may be any
+		case opGetIndex, opSelf: // A key that is computed at run time could be any name.
 			if i.c() < constantBit {
 				return false
 			}

@@ -1,30 +1,43 @@
 package lua
 
-// frame is a running function.
+// frame is the call frame of a running function.
 type frame struct {
-	fn      *Function // nil: the host
-	pc      int       // next instruction, written whenever something may look
-	held    int       // bytes that it keeps in Go memory: see State.hold
-	base    int32     // its first register
-	results int32     // slot that held the function, where its results go
-	want    int32     // number of results, -1: all
-	extra   int32     // arguments in ..., which lie below base
-	tails   int32     // tail calls that have replaced this frame
-	shown   int32     // instruction for which the line hook was called last
+	// fn is the function. It is nil in the bottom frame, which stands for the host.
+	fn *Function
+	// pc is the index of the next instruction. execute saves it before any call or error that may read it.
+	pc int
+	// held is the number of bytes that the function keeps in Go memory; see State.hold.
+	held int
+	// base is the stack index of the function's first register.
+	base int32
+	// results is the stack index where the results go, which held the function at the call.
+	results int32
+	// want is the number of results that the caller wants, or -1 for all.
+	want int32
+	// extra is the number of variadic arguments, which lie just below base.
+	extra int32
+	// tails counts the tail calls that have reused this frame.
+	tails int32
+	// shown is the index of the last opLine that ran in this frame; see showLine.
+	shown int32
 }
 
 func (f *frame) lua() bool { return f.fn != nil && f.fn.proto != nil }
 
 const (
-	registersRoom  = 256 // what the machine sees as registers: see State.execute
-	stackSlack     = 4   // slots behind the last register, so that a slice that starts there still points into the stack
-	stackSlotsMin  = 256 // of the main thread
-	roomMin        = 48  // slots that a finished script clears
+	// registersRoom is the length of the register array that State.execute sees, so that any byte is a valid index.
+	registersRoom = 256
+	// stackSlack is the number of spare slots after the last register, so that a slice that starts there still points into
+	// the stack.
+	stackSlack    = 4
+	stackSlotsMin = 256 // stackSlotsMin is the initial stack size of the main thread.
+	// roomMin is State.room after a script ends. It is small, because that many slots are cleared after the next script.
+	roomMin        = 48
 	framesMin      = 16
 	stackSlotsKept = 4096
 )
 
-// extend makes at least to slots usable.
+// extend grows the stack so that at least the first to slots are usable. It may move the stack.
 func (s *State) extend(to int) {
 	if need := to + stackSlack; need > len(s.stack) {
 		s.growInCall(2 * need * valueBytes)
@@ -38,7 +51,8 @@ func (s *State) extend(to int) {
 	s.room = max(to, min(2*s.room, len(s.stack)-stackSlack))
 }
 
-// growInCall is heap.grow for a moment at which arguments or results may lie anywhere on the stack.
+// growInCall is like heap.grow, but keeps the whole usable stack alive in a collection. It is for moments in a call
+// when arguments or results may lie above top.
 func (s *State) growInCall(n int) {
 	top := s.top
 	s.top = s.room
@@ -46,8 +60,8 @@ func (s *State) growInCall(n int) {
 	s.top = top
 }
 
-// high is behind the last slot in use. A Lua function has all of its registers; what a call has left above them is
-// taken by the next instruction, before anything asks here.
+// high returns the index after the last stack slot in use. For a Lua function that is the end of its registers: any
+// results that a call has left above them are consumed by the next instruction, before high can be called.
 func (s *State) high() int {
 	if f := &s.frames[s.depth]; f.lua() {
 		return int(f.base) + f.fn.proto.registers
@@ -65,23 +79,24 @@ func (s *State) growFrames() {
 	s.frames = frames
 }
 
-// progress tells how far a call has come.
+// progress is the outcome of starting or running a call.
 type progress uint8
 
 const (
-	returned progress = iota // the function has run
-	entered                  // a Lua function has its frame, for execute
-	yielded                  // the coroutine is to be left
-	thrown                   // a function has ended with machine.thrown; its frame is still there
+	returned progress = iota // The function has returned.
+	entered                  // A Lua function's frame is set up, and execute must run it.
+	yielded                  // The running coroutine has yielded.
+	thrown                   // A function has failed with machine.thrown; its frame is not unwound yet.
 )
 
-// What a Go function returns in place of a number of results.
+// Special values that a Go function returns instead of its number of results.
 const (
 	yieldResult = -1
 	throwResult = -2
 )
 
-// begin calls what stands in slot at with the n values behind it.
+// begin starts a call of the value in stack slot at, with the n values after it as arguments. A Go function runs at
+// once, whereas a Lua function only gets its frame.
 func (s *State) begin(at, n, want int) progress {
 	var f *Function
 	if v := s.stack[at]; v.Kind() == KindFunction {
@@ -97,7 +112,7 @@ func (s *State) begin(at, n, want int) progress {
 	return s.callGo(f, at, n, want)
 }
 
-// callable puts the __call of a value in its place, the value being the first argument.
+// callable inserts the __call metamethod of the value in stack slot at, so that the value becomes its first argument.
 func (s *State) callable(at, n int) *Function {
 	v := s.stack[at]
 	h := s.handler(v, eventCall)
@@ -113,7 +128,7 @@ func (s *State) callable(at, n int) *Function {
 	return (*Function)(h.p)
 }
 
-// enter makes the frame of a Lua function.
+// enter pushes the frame for a call of the Lua function f.
 func (s *State) enter(f *Function, at, n, want int) {
 	p := f.proto
 	base, extra := at+1, 0
@@ -146,7 +161,8 @@ func (s *State) enter(f *Function, at, n, want int) {
 	r.extra = int32(extra)
 }
 
-// spread copies the named parameters above the arguments of a function with ..., and gives the number of the others.
+// spread moves the named parameters of a variadic function above its n arguments, which start at stack slot from. It
+// returns the number of variadic arguments.
 func (s *State) spread(p *prototype, from, n int) int {
 	base := from + n
 	for i := range p.parameters {
@@ -159,7 +175,7 @@ func (s *State) spread(p *prototype, from, n int) int {
 	extra := max(n-p.parameters, 0)
 	s.stack[base+p.parameters] = Value{}
 	if p.argTable {
-		s.top = base + p.parameters + 1 // keeps the arguments alive until the frame is there
+		s.top = base + p.parameters + 1 // Keep the arguments alive during the allocation, as there is no frame yet.
 		t := s.NewTable(extra, 1)
 		for i := range extra {
 			t.SetInt(i+1, s.stack[base-extra+i])
@@ -206,7 +222,8 @@ func (s *State) callGo(f *Function, at, n, want int) progress {
 	return returned
 }
 
-// deliver moves n values to where the caller wants them. They are mostly few, for which copy is slower.
+// deliver moves n results from stack slot from to slot to, padding with nil or truncating to want. It uses a loop
+// because copy is slower for so few values.
 func (s *State) deliver(to, from, n, want int) {
 	if want < 0 {
 		want, s.top = n, to+n
@@ -220,14 +237,14 @@ func (s *State) deliver(to, from, n, want int) {
 	}
 }
 
-// callAt calls what stands in slot at to its end, from Go.
+// callAt calls the value in stack slot at with n arguments, and runs it to completion. An error is raised as a panic.
 func (s *State) callAt(at, n, want int) {
 	if err := s.callOrThrow(at, n, want); err != nil {
 		panic(err)
 	}
 }
 
-// callOrThrow is callAt that returns the error of a Throw, with nothing unwound yet.
+// callOrThrow is like callAt, but returns the error of a Throw instead of panicking, with nothing unwound yet.
 func (s *State) callOrThrow(at, n, want int) *Error {
 	m := s.machine
 	m.nested++
@@ -245,7 +262,7 @@ func (s *State) callOrThrow(at, n, want int) *Error {
 	return nil
 }
 
-// nestedTooDeep leaves a handler of the error some room, and no more than that.
+// nestedTooDeep raises "C stack overflow" at nestedMax. Error handlers may nest an eighth deeper before they fail too.
 func (s *State) nestedTooDeep() {
 	if s.machine.nested == nestedMax {
 		s.Failf("C stack overflow")
@@ -255,7 +272,7 @@ func (s *State) nestedTooDeep() {
 	}
 }
 
-// place writes a function with its arguments behind all that is in use.
+// place copies f and args onto the stack above all slots in use, and returns the index of f.
 func (s *State) place(f Value, args []Value) int {
 	at := s.high()
 	end := at + 1 + len(args)
@@ -269,8 +286,8 @@ func (s *State) place(f Value, args []Value) int {
 	return at
 }
 
-// Call calls a value, with metamethods, from within a Go function. The results are valid until the next call or
-// allocation. An error goes on to whoever catches it.
+// Call calls f from within a Go function, honoring __call. The results are valid until the next call or allocation. An
+// error propagates to the enclosing pcall or Run.
 func (s *State) Call(f Value, args ...Value) []Value {
 	top, at := s.top, s.place(f, args)
 	s.callAt(at, len(args), -1)
@@ -279,7 +296,7 @@ func (s *State) Call(f Value, args ...Value) []Value {
 	return r
 }
 
-// Call1 is Call for its first result.
+// Call1 is like Call, but returns only the first result.
 func (s *State) Call1(f Value, args ...Value) Value {
 	top, at := s.top, s.place(f, args)
 	s.callAt(at, len(args), 1)
@@ -287,7 +304,7 @@ func (s *State) Call1(f Value, args ...Value) Value {
 	return s.stack[at]
 }
 
-// Try is Call with errors caught, as pcall does.
+// Try is like Call, but catches errors, as pcall does.
 func (s *State) Try(f Value, args ...Value) ([]Value, *Error) {
 	top, at := s.top, s.place(f, args)
 	err := s.try(at, len(args), Value{})
@@ -299,8 +316,8 @@ func (s *State) Try(f Value, args ...Value) ([]Value, *Error) {
 	return r, nil
 }
 
-// try calls what stands in slot at and catches its error. Before anything is unwound, the error goes through handler,
-// if there is one.
+// try calls the value in stack slot at with n arguments, and catches its error. Unless handler is nil, the error is
+// passed through it before anything is unwound, as in xpcall.
 func (s *State) try(at, n int, handler Value) (err *Error) {
 	depth := s.depth
 	base := s.base
@@ -323,13 +340,14 @@ func (s *State) try(at, n int, handler Value) (err *Error) {
 		s.top = at
 		s.closeUpvalues(at)
 		if err.Cause != nil {
-			panic(err) // nothing in a script catches the host's own end of it
+			panic(err) // The host's hook has ended the script, which no pcall may catch.
 		}
 	}()
 	return s.callOrThrow(at, n, -1)
 }
 
-// handle replaces an error by what a handler makes of it. One that fails has its own end.
+// handle replaces err's value with the result of calling handler on it. If handler fails, the value becomes "error in
+// error handling".
 func (s *State) handle(handler Value, err *Error) {
 	defer func() {
 		if e := recovered(recover()); e != nil {
@@ -362,9 +380,9 @@ func (s *State) Run(f *Function, args ...Value) (results []Value, err error) {
 	return s.stack[:n:n], nil
 }
 
-// finish forgets what a script has left on the stack.
+// finish clears what a script has left on the stack, except for its results, and shrinks a large stack.
 func (s *State) finish(results int) {
-	if s.heap.runs == 0 { // a collection has counted what the script held at the time
+	if s.heap.runs == 0 { // A collection during the script counted values that are now dropped.
 		s.RootsDropped()
 	}
 	if results > s.room {
@@ -383,7 +401,7 @@ func (s *State) finish(results int) {
 
 // Upvalues.
 
-// share finds or makes the upvalue of a slot of the stack.
+// share returns the open upvalue for the stack slot index, creating it if necessary.
 func (s *State) share(index int) *upvalue {
 	at := &s.open
 	for *at != nil && (*at).index > index {
@@ -395,7 +413,7 @@ func (s *State) share(index int) *upvalue {
 	return *at
 }
 
-// closeUpvalues parts the variables in slot from and above from the stack.
+// closeUpvalues closes the open upvalues at stack slot from and above: each copies its value off the stack.
 func (s *State) closeUpvalues(from int) {
 	for u := s.open; u != nil && u.index >= from; u = s.open {
 		u.own = *u.at

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// jsonToken is a token's kind, under the name that error texts give it.
+// jsonToken is the kind of a token. Its value is the name that error messages use.
 type jsonToken string
 
 const (
@@ -28,16 +28,20 @@ const (
 	badString  jsonToken = "unexpected end of string"
 )
 
-// jsonDecoder reads one value from a text, token by token. A zero byte ends the text, as C's strings end there.
+// jsonDecoder decodes one JSON value, token by token. A zero byte ends the input, as in C.
 type jsonDecoder struct {
 	*jsonSettings
 	state *State
 	src   string
-	at    int // behind the token
-	start int // of the token, or the place where it went wrong
+	// at is the offset in src after the current token.
+	at int
+	// start is the offset of the current token, or of the error within it.
+	start int
 
-	value  Value // of a token that is a string, a number or a boolean
-	key    bool  // the next token is the key of an object, if it is a string
+	// value is the current token's value, if it is a string, a number, a boolean or null.
+	value Value
+	// key is set while the token being read should be an object key; see nextKey.
+	key    bool
 	buffer []byte
 }
 
@@ -63,7 +67,7 @@ func (d *jsonDecoder) unexpected(expected string, found jsonToken) *Error {
 	return d.state.failure(1, "Expected ", expected, " but found ", string(found), " at character ", place)
 }
 
-// read gives the value that begins with a token. depth tables are around it.
+// read decodes the value that begins with token t. depth is the number of enclosing arrays and objects.
 func (d *jsonDecoder) read(t jsonToken, depth int) Value {
 	switch t {
 	case tokenString, tokenNumber, tokenBool, tokenNull:
@@ -77,8 +81,8 @@ func (d *jsonDecoder) read(t jsonToken, depth int) Value {
 	return Value{}
 }
 
-// hold puts a new table on the stack while it is filled. There the count of memory finds it, and PUC's limit of slots
-// ends a nesting that the settings let pass.
+// hold creates a table and pushes it on the stack, so that the memory accounting sees it while it is filled. It fails
+// if the nesting exceeds decodeDepth, or would exceed PUC's limit on stack slots.
 func (d *jsonDecoder) hold(depth, slots int) *Table {
 	if s := d.state; depth > d.decodeDepth || s.top-s.base+slots > resultSlotsMax {
 		s.Errorf("Found too many nested data structures (%d) at character %d", depth, d.at)
@@ -131,7 +135,7 @@ func (d *jsonDecoder) object(depth int) Value {
 	return o.Value()
 }
 
-// nextKey is next for the place of a key. Keys come again in the next object, so the strings of short ones are shared.
+// nextKey is like next where an object key is expected. Keys repeat across objects, so short ones share their strings.
 func (d *jsonDecoder) nextKey() jsonToken {
 	d.key = true
 	t := d.next()
@@ -187,7 +191,7 @@ func (d *jsonDecoder) word(w string) bool {
 	return true
 }
 
-// invalidNumber tells numbers that C reads and JSON does not have.
+// invalidNumber reports whether t begins with a number that C's strtod accepts but JSON forbids.
 func invalidNumber(t string) bool {
 	if t[0] == '+' {
 		return true
@@ -210,7 +214,7 @@ func (d *jsonDecoder) number() jsonToken {
 	return tokenNumber
 }
 
-// text reads a string. One without escapes is copied once.
+// text reads a string token. A string without escapes is copied only once, bypassing buffer.
 func (d *jsonDecoder) text() jsonToken {
 	d.at++
 	from := d.at
@@ -246,7 +250,7 @@ func (d *jsonDecoder) text() jsonToken {
 	}
 }
 
-// skipPlain skips the characters of a string that stand for themselves.
+// skipPlain returns the offset of the first quote, backslash or zero byte in t from at on, or len(t).
 func skipPlain(t string, at int) int {
 	for at < len(t) && t[at] != '"' && t[at] != '\\' && t[at] != 0 {
 		at++
@@ -254,7 +258,8 @@ func skipPlain(t string, at int) int {
 	return at
 }
 
-// unescape reads what stands behind a backslash: a character and its length, or what is wrong.
+// unescape decodes the escape sequence in t, which starts after the backslash. It returns the character and the number
+// of bytes consumed, or an error token.
 func unescape(t string) (r rune, n int, bad jsonToken) {
 	switch c := byteAt(t, 0); c {
 	case '"', '\\', '/':
@@ -275,7 +280,7 @@ func unescape(t string) (r rune, n int, bad jsonToken) {
 	return 0, 0, badEscape
 }
 
-// unescapeUnicode reads four hexadecimal digits, or two times four for a character beyond 0xffff.
+// unescapeUnicode decodes the four hex digits after \u, or a surrogate pair for a character beyond 0xffff.
 func unescapeUnicode(t string) (r rune, n int, bad jsonToken) {
 	high := hexadecimal(t)
 	if high&0xf800 != 0xd800 || high < 0 {
@@ -294,7 +299,7 @@ func unescapeUnicode(t string) (r rune, n int, bad jsonToken) {
 	return 0x10000 + (high&0x3ff)<<10 + low&0x3ff, 11, ""
 }
 
-// hexadecimal reads four digits, or gives -1.
+// hexadecimal parses the first four bytes of t as hex digits, or returns -1.
 func hexadecimal(t string) (r rune) {
 	for i := range 4 {
 		c := byteAt(t, i)

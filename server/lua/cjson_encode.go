@@ -2,16 +2,19 @@ package lua
 
 import "math"
 
-// jsonSettings are those of one cjson table. They outlive the script that changes them.
+// jsonSettings are the settings of one cjson table. They outlive the script that changes them.
 type jsonSettings struct {
-	sparseConvert bool // write tables with large holes as objects, instead of raising
+	// sparseConvert encodes excessively sparse arrays as objects, instead of raising an error.
+	sparseConvert bool
 	sparseRatio   int32
 	sparseSafe    int32
 	encodeDepth   int
 	decodeDepth   int
 	precision     int
-	keepBuffer    bool // kept for scripts that ask; buffers are always kept here
-	encodeInvalid int  // infinities and NaN: one of the three below
+	// keepBuffer is stored only for scripts to read back. This implementation always reuses its buffer.
+	keepBuffer bool
+	// encodeInvalid says how infinities and NaN are encoded: invalidRefused, invalidWritten or invalidNull.
+	encodeInvalid int
 	decodeInvalid bool
 }
 
@@ -46,7 +49,7 @@ func newCjson(s *State) Value {
 	return t.Value()
 }
 
-// jsonEncoder writes one value. It reads tables as they are, without metamethods, so nothing changes meanwhile.
+// jsonEncoder encodes one value. It runs no metamethods, so no table can change during the encoding.
 type jsonEncoder struct {
 	*jsonSettings
 	state *State
@@ -69,8 +72,8 @@ func (e *jsonEncoder) fail(v Value, why string) {
 	e.state.Errorf("Cannot serialise %s: %s", v.Kind(), why)
 }
 
-// value appends a value that depth tables are around. slots counts what cjson would hold on PUC's stack here, whose
-// limit ends a nesting that the settings let pass.
+// value appends v, which is nested in depth tables. slots is how many stack slots C's cjson would use at this point;
+// PUC's limit on those stops nesting that encodeDepth would allow.
 func (e *jsonEncoder) value(v Value, depth, slots int) {
 	switch v.Kind() {
 	case KindString:
@@ -105,7 +108,8 @@ func (e *jsonEncoder) value(v Value, depth, slots int) {
 	}
 }
 
-// arrayLength is the largest key of a table whose keys are all positive integers; of others it is not positive.
+// arrayLength returns t's largest key if t is to be encoded as an array, which requires all keys to be positive
+// integers. Otherwise the result is 0 or less.
 func (e *jsonEncoder) arrayLength(t *Table) int {
 	last, count := int32(0), int32(0)
 	for k, _, at := t.Walk(0); !k.IsNil(); k, _, at = t.Walk(at) {
@@ -115,7 +119,7 @@ func (e *jsonEncoder) arrayLength(t *Table) int {
 		}
 		if f > float64(last) {
 			last = math.MinInt32
-			if f <= math.MaxInt32 { // as C cuts what is too large
+			if f <= math.MaxInt32 { // A larger key becomes MinInt32, as in C's conversion to int.
 				last = int32(f)
 			}
 		}
@@ -182,14 +186,15 @@ func (e *jsonEncoder) number(v Value) {
 			e.b = append(e.b, "null"...)
 			return
 		case math.IsNaN(f):
-			e.b = append(e.b, "nan"...) // never with a sign
+			e.b = append(e.b, "nan"...) // NaN is written without a sign.
 			return
 		}
 	}
 	e.b = appendDigits(e.b, f, e.precision)
 }
 
-// jsonEscapes has what stands behind the backslash for each character that needs one: a letter, or u for \u00xx.
+// jsonEscapes maps each byte that needs escaping to the character after the backslash, which is u for \u00xx. Other
+// bytes map to 0.
 var jsonEscapes = func() (t [256]byte) {
 	for c := range 0x20 {
 		t[c] = 'u'
@@ -207,7 +212,7 @@ var jsonEscapes = func() (t [256]byte) {
 func (e *jsonEncoder) text(t string) {
 	e.space(len(t) + 3)
 	b := append(e.b, '"')
-	plain := 0 // where the characters begin that need no escape
+	plain := 0 // the start of the unescaped bytes that have yet to be copied
 	for i := range len(t) {
 		escape := jsonEscapes[t[i]]
 		if escape == 0 {
@@ -225,16 +230,17 @@ func (e *jsonEncoder) text(t string) {
 
 const hexDigits = "0123456789abcdef"
 
-// The functions below set and return a setting. An argument that is nil or not there leaves it as it is.
+// The functions below change a setting and return its value. An argument that is nil or missing leaves it unchanged.
 
-// settings checks how many arguments a setting was given.
+// settings raises an error if the running function has more than n arguments.
 func (s *State) settings(n int) {
 	if s.Args() > n {
 		s.ArgError(n+1, "found too many arguments")
 	}
 }
 
-// setInteger sets an integer within bounds. PUC's cjson blames the first argument for each that is out of them.
+// setInteger pushes and returns argument arg, or was if it is missing, after checking that it is between least and
+// most. Like C's cjson, it always names argument 1 in the error.
 func (s *State) setInteger(arg int, was, least, most int) int {
 	v := s.OptInt(arg, was)
 	if v < least || v > most {
@@ -246,7 +252,8 @@ func (s *State) setInteger(arg int, was, least, most int) int {
 
 func itoa(i int) string { return string(appendNumber(nil, float64(i))) }
 
-// setOption sets one of several words, of which the first two also are false and true.
+// setOption pushes the setting that argument arg selects from words, and returns its index, or was if the argument is
+// missing. false and true stand for the first two words.
 func (s *State) setOption(arg, was int, words ...string) int {
 	v := was
 	switch a := s.Arg(arg); a.Kind() {

@@ -21,7 +21,7 @@ func openCmsgpack(s *State) {
 	s.Globals().SetText("cmsgpack", t.Value())
 }
 
-// packer writes values in the format MessagePack, each number in the shortest form that holds it.
+// packer encodes values as MessagePack, each number in the shortest form that holds it.
 type packer struct {
 	state *State
 	b     []byte
@@ -67,8 +67,8 @@ func (p *packer) value(v Value, depth int) {
 	}
 }
 
-// size writes the head of a string or a table: one byte for sizes below small, else a type and the size. Strings alone
-// have a type for sizes of one byte.
+// size writes the header of a string, array or map of size n: base|n if n is below small, or else a type byte and n.
+// type8 is 0 for arrays and maps, which have no form with an 8-bit size.
 func (p *packer) size(n int, base byte, small int, type8, type16 byte) {
 	switch {
 	case n < small:
@@ -117,7 +117,7 @@ func (p *packer) integer(i int) {
 	}
 }
 
-// table writes an array when the keys are 1 to n and nothing else, otherwise a map in the table's own order.
+// table writes t as an array if its keys are exactly 1 to n, and otherwise as a map in iteration order.
 func (p *packer) table(t *Table, depth int) {
 	count, last := 0, 0.0
 	array := true
@@ -142,14 +142,14 @@ func (p *packer) table(t *Table, depth int) {
 	}
 }
 
-// unpacker reads values. rest is what has not been read yet.
+// unpacker decodes MessagePack values. rest is the input that has not been read yet.
 type unpacker struct {
 	state *State
 	rest  string
 }
 
-// unpackMessage pushes up to limit values that begin at an offset, after the offset behind them (-1 at the end). With
-// neither, it pushes all values and no offset.
+// unpackMessage decodes up to limit values, starting at offset. It pushes the offset after them (-1 at the end of the
+// input), and then the values. If limit and offset are both 0, it pushes all values and no offset.
 func unpackMessage(s *State, limit, offset int) int {
 	t := s.ArgString(1)
 	if offset < 0 || limit < 0 {
@@ -161,7 +161,7 @@ func unpackMessage(s *State, limit, offset int) int {
 	u := unpacker{s, t[offset:]}
 	all, first := limit == 0 && offset == 0, s.top
 	if !all {
-		s.Push(Value{}) // the place of the offset
+		s.Push(Value{}) // a placeholder for the next offset
 	}
 	for ; u.rest != "" && (all || limit > 0); limit-- {
 		s.Push(u.value())
@@ -175,7 +175,7 @@ func unpackMessage(s *State, limit, offset int) int {
 	return s.top - first
 }
 
-// take gives the next n bytes.
+// take consumes and returns the next n bytes, or raises an error.
 func (u *unpacker) take(n int) string {
 	if len(u.rest) < n {
 		u.state.Errorf("Missing bytes in input.")
@@ -217,7 +217,7 @@ func (u *unpacker) value() Value {
 	case 0xcb:
 		return Number(math.Float64frombits(u.unsigned(8)))
 	case 0xcc, 0xcd, 0xce, 0xcf:
-		return Int(int(u.unsigned(1 << (c - 0xcc)))) // 64 bits come out with a sign
+		return Int(int(u.unsigned(1 << (c - 0xcc)))) // As in C, a uint64 is read as signed.
 	case 0xd0:
 		return Int(int(int8(u.unsigned(1))))
 	case 0xd1:
@@ -239,15 +239,15 @@ func (u *unpacker) value() Value {
 
 func (u *unpacker) text(n int) Value { return u.state.NewString(u.take(n)) }
 
-// A table is on the stack while it is filled, with the key of the next value: there the count of memory finds it, and
-// PUC's limit of slots ends a deep nesting.
+// array decodes an array of n values. Like table, it keeps the table and the next key on the stack while it fills it.
+// The memory accounting finds them there, and PUC's limit on stack slots stops deep nesting.
 
 func (u *unpacker) array(n int) Value {
 	s := u.state
 	t := s.NewTable(0, 0)
 	s.Push(t.Value())
 	s.slots(1, "in function mp_decode_to_lua_array")
-	s.Push(Value{}) // where PUC has the index
+	s.Push(Value{}) // PUC keeps the index in this slot.
 	for i := 1; i <= n; i++ {
 		t.SetInt(i, u.value())
 	}

@@ -5,12 +5,13 @@ import (
 	"unsafe"
 )
 
-// collect marks all that scripts can reach and replaces the heap's count by its size. Then it drops the references that
-// would keep anything else alive for Go's collector: stale stack slots, the keys of removed pairs, and weak references.
+// collect marks everything that scripts can reach, and sets the heap's byte count to its size. Then it drops the
+// references that would keep anything else alive for Go's collector: stale stack slots, the keys of removed pairs, and
+// weak references.
 func (h *heap) collect() {
 	h.epoch++
 	if h.epoch == 0 {
-		h.epoch = 1 // new objects have 0
+		h.epoch = 1 // Epoch 0 is skipped, because it is the mark of new objects.
 	}
 	c := collector{epoch: h.epoch, bytes: int(unsafe.Sizeof(*h))}
 	for _, shared := range [][]*str{h.names[:], h.letters[:], h.events[:], h.kinds[:]} {
@@ -42,13 +43,16 @@ func (h *heap) collect() {
 // valuesPerStep is how many values a collection visits in the time of one step of a script.
 const valuesPerStep = 4
 
-// collector is one collection. It keeps a list in place of recursion: scripts nest as deeply as they like.
+// collector is the state of one collection. It uses a work list instead of recursion, since tables can nest to any
+// depth.
 type collector struct {
 	epoch uint16
 	bytes int
-	work  int // values visited
-	todo  []Value
-	loose []*Table // those with references that do not keep their target alive
+	// work counts the values visited.
+	work int
+	todo []Value
+	// loose lists the tables to sweep: those with weak references, or with keys of removed pairs.
+	loose []*Table
 }
 
 // unmarked reports whether a value is an object that this collection has not reached.
@@ -69,10 +73,11 @@ func (c *collector) mark(v Value) {
 	}
 }
 
-func (c *collector) markString(s *str)  { c.mark(Value{p: unsafe.Pointer(s)}) } // nil is nil
+func (c *collector) markString(s *str)  { c.mark(Value{p: unsafe.Pointer(s)}) } // A nil pointer makes Lua's nil.
 func (c *collector) markTable(t *Table) { c.mark(Value{p: unsafe.Pointer(t)}) }
 
-// markUnless marks what a reference keeps alive. Strings are values, so that even a weak reference keeps them.
+// markUnless marks v unless the reference to it is weak. Strings count as values in Lua, so even a weak reference keeps
+// them.
 func (c *collector) markUnless(weak bool, v Value) {
 	if weak && !v.IsString() {
 		v = Value{}
@@ -161,7 +166,7 @@ func (c *collector) prototype(p *prototype) {
 	for _, u := range p.upvalues {
 		c.markString(u.name)
 	}
-	for _, inner := range p.functions { // as deep as the parser lets functions nest
+	for _, inner := range p.functions { // The parser's nesting limit bounds this recursion.
 		c.prototype(inner)
 	}
 }
@@ -170,7 +175,7 @@ func (c *collector) thread(s *State) {
 	c.bytes += stateBytes + len(s.stack)*valueBytes + len(s.frames)*frameBytes
 	c.markTable(s.globals)
 	c.markTable(s.machine.stringMeta)
-	inUse := min(max(s.high(), s.top), s.room) // results that wait for their instruction end at top
+	inUse := min(max(s.high(), s.top), s.room) // A call's pending results may extend above the registers, up to top.
 	for _, v := range s.stack[:inUse] {
 		c.mark(v)
 	}

@@ -15,8 +15,8 @@ func goHeap() int {
 	return int(stats.HeapAlloc)
 }
 
-// TestNothingHidesFromTheCap has scripts keep 64 strings of 1 MiB in every place that can refer to one. Each script
-// either runs out of memory or has let the strings go; Go's own heap is the witness.
+// TestNothingHidesFromTheCap runs scripts that keep 64 strings of 1 MiB in every kind of place that can refer to one.
+// Each script must either hit the memory limit or have released the strings, as measured on Go's heap.
 func TestNothingHidesFromTheCap(t *testing.T) {
 	const limit = 8 << 20
 	const setup = "local t = {} local function big(i) return ('x'):rep(2^20) .. i end "
@@ -54,7 +54,8 @@ func TestNothingHidesFromTheCap(t *testing.T) {
 	}
 }
 
-// TestBuffersStayNearTheCap counts all that Go allocates while a library builds something too large.
+// TestBuffersStayNearTheCap measures all that Go allocates while a library function builds a result beyond the memory
+// limit.
 func TestBuffersStayNearTheCap(t *testing.T) {
 	const limit = 8 << 20
 	for _, source := range []string{
@@ -78,7 +79,7 @@ func TestBuffersStayNearTheCap(t *testing.T) {
 	}
 }
 
-// TestCollection has Valkey's answers.
+// TestCollection checks the effects of garbage collection, such as on weak tables, against Valkey's results.
 func TestCollection(t *testing.T) {
 	const setup = "local function count(t) local n = 0 for _ in pairs(t) do n = n + 1 end return n end local kept = {} "
 	const weak = "local function weak(mode) local t = setmetatable({{}, kept, 's' .. 1, 1}, {__mode = mode}) " +
@@ -102,7 +103,7 @@ func TestCollection(t *testing.T) {
 	}
 }
 
-// TestLongStringsCompareAlike compares each pair several times, since later comparisons take another way.
+// TestLongStringsCompareAlike compares each pair several times, since later comparisons use hashes and twin numbers.
 func TestLongStringsCompareAlike(t *testing.T) {
 	const source = `local t, keys = {}, {}
 		for i = 1, 30 do t[i] = ('x'):rep(300) .. i % 7 end

@@ -1,11 +1,13 @@
 package lua
 
-// routine is what a State has as a coroutine.
+// routine is the coroutine state of a State.
 type routine struct {
 	status routineStatus
-	level  int // machine.nested when it was resumed: only there may it yield
-	from   int // what it yields: n values on its stack
-	n      int
+	// level is machine.nested at the time of the resume. The coroutine may yield only at that level.
+	level int
+	// from and n locate the yielded values: n slots of the coroutine's stack, starting at from.
+	from int
+	n    int
 }
 
 type routineStatus uint8
@@ -13,13 +15,13 @@ type routineStatus uint8
 const (
 	suspended routineStatus = iota
 	running
-	normal // it has resumed another one
+	normal // The coroutine has resumed another one.
 	dead
 )
 
 var statusNames = [...]string{"suspended", "running", "normal", "dead"}
 
-// A coroutine starts with room for its function and a few calls.
+// The initial capacity of a coroutine: stack slots beyond its function's registers, and call frames.
 const (
 	routineSlots  = stackSlack + 4
 	routineFrames = 3
@@ -75,7 +77,7 @@ func (s *State) pushAll(v []Value) int {
 	if s.top+len(v) > s.room {
 		s.extend(s.top + len(v))
 	}
-	for i, x := range v { // mostly one or two, for which copy is slower
+	for i, x := range v { // There are usually one or two values, for which copy is slower.
 		s.stack[s.top+i] = x
 	}
 	s.top += len(v)
@@ -121,7 +123,7 @@ func coStatus(s *State) int {
 	return 1
 }
 
-// resume runs a coroutine until it yields or ends, and returns its results: values on its own stack.
+// resume runs co until it yields or ends. The results alias co's stack.
 func (s *State) resume(co *State, args []Value) (results []Value, err *Error) {
 	m := s.machine
 	if co.routine.status != suspended {
@@ -163,7 +165,7 @@ func (s *State) resume(co *State, args []Value) (results []Value, err *Error) {
 	return co.stack[co.routine.from : co.routine.from+co.routine.n], nil
 }
 
-// proceed begins the coroutine's function, or goes on behind its yield with the values that it was resumed with.
+// proceed starts the coroutine's function with args, or continues after its yield, with args as the yield's results.
 func (s *State) proceed(args []Value) progress {
 	if s.depth == 0 {
 		s.top = 1

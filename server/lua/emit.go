@@ -2,19 +2,25 @@ package lua
 
 import "slices"
 
-// function is a function while it is compiled.
+// function is the compiler's state for the function being compiled.
 type function struct {
-	proto    *prototype
-	outer    *function
-	parser   *parser
-	block    *block
-	target   int     // the last place that something jumps to: nothing before it may be merged
-	pending  int     // jumps to the next instruction
-	free     int     // first free register
-	declared []int32 // locals in scope, by their index in proto.locals; those from active on are not there yet
+	proto  *prototype
+	outer  *function
+	parser *parser
+	block  *block
+	// target is the index of the latest jump target. Instructions before it must not be merged with later ones.
+	target int
+	// pending is the list of jumps that lead to the next instruction to be emitted.
+	pending int
+	// free is the first free register.
+	free int
+	// declared lists the locals by their index in proto.locals. The first active are in scope; the rest are not yet.
+	declared []int32
 	active   int
-	constant *Table                  // index of each constant, once there are many
-	recent   [recentConstants]uint16 // places of constants, by the hash of strings
+	// constant maps each constant to its index. It is nil until there are linearConstants of them.
+	constant *Table
+	// recent caches the indexes of string constants, by hash.
+	recent [recentConstants]uint16
 }
 
 // none ends a list of jumps.
@@ -22,10 +28,10 @@ const none = -1
 
 func (f *function) here() int { return len(f.proto.code) }
 
-// emit appends an instruction, on the line of the word that was consumed last.
+// emit appends i, with the line of the last consumed token, and returns its index.
 func (f *function) emit(i instruction) int {
 	f.patchPending()
-	f.parser.charge(2 * instructionBytes) // append leaves as much again behind
+	f.parser.charge(2 * instructionBytes) // Charge double, for append's spare capacity.
 	f.proto.code = append(f.proto.code, i)
 	f.proto.lines = append(f.proto.lines, int32(f.parser.lastLine))
 	return len(f.proto.code) - 1
@@ -33,7 +39,7 @@ func (f *function) emit(i instruction) int {
 
 func (f *function) fixLine(line int) { f.proto.lines[len(f.proto.lines)-1] = int32(line) }
 
-// nils sets n registers to nil, together with those that the instruction before has set.
+// nils emits code that sets n registers to nil, starting at from. If possible it extends a preceding opNil instead.
 func (f *function) nils(from, n int) {
 	if f.here() > f.target && f.here() > 0 {
 		last := &f.proto.code[f.here()-1]
@@ -45,7 +51,8 @@ func (f *function) nils(from, n int) {
 	f.emit(encode(opNil, from, from+n-1, 0))
 }
 
-// Jumps that are not patched yet are chained through their distances.
+// jump emits a jump whose target is not known yet, and returns it as a jump list. Unpatched jumps form a linked list
+// through their distance operands.
 
 func (f *function) jump() int {
 	pending := f.pending
@@ -55,7 +62,7 @@ func (f *function) jump() int {
 	return j
 }
 
-// label makes the next instruction one that may be jumped to.
+// label marks the next instruction as a jump target, and returns its index.
 func (f *function) label() int {
 	f.target = f.here()
 	return f.target
@@ -71,7 +78,7 @@ func (f *function) destination(at int) int {
 
 func (f *function) aim(at, dest int) { f.proto.code[at].setX(dest - at - 1) }
 
-// join appends list b of jumps to list a.
+// join appends the jump list b to the jump list a.
 func (f *function) join(a *int, b int) {
 	if b == none {
 		return
@@ -87,7 +94,7 @@ func (f *function) join(a *int, b int) {
 	f.aim(at, b)
 }
 
-// condition is the instruction that decides whether a jump is taken.
+// condition returns the test that controls the jump at index at, or the jump itself if it is unconditional.
 func (f *function) condition(at int) *instruction {
 	if at >= 1 && f.proto.code[at-1].op() >= opEqual && f.proto.code[at-1].op() <= opTestSet {
 		return &f.proto.code[at-1]
@@ -95,7 +102,8 @@ func (f *function) condition(at int) *instruction {
 	return &f.proto.code[at]
 }
 
-// needsValue tells whether a jump of the list comes from something that leaves no value.
+// needsValue reports whether any jump in list comes from a test that leaves no value in a register, so that a boolean
+// must be loaded for it.
 func (f *function) needsValue(list int) bool {
 	for ; list != none; list = f.destination(list) {
 		if f.condition(list).op() != opTestSet {
@@ -105,7 +113,8 @@ func (f *function) needsValue(list int) bool {
 	return false
 }
 
-// keepIn has a test put its value into a register, or into none.
+// keepIn makes the opTestSet before the jump at index at store its value in reg, or turns it into an opTest if no copy
+// is needed. It reports false if the jump has no opTestSet.
 func (f *function) keepIn(at, reg int) bool {
 	i := f.condition(at)
 	if i.op() != opTestSet {
@@ -119,7 +128,7 @@ func (f *function) keepIn(at, reg int) bool {
 	return true
 }
 
-// patchValues aims the jumps that leave a value in reg at one place, the others at another.
+// patchValues patches each jump in list: one that can leave its value in reg goes to valued, and the rest go to other.
 func (f *function) patchValues(list, valued, reg, other int) {
 	for list != none {
 		next := f.destination(list)
@@ -176,14 +185,14 @@ func (f *function) release(reg int) {
 
 const (
 	recentConstants = 32
-	linearConstants = 24 // so many are searched one by one
+	linearConstants = 24 // Below this many constants, a linear search is used.
 )
 
-// addConstant gives the index of a constant, which is there once. As in PUC, 0 and -0 are the same one.
+// addConstant returns the index of constant v, adding it if it is new. As in PUC, 0 and -0 are the same constant.
 func (f *function) addConstant(v Value) int {
 	p := f.proto
 	var recent *uint16
-	if v.IsString() { // names come again and again, and are mostly one object
+	if v.IsString() { // Names recur often, usually as the same object.
 		recent = &f.recent[v.str().sum()%recentConstants]
 		if i := int(*recent); i < len(p.constants) && p.constants[i].p == v.p {
 			return i
@@ -218,7 +227,7 @@ func (f *function) findConstant(v Value) int {
 	return -1
 }
 
-// constantKey stands for nil in the index, which cannot hold it.
+// constantKey returns v's key in function.constant. nil cannot be a table key, so Light(0) stands in for it.
 func constantKey(v Value) Value {
 	if v.IsNil() {
 		return Light(0)

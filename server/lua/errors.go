@@ -5,12 +5,16 @@ import (
 	"strconv"
 )
 
-// Error is what a script has raised, or why it did not compile.
+// Error is an error that a script has raised, or a syntax error.
 type Error struct {
-	Value  Value  // what was raised: mostly a string that begins with the position
-	Source string // name of the chunk whose function was running, "" when there was none
-	Line   int    // the line that it was at
-	Cause  error  // the hook's error, when that ended the script; Value is nil then
+	// Value is the raised value, usually a string that begins with the source position.
+	Value Value
+	// Source is the chunk name of the innermost running Lua function, or "" if there was none.
+	Source string
+	// Line is the line at which the error occurred.
+	Line int
+	// Cause is the hook's error, if that ended the script. Value is then nil.
+	Cause error
 }
 
 func (e *Error) Error() string {
@@ -20,7 +24,7 @@ func (e *Error) Error() string {
 	return e.Value.String()
 }
 
-// String is what tostring() makes of a value without a metatable.
+// String returns what Lua's tostring returns for v, ignoring any metatable.
 func (v Value) String() string {
 	switch v.Kind() {
 	case KindString:
@@ -35,10 +39,10 @@ func (v Value) String() string {
 	return v.address()
 }
 
-// Unwrap gives the hook's error.
+// Unwrap returns the hook's error, or nil.
 func (e *Error) Unwrap() error { return e.Cause }
 
-// recovered turns what recover gave into the error that it carries. Panics of others go on.
+// recovered returns the *Error in r, the result of recover, or nil if there was no panic. It re-raises any other panic.
 func recovered(r any) *Error {
 	if r == nil {
 		return nil
@@ -52,8 +56,8 @@ func recovered(r any) *Error {
 // Raise ends the running function with an error value, as error(v, 0) does. It does not return.
 func (s *State) Raise(v Value) { panic(s.raised(v)) }
 
-// Throw is Raise for a Go function that returns what Throw returns. It spares the panic, which costs as much as
-// dozens of calls, when only Lua functions lie between it and a pcall or a resume.
+// Throw is a cheaper Raise, for use as `return s.Throw(v)` in a Go function. It avoids the panic, which costs as much
+// as dozens of calls, if only Lua functions lie between it and a pcall or a resume.
 func (s *State) Throw(v Value) int {
 	s.machine.thrown = s.raised(v)
 	return throwResult
@@ -66,7 +70,7 @@ func (m *machine) takeThrown() *Error {
 	return e
 }
 
-// raised notes where a script is: at the line of its innermost Lua function.
+// raised wraps v in an Error, with the source and line of the innermost Lua function.
 func (s *State) raised(v Value) *Error {
 	e := &Error{Value: v}
 	for i := s.depth; i > 0; i-- {
@@ -78,7 +82,8 @@ func (s *State) raised(v Value) *Error {
 	return e
 }
 
-// withPosition puts the position of the function at a level before a string or a number. Other values stay as they are.
+// withPosition prefixes a string or number v with the source position of the function at the given stack level. It
+// returns other values unchanged.
 func (s *State) withPosition(level int, v Value) Value {
 	size, ok := textSize(v)
 	if !ok {
@@ -91,24 +96,24 @@ func (s *State) withPosition(level int, v Value) Value {
 	return s.join([]Value{where, v}, where.str().n+size)
 }
 
-// Errorf raises a text behind the position of whoever called the running Go function, as in "user_script:1: text". It
-// does not return.
+// Errorf raises a message prefixed with the position of the running Go function's caller, as in "user_script:1: text".
+// It does not return.
 func (s *State) Errorf(format string, args ...any) { panic(s.formatted(1, format, args)) }
 
-// Failf raises an error of the language itself, behind the position of the running function if that is one of Lua. It
-// does not return.
+// Failf raises a runtime error of the language itself, prefixed with the running function's position if that is a Lua
+// function. It does not return.
 func (s *State) Failf(format string, args ...any) { panic(s.formatted(0, format, args)) }
 
-// messageBytes is room on the stack for the usual message.
+// messageBytes is the size of the buffer on the Go stack that fits a typical error message.
 const messageBytes = 128
 
-// formatted makes an error of a text behind the position of the function at a level.
+// formatted returns an error whose message is prefixed with the position of the function at the given stack level.
 func (s *State) formatted(level int, format string, args []any) *Error {
 	var room [messageBytes]byte
 	return s.raised(s.NewBytes(fmt.Appendf(s.appendWhere(room[:0], level), format, args...)))
 }
 
-// failure is formatted for a text in parts. It serves the errors that scripts often catch, as it costs far less.
+// failure is like formatted, but concatenates parts. It is far cheaper, and serves the errors that scripts often catch.
 func (s *State) failure(level int, parts ...string) *Error {
 	var room [messageBytes]byte
 	text := s.appendWhere(room[:0], level)
@@ -118,13 +123,13 @@ func (s *State) failure(level int, parts ...string) *Error {
 	return s.raised(s.NewBytes(text))
 }
 
-// throw is how execute ends with an error and spares the panic: see Throw.
+// throw lets execute end with err without a panic; see Throw.
 func (s *State) throw(err *Error) progress {
 	s.machine.thrown = err
 	return thrown
 }
 
-// ArgError raises that argument i is wrong: bad argument #1 to 'name' (text). It does not return.
+// ArgError raises "bad argument #i to 'name' (text)". It does not return.
 func (s *State) ArgError(i int, text string) { panic(s.badArgument(i, text)) }
 
 func (s *State) badArgument(i int, text string) *Error {
@@ -141,14 +146,14 @@ func (s *State) badArgument(i int, text string) *Error {
 	return s.failure(1, "bad argument #", strconv.Itoa(i), " to '", name, "' (", text, ")")
 }
 
-// badOption raises that an argument is none of the words that it may be. It quotes no more than the start of it.
+// badOption raises the error for word, argument i, not being a valid option. It quotes at most 1 KiB of word.
 func (s *State) badOption(i int, word string) {
 	const shownMax = 1 << 10
 	s.ArgError(i, "invalid option '"+word[:min(len(word), shownMax)]+"'")
 }
 
-// typeError says that a value is not fit for what was to be done with it. reg is the register where the running
-// function has it, or -1: the variable's name comes from there.
+// typeError returns the error "attempt to <what> … a <kind> value" for v. reg is the register that holds v, or -1; it
+// is used to find the variable's name.
 func (s *State) typeError(what string, v Value, reg int) *Error {
 	if f := &s.frames[s.depth]; f.lua() && reg >= 0 && reg < f.fn.proto.registers {
 		if name, kind := f.fn.proto.nameOf(reg, f.pc-1); kind != "" {
@@ -158,8 +163,8 @@ func (s *State) typeError(what string, v Value, reg int) *Error {
 	return s.failure(0, "attempt to ", what, " a ", v.Kind().String(), " value")
 }
 
-// compareError raises that two values have no order. Two kinds count as one when the third letter of their names is
-// the same: so does PUC, which takes a string and a thread for "two string values".
+// compareError raises the error for values that cannot be ordered. Like PUC, it tells kinds apart by the third letter
+// of their names, so a string and a thread are "two string values".
 func (s *State) compareError(a, b Value) {
 	x, y := a.Kind().String(), b.Kind().String()
 	if x[2] == y[2] {
@@ -169,7 +174,7 @@ func (s *State) compareError(a, b Value) {
 }
 
 func (h *heap) memoryError() Value {
-	if h.noMemory == nil { // there may be no room for it later
+	if h.noMemory == nil { // It bypasses the accounting, as the limit is already reached.
 		h.noMemory = newStr(len(memoryText))
 		copy(h.noMemory.bytes(), memoryText)
 	}

@@ -1,12 +1,12 @@
 package lua
 
-// event is something that a metatable may decide.
+// event identifies a metatable field, such as __index or __add.
 type event uint8
 
 const (
 	eventIndex event = iota
 	eventNewIndex
-	eventAdd // the operators stand in the order of their instructions
+	eventAdd // The arithmetic events are in the same order as their opcodes.
 	eventSub
 	eventMul
 	eventDiv
@@ -27,8 +27,8 @@ var eventNames = [eventCount]string{
 	"__le", "__call", "__mode",
 }
 
-// handler finds what a metatable says about an event, nil when nothing. That it says nothing is remembered until the
-// next write to a field of the metatable.
+// handler returns the field of metatable t for event e, or nil. t may be nil. The absence of a field is cached until
+// the next write to a string key of t.
 func (t *Table) handler(e event) Value {
 	if t == nil || t.absent&(1<<e) != 0 {
 		return Value{}
@@ -43,7 +43,7 @@ func (t *Table) handler(e event) Value {
 	return h
 }
 
-// metatable is that of any value, or nil.
+// metatable returns the metatable of v, or nil.
 func (s *State) metatable(v Value) *Table {
 	switch v.Kind() {
 	case KindTable:
@@ -58,12 +58,12 @@ func (s *State) metatable(v Value) *Table {
 
 func (s *State) handler(v Value, e event) Value { return s.metatable(v).handler(e) }
 
-// method is the quick way of v:name, which gives nil where index has to look further.
+// method is the fast path for looking up v:name. It returns nil if the full lookup of index is needed.
 func (s *State) method(v, name Value) Value {
 	if v.IsString() {
 		v = s.machine.stringMeta.handler(eventIndex)
 	}
-	for range 2 { // the object, then its class
+	for range 2 { // Try the object, and then its __index table.
 		t := v.Table()
 		if t == nil || !name.IsString() {
 			break
@@ -76,7 +76,7 @@ func (s *State) method(v, name Value) Value {
 	return Value{}
 }
 
-// index is v[key] with metamethods. reg is where the running function has v, or -1.
+// index returns v[key], honoring metamethods. reg is the register that holds v, for error messages, or -1.
 func (s *State) index(v, key Value, reg int) Value {
 	for range metaChainMax {
 		var h Value
@@ -112,7 +112,7 @@ func (s *State) setIndex(v, key, x Value, reg int) {
 				s.RawSet(t, key, x)
 				return
 			}
-			s.RawSet(t, key, Value{}) // PUC makes the place first, which shows in the table's order
+			s.RawSet(t, key, Value{}) // PUC inserts the key first, which affects iteration order.
 		} else if h = s.handler(v, eventNewIndex); h.IsNil() {
 			panic(s.typeError("index", v, reg))
 		}
@@ -125,7 +125,7 @@ func (s *State) setIndex(v, key, x Value, reg int) {
 	s.Failf("loop in settable")
 }
 
-// RawSet is t[k] = v for keys that a script made up: it raises PUC's errors for nil, NaN and tables that are read-only.
+// RawSet is t[k] = v for keys from a script. It raises PUC's errors for a nil or NaN key, and for a read-only table.
 func (s *State) RawSet(t *Table, k, v Value) {
 	switch {
 	case t.ReadOnly():

@@ -5,13 +5,13 @@ import (
 	"unsafe"
 )
 
-// execute runs the Lua function of the current frame, and those that it calls, until the frame stop is the current one
-// again, or until a function yields or throws.
+// execute runs the Lua function of the current frame, and those that it calls, until the call depth is back at stop, or
+// until a function yields or throws.
 //
-// What the loop needs at each instruction lives in local variables. The registers are an array of 256 behind a
-// pointer, so that an index of one byte needs no check. Whatever may call a function may move stack and frames: it
-// saves pc before, and continues at reload, or at load if another function runs now. That also keeps f and r constant
-// inside the loop, where the compiler would otherwise save them at every instruction.
+// What the loop needs at each instruction lives in local variables. The registers are a pointer to an array of 256, so
+// that a one-byte index needs no bounds check. Any instruction that may call a function may move the stack and frames:
+// it saves pc first, and continues at reload, or at load if another function runs now. That also keeps f and r constant
+// inside the loop, where the Go compiler would otherwise spill them at every instruction.
 func (s *State) execute(stop int) progress {
 	var (
 		f    *frame
@@ -333,7 +333,7 @@ reload:
 		}
 		continue
 
-		// What the cases above have not done themselves: operands of other types, and metamethods.
+		// The slow path for the cases above: operands of other types, and metamethods.
 	general:
 		f.pc = pc
 		if err := s.evaluate(i); err != nil {
@@ -343,8 +343,8 @@ reload:
 	}
 }
 
-// evaluate runs an instruction that indexes or calculates, on any values. It returns the errors that scripts catch
-// most; the others are panics.
+// evaluate is the slow path of an indexing or arithmetic instruction, for operands of any type. It returns the errors
+// that scripts catch most often, and panics with the others.
 func (s *State) evaluate(i instruction) (err *Error) {
 	v := s.operand(i.b())
 	switch {
@@ -361,8 +361,8 @@ func (s *State) evaluate(i instruction) (err *Error) {
 	return err
 }
 
-// iterate takes a step of a loop over pairs or ipairs without calling them, and reports whether it could. Registers a
-// to a+2 are the iterator, its table and the last key; the loop's n variables follow.
+// iterate is the fast path for one step of a loop over pairs or ipairs, without calling the iterator. It reports
+// whether it applied. Registers a to a+2 are the iterator, its table and the last key; the loop's n variables follow.
 func (m *machine) iterate(r *[registersRoom]Value, a uint8, n int) bool {
 	t, last := r[a+1].Table(), r[a+2]
 	var key, v Value
@@ -374,7 +374,7 @@ func (m *machine) iterate(r *[registersRoom]Value, a uint8, n int) bool {
 			key = Int(int(last.n) + 1)
 		}
 	case iterator == m.next:
-		// The number of the iterator's value is unused, and remembers the place, which saves looking the key up.
+		// The iterator Value's field n is otherwise unused, so it caches the Walk cursor, which saves a key lookup.
 		at := int(r[a].n)
 		if !t.cameFrom(at, last) {
 			var ok bool
@@ -396,7 +396,7 @@ func (m *machine) iterate(r *[registersRoom]Value, a uint8, n int) bool {
 	return true
 }
 
-// operand is a register or a constant.
+// operand returns a pointer to the register or constant that the operand o names.
 func operand(r *[registersRoom]Value, k []Value, o int) *Value {
 	if o >= constantBit {
 		return &k[o-constantBit]
@@ -404,7 +404,7 @@ func operand(r *[registersRoom]Value, k []Value, o int) *Value {
 	return &r[uint8(o)]
 }
 
-// setNumber stores a number. A number that was there has the same tag: then the collector need not hear of it.
+// setNumber stores f in v. It skips the pointer write if v is already a number, which avoids Go's write barrier.
 func (v *Value) setNumber(f float64) {
 	v.n = f
 	if v.p != unsafe.Pointer(&numberTag) {
@@ -412,7 +412,7 @@ func (v *Value) setNumber(f float64) {
 	}
 }
 
-// current is the running frame with its registers. Both may have moved when something was called.
+// current returns the running frame and its registers. Any call may move both, so they must be fetched again afterward.
 func (s *State) current() (*frame, *[registersRoom]Value) {
 	f := &s.frames[s.depth]
 	return f, s.registersOf(f)
@@ -420,8 +420,8 @@ func (s *State) current() (*frame, *[registersRoom]Value) {
 
 func (s *State) setRegister(a uint8, v Value) { s.stack[int(s.frames[s.depth].base)+int(a)] = v }
 
-// registersOf gives a frame's registers. The array may reach past the end of the stack, or a coroutine would need 4 KiB
-// for a start; enter makes room for all registers that the function's code names.
+// registersOf returns f's registers. The array may extend past the end of the stack, since otherwise every coroutine
+// would start with 4 KiB. That is safe, because enter allocates all registers that the function's code uses.
 //
 //go:nocheckptr
 func (s *State) registersOf(f *frame) *[registersRoom]Value {
@@ -438,7 +438,8 @@ func (s *State) compare(op opcode, a, b Value) bool {
 	return s.lessEq(a, b)
 }
 
-// replace lets a Lua function take the place of the running one, as a tail call does.
+// replace performs a tail call: the function in stack slot at takes over the running function's frame. It reports
+// false, and does nothing, unless that is a Lua function.
 func (s *State) replace(at, n int) bool {
 	v := s.stack[at]
 	if v.Kind() != KindFunction || (*Function)(v.p).proto == nil {
@@ -456,7 +457,8 @@ func (s *State) replace(at, n int) bool {
 	return true
 }
 
-// prepareLoop makes index, limit and step numbers, and takes one step back from the index.
+// prepareLoop converts a numeric for loop's start, limit and step to numbers. It subtracts one step from the start,
+// which opForLoop adds back.
 func (s *State) prepareLoop(r []Value) {
 	for i, what := range [...]string{"initial value", "limit", "step"} {
 		n, ok := r[i].ToNumber()
@@ -468,7 +470,7 @@ func (s *State) prepareLoop(r []Value) {
 	r[0].n -= r[2].n
 }
 
-// capture makes a closure inside a running function.
+// capture creates a closure of p inside outer, whose registers start at base, and binds its upvalues.
 func (s *State) capture(outer *Function, base int, p *prototype) Value {
 	f := s.closure(p, outer.env)
 	for i, u := range p.upvalues {
@@ -481,7 +483,7 @@ func (s *State) capture(outer *Function, base int, p *prototype) Value {
 	return f.Value()
 }
 
-// varargs copies n of the extra arguments, all for n < 0, into registers from a on.
+// varargs copies n variadic arguments, or all if n < 0, into the registers starting at a.
 func (s *State) varargs(f *frame, a, n int) {
 	to, extra := int(f.base)+a, int(f.extra)
 	from := int(f.base) - extra
@@ -495,7 +497,8 @@ func (s *State) varargs(f *frame, a, n int) {
 	s.deliver(to, from, extra, n)
 }
 
-// showLine calls the line hook when a statement begins on another line than the one before, or after a jump back.
+// showLine calls the line hook if a statement begins on a different line from the previous one, or after a backward
+// jump.
 func (s *State) showLine(f *frame) {
 	m, lines := s.machine, f.fn.proto.lines
 	if m.lineHook == nil {

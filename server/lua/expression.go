@@ -6,25 +6,26 @@ import "math"
 type expressionKind uint8
 
 const (
-	exVoid     expressionKind = iota // an empty list
-	exNil                            //
-	exTrue                           //
-	exFalse                          //
-	exConstant                       // constant info
-	exNumber                         // number, not yet a constant: it may be folded
-	exLocal                          // register info
-	exUpvalue                        // upvalue info
-	exGlobal                         // the global whose name is constant info
-	exIndexed                        // table in register info, key in register or constant aux
-	exJump                           // a comparison: the jump at info is taken when it holds
-	exOpen                           // the instruction at info, whose result register is still free to choose
-	exRegister                       // register info
-	exCall                           // the call at info
-	exVarargs                        // the varargs at info
+	exVoid     expressionKind = iota // no value: an empty expression list
+	exNil                            // the literal nil
+	exTrue                           // the literal true
+	exFalse                          // the literal false
+	exConstant                       // the constant at index info
+	exNumber                         // the literal in number, not yet a constant so that it can be folded
+	exLocal                          // the local variable in register info
+	exUpvalue                        // the upvalue at index info
+	exGlobal                         // the global whose name is the constant at index info
+	exIndexed                        // a table field: the table is in register info, the key in register or constant aux
+	exJump                           // a comparison: the jump at index info is taken when it holds
+	// the result of the instruction at index info, whose target register is not chosen yet
+	exOpen
+	exRegister // the value in register info
+	exCall     // the results of the call instruction at index info
+	exVarargs  // the values of the opVarargs at index info
 )
 
-// expression is what the parser knows of an expression. whenTrue and whenFalse are jumps out of it, taken when a part
-// has decided the whole.
+// expression describes an expression that is being compiled. whenTrue and whenFalse list the unpatched jumps by which
+// `and` and `or` short-circuit out of it.
 type expression struct {
 	kind                expressionKind
 	info, aux           int
@@ -48,7 +49,7 @@ func (f *function) releaseExpression(e *expression) {
 	}
 }
 
-// setResults fixes how many values a call or varargs leaves, -1 for all.
+// setResults makes e, a call or `...`, yield n values, or all for -1.
 func (f *function) setResults(e *expression, n int) {
 	switch e.kind {
 	case exCall:
@@ -61,7 +62,7 @@ func (f *function) setResults(e *expression, n int) {
 	}
 }
 
-// setOneResult makes a call or varargs an ordinary value.
+// setOneResult truncates e, a call or `...`, to one value.
 func (f *function) setOneResult(e *expression) {
 	switch e.kind {
 	case exCall:
@@ -72,7 +73,7 @@ func (f *function) setOneResult(e *expression) {
 	}
 }
 
-// fetch emits what reads a variable, so that the expression is a value.
+// fetch emits the instruction that reads e if it is a variable, so that e becomes a value.
 func (f *function) fetch(e *expression) {
 	switch e.kind {
 	case exLocal:
@@ -94,12 +95,12 @@ func (f *function) fetch(e *expression) {
 	}
 }
 
-// isName tells whether an operand is a constant string.
+// isName reports whether operand is a string constant.
 func (f *function) isName(operand int) bool {
 	return operand >= constantBit && f.proto.constants[operand-constantBit].IsString()
 }
 
-// place puts the value into a register, jumps apart.
+// place puts e's value into register reg, ignoring e's pending jumps.
 func (f *function) place(e *expression, reg int) {
 	f.fetch(e)
 	switch e.kind {
@@ -118,7 +119,7 @@ func (f *function) place(e *expression, reg int) {
 			f.emit(encode(opMove, reg, e.info, 0))
 		}
 	default:
-		return // exVoid, exJump: nothing to place yet
+		return // exVoid and exJump have no value to place yet.
 	}
 	e.kind, e.info = exRegister, reg
 }
@@ -130,7 +131,7 @@ func truth(b bool) int {
 	return 0
 }
 
-// toRegister puts the value into a register, whichever way it came about.
+// toRegister puts e's value into register reg on every path, resolving e's pending jumps.
 func (f *function) toRegister(e *expression, reg int) {
 	f.place(e, reg)
 	if e.kind == exJump {
@@ -169,7 +170,7 @@ func (f *function) toAny(e *expression) int {
 		if !e.jumps() {
 			return e.info
 		}
-		if e.info >= f.active { // no local: the value may stay there
+		if e.info >= f.active { // The register holds no local variable, so the result may stay there.
 			f.toRegister(e, e.info)
 			return e.info
 		}
@@ -186,10 +187,10 @@ func (f *function) toValue(e *expression) {
 	}
 }
 
-// operandConstantsMax is the number of constants that an operand reaches; others go through a register.
+// operandConstantsMax is how many constants an operand can address. Later ones are loaded into a register first.
 const operandConstantsMax = 256
 
-// toOperand makes the value a register or a constant.
+// toOperand puts e into a register or the constant table, and returns the operand that names it.
 func (f *function) toOperand(e *expression) int {
 	f.toValue(e)
 	room := len(f.proto.constants) < operandConstantsMax
@@ -235,7 +236,7 @@ func (f *function) assign(to, e *expression) {
 	f.releaseExpression(e)
 }
 
-// method makes e:key into the function and its first argument, in two registers.
+// method compiles the lookup of e:key. It leaves the method and e, its first argument, in two consecutive registers.
 func (f *function) method(e, key *expression) {
 	f.toAny(e)
 	f.releaseExpression(e)
@@ -258,11 +259,11 @@ func (f *function) test(op opcode, a, b, c int) int {
 	return f.jump()
 }
 
-// jumpIf emits a jump that is taken when the value is what cond says.
+// jumpIf emits a jump that is taken if e's truth value equals cond, and returns it.
 func (f *function) jumpIf(e *expression, cond bool) int {
 	if e.kind == exOpen {
 		if i := f.proto.code[e.info]; i.op() == opNot {
-			last := len(f.proto.code) - 1 // drop the not and turn the test round
+			last := len(f.proto.code) - 1 // Drop the opNot and invert the test.
 			f.proto.code, f.proto.lines = f.proto.code[:last], f.proto.lines[:last]
 			return f.test(opTest, i.b(), 0, truth(!cond))
 		}
@@ -275,7 +276,7 @@ func (f *function) jumpIf(e *expression, cond bool) int {
 	return f.test(opTestSet, 0, e.info, truth(cond))
 }
 
-// goOnIf has the code that follows run only when the value is what cond says; other values jump away.
+// goOnIf emits a test that falls through if e's truth value equals cond, and jumps away otherwise.
 func (f *function) goOnIf(e *expression, cond bool) {
 	f.fetch(e)
 	jump := none
@@ -352,7 +353,7 @@ const (
 	orOr
 )
 
-// operators has the binding power of each operator to the left and to the right, unaryPower that of - # not.
+// operators holds the left and right precedence of each binary operator. unaryPower is that of the unary ones.
 var operators = [...]struct{ left, right uint8 }{
 	orAdd: {6, 6}, orSub: {6, 6}, orMul: {7, 7}, orDiv: {7, 7}, orMod: {7, 7}, orPow: {10, 9}, orConcat: {5, 4},
 	orNotEqual: {3, 3}, orEqual: {3, 3}, orLess: {3, 3}, orLessEq: {3, 3}, orGreater: {3, 3}, orGreaterEq: {3, 3},
@@ -415,7 +416,7 @@ func (f *function) left(o operator, e *expression) {
 	}
 }
 
-// binary makes a the result of an operator.
+// binary compiles the operator o on a and b, and leaves the result in a.
 func (f *function) binary(o operator, a, b *expression) {
 	switch o {
 	case orAnd:
@@ -429,7 +430,7 @@ func (f *function) binary(o operator, a, b *expression) {
 	case orConcat:
 		f.toValue(b)
 		if b.kind == exOpen && f.proto.code[b.info].op() == opConcat {
-			f.releaseExpression(a) // one instruction joins them all
+			f.releaseExpression(a) // Extend b's opConcat to cover a as well.
 			f.proto.code[b.info].setB(a.info)
 			a.kind, a.info = exOpen, b.info
 			return
@@ -466,7 +467,8 @@ func (f *function) arithmetic(op opcode, a, b *expression) {
 	a.set(exOpen, f.emit(encode(op, 0, left, right)))
 }
 
-// fold reckons with numbers at once, unless the result is left to the machine: divisions by zero and NaN.
+// fold evaluates op at compile time if both operands are number literals, and reports whether it did. Division by zero
+// and NaN results are left to run time.
 func fold(op opcode, a, b *expression) bool {
 	if !a.isNumeral() || !b.isNumeral() || op == opLen || op == opConcat {
 		return false
@@ -487,14 +489,14 @@ func (f *function) compare(op opcode, holds bool, a, b *expression) {
 	right := f.toOperand(b)
 	f.releaseExpression(b)
 	f.releaseExpression(a)
-	if !holds && op != opEqual { // a > b is b < a
+	if !holds && op != opEqual { // Compile a > b as b < a.
 		left, right = right, left
 		holds = true
 	}
 	a.kind, a.info = exJump, f.test(op, truth(holds), left, right)
 }
 
-// unary makes e the result of - # or not.
+// unary applies the unary operator t (-, # or not) to e.
 func (f *function) unary(t token, e *expression) {
 	var zero expression
 	zero.set(exNumber, 0)

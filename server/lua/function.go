@@ -6,21 +6,27 @@ import "unsafe"
 // returns their number.
 type GoFunction func(s *State) int
 
-// Function is a Lua function with its variables, or a Go function.
+// Function is a Lua closure or a Go function.
 type Function struct {
 	object
-	proto    *prototype // nil: native
+	// proto is the compiled code. It is nil for a Go function.
+	proto    *prototype
 	env      *Table
 	upvalues []*upvalue
 	native   GoFunction
-	unary    func(float64) float64 // what native does with one number, for the machine to call without a frame
+	// unary, if set, is equivalent to native for a single number argument. The interpreter calls it without a frame.
+	unary func(float64) float64
 }
 
-// upvalue is a local variable that closures share. While its function runs, it stands on the stack; then it moves here.
+// upvalue is a local variable that closures share. It is open while the variable is on the stack, and closed once its
+// scope has ended and the value has moved into own.
 type upvalue struct {
-	at    *Value // where it is: the stack or own
-	own   Value  // while it is on a stack: that thread, which it keeps alive
-	index int    // slot on the stack
+	// at points to the value: into the stack while open, and to own once closed.
+	at *Value
+	// own holds the value once closed. While open, it holds the stack's thread, to keep that alive.
+	own Value
+	// index is the variable's stack slot while open.
+	index int
 	next  *upvalue
 }
 
@@ -30,12 +36,12 @@ const (
 	stateBytes       = int(unsafe.Sizeof(State{}))
 	frameBytes       = int(unsafe.Sizeof(frame{}))
 	functionBytes    = int(unsafe.Sizeof(Function{}))
-	instructionBytes = int(unsafe.Sizeof(instruction(0))) + 4 // with its line
+	instructionBytes = int(unsafe.Sizeof(instruction(0))) + 4 // including its line number
 	userdataBytes    = int(unsafe.Sizeof(userdata{}))
 	upvalueBytes     = int(unsafe.Sizeof(upvalue{})) + 8
 )
 
-// userdata is an object without contents: all that newproxy makes.
+// userdata is the object that newproxy creates. It has only a metatable, and no contents.
 type userdata struct {
 	object
 	meta *Table
@@ -47,7 +53,7 @@ func (f *Function) Value() Value { return Value{p: unsafe.Pointer(f)} }
 // Environment is the table in which a function looks its globals up.
 func (f *Function) Environment() *Table { return f.env }
 
-// Native tells Go functions from those of Lua.
+// Native reports whether f is a Go function rather than a Lua function.
 func (f *Function) Native() bool { return f.proto == nil }
 
 func (s *State) value() Value { return Value{p: unsafe.Pointer(s)} }
@@ -60,8 +66,8 @@ func (s *State) NewBytes(b []byte) Value {
 	return s.heap.text(unsafe.String(unsafe.SliceData(b), len(b)))
 }
 
-// NewTable makes a table with room for array elements 1..n and for a number of other keys. The room decides the order
-// in which the table is walked: where Valkey's C code makes a table of a size, use that size.
+// NewTable makes a table with capacity for the keys 1..array and for fields other keys. The capacities affect iteration
+// order, so where Valkey's C code presizes a table, use the same sizes.
 func (s *State) NewTable(array, fields int) *Table {
 	h := s.heap
 	h.grow(int(unsafe.Sizeof(Table{})))
@@ -72,17 +78,19 @@ func (s *State) NewTable(array, fields int) *Table {
 	return t
 }
 
-// NewFunction makes a function of the host into a value.
+// NewFunction wraps a Go function as a Lua value.
 func (s *State) NewFunction(f GoFunction) Value {
 	s.heap.grow(functionBytes)
 	return (&Function{object: object{kind: KindFunction, hash: s.heap.id()}, native: f, env: s.globals}).Value()
 }
 
-// goClosure is a Go function with two values and a number. A collection could not see what a func literal captures.
+// goClosure is a Go function that captures two Lua values and an int. It replaces a func literal, whose captured values
+// the memory accounting could not see.
 type goClosure struct {
 	Function
-	list   [1]*upvalue
-	link   upvalue // own is the first value, and at points to the second
+	list [1]*upvalue
+	// link.own is the first value, link.at points to second, and link.index is the int.
+	link   upvalue
 	second Value
 }
 
@@ -95,13 +103,14 @@ func (s *State) newGoClosure(f GoFunction, first, second Value) Value {
 	return c.Value()
 }
 
-// captured gives the values and the number of the running goClosure.
+// captured returns the two values of the running goClosure, and a pointer to its int.
 func (s *State) captured() (first, second Value, number *int) {
 	u := s.frames[s.depth].fn.upvalues[0]
 	return u.own, *u.at, &u.index
 }
 
-// closure makes a Lua function. Its upvalues are still to be set. One or two lie in the function's own allocation.
+// closure allocates a Lua function, whose upvalues the caller must set. Up to two upvalue pointers share the function's
+// allocation.
 func (s *State) closure(p *prototype, env *Table) *Function {
 	n := len(p.upvalues)
 	s.heap.grow(functionBytes + n*upvalueBytes)
@@ -122,7 +131,7 @@ func (s *State) closure(p *prototype, env *Table) *Function {
 		c.upvalues = c.own[:]
 		return &c.Function
 	}
-	c := f // a copy, or f would be allocated in the cases above too
+	c := f // Without this copy, f would escape to the heap in the cases above too.
 	c.upvalues = make([]*upvalue, n)
 	return &c
 }

@@ -19,7 +19,7 @@ var seeds = []string{
 	"return '\\65\\n\\\n' .. \"\\'\" == [[\n]]", "while 1 do local a = function() return a end a() end",
 }
 
-// FuzzCompile has the compiler read anything: it ends with a function or a syntax error.
+// FuzzCompile feeds the compiler arbitrary input, which must yield a function or a syntax error.
 func FuzzCompile(f *testing.F) {
 	for _, s := range seeds {
 		f.Add(s)
@@ -32,8 +32,8 @@ func FuzzCompile(f *testing.F) {
 	})
 }
 
-// FuzzRun runs anything that compiles, with little time and memory. Whatever a script does, it ends as a script: with
-// results or an error, within its memory, and leaves a state that works.
+// FuzzRun runs anything that compiles, with little time and memory. Every script must end with results or a Lua error,
+// stay within its memory limit, and leave a state that works.
 func FuzzRun(f *testing.F) {
 	for _, s := range seeds {
 		f.Add(s)

@@ -16,8 +16,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "record the answers of a real Valkey (needs VALKEY=<folder>)")
 
-// preamble stands before each script, on its first line so that positions stay what they are. show writes values down
-// without hiding anything: numbers with all digits, tables in the order in which they are walked.
+// preamble is prepended to each script, on its first line so that line numbers are unchanged. Its function show formats
+// values in full: numbers with all digits, and tables in iteration order.
 const preamble = "local function show(...) local r = {} for i = 1, select('#', ...) do local v = select(i, ...) " +
 	"local t = type(v) if t == 'string' then r[i] = '\"' .. v .. '\"' " +
 	"elseif t == 'number' then r[i] = string.format('%.17g', v) " +
@@ -29,8 +29,8 @@ const preamble = "local function show(...) local r = {} for i = 1, select('#', .
 	"local function syntax(s) local f, e = loadstring(s) return e or type(f) end " +
 	"return show(pcall(function() "
 
-// golden is a script and what Valkey's Lua answers. In a file, each line of a script begins with "> ", and the answer
-// is the line behind it.
+// golden is a script with the answer of Valkey's Lua. In a testdata file, each line of a script begins with "> ", and
+// the answer is the line after it.
 type golden struct {
 	line           int
 	script, answer string
@@ -78,8 +78,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// portable drops the signs of NaNs unless the processor is that of the recording. The NaN that a calculation makes is
-// negative on amd64 and positive on arm64, in Valkey too.
+// portable drops the signs of NaNs, except on amd64, where the answers were recorded. The NaN that a calculation makes
+// is negative on amd64 and positive on arm64, in Valkey too.
 func portable(answer string) string {
 	if runtime.GOARCH == "amd64" {
 		return answer

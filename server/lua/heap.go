@@ -3,29 +3,43 @@ package lua
 import "unsafe"
 
 // heap counts the bytes that a state holds: strings, tables, functions, coroutines and their stacks. Go frees them
-// without telling. So what is allocated is added up, and a collection (collect.go) replaces the sum by the truth: when
-// it has doubled, when the host asks, and before a script is refused memory.
+// without telling. So allocations are added up, and a collection (collect.go) replaces the sum with the reachable size:
+// when the sum has doubled, when the host asks, and before a script is refused memory.
 type heap struct {
-	used      int              // live, and all that was allocated since
-	live      int              // bytes that the last collection found
-	work      int              // values that it visited
-	runs      int              // scripts and changes of the roots since then, each of which may have dropped something
-	collectAt int              // used at which to collect again
-	checkAt   int              // used at which to collect or to ask for room; never above collectAt
-	max       int              // the cap
-	hasRoom   func(n int) bool // see Options
-	epoch     uint16           // number of the last collection, which the objects that it reached carry as their mark
-	ids       uint32           // numbers given to objects
-	twins     uint64           // numbers given to equal strings
-	roots     func(keep func(Value))
-	main      *State
-	running   *State
-	noMemory  *str
-	names     [namesKept]*str       // short strings that are likely to be met again: names in sources and tables
-	letters   [1 + 256]*str         // the strings of one byte, and the empty one after them
-	recent    [1 << recentBits]*str // short strings that were made since the last collection
-	events    [eventCount]*str
-	kinds     [len(kindNames)]*str
+	// used is live plus all bytes allocated since the last collection.
+	used int
+	// live is the number of bytes that the last collection found reachable.
+	live int
+	// work is the number of values that the last collection visited, which estimates the cost of the next.
+	work int
+	// runs counts the scripts and RootsDropped calls since the last collection. Each may have left garbage.
+	runs int
+	// collectAt is the value of used that triggers the next collection.
+	collectAt int
+	// checkAt is the value of used that triggers the next call of check. It is never above collectAt.
+	checkAt int
+	// max is the memory limit in bytes.
+	max int
+	// hasRoom is Options.HasRoom.
+	hasRoom func(n int) bool
+	// epoch numbers the last collection. The objects that it reached have this value as their mark.
+	epoch uint16
+	// ids is the last number that id has given to an object.
+	ids uint32
+	// twins is the last twin number handed out; see equalBytes.
+	twins    uint64
+	roots    func(keep func(Value))
+	main     *State
+	running  *State
+	noMemory *str
+	// names caches short strings that are likely to recur, such as identifiers and table keys.
+	names [namesKept]*str
+	// letters caches the one-byte strings, followed by the empty string.
+	letters [1 + 256]*str
+	// recent caches short strings made since the last collection.
+	recent [1 << recentBits]*str
+	events [eventCount]*str
+	kinds  [len(kindNames)]*str
 }
 
 const (
@@ -33,13 +47,14 @@ const (
 	recentBits      = 9
 	recentBytesMax  = 32
 	nameBytesMax    = 40
-	collectBytesMin = 1 << 20   // no collection for less than this
-	checkBytes      = 256 << 10 // allocated between two questions to the process
-	cheapWork       = 20_000    // values that a collection may visit whenever someone asks for the count
-	workPerRun      = 16        // and how many more for each script that has run
+	collectBytesMin = 1 << 20   // collectBytesMin is the heap size below which growth triggers no collection.
+	checkBytes      = 256 << 10 // checkBytes is how many bytes may be allocated between two calls of hasRoom.
+	cheapWork       = 20_000    // cheapWork is the cost, in values visited, up to which Memory always runs a collection.
+	// workPerRun is added to that allowance for each script that has run since the last collection.
+	workPerRun = 16
 )
 
-// grow accounts for n bytes more, and raises "not enough memory" when they do not fit.
+// grow accounts for n more bytes, and raises "not enough memory" if they do not fit.
 func (h *heap) grow(n int) {
 	h.used += n
 	if h.used > h.checkAt {
@@ -47,8 +62,8 @@ func (h *heap) grow(n int) {
 	}
 }
 
-// check collects if that is due, and makes sure that the process has room for n bytes and for what follows them until
-// the next check.
+// check runs a collection if one is due. It also makes sure that the process can allocate n bytes, plus checkBytes for
+// the allocations until the next check.
 func (h *heap) check(n int) {
 	if h.used > h.collectAt {
 		h.collectFor(n)
@@ -81,7 +96,8 @@ func (h *heap) collectFor(n int) {
 	h.collectAt = min(max(2*h.used, collectBytesMin), h.max)
 }
 
-// nearly is the count for those who may ask in a loop: it collects only when there is much that is new.
+// nearly returns the approximate heap size, cheaply enough to be called in a loop. It collects only if the heap has
+// grown by more than an eighth.
 func (h *heap) nearly() int {
 	if h.used-h.live > h.live/8 {
 		h.collect()
@@ -89,7 +105,8 @@ func (h *heap) nearly() int {
 	return h.used
 }
 
-// step stands for a step of an incremental collector, of so many KiB. It collects when the steps have paid for that.
+// step emulates collectgarbage("step", size), where size is in KiB. It runs a full collection once the steps so far add
+// up to the cost of one.
 func (h *heap) step(size int) (collected bool) {
 	const runsPerKiB = 8
 	h.runs += (size + 1) * runsPerKiB
@@ -100,7 +117,7 @@ func (h *heap) step(size int) (collected bool) {
 	return true
 }
 
-// Memory is the number of bytes that the state holds. For a state with few values it is exact. For a large one it
+// Memory returns the number of bytes that the state holds. For a state with few values it is exact. For a large one it
 // includes recent garbage, so that asking costs no more than a share of the scripts' own work.
 func (s *State) Memory() int {
 	h := s.heap
@@ -115,11 +132,11 @@ func (s *State) Memory() int {
 // state's memory, and stay in weak tables.
 func (s *State) SetRoots(roots func(keep func(Value))) { s.heap.roots = roots }
 
-// RootsDropped says that values that may be large were dropped: the next Memory is exact.
+// RootsDropped tells the state that the host has dropped values that may be large, so that the next Memory is exact.
 func (s *State) RootsDropped() { s.heap.runs, s.heap.work = s.heap.runs+1, 0 }
 
-// Reserve raises "not enough memory" unless n bytes more would fit. A function that builds something large in Go
-// memory asks here first.
+// Reserve raises "not enough memory" unless n more bytes would fit. A Go function calls it before it builds something
+// large in Go memory.
 func (s *State) Reserve(n int) {
 	if h := s.heap; n < 0 || n > h.max-h.used {
 		h.collect()
@@ -140,15 +157,15 @@ func (s *State) hold(n int) {
 	f.held = n
 }
 
-// Scratch lends an empty buffer in which to build a string. Finish takes it back. While it is lent, a function that a
-// script calls back gets a new one.
+// Scratch lends an empty buffer in which to build a string. Finish takes it back. While it is lent, a nested call of
+// Scratch returns a new one.
 func (s *State) Scratch() []byte {
 	b := s.machine.scratch
 	s.machine.scratch = nil
 	return b[:0]
 }
 
-// space makes room for n bytes more in a buffer, within the memory that the state may have.
+// space returns b with capacity for n more bytes. It raises "not enough memory" if that exceeds the state's limit.
 func (s *State) space(b []byte, n int) []byte {
 	if cap(b)-len(b) < n {
 		return s.enlarge(b, len(b)+n)
@@ -156,7 +173,8 @@ func (s *State) space(b []byte, n int) []byte {
 	return b
 }
 
-// enlarge doubles a buffer. Near the cap it takes all that is left, so that there are never two buffers of that size.
+// enlarge returns a copy of b with about twice the capacity, and at least need. Near the memory limit it takes all that
+// is left at once, so that no further growth needs two buffers of that size.
 func (s *State) enlarge(b []byte, need int) []byte {
 	more := max(need-s.frames[s.depth].held, 0)
 	s.Reserve(more)
@@ -168,7 +186,7 @@ func (s *State) enlarge(b []byte, need int) []byte {
 	return append(make([]byte, 0, size), b...)
 }
 
-// Finish makes the string of what stands in a buffer that Scratch lent, and takes the buffer back.
+// Finish returns the contents of b, a buffer from Scratch, as a Lua string, and takes the buffer back.
 func (s *State) Finish(b []byte) Value {
 	s.hold(0)
 	v := s.NewBytes(b)
@@ -178,13 +196,14 @@ func (s *State) Finish(b []byte) Value {
 	return v
 }
 
-// id numbers an object. Its place in a table and its printed address come from it, so that both repeat.
+// id returns the number for a new object. The object's hash and printed address derive from it, so both are the same in
+// every run.
 func (h *heap) id() uint32 {
 	h.ids++
 	return h.ids
 }
 
-// text makes a string. A short one is looked for first: finding it is quicker than allocating it.
+// text returns a Lua string for t. Short strings are looked up in a cache first, which is faster than allocating.
 func (h *heap) text(t string) Value {
 	var at **str
 	switch n := len(t); {
@@ -205,7 +224,8 @@ func (h *heap) text(t string) Value {
 	return (*at).value()
 }
 
-// recentSlot picks a place in heap.recent by a few bytes of a text of two or more: a collision costs an allocation.
+// recentSlot returns the index in heap.recent for t, which has at least two bytes. It samples only a few bytes, since a
+// collision merely costs an allocation.
 func recentSlot(t string) uint32 {
 	n := len(t)
 	sample := uint32(t[0]) | uint32(t[n/2])<<8 | uint32(t[n-2])<<16 | uint32(t[n-1])<<24
@@ -234,8 +254,8 @@ func (h *heap) alloc(n int) *str {
 	return newStr(n)
 }
 
-// name makes a string that is likely to be there already. Names that are one object are found in tables by a look at
-// the address.
+// name returns a Lua string for an identifier or key, reusing a cached object if possible. Table lookups can then match
+// the key by address.
 func (h *heap) name(t string) *str {
 	if len(t) > nameBytesMax {
 		return h.text(t).str()
@@ -254,10 +274,11 @@ func (h *heap) equal(a, b *str) bool {
 	return a == b || a.n == b.n && h.equalBytes(a, b)
 }
 
-// equalBytes compares strings of one length. Long ones that are compared again and again would cost their length each
-// time: their hashes tell different ones apart, and equal ones get the same twin number.
+// equalBytes compares two strings of equal length. Comparing long strings repeatedly would cost their length each time,
+// so from the second time on, their hashes tell different ones apart. Long strings found equal get the same twin
+// number, which settles later comparisons at once.
 func (h *heap) equalBytes(a, b *str) bool {
-	if a.n < longStr { // texts mostly differ at their end
+	if a.n < longStr { // Strings usually differ at the end.
 		return a.n == 0 || a.text()[a.n-1] == b.text()[a.n-1] && a.text() == b.text()
 	}
 	if (a.flags|b.flags)&(flagCompared|flagHashed) == 0 {
@@ -275,7 +296,7 @@ func (h *heap) equalBytes(a, b *str) bool {
 	if a.text() != b.text() {
 		return false
 	}
-	twin := min(x-1, y-1) + 1 // the older number, where 0 is none
+	twin := min(x-1, y-1) + 1 // the lower nonzero number, or 0 if both are 0
 	if twin == 0 {
 		h.twins++
 		twin = h.twins

@@ -1,15 +1,15 @@
 package lua
 
-// instruction is an operation with its operands:
+// instruction is an opcode with its operands:
 //
-//	bits  0–7  operation
-//	      8–15 a: a register, mostly that of the result
-//	     16–31 b: a register, or a constant from constantBit on
-//	     32–47 c: as b
-//	     32–63 x: a signed number in place of c: a distance to jump, the index of a constant or function
+//	bits  0–7  opcode
+//	      8–15 a: a register, usually for the result
+//	     16–31 b: a register, or a constant if it is at least constantBit
+//	     32–47 c: like b
+//	     32–63 x: a signed number instead of c: a jump distance, or the index of a constant or function
 type instruction uint64
 
-// constantBit in an operand b or c means constant number b - constantBit.
+// constantBit marks an operand b or c as a constant, whose index is the operand minus constantBit.
 const constantBit = 256
 
 func encode(op opcode, a, b, c int) instruction {
@@ -26,7 +26,7 @@ func (i instruction) b() int     { return int(uint16(i >> 16)) }
 func (i instruction) c() int     { return int(uint16(i >> 32)) }
 func (i instruction) x() int     { return int(int32(i >> 32)) }
 
-// rb and rc are b and c where they can only be registers: as bytes, they need no check of bounds.
+// rb and rc return b and c for operands that can only be registers. As bytes, they need no bounds check.
 func (i instruction) rb() uint8 { return uint8(i >> 16) }
 func (i instruction) rc() uint8 { return uint8(i >> 32) }
 
@@ -41,20 +41,20 @@ type opcode uint8
 const (
 	opMove      opcode = iota // R[a] = R[b]
 	opConstant                // R[a] = K[x]
-	opBool                    // R[a] = b != 0; skip the next one if c
+	opBool                    // R[a] = b != 0; skip the next instruction if c != 0
 	opNil                     // R[a..b] = nil
 	opGetUp                   // R[a] = upvalue b
 	opSetUp                   // upvalue b = R[a]
 	opGetGlobal               // R[a] = globals[K[x]]
 	opSetGlobal               // globals[K[x]] = R[a]
-	opGetField                // R[a] = R[b][K[c]], a string
+	opGetField                // R[a] = R[b][K[c]], where K[c] is a string
 	opGetIndex                // R[a] = R[b][RK[c]]
-	opSetField                // R[a][K[b]] = RK[c], b a string
+	opSetField                // R[a][K[b]] = RK[c], where K[b] is a string
 	opSetIndex                // R[a][RK[b]] = RK[c]
 	opSelf                    // R[a+1] = R[b]; R[a] = R[b][RK[c]]
-	opTable                   // R[a] = {} with room for b in the array and c more
-	opSetList                 // R[a][x..] = R[a+1..a+b]; b 0: up to the top
-	opAdd                     // R[a] = RK[b] + RK[c]; the others alike
+	opTable                   // R[a] = {}, presized for b array elements and c other keys (see packSize)
+	opSetList                 // R[a][x..] = R[a+1..a+b]; if b is 0, up to the stack top
+	opAdd                     // R[a] = RK[b] + RK[c]; the next five opcodes are analogous
 	opSub
 	opMul
 	opDiv
@@ -64,51 +64,57 @@ const (
 	opNot      // R[a] = not R[b]
 	opLen      // R[a] = #R[b]
 	opConcat   // R[a] = R[b] .. … .. R[c]
-	opJump     // go on x further
-	opEqual    // if (RK[b] == RK[c]) ~= a, skip the next one, which is a jump
-	opLess     // the same with <
-	opLessEq   // the same with <=
-	opTest     // if R[a] is not as c says, skip the next one, which is a jump
-	opTestSet  // if R[b] is as c says, R[a] = R[b], else skip the next one, which is a jump
-	opCall     // R[a..] = R[a](R[a+1..a+b-1]), c-1 results; b or c 0: up to the top
+	opJump     // jump by x instructions
+	opEqual    // if (RK[b] == RK[c]) ~= a, skip the next instruction, which is a jump
+	opLess     // like opEqual, with <
+	opLessEq   // like opEqual, with <=
+	opTest     // if R[a]'s truth value is not c, skip the next instruction, which is a jump
+	opTestSet  // if R[b]'s truth value is c, R[a] = R[b]; else skip the jump that follows
+	opCall     // R[a..] = R[a](R[a+1..a+b-1]), c-1 results; b or c of 0: up to the stack top
 	opTailCall // return R[a](R[a+1..a+b-1])
-	opReturn   // return R[a..a+b-2]; b 0: up to the top
+	opReturn   // return R[a..a+b-2]; if b is 0, up to the stack top
 	opForPrep  // R[a] -= R[a+2], then jump x to the loop's end
 	opForLoop  // R[a] += R[a+2]; if it is within R[a+1]: R[a+3] = R[a], jump x
-	opForIn    // R[a+3..a+2+c] = R[a](R[a+1], R[a+2]); if R[a+3] is nil skip the next one, else R[a+2] = R[a+3]
+	opForIn    // R[a+3..a+2+c] = R[a](R[a+1], R[a+2]); if R[a+3] is nil skip a jump, else R[a+2] = R[a+3]
 	opClose    // close the upvalues at R[a] and above
-	opClosure  // R[a] = function x of this one
-	opVarargs  // R[a..a+b-2] = ...; b 0: all of them
+	opClosure  // R[a] = a closure of the nested function at index x
+	opVarargs  // R[a..a+b-2] = ...; if b is 0, all variadic arguments
 	opLine     // call the line hook
 )
 
-// prototype is a compiled function without its variables.
+// prototype is the compiled code of a function, which all its closures share.
 type prototype struct {
-	code       []instruction
-	constants  []Value
-	functions  []*prototype
-	lines      []int32 // of each instruction
-	locals     []localName
-	upvalues   []upvalueFrom
-	chunk      string // as messages show it
-	source     *str   // the whole name
-	line       int    // where it is defined, 0: the main function
+	code      []instruction
+	constants []Value
+	functions []*prototype
+	// lines holds the source line of each instruction.
+	lines    []int32
+	locals   []localName
+	upvalues []upvalueFrom
+	// chunk is the chunk name as error messages show it, possibly shortened.
+	chunk string
+	// source is the full chunk name.
+	source *str
+	// line is where the function is defined, or 0 for a chunk's main function.
+	line       int
 	parameters int
 	registers  int
 	varargs    bool
-	argTable   bool // it wants its extra arguments in a local named arg, as Lua 5.0 had it
-	mark       uint16
+	// argTable is set if the variadic arguments go into a local table named arg, as in Lua 5.0.
+	argTable bool
+	mark     uint16
 }
 
-// localName is a local variable and the instructions between which it is there.
+// localName is a local variable's name, and the range of instructions in which it is in scope.
 type localName struct {
 	name       *str
 	start, end int32
 }
 
-// upvalueFrom tells a closure where an upvalue comes from when it is made.
+// upvalueFrom says where a new closure finds one of its upvalues.
 type upvalueFrom struct {
-	name  *str
-	local bool // a register of the enclosing function; else one of its upvalues
+	name *str
+	// local is set if index is a register of the enclosing function, rather than one of its upvalues.
+	local bool
 	index uint8
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// token is a kind of word in the source. Below 256 it is the character itself.
+// token is the kind of a lexical token. A value below 256 is a single character that stands for itself.
 type token uint16
 
 const (
@@ -59,29 +59,36 @@ func (t token) String() string {
 	return string([]byte{byte(t)})
 }
 
-// word is a token with what it carries, and where it stands in the source.
+// word is one token of the source, with its value and its byte offsets.
 type word struct {
 	token
-	number     float64
-	text       *str // of a name or string
+	number float64
+	// text is the value of a name or string.
+	text       *str
 	start, end int
 }
 
-// lexer cuts the source into words, with one word of lookahead where the parser asks for it.
+// lexer splits the source into tokens (words), with one token of lookahead on request.
 type lexer struct {
-	heap     *heap
-	source   string
-	chunk    string // its name
-	at       int    // next byte
-	line     int    // line of the word that was read last
-	lastLine int    // line of the word that was consumed last
-	word     word   // the current word
+	heap   *heap
+	source string
+	// chunk is the chunk name, for error messages.
+	chunk string
+	// at is the offset of the next byte in source.
+	at int
+	// line is the line of the last token read.
+	line int
+	// lastLine is the line of the last token that the parser has consumed.
+	lastLine int
+	// word is the current token.
+	word     word
 	ahead    word
 	hasAhead bool
-	buffer   []byte // a string with escapes while it is read
+	// buffer collects a long string, or a string with escapes, while it is read.
+	buffer []byte
 }
 
-// next makes the next word the current one.
+// next advances to the next token.
 func (l *lexer) next() {
 	l.lastLine = l.line
 	if l.hasAhead {
@@ -97,20 +104,20 @@ func (l *lexer) lookahead() token {
 	return l.ahead.token
 }
 
-// fail raises a syntax error; near is the text that it points at, "" for none.
+// fail raises a syntax error. near is the source text to quote in the message, or "" for none.
 func (l *lexer) fail(text, near string) {
 	m := fmt.Sprintf("%s:%d: %s", shownChunk(l.chunk, syntaxChunkBytes), l.line, text)
 	if near != "" {
-		near, _, _ = strings.Cut(near, "\x00") // as C prints it
+		near, _, _ = strings.Cut(near, "\x00") // C would stop printing at a NUL.
 		m += " near '" + near + "'"
 	}
 	panic(&Error{Value: l.heap.text(m), Line: l.line})
 }
 
-// failHere raises a syntax error at the current word.
+// failHere raises a syntax error at the current token.
 func (l *lexer) failHere(text string) { l.fail(text, l.shown()) }
 
-// shown is the current word as it stands in the source, a string with its escapes resolved.
+// shown returns the current token's source text for error messages. A string's escapes are resolved.
 func (l *lexer) shown() string {
 	w := &l.word
 	switch w.token {
@@ -124,12 +131,12 @@ func (l *lexer) shown() string {
 		return l.source[w.start:w.start+fence] + w.text.text() + l.source[w.end-fence:w.end]
 	}
 	if w.token == 0 {
-		return "" // a NUL is no token to C
+		return "" // PUC takes token 0 for no token, and quotes nothing.
 	}
 	return w.token.String()
 }
 
-// peek is the byte n behind the current one, 0 at the end.
+// peek returns the byte n positions after the current one, or 0 past the end.
 func (l *lexer) peek(n int) byte {
 	if l.at+n < len(l.source) {
 		return l.source[l.at+n]
@@ -165,7 +172,7 @@ func (l *lexer) read(w *word) {
 	w.end = l.at
 }
 
-// skipBlanks steps over blanks and comments and counts lines.
+// skipBlanks skips whitespace and comments, and counts lines.
 func (l *lexer) skipBlanks() {
 	for l.at < len(l.source) {
 		switch c := l.source[l.at]; {
@@ -181,7 +188,7 @@ func (l *lexer) skipBlanks() {
 	}
 }
 
-// newline steps over a line's end: \n, \r or both in either order.
+// newline skips one line ending: \n, \r, or both in either order.
 func (l *lexer) newline() {
 	c := l.source[l.at]
 	l.at++
@@ -204,7 +211,7 @@ func (l *lexer) comment() {
 	}
 }
 
-// fence tells whether a long bracket such as [==[ or ]==] stands here, and its level.
+// fence reports whether a long bracket such as [==[ or ]==] starts here. level is its number of equals signs.
 func (l *lexer) fence(bracket byte) (level int, ok bool) {
 	for l.peek(1+level) == '=' {
 		level++
@@ -254,7 +261,7 @@ func (l *lexer) name(w *word) {
 	}
 }
 
-// keyword is the token of a reserved word, tokName for every other one.
+// keyword returns the token for t if it is a reserved word, or else tokName.
 func keyword(t string) token {
 	switch t {
 	case "and":
@@ -335,7 +342,7 @@ func (l *lexer) quoted(w *word, quote byte) {
 	w.token = tokString
 	l.at++
 	start := l.at
-	for l.at < len(l.source) { // most strings have no escape: they are taken as they stand
+	for l.at < len(l.source) { // Most strings have no escapes, and need no buffer.
 		switch l.source[l.at] {
 		case quote:
 			w.text = l.heap.name(l.source[start:l.at])
@@ -351,7 +358,7 @@ func (l *lexer) quoted(w *word, quote byte) {
 	l.fail("unfinished string", tokEOF.String())
 }
 
-// escaped reads on from the first escape of a string.
+// escaped reads the rest of a quoted string, from its first escape on.
 func (l *lexer) escaped(w *word, quote byte) {
 	for l.at < len(l.source) {
 		switch c := l.source[l.at]; c {
@@ -427,7 +434,7 @@ func (l *lexer) symbol(w *word, c byte) {
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' }
 func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
 
-// shownChunk is a chunk's name as messages show it: what fits into size bytes in C.
+// shownChunk formats a chunk name for messages, shortened as PUC does to fit a buffer of size bytes.
 func shownChunk(name string, size int) string {
 	name, _, _ = strings.Cut(name, "\x00")
 	if name != "" && name[0] == '=' {
@@ -452,7 +459,7 @@ func shownChunk(name string, size int) string {
 	return `[string "` + line + `"]`
 }
 
-// The room for a chunk's name in messages of the compiler and of running functions.
+// PUC's buffer sizes for a chunk name, in syntax errors and in runtime errors.
 const (
 	syntaxChunkBytes = 80
 	chunkBytes       = 60

@@ -9,10 +9,10 @@ import (
 	"valkey/server/lua"
 )
 
-// fuzzMemory is what a state may hold under fuzzing.
+// fuzzMemory is the memory limit of a state under fuzzing.
 const fuzzMemory = 64 << 20
 
-// bounded fails when a state holds far more than its input justifies.
+// bounded fails the test if the state holds far more memory than input bytes of input justify.
 func (c callee) bounded(t *testing.T, input int) {
 	if n := c.Memory(); n > 1<<20+500*input {
 		t.Fatalf("%d bytes of memory for %d of input", n, input)
@@ -94,7 +94,8 @@ func FuzzStruct(f *testing.F) {
 			args = append(args, x)
 		}
 		packed, err := c.call("struct.pack", args...)
-		if strings.Trim(format, "bBhHfdx<> ") != "" { // others cut integers, or take texts for sizes
+		// Other formats truncate integers or read sizes from the data, and do not round-trip.
+		if strings.Trim(format, "bBhHfdx<> ") != "" {
 			return
 		}
 		if err != nil {

@@ -21,7 +21,8 @@ func newCallee(memoryMax int) callee {
 	return callee{s}
 }
 
-// call calls a global function, or one of a library as in "string.rep". Texts and numbers become Lua's.
+// call calls a global function, or a library function such as "string.rep". It converts Go strings and numbers to Lua
+// values.
 func (c callee) call(name string, args ...any) ([]lua.Value, error) {
 	f := c.Globals().Value()
 	for part := range strings.SplitSeq(name, ".") {
@@ -42,7 +43,7 @@ func (c callee) call(name string, args ...any) ([]lua.Value, error) {
 	return slices.Clone(r), err
 }
 
-// same compares values by what they hold; numbers by the 14 digits that scripts see.
+// same compares a and b deeply. Numbers are compared by the 14 digits that scripts see.
 func same(a, b lua.Value) bool {
 	if a.Kind() != lua.KindTable || b.Kind() != lua.KindTable {
 		x, isText := a.AppendText(nil)
@@ -62,8 +63,8 @@ func same(a, b lua.Value) bool {
 	return n == 0
 }
 
-// repeatable tells values that a library must give back: without NaN, the negative zero, tables as keys, and nesting
-// beyond a depth.
+// repeatable reports whether v must survive encoding and decoding unchanged: it has no NaN, no negative zero, no tables
+// as keys, and no nesting beyond depth.
 func repeatable(v lua.Value, depth int) bool {
 	f := v.Float()
 	if v.IsNumber() {
@@ -142,7 +143,7 @@ func TestMemoryOfLibraries(t *testing.T) {
 	}
 }
 
-// TestNumbersBothWays compares with Go's own reading and writing of numbers.
+// TestNumbersBothWays checks the parsing and formatting of numbers against Go's.
 func TestNumbersBothWays(t *testing.T) {
 	c := newCallee(0)
 	r := rand.New(rand.NewPCG(1, 2))

@@ -1,10 +1,10 @@
 package lua
 
-// The limits of the language, which scripts can tell from outside, are those of Valkey's Lua.
+// Limits of the language. Scripts can observe them, so they equal those of Valkey's Lua.
 const (
-	callsMax       = 20_000 // functions within one another, the host among them
-	nestedMax      = 200    // Go functions, metamethods and coroutines within one another
-	syntaxDepthMax = 200    // blocks and expressions within one another
+	callsMax       = 20_000 // depth of nested calls, counting the host's frame
+	nestedMax      = 200    // depth of nested Go functions, metamethods and coroutines
+	syntaxDepthMax = 200    // depth of nested blocks and expressions
 	resultSlotsMax = 8_000  // values that a Go function may hold on the stack
 	localsMax      = 200    // local variables of a function
 	upvaluesMax    = 60     // variables of enclosing functions that a function uses
@@ -12,21 +12,22 @@ const (
 	metaChainMax   = 100    // steps along __index or __newindex
 )
 
-// MemoryMaxDefault is the cap of a state whose host sets none.
+// MemoryMaxDefault is the memory limit of a state whose Options.MemoryMax is 0.
 const MemoryMaxDefault = 1 << 30
 
-// Limits of our own, where Valkey's Lua would go on until the process has no memory.
+// Limits that Valkey's Lua does not have, and without which it runs until the process is out of memory.
 const (
-	hookEvery       = 100_000  // steps between two calls of the hook, unless the host says otherwise
-	sourceBytesKept = 16 << 10 // the compiler's slices are not kept after a longer source
+	hookEvery = 100_000 // hookEvery is the default number of steps between two calls of the hook.
+	// sourceBytesKept is the longest source after which the compiler's buffers are kept for reuse.
+	sourceBytesKept = 16 << 10
 	scratchBytesMin = 256
-	scratchBytesMax = 1 << 20 // a larger buffer for building strings is not kept
+	scratchBytesMax = 1 << 20 // scratchBytesMax is the largest string-building buffer that is kept for reuse.
 )
 
 // Limits of the libraries.
 const (
 	capturesMax     = 32     // captures of a pattern
-	patternDepthMax = 20_000 // quantifiers and captures of a pattern; with many more, Valkey's process has no stack left
-	packDepthMax    = 16     // tables within one another that cmsgpack writes; deeper ones are nil
-	integerBytesMax = 32     // bytes of an integer that struct packs, of which eight carry a value
+	patternDepthMax = 20_000 // quantifiers and captures in a pattern; many more would overflow Valkey's C stack
+	packDepthMax    = 16     // depth of nested tables that cmsgpack encodes; deeper ones become nil
+	integerBytesMax = 32     // size of an integer in struct.pack; only eight bytes carry the value
 )

@@ -6,7 +6,7 @@ import (
 	"valkey/internal/crmath"
 )
 
-// openMath registers in Valkey's order, which pairs(math) shows.
+// openMath registers the math library in the same order as Valkey, since pairs(math) reveals that order.
 func openMath(s *State) {
 	t := s.NewTable(0, len(mathFunctions))
 	for _, f := range mathFunctions {
@@ -71,8 +71,8 @@ func ofTwo(f func(x, y float64) float64) GoFunction {
 	}
 }
 
-// invalidNaN is what C makes of impossible calculations: the processor's own NaN, which prints as -nan on amd64 and as
-// nan on arm64.
+// invalidNaN returns the NaN that C yields for an invalid operation: the processor's default NaN, which prints as -nan
+// on amd64 and as nan on arm64.
 func invalidNaN() float64 {
 	infinity := math.Inf(1)
 	return difference(infinity, infinity)
@@ -83,7 +83,8 @@ func invalidNaN() float64 {
 //go:noinline
 func difference(x, y float64) float64 { return x - y }
 
-// partial gives a function C's NaNs: one that goes in comes out as it is, and undefined stands where f has no value.
+// partial wraps f to return the same NaNs as C: a NaN argument is returned unchanged, and any other NaN result becomes
+// undefined.
 func partial(f func(float64) float64, undefined float64) func(float64) float64 {
 	return func(x float64) float64 {
 		if r := f(x); r == r {
@@ -96,7 +97,8 @@ func partial(f func(float64) float64, undefined float64) func(float64) float64 {
 	}
 }
 
-// withNaN replaces a result that is NaN by the NaN that it came from, x before y.
+// withNaN returns r unless it is NaN. In that case it returns the NaN that C would: x or else y if that is NaN, or else
+// invalidNaN.
 func withNaN(r, x, y float64) float64 {
 	switch {
 	case r == r:
@@ -111,13 +113,13 @@ func withNaN(r, x, y float64) float64 {
 
 func power(x, y float64) float64 {
 	if x != x && math.Abs(crmath.Mod(y, 2)) == 1 {
-		return math.Abs(x) // C's odd powers drop the sign of a NaN
+		return math.Abs(x) // C's pow drops the sign of a NaN for an odd exponent.
 	}
 	return withNaN(crmath.Pow(x, y), x, y)
 }
 
-// modulo is the operator %. The conversion rounds the product, which the compiler could otherwise fuse with the
-// difference on some processors.
+// modulo is Lua's % operator. The float64 conversion rounds the product, which the compiler could otherwise fuse with
+// the subtraction on some processors.
 func modulo(x, y float64) float64 { return x - float64(math.Floor(x/y)*y) }
 
 func remainder(x, y float64) float64 { return withNaN(crmath.Mod(x, y), x, y) }
@@ -189,7 +191,7 @@ func mathRandom(s *State) int {
 		if low > high {
 			s.ArgError(2, "interval is empty")
 		}
-		size := int32(high - low + 1) // C's int, which may overflow
+		size := int32(high - low + 1) // This overflows like C's int.
 		s.Push(Number(math.Floor(r*float64(size)) + float64(low)))
 	default:
 		s.Errorf("wrong number of arguments")

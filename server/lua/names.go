@@ -2,15 +2,15 @@ package lua
 
 import "strconv"
 
-// Names of variables for messages and debuggers: what the compiler knew, found again from the instructions.
+// This file recovers variable names and source positions from compiled code, for error messages and the debugger.
 
-// line is where the function is.
+// line returns the source line that the frame's function is executing.
 func (f *frame) line() int {
-	return int(f.fn.proto.lines[max(f.pc, 1)-1]) // 0: a loop has just gone back to the start
+	return int(f.fn.proto.lines[max(f.pc, 1)-1]) // pc is 0 if a loop has just jumped back to the start.
 }
 
-// at finds the frame of a level: 0 is the running function, 1 its caller. A tail call has left a level without a
-// frame: nil, true.
+// at returns the frame at a stack level: 0 is the running function, 1 its caller. It returns nil and true for a level
+// whose frame a tail call has replaced, and false beyond the stack.
 func (s *State) at(level int) (f *frame, ok bool) {
 	i := s.depth
 	for ; level > 0 && i > 0; i-- {
@@ -28,8 +28,8 @@ func (s *State) at(level int) (f *frame, ok bool) {
 	return &s.frames[i], true
 }
 
-// Where is the position of a running function as a prefix of messages, "user_script:1: ", and "" for a Go function.
-// Levels count as in Level.
+// Where returns the position of the function at a stack level as a message prefix, such as "user_script:1: ", or "" for
+// a Go function. Levels count as in Level.
 func (s *State) Where(level int) string {
 	var room [messageBytes]byte
 	return string(s.appendWhere(room[:0], level))
@@ -44,14 +44,18 @@ func (s *State) appendWhere(b []byte, level int) []byte {
 	return append(strconv.AppendInt(b, int64(f.line()), 10), ": "...)
 }
 
-// Level describes a running function.
+// Level describes a function on the call stack.
 type Level struct {
-	Name   string // as its caller named it, "" when unknown
-	Source string // name of its chunk; "=[Go]" for a Go function, "=(tail call)" for one that left no trace
-	Line   int    // line that it is at, -1 when there is none
+	// Name is the name by which the function was called, or "" if that is unknown.
+	Name string
+	// Source is the chunk name. It is "=[Go]" for a Go function, and "=(tail call)" for one that a tail call replaced.
+	Source string
+	// Line is the line being executed, or -1 if there is none.
+	Line int
 }
 
-// Level tells of the function that runs now (0), of its caller (1), and so on; false at the end.
+// Level describes the function at stack level i: 0 is the running function, 1 its caller, and so on. It reports false
+// beyond the stack.
 func (s *State) Level(i int) (Level, bool) {
 	f, ok := s.at(i)
 	switch {
@@ -72,7 +76,8 @@ func (s *State) Level(i int) (Level, bool) {
 	return l, true
 }
 
-// Locals gives the local variables of a running function that are in scope, in the order of their declaration.
+// Locals calls each for every local variable in scope in the function at the given stack level, in order of
+// declaration.
 func (s *State) Locals(level int, each func(name string, v Value)) {
 	f, _ := s.at(level)
 	if f == nil || !f.lua() {
@@ -87,7 +92,8 @@ func (s *State) Locals(level int, each func(name string, v Value)) {
 	}
 }
 
-// LevelFunction is the function of a level, nil for a lost one; false at the end.
+// LevelFunction returns the function at a stack level, or nil if a tail call has replaced it. It reports false beyond
+// the stack.
 func (s *State) LevelFunction(level int) (*Function, bool) {
 	f, ok := s.at(level)
 	if f == nil {
@@ -96,7 +102,8 @@ func (s *State) LevelFunction(level int) (*Function, bool) {
 	return f.fn, true
 }
 
-// calledAs is the name by which the function of a frame was called, and what kind of variable that was.
+// calledAs returns the name by which the function in frames[depth] was called, and the kind of that name, such as
+// "global" or "method". Both are empty if unknown.
 func (s *State) calledAs(depth int) (name, kind string) {
 	f := &s.frames[depth]
 	if depth < 1 || f.lua() && f.tails > 0 || !s.frames[depth-1].lua() {
@@ -111,7 +118,7 @@ func (s *State) calledAs(depth int) (name, kind string) {
 	return "", ""
 }
 
-// localIn is the local variable that a register holds before instruction pc, or nil.
+// localIn returns the name of the local variable in register reg at instruction pc, or nil.
 func (p *prototype) localIn(reg, pc int) *str {
 	for i := range p.locals {
 		l := &p.locals[i]
@@ -128,7 +135,8 @@ func (p *prototype) localIn(reg, pc int) *str {
 	return nil
 }
 
-// nameOf tells which variable instruction pc finds in a register: a local, or what was loaded into it.
+// nameOf returns the name and kind of the variable in register reg at instruction pc: a local, or whatever was last
+// loaded into the register. Both are empty if unknown.
 func (p *prototype) nameOf(reg, pc int) (name, kind string) {
 	if l := p.localIn(reg, pc); l != nil {
 		return l.text(), "local"
@@ -161,8 +169,8 @@ func (p *prototype) constantName(operand int) string {
 	return "?"
 }
 
-// setter finds the last instruction before end that sets a register, along the straight way: jumps forward are
-// followed, unless they lead beyond end.
+// setter returns the index of the last instruction before end that writes register reg, or -1. It scans from the start,
+// and follows forward jumps unless they lead beyond end.
 func (p *prototype) setter(reg, end int) int {
 	last := -1
 	for pc := 0; pc < end; pc++ {

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// numberDigits is how many digits a number has as text.
+// numberDigits is the number of significant digits with which Lua formats a number.
 const numberDigits = 14
 
-// powersOfTen are those that a double holds exactly.
+// powersOfTen lists the powers of ten that a float64 holds exactly.
 var powersOfTen = [...]float64{
 	1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20,
 	1e21, 1e22,
@@ -29,7 +29,7 @@ func appendDigits(b []byte, f float64, precision int) []byte {
 	return strconv.AppendFloat(b, f, 'g', precision, 64)
 }
 
-// unusual is the text of an infinity or of NaN, whose sign C shows as well.
+// unusual formats an infinity or NaN as C does, which shows a NaN's sign too.
 func unusual(f float64) string {
 	t := "inf"
 	if math.IsNaN(f) {
@@ -41,8 +41,7 @@ func unusual(f float64) string {
 	return t
 }
 
-// parseNumber reads a text that is one number with blanks around it. What stands behind a zero byte does not count, as
-// C's strings end there.
+// parseNumber parses t, which must be one number with optional whitespace around it. As in C, a zero byte ends t.
 func parseNumber(t string) (float64, bool) {
 	f, n := scanNumber(t)
 	if n == 0 {
@@ -54,8 +53,8 @@ func parseNumber(t string) (float64, bool) {
 	return f, n == len(t) || t[n] == 0
 }
 
-// scanNumber reads the number at the beginning of a text as C's strtod does: blanks, a sign, and then decimal digits,
-// hexadecimal ones behind 0x, an infinity or NaN. n is the number of bytes that belong to it, 0 when there is none.
+// scanNumber parses the number at the start of t as C's strtod does: whitespace, a sign, and then decimal digits, hex
+// digits after 0x, an infinity or NaN. n is the number of bytes consumed, or 0 if there is no number.
 func scanNumber(t string) (f float64, n int) {
 	for n < len(t) && isSpace(t[n]) {
 		n++
@@ -101,13 +100,14 @@ func scanMagnitude(t string) (f float64, n int) {
 	}
 	end := skipExponent(t, n, 'e')
 	if end == n && digits <= 15 {
-		return float64(value) / powersOfTen[behindPoint], n // both exact, so the quotient is rounded once
+		return float64(value) / powersOfTen[behindPoint], n // Both are exact, so the quotient is correctly rounded.
 	}
-	f, _ = strconv.ParseFloat(t[:end], 64) // beyond the range it is infinite or zero, as it should be
+	f, _ = strconv.ParseFloat(t[:end], 64) // On a range error f is infinite or zero, as in C.
 	return f, end
 }
 
-// scanHex reads hexadecimal digits with a point and a binary exponent. Without a digit there is only the zero of "0x".
+// scanHex parses a hexadecimal number with an optional point and binary exponent. If no digit follows "0x", it consumes
+// only the 0.
 func scanHex(t string) (f float64, n int) {
 	digits, point := 0, false
 	for n = 2; n < len(t); n++ {
@@ -131,7 +131,7 @@ func scanHex(t string) (f float64, n int) {
 	return f, end
 }
 
-// skipExponent is the end of an exponent that begins at n, or n when there is none.
+// skipExponent returns the end of the exponent that begins at t[n] with the letter mark, or n if there is none.
 func skipExponent(t string, n int, mark byte) int {
 	i := n
 	if i == len(t) || t[i]|0x20 != mark {
@@ -150,7 +150,7 @@ func skipExponent(t string, n int, mark byte) int {
 	return i
 }
 
-// scanWord reads inf, infinity, nan and nan(letters) in any case.
+// scanWord parses inf, infinity, nan and nan(letters), ignoring case.
 func scanWord(t string) (f float64, n int) {
 	begins := func(word string) bool { return len(t) >= len(word) && strings.EqualFold(t[:len(word)], word) }
 	switch {
@@ -161,7 +161,7 @@ func scanWord(t string) (f float64, n int) {
 	case !begins("nan"):
 		return 0, 0
 	}
-	const quietNaN = 0x7ff8 << 48 // Go's own has another bit set, which cmsgpack would show
+	const quietNaN = 0x7ff8 << 48 // math.NaN has an extra bit set, which cmsgpack would show.
 	f, n = math.Float64frombits(quietNaN), 3
 	if n < len(t) && t[n] == '(' {
 		i := n + 1
@@ -175,7 +175,7 @@ func scanWord(t string) (f float64, n int) {
 	return f, n
 }
 
-// toUnsigned cuts a number to 64 bits without a sign as C does on amd64.
+// toUnsigned converts f to a uint64 as C does on amd64, also if f is out of range.
 func toUnsigned(f float64) uint64 {
 	if f >= 1<<63 {
 		return uint64(toInteger(f-1<<63)) ^ 1<<63
@@ -183,7 +183,7 @@ func toUnsigned(f float64) uint64 {
 	return uint64(toInteger(f))
 }
 
-// The classes of characters are those of C's own locale.
+// These character classes are those of the "C" locale.
 
 func isSpace(c byte) bool { return c == ' ' || c >= '\t' && c <= '\r' }
 func isUpper(c byte) bool { return c-'A' <= 'Z'-'A' }

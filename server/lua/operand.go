@@ -1,6 +1,7 @@
 package lua
 
-// expressions reads a list; all but the last value are in registers of their own.
+// expressions parses an expression list and returns its length. The last expression is left in e, and the others in
+// consecutive registers.
 func (p *parser) expressions(e *expression) int {
 	n := 1
 	p.expression(e)
@@ -14,7 +15,8 @@ func (p *parser) expressions(e *expression) int {
 
 func (p *parser) expression(e *expression) { p.binding(e, 0) }
 
-// binding reads operators that bind more tightly than power, and gives the operator that ended it.
+// binding parses an expression whose operators have a precedence above power. It returns the first operator that it did
+// not consume.
 func (p *parser) binding(e *expression, power uint8) operator {
 	p.enter()
 	if t := p.word.token; t == tokNot || t == '-' || t == '#' {
@@ -70,7 +72,7 @@ func (p *parser) simple(e *expression) {
 	p.next()
 }
 
-// primary reads a variable or parentheses and all that hangs on it: fields, indexes, calls.
+// primary parses a name or a parenthesized expression, with all the fields, indexes and calls that follow it.
 func (p *parser) primary(e *expression) {
 	f := p.f
 	switch p.word.token {
@@ -131,7 +133,7 @@ func (p *parser) index(key *expression) {
 	p.expect(']')
 }
 
-// arguments reads those of a call whose function stands in register e.
+// arguments parses the arguments of a call, and emits the call. The function is in e's register.
 func (p *parser) arguments(e *expression) {
 	f, line := p.f, p.line
 	var args expression
@@ -157,7 +159,7 @@ func (p *parser) arguments(e *expression) {
 	default:
 		p.failHere("function arguments expected")
 	}
-	base, count := e.info, 0 // 0: up to the top
+	base, count := e.info, 0 // A count of 0 means up to the stack top.
 	if args.kind != exCall && args.kind != exVarargs {
 		if args.kind != exVoid {
 			f.toNext(&args)
@@ -166,10 +168,10 @@ func (p *parser) arguments(e *expression) {
 	}
 	e.set(exCall, f.emit(encode(opCall, base, count, 2)))
 	f.fixLine(line)
-	f.free = base + 1 // the call takes its registers and leaves one value
+	f.free = base + 1 // The call frees its argument registers, and leaves one result.
 }
 
-// body reads parameters and block of a function.
+// body parses a function's parameters and block, and leaves the closure in e.
 func (p *parser) body(e *expression, method bool, line int) {
 	p.open(line)
 	p.expect('(')
@@ -207,21 +209,24 @@ func (p *parser) parameters() {
 	p.startLocals(len(f.declared) - f.active)
 	f.proto.parameters = f.active
 	if f.proto.varargs {
-		f.proto.parameters-- // arg is a local, not a parameter
+		f.proto.parameters-- // The implicit arg table is a local, not a parameter.
 	}
 	f.reserve(f.active)
 }
 
-// listBatch is how many elements of a constructor gather in registers before they are stored.
+// listBatch is how many array elements of a table constructor are collected in registers before they are stored.
 const listBatch = 50
 
-// constructor is a table constructor while it is read.
+// constructor is the parser's state for a table constructor.
 type constructor struct {
-	at      int // register of the table
-	item    expression
-	array   int // elements so far
-	fields  int
-	pending int // elements in registers
+	// at is the register that holds the table.
+	at   int
+	item expression
+	// array counts the array elements so far.
+	array  int
+	fields int
+	// pending counts the array elements that have not been stored in the table yet.
+	pending int
 }
 
 func (p *parser) table(e *expression) {
@@ -274,7 +279,7 @@ func (p *parser) pair(c *constructor) {
 	f.free = free
 }
 
-// endItem puts the element that was read last into a register, and a full batch into the table.
+// endItem moves the last array element into a register, and stores the batch in the table if it is full.
 func (p *parser) endItem(c *constructor) {
 	if c.item.kind == exVoid {
 		return
@@ -292,7 +297,7 @@ func (p *parser) endItems(c *constructor) {
 	case c.item.kind == exCall || c.item.kind == exVarargs:
 		p.f.setResults(&c.item, -1)
 		p.storeItems(c, 0)
-		c.array-- // nobody knows how many there will be
+		c.array-- // The last item's count is unknown, so the size hint leaves it out.
 	default:
 		if c.item.kind != exVoid {
 			p.f.toNext(&c.item)
@@ -309,8 +314,8 @@ func (p *parser) storeItems(c *constructor, count int) {
 	c.pending = 0
 }
 
-// packSize writes a size in 4 bits of mantissa and a shift, rounded up just as PUC rounds it: the room that a table
-// begins with shows in its order and in the length of one with holes.
+// packSize encodes a table size as a 4-bit mantissa and a shift. It rounds up exactly as PUC does, because a table's
+// initial capacity affects its iteration order, and its length if it has holes.
 func packSize(n int) int {
 	shift := 0
 	for ; n >= 16; n = (n + 1) >> 1 {

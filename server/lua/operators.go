@@ -1,6 +1,6 @@
 package lua
 
-// calculate is an operator on two numbers.
+// calculate applies the arithmetic opcode op to a and b.
 func calculate(op opcode, a, b float64) float64 {
 	switch op {
 	case opAdd:
@@ -19,7 +19,8 @@ func calculate(op opcode, a, b float64) float64 {
 	return -a
 }
 
-// arithmetic is an operator on values that are not both numbers: strings that read as numbers, or a metamethod.
+// arithmetic evaluates instruction i for operands that are not both numbers. It converts numeric strings, or calls a
+// metamethod.
 func (s *State) arithmetic(i instruction) (Value, *Error) {
 	a, b := s.operand(i.b()), s.operand(i.c())
 	if i.op() == opMinus {
@@ -77,7 +78,7 @@ func (s *State) equal(a, b Value) bool {
 	return !h.IsNil() && s.Call1(h, a, b).Truthy()
 }
 
-// sameHandler is a handler that both values agree on.
+// sameHandler returns the metamethod for e if a and b have the same one, or else nil.
 func (s *State) sameHandler(a, b Value, e event) Value {
 	h := s.handler(a, e)
 	if h.IsNil() || !h.Same(s.handler(b, e)) {
@@ -103,7 +104,7 @@ func (s *State) less(a, b Value) bool {
 	return false
 }
 
-// lessEq is a <= b, which may be not b < a where a metatable has no __le.
+// lessEq is a <= b. Without an __le metamethod, it falls back to not (b < a).
 func (s *State) lessEq(a, b Value) bool {
 	if a.Kind() == b.Kind() {
 		switch a.Kind() {
@@ -123,8 +124,8 @@ func (s *State) lessEq(a, b Value) bool {
 	return false
 }
 
-// concat joins registers from..to of the running function, from the right: as many strings and numbers at once as
-// there are.
+// concat concatenates the registers from..to of the running function. It works from the right, and joins each run of
+// strings and numbers in one step.
 func (s *State) concat(from, to int) Value {
 	r := s.registers()
 	for {
@@ -157,7 +158,8 @@ func (s *State) registers() []Value {
 	return s.stack[f.base : int(f.base)+f.fn.proto.registers]
 }
 
-// textSize is the length of a string, or more than that of a number's text.
+// textSize returns the length of a string, or an upper bound for the length of a number's text. It reports false for
+// other kinds.
 func textSize(v Value) (int, bool) {
 	switch v.Kind() {
 	case KindString:
@@ -170,10 +172,10 @@ func textSize(v Value) (int, bool) {
 
 const numberBytesMax = 32
 
-// join makes one string of strings and numbers, of size bytes or less.
+// join concatenates v, which holds only strings and numbers. size is the sum of their textSize.
 func (s *State) join(v []Value, size int) Value {
 	var buffer [4 * numberBytesMax]byte
-	digits := buffer[:0] // of the numbers in their order, each behind its length
+	digits := buffer[:0] // the text of each number in order, prefixed by a length byte
 	for i := range v {
 		if v[i].IsNumber() {
 			from := len(digits)
@@ -205,7 +207,8 @@ func (s *State) join(v []Value, size int) Value {
 	return t.value()
 }
 
-// concatWith joins two values of which one is neither string nor number.
+// concatWith concatenates a and b by the __concat metamethod, as at least one is neither a string nor a number. reg is
+// a's register, for error messages.
 func (s *State) concatWith(a, b Value, reg int) Value {
 	h := s.handler(a, eventConcat)
 	if h.IsNil() {

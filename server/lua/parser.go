@@ -5,23 +5,30 @@ import (
 	"slices"
 )
 
-// parser reads statements and has their functions emitted as it goes: there is no syntax tree.
+// parser parses statements and emits their code in the same pass, without a syntax tree.
 type parser struct {
 	lexer
 	state *State
-	name  *str // of the chunk
-	f     *function
-	spare *function // ended ones, linked by outer
-	shown string    // the chunk's name as its running functions show it
-	depth int       // statements and expressions within one another, and what they are compiled in
-	debug bool      // with an opLine before each statement
+	// name is the chunk name.
+	name *str
+	f    *function
+	// spare is a free list of finished functions, linked by outer, whose slices are reused.
+	spare *function
+	// shown is the chunk name as runtime errors show it.
+	shown string
+	// depth is the nesting of blocks and expressions. As in PUC, it starts at the nesting of the calls around the
+	// compiler.
+	depth int
+	// debug makes the parser emit an opLine before each statement.
+	debug bool
 }
 
 // block is a scope. breaks are the jumps out of a loop.
 type block struct {
-	outer    *block
-	breaks   int
-	active   int // local variables outside
+	outer  *block
+	breaks int
+	// active is the number of locals in scope outside the block.
+	active   int
 	captured bool
 	loop     bool
 }
@@ -29,7 +36,7 @@ type block struct {
 // compile makes the main function of a chunk. Syntax errors are raised.
 func (s *State) compile(name *str, source string, debug bool) *prototype {
 	p := s.machine.parser
-	s.machine.parser = nil // an error drops it
+	s.machine.parser = nil // The parser is put back only on success.
 	if p == nil || len(source) > sourceBytesKept {
 		p = &parser{}
 	}
@@ -54,7 +61,7 @@ func (s *State) compile(name *str, source string, debug bool) *prototype {
 	return proto
 }
 
-// open begins a function inside the current one. Its slices are those of a function that was compiled before.
+// open begins a function nested in the current one. It reuses the slices of a finished function if there is one.
 func (p *parser) open(line int) {
 	f := p.spare
 	if f == nil {
@@ -72,7 +79,7 @@ func (p *parser) open(line int) {
 	p.f = f
 }
 
-// close ends the function and gives what it has become, cut to size.
+// close ends the current function, and returns its prototype with right-sized copies of the slices.
 func (p *parser) close() *prototype {
 	f, was := p.f, p.f.proto
 	p.endLocals(0)
@@ -93,10 +100,10 @@ func (p *parser) close() *prototype {
 	return &done
 }
 
-// charge counts what has been compiled so far, which no collection can reach yet.
+// charge counts n bytes of compiler output against the memory limit, since no collection can reach that output yet.
 func (p *parser) charge(n int) { p.state.hold(p.state.frames[p.state.depth].held + n) }
 
-// Words.
+// Tokens.
 
 func (p *parser) accept(t token) bool {
 	if p.word.token == t {
@@ -124,7 +131,8 @@ func (p *parser) expectName() *str {
 	return t
 }
 
-// expectEnd wants the word that closes what began on an earlier line.
+// expectEnd consumes t, which closes the opener on the given line. If t is missing, the error names that line, unless
+// it is the current one.
 func (p *parser) expectEnd(t, opener token, line int) {
 	if p.accept(t) {
 		return
@@ -144,7 +152,7 @@ func (p *parser) enter() {
 
 func (p *parser) leave() { p.depth-- }
 
-// limit raises that a function has too many of something.
+// limit raises a syntax error if n, the function's number of what, exceeds max.
 func (f *function) limit(n, max int, what string) {
 	if n <= max {
 		return
@@ -158,7 +166,7 @@ func (f *function) limit(n, max int, what string) {
 
 // Variables.
 
-// declare adds a local variable, which is there from start on.
+// declare adds a local variable, which comes into scope with startLocals.
 func (p *parser) declare(name *str) {
 	f := p.f
 	f.limit(len(f.declared)+1, localsMax, "local variables")
@@ -166,7 +174,7 @@ func (p *parser) declare(name *str) {
 	f.proto.locals = append(f.proto.locals, localName{name: name})
 }
 
-// hidden declares a variable of the machine's own, under a name that no script can say.
+// hidden declares an internal local variable, under a name that is no valid identifier.
 func (p *parser) hidden(name string) { p.declare(p.heap.name(name)) }
 
 func (p *parser) startLocals(n int) {
@@ -186,7 +194,7 @@ func (p *parser) endLocals(to int) {
 	f.declared = f.declared[:to]
 }
 
-// variable finds what a name means: a local, an upvalue, or a global.
+// variable parses a name, and resolves it to a local, an upvalue or a global.
 func (p *parser) variable(e *expression) {
 	name := p.expectName()
 	if !p.f.resolve(name, e, true) {
@@ -194,7 +202,8 @@ func (p *parser) variable(e *expression) {
 	}
 }
 
-// resolve is false for a global.
+// resolve sets e to the local or upvalue called name, and reports false if name is a global. own is false when an
+// enclosing function is searched, whose local is then captured.
 func (f *function) resolve(name *str, e *expression, own bool) bool {
 	if f == nil {
 		return false
@@ -215,7 +224,7 @@ func (f *function) resolve(name *str, e *expression, own bool) bool {
 	return true
 }
 
-// capture marks the block of a local: its end must part the variable from the register.
+// capture marks the block that declares local, so that the local's upvalue is closed when the block ends.
 func (f *function) capture(local int) {
 	b := f.block
 	for b != nil && b.active > local {

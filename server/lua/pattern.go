@@ -4,25 +4,28 @@ import (
 	"strings"
 )
 
-// matcher matches one pattern against one subject by backtracking, as PUC's Lua does. The pattern ends before its
-// first zero byte, and a byte behind the end of either text reads as zero: error texts and edge cases hang on that.
+// matcher matches one pattern against one subject string by backtracking, as PUC's Lua does. The pattern ends at its
+// first zero byte, and reading past the end of either string yields zero. Error messages and edge cases depend on that.
 type matcher struct {
 	state    *State
 	src, pat string
-	steps    int // taken since the host's hook has heard of any
-	level    int // captures in use
+	// steps counts the work that has not been passed to State.Spend yet.
+	steps int
+	// level is the number of captures in use.
+	level    int
 	captures [capturesMax]capture
 }
 
-// capture is a part of the subject. Its length may be one of two marks.
+// capture is a captured substring of the subject. length may also be captureOpen or capturePosition.
 type capture struct{ at, length int }
 
 const (
-	captureOpen     = -1 // its end is not reached yet
-	capturePosition = -2 // () gives a place, not a text
+	captureOpen     = -1 // The capture's closing parenthesis has not been matched yet.
+	capturePosition = -2 // The capture is (), which yields a position rather than a string.
 )
 
-// init readies a matcher for a pattern. What quantifiers and captures there are bounds how deep match can call itself.
+// init prepares m for matching pat against src. It rejects a pattern with too many quantifiers and captures, since
+// their number bounds the recursion depth of match.
 func (m *matcher) init(s *State, src, pat string) {
 	m.state = s
 	m.src = src
@@ -41,9 +44,9 @@ func (m *matcher) init(s *State, src, pat string) {
 	}
 }
 
-// cString is a text up to its first zero byte.
+// cString returns t up to its first zero byte.
 func cString(t string) string {
-	for i := range len(t) { // mostly a few bytes, for which IndexByte is slower
+	for i := range len(t) { // t is usually a few bytes, for which IndexByte is slower.
 		if t[i] == 0 {
 			return t[:i]
 		}
@@ -85,13 +88,13 @@ func (m *matcher) report() {
 	m.steps = 0
 }
 
-// from matches at one place of the subject and returns the end of the match, or -1.
+// from tries a match that starts at offset at of the subject, and returns its end, or -1.
 func (m *matcher) from(at int) int {
 	m.level = 0
 	return m.match(at, 0)
 }
 
-// search finds the first match from a place on, or only at that place; end is -1 when there is no match.
+// search finds the first match at or after offset at, or only at that offset if anchored. end is -1 if there is none.
 func (m *matcher) search(at int, anchored bool) (start, end int) {
 	if end = m.from(at); end >= 0 || anchored {
 		return at, end
@@ -108,8 +111,8 @@ func (m *matcher) search(at int, anchored bool) (start, end int) {
 	return at, end
 }
 
-// firstItem finds the character, class or set that every match begins with; end is 0 when the pattern has no such item.
-// A match has been tried before, so the item is well-formed.
+// firstItem returns the bounds in the pattern of the character, class or set that every match begins with. end is 0 if
+// there is no such item. A match has been tried before, so the item is well-formed.
 func (m *matcher) firstItem() (p, end int) {
 	for byteAt(m.pat, p) == '(' {
 		p++
@@ -125,7 +128,8 @@ func (m *matcher) firstItem() (p, end int) {
 	return p, end
 }
 
-// span skips the characters that belong to the item from p to end, or those that do not.
+// span skips the subject's characters from at on that match the item pat[p:end], or that do not if belong is false. It
+// returns the offset where it stopped.
 func (m *matcher) span(at, p, end int, belong bool) int {
 	src, i := m.src, at
 	switch x := m.pat[p]; {
@@ -154,7 +158,8 @@ func (m *matcher) span(at, p, end int, belong bool) int {
 	return i
 }
 
-// match matches the pattern from p on against the subject from at on. It calls itself where it may have to come back.
+// match matches pat[p:] against src[at:], and returns the end of the match, or -1. It recurses wherever it may have to
+// backtrack.
 func (m *matcher) match(at, p int) int {
 	for {
 		m.spend(1)
@@ -215,8 +220,8 @@ func (m *matcher) match(at, p int) int {
 
 func isSpecial(letter byte) bool { return letter == 'b' || letter == 'f' || isDigit(letter) }
 
-// special matches %b, %f and %1 to %9, whose letter stands at p. It returns where to continue in the subject (-1:
-// nowhere) and in the pattern.
+// special matches %b, %f or %1 to %9, where pat[p] follows the %. It returns where to continue in the subject (-1 for
+// no match) and in the pattern.
 func (m *matcher) special(at, p int) (next, q int) {
 	switch m.pat[p] {
 	case 'b':
@@ -227,7 +232,7 @@ func (m *matcher) special(at, p int) (next, q int) {
 	return m.again(at, m.pat[p]), p + 1
 }
 
-// again matches the text of a capture once more. That of a position is nowhere.
+// again matches a back-reference, %1 to %9. A reference to a position capture never matches.
 func (m *matcher) again(at int, digit byte) int {
 	c := m.captures[m.closedCapture(digit)]
 	if c.length == capturePosition || !strings.HasPrefix(m.src[at:], m.src[c.at:c.at+c.length]) {
@@ -236,7 +241,7 @@ func (m *matcher) again(at int, digit byte) int {
 	return at + c.length
 }
 
-// balance matches %bxy: x up to the y that belongs to it.
+// balance matches %bxy: an x and everything up to its balancing y.
 func (m *matcher) balance(at, p int) int {
 	if p+1 >= len(m.pat) {
 		m.state.Errorf("unbalanced pattern")
@@ -260,7 +265,7 @@ func (m *matcher) balance(at, p int) int {
 	return -1
 }
 
-// frontier matches %f[set]: the place where a character outside of the set is followed by one inside.
+// frontier matches %f[set]: the position between a character outside the set and one inside it.
 func (m *matcher) frontier(at, p int) (next, q int) {
 	if byteAt(m.pat, p) != '[' {
 		m.state.Errorf("missing '[' after '%%f' in pattern")
@@ -272,7 +277,7 @@ func (m *matcher) frontier(at, p int) (next, q int) {
 	return at, end
 }
 
-// classEnd is the end of the single character, class or set that begins at p.
+// classEnd returns the end of the single character, class or set that begins at pat[p].
 func (m *matcher) classEnd(p int) int {
 	switch c := m.pat[p]; c {
 	case '%':
@@ -298,7 +303,7 @@ func (m *matcher) classEnd(p int) int {
 	return p + 1
 }
 
-// single tells whether the character at a place belongs to what stands in the pattern from p to end.
+// single reports whether src[at] matches the item pat[p:end].
 func (m *matcher) single(at, p, end int) bool {
 	if at >= len(m.src) {
 		return false
@@ -316,10 +321,10 @@ func (m *matcher) single(at, p, end int) bool {
 	}
 }
 
-// inSet tells whether a character belongs to the set from the bracket at p to the one at end.
+// inSet reports whether c belongs to the set between the brackets at pat[p] and pat[end].
 func (m *matcher) inSet(c byte, p, end int) bool {
 	in := true
-	m.steps += (end - p) >> 3 // a long set costs as much as many characters
+	m.steps += (end - p) >> 3 // Scanning a long set counts as several steps.
 	p++
 	if m.pat[p] == '^' {
 		in = false
@@ -343,8 +348,8 @@ func (m *matcher) inSet(c byte, p, end int) bool {
 	return !in
 }
 
-// inClass tells whether a character belongs to %a, %d and so on. A capital letter means all others, and what is no
-// class means itself.
+// inClass reports whether c belongs to a class such as %a or %d. An upper-case letter names the complement, and a
+// character that names no class matches only itself.
 func inClass(c, class byte) bool {
 	if mask := classMasks[class]; mask != 0 {
 		return classesOf[c]&mask != 0
@@ -352,7 +357,7 @@ func inClass(c, class byte) bool {
 	return c == class
 }
 
-// classMasks has a bit for each letter that names a class, and classesOf those bits for each character.
+// classMasks maps each class letter to a bit, and classesOf maps each character to the bits of its classes.
 var classMasks, classesOf = func() (masks, of [256]uint32) {
 	for i, class := range []byte("acdlpsuwxzACDLPSUWXZ") {
 		masks[class] = 1 << i
@@ -365,7 +370,7 @@ var classMasks, classesOf = func() (masks, of [256]uint32) {
 	return masks, of
 }()
 
-// belongs defines the classes.
+// belongs reports whether c is in the class with the given lower-case letter.
 func belongs(c, class byte) (in bool) {
 	switch class {
 	case 'a':
@@ -392,7 +397,7 @@ func belongs(c, class byte) (in bool) {
 	return in
 }
 
-// longest matches as many characters as it can, and fewer while the rest of the pattern does not match.
+// longest matches the item pat[p:end] greedily, for * and +, and backtracks until the rest of the pattern matches.
 func (m *matcher) longest(at, p, end int) int {
 	i := m.span(at, p, end, true)
 	if end+1 == len(m.pat) {
@@ -406,7 +411,7 @@ func (m *matcher) longest(at, p, end int) int {
 	return -1
 }
 
-// shortest matches as few characters as it can.
+// shortest matches the item pat[p:end] as few times as possible, for the quantifier -.
 func (m *matcher) shortest(at, p, end int) int {
 	for {
 		if r := m.match(at, end+1); r >= 0 {
@@ -448,7 +453,8 @@ func (m *matcher) closeCapture(at, p int) int {
 	return end
 }
 
-// closedCapture is the index of the capture that a digit of the pattern names.
+// closedCapture returns the index of the capture that a back-reference's digit names. It raises an error unless that
+// capture is closed.
 func (m *matcher) closedCapture(digit byte) int {
 	i := int(digit) - '1'
 	if i < 0 || i >= m.level || m.captures[i].length == captureOpen {
@@ -457,7 +463,7 @@ func (m *matcher) closedCapture(digit byte) int {
 	return i
 }
 
-// value is capture i of the match from at to end. A pattern without captures has one, the whole match.
+// value returns capture i of the match src[at:end]. If the pattern has no captures, capture 0 is the whole match.
 func (m *matcher) value(i, at, end int) Value {
 	if i >= m.level {
 		if i != 0 {
@@ -476,7 +482,7 @@ func (m *matcher) value(i, at, end int) Value {
 	}
 }
 
-// push pushes all captures, and returns how many. Whole says whether a pattern without any has the whole match as one.
+// push pushes all captures, and returns how many. If there are none and whole is set, it pushes the whole match.
 func (m *matcher) push(at, end int, whole bool) int {
 	n := m.level
 	if n == 0 && whole {

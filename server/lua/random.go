@@ -1,21 +1,22 @@
 package lua
 
-// Random is the sequence of drand48, which Valkey uses in place of C's rand. The zero value is where a process begins.
+// Random is the drand48 generator, which Valkey uses instead of C's rand. The zero value is the state of an unseeded
+// process.
 type Random struct {
-	state  uint64 // 48 bits
+	state  uint64 // only the lower 48 bits are used
 	seeded bool
 }
 
 const (
-	randomStart = 0x1234ABCD330E // of a process that has set no seed
-	randomLow   = 0x330E         // the lower 16 bits after a seed
+	randomStart = 0x1234ABCD330E // the state before any Seed
+	randomLow   = 0x330E         // the state's lower 16 bits after Seed
 	randomMax   = 1<<31 - 1
 )
 
-// Seed begins the sequence of a seed.
+// Seed restarts the sequence from seed.
 func (r *Random) Seed(seed int32) { r.state, r.seeded = uint64(uint32(seed))<<16|randomLow, true }
 
-// next is the next number, 31 bits of it.
+// next advances the state, and returns its upper 31 bits.
 func (r *Random) next() uint32 {
 	if !r.seeded {
 		r.state, r.seeded = randomStart, true

@@ -4,10 +4,14 @@ import "time"
 
 // Options are what a state needs from its host.
 type Options struct {
-	MemoryMax int                  // bytes that strings, tables and functions may take; 0: 1 GiB
-	HasRoom   func(n int) bool     // whether the process can allocate n bytes more; nil: always
-	Random    *Random              // the sequence behind math.random; nil: one of its own
-	Clock     func() time.Duration // processor time behind os.clock; nil: always 0
+	// MemoryMax limits the bytes that strings, tables and functions may take. 0 means 1 GiB.
+	MemoryMax int
+	// HasRoom reports whether the process can allocate n more bytes. nil means always.
+	HasRoom func(n int) bool
+	// Random is the generator for math.random. With nil, the state has a private one.
+	Random *Random
+	// Clock returns the processor time for os.clock. With nil, that is always 0.
+	Clock func() time.Duration
 }
 
 // State is a thread of Lua: the main one, which New makes, or a coroutine.
@@ -17,31 +21,42 @@ type State struct {
 	machine *machine
 	globals *Table
 	stack   []Value
-	room    int // slots of the stack that may be used; stackSlack more are behind them
-	top     int // behind the last argument or result
-	base    int // first argument of the running Go function
-	args    int // number of its arguments
-	frames  []frame
-	depth   int      // the running one
-	open    *upvalue // variables of running functions that closures share, from the top of the stack down
+	// room is the number of stack slots that may be used. At least stackSlack more follow them.
+	room int
+	// top is the stack index after the last argument or result.
+	top int
+	// base is the stack index of the running Go function's first argument.
+	base int
+	// args is the running Go function's number of arguments.
+	args   int
+	frames []frame
+	// depth is the index in frames of the running function.
+	depth int
+	// open is the list of open upvalues, from the top of the stack down.
+	open    *upvalue
 	routine routine
 }
 
 // machine is what all threads of a state share, apart from the heap.
 type machine struct {
-	steps      int // left before the hook is called
-	hookEvery  int
-	hook       func() error
-	lineHook   func(line int)
-	nested     int // Go functions, metamethods and coroutines within one another
+	// steps is the number of steps left until the hook is called.
+	steps     int
+	hookEvery int
+	hook      func() error
+	lineHook  func(line int)
+	// nested is the depth of nested Go functions, metamethods and coroutines; see nestedMax.
+	nested     int
 	stringMeta *Table
-	next       *Function // what pairs and ipairs return, known to the machine
-	inext      *Function
-	random     *Random
-	clock      func() time.Duration
-	scratch    []byte
-	thrown     *Error  // on its way up: see Throw
-	parser     *parser // for the next source
+	// next and inext are the iterators that pairs and ipairs return, which iterate recognizes for its fast path.
+	next    *Function
+	inext   *Function
+	random  *Random
+	clock   func() time.Duration
+	scratch []byte
+	// thrown is the error that is being propagated without a panic; see Throw.
+	thrown *Error
+	// parser is kept for reuse by the next compilation, or is nil.
+	parser *parser
 }
 
 // New makes a state without any globals.
@@ -86,18 +101,18 @@ func (s *State) Globals() *Table { return s.globals }
 // SetGlobals makes another table the environment of functions that are loaded from now on.
 func (s *State) SetGlobals(t *Table) { s.globals = t }
 
-// SetStringMetatable gives all strings a metatable: how ("x"):rep(3) finds its function.
+// SetStringMetatable sets the metatable of all strings, through which ("x"):rep(3) finds its method.
 func (s *State) SetStringMetatable(t *Table) { s.machine.stringMeta = t }
 
 // StringMetatable is the metatable of all strings.
 func (s *State) StringMetatable() *Table { return s.machine.stringMeta }
 
-// Load compiles a chunk. A name that begins with @ is shown as it is in messages; any other one is taken for the
+// Load compiles a chunk. Messages show a name that begins with @ without that prefix; any other name is taken for the
 // source itself, and shown as [string "…"]. The error is an *Error whose Value is the message.
 func (s *State) Load(name, source string) (*Function, error) { return s.load(name, source, false) }
 
-// LoadDebug compiles a chunk that calls the line hook (SetLineHook) at each of its statements. Others never do, and
-// run at full speed.
+// LoadDebug is like Load, but the chunk calls the line hook (SetLineHook) at each of its statements. Chunks from Load
+// never do, and run at full speed.
 func (s *State) LoadDebug(name, source string) (*Function, error) { return s.load(name, source, true) }
 
 func (s *State) load(name, source string, debug bool) (f *Function, err error) {
@@ -119,9 +134,9 @@ func (s *State) Protect(f func()) (err error) {
 	return nil
 }
 
-// SetHook has f called about every n steps (0: 100,000): a backward jump or a call of a function is one, and Spend
-// adds more. f may leave the script standing for a while. An error that it returns ends the script: no pcall catches
-// it, and Run returns it in Error.Cause. Without f there is no hook.
+// SetHook makes the interpreter call f about every n steps (100,000 if n is 0). A backward jump or a function call is
+// one step, and Spend adds more. f may suspend the script for a while. An error from f ends the script: no pcall
+// catches it, and Run returns it in Error.Cause. A nil f removes the hook.
 func (s *State) SetHook(n int, f func() error) {
 	m := s.machine
 	if n == 0 {
@@ -132,7 +147,8 @@ func (s *State) SetHook(n int, f func() error) {
 	m.hook = f
 }
 
-// Spend counts steps of work that a Go function does by itself: a loop that a script can make long.
+// Spend counts steps of work toward the next call of the hook. A Go function calls it in loops that a script can make
+// long.
 func (s *State) Spend(steps int) {
 	s.machine.steps -= steps
 	if s.machine.steps < 0 {
@@ -153,6 +169,6 @@ func (s *State) callHook() {
 	}
 }
 
-// SetLineHook has f called before each statement of functions that LoadDebug made, unless it stands on the line of the
-// one before.
+// SetLineHook makes functions from LoadDebug call f before each statement, unless that is on the same line as the
+// previous one.
 func (s *State) SetLineHook(f func(line int)) { s.machine.lineHook = f }

@@ -17,7 +17,7 @@ func newState(o lua.Options) *lua.State {
 	return s
 }
 
-// run runs a script and shows its results, or its error.
+// run runs source, and returns its results or its error as text.
 func run(t *testing.T, s *lua.State, source string) string {
 	t.Helper()
 	f, err := s.Load("@user_script", source)
@@ -35,7 +35,7 @@ func run(t *testing.T, s *lua.State, source string) string {
 	return strings.Join(out, " ")
 }
 
-// TestLimits stands at the edge of each limit that scripts can tell from outside. The numbers are Valkey's.
+// TestLimits tests the boundary of each limit that scripts can observe. The numbers are Valkey's.
 func TestLimits(t *testing.T) {
 	for _, tt := range []struct{ name, source, want string }{
 		{
@@ -91,8 +91,8 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestFramesMove calls deeply from every place where an instruction may call a metamethod, so that stack and frames are
-// moved there, and has the function go on.
+// TestFramesMove recurses deeply from every instruction that can call a metamethod, so that the stack and frames are
+// reallocated there. The calling function must then continue correctly.
 func TestFramesMove(t *testing.T) {
 	const deep = "local function f(n) if n == 0 then return 1 end return f(n - 1) + 0 end local m = {} " +
 		"for _, e in ipairs {'index', 'newindex', 'add', 'concat', 'lt', 'le', 'unm', 'call'} do " +
@@ -108,7 +108,8 @@ func TestFramesMove(t *testing.T) {
 	}
 }
 
-// TestMemoryCap has scripts ask for more than there may be: they get an error, may catch it, and leave nothing behind.
+// TestMemoryCap runs scripts that exceed the memory limit. They must get an error that they can catch, and leak
+// nothing.
 func TestMemoryCap(t *testing.T) {
 	const limit = 8 << 20
 	for _, source := range []string{
@@ -150,7 +151,7 @@ func TestMemoryFallsWhatIsDropped(t *testing.T) {
 	}
 }
 
-// TestHookEndsScript kills scripts that do all to live on.
+// TestHookEndsScript checks that the hook can kill scripts that try everything to keep running.
 func TestHookEndsScript(t *testing.T) {
 	killed := errors.New("killed")
 	for _, source := range []string{
@@ -182,7 +183,7 @@ func TestHookEndsScript(t *testing.T) {
 		}
 		_, err = s.Run(f)
 		if strings.Contains(source, "in pairs do") {
-			continue // an error of its own
+			continue // This script fails with an error of its own.
 		}
 		e := (*lua.Error)(nil)
 		if !errors.Is(err, killed) || !errors.As(err, &e) || e.Line != 1 || e.Source != "@user_script" {
@@ -215,7 +216,7 @@ func TestReadOnly(t *testing.T) {
 	}
 }
 
-// TestDebugger steps through a script as LDB does.
+// TestDebugger steps through a script as Valkey's Lua debugger (LDB) does.
 func TestDebugger(t *testing.T) {
 	s := newState(lua.Options{})
 	var steps []string

@@ -1,6 +1,6 @@
 package lua
 
-// statements reads up to the end of a block.
+// statements parses statements up to the end of a block.
 func (p *parser) statements() {
 	p.enter()
 	for last := false; !last && !p.blockEnds(); {
@@ -30,7 +30,7 @@ func (p *parser) block() {
 	p.leaveBlock()
 }
 
-// statement tells whether it must be the last one of its block.
+// statement parses one statement, and reports whether it must be the last of its block, as return and break must.
 func (p *parser) statement() bool {
 	line := p.line
 	switch p.word.token {
@@ -98,7 +98,7 @@ func (p *parser) ifStatement(line int) {
 	p.expectEnd(tokEnd, tokIf, line)
 }
 
-// thenBlock reads a condition with its block and gives the jumps taken when it does not hold.
+// thenBlock parses a condition and its block, and returns the jumps that are taken if the condition is false.
 func (p *parser) thenBlock() int {
 	p.next()
 	skip := p.condition()
@@ -131,12 +131,12 @@ func (p *parser) repeatStatement(line int) {
 	p.next()
 	p.statements()
 	p.expectEnd(tokUntil, tokRepeat, line)
-	exit := p.condition() // sees the locals of the block
+	exit := p.condition() // The condition can use the block's locals.
 	if !scope.captured {
 		p.leaveBlock()
 		f.patchTo(exit, start)
 	} else {
-		p.breakStatement() // the variables must be closed on both ways
+		p.breakStatement() // Upvalues must be closed both when the loop exits and when it repeats.
 		f.patchHere(exit)
 		p.leaveBlock()
 		f.patchTo(f.jump(), start)
@@ -216,11 +216,12 @@ func (p *parser) forIn(name *str) {
 	line := p.line
 	var e expression
 	p.adjust(3, p.expressions(&e), &e)
-	p.f.need(3) // to call the generator
+	p.f.need(3) // Calling the iterator needs three more registers.
 	p.loopBody(base, line, names, false)
 }
 
-// loopBody reads the block of a for and emits what drives it. The machine's three variables are in place.
+// loopBody parses the block of a for loop, and emits the loop instructions. The three hidden control variables are
+// already in the registers from base on.
 func (p *parser) loopBody(base, line, names int, counted bool) {
 	f := p.f
 	p.startLocals(3)
@@ -271,10 +272,11 @@ func (p *parser) localFunction() {
 	var v, body expression
 	v.set(exLocal, f.free)
 	f.reserve(1)
-	p.startLocals(1) // so that it can call itself
+	p.startLocals(1) // The name is in scope in the body, so that the function can call itself.
 	p.body(&body, false, p.line)
 	f.assign(&v, &body)
-	f.proto.locals[f.declared[f.active-1]].start = int32(f.here()) // debug: there only once it is made
+	// For the debugger, the local exists only once the closure is created.
+	f.proto.locals[f.declared[f.active-1]].start = int32(f.here())
 }
 
 func (p *parser) localStatement() {
@@ -296,7 +298,8 @@ func (p *parser) localStatement() {
 	p.startLocals(names)
 }
 
-// adjust brings the number of values, the last of which is in e, to that of their variables.
+// adjust pads a list of values with nil, or with more results of a final call, to fill the variables. e is the last
+// value.
 func (p *parser) adjust(variables, values int, e *expression) {
 	f, extra := p.f, variables-values
 	if e.kind == exCall || e.kind == exVarargs {
@@ -352,13 +355,13 @@ func (p *parser) expressionStatement() {
 	var t target
 	p.primary(&t.e)
 	if t.e.kind == exCall {
-		p.f.proto.code[t.e.info].setC(1) // no results
+		p.f.proto.code[t.e.info].setC(1) // A call statement keeps no results.
 		return
 	}
 	p.assignment(&t, 1)
 }
 
-// assignment reads the other variables, then the values, and stores from the last to the first.
+// assignment parses the targets after t, the nth, and then the values. It assigns from the last target to the first.
 func (p *parser) assignment(t *target, n int) {
 	if t.e.kind < exLocal || t.e.kind > exIndexed {
 		p.failHere("syntax error")
@@ -389,7 +392,8 @@ func (p *parser) assignment(t *target, n int) {
 	p.f.assign(&t.e, &e)
 }
 
-// keepApart copies a local that an earlier target uses as its table or key and that this assignment changes.
+// keepApart copies local, which the assignment changes, to a spare register if an earlier target uses it as table or
+// key. That target then sees the old value.
 func (p *parser) keepApart(t *target, local *expression) {
 	f := p.f
 	extra := p.f.free

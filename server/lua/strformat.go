@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// directive is one item of a format: % with its flags, width, precision and verb.
+// directive is one conversion specification of string.format: % with its flags, width, precision and verb.
 type directive struct {
 	minus, plus, space, alt, zero bool
 
@@ -15,7 +15,7 @@ type directive struct {
 	verb             byte
 }
 
-// directiveBytesMax is the most that a directive writes, but for a long string.
+// directiveBytesMax is the most bytes that a directive writes, except for a long string argument.
 const directiveBytesMax = 512
 
 // formatString is string.format.
@@ -46,7 +46,8 @@ func formatString(s *State) int {
 	return 1
 }
 
-// scanDirective reads what stands behind a %. Of width and precision two digits count each.
+// scanDirective parses the directive in t, which starts after the %, and returns its length. Width and precision may
+// have two digits each.
 func (s *State) scanDirective(t string) (d directive, n int) {
 	for ; ; n++ {
 		switch byteAt(t, n) {
@@ -89,7 +90,7 @@ func (s *State) scanDirective(t string) (d directive, n int) {
 	return d, min(n+1, len(t))
 }
 
-// appendArg appends an argument as a directive wants it.
+// appendArg appends argument number arg, formatted as d says.
 func (s *State) appendArg(b []byte, d *directive, arg int) []byte {
 	switch d.verb {
 	case 'd', 'i':
@@ -112,7 +113,7 @@ func (s *State) appendArg(b []byte, d *directive, arg int) []byte {
 	case 's':
 		t := s.ArgString(arg)
 		if d.precision < 0 && len(t) >= 100 {
-			return append(s.space(b, len(t)), t...) // longer than PUC formats: it is taken as it is
+			return append(s.space(b, len(t)), t...) // PUC appends a string this long without formatting it.
 		}
 		t = cString(t)
 		if d.precision >= 0 {
@@ -139,7 +140,7 @@ func (d *directive) sign(negative bool) string {
 	return ""
 }
 
-// pad appends a sign and a text, filled up to the width.
+// pad appends sign and text, padded to d.width.
 func pad[T string | []byte](d *directive, b []byte, sign string, text T) []byte {
 	fill := d.width - len(sign) - len(text)
 	if fill <= 0 || d.minus {
@@ -184,7 +185,7 @@ func (d *directive) integer(b []byte, sign string, u uint64, base int) []byte {
 	return pad(d, b, sign, t)
 }
 
-// character appends one byte. A zero byte ends the text there, as it is C that fills it up.
+// character appends c for %c. A zero byte ends the padded text, as in PUC, which formats it as a C string.
 func (d *directive) character(b []byte, c byte) []byte {
 	d.zero = false
 	if c != 0 {
@@ -229,9 +230,9 @@ func (d *directive) float(b []byte, f float64) []byte {
 	return pad(d, b, sign, t)
 }
 
-// appendGeneral appends a number as %#g does, which keeps zeros at the end and the point.
+// appendGeneral appends f as C's %#g does, which keeps trailing zeros and the decimal point.
 func appendGeneral(t []byte, f float64, verb byte, precision int) []byte {
-	t = strconv.AppendFloat(t, f, verb-2, precision-1, 64) // e for g, E for G
+	t = strconv.AppendFloat(t, f, verb-2, precision-1, 64) // verb-2 turns g into e, and G into E.
 	mark := bytes.IndexByte(t, verb-2)
 	exponent, _ := strconv.Atoi(string(t[mark+1:]))
 	if exponent >= -4 && exponent < precision {
@@ -240,7 +241,7 @@ func appendGeneral(t []byte, f float64, verb byte, precision int) []byte {
 	return withPoint(t)
 }
 
-// withPoint puts a point behind the digits of a number that has none.
+// withPoint inserts a decimal point after the leading digits of t, unless t has one.
 func withPoint(t []byte) []byte {
 	if bytes.IndexByte(t, '.') >= 0 {
 		return t
@@ -255,7 +256,7 @@ func withPoint(t []byte) []byte {
 	return t
 }
 
-// appendQuoted appends a text as a literal that Lua reads back.
+// appendQuoted appends t for %q, as a string literal that Lua can read back.
 func (s *State) appendQuoted(b []byte, t string) []byte {
 	b = append(s.space(b, len(t)+2), '"')
 	for i := range len(t) {

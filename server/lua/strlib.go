@@ -28,20 +28,20 @@ func openString(s *State) {
 	s.SetStringMetatable(meta)
 }
 
-// appendText is Value.AppendText within the memory that the state may have.
+// appendText is like Value.AppendText, but respects the state's memory limit.
 func (s *State) appendText(b []byte, v Value) ([]byte, bool) {
 	size, _ := textSize(v)
 	return v.AppendText(s.space(b, size))
 }
 
-// slots raises when the running function would hold more than n values more on the stack than PUC lets it.
+// slots raises a stack overflow if n more values would exceed PUC's limit on a C function's stack slots.
 func (s *State) slots(n int, why string) {
 	if s.top-s.base+n > resultSlotsMax {
 		s.Errorf("stack overflow (%s)", why)
 	}
 }
 
-// position turns a place that counts from the end when it is negative into one that counts from the beginning.
+// position converts a 1-based string index, which counts from the end if negative, to one that counts from the start.
 func position(i, length int) int {
 	if i < 0 {
 		i += length + 1
@@ -94,7 +94,7 @@ func stringChar(s *State) int {
 	return 1
 }
 
-// stringDump gives the head of a compiled chunk and no more: nothing loads compiled chunks.
+// stringDump is string.dump. It returns only a bytecode header, since nothing here loads compiled chunks.
 func stringDump(s *State) int {
 	f := s.Arg(1).Function()
 	if f == nil {
@@ -109,7 +109,7 @@ func stringDump(s *State) int {
 
 func stringRepeat(s *State) int {
 	t, n := s.ArgString(1), max(s.ArgInt(2), 0)
-	r := s.heap.alloc(len(t) * n) // a text times 2^31 does not overflow
+	r := s.heap.alloc(len(t) * n) // n is below 2^31, so the product cannot overflow.
 	b := r.bytes()
 	for done := copy(b, t); done < len(b); done *= 2 {
 		copy(b[done:], b[:done])
@@ -130,7 +130,7 @@ func stringLower(s *State) int { return s.inCase('A') }
 
 func stringUpper(s *State) int { return s.inCase('a') }
 
-// inCase changes the case of the 26 letters from first on.
+// inCase flips the case of the letters in argument 1 that have the same case as first, which is 'A' or 'a'.
 func (s *State) inCase(first byte) int {
 	t := s.ArgString(1)
 	b := s.space(s.Scratch(), len(t))[:len(t)]
@@ -149,7 +149,8 @@ func stringFind(s *State) int { return s.search(true) }
 
 func stringMatch(s *State) int { return s.search(false) }
 
-// search is string.find, which gives the place and then the captures, and string.match.
+// search is string.find if find is set, and otherwise string.match. Only find returns the match's position before the
+// captures.
 func (s *State) search(find bool) int {
 	src, pat := s.ArgString(1), s.ArgString(2)
 	at := 0
@@ -185,7 +186,7 @@ func (s *State) search(find bool) int {
 	return 2 + m.push(at, end, false)
 }
 
-// stringMatches is string.gmatch: a function that gives the next match each time.
+// stringMatches is string.gmatch, which returns an iterator over the matches.
 func stringMatches(s *State) int {
 	s.ArgString(1)
 	s.ArgString(2)
@@ -206,7 +207,7 @@ func nextMatch(s *State) int {
 		*at = len(src) + 1
 		return 0
 	}
-	*at = max(end, from+1) // past an empty match
+	*at = max(end, from+1) // Advance even after an empty match.
 	return m.push(from, end, true)
 }
 
@@ -235,8 +236,8 @@ func stringReplace(s *State) int {
 		}
 		n++
 		b = m.replace(append(s.space(b, start-copied), src[copied:start]...), by, start, end)
-		copied, at = end, max(end, start+1)
-		if anchored { // past an empty match
+		copied, at = end, max(end, start+1) // Advance even after an empty match.
+		if anchored {
 			break
 		}
 	}
@@ -245,7 +246,7 @@ func stringReplace(s *State) int {
 	return 2
 }
 
-// replace appends what takes the place of a match.
+// replace appends gsub's replacement for the match src[at:end], which comes from by: a string, table or function.
 func (m *matcher) replace(b []byte, by Value, at, end int) []byte {
 	s := m.state
 	var v Value
@@ -272,7 +273,7 @@ func (m *matcher) replace(b []byte, by Value, at, end int) []byte {
 	return b
 }
 
-// expand appends a text with its captures: %1 to %9, and %0 for the whole match.
+// expand appends the replacement string by, with %1 to %9 replaced by the captures, and %0 by the whole match.
 func (m *matcher) expand(b []byte, by Value, at, end int) []byte {
 	s := m.state
 	if by.IsNumber() {

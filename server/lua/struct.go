@@ -14,18 +14,22 @@ func openStruct(s *State) {
 	s.Globals().SetText("struct", t.Value())
 }
 
-// layout walks through a format of struct: letters with sizes, and the signs that set byte order and alignment.
+// layout iterates over a format string of the struct library: type letters with sizes, and the characters that set byte
+// order and alignment.
 type layout struct {
 	state *State
-	rest  string // of the format
-	big   bool   // big-endian
-	align int    // the largest alignment
+	// rest is the part of the format that has not been read yet.
+	rest string
+	// big selects big-endian byte order.
+	big bool
+	// align is the maximum alignment in bytes.
+	align int
 }
 
 func newLayout(s *State) layout { return layout{state: s, rest: cString(s.ArgString(1)), align: 1} }
 
-// next reads a letter and the size that it stands for, 0 for signs and texts of any length. pad is the number of bytes
-// that align it at a place.
+// next reads one format character, and returns it with its size in bytes, which is 0 for control characters and
+// variable-length strings. pad is the padding that aligns the item at offset at.
 func (l *layout) next(at int) (letter byte, size, pad int) {
 	letter, l.rest = l.rest[0], l.rest[1:]
 	switch letter {
@@ -48,10 +52,10 @@ func (l *layout) next(at int) (letter byte, size, pad int) {
 		return letter, 0, 0
 	}
 	a := min(size, l.align)
-	return letter, size, (a - at&(a-1)) & (a - 1) // as in C, which has this for sizes that are no power of two as well
+	return letter, size, (a - at&(a-1)) & (a - 1) // C uses this formula even if a is no power of two.
 }
 
-// number reads the digits behind a letter.
+// number parses the digits after a format character. It returns without if there are none.
 func (l *layout) number(without int) int {
 	if !isDigit(byteAt(l.rest, 0)) {
 		return without
@@ -66,7 +70,7 @@ func (l *layout) number(without int) int {
 	return n
 }
 
-// control obeys a sign that stands for no data.
+// control applies a format character that stands for no data: a space, a byte order or an alignment.
 func (l *layout) control(sign byte) {
 	switch sign {
 	case ' ':
@@ -123,8 +127,8 @@ func structPack(s *State) int {
 	return 1
 }
 
-// packNumber and packString are arguments of struct.pack. It has a nil of its own behind them, which the first missing
-// one is taken for.
+// packNumber and packString return an argument of struct.pack. The C version pushes a nil after the arguments, so a
+// missing one is reported as "got nil".
 
 func (s *State) packNumber(arg int) float64 {
 	if arg > s.Args() {
@@ -152,7 +156,7 @@ func (l *layout) appendInteger(b []byte, u uint64, size int) []byte {
 	return b
 }
 
-// integer reads the bytes of an integer, of which the lowest eight count.
+// integer decodes the integer in t. Only its lowest eight bytes count.
 func (l *layout) integer(t string) (u uint64) {
 	for i := range len(t) {
 		if l.big {
@@ -164,7 +168,7 @@ func (l *layout) integer(t string) (u uint64) {
 	return u
 }
 
-// signed reads the highest bit of an integer of size bytes as its sign. Shifts of 64 and more wrap, as on amd64.
+// signed sign-extends u, an integer of size bytes. Shift counts of 64 and more wrap, as on amd64.
 func signed(u uint64, size int) int {
 	sign := ^uint64(0) << ((size*8 - 1) & 63)
 	if u&sign != 0 {
@@ -180,7 +184,7 @@ func structUnpack(s *State) int {
 	if at == 0 {
 		s.ArgError(3, "offset must be 1 or greater")
 	}
-	at-- // a negative place is a huge one in C, and behind all data
+	at-- // As in C, a negative offset is treated as unsigned, and so lies past the data.
 	results := 0
 	take := func(size int) string {
 		if size > len(data) || uint(at) > uint(len(data)-size) {
@@ -206,7 +210,7 @@ func structUnpack(s *State) int {
 			push(Number(math.Float64frombits(l.integer(t))))
 		case 'x':
 		case 'c':
-			if size == 0 { // the number before it is the size
+			if size == 0 { // For c0, the previous result is the size.
 				f, ok := s.stack[s.top-1].ToNumber()
 				if results == 0 || !ok {
 					s.Errorf("format 'c0' needs a previous size")

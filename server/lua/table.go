@@ -7,25 +7,30 @@ import (
 	"unsafe"
 )
 
-// Table is Lua's only structure. Its layout and growth are those of PUC's 5.1, since scripts and the replies that are
-// made from tables show the order in which a table is walked: an array part for the keys 1..n of which more than half
-// are in use, and a scatter table of nodes that are chained inside it.
+// Table is a Lua table. It has an array part for the keys 1..n, of which more than half are in use, and a hash part
+// whose collision chains link its nodes in place. Layout and growth are those of PUC's 5.1, since scripts and their
+// replies reveal the iteration order.
 //
-// The methods here are raw: no metamethod runs, and the read-only flag binds only State.RawSet and scripts.
+// The methods here are raw: no metamethod runs, and only State.RawSet and scripts honor the read-only flag.
 type Table struct {
 	object
-	absent uint16 // events that the table, as a metatable, is known to lack: a bit each
-	free   int32  // every node from here on is taken
-	heap   *heap
-	meta   *Table
-	array  []Value
-	nodes  []node // none, or a power of two
+	// absent has a bit for each event that the table, as a metatable, is known to lack.
+	absent uint16
+	// free is where the downward search for a free node continues. All nodes from this index on are taken.
+	free  int32
+	heap  *heap
+	meta  *Table
+	array []Value
+	// nodes is the hash part. Its length is 0 or a power of two.
+	nodes []node
 }
 
-// node is a pair of the scatter table. A pair whose value is nil stays, so that a walk may go on from it.
+// node is a key-value pair in the hash part. A pair whose value is set to nil keeps its key, so that an iteration can
+// continue from it.
 type node struct {
 	key, value Value
-	next       int32 // distance to the next node of the chain, 0 at its end
+	// next is the index distance to the next node of the collision chain, or 0 at its end.
+	next int32
 }
 
 // Value is the table as a value.
@@ -37,10 +42,10 @@ func (t *Table) Metatable() *Table { return t.meta }
 // SetMetatable gives the table a metatable, or takes it away with nil.
 func (t *Table) SetMetatable(m *Table) { t.meta = m }
 
-// ReadOnly tells whether scripts may change the table.
+// ReadOnly reports whether scripts are forbidden to change the table.
 func (t *Table) ReadOnly() bool { return t.flags&flagReadOnly != 0 }
 
-// SetReadOnly lets scripts change the table, or not. Go code may change it all the same.
+// SetReadOnly forbids or allows changes by scripts. Go code may change the table either way.
 func (t *Table) SetReadOnly(on bool) {
 	t.flags &^= flagReadOnly
 	if on {
@@ -48,7 +53,7 @@ func (t *Table) SetReadOnly(on bool) {
 	}
 }
 
-// Renew makes the table one that NewTable would give, in the memory that it has. Nobody may need what it was.
+// Renew resets t to the state of NewTable(array, 0), reusing its memory. Nothing may still refer to t as the old table.
 func (t *Table) Renew(array int) {
 	t.object = object{kind: KindTable, hash: t.heap.id()}
 	t.absent = 0
@@ -65,10 +70,10 @@ func (t *Table) Renew(array int) {
 	}
 }
 
-// renewedSlotsMax is the largest array part that a renewed table keeps.
+// renewedSlotsMax is the largest array part that Renew keeps for reuse.
 const renewedSlotsMax = 64
 
-// Get is t[k], nil when there is none.
+// Get returns t[k], which is nil if the key is absent.
 func (t *Table) Get(k Value) Value {
 	switch k.Kind() {
 	case KindNil:
@@ -100,7 +105,7 @@ func (t *Table) GetInt(i int) Value {
 	return Value{}
 }
 
-// GetText is t[k] for a string key that need not be a Lua string yet.
+// GetText returns t[k] for a Go string k, without creating a Lua string.
 func (t *Table) GetText(k string) Value {
 	if n := t.findText(k); n != nil {
 		return n.value
@@ -127,8 +132,8 @@ func (n *node) follow() *node {
 	return (*node)(unsafe.Add(unsafe.Pointer(n), int(n.next)*int(unsafe.Sizeof(node{}))))
 }
 
-// nodeAt finds the node whose key is this very string: the quick way of field and global access, which is inlined.
-// It may miss an equal string.
+// nodeAt returns the node whose key is the very object k, or nil. It is the inlined fast path for fields and globals,
+// and misses a key that is merely equal to k.
 func (t *Table) nodeAt(k *str) *node {
 	if len(t.nodes) == 0 {
 		return nil
@@ -143,7 +148,8 @@ func (t *Table) nodeAt(k *str) *node {
 	return n
 }
 
-// findStr finds the node of a string. An equal key is replaced by this one, which is likely to be asked for again.
+// findStr returns the node whose key equals k, or nil. It replaces that key with k itself, so that nodeAt finds it next
+// time.
 func (t *Table) findStr(k *str) *node {
 	if len(t.nodes) == 0 {
 		return nil
@@ -169,7 +175,7 @@ func (t *Table) getStr(k *str) Value {
 	return Value{}
 }
 
-// Set is t[k] = v. The key must be neither nil nor NaN: State.RawSet takes keys that a script made up.
+// Set is t[k] = v. k must be neither nil nor NaN; use State.RawSet for keys from a script.
 func (t *Table) Set(k, v Value) {
 	if k.IsString() {
 		t.setStr(k.str(), v)
@@ -198,7 +204,7 @@ func (t *Table) setStr(k *str, v Value) {
 	}
 }
 
-// setList stores the elements from t[first] on, as a constructor does.
+// setList stores v as t[first], t[first+1] and so on, for a table constructor.
 func (t *Table) setList(first int, v []Value) {
 	if last := first + len(v) - 1; last > len(t.array) {
 		t.resize(last, len(t.nodes))
@@ -216,20 +222,21 @@ func (t *Table) SetInt(i int, v Value) {
 	if n := t.find(k); n != nil {
 		n.value = v
 	} else if i == len(t.array)+1 && t.isFullList() {
-		t.resizeWithRoom(max(2*len(t.array), 1), 0) // as rehash would decide
+		t.resizeWithRoom(max(2*len(t.array), 1), 0) // This shortcut picks the same size as rehash would.
 		t.array[i-1] = v
 	} else {
 		t.insert(k, v)
 	}
 }
 
-// isFullList reports whether the table is an array part without holes that has grown by doubling, and may again.
+// isFullList reports whether t has only an array part, without holes, whose length is 0 or a power of two and may still
+// double.
 func (t *Table) isFullList() bool {
 	n := len(t.array)
 	return len(t.nodes) == 0 && n&(n-1) == 0 && n < 1<<arrayBitsMax && !slices.ContainsFunc(t.array, Value.IsNil)
 }
 
-// SetText is t[k] = v for a string key that need not be a Lua string yet.
+// SetText is t[k] = v for a Go string k. It creates a Lua string only if the key is new.
 func (t *Table) SetText(k string, v Value) {
 	t.absent = 0
 	if n := t.findText(k); n != nil {
@@ -239,11 +246,12 @@ func (t *Table) SetText(k string, v Value) {
 	}
 }
 
-// Len is #t: some n with t[n] there and t[n+1] not, found as PUC finds it, since with holes there are several.
+// Len returns #t: an n for which t[n] is not nil and t[n+1] is. A table with holes has several, so Len searches exactly
+// as PUC does.
 func (t *Table) Len() int {
 	n := len(t.array)
 	if n > 0 && t.array[n-1].p == nil {
-		lo, hi := 0, n // t[lo] is there or lo is 0, t[hi] is nil
+		lo, hi := 0, n // Invariant: lo is 0 or t[lo] is not nil, and t[hi] is nil.
 		for hi-lo > 1 {
 			if mid := (lo + hi) >> 1; t.array[mid-1].p == nil {
 				hi = mid
@@ -259,13 +267,14 @@ func (t *Table) Len() int {
 	return t.border(n)
 }
 
-// border looks for the end of the keys behind the array part: it doubles its steps, then halves them.
+// border continues Len's search in the hash part, above lo. It doubles the index until it finds a nil, and then
+// bisects.
 func (t *Table) border(lo int) int {
 	hi := lo + 1
 	for !t.GetInt(hi).IsNil() {
 		lo = hi
 		hi *= 2
-		if hi > math.MaxInt32 { // a table that was made to mislead: count
+		if hi > math.MaxInt32 { // The table is pathological, so fall back to a linear search.
 			i := 1
 			for !t.GetInt(i).IsNil() {
 				i++
@@ -283,8 +292,8 @@ func (t *Table) border(lo int) int {
 	return lo
 }
 
-// Walk steps through the table: begin with at = 0, pass on what came back, and stop at a nil key. Values may be
-// changed meanwhile, keys not added.
+// Walk iterates over the table with a cursor: start with at = 0, pass next back in, and stop at a nil key. Values may
+// be changed meanwhile, but no keys may be added.
 //
 //	for k, v, at := t.Walk(0); !k.IsNil(); k, v, at = t.Walk(at) {
 func (t *Table) Walk(at int) (k, v Value, next int) {
@@ -301,8 +310,8 @@ func (t *Table) Walk(at int) (k, v Value, next int) {
 	return Value{}, Value{}, 0
 }
 
-// Next is the pair behind key k in the table's order, the first one for nil. After the last the key is nil. ok is
-// false when there is no such key.
+// Next returns the pair after key k in iteration order, or the first pair if k is nil. After the last pair, key is nil.
+// ok is false if k is not in the table.
 func (t *Table) Next(k Value) (key, v Value, ok bool) {
 	at, ok := t.after(k)
 	if ok {
@@ -311,7 +320,7 @@ func (t *Table) Next(k Value) (key, v Value, ok bool) {
 	return key, v, ok
 }
 
-// after is where Walk continues after a key, or begins for nil.
+// after returns the Walk cursor that continues after key k, or 0 if k is nil. ok is false if k is not in the table.
 func (t *Table) after(k Value) (at int, ok bool) {
 	if k.p == nil {
 		return 0, true
@@ -327,17 +336,18 @@ func (t *Table) after(k Value) (at int, ok bool) {
 	return len(t.array) + int(from/unsafe.Sizeof(node{})) + 1, true
 }
 
-// cameFrom reports whether the node before a place of Walk has a key.
+// cameFrom reports whether the node just before the Walk cursor at has the key k, so that the cursor is still valid.
 func (t *Table) cameFrom(at int, k Value) bool {
 	i := at - len(t.array) - 1
 	return uint(i) < uint(len(t.nodes)) && k.p != nil && t.nodes[i].key == k
 }
 
-// deadKey replaces the key of a removed pair when nothing else refers to that object. It keeps the node in its chain.
+// deadKey returns the placeholder for k, the key of a removed pair, once nothing else refers to that object. The
+// placeholder keeps k's hash, and the node stays in its chain.
 func deadKey(k Value) Value { return Value{unsafe.Pointer(&deadTag), float64((*object)(k.p).hash)} }
 
-// findInWalk finds the node from which a walk continues. That of a removed string may have a dead key by now, while the
-// script still has an equal string.
+// findInWalk is like find, for continuing an iteration. It also finds a removed string key that has become a deadKey,
+// since the script may still hold an equal string.
 func (t *Table) findInWalk(k Value) *node {
 	if n := t.find(k); n != nil || len(t.nodes) == 0 || !k.IsString() {
 		return n
@@ -352,7 +362,7 @@ func (t *Table) findInWalk(k Value) *node {
 	}
 }
 
-// home is the index of the node where a key belongs.
+// home returns the index of the node that k hashes to, where its collision chain starts.
 func (t *Table) home(k Value) uint32 {
 	size := uint32(len(t.nodes))
 	switch k.Kind() {
@@ -360,7 +370,7 @@ func (t *Table) home(k Value) uint32 {
 		return k.str().sum() & (size - 1)
 	case KindNumber:
 		if k.n == 0 {
-			return 0 // both zeros are one key
+			return 0 // 0 and -0 are the same key.
 		}
 		b := math.Float64bits(k.n)
 		return (uint32(b) + uint32(b>>32)) % ((size - 1) | 1)
@@ -389,8 +399,8 @@ func (t *Table) find(k Value) *node {
 	}
 }
 
-// insert adds a key that is not there. On a collision the newcomer moves into a free node, unless the one in its
-// place does not belong there: then that one moves.
+// insert adds k, which must not be in the table. On a collision, k goes into a free node, unless the colliding key is
+// not in its own home node: then that key moves instead.
 func (t *Table) insert(k, v Value) {
 	if len(t.nodes) == 0 {
 		t.rehash(k)
@@ -429,7 +439,7 @@ func (t *Table) insert(k, v Value) {
 	n.key, n.value = k, v
 }
 
-// put is a write after a rehash, which has made room for a key that is not there yet.
+// put stores a new key after a rehash, in the array part if it now belongs there.
 func (t *Table) put(k, v Value) {
 	if i := int(k.n); k.IsNumber() && float64(i) == k.n && uint(i-1) < uint(len(t.array)) {
 		t.array[i-1] = v
@@ -451,7 +461,7 @@ func (t *Table) freeNode() int {
 // arrayBitsMax bounds the array part to 2^26 keys, as PUC does.
 const arrayBitsMax = 26
 
-// census counts integer keys by their power of two: slot i has those in (2^(i-1), 2^i].
+// census counts a table's integer keys for rehash: element i counts the keys in (2^(i-1), 2^i].
 type census [arrayBitsMax + 1]int
 
 func (c *census) add(k Value) int {
@@ -463,7 +473,7 @@ func (c *census) add(k Value) int {
 	return 1
 }
 
-// rehash sizes both parts anew for what is there and one key more.
+// rehash resizes the array and hash parts to fit the current keys plus extra.
 func (t *Table) rehash(extra Value) {
 	var c census
 	ints := t.countArray(&c)
@@ -480,10 +490,11 @@ func (t *Table) rehash(extra Value) {
 	t.resizeWithRoom(size, total-inArray)
 }
 
-// resizeWithRoom is resize for a table that is likely to grow again. The array part's length is a power of two.
+// resizeWithRoom is like resize, but reserves spare array capacity, for a table that is likely to grow again. array is
+// 0 or a power of two.
 func (t *Table) resizeWithRoom(array, nodes int) {
 	if array > cap(t.array) && array <= arrayLeapMax {
-		t.reserve(max(4, 1<<(bits.Len(uint(array))&^1))) // the next power of four
+		t.reserve(max(4, 1<<(bits.Len(uint(array))&^1))) // Round up to a power of four.
 	}
 	t.resize(array, nodes)
 }
@@ -503,7 +514,8 @@ func (t *Table) countArray(c *census) int {
 	return total
 }
 
-// arraySize is the largest power of two of which more than half the slots would be in use, and how many are.
+// arraySize returns the largest power-of-two array size at which more than half the slots would be used, and how many
+// would be. ints is the total number of integer keys.
 func (c *census) arraySize(ints int) (size, used int) {
 	sum := 0
 	for b, n := 0, 1; n/2 < ints; b, n = b+1, n*2 {
@@ -520,12 +532,12 @@ func (c *census) arraySize(ints int) (size, used int) {
 	return size, used
 }
 
-// resize gives the array part and the nodes new sizes and puts every pair into its place.
+// resize sets the sizes of the array and hash parts, and reinserts the pairs that must move.
 func (t *Table) resize(array, nodes int) {
 	oldNodes, gone := t.nodes, []Value(nil)
 	if nodes > 0 {
 		nodes = 1 << bits.Len(uint(nodes-1))
-		t.heap.grow(nodes * nodeBytes) // before anything changes: it may raise an error
+		t.heap.grow(nodes * nodeBytes) // This may raise an error, so it comes before any change.
 	}
 	if array > len(t.array) {
 		t.growArray(array)
@@ -550,10 +562,11 @@ func (t *Table) resize(array, nodes int) {
 	}
 }
 
-// arrayLeapMax is the length up to which an array part that grows step by step reserves room ahead.
+// arrayLeapMax is the length up to which a growing array part gets spare capacity.
 const arrayLeapMax = 1024
 
-// growArray makes the array part longer. Its length is the one that PUC would have; the room behind it saves copies.
+// growArray extends the array part to length n. The length must match PUC's, but spare capacity is invisible and saves
+// copies.
 func (t *Table) growArray(n int) {
 	if n > cap(t.array) {
 		t.reserve(n)

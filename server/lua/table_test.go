@@ -6,7 +6,7 @@ import (
 	"valkey/server/lua"
 )
 
-// TestRenew makes tables anew whose array part and pairs grew, and wants nothing of them left.
+// TestRenew checks that Renew leaves nothing of a table whose array and hash parts had grown.
 func TestRenew(t *testing.T) {
 	s := serverState()
 	for _, size := range []int{0, 1, 5, 100} {

@@ -20,7 +20,8 @@ func tableConcat(s *State) int {
 	if s.Arg(4).IsNil() {
 		to = t.Len()
 	}
-	size := 0 // a table may name one long string many times: refuse that before anything is copied
+	// The total is computed first, to refuse an oversized result before copying: one long string may recur many times.
+	size := 0
 	for i := from; i <= to; i++ {
 		v := t.GetInt(i)
 		if !v.IsString() && !v.IsNumber() {
@@ -56,7 +57,7 @@ func tableForEach(s *State) int {
 	t, f := s.ArgTable(1), s.argCallback(2)
 	s.Push(Value{})
 	for k, v, _ := t.Next(Value{}); !k.IsNil(); k, v, _ = t.Next(k) {
-		s.stack[s.top-1] = k // keeps it alive, should the function remove it
+		s.stack[s.top-1] = k // Keep k alive in case f removes it from the table.
 		if r := s.Call1(f, k, v); !r.IsNil() {
 			s.Push(r)
 			return 1
@@ -100,7 +101,7 @@ func tableMaxN(s *State) int {
 	return 1
 }
 
-// store is t[i] = v for the functions of this library, which may not change a read-only table either.
+// store is t[i] = v for the table library. It raises an error if t is read-only.
 func (s *State) store(t *Table, i int, v Value) {
 	if t.ReadOnly() {
 		s.Failf("Attempt to modify a readonly table")
@@ -151,8 +152,8 @@ func tableRemove(s *State) int {
 	return 1
 }
 
-// sorter sorts by PUC's own variant of quicksort: scripts see the order of equal elements, and which pairs their
-// function is asked about.
+// sorter sorts with exactly PUC's variant of quicksort, since scripts can see the order of equal elements, and which
+// pairs their comparison function gets.
 type sorter struct {
 	s     *State
 	t     *Table
@@ -167,7 +168,7 @@ func tableSort(s *State) int {
 	}
 	o := sorter{s, t, order}
 	if n := t.Len(); n > 1 {
-		s.store(t, 1, t.GetInt(1)) // refuses a read-only table
+		s.store(t, 1, t.GetInt(1)) // This write raises the error for a read-only table.
 		o.sort(1, n)
 	}
 	return 0
@@ -183,7 +184,7 @@ func (o *sorter) less(a, b Value) bool {
 	return o.s.Call1(o.order, a, b).Truthy()
 }
 
-// arrange puts the elements at i and j, i < j, in order.
+// arrange puts the elements at i and j, i < j, in order, and reports whether it swapped them.
 func (o *sorter) arrange(i, j int) bool {
 	a, b := o.t.GetInt(i), o.t.GetInt(j)
 	if !o.less(b, a) {
@@ -214,7 +215,7 @@ func (o *sorter) sort(low, high int) {
 			return
 		}
 		at := o.partition(low, high, middle)
-		if at-low < high-at { // the smaller part by recursion, the larger one here
+		if at-low < high-at { // Recurse into the smaller part, and loop on the larger.
 			o.sort(low, at-1)
 			low = at + 1
 		} else {
@@ -224,7 +225,7 @@ func (o *sorter) sort(low, high int) {
 	}
 }
 
-// partition puts the smaller elements before the pivot and gives its place.
+// partition splits low..high around the element at middle, and returns that pivot's final index.
 func (o *sorter) partition(low, high, middle int) int {
 	o.s.Spend(high - low)
 	pivot := o.t.GetInt(middle)

@@ -9,7 +9,7 @@ import (
 // Kind is the type of a value, in Lua's own order.
 type Kind uint8
 
-// The kinds. Light userdata is a bare mark without a metatable of its own, such as cjson.null.
+// The kinds. Light userdata is a bare identifier without its own metatable, such as cjson.null.
 const (
 	KindNil Kind = iota
 	KindBool
@@ -26,28 +26,31 @@ var kindNames = [...]string{
 	"nil", "boolean", "userdata", "number", "string", "table", "function", "userdata", "thread",
 }
 
-// String is the name that type() gives.
+// String returns the name that Lua's type function returns.
 func (k Kind) String() string { return kindNames[k] }
 
-// object begins everything that a value may point at.
+// object is the header of everything that a Value can point to.
 type object struct {
 	kind  Kind
 	flags uint8
-	mark  uint16 // the collection that reached it last
-	hash  uint32 // of a string, its hash once flagHashed is set; of all others a number of their own
+	// mark is the heap.epoch of the last collection that reached the object.
+	mark uint16
+	// hash is a string's hash, once flagHashed is set. For other objects it is a unique number from heap.id.
+	hash uint32
 }
 
 const (
-	flagHashed   = 1 << iota // string: hash is valid
-	flagCompared             // string: its bytes were compared with another's
-	flagReadOnly             // table: writes are refused
+	flagHashed   = 1 << iota // The string's hash is valid.
+	flagCompared             // The long string has been compared byte by byte before; see heap.equalBytes.
+	flagReadOnly             // Scripts may not write to the table.
 )
 
 // Value is a Lua value: 16 bytes, passed by value, never an interface. The zero Value is nil. Values of different
-// states must not meet.
+// states must not be mixed.
 //
-// p is nil for nil, the address of a tag for what lies in n, else the object. One look at p therefore tells numbers
-// from the rest, and a store of a number over a number needs no write barrier.
+// p is nil for nil. For a number, boolean or light userdata it points to a shared tag, and n holds the value. Otherwise
+// it points to the object. One comparison of p therefore identifies a number, and storing a number over a number needs
+// no write barrier.
 type Value struct {
 	p unsafe.Pointer
 	n float64
@@ -63,7 +66,7 @@ var (
 // Number makes a number.
 func Number(f float64) Value { return Value{unsafe.Pointer(&numberTag), f} }
 
-// Int makes a number of an integer.
+// Int makes a Lua number from i.
 func Int(i int) Value { return Number(float64(i)) }
 
 // Bool makes a boolean.
@@ -74,7 +77,7 @@ func Bool(b bool) Value {
 	return Value{unsafe.Pointer(&boolTag), 0}
 }
 
-// Light makes a light userdata: equal to every other one of the same id. Light(0) is C's null pointer.
+// Light makes a light userdata, which equals any other with the same id. Light(0) is C's null pointer.
 func Light(id uint32) Value { return Value{unsafe.Pointer(&lightTag), float64(id)} }
 
 // Kind is the value's type.
@@ -85,22 +88,23 @@ func (v Value) Kind() Kind {
 	return (*object)(v.p).kind
 }
 
-// IsNil tells nil from all else.
+// IsNil reports whether v is Lua's nil.
 func (v Value) IsNil() bool { return v.p == nil }
 
-// IsNumber tells numbers; strings that read as a number are none.
+// IsNumber reports whether v is a number. A numeric string is not.
 func (v Value) IsNumber() bool { return v.p == unsafe.Pointer(&numberTag) }
 
-// IsString tells strings.
+// IsString reports whether v is a string.
 func (v Value) IsString() bool { return v.Kind() == KindString }
 
 // Truthy is false for nil and false only.
 func (v Value) Truthy() bool { return v.p != nil && (v.p != unsafe.Pointer(&boolTag) || v.n != 0) }
 
-// Float is the value of a number. The value must be one.
+// Float returns the value of v, which must be a number.
 func (v Value) Float() float64 { return v.n }
 
-// Text is the bytes of a string, "" for every other kind. It shares the value's memory, which never changes.
+// Text returns the bytes of a string, or "" for every other kind. The result shares the value's memory, which never
+// changes.
 func (v Value) Text() string {
 	if v.Kind() != KindString {
 		return ""
@@ -108,7 +112,7 @@ func (v Value) Text() string {
 	return v.str().text()
 }
 
-// Table is the table, or nil for every other kind.
+// Table returns v as a table, or nil if it is of another kind.
 func (v Value) Table() *Table {
 	if v.Kind() != KindTable {
 		return nil
@@ -116,7 +120,7 @@ func (v Value) Table() *Table {
 	return (*Table)(v.p)
 }
 
-// Function is the function, or nil for every other kind.
+// Function returns v as a function, or nil if it is of another kind.
 func (v Value) Function() *Function {
 	if v.Kind() != KindFunction {
 		return nil
@@ -126,7 +130,7 @@ func (v Value) Function() *Function {
 
 func (v Value) str() *str { return (*str)(v.p) }
 
-// Same is Lua's rawequal: numbers by value, strings by their bytes, the rest by identity.
+// Same is Lua's rawequal. It compares numbers by value, strings by their bytes, and other objects by identity.
 func (v Value) Same(w Value) bool {
 	if v.p == w.p {
 		return v.n == w.n // n is 0 in values that point at an object
@@ -134,7 +138,7 @@ func (v Value) Same(w Value) bool {
 	return v.p != nil && w.p != nil && v.Kind() == KindString && w.Kind() == KindString && v.str().equal(w.str())
 }
 
-// str is a string: this header, and its bytes behind it in the same allocation, which the collector never scans.
+// str is the header of a string. The n bytes follow it in the same allocation, which Go's collector never scans.
 type str struct {
 	object
 	n int
@@ -142,8 +146,8 @@ type str struct {
 
 const strHeader = int(unsafe.Sizeof(str{}))
 
-// newStr makes a string with room for n bytes, all of which the caller fills. A strings.Builder gives memory that is
-// not zeroed first.
+// newStr allocates a string of n bytes, all of which the caller must fill. It uses a strings.Builder to get memory that
+// is not zeroed first.
 func newStr(n int) *str {
 	var b strings.Builder
 	b.Grow(strBytes(n))
@@ -156,7 +160,7 @@ func newStr(n int) *str {
 	return s
 }
 
-// longStr is the length from which a string has a twin number after its bytes: see heap.equalBytes.
+// A string of at least longStr bytes is followed by a twin number of twinBytes; see heap.equalBytes.
 const (
 	longStr   = 256
 	twinBytes = 8
@@ -167,7 +171,7 @@ func strBytes(n int) int {
 	if n >= longStr {
 		return strHeader + n + twinBytes
 	}
-	return strHeader + max(n, 1) // so that data never points behind the allocation
+	return strHeader + max(n, 1) // At least one byte, so that data never points past the allocation.
 }
 
 func (s *str) tail() []byte        { return unsafe.Slice(s.data(), s.n+twinBytes)[s.n:] }
@@ -189,7 +193,7 @@ func (s *str) equal(o *str) bool {
 	return s.text() == o.text()
 }
 
-// sum is the string's hash, reckoned when a table first asks for it.
+// sum returns the string's hash, which is computed on first use.
 func (s *str) sum() uint32 {
 	if s.flags&flagHashed == 0 {
 		s.setHash()
@@ -205,7 +209,7 @@ func (s *str) setHash() {
 	s.flags |= flagHashed
 }
 
-// hashText is murmur3 of 32 bits with the length as its seed, as in Valkey's Lua: the order of pairs() hangs on it.
+// hashText is 32-bit murmur3 with the length as its seed, as in Valkey's Lua. The order of pairs() depends on it.
 func hashText(t string) uint32 {
 	const c1, c2 = 0xcc9e2d51, 0x1b873593
 	h := uint32(len(t))
