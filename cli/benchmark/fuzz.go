@@ -14,23 +14,25 @@ import (
 	"valkey/cli/syntax"
 )
 
-// fuzzer sends commands made up at random, to find those that a server does not bear.
+// fuzzer sends randomly generated commands, to find any that crash the server or break the connection.
 type fuzzer struct {
-	set    *settings
-	book   syntax.Book
-	names  []string // of directives, if they are to be set
+	set  *settings
+	book syntax.Book
+	// names lists the configuration directives for random CONFIG SETs. It is empty without the mode config-commands.
+	names  []string
 	sent   atomic.Int64
 	errors atomic.Int64
 }
 
-// unfuzzed are commands that end the server or the connection, make a replica of it, or have other than one reply.
+// unfuzzed lists the commands that the fuzzer leaves out, because they end the server or the connection, turn the
+// server into a replica, or do not get exactly one reply.
 var unfuzzed = []string{
 	"SHUTDOWN", "FAILOVER", "REPLICAOF", "SLAVEOF", "CLUSTER", "DEBUG", "MIGRATE", "MODULE", "CONFIG", "ACL",
 	"AUTH", "HELLO", "QUIT", "RESET", "CLIENT", "SCRIPT", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE",
 	"PUNSUBSCRIBE", "SUNSUBSCRIBE", "MONITOR", "SYNC", "PSYNC", "REPLCONF", "SELECT", "WAIT", "WAITAOF",
 }
 
-// Words of --fuzz-mode and --fuzz-loglevel.
+// The values that --fuzz-mode accepts.
 const (
 	fuzzMalformed = "malformed-commands"
 	fuzzConfig    = "config-commands"
@@ -38,7 +40,7 @@ const (
 
 var fuzzLevels = []string{"none", "error", "info", "debug"}
 
-// fuzz has every client send its part of the commands, and reports how they were answered.
+// fuzz divides the requests among the clients, runs them, and reports how many replies were errors.
 func fuzz(set *settings, out io.Writer) error {
 	f := &fuzzer{set: set}
 	if err := f.learn(); err != nil {
@@ -50,7 +52,8 @@ func fuzz(set *settings, out io.Writer) error {
 	for i := range set.clients {
 		share := set.requests*(i+1)/set.clients - set.requests*i/set.clients
 		rng := rand.New(rand.NewPCG(set.seed, uint64(i)))
-		go func() { ended <- f.serve(share, rng, out) }() // ends with its share, or with the connection
+		// The goroutine ends when its share is sent or its connection fails.
+		go func() { ended <- f.serve(share, rng, out) }()
 	}
 	failed := 0
 	for tick := time.NewTicker(time.Second); set.clients > 0; {
@@ -79,7 +82,7 @@ func fuzz(set *settings, out io.Writer) error {
 	return nil
 }
 
-// tell writes a line if its level is wanted.
+// tell writes a log line, unless --fuzz-loglevel filters out its level.
 func (f *fuzzer) tell(out io.Writer, level, format string, args ...any) {
 	if slices.Index(fuzzLevels, level) <= slices.Index(fuzzLevels, f.set.fuzzLevel) {
 		fmt.Fprintf(out, "[%s] [%-5s] %s\n", time.Now().Format(time.TimeOnly), strings.ToUpper(level),
@@ -87,7 +90,7 @@ func (f *fuzzer) tell(out io.Writer, level, format string, args ...any) {
 	}
 }
 
-// learn asks the server for its commands, and for its directives if they are to be set.
+// learn fetches the server's command syntax and, in the mode config-commands, the names of its directives.
 func (f *fuzzer) learn() error {
 	conn, err := client.Dial(&f.set.target)
 	if err != nil {
@@ -125,7 +128,7 @@ func (f *fuzzer) hasMode(mode string) bool {
 	return slices.Contains(strings.Split(f.set.fuzzModes, ","), mode)
 }
 
-// serve sends commands over one connection.
+// serve sends the given number of random commands over a new connection.
 func (f *fuzzer) serve(commands int, rng *rand.Rand, out io.Writer) error {
 	conn, err := client.Dial(&f.set.target)
 	if err == nil {
@@ -150,8 +153,8 @@ func (f *fuzzer) serve(commands int, rng *rand.Rand, out io.Writer) error {
 	return err
 }
 
-// configEvery is how many other commands there are for one that sets a directive; malformedEvery likewise for a spoilt
-// one.
+// On average, one command in configEvery is a CONFIG SET, and one in malformedEvery of the others is malformed, if the
+// respective mode is on.
 const (
 	configEvery    = 20
 	malformedEvery = 3
@@ -168,7 +171,7 @@ func (f *fuzzer) command(rng *rand.Rand) []string {
 	return words
 }
 
-// spoil takes a word away, doubles one, exchanges two, or writes nonsense over one. The name stays.
+// spoil makes a command malformed: it deletes, duplicates, swaps or garbles arguments. The command name is kept.
 func spoil(rng *rand.Rand, words []string) []string {
 	if len(words) < 2 {
 		return append(words, "")

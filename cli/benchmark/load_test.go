@@ -77,7 +77,7 @@ func TestLoadOverTLS(t *testing.T) {
 	}
 }
 
-// TestFuzzing has the server answer random commands, whole ones and spoilt ones, and live on.
+// TestFuzzing checks that the server survives random commands, both valid and malformed.
 func TestFuzzing(t *testing.T) {
 	server := testenv.Start(t)
 	out, err := load(t, server.Addr, "--fuzz", "-n", "3000", "-c", "4", "--seed", "1", "--fuzz-mode", "malformed-commands")
@@ -89,7 +89,8 @@ func TestFuzzing(t *testing.T) {
 	}
 }
 
-// TestLoadOnACluster has a real Valkey for its only node: every key must be one of a slot that the node has.
+// TestLoadOnACluster runs against a cluster whose only node is a real Valkey. Every key must hash to a slot that the
+// node owns.
 func TestLoadOnACluster(t *testing.T) {
 	port, err := testenv.FreePort()
 	if err != nil {

@@ -17,36 +17,45 @@ import (
 const (
 	readBytes = 64 << 10
 	eventsMax = 256
-	// showEvery is how often the speed is shown, and the longest that a loop waits.
+	// showEvery is the interval between updates of the progress line, and the longest that a loop blocks in epoll.
 	showEvery = 250 * time.Millisecond
 )
 
-// conn is a connection in the middle of a request, or without one.
+// conn is one benchmark connection, with the state of its current request, if any.
 type conn struct {
-	index   int // in its loop
-	server  *server
-	socket  *client.Socket
-	wire    []byte // the request, with this connection's numbers
+	// index is the connection's position in loop.conns.
+	index  int
+	server *server
+	socket *client.Socket
+	// wire is the connection's copy of the encoded request, with its placeholders filled in.
+	wire    []byte
 	replies resp.Counter
-	pending int           // replies to come
-	sentAt  time.Duration // on the loop's clock
-	latency time.Duration // until the first bytes came back, 0 before
-	blocked bool          // the socket did not take the whole request
+	// pending is the number of replies still expected.
+	pending int
+	// sentAt is when the request was sent or, under --rps, is due. It counts from run.start.
+	sentAt time.Duration
+	// latency is the time from sentAt to the first reply bytes, or 0 until they arrive.
+	latency time.Duration
+	// blocked is set while part of the request is unsent because the socket's buffer is full.
+	blocked bool
 }
 
-// loop drives its part of the connections in one goroutine.
+// loop is an event loop, which drives a share of the connections from one goroutine.
 type loop struct {
-	run       *run
-	epfd      int
-	conns     []*conn
-	waiting   []*conn // for their turn, under a limit on the speed
-	busy      int     // connections with a request under way
+	run   *run
+	epfd  int
+	conns []*conn
+	// waiting holds the connections whose next request is delayed by --rps, earliest first.
+	waiting []*conn
+	// busy is the number of connections with a request in flight.
+	busy      int
 	numbers   *numbers
 	events    []unix.EpollEvent
 	buf       []byte
 	latencies *hdrhistogram.Histogram
 	rates     *hdrhistogram.Histogram
-	screen    *screen // of the first loop
+	// screen shows the progress line. Only the first loop has one.
+	screen *screen
 }
 
 func newLoop(r *run, index int) (*loop, error) {
@@ -67,7 +76,7 @@ func newLoop(r *run, index int) (*loop, error) {
 	return l, nil
 }
 
-// open adds a connection.
+// open connects to s and adds the connection to the loop.
 func (l *loop) open(s *server) error {
 	c := &conn{index: len(l.conns), server: s, wire: slices.Clone(l.run.request.wire)}
 	l.conns = append(l.conns, c)
@@ -82,7 +91,7 @@ func (l *loop) reopen(c *conn) (err error) {
 	return l.watch(c, unix.EPOLL_CTL_ADD, unix.EPOLLIN)
 }
 
-// watch says what to wait for on a connection's socket. Events carry the connection's index.
+// watch sets the epoll events to wait for on c's socket. An event's Fd field carries c.index, not the descriptor.
 func (l *loop) watch(c *conn, op int, events uint32) error {
 	ev := unix.EpollEvent{Events: events, Fd: int32(c.index)}
 	if err := unix.EpollCtl(l.epfd, op, int(c.socket.FD), &ev); err != nil {
@@ -102,7 +111,7 @@ func (l *loop) close() {
 
 func (l *loop) now() time.Duration { return time.Since(l.run.start) }
 
-// serve sends requests until there are none left and all replies have come, or the time is over.
+// serve sends requests until all are sent and answered, or the run's duration has elapsed.
 func (l *loop) serve() (err error) {
 	defer func() {
 		if err != nil {
@@ -136,7 +145,7 @@ func (l *loop) serve() (err error) {
 	return nil
 }
 
-// patience is how long to wait for sockets.
+// patience returns the epoll timeout: showEvery, or less if a delayed request is due sooner.
 func (l *loop) patience() time.Duration {
 	if len(l.waiting) == 0 {
 		return showEvery
@@ -144,7 +153,7 @@ func (l *loop) patience() time.Duration {
 	return min(showEvery, max(0, l.waiting[0].sentAt-l.now()))
 }
 
-// resume sends the requests whose turn has come.
+// resume sends the requests that --rps has delayed and that are now due.
 func (l *loop) resume() error {
 	for len(l.waiting) > 0 {
 		c, now := l.waiting[0], l.now()
@@ -159,7 +168,7 @@ func (l *loop) resume() error {
 	return nil
 }
 
-// next gives a connection its next request, if there is one.
+// next sends c's next request, or schedules it under --rps. It does nothing if the run has no requests left.
 func (l *loop) next(c *conn, now time.Duration) error {
 	if !l.run.take(now) {
 		return nil
@@ -257,14 +266,15 @@ func (l *loop) refused(c *conn) error {
 	return options.Sayf("Error from %s: %s", from, c.replies.Refusal)
 }
 
-// count takes note of replies. They came together, so they have the same latency.
+// count records the latency of replies that one read has returned; they all get c.latency. Requests sent during the
+// warm-up are not recorded.
 func (l *loop) count(c *conn, replies int) {
 	c.pending -= replies
 	if c.sentAt < l.run.warmup {
 		return
 	}
 	micros := min(c.latency.Microseconds(), latencyMax)
-	_ = l.latencies.RecordValues(micros, int64(replies)) // within the limits
+	_ = l.latencies.RecordValues(micros, int64(replies)) // Recording cannot fail: micros is within the histogram's range.
 	l.run.finished.Add(int64(replies))
 	l.run.micros.Add(micros * int64(replies))
 }

@@ -107,7 +107,7 @@ func benchmark(set *settings, words []string) error {
 	return nil
 }
 
-// own measures the commands of the command line.
+// own benchmarks the commands given on the command line, instead of the built-in tests.
 func own(set *settings, servers []*server, words []string) error {
 	title := strings.Join(words, " ")
 	if set.stdinLast {

@@ -5,17 +5,19 @@ import (
 	"time"
 )
 
-// pace spreads requests evenly over time.
+// pace implements --rps by spreading the requests of all connections evenly over time.
 type pace struct {
-	every time.Duration // between the requests of two connections
-	next  atomic.Int64  // the next free turn, on the run's clock
+	// every is the interval between two consecutive requests, across all connections.
+	every time.Duration
+	// next is the earliest send time not yet reserved, in nanoseconds since run.start.
+	next atomic.Int64
 }
 
-// paceBurst is how much lost time is made up for; what is more stays lost, so that a server that was slow is not
-// flooded.
+// paceBurst limits how far the run catches up after falling behind schedule, so that a server that was slow is not
+// flooded afterwards.
 const paceBurst = 100 * time.Millisecond
 
-// turn reserves the next one, which may be over already.
+// turn reserves the next send time and returns it. The time may be in the past.
 func (p *pace) turn(now time.Duration) time.Duration {
 	for {
 		next := p.next.Load()

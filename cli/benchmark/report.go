@@ -10,11 +10,12 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// screen shows how a run goes while it does, on one line.
+// screen shows the progress of a run on a single line, which it keeps overwriting.
 type screen struct {
-	run      *run
-	out      io.Writer
-	shown    int // bytes that the line has now
+	run *run
+	out io.Writer
+	// shown is the length of the line on display, which the next update must blank out.
+	shown    int
 	at       time.Duration
 	finished int64
 	micros   int64
@@ -22,10 +23,10 @@ type screen struct {
 
 func newScreen(r *run) *screen { return &screen{run: r, out: os.Stdout} }
 
-// mean is that of a sum, and 0 of nothing.
+// mean returns sum/n. It treats an n of 0 as 1, so the mean of no values is 0.
 func mean(sum float64, n int64) float64 { return sum / float64(max(n, 1)) }
 
-// show writes the line anew if it is time.
+// show redraws the progress line, at most once per showEvery.
 func (s *screen) show(l *loop, now time.Duration) {
 	if now-s.at < showEvery {
 		return
@@ -35,7 +36,7 @@ func (s *screen) show(l *loop, now time.Duration) {
 	fresh := finished - s.finished
 	rate := float64(fresh) / (now - s.at).Seconds()
 	if l.rates != nil {
-		_ = l.rates.RecordValue(min(int64(rate), int64(2*r.set.rps))) // within the limits
+		_ = l.rates.RecordValue(min(int64(rate), int64(2*r.set.rps))) // Recording cannot fail: the value is clamped.
 	}
 	if !r.set.csv {
 		since := max(now-r.warmup, time.Microsecond)
@@ -59,14 +60,14 @@ func (s *screen) show(l *loop, now time.Duration) {
 	s.micros = micros
 }
 
-// erase takes the line away.
+// erase blanks out the progress line.
 func (s *screen) erase() {
 	if !s.run.set.csv {
 		fmt.Fprintf(s.out, "%*s\r", max(s.shown, 1), "")
 	}
 }
 
-// report writes what a run has measured, in the form that was asked for.
+// report writes the result of a run in the selected format: CSV, quiet or full.
 func report(w io.Writer, set *settings, title string, servers []*server, res *result) {
 	rps := float64(res.requests) / max(res.took, time.Millisecond).Seconds()
 	h := res.latencies
@@ -101,7 +102,7 @@ func report(w io.Writer, set *settings, title string, servers []*server, res *re
 	fmt.Fprintf(w, "    %9.3f %9.3f %9.3f %9.3f %9.3f %9.3f\n", figures...)
 }
 
-// writeServers says what servers have told of themselves.
+// writeServers prints the cluster mode and each server's save and appendonly settings, where known.
 func writeServers(w io.Writer, set *settings, servers []*server) {
 	if set.cluster {
 		fmt.Fprintf(w, "  cluster mode: yes (%d %s)\n", len(servers), readsFrom[set.reads].name)
@@ -127,8 +128,8 @@ func writeRates(w io.Writer, set *settings, h *hdrhistogram.Histogram) {
 		float64(h.Max()))
 }
 
-// writeDistributions writes latencies by percentiles that come closer and closer to 100, and by steps of a tenth of a
-// millisecond, from two milliseconds on of a whole one.
+// writeDistributions writes two latency tables. The first goes by percentiles that converge on 100. The second goes by
+// latency, in steps of 0.1 ms up to about 2 ms and of 1 ms above.
 func writeDistributions(w io.Writer, h *hdrhistogram.Histogram) {
 	const line = "%3.3f%% <= %.3f milliseconds (cumulative count %d)\n"
 	total, last := h.TotalCount(), int64(-1)

@@ -10,26 +10,30 @@ import (
 	"valkey/frontend/resp"
 )
 
-// placeholders stand in commands for numbers. Each place of the first one gets a number of its own; all places of
-// another one have the same.
+// placeholders are the words in a command that are replaced by numbers. Each occurrence of __rand_int__ gets its own
+// number. All occurrences of any other placeholder in one sequence share a number.
 var placeholders = [...]string{
 	"__rand_int__", "__rand_1st__", "__rand_2nd__", "__rand_3rd__", "__rand_4th__", "__rand_5th__", "__rand_6th__",
 	"__rand_7th__", "__rand_8th__", "__rand_9th__",
 }
 
-// digits is how long a placeholder is, and the number in its place.
+// digits is the length of every placeholder, and so of the zero-padded number that replaces it.
 const digits = len("__rand_int__")
 
-// request is what a connection sends at a time: a sequence of commands, so many times.
+// request is what a connection sends in one write: a sequence of commands, repeated to the pipeline depth.
 type request struct {
 	wire     []byte
 	commands int
-	places   [][]int // of the numbers that are drawn one by one; those of one entry are the same number
-	counters []int   // which counter such an entry has
-	tags     []int   // places of the letters that take a key to its slot
+	// places holds the offsets of the placeholders in wire. The offsets in one entry get the same number.
+	places [][]int
+	// counters[i] is the index in placeholders of places[i], which selects its counter under --sequential.
+	counters []int
+	// tags holds the offsets in wire of the hash tags, just inside their braces.
+	tags []int
 }
 
-// newRequest prepares a sequence of commands that is sent so many times at once.
+// newRequest builds a request from pipeline copies of sequence, which holds the given number of encoded commands.
+// Placeholders are replaced only if numbers is set.
 func newRequest(sequence []byte, commands, pipeline int, numbers bool) *request {
 	r := &request{commands: commands * pipeline}
 	for range pipeline {
@@ -53,7 +57,7 @@ func newRequest(sequence []byte, commands, pipeline int, numbers bool) *request 
 	return r
 }
 
-// find gives the places of a word, counted from a start.
+// find returns the offset of each occurrence of word in b, plus start.
 func find(b []byte, word string, start int) (places []int) {
 	for at := 0; ; at += len(word) {
 		i := bytes.Index(b[at:], []byte(word))
@@ -65,11 +69,13 @@ func find(b []byte, word string, start int) (places []int) {
 	}
 }
 
-// numbers draws what stands in the place of placeholders: at random, or one after the other.
+// numbers generates the numbers that replace placeholders, either randomly or sequentially.
 type numbers struct {
-	limit    uint64 // 0: always 0
-	rng      *rand.Rand
-	counters *[len(placeholders)]atomic.Uint64 // shared by all loops; nil: at random
+	// limit is the exclusive upper bound (-r). If it is 0, every number is 0.
+	limit uint64
+	rng   *rand.Rand
+	// counters are shared by all loops under --sequential, and nil for random numbers.
+	counters *[len(placeholders)]atomic.Uint64
 }
 
 func (n *numbers) next(counter int) uint64 {
@@ -82,8 +88,8 @@ func (n *numbers) next(counter int) uint64 {
 	return n.rng.Uint64N(n.limit)
 }
 
-// fill writes new numbers into a copy of the request's bytes, and one of the tags, if there are any: commands may have
-// several keys, which must have one slot.
+// fill overwrites the placeholders in wire, a copy of r.wire, with new numbers. It also picks one of tags, if there are
+// any, for the whole request, because the keys of a multi-key command must share a slot.
 func (r *request) fill(wire []byte, n *numbers, tags []tag) {
 	if len(r.tags) > 0 && len(tags) > 0 {
 		t := tags[n.rng.IntN(len(tags))]
@@ -114,8 +120,8 @@ func command(args ...string) []byte {
 	return w.Buf
 }
 
-// sequence encodes commands that are separated by semicolons, each perhaps with a number in front that says how often
-// it comes. It returns how many commands that makes.
+// sequence encodes commands that are separated by ";" words. A number in front of a command is its repeat count. It
+// returns the encoded bytes and the total number of commands.
 func sequence(words []string, data string) (wire []byte, commands int) {
 	for len(words) > 0 {
 		times, args := 1, words
@@ -125,7 +131,7 @@ func sequence(words []string, data string) (wire []byte, commands int) {
 			words = nil
 		}
 		if len(args) > 0 && args[0] != "" && args[0][0] >= '1' && args[0][0] <= '9' {
-			times, _ = strconv.Atoi(args[0]) // what is no number makes no command
+			times, _ = strconv.Atoi(args[0]) // An invalid count becomes 0, which drops the command.
 			args = args[1:]
 		}
 		if len(args) == 0 {
@@ -153,7 +159,7 @@ func indexOf(words []string, word string) int {
 	return -1
 }
 
-// payload is data of a length: letters and signs that no server can compress away.
+// payload returns length pseudo-random printable characters, so that a server cannot compress the value away.
 func payload(length int) string {
 	b := make([]byte, length)
 	state := uint32(1234)

@@ -15,41 +15,49 @@ import (
 	"valkey/cli/options"
 )
 
-// latencyMax is the longest latency that is told apart, in microseconds.
+// latencyMax is the highest latency that is recorded, in microseconds. Higher ones are clamped to it.
 const latencyMax = 3_000_000
 
-// run is one test under way. Loops share what is atomic here; the rest is set before they start.
+// run is one test in progress. Its loops update only the atomic fields; the others are set before the loops start.
 type run struct {
 	set     *settings
 	servers []*server
 	title   string
 	request *request
-	start   time.Time     // of the loops' clocks
-	warmup  time.Duration // what ends before it is not counted
-	end     time.Duration // 0 if the number of requests decides
-	pace    *pace         // nil without a limit
+	// start is the origin of all times in the run and its loops.
+	start time.Time
+	// warmup is the initial period whose requests are not measured.
+	warmup time.Duration
+	// end is when the run stops under --duration, or 0 if it stops after a number of requests.
+	end time.Duration
+	// pace is nil without --rps.
+	pace *pace
 
 	issued   atomic.Int64
 	finished atomic.Int64
-	micros   atomic.Int64 // of all latencies, for the mean that is shown meanwhile
-	clients  atomic.Int64
-	failed   atomic.Bool // the other loops give up, too
+	// micros is the sum of all latencies in microseconds, for the mean on the progress line.
+	micros  atomic.Int64
+	clients atomic.Int64
+	// failed is set by a loop that fails, to stop the other loops.
+	failed   atomic.Bool
 	counters [len(placeholders)]atomic.Uint64
 }
 
 // result is what a run has measured.
 type result struct {
-	requests  int64
-	took      time.Duration
-	latencies *hdrhistogram.Histogram // microseconds
-	rates     *hdrhistogram.Histogram // requests per second, as they were shown; nil without a limit on them
+	requests int64
+	took     time.Duration
+	// latencies are in microseconds.
+	latencies *hdrhistogram.Histogram
+	// rates holds the requests per second at each update of the progress line. It is nil without --rps.
+	rates *hdrhistogram.Histogram
 }
 
 func newHistogram(most int64, precision int) *hdrhistogram.Histogram {
 	return hdrhistogram.New(1, most, precision)
 }
 
-// take gets a connection's next requests, if there are any left.
+// take reserves one more request, and reports false if the run has used up its requests or its time.
 func (r *run) take(now time.Duration) bool {
 	if r.end > 0 || now < r.warmup {
 		return r.end == 0 || now < r.end
@@ -58,7 +66,7 @@ func (r *run) take(now time.Duration) bool {
 	return r.issued.Add(n)-n < int64(r.set.requests)
 }
 
-// measure runs a test: sequence has the bytes of so many commands.
+// measure runs one test. The sequence holds the encoded commands, and commands is their number.
 func measure(set *settings, servers []*server, title string, sequence []byte, commands int) (*result, error) {
 	r := &run{
 		set: set, servers: servers, title: title, warmup: set.warmup,
@@ -82,7 +90,7 @@ func measure(set *settings, servers []*server, title string, sequence []byte, co
 	r.start = time.Now()
 	ended := make(chan error, len(loops))
 	for _, l := range loops[1:] {
-		go func() { ended <- l.serve() }() // ends with the run
+		go func() { ended <- l.serve() }() // The goroutine ends with the run.
 	}
 	ended <- loops[0].serve()
 	for range loops {
@@ -100,10 +108,10 @@ func measure(set *settings, servers []*server, title string, sequence []byte, co
 	return res, nil
 }
 
-// connect makes the loops with their connections.
+// connect creates the loops and opens their connections.
 func (r *run) connect() ([]*loop, error) {
 	loops := make([]*loop, 0, max(r.set.threads, 1))
-	// With an idle processor to spare, the runtime does not take a loop's away while it waits.
+	// With a spare P, the scheduler does not take away the P of a loop that is blocked in epoll.
 	runtime.GOMAXPROCS(cap(loops) + 1)
 	for i := range cap(loops) {
 		l, err := newLoop(r, i)
@@ -128,14 +136,14 @@ func (r *run) numbers(loop int) *numbers {
 	return n
 }
 
-// dial makes a connection that is ready for requests.
+// dial returns a non-blocking socket to s that is logged in and ready for requests.
 func dial(set *settings, s *server) (*client.Socket, error) {
 	conn, err := client.Dial(&s.target)
 	if err != nil {
 		return nil, unreachable(&s.target, err)
 	}
 	if err := prepare(conn, set, s); err != nil {
-		_ = conn.Close() // of no use
+		_ = conn.Close() // The error from prepare is the one to report.
 		return nil, err
 	}
 	return conn.Detach()
@@ -145,7 +153,7 @@ func unreachable(t *client.Target, err error) error {
 	return options.Sayf("Could not connect to server at %s: %s", t.Address(), client.Explain(err))
 }
 
-// prepare logs in, and asks for what the requests need.
+// prepare logs in, and sends HELLO 3, READONLY and CLIENT TRACKING as the settings require.
 func prepare(conn *client.Conn, set *settings, s *server) error {
 	if err := conn.Greet(&s.target); err != nil {
 		return options.Message("Error: " + client.Explain(err))
@@ -185,10 +193,10 @@ func idle(set *settings, servers []*server) error {
 		if err != nil {
 			return options.Message("Error: " + client.Explain(err))
 		}
-		go func() { // ends with the connection
+		go func() { // The goroutine ends with the connection.
 			v, err := conn.Read()
 			if err == nil {
-				err = errors.New(v.Str) // it is one too many
+				err = errors.New(v.Str) // An unsolicited reply is a refusal, as when maxclients is exceeded.
 			}
 			ended <- err
 		}()

@@ -10,25 +10,27 @@ import (
 	"valkey/internal/slot"
 )
 
-// server is one of those that the load goes to.
+// server is a server or cluster node that receives load.
 type server struct {
-	target  client.Target
-	tags    []tag // of a node of a cluster: one for each of its slots
+	target client.Target
+	// tags holds, in cluster mode, one hash tag for each slot that the node serves.
+	tags    []tag
 	replica bool
 	id      string
 
-	// What it says of its persistence, which decides how fast it is.
+	// save and appendonly are the server's persistence settings, which the report shows because they affect its speed.
+	// known is false if CONFIG GET did not return them.
 	save, appendonly string
 	known            bool
 }
 
-// tag is what stands in the braces of a key to take it to a slot.
+// tag is a hash tag: the text between the braces of a key, which determines its slot.
 type tag [3]byte
 
-// tagPlace is where it goes in a command.
+// tagPlace is the placeholder for a hash tag in a command.
 const tagPlace = "{tag}"
 
-// allTags gives a tag for every slot.
+// allTags returns a hash tag for every slot, indexed by slot.
 func allTags() []tag {
 	const letters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	tags := make([]tag, slot.Count)
@@ -39,7 +41,7 @@ func allTags() []tag {
 	return tags
 }
 
-// findServers gives the server of the command line, or the nodes of its cluster that are wanted.
+// findServers returns the server named on the command line or, with --cluster, the nodes that --rfr selects.
 func findServers(set *settings) ([]*server, error) {
 	list := []*server{{target: set.target}}
 	if set.cluster {
@@ -56,13 +58,13 @@ func findServers(set *settings) ([]*server, error) {
 	return list, nil
 }
 
-// readsFrom says which nodes --rfr wants, and what they are called together.
+// readsFrom maps each value of --rfr to the roles that it selects, and to the name for those nodes in the output.
 var readsFrom = map[string]struct {
 	name                string
 	primaries, replicas bool
 }{"no": {"primary", true, false}, "yes": {"replica", false, true}, "all": {"cluster", true, true}}
 
-// findNodes asks a node for the cluster's.
+// findNodes returns the nodes that --rfr selects, from the target's CLUSTER SLOTS.
 func findNodes(set *settings) (list []*server, err error) {
 	conn, err := client.Dial(&set.target)
 	if err != nil {
@@ -80,7 +82,7 @@ func findNodes(set *settings) (list []*server, err error) {
 		return nil, err
 	}
 	tags, byAddress := allTags(), map[string]*server{}
-	for _, r := range v.Elems { // first slot, last slot, primary, replicas
+	for _, r := range v.Elems { // Each r holds the first slot, the last slot, the primary, and then the replicas.
 		for i := 2; i < len(r.Elems); i++ {
 			s := nodeOf(set.target, r.Elems[i], i > 2)
 			want := readsFrom[set.reads]
@@ -104,7 +106,7 @@ func findNodes(set *settings) (list []*server, err error) {
 	return list, nil
 }
 
-// nodeOf reads an entry of CLUSTER SLOTS: host, port, id. A node that does not know its host has the one asked.
+// nodeOf parses a node entry of CLUSTER SLOTS: host, port, id. An empty or unknown host means the host of asked.
 func nodeOf(asked client.Target, entry resp.Value, replica bool) *server {
 	if len(entry.Elems) < 3 {
 		return nil
@@ -125,7 +127,7 @@ func (s *server) role() string {
 	return "Primary"
 }
 
-// announce lists the nodes.
+// announce prints the cluster nodes that will receive load.
 func announce(w io.Writer, set *settings, servers []*server) {
 	fmt.Fprintf(w, "Cluster has %d %s nodes:\n\n", len(servers), readsFrom[set.reads].name)
 	for i, s := range servers {

@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-// TestLoadThroughAProxyThatHangsUpOnConfig has a proxy that answers only PING.
+// TestLoadThroughAProxyThatHangsUpOnConfig runs the benchmark through a proxy that answers only PING.
 func TestLoadThroughAProxyThatHangsUpOnConfig(t *testing.T) {
 	proxy, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer proxy.Close()
-	go func() { // It ends with the listener.
+	go func() { // The goroutine ends when the listener is closed.
 		for {
 			conn, err := proxy.Accept()
 			if err != nil {
@@ -23,7 +23,7 @@ func TestLoadThroughAProxyThatHangsUpOnConfig(t *testing.T) {
 				if n, _ := conn.Read(request); !strings.Contains(string(request[:n]), "PING") {
 					break
 				}
-				_, _ = conn.Write([]byte("+PONG\r\n")) // The load shows a failure.
+				_, _ = conn.Write([]byte("+PONG\r\n")) // A failed write makes the benchmark fail.
 			}
 			conn.Close()
 		}

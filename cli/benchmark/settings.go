@@ -8,33 +8,37 @@ import (
 	"valkey/cli/options"
 )
 
-// settings are what the command line says.
+// settings holds the parsed command line.
 type settings struct {
 	target client.Target
 	resp3  bool
 
-	clients    int
-	requests   int
-	duration   time.Duration // instead of requests
-	warmup     time.Duration
-	pipeline   int
-	dataBytes  int
-	keyspace   int
-	random     bool // -r was given: placeholders are replaced
+	clients  int
+	requests int
+	// duration limits a test by time. It excludes a number of requests (-n).
+	duration  time.Duration
+	warmup    time.Duration
+	pipeline  int
+	dataBytes int
+	keyspace  int
+	// random is set by -r, and turns on the replacement of placeholders.
+	random     bool
 	sequential bool
 	reconnect  bool
 	threads    int
 	rps        int
 	seed       uint64
 	cluster    bool
-	reads      string // what --rfr says
-	tests      string // with commas round it
-	tracking   bool
-	fuzz       bool
-	fuzzModes  string
-	fuzzLevel  string
-	functions  int
-	fcallKeys  int
+	// reads is the value of --rfr: no, yes or all.
+	reads string
+	// tests is the value of -t in lower case, with a comma added at each end for matching.
+	tests     string
+	tracking  bool
+	fuzz      bool
+	fuzzModes string
+	fuzzLevel string
+	functions int
+	fcallKeys int
 
 	quiet     bool
 	csv       bool
@@ -94,7 +98,7 @@ func seconds(field func(*settings) *time.Duration) func(*settings, string) error
 	}
 }
 
-// table is every option. --help shows them in this order.
+// table returns all options, in the order in which --help shows them.
 func table() options.Table[settings] {
 	server := client.Options(func(s *settings) *client.Target { return &s.target })
 	return append(append(server, loadOptions()...), outputOptions()...)
@@ -181,6 +185,7 @@ func outputOptions() options.Table[settings] {
 			Set: number(func(s *settings) *int { return &s.precision })},
 		{Names: "--help", Text: "Print this help.", Set: turn(func(s *settings) { s.help = true })},
 		{Names: "--version -v", Text: "Print the version.", Set: turn(func(s *settings) { s.version = true })},
-		{Names: "-e", Set: func(*settings, string) error { return nil }}, // an error has always ended the run since 7.0
+		// -e is accepted and ignored: as in Redis since 7.0, an error always ends the run.
+		{Names: "-e", Set: func(*settings, string) error { return nil }},
 	}
 }

@@ -9,17 +9,18 @@ import (
 	"valkey/cli/options"
 )
 
-// test is one of those that run when no command is given.
+// test is a built-in benchmark. The built-in tests run when the command line gives no command.
 type test struct {
-	names []string // by which -t chooses it
+	// names are the values of -t that select the test.
+	names []string
 	title string
 	args  []string
 }
 
-// inlinePing is the only test whose request is a line of text.
+// inlinePing is the title of the only test that uses the inline protocol instead of a RESP array.
 const inlinePing = "PING_INLINE"
 
-// all are the tests, in order: some need what those before them have written.
+// all returns the built-in tests. Their order matters, since some read what earlier ones have written.
 func all(set *settings) []test {
 	data, tag := payload(set.dataBytes), ""
 	if set.cluster {
@@ -73,7 +74,7 @@ func fcallKeys(n int, tag string) []string {
 	return keys
 }
 
-// library is the code of so many functions that do next to nothing.
+// library returns the Lua source of a function library with the given number of trivial functions.
 func library(functions int) string {
 	var b strings.Builder
 	b.WriteString("#!lua name=benchlib\n")
@@ -84,13 +85,13 @@ func library(functions int) string {
 	return b.String()
 }
 
-// chosen tells whether -t names a test; without -t all are run.
+// chosen reports whether -t selects the test. Without -t, every test is selected.
 func (t *test) chosen(set *settings) bool {
 	return set.tests == "" ||
 		slices.ContainsFunc(t.names, func(n string) bool { return strings.Contains(set.tests, ","+n+",") })
 }
 
-// prepare loads the function that the test fcall calls.
+// prepare loads, on each primary, the function that the fcall test calls. For other tests it does nothing.
 func (t *test) prepare(servers []*server) error {
 	if t.title != "FCALL" {
 		return nil
