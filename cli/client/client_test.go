@@ -67,10 +67,10 @@ func TestURI(t *testing.T) {
 	}
 }
 
-// serve accepts one connection for a function.
+// serve accepts one connection on l in the background and passes it to talk.
 func serve(t *testing.T, l net.Listener, talk func(net.Conn)) client.Target {
 	t.Helper()
-	go func() { // ends with its client
+	go func() { // The goroutine ends with its one connection.
 		if conn, err := l.Accept(); err == nil {
 			talk(conn)
 			conn.Close()
@@ -180,7 +180,7 @@ func TestRefusedConnectionsAreExplained(t *testing.T) {
 	}
 }
 
-// TestPatienceEndsAStalledDump has a server that begins a dump, and then neither goes on nor hangs up.
+// TestPatienceEndsAStalledDump uses a server that begins a dump and then stalls without closing the connection.
 func TestPatienceEndsAStalledDump(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

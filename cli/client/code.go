@@ -2,11 +2,11 @@ package client
 
 import "strings"
 
-// Code is the kind of a reply that a program acts on. One in capitals is the first word of an error, and any other
-// stands in brackets.
+// Code identifies a kind of reply, so that a program can act on it without depending on its wording. An upper-case code
+// is the first word of an error. Any other code appears in square brackets within the reply.
 type Code string
 
-// These codes are in the replies of our servers and sentinels.
+// These codes appear in brackets in the replies of our servers and sentinels.
 const (
 	FewReplicas       Code = "few-replicas"
 	MachineRisk       Code = "machine-risk"
@@ -22,7 +22,8 @@ const (
 	WouldRefuseWrites Code = "would-refuse-writes"
 )
 
-// These codes name errors that Valkey sends under ERR.
+// These codes name errors for which Valkey has only the generic prefix ERR. They are recognized by their text; see
+// uncoded.
 const (
 	BadSyntax         Code = "bad-syntax"
 	NoACLFile         Code = "no-acl-file"
@@ -35,12 +36,12 @@ const (
 	UnknownSubcommand Code = "unknown-subcommand"
 )
 
-// uncoded has the fixed words of replies without a code. They are Valkey's, which ours repeat to the byte, or those of
-// past releases, so nobody can reword them.
+// uncoded lists the texts that identify a code in replies that do not carry it. The texts cannot change: they are
+// either Valkey's, which our servers reproduce exactly, or come from our past releases.
 var uncoded = map[Code][]string{
 	BadSyntax:         {"ERR syntax error"},
 	NoACLFile:         {"not configured to use an ACL file"},
-	NoRoomBeside:      {"it does not fit beside the present data"}, // Release 0.5.0 says this.
+	NoRoomBeside:      {"it does not fit beside the present data"}, // The wording of release 0.5.0.
 	NoSuchPrimary:     {"ERR No such master"},
 	NotSaved:          {"ERR Failed to save config"},
 	SnapshotFailed:    {"ERR BGSAVE failed"},
@@ -48,10 +49,10 @@ var uncoded = map[Code][]string{
 	UnknownCommand:    {"ERR unknown command"},
 	UnknownNode:       {"ERR Unknown node"},
 	UnknownSubcommand: {"ERR unknown subcommand", "ERR Unknown subcommand"},
-	VotesChanging:     {"Replace no Sentinel yet"}, // Release 0.2.0 says this.
+	VotesChanging:     {"Replace no Sentinel yet"}, // The wording of release 0.2.0.
 }
 
-// In reports whether the text of a reply has the code.
+// In reports whether reply carries the code, or one of the code's texts in uncoded.
 func (c Code) In(reply string) bool {
 	if first, _, _ := strings.Cut(reply, " "); first == string(c) || strings.Contains(reply, "["+string(c)+"]") {
 		return true

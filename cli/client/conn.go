@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// keepAlive finds out that a server is gone while a long command is waited for.
+	// keepAlive is the TCP keep-alive period, which detects a vanished server while a slow command is awaited.
 	keepAlive = 15 * time.Second
 
 	readerBytes = 16 << 10
@@ -26,10 +26,10 @@ const (
 
 // Conn is a connection to a server.
 type Conn struct {
-	// OnPush gets the messages that come while Do waits for a reply. It may be nil.
+	// OnPush receives the RESP3 push messages that arrive while Do or Reply waits for a reply. It may be nil.
 	OnPush func(resp.Value)
 
-	// patience, if not 0, is how long the server may be silent.
+	// patience is the timeout for each read and write. 0 means none.
 	patience time.Duration
 
 	net.Conn
@@ -37,7 +37,7 @@ type Conn struct {
 	out resp.Writer
 }
 
-// Dial connects, with the TLS handshake done, and says nothing yet.
+// Dial connects to t and completes the TLS handshake, if any. It sends no command; see Greet.
 func Dial(t *Target) (*Conn, error) {
 	dialer := net.Dialer{Timeout: t.Timeout, KeepAlive: keepAlive}
 	dialer.SetMultipathTCP(t.MPTCP)
@@ -47,7 +47,7 @@ func Dial(t *Target) (*Conn, error) {
 	}
 	conn, err := dialer.Dial(network, t.Address())
 	if _, ok := errors.AsType[*net.AddrError](err); ok && network != "unix" {
-		conn, err = dialer.Dial("tcp", t.Address()) // it has no address of the kind that is preferred
+		conn, err = dialer.Dial("tcp", t.Address()) // The host has no address in the preferred IP family.
 	}
 	if err != nil {
 		return nil, err
@@ -62,15 +62,15 @@ func Dial(t *Target) (*Conn, error) {
 	return c, nil
 }
 
-// SetPatience limits each wait for the server, or with 0 none. Keep-alives do not find a frozen process, as its kernel
-// answers them. A reply may take longer if it keeps coming. A wait that is given up closes the connection, because the
-// late reply would pass for that of the next command.
+// SetPatience sets the timeout for each read and write; 0 means none. Keep-alives cannot detect a frozen server, since
+// its kernel answers them. A reply may take longer than limit as long as bytes keep arriving. A timeout closes the
+// connection, because the late reply would be mistaken for the reply to the next command.
 func (c *Conn) SetPatience(limit time.Duration) {
 	c.patience = limit
-	_ = c.SetDeadline(time.Time{}) // A connection that cannot have one has ended.
+	_ = c.SetDeadline(time.Time{}) // This fails only on a closed connection.
 }
 
-// patiently does one read or write.
+// patiently performs one read or write under the timeout of SetPatience, and closes the connection if it expires.
 func (c *Conn) patiently(transfer func([]byte) (int, error), b []byte) (int, error) {
 	if c.patience == 0 {
 		return transfer(b)
@@ -80,17 +80,17 @@ func (c *Conn) patiently(transfer func([]byte) (int, error), b []byte) (int, err
 	}
 	n, err := transfer(b)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		_ = c.Close() // It is given up.
+		_ = c.Close() // The timeout is the error to report.
 	}
 	return n, err
 }
 
-// inflow is the bytes that a connection receives.
+// inflow is an io.Reader that applies the connection's timeout to each read.
 type inflow struct{ c *Conn }
 
 func (in inflow) Read(b []byte) (int, error) { return in.c.patiently(in.c.Conn.Read, b) }
 
-// secure does the TLS handshake, within the limit that connecting has.
+// secure performs the TLS handshake within t.Timeout. It closes conn on failure.
 func secure(conn net.Conn, t *Target) (net.Conn, error) {
 	cfg, err := certs.Client(vfs.OS{}, t.Certs, t.Insecure)
 	if err == nil {
@@ -107,14 +107,14 @@ func secure(conn net.Conn, t *Target) (net.Conn, error) {
 		err = conn.SetDeadline(time.Time{})
 	}
 	if err != nil {
-		_ = conn.Close() // it has said nothing yet
+		_ = conn.Close() // The handshake's error is the one to report.
 		return nil, options.Sayf("Could not negotiate a TLS connection: %v", err)
 	}
 	return layer, nil
 }
 
-// Greet logs in and selects the database, each if the target asks for it. A server's refusal is an error that begins
-// with what was refused; the connection can be used nevertheless.
+// Greet sends AUTH and SELECT, each only if t requires it. If the server refuses one, the error begins with that
+// command's name, and the connection remains usable.
 func (c *Conn) Greet(t *Target) error {
 	var login []string
 	switch {
@@ -129,7 +129,7 @@ func (c *Conn) Greet(t *Target) error {
 	return c.Select(t.DB)
 }
 
-// Select changes the database; a new connection has 0.
+// Select switches a new connection to db. It sends nothing for 0, the database in which a connection starts.
 func (c *Conn) Select(db int) error {
 	if db == 0 {
 		return nil
@@ -149,7 +149,8 @@ func (c *Conn) expect(what string, command []string) error {
 	return err
 }
 
-// Do sends a command and returns its reply. An error is the connection's: a server's refusal is a reply.
+// Do sends a command and returns its reply. The error reports only a connection failure; an error reply from the server
+// is returned as a value.
 func (c *Conn) Do(args ...string) (resp.Value, error) {
 	c.Queue(args...)
 	if err := c.Flush(); err != nil {
@@ -158,7 +159,7 @@ func (c *Conn) Do(args ...string) (resp.Value, error) {
 	return c.Reply()
 }
 
-// Queue prepares a command, which Flush sends with the others.
+// Queue appends a command to the output buffer, which Flush sends.
 func (c *Conn) Queue(args ...string) {
 	c.out.Array(len(args))
 	for _, a := range args {
@@ -173,7 +174,7 @@ func (c *Conn) Flush() error {
 	return err
 }
 
-// Reply reads the next reply. Pushes that come before it go to OnPush, attributes are passed over.
+// Reply reads the next reply. It passes any pushes before it to OnPush, and skips attributes.
 func (c *Conn) Reply() (resp.Value, error) {
 	for {
 		v, err := c.Read()
@@ -186,7 +187,7 @@ func (c *Conn) Reply() (resp.Value, error) {
 	}
 }
 
-// Read reads what comes next, a reply or a push.
+// Read reads the next reply or push, skipping attributes.
 func (c *Conn) Read() (resp.Value, error) {
 	for {
 		v, err := c.in.Read()
@@ -196,32 +197,32 @@ func (c *Conn) Read() (resp.Value, error) {
 	}
 }
 
-// Raw is the stream behind what was read, for protocols that begin in the middle of a connection.
+// Raw returns the unparsed input that follows the last value read, for data that is not RESP, such as a snapshot.
 func (c *Conn) Raw() io.Reader { return c.in.Buffered() }
 
-// Wait returns nil when something has come, or the connection has ended, which Read tells; or, with nothing lost, what
-// stop said before.
+// Wait blocks until input is available or the connection has ended, and returns nil; the next Read tells which. If a
+// signal arrives on stop first, Wait returns the signal. It consumes no input.
 func (c *Conn) Wait(stop <-chan os.Signal) os.Signal {
 	if c.in.Buffered().Buffered() > 0 {
 		return nil
 	}
 	came := make(chan struct{})
-	go func() { // ends with the deadline at the latest
-		_, _ = c.in.Buffered().Peek(1) // Read tells of an error, too
+	go func() { // The goroutine ends with input, or with the deadline set below.
+		_, _ = c.in.Buffered().Peek(1) // The next Read reports any error.
 		close(came)
 	}()
 	select {
 	case <-came:
 		return nil
 	case signal := <-stop:
-		_ = c.SetReadDeadline(time.Unix(1, 0)) // a connection that cannot have one has ended
+		_ = c.SetReadDeadline(time.Unix(1, 0)) // This fails only if the connection is closed, which also ends Peek.
 		<-came
 		_ = c.SetReadDeadline(time.Time{})
 		return signal
 	}
 }
 
-// Explain says in the words of the C library what has happened to a connection: people and scripts know them.
+// Explain describes a connection error in the wording of the C library, which people and scripts know.
 func Explain(err error) string {
 	var dns *net.DNSError
 	switch {

@@ -16,8 +16,8 @@ func TestEnvironmentNamesTheServer(t *testing.T) {
 	}
 }
 
-// A variable that a container platform has set does not stop a command that names its server. A mistyped one does, as
-// the command would reach another server than was meant.
+// A URL that a container platform has put into VALKEYCLI_PORT is ignored if the command line names the host. A mistyped
+// port is an error, as the command would otherwise reach the wrong server.
 func TestAServerThatIsNamedIgnoresAServiceLink(t *testing.T) {
 	t.Setenv("VALKEYCLI_HOST", "other.example")
 	for variable, want := range map[string]string{

@@ -1,5 +1,5 @@
-// Package client is the connection that valkey-cli and valkey-benchmark share: where the server is, how the command
-// line and a URI say so, the dial with TLS, and commands and replies over package resp.
+// Package client is the connection code that valkey-cli and valkey-benchmark share. It parses the server's address from
+// options or a URI, dials with or without TLS, and exchanges commands and replies using package resp.
 //
 // A Conn belongs to one goroutine. Start reading at Target, then Conn.
 package client

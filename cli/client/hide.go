@@ -6,8 +6,9 @@ import (
 	"unsafe"
 )
 
-// Hide takes a word of the command line out of the list of processes, which everybody on the machine can read, and
-// returns it. Linux shows the memory that the arguments came in, and Go's strings point to it.
+// Hide overwrites a command-line argument with asterisks, so that other users cannot see it in the process list, and
+// returns a copy of it. This works because Linux shows the original argv memory, into which the strings of os.Args
+// point.
 func Hide(word string) string {
 	kept := strings.Clone(word)
 	for _, arg := range os.Args {

@@ -11,21 +11,23 @@ import (
 	"valkey/cli/options"
 )
 
-// markBytes is the length of the mark that ends a snapshot whose length the server did not know when it began.
+// markBytes is the length of the EOF mark, which ends a snapshot that is streamed without a known length.
 const markBytes = 40
 
-// Snapshot is what a primary sends first.
+// Snapshot describes the RDB payload that a primary announces in reply to SYNC or PSYNC.
 type Snapshot struct {
-	None   bool // the stream continues where it was
+	// None is set after a partial resync (+CONTINUE), where no snapshot follows.
+	None   bool
 	length int64
-	mark   []byte // ends it instead of a length
+	// mark is the EOF mark that ends the snapshot, or nil if length is known.
+	mark []byte
 }
 
 // ErrSnapshot means that the answer to SYNC announces no snapshot.
 var ErrSnapshot = errors.New("the server sends something else than a snapshot")
 
-// AwaitSnapshot reads the answer to SYNC or PSYNC up to the first byte of the snapshot. A status before it goes to
-// status. The server's refusal is an options.Message.
+// AwaitSnapshot reads the answer to SYNC or PSYNC up to the first byte of the snapshot. It passes status lines such as
+// +FULLRESYNC to the status callback. It returns an error reply as an options.Message.
 func (c *Conn) AwaitSnapshot(status func(line string)) (Snapshot, error) {
 	for {
 		line, err := c.in.Buffered().ReadString('\n')
@@ -34,7 +36,7 @@ func (c *Conn) AwaitSnapshot(status func(line string)) (Snapshot, error) {
 		}
 		line = strings.TrimRight(line, "\r\n")
 		switch {
-		case line == "": // the snapshot is being made
+		case line == "": // Empty lines are keep-alives while the snapshot is being made.
 		case line[0] == '-':
 			return Snapshot{}, options.Sayf("SYNC with primary failed: %s", line)
 		case strings.HasPrefix(line, "+CONTINUE"):
@@ -56,7 +58,7 @@ func (c *Conn) AwaitSnapshot(status func(line string)) (Snapshot, error) {
 // Marked reports whether the snapshot ends with a mark. The primary then waits for an ACK before it sends its stream.
 func (p *Snapshot) Marked() bool { return p.mark != nil }
 
-// CopyTo writes the snapshot, which comes from Conn.Raw, and returns its length.
+// CopyTo copies the snapshot from r, which should be Conn.Raw, to w, and returns its length without the EOF mark.
 func (p *Snapshot) CopyTo(w io.Writer, r io.Reader) (total int64, err error) {
 	if p.mark == nil {
 		return io.CopyN(w, r, p.length)
@@ -68,7 +70,7 @@ func (p *Snapshot) CopyTo(w io.Writer, r io.Reader) (total int64, err error) {
 			return total, err
 		}
 		held += n
-		ready := max(held-markBytes, 0) // what is behind it may be the mark, or its beginning
+		ready := max(held-markBytes, 0) // The last markBytes are held back, as they may be all or part of the mark.
 		if _, err := w.Write(buf[:ready]); err != nil {
 			return total, err
 		}

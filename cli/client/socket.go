@@ -12,11 +12,13 @@ import (
 	"valkey/internal/sockets"
 )
 
-// Socket is a connection that was taken from the Go runtime, for a loop of its own: neither Read nor Write waits.
+// Socket is a non-blocking connection that was detached from Go's network poller, for use in the caller's own event
+// loop.
 type Socket struct {
 	FD int32
 
-	wire *wire // nil without TLS
+	// wire is nil without TLS.
+	wire *wire
 	rest []byte
 }
 
@@ -27,10 +29,10 @@ type again struct{}
 
 func (again) Error() string   { return "client: nothing more for now" }
 func (again) Timeout() bool   { return true }
-func (again) Temporary() bool { return true } // to the TLS layer, which goes on after such an error
+func (again) Temporary() bool { return true } // Temporary keeps crypto/tls from treating the error as fatal.
 
-// Detach takes the connection's socket out of the runtime. The connection must have nothing on the way, and is not used
-// any more.
+// Detach moves the connection's socket out of Go's network poller. No request or reply may be in flight, and c must not
+// be used afterwards.
 func (c *Conn) Detach() (*Socket, error) {
 	conn, secured := c.Conn, (*wire)(nil)
 	if layer, ok := conn.(*tls.Conn); ok {
@@ -49,7 +51,7 @@ func (c *Conn) Detach() (*Socket, error) {
 	var copied error
 	err = raw.Control(func(fd uintptr) {
 		var n int
-		n, copied = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0) // of the same socket, which stays non-blocking
+		n, copied = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0) // The duplicate stays non-blocking.
 		s.FD = int32(n)
 	})
 	if err := errors.Join(err, copied, conn.Close()); err != nil {
@@ -61,7 +63,7 @@ func (c *Conn) Detach() (*Socket, error) {
 	return s, nil
 }
 
-// Read receives into b. The error is ErrAgain, or the connection's end.
+// Read reads into b. It returns ErrAgain if no data is available; any other error means that the connection has ended.
 func (s *Socket) Read(b []byte) (int, error) {
 	if s.wire != nil {
 		return s.wire.layer.Read(b)
@@ -82,7 +84,8 @@ func (s *Socket) receive(b []byte) (int, error) {
 	return n, nil
 }
 
-// Write sends b, as much as the socket takes at once; Flush sends the rest, until which b must stay as it is.
+// Write sends as much of b as the socket accepts without blocking, and Flush sends the remainder. The caller must not
+// change b until Sent reports true.
 func (s *Socket) Write(b []byte) error {
 	if s.wire == nil {
 		s.rest = b
@@ -92,7 +95,7 @@ func (s *Socket) Write(b []byte) error {
 	return s.Flush()
 }
 
-// Flush goes on sending.
+// Flush sends as much of the pending output as the socket accepts without blocking.
 func (s *Socket) Flush() error {
 	if s.wire != nil {
 		s.rest = s.wire.records[s.wire.sent:]
@@ -116,22 +119,23 @@ func (s *Socket) Flush() error {
 	return nil
 }
 
-// Sent tells whether everything has gone out.
+// Sent reports whether all output has been written to the socket.
 func (s *Socket) Sent() bool { return len(s.rest) == 0 }
 
 // Close ends the connection.
 func (s *Socket) Close() { _ = unix.Close(int(s.FD)) }
 
-// wire is what lies below the TLS layer: the runtime's connection, and once that was detached the socket.
+// wire is the transport below the TLS layer. It uses the ordinary net.Conn until Detach, and the Socket afterwards.
 type wire struct {
 	net.Conn
-	socket  *Socket
-	layer   *tls.Conn
-	records []byte // for the socket, from sent on
+	socket *Socket
+	layer  *tls.Conn
+	// records buffers the encrypted output for the socket. records[sent:] is still unsent.
+	records []byte
 	sent    int
 }
 
-// Read gives the TLS layer what has come.
+// Read returns received bytes to the TLS layer.
 func (w *wire) Read(b []byte) (int, error) {
 	if w.socket == nil {
 		return w.Conn.Read(b)
@@ -139,7 +143,7 @@ func (w *wire) Read(b []byte) (int, error) {
 	return w.socket.receive(b)
 }
 
-// Write takes records from the TLS layer.
+// Write accepts records from the TLS layer. After Detach it only buffers them for Socket.Flush.
 func (w *wire) Write(b []byte) (int, error) {
 	if w.socket == nil {
 		return w.Conn.Write(b)
@@ -148,5 +152,5 @@ func (w *wire) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Secure tells whether there is TLS: then Read may have more although the socket has not.
+// Secure reports whether the connection uses TLS. If so, Read may have buffered data even when the socket has none.
 func (s *Socket) Secure() bool { return s.wire != nil }

@@ -12,33 +12,39 @@ import (
 	"valkey/frontend/certs"
 )
 
-// Target is a server, and as whom and how to speak to it.
+// Target holds a server's address, with the credentials and transport settings for connecting to it.
 type Target struct {
-	Host   string
-	Port   int
-	Socket string // the path of a Unix socket, in the place of host and port
+	Host string
+	Port int
+	// Socket is the path of a Unix socket. If set, it overrides Host and Port.
+	Socket string
 
-	User     string // "" is the default user
+	// User is empty for the default user.
+	User     string
 	Password string
-	Auth     bool // there is a password, if only an empty one
-	DB       int
+	// Auth reports that a password was given, even an empty one.
+	Auth bool
+	DB   int
 
 	TLS      bool
 	Certs    certs.Settings
 	SNI      string
 	Insecure bool
 
-	Timeout time.Duration // for connecting, 0 is the system's
-	Network string        // tcp, or tcp4 or tcp6 for one kind of address
+	// Timeout limits connecting and the TLS handshake. 0 leaves it to the operating system.
+	Timeout time.Duration
+	// Network is "tcp", or "tcp4" or "tcp6" to prefer one IP family.
+	Network string
 	MPTCP   bool
 
-	hostGiven, portGiven, userGiven bool // An option has set the field, so no variable does.
+	// hostGiven, portGiven and userGiven record that an option set the field, so the environment must not override it.
+	hostGiven, portGiven, userGiven bool
 }
 
-// Local is where a server is when nobody says otherwise.
+// Local returns the default target, 127.0.0.1:6379.
 func Local() Target { return Target{Host: "127.0.0.1", Port: 6379, Network: "tcp"} }
 
-// Errors of a command line.
+// Errors in the connection options of a command line.
 var (
 	ErrPort   = options.Message("Invalid server port.")
 	ErrMPTCP  = options.Message("Options --mptcp is only supported by TCP.")
@@ -57,8 +63,8 @@ func (t *Target) Address() string {
 	return net.JoinHostPort(t.Host, strconv.Itoa(t.Port))
 }
 
-// SplitAddress takes host:port apart. An IPv6 address may stand in brackets, or without them as servers write it. The
-// port is 0 if there is none.
+// SplitAddress splits host:port. An IPv6 address may be in brackets, or bare as servers write it. The port is 0 if
+// there is none.
 func SplitAddress(address string) (host string, port int) {
 	colon := strings.LastIndexByte(address, ':')
 	if colon < 0 {
@@ -67,7 +73,8 @@ func SplitAddress(address string) (host string, port int) {
 	return strings.Trim(address[:colon], "[]"), options.Atoi(address[colon+1:])
 }
 
-// ReadEnvironment takes the password from the environment, which no list of processes shows, unless there is one.
+// ReadEnvironment takes the password from the environment, unless one is already set. Unlike an option, a variable does
+// not show in the process list.
 func (t *Target) ReadEnvironment() {
 	for _, name := range []string{"VALKEYCLI_AUTH", "REDISCLI_AUTH"} {
 		if password, ok := os.LookupEnv(name); ok && !t.Auth {
@@ -76,7 +83,7 @@ func (t *Target) ReadEnvironment() {
 	}
 }
 
-// ReadUser takes the user for a password from the environment, unless an option has named one.
+// ReadUser takes the user name from the environment, if there is a password and no option has named a user.
 func (t *Target) ReadUser() {
 	if t.Auth && !t.userGiven {
 		t.User = os.Getenv("VALKEYCLI_USER")
@@ -156,7 +163,7 @@ func (t *Target) setPort(value string) error {
 	return nil
 }
 
-// unescape replaces %41 by A and its like. A plus stands for itself.
+// unescape decodes percent escapes such as %41. A plus sign is left as it is.
 func unescape(s string) (string, error) {
 	var b strings.Builder
 	for i := 0; i < len(s); i++ {
@@ -177,7 +184,8 @@ func unescape(s string) (string, error) {
 	return b.String(), nil
 }
 
-// Options are the options that say where the server is, for a program that keeps the target in its settings.
+// Options returns the connection and TLS options for a program with settings of type T. Its argument is an accessor for
+// the Target within those settings.
 func Options[T any](of func(*T) *Target) options.Table[T] {
 	text := func(field func(*Target) *string) func(*T, string) error {
 		return options.Text(func(s *T) *string { return field(of(s)) })
