@@ -12,13 +12,14 @@ import (
 	"valkey/cli/options"
 )
 
-// draftSuffix ends the names of a backup's files until all are complete, so that a failure keeps an earlier backup.
+// draftSuffix is appended to the names of a backup's files until all are complete, so that a failure leaves an earlier
+// backup intact.
 const draftSuffix = ".part"
 
-// layoutFile lists the nodes of a backup.
+// layoutFile is the file in a backup folder that lists the nodes and their slots.
 const layoutFile = "nodes.json"
 
-// saved is what nodes.json of a backup says of a node.
+// saved is one node's entry in a backup's nodes.json.
 type saved struct {
 	Name      string   `json:"name"`
 	Host      string   `json:"host"`
@@ -30,17 +31,18 @@ type saved struct {
 	Epoch     int      `json:"current_epoch"`
 }
 
-// standIn saves a replica for each primary that cannot be reached, and lets it pass for that primary. It takes the one
-// that has got furthest. One without keys may have lost them, and does not qualify.
+// standIn saves a replica's dump in place of each unreachable primary, and marks that replica as the primary in
+// m.nodes. It picks the replica with the highest offset. A replica without keys may have lost them, and does not
+// qualify.
 func (m *manager) standIn(folder string) (done []*node) {
 	best, furthest := map[string]*node{}, map[string]int64{}
 	for _, n := range m.nodes {
 		if n.isPrimary() || m.find(n.primary) != nil {
 			continue
 		}
-		v, _ := n.try("INFO") // Without an answer it has no keys.
+		v, _ := n.try("INFO") // A node that does not answer counts as having no keys.
 		var offset int64
-		_, _ = fmt.Sscan(infoField(v, "slave_repl_offset"), &offset) // Without one it comes last.
+		_, _ = fmt.Sscan(infoField(v, "slave_repl_offset"), &offset) // A missing offset stays 0, so the node ranks last.
 		if strings.Contains(v.Str, ":keys=") && offset >= furthest[n.primary] {
 			best[n.primary], furthest[n.primary] = n, offset
 		}
@@ -49,7 +51,7 @@ func (m *manager) standIn(folder string) (done []*node) {
 		if best[n.primary] != n {
 			continue
 		}
-		if err := m.save(n, folder); err != nil { // A replica of Valkey gives no dump without its primary.
+		if err := m.save(n, folder); err != nil { // A Valkey replica refuses a dump while its primary is down.
 			m.say(warn, "[WARNING] The replica %s cannot stand in for its primary. %v", n.addr(), err)
 			continue
 		}
@@ -78,7 +80,7 @@ func (n *node) dumpFile(folder string) string {
 	return filepath.Join(folder, fmt.Sprintf("valkey-node-%s-%d-%s.rdb", n.host, n.port, n.id))
 }
 
-// save writes the draft of a node's dump.
+// save writes n's dump into folder, under its draft name.
 func (m *manager) save(n *node, folder string) error {
 	m.say(info, ">>> Node %s -> Saving RDB...", n.addr())
 	t := m.target
@@ -87,7 +89,7 @@ func (m *manager) save(n *node, folder string) error {
 	return m.Save(t, n.dumpFile(folder)+draftSuffix, !n.isPrimary())
 }
 
-// shardSlots are the slots of a node's shard, in its own view.
+// shardSlots returns the slots of n's shard, as n itself sees them.
 func (n *node) shardSlots() string {
 	if n.isPrimary() {
 		return n.slots.String()
@@ -95,15 +97,15 @@ func (n *node) shardSlots() string {
 	return n.served.String()
 }
 
-// arrivals is a text that changes whenever keys move to a node from another one, in either way. A node that does not
-// tell is judged by its slots alone.
+// arrivals returns a fingerprint that changes whenever keys move to n from another node, by MIGRATE or by atomic slot
+// migration. It is empty if n reports neither, and then only n's slots can reveal a move.
 func (n *node) arrivals() string {
 	stats, _ := n.try("INFO", "commandstats")
 	text, _, _ := strings.Cut(infoField(stats, "cmdstat_restore-asking"), ",")
 	moves, _ := n.migrations()
 	for _, move := range moves {
 		if move["operation"] == "IMPORT" && move["state"] == "success" {
-			return text + move["name"] // The latest comes first.
+			return text + move["name"] // The most recent migration is listed first.
 		}
 	}
 	return text
@@ -122,14 +124,14 @@ func (m *manager) wantUnmoved(arrivals map[*node]string) error {
 				"Nothing was saved: repeat it when no slots move.", n.addr())
 		}
 	}
-	if len(silent) > 1 { // A move has two ends.
+	if len(silent) > 1 { // A move involves two nodes, so one silent node cannot hide it.
 		return options.Sayf("[ERR] %s no longer answer, so slots may have moved unseen. Nothing was saved.",
 			strings.Join(silent, " and "))
 	}
 	return nil
 }
 
-// backup copies the data of every primary, and the plan of the cluster, to a folder.
+// backup saves a dump of every primary, and the cluster's layout, into a folder.
 func (m *manager) backup(args []string) error {
 	if err := m.load(args[0]); err != nil {
 		return err
@@ -140,7 +142,7 @@ func (m *manager) backup(args []string) error {
 	}
 	defer func() {
 		for _, n := range m.nodes {
-			_ = os.Remove(n.dumpFile(folder) + draftSuffix) // Only a failure leaves any.
+			_ = os.Remove(n.dumpFile(folder) + draftSuffix) // Drafts remain only after a failure.
 		}
 	}()
 	sound := m.inspect(true)
@@ -175,7 +177,7 @@ func (m *manager) backup(args []string) error {
 	return nil
 }
 
-// installBackup gives the drafts their names, and describes them in layoutFile.
+// installBackup renames the drafts to their final names, and writes layoutFile.
 func (m *manager) installBackup(folder string) error {
 	list := make([]saved, len(m.nodes))
 	for i, n := range m.nodes {

@@ -9,7 +9,7 @@ import (
 	"valkey/testenv"
 )
 
-// TestBackupFailsIfKeysMove moves a key when the first shard is being saved, in each way.
+// TestBackupFailsIfKeysMove moves a key while the first shard is being saved, once with each kind of migration.
 func TestBackupFailsIfKeysMove(t *testing.T) {
 	t.Parallel()
 	c := startPrimaries(t, 2)

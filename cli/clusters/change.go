@@ -11,7 +11,7 @@ import (
 	"valkey/cli/reply"
 )
 
-// addNode takes a new node into a cluster, with the functions that the others have.
+// addNode adds an empty node to a cluster. A new primary first gets a copy of the cluster's function libraries.
 func (m *manager) addNode(args []string) error {
 	m.say(info, ">>> Adding node %s to cluster %s", args[0], args[1])
 	if err := m.prepare(args[1], true); err != nil {
@@ -57,7 +57,7 @@ func (m *manager) addNode(args []string) error {
 	return nil
 }
 
-// least is the primary with the fewest replicas.
+// least returns the primary with the fewest replicas.
 func (m *manager) least() *node {
 	return slices.MinFunc(m.primaries(), func(a, b *node) int {
 		return cmp.Compare(m.replicasOf(a.id), m.replicasOf(b.id))
@@ -82,7 +82,7 @@ func (m *manager) copyFunctions(to *node) error {
 	return err
 }
 
-// deleteNode takes a node without slots out of a cluster.
+// deleteNode removes a node that has no slots from a cluster.
 func (m *manager) deleteNode(args []string) error {
 	m.say(info, ">>> Removing node %s from cluster %s", args[1], args[0])
 	if err := m.load(args[0]); err != nil {
@@ -123,7 +123,7 @@ func (m *manager) deleteNode(args []string) error {
 	return nil
 }
 
-// reset has a node forget its cluster.
+// reset makes n forget its cluster, connecting to it first if necessary.
 func (m *manager) reset(n *node) (err error) {
 	if n.conn == nil {
 		if n, err = m.dial(n.addr()); err != nil {
@@ -150,7 +150,7 @@ func (m *manager) call(args []string) error {
 		v, err := n.conn.Do(args[1:]...)
 		if err != nil {
 			m.print("%s: Failed!\n", n.addr())
-			failed = failed || !strings.EqualFold(args[1], "shutdown") // That has no reply.
+			failed = failed || !strings.EqualFold(args[1], "shutdown") // A successful SHUTDOWN has no reply.
 			continue
 		}
 		m.print("%s: %s", n.addr(), style.Append(nil, v, false))
@@ -164,7 +164,7 @@ func (m *manager) call(args []string) error {
 	return m.wantAllShards()
 }
 
-// setTimeout changes cluster-node-timeout everywhere, also in the files.
+// setTimeout sets cluster-node-timeout on every node, and saves it with CONFIG REWRITE.
 func (m *manager) setTimeout(args []string) error {
 	if options.Atoi(args[1]) < 100 {
 		return options.Message("Setting a node timeout of less than 100 milliseconds is a bad idea.")

@@ -11,7 +11,7 @@ import (
 	"valkey/cli/options"
 )
 
-// info counts keys and slots.
+// info prints each primary's numbers of keys, slots and replicas.
 func (m *manager) info(args []string) error {
 	if err := m.load(args[0]); err != nil {
 		return err
@@ -40,7 +40,7 @@ func (m *manager) summary() error {
 	return nil
 }
 
-// check looks whether a cluster is sound.
+// check prints the key counts and runs the cluster check. It fails if there is any problem.
 func (m *manager) check(args []string) error {
 	if err := m.load(args[0]); err != nil {
 		return err
@@ -54,7 +54,8 @@ func (m *manager) check(args []string) error {
 	return nil
 }
 
-// inspect says what is wrong, and reports whether nothing is.
+// inspect checks that the nodes agree, that no slot is open and that all slots are covered. It prints the findings, and
+// reports whether the cluster is healthy. If list is set, it first prints every node.
 func (m *manager) inspect(list bool) bool {
 	m.say(info, ">>> Performing Cluster Check (using node %s)", m.nodes[0].addr())
 	if list {
@@ -95,7 +96,7 @@ func numbers(slots []int) string {
 	return strings.Trim(strings.ReplaceAll(fmt.Sprint(slots), " ", ","), "[]")
 }
 
-// openSlots are those that some node thinks are on their way.
+// openSlots returns the slots that any node has marked as importing or migrating. If tell is set, it warns of them.
 func (m *manager) openSlots(tell bool) []int {
 	open := map[int]bool{}
 	for _, n := range m.nodes {
@@ -115,7 +116,7 @@ func (m *manager) openSlots(tell bool) []int {
 	return slices.Sorted(maps.Keys(open))
 }
 
-// owners are the primaries that take a slot for theirs.
+// owners returns the primaries that each believe they own slot.
 func (m *manager) owners(slot int) []*node {
 	return slices.DeleteFunc(m.primaries(), func(n *node) bool { return !n.slots[slot] })
 }
@@ -181,7 +182,8 @@ func (m *manager) fix(args []string) error {
 	return nil
 }
 
-// cover assigns slots without an owner: to a node that holds keys of the slot, the empty ones in equal parts.
+// cover assigns the missing slots, which have no owner. A slot with keys goes to a node that holds some of them. The
+// empty slots are divided evenly among the primaries.
 func (m *manager) cover(missing []int) error {
 	keys := map[int]bool{}
 	for _, n := range m.primaries() {
@@ -217,7 +219,7 @@ func (m *manager) cover(missing []int) error {
 	return nil
 }
 
-// countKeys tells how many keys a node has of each slot, in all databases.
+// countKeys returns how many keys n has in each of slots, summed over all databases.
 func (n *node) countKeys(slots []int) ([]int64, error) {
 	counts := make([]int64, len(slots))
 	return counts, n.eachDatabase(func(string) error {
@@ -238,7 +240,7 @@ func (n *node) countKeys(slots []int) ([]int64, error) {
 	})
 }
 
-// holders gives the primaries that have keys of a slot, the one with the most first.
+// holders returns the primaries that have keys in slot, in descending order of key count.
 func (m *manager) holders(slot int) ([]*node, error) {
 	keys := map[*node]int64{}
 	for _, n := range m.primaries() {
@@ -253,8 +255,8 @@ func (m *manager) holders(slot int) ([]*node, error) {
 	return slices.SortedFunc(maps.Keys(keys), func(a, b *node) int { return cmp.Compare(keys[b], keys[a]) }), nil
 }
 
-// fixSlotOwner makes one node the only one that has a slot, with all its keys. A move between two nodes that both know
-// of it is brought to its end.
+// fixSlotOwner makes one node the sole owner of slot, and moves all of the slot's keys there. If a source and a target
+// agree that the slot is migrating between them, it completes that migration.
 func (m *manager) fixSlotOwner(slot int) error {
 	holders, err := m.holders(slot)
 	if err != nil {
@@ -286,7 +288,7 @@ func (m *manager) fixSlotOwner(slot int) error {
 		if n == owner {
 			continue
 		}
-		if n.importing[slot] == "" { // only then it sends keys of a slot that is not its own
+		if n.importing[slot] == "" { // A node migrates keys of a slot that it does not own only while importing.
 			if err := n.setSlot(slot, "IMPORTING", owner.id); err != nil {
 				return err
 			}
@@ -306,7 +308,7 @@ func (m *manager) fixSlotOwner(slot int) error {
 	return nil
 }
 
-// choose picks the owner of a slot: the present owner with the most keys, else the node with the most keys, else the
+// choose picks the owner of a slot: the current owner with the most keys, else the node with the most keys, else the
 // primary with the fewest slots.
 func (m *manager) choose(owners, holders []*node) *node {
 	for _, n := range holders {
@@ -320,7 +322,7 @@ func (m *manager) choose(owners, holders []*node) *node {
 	return slices.MinFunc(m.primaries(), func(a, b *node) int { return cmp.Compare(a.slots.count(), b.slots.count()) })
 }
 
-// seize makes a node the owner of slots, whatever it and the others believe: the new epoch wins.
+// seize makes n the owner of slots, regardless of any node's view. It bumps n's epoch, so that its claim wins.
 func (n *node) seize(slots *slotSet) error {
 	var busy slotSet
 	for slot, in := range slots {
@@ -339,7 +341,7 @@ func (n *node) seize(slots *slotSet) error {
 	return err
 }
 
-// change adds slots to a node, or takes them away.
+// change adds slots to n or removes them. The argument how is ADDSLOTSRANGE or DELSLOTSRANGE.
 func (n *node) change(how string, slots *slotSet) error {
 	args := []string{"CLUSTER", how}
 	for _, r := range slots.ranges() {

@@ -14,13 +14,13 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 
-// manage runs a command as the command line has it, and returns what it writes.
+// manage runs a --cluster command line, and returns its output.
 func manage(t *testing.T, line string) (string, error) {
 	t.Helper()
 	return manageWhile(t, line, "", nil)
 }
 
-// output calls a function when a text is first written.
+// output collects a command's output, and calls then when cue is first written.
 type output struct {
 	strings.Builder
 	cue  string
@@ -35,7 +35,7 @@ func (o *output) Write(p []byte) (int, error) {
 	return o.Builder.Write(p)
 }
 
-// manageWhile is manage that interrupts the command when it writes a text.
+// manageWhile is like manage, but pauses the command to call meanwhile when it first prints cue.
 func manageWhile(t *testing.T, line, cue string, meanwhile func()) (string, error) {
 	t.Helper()
 	words, flags, _ := strings.Cut(line, " --")
@@ -73,8 +73,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestLifeOfACluster makes a cluster of a real Valkey's servers, moves slots with keys, breaks and mends it, and
-// changes who belongs to it.
+// TestLifeOfACluster creates a cluster of real Valkey servers, moves slots with keys, breaks and repairs the cluster,
+// and adds and removes nodes.
 func TestLifeOfACluster(t *testing.T) {
 	var addrs, ids []string
 	var servers []*testenv.Server
@@ -100,7 +100,7 @@ func TestLifeOfACluster(t *testing.T) {
 	}
 	sound("create "+strings.Join(addrs[:3], " "), "[OK] All 16384 slots covered.")
 	for i := range 30 {
-		clients[0].Do("SET", fmt.Sprintf("{3560}%d", i), "x") // in slot 0
+		clients[0].Do("SET", fmt.Sprintf("{3560}%d", i), "x") // The tag hashes to slot 0.
 	}
 	sound("reshard "+addrs[1]+" --cluster-from "+ids[0]+" --cluster-to "+ids[2]+" --cluster-slots 2",
 		"Moving slot range 0-1")

@@ -65,7 +65,8 @@ func (n *node) wantEmpty() error {
 	return nil
 }
 
-// assign gives slots to the primaries, and primaries to the replicas. Nobody is told yet.
+// assign plans the slots of each primary and the primary of each replica, from the result of spread. It only updates
+// m.nodes and prints the plan; join applies it.
 func (m *manager) assign(primaryOf []int) {
 	count := 0
 	next := 0
@@ -94,7 +95,7 @@ func (m *manager) assign(primaryOf []int) {
 	}
 }
 
-// join tells the nodes what was planned.
+// join applies the plan of assign to the nodes, and waits until the cluster is ready.
 func (m *manager) join() error {
 	primaryOf := map[*node]string{}
 	for i, n := range m.nodes {
@@ -136,7 +137,7 @@ func (m *manager) join() error {
 	return nil
 }
 
-// ready tells whether all nodes agree, and serve clients.
+// ready reports whether the cluster has settled and every node reports cluster_state:ok.
 func (m *manager) ready() (bool, error) {
 	if settled, err := m.settled(); !settled {
 		return false, err
@@ -150,7 +151,7 @@ func (m *manager) ready() (bool, error) {
 	return true, nil
 }
 
-// agree tells whether all nodes know one another, and believe the same of the slots.
+// agree reloads all nodes, and reports whether they all know each other and have the same slot map.
 func (m *manager) agree() (bool, error) {
 	if err := m.reload(); err != nil {
 		return false, err
@@ -163,7 +164,7 @@ func (m *manager) agree() (bool, error) {
 	return true, nil
 }
 
-// meet makes a node known to another one, and by that to the whole cluster.
+// meet introduces n to other with CLUSTER MEET. Gossip then makes n known to the whole cluster.
 func (n *node) meet(other *node) error {
 	args := []string{"CLUSTER", "MEET", other.conn.RemoteAddr().String(), strconv.Itoa(other.port)}
 	args[2] = args[2][:strings.LastIndexByte(args[2], ':')]
@@ -175,7 +176,7 @@ func (n *node) meet(other *node) error {
 	return err
 }
 
-// replicate makes a node the replica of a primary, as soon as it has heard of that.
+// replicate makes n a replica of the node with the id primary, retrying until n has learned of that node.
 func (m *manager) replicate(n *node, primary string) error {
 	return m.wait("the replica's hearing of its primary", func() (bool, error) {
 		v, err := n.conn.Do("CLUSTER", "REPLICATE", primary)

@@ -1,6 +1,6 @@
-// Package clusters is valkey-cli --cluster: it makes clusters, looks whether they are sound, mends them, and moves
-// slots between their nodes. It asks every node, since none knows what the others believe. Messages have the forms of
-// Valkey's manager, which scripts look for.
+// Package clusters is valkey-cli --cluster: it creates, checks and repairs clusters, and moves slots between their
+// nodes. It queries every node, since the nodes' views may differ. Its messages match those of Valkey's cluster
+// manager, because scripts look for them.
 //
-// Start reading at Run (run.go), then load (node.go). What is computed without a server is in plan.go.
+// Start reading at Run (run.go), then load (node.go). The computations that need no server are in plan.go.
 package clusters

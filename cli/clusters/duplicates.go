@@ -9,9 +9,9 @@ import (
 	"valkey/frontend/resp"
 )
 
-// valueReaders are the commands that read a whole value, with an empty word for the key. Payloads would not do for
-// these types: equal values have different ones under different encodings. unordered is the number of texts in an
-// element if the order of the elements means nothing.
+// valueReaders maps each type to the command that reads a whole value, with "" in place of the key. DUMP payloads
+// cannot be compared for these types, since equal values differ under different encodings. If the order of elements is
+// meaningless, unordered is the number of reply strings per element; otherwise it is 0.
 var valueReaders = map[string]struct {
 	command   []string
 	unordered int
@@ -24,8 +24,8 @@ var valueReaders = map[string]struct {
 	"stream": {[]string{"XRANGE", "", "-", "+"}, 0},
 }
 
-// wantEqualDuplicates fails if one of some keys exists on two nodes with different values. The source has the database
-// selected already.
+// wantEqualDuplicates fails if any of keys exists on both from and to with different values. The database db must
+// already be selected on from.
 func wantEqualDuplicates(from, to *node, db string, keys []resp.Value) error {
 	if _, err := to.do("SELECT", db); err != nil {
 		return err
@@ -36,7 +36,7 @@ func wantEqualDuplicates(from, to *node, db string, keys []resp.Value) error {
 		if err != nil {
 			return err
 		}
-		if ours == nil { // it has moved
+		if ours == nil { // The key has already moved.
 			continue
 		}
 		theirs, err := to.valueOf(key.Str)
@@ -80,7 +80,7 @@ func (n *node) valueOf(key string) ([]string, error) {
 	return append(texts, kind.Str), err
 }
 
-// asking runs a command that a node has to serve although it only imports the slot.
+// asking sends ASKING and then the command, so that n serves it even for a slot that it is only importing.
 func (n *node) asking(args ...string) (resp.Value, error) {
 	if v, err := n.do("ASKING"); err != nil {
 		return v, err

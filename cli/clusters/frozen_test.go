@@ -15,7 +15,7 @@ import (
 	"valkey/testenv"
 )
 
-// TestFrozenPrimary has a node that accepts connections, and that the cluster has not missed yet.
+// TestFrozenPrimary uses a primary that accepts connections but never answers, before the cluster marks it as failed.
 func TestFrozenPrimary(t *testing.T) {
 	t.Parallel()
 	c := testenv.StartCluster(t, 2, slices.Repeat([]testenv.Program{testenv.Ours}, 4))

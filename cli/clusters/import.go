@@ -11,7 +11,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// importPassesMax is how often an import that moves keys walks a database in which clients keep creating some.
+// importPassesMax limits how many times an import that moves keys scans a database to which clients keep adding keys.
 const importPassesMax = 10
 
 // importKeys copies or moves the keys of a server that belongs to no cluster, and copies its functions. It fails if the
@@ -54,7 +54,8 @@ func (m *manager) importKeys(args []string) error {
 	return nil
 }
 
-// databasesToImport refuses a source whose databases the cluster lacks.
+// databasesToImport returns the source's databases to import: 0, or with --cluster-all-databases all that have keys. It
+// fails if a node has too few databases for them.
 func (m *manager) databasesToImport(source *node) ([]int, error) {
 	if !m.allDatabases {
 		return []int{0}, nil
@@ -70,7 +71,8 @@ func (m *manager) databasesToImport(source *node) ([]int, error) {
 	return dbs, err
 }
 
-// leftBehind names the source's other databases with keys, and the search indexes that the cluster lacks.
+// leftBehind returns a message for each non-empty database of the source that was not imported, and for each search
+// index that the cluster lacks.
 func (m *manager) leftBehind(source *node, imported []int) (left []string) {
 	keys, err := source.keysByDatabase()
 	if err != nil {
@@ -95,7 +97,7 @@ func (m *manager) leftBehind(source *node, imported []int) (left []string) {
 
 // indexes lists the search indexes of a database. A server without search has none.
 func (n *node) indexes(db int) (names []string) {
-	_, _ = n.try("SELECT", strconv.Itoa(db)) // A server that refuses it has only one database.
+	_, _ = n.try("SELECT", strconv.Itoa(db)) // A server that refuses SELECT has only one database.
 	v, _ := n.try("FT._LIST")
 	for _, name := range v.Elems {
 		names = append(names, name.Str)
@@ -117,7 +119,8 @@ func (n *node) libraries() (map[string]string, error) {
 	return codes, err
 }
 
-// importFunctions gives every primary the source's libraries, once it is clear that none has other code under a name.
+// importFunctions loads the source's function libraries into every primary. Without --cluster-replace, it first checks
+// that no primary has a different library of the same name.
 func (m *manager) importFunctions(source *node) error {
 	codes, err := source.libraries()
 	if err != nil {
@@ -154,7 +157,7 @@ func (m *manager) importFunctions(source *node) error {
 	return nil
 }
 
-// importDatabase reports whether its last walk has found the database empty.
+// importDatabase moves or copies the keys of db, and reports whether its last scan found the source database empty.
 func (m *manager) importDatabase(source *node, db int) (emptied bool, err error) {
 	if m.allDatabases {
 		if _, err := source.do("SELECT", strconv.Itoa(db)); err != nil {

@@ -9,7 +9,7 @@ import (
 	"valkey/testenv"
 )
 
-// TestImportFromIPv6 writes the source's address in the form of IPv6, which needs no such interface if it is mapped.
+// TestImportFromIPv6 gives the source as an IPv4-mapped IPv6 address, which works without an IPv6 interface.
 func TestImportFromIPv6(t *testing.T) {
 	t.Parallel()
 	node, source := startPrimaries(t, 1)[0], testenv.Start(t)

@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// infoFields returns the fields of a reply to INFO whose names have a prefix, without that.
+// infoFields returns the INFO fields whose names begin with prefix, keyed by the rest of the name.
 func infoFields(info resp.Value, prefix string) map[string]string {
 	fields := map[string]string{}
 	for line := range strings.Lines(info.Str) {
@@ -22,7 +22,7 @@ func infoFields(info resp.Value, prefix string) map[string]string {
 
 func infoField(info resp.Value, name string) string { return infoFields(info, name)[""] }
 
-// fieldsOf reads a reply that has names and values in turn.
+// fieldsOf converts a reply of alternating names and values into a map.
 func fieldsOf(v resp.Value) map[string]string {
 	fields := map[string]string{}
 	for i := 0; i+1 < len(v.Elems); i += 2 {
@@ -44,21 +44,22 @@ func (n *node) keysByDatabase() (map[int]int64, error) {
 	return keys, err
 }
 
-// writes is what a server's statistics say about changes of its data. Neither part is enough: a save resets the count
-// of changes, and a command that may write need not have written.
+// writes holds the INFO statistics that reveal writes to a server. Neither field is enough alone: a save resets the
+// change counter, and a write command may have changed nothing.
 type writes struct {
 	changes string
-	calls   map[string]string // by command
+	// calls holds the cmdstat_ fields of INFO, by command name.
+	calls map[string]string
 }
 
-// readWrites is empty for a server that refuses INFO.
+// readWrites returns n's current write statistics. They are blank if the server refuses INFO.
 func (n *node) readWrites() writes {
 	v, _ := n.try("INFO", "all")
 	changes := infoField(v, "rdb_changes_since_last_save") + " " + infoField(v, "rdb_last_save_time")
 	return writes{changes, infoFields(v, "cmdstat_")}
 }
 
-// writtenSince reports whether a client has changed a server's data.
+// writtenSince reports whether a client has changed n's data since before was read.
 func (n *node) writtenSince(before writes) bool {
 	now := n.readWrites()
 	if now.changes == before.changes {
@@ -72,9 +73,9 @@ func (n *node) writtenSince(before writes) bool {
 	return false
 }
 
-// mayWrite is also true if the server does not tell.
+// mayWrite reports whether COMMAND INFO flags command as a write. It assumes so if the server gives no answer.
 func (n *node) mayWrite(command string) bool {
-	const flags = 2 // This is their place in a command's description.
+	const flags = 2 // The index of the flags in an entry of COMMAND INFO.
 	v, err := n.try("COMMAND", "INFO", command)
 	if err != nil || len(v.Elems) != 1 || len(v.Elems[0].Elems) <= flags {
 		return true

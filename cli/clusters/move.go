@@ -10,7 +10,8 @@ import (
 	"valkey/frontend/resp"
 )
 
-// transfer says what becomes of a key on the source, and of one that the target has already.
+// transfer holds the options of MIGRATE: keep (COPY) leaves the keys on the source, and replace (REPLACE) overwrites
+// keys that the target already has.
 type transfer struct{ keep, replace bool }
 
 // migrate sends keys to another node.
@@ -68,8 +69,8 @@ func (m *manager) moveKeys(from, to *node, slot int) error {
 	})
 }
 
-// announceOwner tells a node that a slot has a new owner, which has claimed it already. A node that has become a
-// replica, or whose replicas do not answer, learns that from the cluster bus instead.
+// announceOwner tells n that owner has taken over slot. It ignores the refusals of a node that has become a replica, or
+// whose replicas do not answer, since such a node learns the new owner from the cluster bus.
 func (n *node) announceOwner(slot int, owner *node) error {
 	v, err := n.try("CLUSTER", "SETSLOT", strconv.Itoa(slot), "NODE", owner.id)
 	if refusedWith(v, "ERR Please use SETSLOT only with", "UNBLOCKED", "LOADING", "NOREPLICAS", "MASTERDOWN") {
@@ -78,7 +79,7 @@ func (n *node) announceOwner(slot int, owner *node) error {
 	return err
 }
 
-// moveSlot gives a slot with its keys to another node. Clients are served all the while.
+// moveSlot migrates a slot and its keys to another node, while clients continue to be served.
 func (m *manager) moveSlot(from, to *node, slot int) error {
 	if err := to.setSlot(slot, "IMPORTING", from.id); err != nil {
 		return err
@@ -89,7 +90,8 @@ func (m *manager) moveSlot(from, to *node, slot int) error {
 	if err := m.moveKeys(from, to, slot); err != nil {
 		return err
 	}
-	if err := to.setSlot(slot, "NODE", to.id); err != nil { // first, so that some node always serves the slot
+	// The target is told first, so that some node always serves the slot.
+	if err := to.setSlot(slot, "NODE", to.id); err != nil {
 		return err
 	}
 	told := []*node{from}
@@ -107,10 +109,10 @@ func (m *manager) moveSlot(from, to *node, slot int) error {
 	return nil
 }
 
-// moveSlots gives many.
+// moveSlots migrates a set of slots, either one by one or, with --cluster-use-atomic-slot-migration, all at once.
 func (m *manager) moveSlots(from, to *node, slots *slotSet) error {
 	m.print("Moving %d slots from %s to %s\n", slots.count(), from.addr(), to.addr())
-	m.awaitReplicasOf(to) // A replica that still copies would not keep the keys.
+	m.awaitReplicasOf(to) // A replica that is still in its full sync would not preserve the moved keys.
 	if m.atomic {
 		return m.moveAtOnce(from, to, slots)
 	}
@@ -127,7 +129,7 @@ func (m *manager) moveSlots(from, to *node, slots *slotSet) error {
 	return nil
 }
 
-// moveAtOnce lets the nodes move the slots by themselves: all of them change hands at the same moment.
+// moveAtOnce uses atomic slot migration: the nodes transfer the keys themselves, and all slots change owner at once.
 func (m *manager) moveAtOnce(from, to *node, slots *slotSet) error {
 	args := []string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}
 	for _, r := range slots.ranges() {
@@ -143,7 +145,8 @@ func (m *manager) moveAtOnce(from, to *node, slots *slotSet) error {
 		case state == "success":
 			from.drop(slots)
 			return m.wait("the taking over of the slots", func() (bool, error) { return to.owns(slots) })
-		case err != nil: // as from a source that has given up its last slot, and loads the data of its new primary
+		case err != nil:
+			// This can follow success: a source that gave up its last slot becomes a replica, and starts loading.
 			if moved, _ := to.owns(slots); !moved {
 				return err
 			}
@@ -165,12 +168,12 @@ func (n *node) owns(slots *slotSet) (bool, error) {
 	return err == nil && n.slots[slots.ranges()[0][0]], err
 }
 
-// progressEvery is how often a long move shows that it goes on.
+// progressEvery is the interval between progress messages during a long move.
 const progressEvery = 2 * time.Second
 
-// exportedBytes is what the node has sent in atomic migrations; 0 if it does not tell.
+// exportedBytes returns the total bytes that n has sent in atomic migrations, or 0 if it does not report them.
 func (n *node) exportedBytes() int {
-	v, _ := n.do("INFO", "stats") // only progress depends on it
+	v, _ := n.do("INFO", "stats") // The result only serves progress messages.
 	_, rest, _ := strings.Cut(v.Str, "total_net_cluster_slot_export_bytes:")
 	number, _, _ := strings.Cut(rest, "\r")
 	bytes, _ := strconv.Atoi(number)
@@ -186,7 +189,7 @@ func (n *node) migrations() (moves []map[string]string, err error) {
 	return moves, err
 }
 
-// lastExport is the latest migration that a node has begun as the source.
+// lastExport returns the latest atomic migration in which n is the source.
 func (n *node) lastExport() (map[string]string, error) {
 	moves, err := n.migrations()
 	if err != nil {
@@ -200,9 +203,10 @@ func (n *node) lastExport() (map[string]string, error) {
 	return nil, options.Sayf("[ERR] %s does not list the migration: run --cluster check", n.addr())
 }
 
-// failureOf is what the target says of a failed move, as a line to append. The source only sees the connection end.
+// failureOf returns the message of the target n about the failed migration name, as a line to append to an error, or
+// "". The source cannot tell the cause, as it only sees the connection close.
 func (n *node) failureOf(name string) string {
-	moves, _ := n.migrations() // The source's message has to do without it.
+	moves, _ := n.migrations() // On an error, the source's message is reported alone.
 	for _, move := range moves {
 		if move["name"] == name && move["message"] != "" {
 			return "\n*** " + n.addr() + " says: " + move["message"]
@@ -211,7 +215,7 @@ func (n *node) failureOf(name string) string {
 	return ""
 }
 
-// prepare loads a cluster that is to be changed, and wants it sound.
+// prepare loads a cluster that is about to be changed, and fails if the cluster check finds a problem.
 func (m *manager) prepare(addr string, list bool) error {
 	if err := m.load(addr); err != nil {
 		return err
@@ -278,7 +282,8 @@ func (m *manager) reshard(args []string) error {
 	return nil
 }
 
-// sources are the nodes that give slots: those of the command line, or those that the person names.
+// sources returns the primaries from which reshard takes slots: those in --cluster-from, or else those that the user
+// enters at a prompt.
 func (m *manager) sources(to *node) (list []*node, err error) {
 	ids := strings.Split(m.from, ",")
 	if m.from == "" {
@@ -314,7 +319,7 @@ func (m *manager) sources(to *node) (list []*node, err error) {
 	return list, nil
 }
 
-// first are so many of a node's slots.
+// first returns the count lowest slots that n owns.
 func (n *node) first(count int) (some slotSet) {
 	for slot, in := range n.slots {
 		if in && count > 0 {
@@ -325,7 +330,7 @@ func (n *node) first(count int) (some slotSet) {
 	return some
 }
 
-// rebalance gives every primary its share.
+// rebalance moves slots until each primary has a share proportional to its weight.
 func (m *manager) rebalance(args []string) error {
 	if err := m.prepare(args[0], false); err != nil {
 		return err
@@ -336,7 +341,7 @@ func (m *manager) rebalance(args []string) error {
 		if n == nil {
 			return options.Sayf("*** No such primary node %s", id)
 		}
-		if !n.isPrimary() { // as one is that has given up its last slot
+		if !n.isPrimary() { // A primary that gave up its last slot may have become a replica.
 			m.say(warn, "*** Node %s is a replica, so its weight is ignored.", n.addr())
 		}
 		weights[n] = weight
@@ -386,7 +391,8 @@ func (n *node) drop(some *slotSet) {
 	}
 }
 
-// unbalanced tells whether a node differs from its share by more than the threshold, in percent of what it has.
+// unbalanced reports whether any node's slot count is off its weighted share by more than m.threshold percent of that
+// count.
 func (m *manager) unbalanced(slots []int, weights []float64, total float64) bool {
 	for i, n := range slots {
 		share := slotCount * weights[i] / max(total, 1e-9)

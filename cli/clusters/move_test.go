@@ -14,7 +14,7 @@ func startPrimaries(t *testing.T, count int, args ...string) testenv.Cluster {
 	return testenv.StartCluster(t, count, slices.Repeat([]testenv.Program{testenv.Ours}, count), args...)
 }
 
-// TestFixComparesDuplicates leaves keys on both ends of an open slot, as a MIGRATE that was cut off does.
+// TestFixComparesDuplicates leaves copies of keys on both ends of an open slot, as an interrupted MIGRATE does.
 func TestFixComparesDuplicates(t *testing.T) {
 	t.Parallel()
 	c := startPrimaries(t, 2)
@@ -39,7 +39,8 @@ func TestFixComparesDuplicates(t *testing.T) {
 	}
 }
 
-// TestShrinkingGoesOnWhileAnEmptiedNodeLoads has each emptied primary become a replica that loads for seconds.
+// TestShrinkingGoesOnWhileAnEmptiedNodeLoads checks that slot moves continue while each emptied primary becomes a
+// replica and spends seconds loading.
 func TestShrinkingGoesOnWhileAnEmptiedNodeLoads(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"", " --cluster-use-atomic-slot-migration"} {
@@ -68,7 +69,7 @@ func TestShrinkingGoesOnWhileAnEmptiedNodeLoads(t *testing.T) {
 	}
 }
 
-// TestAnAddedNodeIsReady takes the next step at once after each command.
+// TestAnAddedNodeIsReady runs each command right after the previous one, without waiting for the cluster to settle.
 func TestAnAddedNodeIsReady(t *testing.T) {
 	t.Parallel()
 	c := startPrimaries(t, 2)
@@ -92,7 +93,7 @@ func TestAnAddedNodeIsReady(t *testing.T) {
 	}
 }
 
-// TestAReplicaIsGivenUpOnOnce moves slots from two sources to a primary whose replica does not tell its state.
+// TestAReplicaIsGivenUpOnOnce moves slots from two sources to a primary whose replica does not report its sync state.
 func TestAReplicaIsGivenUpOnOnce(t *testing.T) {
 	t.Parallel()
 	c := testenv.StartCluster(t, 3, slices.Repeat([]testenv.Program{testenv.Ours}, 4))

@@ -15,35 +15,46 @@ import (
 	"valkey/frontend/resp"
 )
 
-// node is a server of a cluster, as it sees itself.
+// node is a connection to a cluster node, with that node's own view of the cluster from CLUSTER NODES.
 type node struct {
-	conn  *client.Conn
-	notes io.Writer // for the operator
+	conn *client.Conn
+	// notes receives messages for the operator.
+	notes io.Writer
 	host  string
 	port  int
-	bus   string // port of the nodes' own protocol
-	dbs   int    // databases that it has
+	// bus is the port of the cluster bus.
+	bus string
+	// dbs is the node's number of databases.
+	dbs int
 
-	id        string
-	flags     string
-	primary   string // whose replica it is, "" of a primary
-	epoch     string
-	slots     slotSet
-	served    slotSet        // slots of its primary, in its view
-	migrating map[int]string // slots that leave, and to whom
-	importing map[int]string // slots that come, and from whom
-	view      string         // what it believes of all slots, to compare with others
-	assigned  slotSet        // slots that have an owner in its view
-	others    []*node        // the nodes that it reaches, without a connection
-	lost      []*node        // those that it knows and does not reach, without a connection
+	id    string
+	flags string
+	// primary is the id of the node's primary, or "" if the node is a primary.
+	primary string
+	epoch   string
+	slots   slotSet
+	// served holds, for a replica, the slots of its primary.
+	served slotSet
+	// migrating maps each outgoing slot to the id of its target.
+	migrating map[int]string
+	// importing maps each incoming slot to the id of its source.
+	importing map[int]string
+	// view is the node's whole slot map in canonical form, for comparison with other nodes.
+	view string
+	// assigned holds the slots that have an owner, according to this node.
+	assigned slotSet
+	// others are the peers that this node can reach. Their conn is nil.
+	others []*node
+	// lost are the peers that this node knows but cannot reach. Their conn is nil.
+	lost []*node
 }
 
 func (n *node) addr() string { return n.host + ":" + strconv.Itoa(n.port) }
 
 func (n *node) isPrimary() bool { return n.primary == "" }
 
-// do runs a command, and repeats it for a while if the node is loading or waits for a replica. Both happen whenever a
-// primary that has given up its last slot becomes a replica. Any other refusal is an error.
+// do runs a command like try, but retries for up to syncMax on LOADING and NOREPLICAS. Both occur whenever a primary
+// that has given up its last slot becomes a replica.
 func (n *node) do(args ...string) (resp.Value, error) {
 	for start, said := time.Now(), false; ; time.Sleep(pollEvery) {
 		v, err := n.try(args...)
@@ -57,12 +68,12 @@ func (n *node) do(args ...string) (resp.Value, error) {
 	}
 }
 
-// refusedWith reports whether a reply is an error that begins with one of some texts.
+// refusedWith reports whether v is an error reply that begins with one of prefixes.
 func refusedWith(v resp.Value, prefixes ...string) bool {
 	return v.IsError() && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(v.Str, p) })
 }
 
-// try runs a command once. A refusal is an error.
+// try runs a command once. An error reply is returned both as the value and as an error.
 func (n *node) try(args ...string) (resp.Value, error) {
 	v, err := n.conn.Do(args...)
 	if err != nil {
@@ -90,7 +101,8 @@ func (m *manager) open(addr string, t client.Target) (*node, error) {
 	conn.SetPatience(t.Timeout)
 	defer conn.SetPatience(SilenceMax)
 	if err = conn.Greet(&t); err == nil {
-		_, err = conn.Do("PING") // The kernel accepts connections for a frozen process. A refusal is a sign of life, too.
+		// The kernel accepts connections even for a frozen process, so demand a reply. An error reply will do.
+		_, err = conn.Do("PING")
 	}
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
@@ -101,7 +113,7 @@ func (m *manager) open(addr string, t client.Target) (*node, error) {
 	return n, nil
 }
 
-// dial connects to a node, which must be one of a cluster.
+// dial connects to a cluster node and reads its view. It fails if the server is not in cluster mode.
 func (m *manager) dial(addr string) (*node, error) {
 	n, err := m.open(addr, m.target)
 	if err != nil {
@@ -123,9 +135,10 @@ func (m *manager) dial(addr string) (*node, error) {
 	return n, n.look()
 }
 
-// countDatabases falls back to SELECT, since hardened and hosted clusters have no CONFIG.
+// countDatabases returns the node's number of databases. It falls back to probing with SELECT, since hardened and
+// hosted clusters disable CONFIG.
 func (n *node) countDatabases() (int, error) {
-	v, err := n.do("CONFIG", "GET", "cluster-databases") // from Valkey 9 on
+	v, err := n.do("CONFIG", "GET", "cluster-databases") // The directive exists since Valkey 9.
 	switch {
 	case len(v.Elems) == 2:
 		return options.Atoi(v.Elems[1].Str), nil
@@ -145,7 +158,8 @@ func (n *node) countDatabases() (int, error) {
 	}
 }
 
-// eachDatabase has a function work in one database after the other, and selects the first again.
+// eachDatabase selects each database in turn and calls work with its number. It counts down, so that database 0 ends up
+// selected.
 func (n *node) eachDatabase(work func(db string) error) error {
 	if n.dbs == 1 {
 		return work("0")
@@ -161,7 +175,7 @@ func (n *node) eachDatabase(work func(db string) error) error {
 	return nil
 }
 
-// look asks a node what it believes.
+// look refreshes n's view of the cluster from CLUSTER NODES.
 func (n *node) look() error {
 	v, err := n.do("CLUSTER", "NODES")
 	if err != nil {
@@ -171,8 +185,8 @@ func (n *node) look() error {
 	return nil
 }
 
-// read takes the text of CLUSTER NODES, a line a node: id, address, flags, primary, two times, epoch, state of the
-// link, slots.
+// read parses the output of CLUSTER NODES into n. Each line describes a node: id, address, flags, primary, ping time,
+// pong time, epoch, link state, slots.
 func (n *node) read(text string) {
 	var views []string
 	owned := map[string]slotSet{}
@@ -230,7 +244,7 @@ func reachable(flags string) bool {
 	})
 }
 
-// readOpen takes a slot that is on its way: 5->-id, or 5-<-id.
+// readOpen parses an open slot of CLUSTER NODES: 5->-id (migrating) or 5-<-id (importing).
 func (n *node) readOpen(word string) {
 	slot, to, leaves := strings.Cut(word, "->-")
 	if !leaves {
@@ -247,7 +261,7 @@ func (n *node) readOpen(word string) {
 	}
 }
 
-// load finds all nodes through one, which comes first.
+// load connects to the node at addr and to all peers that it can reach. The node at addr becomes m.nodes[0].
 func (m *manager) load(addr string) error {
 	first, err := m.dial(addr)
 	if err != nil {
@@ -258,7 +272,8 @@ func (m *manager) load(addr string) error {
 		n, err := m.dial(other.addr())
 		if err != nil {
 			fmt.Fprintln(m.Errs, err)
-			first.lost = append(first.lost, other) // Its slots are not free, although the cluster has yet to miss it.
+			// Its slots still have an owner, though the cluster has not yet noticed the failure.
+			first.lost = append(first.lost, other)
 			continue
 		}
 		m.nodes = append(m.nodes, n)
@@ -266,7 +281,8 @@ func (m *manager) load(addr string) error {
 	return nil
 }
 
-// wantAllShards fails if a primary with slots has not been reached, so that a result covers only some of the keys.
+// wantAllShards fails if a primary with slots was unreachable, since a command's result then covers only some of the
+// keys.
 func (m *manager) wantAllShards() error {
 	for _, n := range m.nodes[0].lost {
 		if n.slots.count() > 0 {
@@ -276,7 +292,7 @@ func (m *manager) wantAllShards() error {
 	return nil
 }
 
-// reload asks all nodes again.
+// reload refreshes every node's view of the cluster.
 func (m *manager) reload() error {
 	for _, n := range m.nodes {
 		if err := n.look(); err != nil {
@@ -299,7 +315,7 @@ func (m *manager) replicasOf(id string) (count int) {
 	return count
 }
 
-// find gives the node with an id, of which the beginning is enough if no other has it.
+// find returns the node whose id begins with the given prefix, or nil if there is none or more than one.
 func (m *manager) find(id string) *node { return find(m.nodes, id) }
 
 func find(nodes []*node, id string) *node {
@@ -316,7 +332,7 @@ func find(nodes []*node, id string) *node {
 	return found
 }
 
-// show writes what a node is.
+// show prints a node's id, address, role and slots.
 func (m *manager) show(n *node, indent string) {
 	letter, role := "M", "master"
 	if !n.isPrimary() {
@@ -331,7 +347,7 @@ func (m *manager) show(n *node, indent string) {
 	}
 }
 
-// wait polls until a condition holds, within a limit.
+// wait polls done until it returns true or an error, for up to waitMax. The timeout error names what.
 func (m *manager) wait(what string, done func() (bool, error)) error {
 	return m.waitUpTo(waitMax, what, done)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// share divides the slots among so many nodes, in rows.
+// share divides all slots into the given number of contiguous ranges of nearly equal size.
 func share(nodes int) []slotSet {
 	all := make([]slotSet, nodes)
 	for i := range slotCount {
@@ -14,9 +14,9 @@ func share(nodes int) []slotSet {
 	return all
 }
 
-// spread chooses the primaries of a new cluster among nodes on these hosts, and whose replica each other node is: -1
-// for a primary, else the primary's place. Primaries lie on as many hosts as there are, and a replica beside its
-// primary, or beside another of its replicas, only where no exchange of two helps.
+// spread chooses the roles in a new cluster, where hosts[i] is the host of node i. primaryOf[i] is -1 if node i is a
+// primary, and otherwise the index of its primary. Primaries are spread over as many hosts as possible. A replica
+// shares a host with another node of its shard only if no swap of two replicas improves that.
 func spread(hosts []string, replicas int) (primaryOf []int) {
 	primaryOf = make([]int, len(hosts))
 	leads, onHost := make([]bool, len(hosts)), map[string]int{}
@@ -39,10 +39,10 @@ func spread(hosts []string, replicas int) (primaryOf []int) {
 			others = append(others, i)
 		}
 	}
-	for n, i := range others { // what is left over goes to the first again
+	for n, i := range others { // Surplus replicas wrap around to the first primaries.
 		primaryOf[i] = primaries[n%len(primaries)]
 	}
-	// crowd is how many nodes of a family a replica has beside it.
+	// crowd counts the other nodes of a replica's shard that are on the replica's host.
 	crowd := func(replica int) (n int) {
 		for i, host := range hosts {
 			if i != replica && host == hosts[replica] && (i == primaryOf[replica] || primaryOf[i] == primaryOf[replica]) {
@@ -68,10 +68,11 @@ func spread(hosts []string, replicas int) (primaryOf []int) {
 	return primaryOf
 }
 
-// move is slots that go from one node to another, by their places.
+// move is a number of slots to transfer between two nodes, which are given by index.
 type move struct{ from, to, slots int }
 
-// balance says what to move so that each node has its share of the slots by weight.
+// balance returns the moves that give each node a share of the slots proportional to its weight. slots[i] is how many
+// node i has now.
 func balance(slots []int, weights []float64) (moves []move) {
 	total, weight := 0, 0.0
 	for i := range slots {
@@ -86,7 +87,7 @@ func balance(slots []int, weights []float64) (moves []move) {
 		surplus[i] = slots[i] - int(float64(total)*weights[i]/weight)
 		rest += surplus[i]
 	}
-	// Shares are rounded down. As with Valkey's tool, the first nodes that have nothing to give get the rest.
+	// Shares are rounded down. As with Valkey's tool, the leftover slots go to the first nodes that have no surplus.
 	before := slices.Clone(surplus)
 	for _, gives := range []bool{false, true} {
 		for i := 0; i < len(slots) && rest > 0; i++ {
@@ -113,7 +114,7 @@ func balance(slots []int, weights []float64) (moves []move) {
 	}
 }
 
-// take says how many slots each source gives so that they make n, in proportion to what it has.
+// take splits n among the sources in proportion to their slot counts, and returns how many slots each one gives up.
 func take(slots []int, n int) []int {
 	weights, gives := make([]float64, len(slots)), make([]int, len(slots))
 	total := 0

@@ -22,7 +22,8 @@ func TestReplicasLieOnOtherHosts(t *testing.T) {
 	for _, tt := range []struct {
 		hosts    string
 		replicas int
-		beside   int // replicas on their primary's host
+		// beside is the expected number of replicas on their primary's host.
+		beside int
 	}{
 		{"a b c", 0, 0}, {"a a b b c c", 1, 0}, {"a a a b b b", 1, 0}, {"a a a a a a", 1, 3}, {"a b c d e f g", 1, 0},
 		{"a a a b b b c c c", 2, 0},

@@ -12,37 +12,42 @@ import (
 	"valkey/cli/options"
 )
 
-// Shell is what the program around gives to the manager.
+// Shell holds the streams, connection settings and callbacks that valkey-cli provides to Run.
 type Shell struct {
-	Out      io.Writer
-	Errs     io.Writer
-	In       io.Reader // answers to questions
-	Terminal bool      // Out is one, and may have colours
+	Out  io.Writer
+	Errs io.Writer
+	// In supplies the answers to prompts.
+	In io.Reader
+	// Terminal reports that Out is a terminal, so messages may be coloured.
+	Terminal bool
 	Target   client.Target
-	// Save copies a server's data to a file. With stale, that of a replica which has lost its primary will do.
-	// It gives up on a server that is silent for SilenceMax.
+	// Save writes a server's RDB dump to file. If stale is set, it accepts a replica that has lost its primary. It gives
+	// up on a server that is silent for SilenceMax.
 	Save func(t client.Target, file string, stale bool) error
-	// AskPassword reads one that does not appear.
+	// AskPassword prompts for a password without echoing it.
 	AskPassword func(question string) (string, error)
 }
 
-// manager is one command under way.
+// manager holds the state of one --cluster subcommand while it runs.
 type manager struct {
 	Shell
 	Settings
 	target client.Target
 	in     *bufio.Reader
 	opened []*node
-	nodes  []*node // of the cluster
+	// nodes are the reachable nodes of the cluster. The first is the one named on the command line.
+	nodes []*node
 
-	command  string  // This is the name of the subcommand.
-	unsynced []*node // the replicas that awaitSync has given up on
+	// command is the name of the subcommand.
+	command string
+	// unsynced lists the replicas on which awaitSync has given up.
+	unsynced []*node
 }
 
 const (
-	// contactMax is how long a node may take for the connection, and for each of its first answers, unless -t is given.
+	// contactMax is the timeout for connecting to a node and for each of its first replies, unless -t is given.
 	contactMax = 10 * time.Second
-	// SilenceMax is how long a node that has answered may then be silent.
+	// SilenceMax is the read and write timeout once a node has answered for the first time.
 	SilenceMax = time.Minute
 	// waitMax is how long nodes may take to agree after a change.
 	waitMax = time.Minute
@@ -51,13 +56,16 @@ const (
 	pollEvery = 200 * time.Millisecond
 )
 
-// command is one of those behind --cluster.
+// command describes a subcommand of --cluster.
 type command struct {
-	name     string
-	args     string // for the help
-	least    int    // how many there must be
-	run      func(*manager, []string) error
-	anywhere bool // the first argument is any node, and may have the port as a word of its own
+	name string
+	// args is the argument synopsis for the help.
+	args string
+	// least is the minimum number of arguments.
+	least int
+	run   func(*manager, []string) error
+	// anywhere marks a subcommand whose only argument is the address of any node, as "host:port" or as "host port".
+	anywhere bool
 }
 
 func commands() []command {
@@ -83,17 +91,18 @@ var (
 	errArgs    = options.Message("[ERR] Wrong number of arguments for specified --cluster sub command")
 	errAddress = options.Message("[ERR] Invalid arguments: you need to pass either a valid address (ie. 120.0.0.1:7000) " +
 		"or space separated IP and port (ie. 120.0.0.1 7000)")
-	// errSaid ends a command that has said what is wrong.
+	// errSaid is the empty error of a subcommand that has already printed why it failed.
 	errSaid = options.Message("")
 )
 
-// Run carries out a command: its name and arguments. An error without a text has been told.
+// Run runs the subcommand words[0] with the remaining words as arguments. If the error's text is empty, the cause has
+// already been printed.
 func Run(words []string, set Settings, shell Shell) error {
 	m := &manager{Shell: shell, Settings: set, target: shell.Target, in: bufio.NewReader(shell.In)}
 	m.target.Timeout = cmp.Or(m.target.Timeout, contactMax)
 	defer func() {
 		for _, n := range m.opened {
-			_ = n.conn.Close() // nothing is on the way
+			_ = n.conn.Close() // No request is in flight.
 		}
 	}()
 	for _, c := range commands() {
@@ -129,7 +138,7 @@ func (m *manager) print(format string, args ...any) {
 	fmt.Fprintf(m.Out, format, args...)
 }
 
-// Kinds of messages, which are colours of a terminal.
+// The kinds of message for say, as ANSI colour codes.
 const (
 	info = "\x1b[1m"
 	good = "\x1b[32;1m"
@@ -137,7 +146,7 @@ const (
 	bad  = "\x1b[31;1m"
 )
 
-// say writes a line.
+// say prints a line, in the colour of kind if the output is a terminal.
 func (m *manager) say(kind, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if m.Terminal {
@@ -146,14 +155,14 @@ func (m *manager) say(kind, format string, args ...any) {
 	fmt.Fprintln(m.Out, text)
 }
 
-// ask puts a question. At the end of the input the answer is empty.
+// ask prints a prompt and returns the line that the user enters, or "" at the end of the input.
 func (m *manager) ask(format string, args ...any) string {
 	m.print(format, args...)
-	line, _ := m.in.ReadString('\n') // its end is an answer
+	line, _ := m.in.ReadString('\n') // EOF counts as an empty answer.
 	return strings.TrimSpace(line)
 }
 
-// agreed asks whether to go on.
+// agreed asks the user for confirmation, unless --cluster-yes was given.
 func (m *manager) agreed(question string) bool {
 	return m.Yes || strings.EqualFold(m.ask("%s (type 'yes' to accept): ", question), "yes")
 }

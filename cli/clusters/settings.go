@@ -8,23 +8,28 @@ import (
 	"valkey/cli/options"
 )
 
-// Settings are what the options --cluster-... say.
+// Settings holds the values of the --cluster-* options.
 type Settings struct {
-	Yes bool // to all questions
+	// Yes answers every confirmation prompt with yes.
+	Yes bool
 
-	replicas      int // of each primary, for create
-	from, to      string
-	slots         int
-	timeout       int // milliseconds
+	// replicas is the number of replicas per primary, for create.
+	replicas int
+	from, to string
+	slots    int
+	// timeout is the timeout of MIGRATE, in milliseconds.
+	timeout       int
 	pipeline      int
 	replace, copy bool
 	allDatabases  bool
 	weights       map[string]float64
 	useEmpty      bool
-	threshold     float64 // percent
-	simulate      bool
-	atomic        bool
-	replica       bool // add-node makes one
+	// threshold is the imbalance that rebalance tolerates, in percent.
+	threshold float64
+	simulate  bool
+	atomic    bool
+	// replica makes add-node add the node as a replica.
+	replica       bool
 	primary       string
 	onlyPrimaries bool
 	onlyReplicas  bool
@@ -41,16 +46,16 @@ const (
 	thresholdDefault = 2
 )
 
-// Defaults are the settings without any option.
+// Defaults returns the settings that apply when no option is given.
 func Defaults() Settings {
 	return Settings{timeout: timeoutDefault, pipeline: pipelineDefault, threshold: thresholdDefault}
 }
 
-// Simulates reports whether only a plan is wanted.
+// Simulates reports whether --cluster-simulate was given, which only prints the plan.
 func (s *Settings) Simulates() bool { return s.simulate }
 
-// Options are the options that belong to --cluster, for a program that keeps the Settings in its own. Older names with
-// "master" in them mean the same.
+// Options returns the --cluster-* options for a program with settings of type T. Its argument is an accessor for the
+// Settings within T. Older names with "master" in them are accepted as aliases.
 func Options[T any](of func(*T) *Settings) options.Table[T] {
 	turn := func(field func(*Settings) *bool) func(*T, string) error {
 		return options.Switch(func(s *T) { *field(of(s)) = true })
@@ -78,7 +83,7 @@ func Options[T any](of func(*T) *Settings) options.Table[T] {
 			}},
 		{Names: "--cluster-threshold", Value: "<percent>", Text: "rebalance: tolerated difference in percent (2).",
 			Set: func(s *T, value string) error {
-				of(s).threshold, _ = strconv.ParseFloat(value, 64) // what is no number is 0
+				of(s).threshold, _ = strconv.ParseFloat(value, 64) // An invalid number counts as 0.
 				return nil
 			}},
 		{Names: "--cluster-use-empty-primaries --cluster-use-empty-masters", Text: "rebalance: also give slots to " +
@@ -123,7 +128,7 @@ func Options[T any](of func(*T) *Settings) options.Table[T] {
 
 var errWeight = options.Message("Invalid --cluster-weight: it has to be id=number.")
 
-// weigh takes id=weight.
+// weigh parses and records one id=weight value of --cluster-weight.
 func (s *Settings) weigh(value string) error {
 	id, number, _ := strings.Cut(value, "=")
 	weight, err := strconv.ParseFloat(number, 64)

@@ -12,7 +12,7 @@ const (
 	meetEvery = 2 * time.Second
 )
 
-// settled tells whether all nodes agree on the slots, and see each other in the roles that they have.
+// settled reports whether all nodes agree on the slots, and each sees every other node in its actual role.
 func (m *manager) settled() (bool, error) {
 	if agreed, err := m.agree(); !agreed {
 		return false, err
@@ -27,15 +27,16 @@ func (m *manager) settled() (bool, error) {
 	return true, nil
 }
 
-// conclude waits until the next command would find the cluster sound. The change has been made, so it only warns.
+// conclude waits until the cluster has settled, so that the next command finds it healthy. A failure is only a warning,
+// since the change has been made.
 func (m *manager) conclude() {
 	if err := m.wait("the agreement of all nodes", m.settled); err != nil {
 		m.say(warn, "[WARNING] The change is made, but %v", err)
 	}
 }
 
-// awaitMember returns when a new node is known to all, and serves. A node that was removed is banned for a minute, and
-// is dropped again until then.
+// awaitMember waits until all nodes know the new node n and the cluster is ready. It keeps repeating MEET, because the
+// others ban a recently removed node for a minute, and drop it again until then.
 func (m *manager) awaitMember(n *node) error {
 	m.nodes = append(m.nodes, n)
 	metAt := time.Now()
@@ -55,8 +56,8 @@ func (m *manager) awaitMember(n *node) error {
 	})
 }
 
-// awaitSync returns when the replicas among some nodes have their primaries' data, and warns of those that do not get
-// it. The replicas are watched together, and a command gives up on each only once, so that the limits do not add up.
+// awaitSync waits until the replicas among nodes have synced with their primaries, and warns of any that fail to. So
+// that timeouts do not add up, it watches all replicas together, and skips those on which it gave up earlier.
 func (m *manager) awaitSync(nodes ...*node) {
 	start, activeAt := time.Now(), map[*node]time.Time{}
 	for _, n := range nodes {
@@ -90,11 +91,11 @@ func (m *manager) awaitSync(nodes ...*node) {
 	}
 }
 
-// awaitReplicasOf is awaitSync for the replicas that a primary has now.
+// awaitReplicasOf calls awaitSync for the current replicas of primary.
 func (m *manager) awaitReplicasOf(primary *node) {
 	now := *primary
 	if now.look() != nil {
-		return // The next command says why.
+		return // The next command to this node will report the error.
 	}
 	var replicas []*node
 	for _, other := range now.others {

@@ -9,7 +9,7 @@ import (
 // slotCount is how many slots a cluster has.
 const slotCount = 16384
 
-// slotSet tells for each slot whether it is in it.
+// slotSet is a set of hash slots, indexed by slot.
 type slotSet [slotCount]bool
 
 func (s *slotSet) count() (n int) {
@@ -21,7 +21,7 @@ func (s *slotSet) count() (n int) {
 	return n
 }
 
-// ranges gives the first and the last slot of each row without a gap.
+// ranges returns the first and last slot of each contiguous range in the set.
 func (s *slotSet) ranges() (all [][2]int) {
 	for i, in := range s {
 		switch {
@@ -47,7 +47,7 @@ func (s *slotSet) String() string {
 	return strings.Join(parts, ",")
 }
 
-// add takes a range as CLUSTER NODES writes it: 7 or 7-12. Malformed ranges are ignored.
+// add adds a range in the notation of CLUSTER NODES: 7 or 7-12. Malformed ranges are ignored.
 func (s *slotSet) add(text string) {
 	from, to, isRange := strings.Cut(text, "-")
 	if !isRange {

@@ -5,8 +5,8 @@ import (
 	"valkey/frontend/resp"
 )
 
-// insteadForStrict says what takes the place of each subcommand that cannot work in a strict cluster, where sentinels
-// give the roles and the shards' maps the slots.
+// insteadForStrict maps each subcommand that cannot work in a strict cluster to advice on what to use instead. In such
+// a cluster the sentinels assign the roles, and the shards' slot maps assign the slots.
 var insteadForStrict = map[string]string{
 	"create":    "Use valkey-cli --sentinel ... shard add, or shard adopt for a fleet with data.",
 	"fix":       "Interrupted moves end by themselves. valkey-cli --sentinel ... status names what is wrong.",
@@ -16,8 +16,8 @@ var insteadForStrict = map[string]string{
 	"del-node":  "Stop the server and use valkey-cli --sentinel ... forget-retired, or shard remove.",
 }
 
-// checkStrict refuses such a subcommand, given a node's INFO cluster. Every subcommand meets its nodes before it
-// changes any of them.
+// checkStrict refuses the subcommands of insteadForStrict if info, n's INFO cluster, shows a strict cluster. Every
+// subcommand dials its nodes, which runs this check, before it changes any of them.
 func (m *manager) checkStrict(n *node, info resp.Value) error {
 	instead := insteadForStrict[m.command]
 	if instead == "" || infoField(info, "shard_state") == "" {
