@@ -13,8 +13,8 @@ import (
 	"valkey/testenv"
 )
 
-// answering starts a server that answers with these texts, whatever it is asked, and hangs up when there are no more:
-// one text a command, one list a connection. It returns the port.
+// answering starts a fake server with scripted replies, and returns its port. Each list in connections serves one
+// connection, with one reply per command, whatever the command is. The server hangs up at the end of a list.
 func answering(t *testing.T, connections ...[]string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -22,7 +22,7 @@ func answering(t *testing.T, connections ...[]string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { l.Close() })
-	go func() { // ends with the listener, or with the last connection
+	go func() { // The goroutine ends with the listener, or after the last connection.
 		for _, texts := range connections {
 			conn, err := l.Accept()
 			if err != nil {
@@ -69,7 +69,8 @@ func TestDebuggingEndsWithTheScriptsReply(t *testing.T) {
 	}
 }
 
-// TestAScriptCannotRedirectThePassword follows a script's MOVED only if the server repeats it without the script.
+// TestAScriptCannotRedirectThePassword checks that a script's MOVED is followed only if the server repeats it for an
+// empty script.
 func TestAScriptCannotRedirectThePassword(t *testing.T) {
 	for _, genuine := range []bool{false, true} {
 		moved := "-MOVED 1 127.0.0.1:" + answering(t, []string{"+OK\r\n", "+elsewhere\r\n"}) + "\r\n"
@@ -116,7 +117,8 @@ func TestBadAnswersEndWithAMessage(t *testing.T) {
 	}
 }
 
-// TestPasswordsStayOutOfTheProcessList looks at a program that has got its greeting and waits for more.
+// TestPasswordsStayOutOfTheProcessList reads the command line of a running valkey-cli once it has printed its first
+// reply.
 func TestPasswordsStayOutOfTheProcessList(t *testing.T) {
 	for _, args := range []string{"-a secret get k", "--pass secret get k", "-u redis://me:secret@127.0.0.1:PORT get k",
 		"auth me secret", "CONFIG SET requirepass secret"} {
@@ -131,7 +133,7 @@ func TestPasswordsStayOutOfTheProcessList(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		_, _ = out.Read(make([]byte, 1)) // the first reply
+		_, _ = out.Read(make([]byte, 1)) // Wait for the first reply.
 		line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", cmd.Process.Pid))
 		if err != nil || strings.Contains(string(line), "secret") || !strings.Contains(string(line), port) {
 			t.Errorf("%s: %q, %v", args, line, err)
@@ -179,7 +181,7 @@ func TestWrongCertificatesAreExplained(t *testing.T) {
 	}
 }
 
-// TestAllConfirmationsAreAwaited ends subscriptions of each kind without naming them, from a pipe.
+// TestAllConfirmationsAreAwaited pipes in unsubscribe commands without arguments, one of each kind.
 func TestAllConfirmationsAreAwaited(t *testing.T) {
 	host, port, _ := strings.Cut(testenv.Start(t).Addr, ":")
 	text, code := run(t, "subscribe a b\npsubscribe x y z\nssubscribe s t\n"+
@@ -190,10 +192,11 @@ func TestAllConfirmationsAreAwaited(t *testing.T) {
 	}
 }
 
-// TestRepeatedCommandsFollowThePrimary has one server answer once, and the sentinels name another one then.
+// TestRepeatedCommandsFollowThePrimary uses a server that answers only once, after which the sentinels name another
+// primary.
 func TestRepeatedCommandsFollowThePrimary(t *testing.T) {
 	at := func(port string) []string {
-		const none = "*0\r\n" // This answers the questions for the record, the group and the other sentinels.
+		const none = "*0\r\n" // The reply to SENTINEL MASTER, QUORUM STATUS and SENTINELS.
 		address := fmt.Sprintf("*2\r\n$9\r\n127.0.0.1\r\n$%d\r\n%s\r\n", len(port), port)
 		return []string{"+PONG\r\n", none, address, none, none}
 	}

@@ -9,13 +9,14 @@ import (
 	"valkey/frontend/resp"
 )
 
-// measure is how the size of a type's values is told, and what was found of it.
+// measure describes how to get the size of a value of one data type, and accumulates the statistics for that type.
 type measure struct {
 	name, command, unit string
 
 	keys, size int64
 	biggest    int64
-	key        string // the biggest one's, quoted
+	// key is the name of the biggest key so far, quoted.
+	key string
 }
 
 func measures() []*measure {
@@ -26,12 +27,13 @@ func measures() []*measure {
 	}
 }
 
-// survey looks for big keys.
+// survey is the state of a --bigkeys or --memkeys scan.
 type survey struct {
 	*progress
 	types  []*measure
 	memory bool
-	length int64 // of all names
+	// length is the total length of all key names, in bytes.
+	length int64
 }
 
 // bigKeys finds the keys with the most elements, or those that take the most memory.
@@ -75,7 +77,7 @@ func (v *survey) visit(keys []string) error {
 	percent := v.percent()
 	for i, m := range types {
 		if m == nil {
-			continue // it was deleted meanwhile
+			continue // The key was deleted after the SCAN.
 		}
 		if sizes[i].IsError() {
 			fmt.Fprintf(s.errs, "Warning:  %s on '%s' failed (may have changed type)\n", m.command,
@@ -93,7 +95,7 @@ func (v *survey) visit(keys []string) error {
 	return nil
 }
 
-// typeOf finds or begins the measure of a type; nil is that of a key that is gone.
+// typeOf returns the measure for the type name, creating it if needed. It returns nil for "none", a deleted key.
 func (v *survey) typeOf(name string) *measure {
 	if name == "none" {
 		return nil
@@ -101,12 +103,12 @@ func (v *survey) typeOf(name string) *measure {
 	i := slices.IndexFunc(v.types, func(m *measure) bool { return m.name == name })
 	if i < 0 {
 		i = len(v.types)
-		v.types = append(v.types, &measure{name: name, unit: "?"}) // a module's
+		v.types = append(v.types, &measure{name: name, unit: "?"}) // a module's data type
 	}
 	return v.types[i]
 }
 
-// sizeOf is the command that tells the size of a key, nil if there is none.
+// sizeOf returns the command that gets the size of key, or nil if the key is gone or its type has no such command.
 func (v *survey) sizeOf(m *measure, key string) []string {
 	switch {
 	case m == nil || m.command == "" && !v.memory:

@@ -13,13 +13,16 @@ import (
 // errInterrupted ends MONITOR and subscriptions on Ctrl-C.
 var errInterrupted = errors.New("interrupted")
 
-// command is one that is being run.
+// command holds what the session needs to read and show the replies to one command.
 type command struct {
-	s        *session
-	name     string // in lower case
-	args     []string
-	text     bool // the reply is for people, and written as it is
-	confirms int  // messages that tell of its subscriptions
+	s *session
+	// name is the command's name in lower case.
+	name string
+	args []string
+	// text marks a reply that is human-readable text, such as INFO, and is printed verbatim.
+	text bool
+	// confirms is the number of confirmations to expect for a subscribe or unsubscribe command.
+	confirms int
 }
 
 func newCommand(s *session, args []string) *command {
@@ -28,7 +31,8 @@ func newCommand(s *session, args []string) *command {
 	switch c.name {
 	case "subscribe", "psubscribe", "ssubscribe", "unsubscribe", "punsubscribe", "sunsubscribe":
 		c.confirms = len(args) - 1
-		if c.confirms == 0 { // all of the kind; one message says so if there are none
+		// Without arguments, each subscription of this kind gets a confirmation, and there is always at least one.
+		if c.confirms == 0 {
 			c.confirms = max(*s.subscriptions(c.name), 1)
 		}
 	case "script":
@@ -43,7 +47,7 @@ func newCommand(s *session, args []string) *command {
 	return c
 }
 
-// texts are the commands whose replies are texts for people; those with a subcommand have it behind a blank.
+// texts lists the commands, some with a subcommand, whose replies are human-readable text.
 var texts = []string{
 	"info", "lolwut", "debug htstats", "debug htstats-key", "debug client-eviction", "memory malloc-stats",
 	"memory doctor", "cluster nodes", "cluster info", "client list", "client info", "latency graph", "latency doctor",
@@ -62,7 +66,8 @@ func isText(name string, args []string) bool {
 	return false
 }
 
-// await reads what the command brings and shows it.
+// await reads and prints the command's replies. It reports moved if the server has redirected the command to another
+// node.
 func (c *command) await() (moved bool, err error) {
 	s := c.s
 	switch c.name {
@@ -98,7 +103,7 @@ func (c *command) await() (moved bool, err error) {
 		if waiting && s.isMessage(v) {
 			s.countSubscriptions(v)
 			if confirms == 0 || !strings.EqualFold(v.Elems[0].Str, c.name) {
-				continue // published meanwhile
+				continue // This is a published message, not a confirmation.
 			}
 			confirms--
 			if confirms > 0 {
@@ -126,7 +131,7 @@ func (c *command) monitor() error {
 	}
 }
 
-// broken deals with a connection that ended under the command. After SHUTDOWN that is what was asked for.
+// broken handles a read that failed or was interrupted by Ctrl-C. After SHUTDOWN, a closed connection is success.
 func (c *command) broken(err error) error {
 	s := c.s
 	switch {
@@ -143,7 +148,7 @@ func (c *command) broken(err error) error {
 	return s.lost(err)
 }
 
-// learn keeps what a reply tells of the connection's state.
+// learn updates the session's record of the connection (database, transaction, protocol) from the reply v.
 func (c *command) learn(v resp.Value) {
 	s, ok := c.s, !v.IsError()
 	alone := len(c.args) == 1
@@ -177,7 +182,7 @@ func (c *command) learn(v resp.Value) {
 	}
 }
 
-// isMessage tells messages of pub/sub, which RESP2 sends as arrays, from replies.
+// isMessage reports whether v is a pub/sub message or confirmation, which is an array in RESP2 and a push in RESP3.
 func (s *session) isMessage(v resp.Value) bool {
 	kind := resp.KindArray
 	if s.resp3 {
@@ -187,7 +192,8 @@ func (s *session) isMessage(v resp.Value) bool {
 		(strings.HasSuffix(v.Elems[0].Str, "message") || strings.HasSuffix(v.Elems[0].Str, "subscribe"))
 }
 
-// subscriptions is the number that a command such as PUNSUBSCRIBE changes.
+// subscriptions returns the counter that a subscribe or unsubscribe command changes: channels, patterns or shard
+// channels.
 func (s *session) subscriptions(command string) *int {
 	switch command {
 	case "psubscribe", "punsubscribe":
@@ -198,7 +204,8 @@ func (s *session) subscriptions(command string) *int {
 	return &s.channels
 }
 
-// countSubscriptions keeps the numbers that confirmations have. Those of channels and patterns come as a sum.
+// countSubscriptions updates the subscription counters if v is a confirmation. The server reports channels and patterns
+// as one sum, and shard channels separately.
 func (s *session) countSubscriptions(v resp.Value) {
 	if !s.isMessage(v) || !strings.HasSuffix(v.Elems[0].Str, "subscribe") {
 		return

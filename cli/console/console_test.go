@@ -17,8 +17,9 @@ import (
 func TestSettings(t *testing.T) {
 	tests := []struct {
 		argv string
-		bad  string // a part of the error
-		ok   func(*settings) bool
+		// bad is a substring of the expected error.
+		bad string
+		ok  func(*settings) bool
 	}{
 		{"--json get x", "", func(s *settings) bool { return s.resp3 && s.resp3Soft && s.style.Form == reply.JSON }},
 		{"-3 --json", "", func(s *settings) bool { return s.resp3 && !s.resp3Soft }},

@@ -11,8 +11,8 @@ import (
 	"valkey/frontend/resp"
 )
 
-// debugger is a session of the server's script debugger. Commands go to it, and it answers with lines of text, until
-// one says that it has ended; then the reply of the script itself comes.
+// debugger is a session with the server's Lua debugger. The server answers each command with lines of text. After a
+// line that begins with endMark, it sends the reply of the script itself.
 type debugger struct {
 	s       *session
 	started bool
@@ -24,13 +24,13 @@ func newDebugger(s *session) *debugger { return &debugger{s: s, sync: s.set.debu
 // endMark begins the last line of a session.
 const endMark = "<endsession>"
 
-// lineColours are what lines with these marks look like, the first that fits.
+// lineColours maps marks in the debugger's output to ANSI colours. The first mark found in a line wins.
 var lineColours = []struct{ mark, colour string }{
 	{"<value>", "35"}, {"<retval>", "35"}, {"<error>", "31"}, {"<reply>", "36"}, {"<redis>", "32"}, {"<command>", "32"},
 	{"<debug>", "1"}, {"<hint>", "1"}, {"->", "33"},
 }
 
-// show writes the lines of a reply, and ends the debugger when the last of them says so.
+// show prints the lines of a debugger reply, and ends the session if one begins with endMark.
 func (d *debugger) show(v resp.Value) error {
 	lines := v.Elems
 	if v.Kind != resp.KindArray {
@@ -73,7 +73,7 @@ func (d *debugger) end() error {
 		return s.lost(err)
 	}
 	s.show(v, false)
-	s.connect(true) // the server ends the connection with the session
+	s.connect(true) // The server closes the connection when the debugging session ends.
 	if d.started {
 		undone := " -- dataset changes rolled back"
 		if d.sync {
@@ -84,7 +84,8 @@ func (d *debugger) end() error {
 	return nil
 }
 
-// eval runs the script of --eval, in the debugger if that was asked for: again each time when the person restarts it.
+// eval runs the script of --eval, under the debugger if --ldb was given. It runs it again whenever the user enters
+// restart.
 func (s *session) eval(words []string) error {
 	script, err := readText(s.set.script)
 	if err != nil {
@@ -108,7 +109,7 @@ func (s *session) eval(words []string) error {
 	}
 }
 
-// beginDebugging has the server debug the next script.
+// beginDebugging tells the server to debug the next script.
 func (s *session) beginDebugging(script string) error {
 	fmt.Fprint(s.out, "Lua debugging session started, please use:\n"+
 		"quit    -- End the session.\nrestart -- Restart the script in debug mode again.\n"+
@@ -135,7 +136,7 @@ func (s *session) beginDebugging(script string) error {
 	return nil
 }
 
-// evalArguments makes EVAL of a script and the words behind it: keys, a comma, arguments.
+// evalArguments builds the EVAL command for script. The words are the keys, then a comma, then the other arguments.
 func evalArguments(script string, words []string) []string {
 	keys := len(words)
 	var rest []string

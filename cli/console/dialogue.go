@@ -22,18 +22,19 @@ var (
 	errRestart = errors.New("restart the script")
 )
 
-// slow is how long a command may take before its time is shown.
+// slow is the duration from which a command's elapsed time is printed.
 const slow = 500 * time.Millisecond
 
-// liner gives the lines of a dialogue: a person's, or those of a pipe.
+// liner supplies the input lines of a dialogue, from a terminal or a pipe.
 type liner interface {
-	// line asks for the next one. The error is io.EOF at the end, errInterrupted for Ctrl-C.
+	// line prompts for the next line. The error is io.EOF at the end of the input, and errInterrupted for Ctrl-C.
 	line(prompt string) (string, error)
-	// buffered tells that there is more than what a wait for the file would see.
+	// buffered reports whether input has been read ahead, which polling standard input would not reveal.
 	buffered() bool
 }
 
-// dialogue runs command after command. It returns when there are no more, or when the script is to be debugged again.
+// dialogue is the interactive loop: it reads and runs commands until the input ends or the user quits. It returns
+// errRestart if the user restarts the script being debugged.
 func (s *session) dialogue() error {
 	s.interactive = true
 	interrupts := make(chan os.Signal, 1)
@@ -41,9 +42,9 @@ func (s *session) dialogue() error {
 	defer signal.Stop(interrupts)
 	s.interrupts = interrupts
 	if s.conn == nil {
-		s.connect(false) // again with each command, while there is none
+		s.connect(false) // If this fails, each command tries again.
 	}
-	if s.lines == nil { // a restarted debugging session keeps what was typed ahead
+	if s.lines == nil { // A restarted debugging session reuses its liner, to keep any type-ahead.
 		s.lines = s.newLiner()
 	}
 	lines := s.lines
@@ -77,7 +78,8 @@ func endOfInput(err error) error {
 	return err
 }
 
-// obey runs one line. What goes wrong has been said when it returns, so the only errors are the ends of the dialogue.
+// obey runs one input line. It prints any failure itself, and returns only errQuit or errRestart, which end the
+// dialogue.
 func (s *session) obey(line string) error {
 	defer func() { s.explain(line) }()
 	s.refused = false
@@ -126,8 +128,8 @@ func (s *session) obey(line string) error {
 	return nil
 }
 
-// explain names a character that may have made a line fail. A carriage return is always named, because it joins
-// commands that look like separate lines.
+// explain warns of a suspicious character in line if the server has refused the command. It always warns of a carriage
+// return, because that joins commands which look like separate lines.
 func (s *session) explain(line string) {
 	if suspect := textfile.Suspect(line); suspect != "" && (s.refused || strings.Contains(line, "\r")) {
 		fmt.Fprintln(s.errs, suspect)
@@ -137,7 +139,8 @@ func (s *session) explain(line string) {
 // isComment reports whether a line begins with #, as no command does.
 func isComment(line string) bool { return strings.HasPrefix(strings.TrimLeft(line, " \t"), "#") }
 
-// repeated takes a number in front of a command for how often it is to be run.
+// repeated splits an optional repeat count off the front of words. ok is false if the count is not positive or out of
+// range.
 func repeated(words []string) (times int, rest []string, ok bool) {
 	n, err := strconv.Atoi(words[0])
 	if err != nil && !errors.Is(err, strconv.ErrRange) || len(words) == 1 {
@@ -146,7 +149,7 @@ func repeated(words []string) (times int, rest []string, ok bool) {
 	return n, words[1:], err == nil && n > 0
 }
 
-// split takes a line apart. The debugger's command eval has the rest of the line for its only argument.
+// split splits a line into words. The debugger's command eval takes the rest of the line as a single argument.
 func (s *session) split(line string) (words []string, ok bool) {
 	if s.debugger != nil {
 		for _, name := range []string{"e", "eval"} {
@@ -164,7 +167,7 @@ func (s *session) split(line string) (words []string, ok bool) {
 
 const listening = "Reading messages... (press Ctrl-C to quit or any key to type command)\r"
 
-// listen shows what is published until a key is pressed or another command comes.
+// listen prints published messages until a key is pressed or more input arrives.
 func (s *session) listen(lines liner) error {
 	tell := s.set.style.Form != reply.Raw && (isTerminal(os.Stdout) || os.Getenv("FAKETTY") != "")
 	defer quietKeys(true)()
@@ -196,20 +199,21 @@ func (s *session) listen(lines liner) error {
 	return nil
 }
 
-// messageOrKey waits for a message; nil says that one has come. Otherwise it is keyPressed, or Ctrl-C.
+// messageOrKey waits for a message from the server, a key press or Ctrl-C. It returns nil, keyPressed or the signal,
+// respectively.
 func (s *session) messageOrKey() os.Signal {
 	cancel := watchKeys(s.interrupts)
 	ended := s.conn.Wait(s.interrupts)
 	cancel()
 	select {
-	case late := <-s.interrupts: // a message that came first is kept for the next look
+	case late := <-s.interrupts: // A key or signal takes priority. Any message stays buffered for the next call.
 		return late
 	default:
 		return ended
 	}
 }
 
-// prefer carries out the commands that are this program's own, which begin with a colon.
+// prefer runs valkey-cli's local commands, :set and :get.
 func (s *session) prefer(words []string) {
 	switch {
 	case len(words) > 1 && words[0] == ":set" && slices.Contains([]string{"hints", "nohints"}, words[1]):

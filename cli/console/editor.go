@@ -13,7 +13,7 @@ import (
 	"valkey/internal/textfile"
 )
 
-// newLiner takes lines from a person where one sits, with the means that the terminal has.
+// newLiner returns the line editor on a capable terminal, and a plain line reader otherwise.
 func (s *session) newLiner() liner {
 	person := isTerminal(os.Stdin)
 	term := os.Getenv("TERM")
@@ -25,10 +25,11 @@ func (s *session) newLiner() liner {
 	return newEditor(s)
 }
 
-// plainLines are those of a pipe, or of a terminal that cannot move its cursor.
+// plainLines reads lines without editing, from a pipe or from a terminal that cannot move its cursor.
 type plainLines struct {
-	text    *textfile.Reader
-	in      *bufio.Reader // of text
+	text *textfile.Reader
+	// in reads from text.
+	in      *bufio.Reader
 	prompts bool
 }
 
@@ -74,7 +75,8 @@ func (e *editor) line(prompt string) (string, error) {
 
 func (e *editor) buffered() bool { return e.lines.In.Buffered() > 0 }
 
-// book has the commands of the server, once it has been asked. Under the debugger there are others.
+// book returns the server's command syntax for hints and completion. It returns nil under the debugger, whose commands
+// differ.
 func (e *editor) book() syntax.Book {
 	if e.s.debugger != nil {
 		return nil

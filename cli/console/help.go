@@ -9,7 +9,8 @@ import (
 	"valkey/internal/textfile"
 )
 
-// commands asks the server what commands it has, once. One that does not say, or is not there, is taken for ours.
+// commands returns the syntax of the server's commands, from COMMAND DOCS, and caches it. If the server cannot be asked
+// or gives no docs, it returns the built-in syntax of our server.
 func (s *session) commands() syntax.Book {
 	if s.book != nil {
 		return s.book
@@ -19,7 +20,7 @@ func (s *session) commands() syntax.Book {
 	}
 	docs, err := s.conn.Do("COMMAND", "DOCS")
 	if err != nil {
-		s.close() // the next command tells
+		s.close() // The next command reconnects, or reports the failure.
 	}
 	if s.book = syntax.Read(docs); len(s.book) == 0 {
 		s.book = syntax.Offline()
@@ -27,7 +28,7 @@ func (s *session) commands() syntax.Book {
 	return s.book
 }
 
-// help explains the commands that the words name, or this program without words.
+// help explains the commands or @group that words name. Without words, it prints general help.
 func (s *session) help(words []string) {
 	if len(words) == 0 {
 		fmt.Fprintf(s.out, `valkey-cli %s
@@ -64,9 +65,9 @@ Set your preferences in ~/.valkeyclirc
 	fmt.Fprintln(s.out)
 }
 
-// readPreferences carries out the lines of the person's file, if there is one.
+// readPreferences runs the lines of the user's .valkeyclirc, if there is one.
 func (s *session) readPreferences() {
-	text, _ := readText(dotFile(".valkeyclirc", "VALKEYCLI_RCFILE", "REDISCLI_RCFILE")) // most people have none
+	text, _ := readText(dotFile(".valkeyclirc", "VALKEYCLI_RCFILE", "REDISCLI_RCFILE")) // The file is optional.
 	for _, line := range textfile.Lines(text) {
 		if words, ok := s.split(line); ok && len(words) > 0 && !isComment(line) {
 			s.prefer(words)
@@ -74,8 +75,8 @@ func (s *session) readPreferences() {
 	}
 }
 
-// testHints shows the hint for a line, or compares those of a file with what it expects: pairs of quoted strings.
-// Valkey's own tests use it.
+// testHints implements --test_hint, which prints the hint for a line, and --test_hint_file, which checks a file of
+// quoted pairs of input and expected hint. Valkey's tests use both.
 func (s *session) testHints() error {
 	s.connect(true)
 	book := s.commands()

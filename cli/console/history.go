@@ -13,8 +13,8 @@ import (
 	"valkey/internal/textfile"
 )
 
-// dotFile finds a file of this program: where the environment says, or in the home folder. "" means that there is to be
-// none.
+// dotFile returns the path in the first of variables that is set, or else name in the home folder. It returns "" if no
+// file is to be used: the variable says /dev/null, or there is no home folder.
 func dotFile(name string, variables ...string) string {
 	for _, v := range variables {
 		if path := os.Getenv(v); path == os.DevNull {
@@ -30,7 +30,7 @@ func dotFile(name string, variables ...string) string {
 	return filepath.Join(home, name)
 }
 
-// readText reads a file that a person has written.
+// readText reads a hand-written text file, and decodes it with package textfile.
 func readText(name string) (string, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -39,10 +39,10 @@ func readText(name string) (string, error) {
 	return textfile.Decode(data)
 }
 
-// historyMax is how many lines of the file are read.
+// historyMax is how many of the history file's last lines are loaded.
 const historyMax = 1000
 
-// history has the lines that were typed, and keeps them in a file: all but those with a password in them.
+// history holds the lines that the user has typed. It appends them to a file, except those that may contain a password.
 type history struct {
 	lines []string
 	file  string
@@ -51,7 +51,7 @@ type history struct {
 
 func openHistory(errs io.Writer) *history {
 	h := &history{file: dotFile(".valkeycli_history", "VALKEYCLI_HISTFILE", "REDISCLI_HISTFILE"), errs: errs}
-	text, _ := readText(h.file) // there is none yet, or writing will report the error
+	text, _ := readText(h.file) // The file may not exist yet; other errors surface on writing.
 	for _, line := range textfile.Lines(text) {
 		h.lines = append(h.lines, line)
 		if len(h.lines) == 2*historyMax {
@@ -81,7 +81,7 @@ func (h *history) add(line string) {
 	}
 }
 
-// secretWords are arguments that a password or a user's name follows, by the command that takes them.
+// secretWords lists, for each command, the arguments that are followed by a password or a user name.
 var secretWords = map[string][]string{
 	"hello":   {"auth"},
 	"migrate": {"auth", "auth2"},
@@ -92,7 +92,7 @@ var secretWords = map[string][]string{
 	"acl":      {"setuser", "getuser", "deluser"},
 }
 
-// isSecretLine tells whether a line may hold a password. In doubt it does.
+// isSecretLine reports whether a line may contain a password. A line that cannot be parsed counts as secret.
 func isSecretLine(line string) bool {
 	parts, ok := resp.SplitWords([]byte(line), nil)
 	if !ok || len(parts) == 0 {

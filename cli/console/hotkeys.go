@@ -18,17 +18,21 @@ import (
 )
 
 const (
-	trackedKeys = 1000                   // for a measurement: the most that a server allows, and the most exact
-	windowPoll  = 100 * time.Millisecond // between two questions whether a window has ended
+	// trackedKeys is the temporary value of hotkeys-top-k for a measurement. It is the server's maximum, and so the most
+	// accurate.
+	trackedKeys = 1000
+	// windowPoll is the interval between checks of whether the server's sampling window has ended.
+	windowPoll = 100 * time.Millisecond
 )
 
-// hotKeys finds the keys that are used most: by HOTKEYS, or by LFU counters where the server keeps those instead.
+// hotKeys finds the most frequently used keys, with HOTKEYS or else by scanning the LFU counters.
 func (s *session) hotKeys() error {
 	report, err := s.conn.Do("HOTKEYS", "GET")
 	if err != nil {
 		return s.lost(err)
 	}
-	if len(report.Elems) > 0 && valueOf(report.Elems[0], "qps").Kind == resp.KindInt { // Redis has another HOTKEYS
+	// The field qps rules out Redis, whose HOTKEYS is a different command.
+	if len(report.Elems) > 0 && valueOf(report.Elems[0], "qps").Kind == resp.KindInt {
 		s.printHotKeys(report)
 		return nil
 	}
@@ -57,7 +61,8 @@ func valueOf(fields resp.Value, name string) resp.Value {
 	return resp.Value{}
 }
 
-// measureHotKeys waits for a window to end. A server that tracks no keys is made to do so for that long.
+// measureHotKeys waits for the server to complete a sampling window, and prints its hot keys. If tracks is false, it
+// turns on hotkeys-top-k until then.
 func (s *session) measureHotKeys(tracks bool) (err error) {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
@@ -111,9 +116,10 @@ func (s *session) printHotKeys(report resp.Value) {
 	}
 }
 
-// hot is a key and how much it is used.
+// hot is a key with its LFU counter.
 type hot struct {
-	key   string // quoted
+	// key is the key's name, quoted.
+	key   string
 	count int64
 }
 
@@ -123,7 +129,7 @@ func (s *session) scanHotKeys() error {
 	if err != nil {
 		return err
 	}
-	var top []hot // the most used first
+	var top []hot // sorted by count, highest first
 	stopped, err := s.walk(100, func(keys []string) error {
 		counts, err := s.each(keys, func(i int) []string { return []string{"OBJECT", "FREQ", keys[i]} })
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"valkey/testenv"
 )
 
-// utf16 encodes ASCII text as Windows saves "Unicode".
+// utf16 encodes ASCII text as UTF-16LE with a byte order mark, which Windows calls "Unicode".
 func utf16(ascii string) string {
 	return "\xff\xfe" + strings.Join(strings.Split(ascii, ""), "\x00") + "\x00"
 }

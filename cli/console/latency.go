@@ -14,10 +14,10 @@ import (
 const (
 	pingPause       = 10 * time.Millisecond
 	historyInterval = 15 * time.Second
-	spectrumLines   = 20 // between two legends
+	spectrumLines   = 20 // spectrumLines is the number of lines of --latency-dist after which the legend is repeated.
 )
 
-// span is the least, the most and the mean of round trips.
+// span accumulates the minimum, maximum and sum of round-trip times.
 type span struct {
 	least, most, total time.Duration
 	count              int64
@@ -32,7 +32,7 @@ func (p *span) add(d time.Duration) {
 	p.count++
 }
 
-// text shows the span in milliseconds, in the form that was asked for.
+// text formats the span in milliseconds, in the given output form.
 func (p *span) text(form reply.Form) string {
 	layout := "min: %d, max: %d, avg: %.2f (%d samples)"
 	switch form {
@@ -54,7 +54,8 @@ func (s *session) ping() time.Duration {
 	return time.Since(start)
 }
 
-// latency measures round trips: for people without end, with a new line from time to time if history; for a file once.
+// latency implements --latency, and --latency-history if history is set. With history it reports and resets the figures
+// every interval. Without, it runs forever for human-readable output, and for one interval otherwise.
 func (s *session) latency(history bool) error {
 	interval := s.set.interval
 	if interval == 0 && history {
@@ -86,7 +87,7 @@ func (s *session) latency(history bool) error {
 	}
 }
 
-// buckets are the marks of a spectrum, each with the longest round trip that it stands for.
+// buckets are the columns of --latency-dist, each with its upper latency bound and the character that labels it.
 var buckets = []struct {
 	most time.Duration
 	mark byte
@@ -104,13 +105,14 @@ var buckets = []struct {
 	{16 * time.Second, 'O'}, {30 * time.Second, 'P'}, {time.Minute, 'Q'}, {math.MaxInt64, '?'},
 }
 
-// Shades of the spectrum, from nothing to everything.
+// The palettes of --latency-dist, as xterm-256 colours, from 0% to 100% of the samples.
 var (
 	colours = []int{0, 233, 234, 235, 237, 239, 241, 243, 245, 247, 144, 143, 142, 184, 226, 214, 208, 202, 196}
 	greys   = []int{0, 233, 234, 235, 237, 239, 241, 243, 245, 247, 249, 251, 253}
 )
 
-// latencySpectrum shows a line each interval whose colours tell how many round trips took how long.
+// latencySpectrum implements --latency-dist. It prints a line per interval, in which each bucket is shaded by its share
+// of the round trips.
 func (s *session) latencySpectrum() error {
 	interval, shades := s.set.interval, colours
 	if interval == 0 {
@@ -167,7 +169,7 @@ func legend(shades []int) string {
 	return b.String() + "\x1b[0m\n" + rule
 }
 
-// powerLaw makes a number from 1 to n of one from 0 to 1, low ones much more often.
+// powerLaw maps random, which is uniform between 0 and 1, to a number from 1 to n. Low numbers are far more likely.
 func powerLaw(random float64, n int) int {
 	limit := math.Pow(float64(n)+1, lruBias+1)
 	return n + 1 - int(math.Pow((limit-1)*random+1, 1/(lruBias+1)))
@@ -181,7 +183,8 @@ func spin() (sum int) {
 	return sum
 }
 
-// intrinsicLatency shows how long the system keeps a process that only computes from running.
+// intrinsicLatency implements --intrinsic-latency: it measures the longest stalls that the system imposes on a
+// CPU-bound process.
 func (s *session) intrinsicLatency() error {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
@@ -200,7 +203,7 @@ func (s *session) intrinsicLatency() error {
 		last = now
 	}
 	mean := float64(time.Since(start).Nanoseconds()) / float64(max(runs, 1))
-	_ = sum // it was only to take time
+	_ = sum // The sum only gives spin some work to do.
 	fmt.Fprintf(s.out, "\n%d total runs (avg latency: %.4f microseconds / %.2f nanoseconds per run).\n", runs, mean/1000,
 		mean)
 	fmt.Fprintf(s.out, "Worst run took %.0fx longer than the average latency.\n", float64(worst.Nanoseconds())/mean)

@@ -23,7 +23,7 @@ import (
 	"valkey/internal/version"
 )
 
-// errFailed ends the program with code 1 when everything has been said.
+// errFailed makes the program exit with code 1 without a message, because the cause has already been printed.
 var errFailed = errors.New("failed")
 
 // Main runs the program and returns its exit code.
@@ -52,7 +52,7 @@ func run(name string, argv []string) error {
 	argv, taskOptions := tasks.SplitClusterOptions(argv)
 	words, err := table().Parse(&set, argv)
 	if bad, ok := errors.AsType[*options.Error](err); ok && bad.Word == "-h" {
-		set.help, err = true, nil // alone at the end it asks for help
+		set.help, err = true, nil // A final -h without a host means --help.
 	}
 	switch {
 	case err != nil:
@@ -97,7 +97,7 @@ func run(name string, argv []string) error {
 	return choose(newSession(&set), append(words, taskOptions...))
 }
 
-// manageCluster carries out --cluster. Only its tasks take the rest of the command line.
+// manageCluster runs --cluster. Only its tasks, restore and rolling, use rest, the remainder of the command line.
 func manageCluster(set *settings, rest []string) error {
 	for _, name := range []string{"VALKEYCLI_CLUSTER_YES", "REDISCLI_CLUSTER_YES"} {
 		set.clusters.Yes = set.clusters.Yes || os.Getenv(name) == "1"
@@ -114,7 +114,7 @@ func manageCluster(set *settings, rest []string) error {
 		})
 	}
 	if strings.EqualFold(set.cluster[0], "call") {
-		const head = 2 // The command follows the word and an address.
+		const head = 2 // The command comes after "call" and the address.
 		at := min(head, len(set.cluster))
 		command, err := newSession(set).arguments(set.cluster[at:])
 		if err != nil {
@@ -141,7 +141,8 @@ func manageCluster(set *settings, rest []string) error {
 	return err
 }
 
-// choose does what the settings ask for.
+// choose runs what the command line selects: a sentinel view, a task, a special mode, a script, a dialogue or a
+// command.
 func choose(s *session, words []string) error {
 	if s.set.sentinels != "" {
 		password := cmp.Or(s.set.sentinelPass, os.Getenv("VALKEYCLI_SENTINEL_AUTH"))
@@ -186,11 +187,11 @@ func choose(s *session, words []string) error {
 	if caution := tasks.Caution(words, s.locate != nil); caution != "" && s.set.runsOnce() {
 		fmt.Fprintln(os.Stderr, caution)
 	}
-	s.connect(true) // what fails is told when the command finds no connection
+	s.connect(true) // Stay quiet here: the command retries, and reports any failure.
 	return s.command(words)
 }
 
-// command runs the command of the command line.
+// command runs the command given on the command line.
 func (s *session) command(words []string) error {
 	args, err := s.arguments(words)
 	if err != nil {
@@ -215,11 +216,11 @@ func (s *session) command(words []string) error {
 	return nil
 }
 
-// lostPause is how long a failover gets before the next run of a command.
+// lostPause is the delay before the next repetition after a lost connection, to give a failover time.
 const lostPause = 100 * time.Millisecond
 
-// issueOnPrimaries runs a command as often as the command line says, each time on the server that is the primary then.
-// A run whose connection breaks is not made up for: it may have been carried out.
+// issueOnPrimaries runs a command as many times as -r says, each time on the current primary. A run whose connection
+// breaks is not retried, since the server may have executed it.
 func (s *session) issueOnPrimaries(args []string) (err error) {
 	for i := 0; s.set.repeat < 0 || i < s.set.repeat; i++ {
 		if err != nil {
@@ -234,7 +235,8 @@ func (s *session) issueOnPrimaries(args []string) (err error) {
 
 var errTag = options.Message("Using -X option but stdin tag not match.")
 
-// arguments are the words with what comes from standard input in its place.
+// arguments returns the command's arguments: words, unquoted under --quoted-input, with standard input appended (-x) or
+// put in place of its tag (-X).
 func (s *session) arguments(words []string) ([]string, error) {
 	if s.set.quoted {
 		for i, word := range words {
@@ -268,7 +270,8 @@ func (s *session) arguments(words []string) ([]string, error) {
 	return append(append(words[:at:at], string(input)), words[min(at+1, len(words)):]...), nil
 }
 
-// isSource reports whether the argument after these words is Lua source, which is text. Any other may be binary.
+// isSource reports whether the argument that follows before is Lua source, and so text. Any other argument may be
+// binary.
 func isSource(before []string) bool {
 	switch strings.ToLower(strings.Join(before, " ")) {
 	case "eval", "eval_ro", "script load", "function load", "function load replace":

@@ -13,9 +13,9 @@ import (
 // pipeBufferBytes is how much of --pipe's input is read and sent at once.
 const pipeBufferBytes = 64 << 10
 
-// copyWithoutNotes copies commands, and leaves out the annotations of an append-only file between them, which Valkey
-// and our earlier releases would refuse. It holds no more than a line. From anything that it cannot follow on, it
-// copies the input as it is, and the server says what is wrong.
+// copyWithoutNotes copies a stream of commands, and drops any AOF annotations between them, which Valkey and our
+// earlier releases would refuse. It parses at most a line at a time. Once it cannot parse the input, it copies the
+// remainder unchanged and lets the server report the error.
 func copyWithoutNotes(to io.Writer, from io.Reader) error {
 	out := bufio.NewWriterSize(to, pipeBufferBytes)
 	in := bufio.NewReaderSize(flushingReader{from, out}, pipeBufferBytes)
@@ -49,13 +49,14 @@ func copyWithoutNotes(to io.Writer, from io.Reader) error {
 	return err
 }
 
-// header reads a line such as "$5".
+// header parses a RESP length line such as "$5", which must begin with kind.
 func header(line []byte, kind byte) (n int64, ok bool) {
 	n, ok = integer.Parse(bytes.TrimSuffix(line[1:], []byte("\r\n")))
 	return n, ok && line[0] == kind && n >= 0
 }
 
-// forwardArgument copies the argument that a line announces, and reports whether there was a whole one.
+// forwardArgument copies the bulk string whose length header is line. It reports false if the header is invalid or the
+// input ends early.
 func forwardArgument(out *bufio.Writer, in *bufio.Reader, line []byte) (whole bool, err error) {
 	n, ok := header(line, '$')
 	if !ok {
@@ -67,17 +68,17 @@ func forwardArgument(out *bufio.Writer, in *bufio.Reader, line []byte) (whole bo
 		} else if err != nil {
 			return false, err
 		}
-		piece, _ := in.Peek(int(min(n, int64(in.Buffered())))) // It is in the buffer.
+		piece, _ := in.Peek(int(min(n, int64(in.Buffered())))) // Peeking at buffered bytes cannot fail.
 		if _, err := out.Write(piece); err != nil {
 			return false, err
 		}
-		_, _ = in.Discard(len(piece)) // So is this.
+		_, _ = in.Discard(len(piece)) // Discarding buffered bytes cannot fail.
 		n -= int64(len(piece))
 	}
 	return true, nil
 }
 
-// flushingReader sends what has been copied before each read, as that may wait.
+// flushingReader flushes out before each read from in, so that no output is held back while the read blocks.
 type flushingReader struct {
 	in  io.Reader
 	out *bufio.Writer

@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Notes go, and values that look like them stay, however the input is cut into reads.
+// AOF annotations are dropped and values that look like them are kept, however the input is split into reads.
 func FuzzPipeLeavesOutNotes(f *testing.F) {
 	f.Add("\r\n#CK:0123abcd\r\n", "PING\r\n# comment\r\n")
 	f.Add(strings.Repeat("#RH:1 2\r\n", 20_000), "*1\r\n$x\r\n#TS:1\r\n")

@@ -60,7 +60,7 @@ func Page() manual.Page {
 	}
 }
 
-// commandNames are the first words of all commands.
+// commandNames returns the names of all top-level commands, in lower case.
 func commandNames() (names []string) {
 	for _, c := range syntax.Offline() {
 		if len(c.Words) == 1 {

@@ -17,15 +17,15 @@ import (
 	"valkey/internal/textfile"
 )
 
-// pipe sends what standard input has, commands in the protocol's own form, and counts the replies. An ECHO at the end
-// tells when all have come.
+// pipe implements --pipe: it sends the commands on standard input, and counts the replies. The reply to a final ECHO of
+// a random string marks the end.
 func (s *session) pipe() error {
 	last := rand.Text()
 	sent := make(chan error, 1)
-	go func() { sent <- s.pour(last) }() // ends with the input, or with the connection
+	go func() { sent <- s.pour(last) }() // The goroutine ends with the input or the connection.
 	var replies, errs atomic.Int64
 	answered := make(chan error, 1)
-	go func() { // ends with the last reply, or with the connection
+	go func() { // The goroutine ends with the last reply or the connection.
 		for {
 			v, err := s.conn.Reply()
 			if err != nil || v.Kind == resp.KindBulk && v.Str == last {
@@ -68,8 +68,8 @@ func (s *session) pipe() error {
 	}
 }
 
-// pour copies standard input to the server. The last command begins on a new line, in case the input ends in the middle
-// of one.
+// pour copies standard input to the server, and then sends an ECHO of last. The ECHO begins on a new line, in case the
+// input lacks a final newline.
 func (s *session) pour(last string) error {
 	in := bufio.NewReader(textfile.NewReader(os.Stdin))
 	if err := s.copyInline(in); err != nil {
@@ -85,20 +85,20 @@ func (s *session) pour(last string) error {
 
 const byteOrderMark = "\ufeff"
 
-// copyInline copies inline commands without comments and byte order marks. It stops at the first command in RESP, from
-// where on a line that begins with # may be part of a value.
+// copyInline copies inline commands, dropping comments and byte order marks. It stops at the first command in RESP,
+// since after that a line that begins with # may be part of a value.
 func (s *session) copyInline(in *bufio.Reader) error {
 	out := bufio.NewWriter(s.conn.Conn)
 	warned := false
 	for number := 1; ; number++ {
-		if in.Buffered() == 0 { // the next read may wait
+		if in.Buffered() == 0 { // Flush first, since the next read may block.
 			if err := out.Flush(); err != nil {
 				return err
 			}
 		}
 		if next, _ := in.Peek(1); len(next) > 0 && next[0] == byteOrderMark[0] { // The next Peek reports any error.
 			if start, _ := in.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
-				_, _ = in.Discard(len(byteOrderMark)) // It is in the buffer.
+				_, _ = in.Discard(len(byteOrderMark)) // Discarding buffered bytes cannot fail.
 			}
 		}
 		if next, err := in.Peek(1); errors.Is(err, io.EOF) || err == nil && next[0] == '*' {

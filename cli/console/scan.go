@@ -12,10 +12,10 @@ import (
 	"valkey/frontend/resp"
 )
 
-// errReply is what a server gets for an answer that has not the form of its question.
+// errReply reports a reply that does not have the expected shape.
 var errReply = errors.New("unexpected reply from the server")
 
-// ask runs a command whose refusal ends the program, with what was asked in front of it.
+// ask runs a command, and turns an error reply into an error prefixed with what.
 func (s *session) ask(what string, args ...string) (resp.Value, error) {
 	v, err := s.conn.Do(args...)
 	if err != nil {
@@ -27,8 +27,8 @@ func (s *session) ask(what string, args ...string) (resp.Value, error) {
 	return v, nil
 }
 
-// walk calls visit with the keys of each round of SCAN until there are no more, or Ctrl-C is pressed: then it reports
-// true. It pauses after each so many rounds.
+// walk iterates over the keyspace with SCAN, and calls visit with each batch of keys. After every rounds batches it
+// pauses for the -i interval. It reports stopped if Ctrl-C ended the scan early.
 func (s *session) walk(rounds int, visit func(keys []string) error) (stopped bool, err error) {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
@@ -86,14 +86,14 @@ func (s *session) scan() error {
 	return err
 }
 
-// progress is how far a walk through all keys has come.
+// progress tracks how many keys a scan of the whole keyspace has sampled, out of the total.
 type progress struct {
 	s       *session
 	total   int64
 	sampled int64
 }
 
-// sampledStep is after how many keys a line says so.
+// sampledStep is the number of keys between two progress lines.
 const sampledStep = 1_000_000
 
 func (s *session) beginWalk(what string) (*progress, error) {
@@ -104,7 +104,7 @@ func (s *session) beginWalk(what string) (*progress, error) {
 	fmt.Fprintf(s.out, "\n# Scanning the entire keyspace to find %s keys as well as\n"+
 		"# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec\n"+
 		"# per 100 SCAN commands (not usually needed).\n\n", what)
-	_, err = s.conn.Do("READONLY") // for replicas in a cluster; others refuse it, which does not matter
+	_, err = s.conn.Do("READONLY") // A cluster replica needs this. Other servers refuse it, harmlessly.
 	if err != nil {
 		return nil, s.lost(err)
 	}
@@ -128,8 +128,8 @@ func (p *progress) summary(stopped bool) {
 	fmt.Fprintf(p.s.out, "Sampled %d keys in the keyspace!\n", p.sampled)
 }
 
-// each sends a command for every key in one write, and gives the replies in order. A nil command is not sent, and its
-// reply is null.
+// each pipelines command(i) for every index i of keys, and returns the replies in order. A nil command is skipped, and
+// gets a null reply.
 func (s *session) each(keys []string, command func(i int) []string) ([]resp.Value, error) {
 	sent := make([]bool, len(keys))
 	for i := range keys {

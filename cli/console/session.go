@@ -15,45 +15,59 @@ import (
 	"valkey/frontend/resp"
 )
 
-// session is a connection and what the commands sent over it have made of it.
+// session is valkey-cli's connection to a server, with the connection state that its commands have set up.
 type session struct {
-	refused bool // the last reply to a command was an error
+	// refused is set if the last command got an error reply.
+	refused bool
 
-	set    *settings
-	target client.Target // where it is now: redirections and the command connect change it
-	conn   *client.Conn  // nil while there is none
-	out    io.Writer
-	errs   io.Writer
+	set *settings
+	// target is the current server. Redirections and the connect command change it.
+	target client.Target
+	// conn is nil while disconnected.
+	conn *client.Conn
+	out  io.Writer
+	errs io.Writer
 
-	patience time.Duration // If not 0, a server may be silent only for so long.
+	// patience is the timeout for each read and write. 0 means none.
+	patience time.Duration
 
-	// locate says where the primary is, before each connection; nil unless sentinels are asked.
+	// locate asks the sentinels for the primary's address before each connection. It is nil without --sentinel.
 	locate func() (host string, port int, err error)
 
-	db          int // selected
-	resp3       bool
-	inMulti     bool
-	dbBefore    int // MULTI, to go back to when nothing comes of it
-	channels    int // subscribed to
-	patterns    int // likewise
-	shards      int // sharded channels subscribed to
+	// db is the selected database.
+	db      int
+	resp3   bool
+	inMulti bool
+	// dbBefore is the database that was selected at MULTI. It is restored if the transaction is discarded or fails.
+	dbBefore int
+	// channels is the number of subscribed channels.
+	channels int
+	// patterns is the number of subscribed patterns.
+	patterns int
+	// shards is the number of subscribed shard channels.
+	shards      int
 	asking      bool
 	interactive bool
-	lines       liner // of the dialogue
-	noHints     bool
-	interrupts  chan os.Signal // nil: Ctrl-C ends the program
-	book        syntax.Book    // once it was asked for
-	debugger    *debugger      // while a script is debugged
-	debugEval   bool           // the next EVAL will be
+	// lines is the input of the dialogue.
+	lines   liner
+	noHints bool
+	// interrupts receives Ctrl-C during a dialogue. Otherwise it is nil, and Ctrl-C ends the program.
+	interrupts chan os.Signal
+	// book caches the server's command syntax; see commands.
+	book syntax.Book
+	// debugger is non-nil while a script is being debugged.
+	debugger *debugger
+	// debugEval is set if the next EVAL will start the debugger.
+	debugEval bool
 }
 
 func newSession(set *settings) *session {
 	return &session{set: set, target: set.target, out: os.Stdout, errs: os.Stderr}
 }
 
-// connect makes a new connection and brings it into the state that the old one had, transactions and subscriptions
-// aside. It says what went wrong unless quiet, and reports whether all went well; a server that refuses the password
-// can still be talked to.
+// connect reconnects, restores the login, database and protocol version, and reports success. Transactions and
+// subscriptions are lost. If quiet is set, a failure to reach the server is not printed. After a refused login it
+// returns false, but leaves s.conn usable.
 func (s *session) connect(quiet bool) bool {
 	s.close()
 	if s.locate != nil {
@@ -80,7 +94,7 @@ func (s *session) connect(quiet bool) bool {
 	return s.upgrade()
 }
 
-// upgrade asks for RESP3 if the command line did.
+// upgrade switches to RESP3 if the settings ask for it, and reports whether the session can proceed.
 func (s *session) upgrade() bool {
 	if !s.set.resp3 {
 		return true
@@ -102,7 +116,7 @@ func (s *session) complain(quiet bool, format string, args ...any) {
 
 func (s *session) close() {
 	if s.conn != nil {
-		_ = s.conn.Close() // it is given up
+		_ = s.conn.Close() // The connection is being discarded anyway.
 	}
 	s.conn = nil
 	s.db = 0
@@ -113,7 +127,7 @@ func (s *session) close() {
 	s.shards = 0
 }
 
-// lost says that the connection has ended, and forgets it.
+// lost prints a connection error, closes the connection and returns errFailed.
 func (s *session) lost(err error) error {
 	fmt.Fprintf(s.errs, "Error: %s\n", client.Explain(err))
 	s.close()
@@ -122,7 +136,8 @@ func (s *session) lost(err error) error {
 
 func (s *session) subscribed() bool { return s.channels+s.patterns+s.shards > 0 }
 
-// issue runs a command so many times, -1 is forever, on a new connection if there is none.
+// issue runs a command the given number of times, or forever for -1. It connects if necessary, and follows
+// redirections.
 func (s *session) issue(args []string, times int) error {
 	if word := strings.ToLower(args[0]); s.debugger == nil && (word == "help" || word == "?") {
 		s.help(args[1:])
@@ -146,7 +161,8 @@ func (s *session) issue(args []string, times int) error {
 	}
 }
 
-// send runs a command on the connection that there is. It reports whether the server has sent us elsewhere.
+// send runs a command the given number of times on the current connection. It reports moved if the server has
+// redirected the command.
 func (s *session) send(args []string, times int) (moved bool, err error) {
 	c := newCommand(s, args)
 	for i := 0; times < 0 || i < times; i++ {
@@ -164,7 +180,7 @@ func (s *session) send(args []string, times int) (moved bool, err error) {
 	return false, nil
 }
 
-// read takes what comes next from the server. Ctrl-C ends the wait and the connection, if the session can go on.
+// read returns the next reply or push. In a dialogue, Ctrl-C makes it return errInterrupted.
 func (s *session) read() (resp.Value, error) {
 	if s.interrupts != nil && s.conn.Wait(s.interrupts) != nil {
 		return resp.Value{}, errInterrupted
@@ -174,10 +190,10 @@ func (s *session) read() (resp.Value, error) {
 
 // show writes a reply.
 func (s *session) show(v resp.Value, verbatim bool) {
-	_, _ = s.out.Write(s.set.style.Append(nil, v, verbatim)) // a reader that is gone ends the program by its signal
+	_, _ = s.out.Write(s.set.style.Append(nil, v, verbatim)) // If the reader is gone, SIGPIPE ends the program.
 }
 
-// showPush writes a message that no command waits for.
+// showPush prints an unsolicited RESP3 push message, if --show-pushes is on.
 func (s *session) showPush(v resp.Value) {
 	if !s.set.pushes {
 		return
@@ -199,20 +215,21 @@ func (s *session) isRedirection(v resp.Value) bool {
 	return s.set.redirects && v.IsError() && (strings.HasPrefix(v.Str, "MOVED ") || strings.HasPrefix(v.Str, "ASK "))
 }
 
-// scriptCommands run code that can make up any error.
+// scriptCommands are the commands that run scripts, which can forge any error reply.
 var scriptCommands = []string{"eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro"}
 
-// serversOwn returns a redirection that is sure to come from the server, or a reply that is none. A script could
-// otherwise have the password sent to any address. The server is asked again with the same keys and without the script.
+// serversOwn returns a redirection that is known to come from the server, or else a reply that is no redirection. A
+// script could forge one, to get the password sent to any address. So if the session has a password, a script command
+// is repeated with the same keys and an empty script.
 func (s *session) serversOwn(redirection resp.Value, args []string) resp.Value {
 	if !s.target.Auth || len(args) < 2 || !slices.Contains(scriptCommands, strings.ToLower(args[0])) {
 		return redirection
 	}
-	v, _ := s.conn.Do(slices.Concat(args[:1], []string{""}, args[2:])...) // a failure is no redirection
+	v, _ := s.conn.Do(slices.Concat(args[:1], []string{""}, args[2:])...) // On an error, v is no redirection.
 	return v
 }
 
-// redirect takes MOVED and ASK errors for what they are, if it was asked to, and changes the target.
+// redirect points s.target at the node in a MOVED or ASK error, if -c was given, and reports whether it did.
 func (s *session) redirect(v resp.Value) bool {
 	words := strings.Fields(v.Str)
 	if !s.isRedirection(v) || len(words) != 3 {
@@ -223,7 +240,7 @@ func (s *session) redirect(v resp.Value) bool {
 	if colon < 0 || err != nil {
 		return false
 	}
-	if colon > 0 { // a server that does not know its host's name leaves it out
+	if colon > 0 { // A server that does not know the host leaves it empty.
 		s.target.Host = words[2][:colon]
 	}
 	s.target.Port, s.asking = port, words[0] == "ASK"
@@ -233,7 +250,7 @@ func (s *session) redirect(v resp.Value) bool {
 	return true
 }
 
-// prompt is what stands before a line of the dialogue.
+// prompt returns the dialogue's prompt, which shows the server and the connection's state.
 func (s *session) prompt() string {
 	switch {
 	case s.debugger != nil:

@@ -12,22 +12,26 @@ import (
 	"valkey/frontend/resp"
 )
 
-// settings are what the command line says.
+// settings holds the parsed command line.
 type settings struct {
-	target  client.Target
-	style   reply.Style
-	pushes  bool // show messages that nobody waits for
+	target client.Target
+	style  reply.Style
+	// pushes turns on the printing of unsolicited RESP3 push messages.
+	pushes  bool
 	askPass bool
-	quiet   bool // about passwords on the command line
+	// quiet suppresses the warning about passwords on the command line.
+	quiet   bool
 	verbose bool
 	help    bool
 	version bool
 
-	repeat     int
-	interval   time.Duration
-	resp2      bool
-	resp3      bool // asked for
-	resp3Soft  bool // asked for by a form of output, and given up without a word
+	repeat   int
+	interval time.Duration
+	resp2    bool
+	// resp3 is set if RESP3 is wanted, by -3 or by a JSON output form.
+	resp3 bool
+	// resp3Soft is set if only the output form asked for RESP3. Then -2 may override it, and a failed HELLO is not fatal.
+	resp3Soft  bool
 	stdinLast  bool
 	stdinTag   string
 	quoted     bool
@@ -35,24 +39,31 @@ type settings struct {
 	redirects  bool
 	ipv4, ipv6 bool
 
-	mode  func(*session) error // nil: run the command, or begin a dialogue
-	alone bool                 // the mode needs no server
+	// mode is the special mode to run, such as --scan. If it is nil, the program runs a command or a dialogue.
+	mode func(*session) error
+	// alone is set if the mode needs no server.
+	alone bool
 
-	pattern      string
-	count        int
-	samples      int
-	hotCount     int
-	pipeTimeout  int
-	seconds      int // of --intrinsic-latency
-	keys         int // of --lru-test
-	mono         bool
-	file         string // of --rdb, --functions-rdb
-	script       string // of --eval
-	debug        bool
-	debugSync    bool
-	hint         string
-	hintFile     string
-	cluster      []string // the command and its arguments
+	pattern     string
+	count       int
+	samples     int
+	hotCount    int
+	pipeTimeout int
+	// seconds is the duration of --intrinsic-latency.
+	seconds int
+	// keys is the number of keys for --lru-test.
+	keys int
+	mono bool
+	// file is the output file of --rdb or --functions-rdb.
+	file string
+	// script is the file name given to --eval.
+	script    string
+	debug     bool
+	debugSync bool
+	hint      string
+	hintFile  string
+	// cluster holds the subcommand of --cluster and its arguments.
+	cluster      []string
 	clusters     clusters.Settings
 	sentinels    string
 	sentinelPass string
@@ -65,7 +76,7 @@ const (
 	scanCountDefault   = 10
 )
 
-// defaults are the settings of an empty command line. Output is for people when it goes to them.
+// defaults returns the settings of an empty command line. Output is human-readable on a terminal, and raw otherwise.
 func defaults(terminal bool) settings {
 	s := settings{
 		target: client.Local(), repeat: 1, count: scanCountDefault, hotCount: hotKeysDefault,
@@ -120,13 +131,14 @@ func (s *settings) connectsToTarget() bool {
 	return s.sentinels == "" && len(s.cluster) == 0 && !s.alone && s.hint == "" && s.hintFile == ""
 }
 
-// runsOnce reports whether the words behind the options are one command as they stand, whose reply is printed plainly.
+// runsOnce reports whether the words after the options form a plain command: one that runs once, with literal
+// arguments, and without CSV or JSON output.
 func (s *settings) runsOnce() bool {
 	return s.repeat == 1 && !s.stdinLast && s.stdinTag == "" && !s.quoted && s.mode == nil && s.script == "" &&
 		s.style.Form != reply.CSV && s.style.Form < reply.JSON
 }
 
-// parseSeconds reads a time such as 0.1, as far as it is a number.
+// parseSeconds parses a number of seconds such as 0.1. An invalid or negative number gives 0.
 func parseSeconds(value string) time.Duration {
 	n, err := strconv.ParseFloat(value, 64)
 	if err != nil || n < 0 {
@@ -135,7 +147,7 @@ func parseSeconds(value string) time.Duration {
 	return time.Duration(n * float64(time.Second))
 }
 
-// table is every option. --help shows them in this order.
+// table returns all options, in the order in which --help shows them.
 func table() options.Table[settings] {
 	return append(append(append(client.Options(func(s *settings) *client.Target { return &s.target }),
 		connectionOptions()...), outputOptions()...), append(clusters.Options(func(s *settings) *clusters.Settings {
@@ -149,7 +161,7 @@ func number(field func(*settings) *int) func(*settings, string) error { return o
 
 func text(field func(*settings) *string) func(*settings, string) error { return options.Text(field) }
 
-// mode chooses what to do instead of running a command.
+// mode returns the setter for an option that selects run as the special mode.
 func mode(run func(*session) error) func(*settings, string) error {
 	return turn(func(s *settings) { s.mode = run })
 }

@@ -11,8 +11,8 @@ import (
 	"valkey/frontend/resp"
 )
 
-// persist runs a command for a mode that watches a server for long: when the connection ends it is made again, each
-// second until that works.
+// persist runs a command for a long-running mode such as --stat. If the connection fails, it reconnects every second
+// until it gets a reply.
 func (s *session) persist(args ...string) resp.Value {
 	for try := 0; ; {
 		if s.conn != nil {
@@ -32,7 +32,7 @@ func (s *session) persist(args ...string) resp.Value {
 	}
 }
 
-// info is the reply of INFO by field.
+// info holds the fields of an INFO reply, by name.
 type info map[string]string
 
 func parseInfo(text string) info {
@@ -46,11 +46,11 @@ func parseInfo(text string) info {
 }
 
 func (f info) number(name string) int64 {
-	n, _ := strconv.ParseInt(f[name], 10, 64) // what is not there counts as 0
+	n, _ := strconv.ParseInt(f[name], 10, 64) // A missing field counts as 0.
 	return n
 }
 
-// keys is how many there are in all databases.
+// keys returns the total number of keys in all databases.
 func (f info) keys() (total int64) {
 	for name, value := range f {
 		if count, ok := strings.CutPrefix(value, "keys="); ok && strings.HasPrefix(name, "db") {
@@ -62,14 +62,14 @@ func (f info) keys() (total int64) {
 	return total
 }
 
-// statHeading stands above each so many lines of --stat.
+// statHeading is the header of --stat, which is repeated every statLines lines.
 const (
 	statHeading = "------- data ------ --------------------- load -------------------- - child -\n" +
 		"keys       mem      clients blocked requests            connections          \n"
 	statLines = 20
 )
 
-// stat shows a line each second, or each interval.
+// stat implements --stat: it prints a line of statistics every second, or at the -i interval.
 func (s *session) stat() error {
 	var before int64
 	for line := 0; ; line++ {
@@ -96,7 +96,7 @@ func (s *session) stat() error {
 	}
 }
 
-// children names what the server does in the background.
+// children returns the "child" column of --stat: the server's running save, AOF rewrite or load.
 func children(f info) string {
 	var jobs []string
 	for _, job := range [][2]string{{"rdb_bgsave_in_progress", "SAVE"}, {"aof_rewrite_in_progress", "AOF"},
@@ -122,11 +122,11 @@ func humanBytes(n int64) string {
 const (
 	lruBatch  = 250
 	lruPeriod = time.Second
-	// lruBias makes a power law of a random number: a fifth of the keys gets four fifths of the requests.
+	// lruBias is the exponent of powerLaw. It is chosen so that 20% of the keys get 80% of the requests.
 	lruBias = 6.2
 )
 
-// lruTest writes and reads keys, some much more often than others, and shows how many of the reads find something.
+// lruTest implements --lru-test: it writes and reads keys with a power-law distribution, and prints the hit rate.
 func (s *session) lruTest() error {
 	key := func() string { return "lru:" + strconv.Itoa(powerLaw(rand.Float64(), s.set.keys)) }
 	batch := make([]string, lruBatch)

@@ -11,13 +11,12 @@ import (
 	"valkey/internal/textfile"
 )
 
-// isTerminal tells whether a person sits at the other end of a file.
 func isTerminal(f *os.File) bool {
 	_, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
 	return err == nil
 }
 
-// columnsDefault is the width of a terminal that does not tell.
+// columnsDefault is the width assumed for a terminal that does not report one.
 const columnsDefault = 80
 
 func columns(f *os.File) int {
@@ -52,11 +51,11 @@ func withoutModes(local, input uint32) (restore func()) {
 	now.Lflag &^= local
 	now.Iflag &^= input
 	now.Cc[unix.VMIN], now.Cc[unix.VTIME] = 1, 0
-	_ = unix.IoctlSetTermios(fd, unix.TCSETS, &now) // as it was read just now, it can be written
+	_ = unix.IoctlSetTermios(fd, unix.TCSETS, &now) // Best effort: the modes were just read, so setting them should work.
 	return func() { _ = unix.IoctlSetTermios(fd, unix.TCSETS, before) }
 }
 
-// askPassword reads a line that does not appear.
+// askPassword prompts on standard error, and reads a line without echo.
 func askPassword(question string) (string, error) {
 	fmt.Fprint(os.Stderr, question)
 	restore := quietKeys(false)
@@ -69,21 +68,21 @@ func askPassword(question string) (string, error) {
 	return strings.TrimRight(line, "\r\n"), nil
 }
 
-// keyPressed comes where signals do, so that one wait sees both.
+// keyPressed is a pseudo-signal for a key press, so that one channel can carry both key presses and Ctrl-C.
 type keyPressed struct{}
 
 func (keyPressed) Signal()        {}
 func (keyPressed) String() string { return "key pressed" }
 
-// watchKeys tells when standard input has something, or has ended. cancel ends that, and returns when nobody looks at
-// standard input any more.
+// watchKeys sends keyPressed on tell once standard input is readable or at EOF. cancel stops the watching, and returns
+// only when standard input is no longer being polled.
 func watchKeys(tell chan<- os.Signal) (cancel func()) {
 	r, w, err := os.Pipe()
 	if err != nil {
-		return func() {} // without descriptors nobody can wait: messages are shown, and Ctrl-C works
+		return func() {} // Without a pipe, key presses go unnoticed, but messages and Ctrl-C still work.
 	}
 	done := make(chan struct{})
-	go func() { // ends with a key, or by cancel
+	go func() { // The goroutine ends with a key press, or on cancel.
 		defer close(done)
 		fds := []unix.PollFd{{Fd: int32(os.Stdin.Fd()), Events: unix.POLLIN}, {Fd: int32(r.Fd()), Events: unix.POLLIN}}
 		for {
@@ -94,12 +93,12 @@ func watchKeys(tell chan<- os.Signal) (cancel func()) {
 		if fds[0].Revents != 0 {
 			select {
 			case tell <- keyPressed{}:
-			default: // Ctrl-C was first
+			default: // A Ctrl-C is already queued.
 			}
 		}
 	}()
 	return func() {
-		_ = w.Close() // which the other end sees
+		_ = w.Close() // This wakes the goroutine's poll.
 		<-done
 		_ = r.Close()
 	}

@@ -19,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 
-// screen is a terminal with the program in it.
+// screen is a pseudo-terminal in which valkey-cli runs.
 type screen struct {
 	t       *testing.T
 	control *os.File
@@ -65,9 +65,9 @@ func open(t *testing.T, args ...string) *screen {
 		t.Fatal(err)
 	}
 	s := &screen{t: t, control: control}
-	go s.read() // ends with the program
+	go s.read() // The goroutine ends when valkey-cli exits.
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Process.Kill() // The process may have exited already.
 		_ = cmd.Wait()
 	})
 	return s
@@ -86,7 +86,7 @@ func (s *screen) read() {
 	}
 }
 
-// expect waits for a text to appear behind the last one, and forgets what came before it.
+// expect waits for want to appear after the previous match, and discards the output before it.
 func (s *screen) expect(want string) {
 	s.t.Helper()
 	text := ""
@@ -127,7 +127,7 @@ func TestDialogueInATerminal(t *testing.T) {
 	s.expect("[count]")
 	s.keys("\r")
 	s.expect("(nil)")
-	s.keys("config resets\t\r") // completed to CONFIG RESETSTAT
+	s.keys("config resets\t\r") // Tab completes this to CONFIG RESETSTAT.
 	s.expect("OK")
 	s.keys("echo café\xa3\r")
 	s.expect(`"caf\xc3\xa9\xa3"`)
@@ -146,7 +146,7 @@ func TestDialogueInATerminal(t *testing.T) {
 	s.keys("\x03") // Ctrl-C
 	s.expect(server.Addr + "[2]> ")
 	s.keys("client kill type normal skipme no\r")
-	s.expect("(integer) 2") // with the one that has published
+	s.expect("(integer) 2") // The count includes the client that published.
 	s.keys("ping\r")
 	s.expect("Server closed the connection")
 	s.expect("not connected> ")

@@ -13,8 +13,8 @@ import (
 	"valkey/cli/reply"
 )
 
-// configure tells the primary what kind of replica it speaks to. One that does not know the option says so, and goes
-// on.
+// configure sends a REPLCONF option, and reports whether the server accepted it. A refusal is printed, but is not an
+// error.
 func (s *session) configure(option, value string) (known bool, err error) {
 	fmt.Fprintf(s.errs, "sending REPLCONF %s %s\n", option, value)
 	v, err := s.conn.Do("REPLCONF", option, value)
@@ -41,8 +41,8 @@ func (s *session) awaitSnapshot() (client.Snapshot, error) {
 
 var errNoFilter = options.Message("Failed requesting functions only RDB from server, aborting")
 
-// requestRDB asks for a dump, and waits for its first byte. version is the release that is to read it, or empty for
-// any since Redis 7.2. With stale, a replica may answer although it has lost its primary.
+// requestRDB requests a dump, and waits for its first byte. version is the release that must be able to read the dump,
+// or "" for any since Redis 7.2. If stale is set, a replica may answer even though it has lost its primary.
 func (s *session) requestRDB(functions, stale bool, version string) (client.Snapshot, error) {
 	settings := [][2]string{{"capa", "eof"}, {"rdb-only", "1"}}
 	if stale {
@@ -68,11 +68,12 @@ func (s *session) requestRDB(functions, stale bool, version string) (client.Snap
 	return s.awaitSnapshot()
 }
 
-// fetchRDB copies the data of the server, or only its functions, to a file. It prefers the older format, which more
-// servers read, but that has no place for the TTLs of hash fields.
+// fetchRDB saves the server's data, or only its functions, to a file. It first asks for RDB version 11, which more
+// servers can read, and falls back to the newer format, since version 11 cannot store the TTLs of hash fields.
 func (s *session) fetchRDB(functions, stale bool) error {
 	p, err := s.requestRDB(functions, stale, "")
-	if err != nil && client.SnapshotFailed.In(err.Error()) { // The reply names no cause.
+	// The reply names no cause, so assume that the format was the problem.
+	if err != nil && client.SnapshotFailed.In(err.Error()) {
 		fmt.Fprintln(s.errs, "The server made no dump in RDB version 11; asking for the format of Valkey 9")
 		if !s.connect(false) {
 			return errFailed
@@ -90,7 +91,7 @@ func (s *session) fetchRDB(functions, stale bool) error {
 		}
 	}
 	total, err := p.CopyTo(out, s.conn.Raw())
-	s.close() // the primary need not wait for the disk
+	s.close() // Close now, so that the primary does not wait for our fsync.
 	if err == nil && out != os.Stdout {
 		err = errors.Join(out.Sync(), out.Close())
 	}
@@ -101,7 +102,8 @@ func (s *session) fetchRDB(functions, stale bool) error {
 	return nil
 }
 
-// replicate follows the server as a replica without data.
+// replicate implements --replica: it syncs as a replica that asks for an empty snapshot, and prints the replication
+// stream.
 func (s *session) replicate() error {
 	for _, option := range [][2]string{{"capa", "eof"}, {"rdb-filter-only", ""}} {
 		if _, err := s.configure(option[0], option[1]); err != nil {
@@ -115,7 +117,8 @@ func (s *session) replicate() error {
 	return s.follow()
 }
 
-// follow passes over the snapshot that the primary sends, and shows the commands behind it until the connection ends.
+// follow discards the snapshot that the primary sends, and then prints the replication stream until the connection
+// ends.
 func (s *session) follow() error {
 	p, err := s.awaitSnapshot()
 	if err != nil {
@@ -130,7 +133,7 @@ func (s *session) follow() error {
 		fmt.Fprintf(s.errs, "Full resync done after %d bytes. Logging commands from primary.\n", total)
 	}
 	if p.Marked() {
-		time.Sleep(time.Second) // the primary looks for the mark's end before it listens again
+		time.Sleep(time.Second) // Give the primary time to see that the transfer has ended, or it may miss the ACK.
 		s.conn.Queue("REPLCONF", "ACK", "0")
 		if err := s.conn.Flush(); err != nil {
 			return s.lost(err)
