@@ -18,13 +18,17 @@ var ErrInterrupted = errors.New("interrupted")
 
 // Editor reads lines. The caller puts the terminal into raw mode for the duration of each ReadLine.
 type Editor struct {
-	In      *bufio.Reader
-	Out     io.Writer
-	Columns func() int                 // the terminal's current width
-	Hint    func(line string) string   // ASCII text to show after the line, or ""
-	Expand  func(line string) []string // the lines that Tab cycles through
+	In  *bufio.Reader
+	Out io.Writer
+	// Columns returns the terminal's current width.
+	Columns func() int
+	// Hint returns ASCII text to show after the line, or "".
+	Hint func(line string) string
+	// Expand returns the completions of line, through which Tab cycles.
+	Expand func(line string) []string
 
-	killed string // the text last cut, which Ctrl-Y inserts
+	// killed is the text that was last cut, which Ctrl-Y inserts.
+	killed string
 }
 
 // edit is the state of one ReadLine.
@@ -33,9 +37,12 @@ type edit struct {
 	screen screen
 	prompt string
 	text   []byte
-	cursor int      // an offset into text
-	lines  []string // the history with the new line last; changes to them last until the line is entered
-	at     int      // which of lines is being edited
+	// cursor is a byte offset into text.
+	cursor int
+	// lines is a copy of the history, with the new line last. Edits to its entries last until ReadLine returns.
+	lines []string
+	// at is the index in lines of the line being edited.
+	at int
 }
 
 // ReadLine shows the prompt and returns the line that is entered. history has earlier lines, the oldest first. The
@@ -66,7 +73,7 @@ func (e *Editor) ReadLine(prompt string, history []string) (string, error) {
 	return string(d.text), nil
 }
 
-// next waits for a key. The line is drawn only when none is waiting, so a paste takes linear time.
+// next returns the next key. It redraws the line only when no input is buffered, so that a paste takes linear time.
 func (d *edit) next() (key, error) {
 	if d.In.Buffered() == 0 {
 		text := string(d.text)
@@ -75,9 +82,9 @@ func (d *edit) next() (key, error) {
 	return readKey(d.In)
 }
 
-// isPasted reports whether text arrived together with the key just read.
+// isPasted reports whether more text arrived together with the key just read, which suggests a paste.
 func (d *edit) isPasted() bool {
-	waiting, _ := d.In.Peek(min(d.In.Buffered(), 1)) // it is buffered
+	waiting, _ := d.In.Peek(min(d.In.Buffered(), 1)) // Peeking at buffered bytes cannot fail.
 	return len(waiting) > 0 && waiting[0] > ' '
 }
 
@@ -138,7 +145,7 @@ func (d *edit) remove(from, to int) (removed string) {
 
 func (d *edit) replace(line string) { d.text, d.cursor = []byte(line), len(line) }
 
-// transpose swaps the characters around the cursor, or the last two.
+// transpose swaps the characters on either side of the cursor, or the last two at the end of the line.
 func (d *edit) transpose() {
 	text := string(d.text)
 	to := charAfter(text, d.cursor)
@@ -181,8 +188,8 @@ func (d *edit) complete() (k key, err error) {
 	}
 }
 
-// search looks backwards through the history for what is typed. It returns the key that ends the search, which leaves
-// the match in the line unless it is Ctrl-G.
+// search implements Ctrl-R, the reverse incremental search of the history. It returns the key that ends the search. The
+// match stays in the line, unless that key is Ctrl-G.
 func (d *edit) search() (key, error) {
 	defer func(prompt string) { d.prompt = prompt }(d.prompt)
 	began := d.at

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// key is a byte of input, or above 255 a key that terminals send as an escape sequence.
+// key is a byte of input or, from 256 up, a special key that terminals send as an escape sequence.
 type key int
 
 const (
@@ -49,13 +49,13 @@ const (
 // isText reports whether the key is a byte that goes into the line.
 func (k key) isText() bool { return k == tab || k >= ' ' && k < up && k != backspace }
 
-// sequences are the keys by what follows ESC [ or ESC O.
+// sequences maps the text after ESC [ or ESC O to its key.
 var sequences = map[string]key{
 	"A": up, "B": down, "C": right, "D": left, "H": home, "F": end, "1~": home, "7~": home, "4~": end, "8~": end,
 	"3~": del, "1;5C": wordRight, "1;3C": wordRight, "1;5D": wordLeft, "1;3D": wordLeft,
 }
 
-// altKeys are the keys by the byte that follows ESC.
+// altKeys maps the byte after ESC, as sent for Alt combinations, to its key.
 var altKeys = map[byte]key{'b': wordLeft, 'f': wordRight, 'd': killWord, byte(backspace): ctrlW}
 
 // readKey reads one key. An unknown sequence is consumed and returned as escape; after a lone ESC, the next byte is a
@@ -79,7 +79,7 @@ func readKey(in *bufio.Reader) (key, error) {
 		if c, err = in.ReadByte(); err != nil {
 			return escape, err
 		}
-		if c < ' ' || c > '~' { // the sequence is cut short
+		if c < ' ' || c > '~' { // A byte that cannot be in a sequence cuts it short.
 			return escape, in.UnreadByte()
 		}
 		sequence.WriteByte(c)

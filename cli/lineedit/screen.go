@@ -11,11 +11,14 @@ import (
 	"github.com/rivo/uniseg"
 )
 
-// char is what a person takes for one character: a grapheme cluster, or a byte that is not valid UTF-8.
+// char is one character as the user sees it: a grapheme cluster, or a byte that is not valid UTF-8.
 type char struct {
-	from, to int    // its bytes in the text
-	shown    string // escaped if a terminal would not print it
-	width    int    // in columns
+	// from and to are the character's byte range in the text.
+	from, to int
+	// shown is the text to display, with unprintable bytes as \x escapes.
+	shown string
+	// width is in terminal columns.
+	width int
 }
 
 func chars(text string) iter.Seq[char] {
@@ -54,11 +57,12 @@ func charAfter(text string, offset int) int {
 	return offset
 }
 
-// screen draws a line that may wrap over several rows. It moves the cursor only relative to where it left it, so it
-// never has to ask the terminal, whose answer would mix with typed keys.
+// screen draws a line that may wrap over several rows. It uses only relative cursor movements, so it never has to query
+// the cursor position; the terminal's answer would mix with typed keys.
 type screen struct {
 	out io.Writer
-	row int // of the cursor, counted from the prompt's
+	// row is the cursor's row, counted from the row in which the prompt starts.
+	row int
 }
 
 // draw shows prompt and text, then as much of the hint as fits in the last row, and puts the cursor at its offset.
@@ -69,7 +73,7 @@ func (s *screen) draw(prompt, text string, cursor int, hint string, columns int)
 	var row, column, cursorRow, cursorColumn int
 	for c := range chars(prompt + text) {
 		if column+c.width > columns {
-			b.WriteString(strings.Repeat(" ", max(columns-column, 0))) // so that the terminal wraps before it
+			b.WriteString(strings.Repeat(" ", max(columns-column, 0))) // Pad the row, so that c starts the next one.
 			row, column = row+1, 0
 		}
 		b.WriteString(c.shown)
@@ -78,7 +82,7 @@ func (s *screen) draw(prompt, text string, cursor int, hint string, columns int)
 			cursorRow, cursorColumn = row+column/columns, column%columns
 		}
 	}
-	if column >= columns { // a terminal wraps only when the next character arrives
+	if column >= columns { // Force the wrap, which a terminal delays until the next character.
 		b.WriteString(" \r")
 		row, column = row+1, 0
 	}
@@ -104,7 +108,7 @@ func (s *screen) clear() {
 }
 
 func (s *screen) write(text string) {
-	_, _ = io.WriteString(s.out, text) // a terminal that is gone fails the next read
+	_, _ = io.WriteString(s.out, text) // If the terminal is gone, the next read fails.
 }
 
 func move(b *strings.Builder, cells int, direction byte) {

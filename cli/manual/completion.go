@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// options are all terms that are typed with a dash.
+// options returns the page's terms that begin with a dash.
 func (p *Page) options() (all []Term) {
 	for _, s := range slices.Concat(p.Options, p.Sections) {
 		for _, t := range s.Terms {
@@ -18,10 +18,10 @@ func (p *Page) options() (all []Term) {
 	return all
 }
 
-// commands are the names that a program has.
+// commands returns the program's name and alias, separated by a space.
 func (p *Page) commands() string { return strings.TrimSpace(p.Name + " " + p.Alias) }
 
-// choices are the words of a value such as <yes|no>.
+// choices returns the alternatives of a value such as <yes|no>, separated by spaces, or "" if it has none.
 func choices(value string) string {
 	if !strings.Contains(value, "|") {
 		return ""
@@ -29,9 +29,9 @@ func choices(value string) string {
 	return strings.ReplaceAll(strings.Trim(value, "<>"), "|", " ")
 }
 
-// Bash is the completion for bash.
+// Bash returns the completion script for bash.
 func (p *Page) Bash() string {
-	// Options that take a value, by what bash is to offer for it.
+	// Group the options that take a value by the bash code that completes the value.
 	const none = ":"
 	byAction := map[string][]string{}
 	actions := []string{none}
@@ -82,7 +82,7 @@ func (p *Page) Bash() string {
 	return b.String()
 }
 
-// brief is a text's first statement, which fits beside an option.
+// brief returns the first clause of text, which is short enough to show beside an option.
 func brief(text string) string {
 	end := len(text)
 	for _, stop := range []string{". ", "; ", ": ", " ("} {
@@ -93,17 +93,17 @@ func brief(text string) string {
 	return strings.TrimRight(text[:end], ".")
 }
 
-// zshQuote hides what ends a description of _arguments, and the quotes round it.
+// zshQuote escapes the characters that are special in a single-quoted spec for zsh's _arguments.
 var zshQuote = strings.NewReplacer(`\`, `\\`, "'", `'\''`, "[", `\[`, "]", `\]`, ":", `\:`)
 
-// Zsh is the completion for zsh.
+// Zsh returns the completion script for zsh.
 func (p *Page) Zsh() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "#compdef %s\n# Completion of %s for zsh. It is generated: change the program's page instead.\n\n",
 		p.commands(), p.Name)
 	b.WriteString("_arguments")
 	if p.Words != nil {
-		b.WriteString(` -A "-*"`) // no options once the command has begun
+		b.WriteString(` -A "-*"`) // Offer no options after the first non-option word.
 	}
 	for _, t := range p.options() {
 		value := ""

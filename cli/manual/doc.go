@@ -1,3 +1,3 @@
-// Package manual says what programs do and take: one Page gives the text of --help, the page for man, and the
-// completion of bash and zsh. The files that packages install are made of it by a test in cmd/internal/pages.
+// Package manual generates the documentation of a program. From one Page it produces the text of --help, the man page,
+// and the bash and zsh completions. A test in cmd/internal/pages generates the files that the release packages install.
 package manual

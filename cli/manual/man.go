@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// roff hides what has a meaning to the formatter.
+// roff escapes the characters that are special in a man page's source.
 var roff = strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`)
 
-// line writes text as one of the source's lines.
+// line writes text as one escaped line of roff source.
 func line(b *strings.Builder, text string) {
 	if text = roff.Replace(text); strings.HasPrefix(text, ".") {
-		text = `\&` + text // no request
+		text = `\&` + text // A leading dot would start a roff request.
 	}
 	b.WriteString(text + "\n")
 }
 
-// paragraphs writes a text whose paragraphs have empty lines between.
+// paragraphs writes text, whose paragraphs are separated by blank lines, as roff.
 func paragraphs(b *strings.Builder, text string) {
 	for i, p := range strings.Split(text, "\n\n") {
 		if i > 0 {
@@ -26,7 +26,7 @@ func paragraphs(b *strings.Builder, text string) {
 	}
 }
 
-// Man is the page for man.
+// Man returns the man page as roff source.
 func (p *Page) Man() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, ".TH %s 1 \"\" \"Valkey %s\" \"User Commands\"\n", roff.Replace(strings.ToUpper(p.Name)), Version)

@@ -48,7 +48,7 @@ func TestManHidesItsOwnSigns(t *testing.T) {
 	}
 }
 
-// TestBashCompletes has bash complete lines.
+// TestBashCompletes runs the generated completion script in a real bash.
 func TestBashCompletes(t *testing.T) {
 	bash, err := exec.LookPath("bash")
 	if err != nil {

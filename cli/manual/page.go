@@ -6,46 +6,56 @@ import (
 	"strings"
 )
 
-// Version is the Valkey release whose programs these are like.
+// Version is the Valkey release with which these programs are compatible.
 const Version = "9.1.2"
 
 // Page describes a program.
 type Page struct {
-	Name     string
-	Alias    string    // another name that it has in a package of its own
-	Summary  string    // a few words, without a full stop
-	Usage    []string  // what may follow the name, form by form
-	About    string    // paragraphs with empty lines between
-	Options  []Section // for --help, too
-	Examples []string  // what follows the name in each
-	Sections []Section // for the manual alone
-	Words    []string  // what the first word behind the options may be; none: files follow
-	See      []string  // pages of other programs
+	Name string
+	// Alias is an alternative name for the program, which a separate package installs.
+	Alias string
+	// Summary describes the program in a few words, without a full stop.
+	Summary string
+	// Usage lists the forms of the command line, without the program's name.
+	Usage []string
+	// About is the description, in paragraphs separated by blank lines.
+	About string
+	// Options appear both in the man page and in --help.
+	Options []Section
+	// Examples are command lines, without the program's name.
+	Examples []string
+	// Sections appear only in the man page.
+	Sections []Section
+	// Words are the completions for the first word after the options. If it is nil, shells complete file names.
+	Words []string
+	// See names the related man pages, for SEE ALSO.
+	See []string
 }
 
-// Section is a heading with what stands under it.
+// Section is a heading, with the text and terms below it.
 type Section struct {
 	Title string
 	Text  string
 	Terms []Term
 }
 
-// Term is a word that is explained: an option, a variable, a file.
+// Term is a documented item, such as an option, an environment variable or a file.
 type Term struct {
-	Names []string // all mean the same
-	// Value is what has to follow it, "" if nothing does. Shells complete a <file>, a <dir>, a <host>, and choices such
-	// as <yes|no>.
+	// Names lists the term's synonymous spellings.
+	Names []string
+	// Value is the placeholder for the term's argument, or "" if it takes none. Shells can complete <file>, <dir>, <host>,
+	// and choices such as <yes|no>.
 	Value string
 	Text  string
 }
 
-// Layout of the help: the column in which texts begin, and the one in which lines end.
+// The layout of --help: descriptions begin in textColumn, and lines wrap at lastColumn.
 const (
 	textColumn = 22
 	lastColumn = 92
 )
 
-// WriteHelp writes what --help shows of a program that was called by this name.
+// WriteHelp writes the text of --help. called is the name under which the program was invoked.
 func (p *Page) WriteHelp(w io.Writer, called string) {
 	before := "Usage: "
 	for _, u := range p.Usage {
@@ -70,7 +80,8 @@ func (p *Page) WriteHelp(w io.Writer, called string) {
 	}
 }
 
-// wrap writes a text in lines that begin in a column. The first has a head in front, if there is room.
+// wrap writes text word-wrapped and indented to column. head goes in front of the first line if it fits, and otherwise
+// on a line of its own.
 func wrap(w io.Writer, head string, column int, text string) {
 	line := head
 	if head != "" && len(head) > column-2 {

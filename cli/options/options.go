@@ -1,8 +1,9 @@
-// Package options reads the command lines of valkey-cli and valkey-benchmark. Flags of the standard library and of its
-// like follow other rules: here an option may be a letter or a word with one dash or two, takes its value from the next
-// word only, and the first word that is none begins the command for the server, dashes and all.
+// Package options parses the command lines of valkey-cli and valkey-benchmark. Their rules differ from those of package
+// flag and similar libraries. An option may be a letter or a word, with one dash or two. It takes its value only from
+// the next word. The first non-option word begins the command for the server, in which dashes are not special.
 //
-// A program's options are one Table, from which its manual.Page has them, too. The first entry is a heading.
+// A program declares its options in one Table, which also supplies them to its manual.Page. A Table's first entry must
+// be a heading.
 package options
 
 import (
@@ -15,17 +16,22 @@ import (
 
 // Option is one option of a program whose settings are a T.
 type Option[T any] struct {
-	Names string                 // separated by blanks
-	Value string                 // what the manual calls the word that follows, "" if none does
-	Text  string                 // for the manual; an option without is not shown
-	Many  bool                   // all words that follow, up to the next one with a dash, are values
-	Set   func(*T, string) error // gets the word that follows, or ""
+	// Names lists the option's spellings, separated by spaces.
+	Names string
+	// Value is the manual's placeholder for the option's value, or "" if the option takes none.
+	Value string
+	// Text is the description in the manual. An option without one is hidden.
+	Text string
+	// Many makes the option take all following words as values, up to the next one that begins with a dash.
+	Many bool
+	// Set is called with each value, or with "" if the option takes none.
+	Set func(*T, string) error
 }
 
-// Table is the options of a program in the order of its manual. An option without names is a heading.
+// Table lists a program's options in the order of its manual. An entry without Names is a heading.
 type Table[T any] []Option[T]
 
-// Error is a word that cannot be read: an option that is not there, or whose value is missing.
+// Error reports an unknown option, or one whose value is missing.
 type Error struct{ Word string }
 
 func (e *Error) Error() string {
@@ -68,7 +74,7 @@ func (t Table[T]) Parse(settings *T, argv []string) (rest []string, err error) {
 	return nil, nil
 }
 
-// Sections are the options as a manual has them.
+// Sections returns the options grouped under their headings, for a manual.Page.
 func (t Table[T]) Sections() (all []manual.Section) {
 	for _, o := range t {
 		if o.Names == "" {
@@ -81,7 +87,7 @@ func (t Table[T]) Sections() (all []manual.Section) {
 	return all
 }
 
-// Switch makes the Set of an option without a value.
+// Switch returns the Set function for an option without a value.
 func Switch[T any](set func(*T)) func(*T, string) error {
 	return func(settings *T, _ string) error {
 		set(settings)
@@ -89,7 +95,7 @@ func Switch[T any](set func(*T)) func(*T, string) error {
 	}
 }
 
-// Text makes the Set of an option that takes any word.
+// Text returns the Set function for an option that takes a string.
 func Text[T any](field func(*T) *string) func(*T, string) error {
 	return func(settings *T, value string) error {
 		*field(settings) = value
@@ -97,8 +103,8 @@ func Text[T any](field func(*T) *string) func(*T, string) error {
 	}
 }
 
-// Int makes the Set of an option that takes a whole number. Like Valkey's tools it reads as many digits as there are,
-// and takes 0 for a word without.
+// Int returns the Set function for an option that takes an integer. Like Valkey's tools, it parses the leading digits,
+// and uses 0 if there are none.
 func Int[T any](field func(*T) *int) func(*T, string) error {
 	return func(settings *T, value string) error {
 		*field(settings) = Atoi(value)
@@ -106,7 +112,8 @@ func Int[T any](field func(*T) *int) func(*T, string) error {
 	}
 }
 
-// Atoi is C's: the number at the beginning of s, 0 without one, and the nearest that fits.
+// Atoi works like C's atoi: it returns the number at the start of s, or 0 if there is none. It clamps the result to 32
+// bits.
 func Atoi(s string) int {
 	const most = 1<<31 - 1
 	s = strings.TrimLeft(s, " \t")
@@ -127,11 +134,11 @@ func Atoi(s string) int {
 	return n
 }
 
-// Message is an error in the words of Valkey's tools, which people and scripts know: it begins with a capital, and may
-// end with a full stop.
+// Message is an error worded as in Valkey's tools, whose messages people and scripts know. Unlike a usual Go error, it
+// begins with a capital and may end with a full stop.
 type Message string
 
 func (m Message) Error() string { return string(m) }
 
-// Sayf makes a Message.
+// Sayf returns a formatted Message.
 func Sayf(format string, args ...any) error { return Message(fmt.Sprintf(format, args...)) }

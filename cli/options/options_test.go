@@ -30,7 +30,8 @@ func TestParse(t *testing.T) {
 	tests := []struct {
 		argv, rest string
 		want       settings
-		bad        string // the word that cannot be read
+		// bad is the word that Parse should reject.
+		bad string
 	}{
 		{"", "", settings{}, ""},
 		{"-h a --raw get -h", "get -h", settings{host: "a", raw: true}, ""},

@@ -7,14 +7,14 @@ import (
 	"valkey/frontend/resp"
 )
 
-// empty is what an aggregate without elements looks like.
+// empty holds the Human text for each kind of empty aggregate.
 var empty = map[resp.Kind]string{
 	resp.KindArray: "(empty array)", resp.KindMap: "(empty hash)", resp.KindSet: "(empty set)",
 	resp.KindPush: "(empty push)",
 }
 
-// human writes a value and a newline. Lines but the first begin with indent: the caller has written the number of the
-// element in front of the first.
+// human appends v in the Human form, and a newline. Every line but the first begins with indent, since the caller has
+// already written the element's number on the first.
 func (s *Style) human(b []byte, v resp.Value, indent string) []byte {
 	switch v.Kind {
 	case resp.KindError, resp.KindBulkError:
@@ -40,7 +40,7 @@ func (s *Style) human(b []byte, v resp.Value, indent string) []byte {
 	return append(b, '\n')
 }
 
-// elements numbers the elements of an aggregate, the entries of a map.
+// elements appends the elements of an aggregate, or the entries of a map, as a numbered list.
 func (s *Style) elements(b []byte, v resp.Value, indent string) []byte {
 	step, mark := 1, byte(')')
 	switch v.Kind {

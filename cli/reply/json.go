@@ -42,7 +42,7 @@ func (s *Style) json(b []byte, v resp.Value) []byte {
 	return s.jsonString(b, Text(v))
 }
 
-// jsonKey writes a key, which JSON wants to be a string.
+// jsonKey appends a map key, adding quotes if necessary, since JSON keys must be strings.
 func (s *Style) jsonKey(b []byte, v resp.Value) []byte {
 	at := len(b)
 	if b = s.json(b, v); b[at] != '"' && !v.IsError() {
@@ -60,7 +60,7 @@ func (s *Style) jsonString(b []byte, text string) []byte {
 	b = append(b, '"')
 	for i := 0; i < len(text); i++ {
 		c := text[i]
-		if s.Terminal && c == 0xc2 && i+1 < len(text) && text[i+1] < 0xa0 { // the control characters from U+0080 on
+		if s.Terminal && c == 0xc2 && i+1 < len(text) && text[i+1] < 0xa0 { // The C1 control characters, U+0080 to U+009F.
 			i++
 			b = appendCode(b, text[i])
 			continue
@@ -77,7 +77,7 @@ func (s *Style) jsonString(b []byte, text string) []byte {
 	return append(b, '"')
 }
 
-// jsonEscapes are the letters of characters that have an escape of their own.
+// jsonEscapes maps each byte that has a short JSON escape to the letter after the backslash.
 var jsonEscapes = [256]byte{'\\': '\\', '"': '"', '\n': 'n', '\f': 'f', '\r': 'r', '\t': 't', '\b': 'b'}
 
 func appendCode(b []byte, c byte) []byte {

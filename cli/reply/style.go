@@ -1,5 +1,5 @@
-// Package reply writes replies as text: for people, for scripts, as CSV and as JSON, in the forms of valkey-cli, which
-// scripts parse.
+// Package reply formats RESP replies as text: human-readable, raw, CSV or JSON. The formats are those of Valkey's
+// valkey-cli, since scripts parse them.
 package reply
 
 import (
@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Form is a way to write replies.
+// Form is an output format for replies.
 type Form int
 
 const (
@@ -19,22 +19,25 @@ const (
 	Raw
 	// CSV writes a reply on one line.
 	CSV
-	// JSON writes what is not ASCII as it is, and so may be invalid where a string is no UTF-8.
+	// JSON writes non-ASCII bytes unchanged, so the output is invalid if a string is not UTF-8.
 	JSON
-	// QuotedJSON escapes it, twice, as Valkey does.
+	// QuotedJSON is JSON in plain ASCII. As in Valkey, a string gets \x escapes, whose backslashes are then escaped again.
 	QuotedJSON
 )
 
 // Style is how a program writes replies.
 type Style struct {
-	Form     Form
-	Between  string // Raw: what separates the elements of a reply
-	After    string // Raw: what ends it
-	Terminal bool   // control characters would reach a terminal: they are written as escapes
+	Form Form
+	// Between separates the elements of a reply in the Raw form.
+	Between string
+	// After ends each reply in the Raw form.
+	After string
+	// Terminal is set if the output goes to a terminal. Control characters are then written as escapes.
+	Terminal bool
 }
 
-// Append writes a reply and what ends it. A verbatim one is text for people, such as INFO's: it is written as it is in
-// every form, and nothing ends it.
+// Append appends the formatted reply v and its terminator to b. If verbatim is set, v is human-readable text such as
+// INFO's, and is written raw in every form, without a terminator.
 func (s *Style) Append(b []byte, v resp.Value, verbatim bool) []byte {
 	switch {
 	case verbatim:
@@ -51,7 +54,7 @@ func (s *Style) Append(b []byte, v resp.Value, verbatim bool) []byte {
 	return append(b, '\n')
 }
 
-// Text is the string that a value holds; a verbatim string's is without its format.
+// Text returns the string in v. For a RESP3 verbatim string, it drops the format prefix, such as "txt:".
 func Text(v resp.Value) string {
 	if v.Kind == resp.KindVerbatim && len(v.Str) >= 4 {
 		return v.Str[4:]
@@ -59,8 +62,8 @@ func Text(v resp.Value) string {
 	return v.Str
 }
 
-// Clean appends text that came from a server. On a terminal control characters, which could move the cursor, change its
-// title or worse, become escapes; tabs and ends of lines stay.
+// Clean appends text that came from a server. On a terminal it escapes control characters, which could move the cursor,
+// change the window title or worse. Tabs and line endings are kept.
 func (s *Style) Clean(b []byte, text string) []byte {
 	if !s.Terminal {
 		return append(b, text...)

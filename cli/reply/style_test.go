@@ -7,7 +7,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// forms are replies as they come, and what each form makes of them: Human, Raw, CSV, JSON, QuotedJSON.
+// forms lists replies in RESP, each with its expected output in the forms Human, Raw, CSV, JSON and QuotedJSON.
 var forms = []struct {
 	wire string
 	want [5]string

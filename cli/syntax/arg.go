@@ -6,20 +6,25 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Arg is an argument of a command, or several that belong together.
+// Arg is an argument of a command, or a group of arguments (a block or a oneof).
 type Arg struct {
-	Text     string // what it is called
-	Type     string // as COMMAND DOCS has it: string, integer, oneof, block, ...
-	Token    string // the literal word in front of it, or instead of it if it is a pure token
+	// Text is the argument's display name.
+	Text string
+	// Type is the type from COMMAND DOCS: string, integer, oneof, block, ...
+	Type string
+	// Token is the keyword that precedes the argument. A pure token consists of the keyword alone.
+	Token    string
 	HasToken bool
-	Args     []Arg // of a block all, of a oneof one of them
+	// Args are the nested arguments: the sequence of a block, or the alternatives of a oneof.
+	Args []Arg
 
-	Optional      bool
-	Multiple      bool
-	MultipleToken bool // each repetition begins with the token
+	Optional bool
+	Multiple bool
+	// MultipleToken is set if each repetition begins with Token again.
+	MultipleToken bool
 }
 
-// Types of arguments that mean something here.
+// The argument types of COMMAND DOCS that this package treats specially.
 const (
 	typeBlock     = "block"
 	typeOneOf     = "oneof"
@@ -63,7 +68,7 @@ func readArgs(v resp.Value) []Arg {
 	return args
 }
 
-// syntax writes arguments as documentation does.
+// syntax formats args in the notation of the command reference, separated by between.
 func syntax(args []Arg, between string) string {
 	parts := make([]string, len(args))
 	for i := range args {
@@ -87,7 +92,7 @@ func (a *Arg) token() string {
 	return a.Token
 }
 
-// body is the argument without its token, once.
+// body returns the syntax of one occurrence of the argument, without its token.
 func (a *Arg) body() string {
 	switch a.Type {
 	case typePureToken:
@@ -100,7 +105,7 @@ func (a *Arg) body() string {
 	return a.Text
 }
 
-// repetition is what follows an argument that may be there several times.
+// repetition returns the "[name ...]" suffix of a repeatable argument, or "".
 func (a *Arg) repetition() string {
 	if !a.Multiple {
 		return ""
@@ -112,7 +117,7 @@ func (a *Arg) repetition() string {
 	return "[" + join(token, a.body(), "...") + "]"
 }
 
-// join puts blanks between the parts that are there.
+// join joins the non-empty parts with spaces.
 func join(parts ...string) string {
 	var b strings.Builder
 	for _, p := range parts {

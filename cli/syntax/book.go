@@ -1,7 +1,7 @@
-// Package syntax knows what commands look like: what valkey-cli shows beside the cursor, completes and explains.
+// Package syntax describes the syntax of commands, for valkey-cli's hints, completion and help.
 //
-// It reads the reply of COMMAND DOCS, so that it knows what the server knows; for a server that does not answer, or is
-// not there, it has what this repository's own server says. Start reading at Book.
+// It parses the reply of COMMAND DOCS, so that it matches the connected server. If no server answers, it falls back to
+// an embedded copy of the docs of this repository's server. Start reading at Book.
 package syntax
 
 import (
@@ -14,30 +14,31 @@ import (
 
 // Command is a command, or a subcommand.
 type Command struct {
-	Words   []string // its name, in capitals: CONFIG SET
+	// Words is the name in upper case, such as CONFIG SET, split into words.
+	Words   []string
 	Summary string
 	Since   string
 	Group   string
 	Args    []Arg
 }
 
-// Name is the whole name.
+// Name returns the full name, such as "CONFIG SET".
 func (c *Command) Name() string { return strings.Join(c.Words, " ") }
 
-// Syntax is what follows the name.
+// Syntax returns the syntax of the command's arguments.
 func (c *Command) Syntax() string { return syntax(c.Args, " ") }
 
-// Book has all commands, ordered by name.
+// Book holds the syntax of all commands, sorted by name.
 type Book []Command
 
-// offline is the reply of COMMAND DOCS without its length, a name and its docs in turn, as far as a Book reads them.
-// Its lines end with LF alone, to be text in the eyes of git.
+// offline is our server's reply to COMMAND DOCS, without the leading length: alternating command names and docs, with
+// only the fields that a Book uses. Its lines end in LF instead of CRLF, so that git treats the file as text.
 //
 //go:generate go test -count=1 -run ^TestOfflineIsCurrent$ -generate .
 //go:embed offline.txt
 var offline string
 
-// Offline is the book for those who cannot ask a server.
+// Offline returns the embedded Book of our own server, for use when no server can be asked.
 func Offline() Book {
 	var all resp.Value
 	r := resp.NewReader(strings.NewReader(strings.ReplaceAll(offline, "\n", "\r\n")))
@@ -50,7 +51,7 @@ func Offline() Book {
 	}
 }
 
-// Read makes a book of a reply of COMMAND DOCS, of either protocol version. What it does not know it passes over.
+// Read builds a Book from a reply to COMMAND DOCS, in RESP2 or RESP3. It skips unknown fields.
 func Read(docs resp.Value) Book {
 	book := readCommands(nil, nil, docs)
 	slices.SortFunc(book, func(a, b Command) int { return strings.Compare(a.Name(), b.Name()) })
@@ -87,7 +88,7 @@ func readCommands(book Book, parent []string, docs resp.Value) Book {
 	return book
 }
 
-// entries walks a map, which is an array in RESP2.
+// entries iterates over the names and values of a map, which is a flat array in RESP2.
 func entries(v resp.Value) func(yield func(string, resp.Value) bool) {
 	return func(yield func(string, resp.Value) bool) {
 		for i := 0; i+1 < len(v.Elems); i += 2 {
@@ -98,7 +99,7 @@ func entries(v resp.Value) func(yield func(string, resp.Value) bool) {
 	}
 }
 
-// Find gives the command that the words begin with, the one with the longest name, or nil.
+// Find returns the command with the longest name that is a prefix of words, or nil.
 func (b Book) Find(words []string) (found *Command) {
 	for i := range b {
 		c := &b[i]
@@ -113,7 +114,7 @@ func (c *Command) begins(words []string) bool {
 	return len(c.Words) <= len(words) && slices.EqualFunc(c.Words, words[:len(c.Words)], strings.EqualFold)
 }
 
-// Named gives the commands whose names begin with the words, or, for one word such as @list, those of a group.
+// Named returns the commands whose names begin with words or, for a word such as @list, the commands of that group.
 func (b Book) Named(words []string) (found []*Command) {
 	for i := range b {
 		c := &b[i]
@@ -125,10 +126,10 @@ func (b Book) Named(words []string) (found []*Command) {
 	return found
 }
 
-// helpWord is what stands before a topic instead of a command.
+// helpWord begins a line that asks for help on a command or a group.
 const helpWord = "help "
 
-// Complete gives the lines that a line may become: names of commands, behind "help" also those of groups.
+// Complete returns the completions of line: command names and, after "help", also group names.
 func (b Book) Complete(line string) (lines []string) {
 	head, word := "", line
 	if len(line) >= len(helpWord) && strings.EqualFold(line[:len(helpWord)], helpWord) {

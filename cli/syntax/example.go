@@ -7,19 +7,19 @@ import (
 )
 
 const (
-	repetitionsMax = 3 // of an argument that may be there several times
+	repetitionsMax = 3 // repetitionsMax is the most times that an example repeats a repeatable argument.
 	keysMax        = 10
 	numbersMax     = 100
 )
 
-// Example makes up the command with arguments that fit its syntax. Keys have the name of the command's group, so that
-// most of them have the type that it wants; times to wait are short.
+// Example returns the command with random arguments that fit its syntax. Keys are named after the command's group, so
+// that most hold the right data type. Blocking timeouts are short.
 func (c *Command) Example(rng *rand.Rand) []string {
 	return c.examples(rng, append([]string(nil), c.Words...), c.Args)
 }
 
 func (c *Command) examples(rng *rand.Rand, words []string, args []Arg) []string {
-	counted := -1 // place of the number that says how often the next argument comes
+	counted := -1 // the index in words of a count such as numkeys, to be filled in; -1 if none
 	for i := range args {
 		a := &args[i]
 		if a.Optional && rng.IntN(2) == 0 {
@@ -49,7 +49,7 @@ func (c *Command) examples(rng *rand.Rand, words []string, args []Arg) []string 
 	return words
 }
 
-// example adds an argument without its token, once.
+// example appends one random value for a, without its token.
 func (c *Command) example(rng *rand.Rand, words []string, a *Arg) []string {
 	switch a.Type {
 	case typePureToken:
@@ -80,5 +80,5 @@ func (c *Command) example(rng *rand.Rand, words []string, a *Arg) []string {
 	return append(words, a.Text+strconv.Itoa(rng.IntN(numbersMax)))
 }
 
-// isWait tells whether a number is how long the server waits; 0 would be forever.
+// isWait reports whether the argument with this name is a blocking timeout, for which 0 would mean forever.
 func isWait(name string) bool { return name == "timeout" || name == "milliseconds" }

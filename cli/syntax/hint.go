@@ -7,8 +7,8 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Hint is what may follow a line: the syntax of the arguments that are still to come. The last word counts once a blank
-// follows it. There is no hint where a word does not fit.
+// Hint returns the syntax of the arguments that may still follow line. The last word counts only once a space follows
+// it. The hint is empty if a word does not fit the syntax.
 func (b Book) Hint(line string) string {
 	split, ok := resp.SplitWords([]byte(line), nil)
 	if !ok {
@@ -33,11 +33,11 @@ func (b Book) Hint(line string) string {
 	return rest
 }
 
-// The functions below match words with arguments. Each returns how many words it took, and the syntax of what is still
-// to come of the arguments that it was given; nothing taken means that the first word does not fit.
+// The functions below match words against arguments. Each returns the number of words it consumed, and the syntax of
+// what remains of its arguments. A count of 0 means that the first word does not fit.
 
-// takeAll matches arguments one after the other. Optional ones that follow each other may come in any order, and are
-// over when what follows them has begun.
+// takeAll matches args in order. Consecutive optional arguments may come in any order, but cannot follow once the next
+// required argument has begun.
 func takeAll(args []Arg, words []string) (taken int, rest string) {
 	for len(args) > 0 {
 		options := 0
@@ -69,7 +69,8 @@ func takeAll(args []Arg, words []string) (taken int, rest string) {
 	return taken, ""
 }
 
-// takeOptions matches optional arguments in any order. One that was begun last comes first in the rest.
+// takeOptions matches optional arguments in any order. In rest, the remainder of the last matched argument comes before
+// the unused ones.
 func takeOptions(args []Arg, words []string) (taken int, rest string) {
 	used := make([]bool, len(args))
 	for found := true; found && taken < len(words); {
@@ -110,7 +111,7 @@ func (a *Arg) take(words []string) (taken int, rest string) {
 	}
 	rest = join(rest, a.repetition())
 	if a.Optional {
-		rest += "]" // Valkey's hints have this bracket without its partner
+		rest += "]" // Valkey's hints have this unmatched bracket too.
 	}
 	return taken, rest
 }

@@ -79,12 +79,12 @@ func TestNamed(t *testing.T) {
 	}
 }
 
-// TestExamplesFit has the hints read what examples write: a word that does not fit would end them.
+// TestExamplesFit feeds generated examples to Hint. A word that does not fit the syntax would make the hint empty.
 func TestExamplesFit(t *testing.T) {
 	book, rng := Offline(), rand.New(rand.NewPCG(1, 1))
 	for i := range book {
 		if name := book[i].Name(); name == "CLIENT KILL" || name == "CLUSTER REPLICATE" {
-			continue // their first form, an address or a node, fits any word
+			continue // Their first form, an address or a node id, matches any word.
 		}
 		for range 20 {
 			words := book[i].Example(rng)

@@ -17,8 +17,8 @@ func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 
 const offlineFile = "offline.txt"
 
-// TestOfflineIsCurrent compares the docs that the package carries with those of the server; with -generate it writes
-// them.
+// TestOfflineIsCurrent compares the embedded offline.txt with the server's COMMAND DOCS. With -generate it rewrites the
+// file.
 func TestOfflineIsCurrent(t *testing.T) {
 	c := testenv.Start(t).Client(t)
 	c.Do("HELLO", 3)
@@ -43,7 +43,7 @@ func TestOfflineIsCurrent(t *testing.T) {
 // unread are the parts of COMMAND DOCS that a Book has no use for.
 var unread = []string{"complexity", "history", "doc_flags", "deprecated_since", "replaced_by", "key_spec_index"}
 
-// appendDocs writes a part of the docs as a value of the protocol, with LF alone at the ends of lines.
+// appendDocs appends part of the docs in RESP, but with LF instead of CRLF.
 func appendDocs(b []byte, v any) []byte {
 	switch v := v.(type) {
 	case testenv.Map:
