@@ -9,10 +9,10 @@ import (
 	"valkey/internal/slot"
 )
 
-// rangesShown is how many ranges of slots a shard's line names.
+// rangesShown is the most slot ranges that a shard's line lists.
 const rangesShown = 4
 
-// clusterReport is the shards of one strict cluster among some primaries.
+// clusterReport describes one strict cluster: those of the watched primaries that are its shards.
 type clusterReport struct {
 	ID       string        `json:"id"`
 	Warnings string        `json:"warnings"`
@@ -30,7 +30,7 @@ type shardReport struct {
 	record Row
 }
 
-// clustersOf groups the primaries that are shards. The result is never nil.
+// clustersOf groups the primaries that are shards by their strict cluster. The result is never nil.
 func clustersOf(primaries []Row) []clusterReport {
 	all := []clusterReport{}
 	for _, p := range primaries {
@@ -71,7 +71,7 @@ func (c *clusterReport) print(w io.Writer) {
 	}
 }
 
-// saySlots names a shard's first ranges, and counts the slots that move.
+// saySlots lists a shard's first slot ranges, and the numbers of slots that it is exporting and importing.
 func saySlots(primary Row) string {
 	words := strings.Fields(primary["shard-slot-ranges"])
 	if more := len(words) - rangesShown; more > 0 {
@@ -86,7 +86,7 @@ func saySlots(primary Row) string {
 	return strings.Join(words, " ")
 }
 
-// warnOfClusters writes each cluster's warnings once, although all of its shards have them.
+// warnOfClusters writes each cluster's warnings once, although the record of every shard repeats them.
 func warnOfClusters(w io.Writer, primaries []Row) {
 	for _, c := range clustersOf(primaries) {
 		if c.Warnings != "" {

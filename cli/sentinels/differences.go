@@ -13,21 +13,26 @@ import (
 	"valkey/frontend/resp"
 )
 
-// compared are the directives that clients notice when a replica with another value is promoted.
+// compared lists the directives in which a replica should match its primary, because clients would notice a difference
+// after a failover.
 var compared = []string{"maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "save"}
 
 // fleetsAtOnce is how many primaries are compared with their replicas at the same time.
 const fleetsAtOnce = 16
 
-// profile is what a server has that a failover does not carry over.
+// profile holds a server's local configuration (settings, modules, users), which a failover does not carry over to its
+// successor.
 type profile struct {
-	info     Row
-	settings Row               // the compared directives that it shows, and "modules"
-	users    map[string]string // rules by name; nil if it does not show them
-	hidden   []string          // what it refuses to show, and why
+	info Row
+	// settings holds the compared directives that the server reveals, plus the list of its modules under "modules".
+	settings Row
+	// users holds the ACL rules by user name, or is nil if the server refuses ACL LIST.
+	users map[string]string
+	// hidden has a message for each part that the server refuses to show.
+	hidden []string
 }
 
-// differences writes where replicas differ from their primaries.
+// differences reports how each replica differs from its primary in settings, modules or users.
 func (k *knowledge) differences(w io.Writer, primaries []Row) error {
 	lines, turns := make([][]string, len(primaries)), make(chan struct{}, fleetsAtOnce)
 	var running sync.WaitGroup
@@ -42,11 +47,11 @@ func (k *knowledge) differences(w io.Writer, primaries []Row) error {
 			continue
 		}
 		turns <- struct{}{}
-		running.Go(func() { // ends within askMax for each server
+		running.Go(func() { // The goroutine ends within askMax per server.
 			defer func() { <-turns }()
 			var usersDiffer bool
 			if lines[i], usersDiffer = k.group.compare(p, replicas); usersDiffer {
-				lines[i], _ = k.group.compare(p, replicas) // a change may have been on its way
+				lines[i], _ = k.group.compare(p, replicas) // Retry once, as an ACL change may have been in transit.
 			}
 		})
 	}
@@ -94,7 +99,7 @@ func (g *Group) profile(server Row) (*profile, error) {
 		return nil, err
 	}
 	defer conn.Close()
-	if t.User != "" { // the default user may need no password, and see less
+	if t.User != "" { // Log in even without NOAUTH: the default user may need no password, but see less.
 		if err := conn.Greet(&t); err != nil {
 			return nil, err
 		}
@@ -135,7 +140,8 @@ func (g *Group) profile(server Row) (*profile, error) {
 	return p, nil
 }
 
-// Modules names those in a reply to INFO, but for the engine of scripts, which only some versions list.
+// Modules returns the sorted names of the modules in an INFO reply. It omits the Lua engine, which only some versions
+// list.
 func Modules(info resp.Value) string {
 	var names []string
 	for line := range strings.Lines(info.Str) {
@@ -149,9 +155,10 @@ func Modules(info resp.Value) string {
 	return strings.Join(names, " ")
 }
 
-// otherUsers says how a replica's users differ from the primary's, "" if they are not known to. It shows no hash.
+// otherUsers describes how a replica's users differ from the primary's, or returns "" if no difference is known. It
+// never shows a password hash.
 func otherUsers(primary, replica *profile) string {
-	// Digests compare only under the same key, which a replica gets over its link.
+	// ACL digests are comparable only if made with the same key, which a replica receives over its replication link.
 	key, digest, hasDigest := strings.Cut(primary.info["acl_digest"], "-")
 	replicaKey, replicaDigest, replicaHasDigest := strings.Cut(replica.info["acl_digest"], "-")
 	sameWording := hasDigest == replicaHasDigest && primary.info["valkey_version"] == replica.info["valkey_version"] &&
@@ -169,7 +176,7 @@ func otherUsers(primary, replica *profile) string {
 	return strings.Join(found, ", ")
 }
 
-// usersShown is how many users a line names.
+// usersShown is the most users that one line lists.
 const usersShown = 5
 
 func compareUsers(primary, replica map[string]string, sameWording bool) (found []string) {
@@ -193,13 +200,14 @@ func compareUsers(primary, replica map[string]string, sameWording bool) (found [
 	return found
 }
 
-// splitRules separates what decides a login, which all versions word alike, from a user's permissions.
+// splitRules splits a user's ACL rules into login rules (on, off, passwords), which all versions print alike, and
+// permissions.
 func splitRules(text string) (login, permissions []string) {
 	for rule := range strings.FieldsSeq(text) {
 		switch {
 		case rule == "on", rule == "off", rule == "nopass", rule[0] == '#':
 			login = append(login, rule)
-		case !strings.HasSuffix(rule, "sanitize-payload"): // comes and goes with the way in which a user was made
+		case !strings.HasSuffix(rule, "sanitize-payload"): // This flag depends on how the user was created.
 			permissions = append(permissions, rule)
 		}
 	}

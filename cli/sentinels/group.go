@@ -1,5 +1,5 @@
-// Package sentinels asks sentinels where the primary is, and shows what they know: who is what, how they agree, and
-// what they have decided. Those of Valkey are asked the same way; they know less.
+// Package sentinels asks sentinels for the primary's address, and shows their view: the topology, the state of their
+// group, and the history of its decisions. It also works with Valkey's sentinels, which report less.
 package sentinels
 
 import (
@@ -15,20 +15,22 @@ import (
 	"valkey/frontend/resp"
 )
 
-// askMax bounds how long one sentinel is waited for: there are others.
+// askMax is the timeout for one sentinel. It is short, since others can be asked instead.
 const askMax = 2 * time.Second
 
-// Group is the sentinels that are asked.
+// Group is the list of sentinels given to --sentinel, with the settings for reaching their servers.
 type Group struct {
-	addrs  []client.Target
-	name   string // of the primary, "" takes the only one
+	addrs []client.Target
+	// name is the primary's name. If it is empty, the only watched primary is used.
+	name   string
 	server client.Target
 }
 
 var errAddress = errors.New("--sentinel takes host:port, or several separated by commas")
 
-// New reads a list of addresses, host:port,host:port. The sentinels are spoken to with the TLS settings of server. If
-// they want a password they get theirs, or the server's if that is "". Theirs goes to no address outside the list.
+// New parses a comma-separated list of sentinels' addresses. The sentinels are reached with the TLS settings of server.
+// If they require a login, they get password, or the server's password if that is "". The sentinels' password is never
+// sent to an address outside the list.
 func New(list, primary, password string, server client.Target) (*Group, error) {
 	g := &Group{name: primary, server: server}
 	for addr := range strings.SplitSeq(list, ",") {
@@ -51,13 +53,13 @@ func New(list, primary, password string, server client.Target) (*Group, error) {
 	return g, nil
 }
 
-// Sentinels are those of the list, each with the login that it gets.
+// Sentinels returns the listed sentinels, each with its credentials.
 func (g *Group) Sentinels() []client.Target { return g.addrs }
 
-// Name is that of the primary, "" if none was given.
+// Name returns the primary's name, or "" if none was given.
 func (g *Group) Name() string { return g.name }
 
-// Server is how to reach a server that the sentinels list.
+// Server returns the connection settings for the server in r, a sentinel's record of a primary or replica.
 func (g *Group) Server(r Row) client.Target {
 	t := g.server
 	t.Socket = ""
@@ -70,7 +72,8 @@ func (g *Group) Server(r Row) client.Target {
 	return t
 }
 
-// dial connects to a sentinel, and logs in if it wants that.
+// dial connects to a sentinel or server, and logs in if PING gets NOAUTH. The connection has a deadline of askMax from
+// now.
 func dial(t *client.Target) (*client.Conn, error) {
 	conn, err := client.Dial(t)
 	if err != nil {
@@ -84,13 +87,14 @@ func dial(t *client.Target) (*client.Conn, error) {
 		err = conn.Greet(t)
 	}
 	if err != nil {
-		_ = conn.Close() // of no use
+		_ = conn.Close() // The earlier error is the one to report.
 		return nil, err
 	}
 	return conn, nil
 }
 
-// first has one sentinel after the other try something, until one can.
+// first calls try with a connection to each sentinel in turn, until a call succeeds. If none does, it returns the last
+// error.
 func (g *Group) first(try func(*client.Target, *client.Conn) error) error {
 	var last error
 	for i := range g.addrs {
@@ -98,7 +102,7 @@ func (g *Group) first(try func(*client.Target, *client.Conn) error) error {
 		conn, err := dial(t)
 		if err == nil {
 			err = try(t, conn)
-			_ = conn.Close() // nothing is on the way
+			_ = conn.Close() // No request is in flight.
 		}
 		if err == nil {
 			return nil
@@ -108,10 +112,10 @@ func (g *Group) first(try func(*client.Target, *client.Conn) error) error {
 	return last
 }
 
-// Row is one entry of what SENTINEL lists, by field.
+// Row maps field names to values. It holds one record of a SENTINEL reply, or the fields of INFO.
 type Row map[string]string
 
-// table asks for a list.
+// table runs a SENTINEL subcommand that returns a list of records.
 func table(conn *client.Conn, args ...string) ([]Row, error) {
 	v, err := conn.Do(append([]string{"SENTINEL"}, args...)...)
 	if err != nil {
@@ -123,7 +127,8 @@ func table(conn *client.Conn, args ...string) ([]Row, error) {
 	return Rows(v), nil
 }
 
-// ownView asks for a list of instances. Without its majority, a sentinel of ours may give it only as LOCAL.
+// ownView is like table, but tries SENTINEL LOCAL first. One of our sentinels that has lost its majority may answer
+// only in that form.
 func ownView(conn *client.Conn, args ...string) ([]Row, error) {
 	if list, err := table(conn, append([]string{"LOCAL"}, args...)...); err == nil {
 		return list, nil
@@ -131,7 +136,7 @@ func ownView(conn *client.Conn, args ...string) ([]Row, error) {
 	return table(conn, args...)
 }
 
-// Rows reads a list of entries.
+// Rows converts a reply that is a list of records.
 func Rows(v resp.Value) []Row {
 	list := make([]Row, len(v.Elems))
 	for i, e := range v.Elems {
@@ -140,7 +145,7 @@ func Rows(v resp.Value) []Row {
 	return list
 }
 
-// Word is a value as one text, of an array with blanks between the elements.
+// Word returns v as a single string with control characters escaped. The elements of an array are joined by spaces.
 func Word(v resp.Value) string {
 	switch v.Kind {
 	case resp.KindInt:
@@ -152,11 +157,11 @@ func Word(v resp.Value) string {
 		}
 		return strings.Join(words, " ")
 	}
-	style := reply.Style{Terminal: true} // it may go to one
+	style := reply.Style{Terminal: true} // The text may end up on a terminal.
 	return string(style.Clean(nil, v.Str))
 }
 
-// Fields reads one entry: names and values in turn.
+// Fields converts a reply of alternating names and values into a Row.
 func Fields(v resp.Value) Row {
 	r := Row{}
 	for i := 0; i+1 < len(v.Elems); i += 2 {
@@ -176,7 +181,7 @@ func Info(v resp.Value) Row {
 	return r
 }
 
-// Replicas are the lines about its replicas in a server's Info.
+// Replicas parses the per-replica lines of r, a server's INFO, into one Row each.
 func (r Row) Replicas() (all []Row) {
 	for i := range options.Atoi(r["connected_slaves"]) {
 		line, ok := r["slave"+strconv.Itoa(i)]
@@ -193,13 +198,13 @@ func (r Row) Replicas() (all []Row) {
 	return all
 }
 
-// Int is a field as a number, 0 if it is no number.
+// Int returns a field as a number, or 0 if it is missing or not a number.
 func (r Row) Int(name string) int64 {
 	n, _ := strconv.ParseInt(r[name], 10, 64)
 	return n
 }
 
-// count is the length of the list in a field.
+// count returns the length of the list in the field name of the record v.
 func count(v resp.Value, name string) int {
 	for i := 0; i+1 < len(v.Elems); i += 2 {
 		if v.Elems[i].Str == name {

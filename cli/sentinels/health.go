@@ -13,17 +13,19 @@ import (
 // ErrNoFailover is the error of `status --check` when a primary could not be failed over.
 var ErrNoFailover = errors.New("no failover is possible")
 
-// silentMax is how long a member may go unheard before it is shown as dead. Members speak at least once a second.
+// silentMax is how long a group member may be silent before it is shown as not answering. Members send a message at
+// least once a second.
 const silentMax = 3 * time.Second
 
-// AmongStock is the code with which one of our sentinels says that it leaves failovers to Valkey's, as during a move.
+// AmongStock is the obstacle code with which one of our sentinels says that it leaves failovers to Valkey's sentinels,
+// as during a migration from those to ours.
 const AmongStock = "[among-stock]"
 
 // OtherUsers is the code of the warning that a failover would change the users or their passwords.
 const OtherUsers = "[other-users]"
 
-// Obstacle is what a primary's record has against a failover. That Valkey's sentinels would make it is nothing against
-// it: CKQUORUM tells whether they can.
+// Obstacle returns the failover obstacle in a primary's record, or "". It ignores AmongStock, since Valkey's sentinels
+// would then fail over, and CKQUORUM tells whether they can.
 func Obstacle(primary Row) string {
 	if why := primary["failover-obstacle"]; !strings.Contains(why, AmongStock) {
 		return why
@@ -31,7 +33,7 @@ func Obstacle(primary Row) string {
 	return ""
 }
 
-// obstacle is why a primary could not be failed over now, "" if it could.
+// obstacle returns why a primary could not be failed over now, or "" if it could.
 func (k *knowledge) obstacle(primary Row) (string, error) {
 	v, err := k.conn.Do("SENTINEL", "CKQUORUM", primary["name"])
 	if err != nil || v.IsError() {
@@ -42,7 +44,7 @@ func (k *knowledge) obstacle(primary Row) (string, error) {
 	case err != nil:
 		return "", err
 	case len(k.members) > 0 && len(replicas) < int(primary.Int("num-slaves")):
-		// REPLICAS leaves out those with replica-announced no, and the record's obstacle counts them.
+		// REPLICAS omits replicas with replica-announced no. Rely on the record's obstacle, which takes them into account.
 	case len(replicas) == 0:
 		return "no replica is known", nil
 	case !slices.ContainsFunc(replicas, Promotable):
@@ -51,7 +53,7 @@ func (k *knowledge) obstacle(primary Row) (string, error) {
 	return Obstacle(primary), nil
 }
 
-// Promotable reports whether a replica answers, and has a priority.
+// Promotable reports whether a replica is reachable and has a non-zero priority.
 func Promotable(replica Row) bool { return !Unreachable(replica) && replica["slave-priority"] != "0" }
 
 // Unreachable reports whether the sentinel that was asked has no working connection to an instance.
@@ -59,7 +61,8 @@ func Unreachable(r Row) bool {
 	return strings.Contains(r["flags"], "s_down") || strings.Contains(r["flags"], "disconnected")
 }
 
-// warn writes a line if a primary could not be failed over now, and notes that. Another has the sentinel's warnings.
+// warn writes the sentinel's warnings about a primary. If the primary could not be failed over now, it also writes why,
+// and adds the name to k.stuck.
 func (k *knowledge) warn(w io.Writer, primary Row) error {
 	name := primary["name"]
 	if warnings := primary["warnings"]; warnings != "" {
@@ -86,7 +89,7 @@ func (k *knowledge) warnOfAll(w io.Writer, primaries []Row) error {
 	return nil
 }
 
-// health says in a word or two what flags say.
+// health sums up an instance's flags and link status in a word or two.
 func health(r Row) string {
 	switch {
 	case strings.Contains(r["flags"], "o_down"):
@@ -99,9 +102,9 @@ func health(r Row) string {
 	return "up"
 }
 
-// memberHealth is the same for a member of the group, given the records of the other sentinels.
+// memberHealth returns "up" or "not answering" for the group member m. records is the reply to SENTINEL SENTINELS.
 func memberHealth(m Row, records []Row) string {
-	ms, _ := strconv.ParseInt(m["silent-ms"], 10, 64) // a field that is missing shows no silence
+	ms, _ := strconv.ParseInt(m["silent-ms"], 10, 64) // A missing field counts as no silence.
 	lost := slices.ContainsFunc(records, func(r Row) bool { return r["runid"] == m["id"] && Unreachable(r) })
 	if lost || ms > silentMax.Milliseconds() {
 		return "not answering"

@@ -11,13 +11,13 @@ import (
 )
 
 // warnOfOthers writes the problems that only another listed sentinel has, such as a wrong auth-pass. The sentinel that
-// was asked cannot see them, and yet they cost the fleet a vote. told has the lines that it has written.
+// was asked cannot see them, yet they cost the fleet a vote. Lines that are already in told are skipped.
 func (k *knowledge) warnOfOthers(w io.Writer, told string) {
 	reports := make([]string, len(k.group.addrs))
 	var running sync.WaitGroup
 	for i := range k.group.addrs {
 		if t := &k.group.addrs[i]; t != k.asked {
-			running.Go(func() { reports[i] = k.group.problemsOf(t) }) // ends within askMax
+			running.Go(func() { reports[i] = k.group.problemsOf(t) }) // The goroutine ends within askMax.
 		}
 	}
 	running.Wait()
@@ -31,7 +31,7 @@ func (k *knowledge) warnOfOthers(w io.Writer, told string) {
 	}
 }
 
-// problemsOf returns one sentinel's warnings, or why it gives none, as lines.
+// problemsOf returns one sentinel's warnings as lines of text, or the error that kept it from giving them.
 func (g *Group) problemsOf(t *client.Target) string {
 	conn, err := dial(t)
 	if err != nil {

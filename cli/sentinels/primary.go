@@ -12,17 +12,19 @@ import (
 	"valkey/cli/options"
 )
 
-// stragglerMax is how long the other sentinels may take once the primary is confirmed. One of them may know of a
-// failover that has only just ended.
+// stragglerMax is how long poll waits for the remaining sentinels once the primary is confirmed. One of them may know
+// of a failover that has only just ended.
 const stragglerMax = 50 * time.Millisecond
 
-// opinion is where one sentinel has the primary.
+// opinion is one sentinel's answer about the primary's address and epoch.
 type opinion struct {
-	host      string
-	port      int
-	epoch     int64
-	confirmed bool  // The sentinel would know of a failover.
-	err       error // The sentinel has named no primary for this reason.
+	host  string
+	port  int
+	epoch int64
+	// confirmed is set if the sentinel is in contact with a majority, and so would know of any failover.
+	confirmed bool
+	// err is why the sentinel named no primary.
+	err error
 }
 
 // Primary says where the primary is now. It asks all sentinels at once, as the first to answer may be cut off together
@@ -44,7 +46,8 @@ func (g *Group) Primary() (host string, port int, err error) {
 
 var errLate = errors.New("the sentinel has not answered yet")
 
-// poll returns the opinions in the order of the list. It waits for silent sentinels only while nothing is certain.
+// poll asks all sentinels at once, and returns their opinions in the order of the list. Once an opinion is confirmed or
+// shared by a majority, it waits only stragglerMax for the others.
 func (g *Group) poll() []opinion {
 	type answer struct {
 		index   int
@@ -52,7 +55,7 @@ func (g *Group) poll() []opinion {
 	}
 	answers := make(chan answer, len(g.addrs))
 	for i := range g.addrs {
-		go func() { answers <- answer{i, g.ask(g.addrs[i])} }() // It owns its connection, and ends with its timeouts.
+		go func() { answers <- answer{i, g.ask(g.addrs[i])} }() // The goroutine owns its connection, whose timeouts end it.
 	}
 	opinions := slices.Repeat([]opinion{{err: errLate}}, len(g.addrs))
 	var enough <-chan time.Time
@@ -70,7 +73,7 @@ func (g *Group) poll() []opinion {
 	return opinions
 }
 
-// votes counts the sentinels that name the same primary.
+// votes counts the opinions in all that name the same primary as o.
 func (o opinion) votes(all []opinion) (n int) {
 	for _, other := range all {
 		if other.err == nil && other.host == o.host && other.port == o.port {
@@ -92,13 +95,14 @@ func (g *Group) ask(t client.Target) (o opinion) {
 	return o
 }
 
-// opinionOf needs only the address. A user that may not ask for the rest still gets what most sentinels name.
+// opinionOf asks one sentinel for its opinion. Only the address is required, so a user whose ACL denies the other
+// queries still gets the primary that most sentinels name.
 func (g *Group) opinionOf(conn *client.Conn) (opinion, error) {
 	name, err := g.primaryName(conn)
 	if err != nil {
 		return opinion{}, err
 	}
-	record, _ := conn.Do("SENTINEL", "MASTER", name) // The epoch comes first, so that it is never newer than the address.
+	record, _ := conn.Do("SENTINEL", "MASTER", name) // Read the epoch first, so that it is never newer than the address.
 	v, err := conn.Do("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)
 	switch {
 	case err != nil:
@@ -115,7 +119,7 @@ func (g *Group) opinionOf(conn *client.Conn) (opinion, error) {
 	}, nil
 }
 
-// primaryName is the name that was given, or else that of the only primary.
+// primaryName returns the name given with --primary-name, or else the name of the only watched primary.
 func (g *Group) primaryName(conn *client.Conn) (string, error) {
 	if g.name != "" {
 		return g.name, nil
@@ -134,8 +138,9 @@ func (g *Group) primaryName(conn *client.Conn) (string, error) {
 	return names[0], nil
 }
 
-// HasMajority reports whether a sentinel would know of a failover, given its reply to QUORUM STATUS. One without a
-// group, such as Valkey's, can only tell that it reaches most of its peers.
+// HasMajority reports whether a sentinel is in contact with a majority, and so would know of a failover. status is its
+// reply to QUORUM STATUS. For a sentinel without a group, such as Valkey's, it checks that most of its peers are
+// reachable.
 func HasMajority(status Row, peers func() ([]Row, error)) bool {
 	if status.Int("voters") > 0 {
 		return status["in-contact"] == "yes" && status["behind"] != "yes"

@@ -9,8 +9,9 @@ import (
 
 // report is the output of `status --json`. Programs read it, so fields are only ever added, and lists are never null.
 type report struct {
-	Sentinel  string          `json:"sentinel"`
-	Group     *groupReport    `json:"group"` // Valkey's sentinels have none.
+	Sentinel string `json:"sentinel"`
+	// Group is null for Valkey's sentinels, which form no group.
+	Group     *groupReport    `json:"group"`
 	Primaries []primaryReport `json:"primaries"`
 	Clusters  []clusterReport `json:"clusters"`
 	Notes     []string        `json:"notes"`
@@ -42,7 +43,8 @@ type primaryReport struct {
 	Obstacle         string          `json:"obstacle"`
 	Warnings         string          `json:"warnings"`
 	Replicas         []replicaReport `json:"replicas"`
-	LastBackupMs     int64           `json:"last-backup-ms"` // This is a Unix time, or 0 if no backup is known.
+	// LastBackupMs is a Unix time in milliseconds, or 0 if no backup is known.
+	LastBackupMs int64 `json:"last-backup-ms"`
 }
 
 type replicaReport struct {
@@ -114,7 +116,7 @@ func (k *knowledge) reportPrimary(p Row) (r primaryReport, err error) {
 	if !r.FailoverPossible {
 		k.stuck = append(k.stuck, r.Name)
 	}
-	history, _ := table(k.conn, "HISTORY", r.Name) // Valkey's sentinels keep none.
+	history, _ := table(k.conn, "HISTORY", r.Name) // Valkey's sentinels keep no history.
 	for _, d := range history {
 		if d["what"] == "backup" {
 			r.LastBackupMs = d.Int("time-ms")
@@ -127,7 +129,7 @@ func (k *knowledge) reportPrimary(p Row) (r primaryReport, err error) {
 	return r, err
 }
 
-// failureJSON takes the place of a report in a series of them.
+// failureJSON returns the line that `status --json -w` prints instead of a report after an error.
 func failureJSON(err error) string {
 	line, _ := json.Marshal(map[string]string{"error": fmt.Sprint(err)}) // Strings always encode.
 	return string(line) + "\n"

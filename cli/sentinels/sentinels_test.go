@@ -30,7 +30,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// TestSentinelsAreAsked follows a primary through a sentinel behind one that is not there, and looks at the views.
+// TestSentinelsAreAsked finds the primary through a list whose first sentinel is unreachable, and checks the views.
 func TestSentinelsAreAsked(t *testing.T) {
 	server := testenv.Start(t)
 	host, port, _ := strings.Cut(server.Addr, ":")
@@ -92,7 +92,8 @@ func TestViewsSayWhenNoFailoverIsPossible(t *testing.T) {
 	}
 }
 
-// TestOneOfOursAmongStockSentinels is the fleet after the first swap of a move, which has to be able to go on.
+// TestOneOfOursAmongStockSentinels checks a fleet in which only the first of Valkey's sentinels has been replaced by
+// ours. The migration must be able to continue from there.
 func TestOneOfOursAmongStockSentinels(t *testing.T) {
 	primary := testenv.Start(t, "--repl-diskless-sync-delay", "0")
 	host, port, _ := strings.Cut(primary.Addr, ":")
@@ -116,7 +117,7 @@ func TestOneOfOursAmongStockSentinels(t *testing.T) {
 	}
 }
 
-// stock starts what passes for a sentinel of Valkey's that watches the primary m, and returns its address.
+// stock starts a fake Valkey sentinel that watches the primary m, and returns its address.
 func stock(t *testing.T, id, host, port string) string {
 	return fake(t, map[string]string{
 		"PING":          "+PONG",
@@ -126,14 +127,14 @@ func stock(t *testing.T, id, host, port string) string {
 	})
 }
 
-// fake starts a sentinel that has an answer for each of some commands in capitals, and returns its address.
+// fake starts a fake sentinel, and returns its address. answers maps commands, in upper case, to their replies.
 func fake(t *testing.T, answers map[string]string) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
-	serve := func(conn net.Conn) { // until the sentinel ends
+	serve := func(conn net.Conn) { // serve runs until the client disconnects.
 		defer conn.Close()
 		in := resp.NewReader(bufio.NewReader(conn))
 		for v, err := in.Read(); err == nil; v, err = in.Read() {
@@ -144,7 +145,7 @@ func fake(t *testing.T, answers map[string]string) string {
 			_, _ = io.WriteString(conn, cmp.Or(answers[strings.Join(words, " ")], "-ERR unknown subcommand")+"\r\n")
 		}
 	}
-	go func() { // until the listener is closed
+	go func() { // The goroutine ends when the listener is closed.
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			go serve(conn)
 		}
@@ -185,7 +186,8 @@ func TestPrimaryIsTheMajoritys(t *testing.T) {
 	}
 }
 
-// TestPrimaryDoesNotWaitForASilentSentinel finds the connection to that sentinel still open when the answer is there.
+// TestPrimaryDoesNotWaitForASilentSentinel checks that Primary returns while its connection to the silent sentinel is
+// still open.
 func TestPrimaryDoesNotWaitForASilentSentinel(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -212,7 +214,8 @@ func TestPrimaryDoesNotWaitForASilentSentinel(t *testing.T) {
 	}
 }
 
-// TestEachPasswordGoesToItsOwner has topology ask the primary for its replicas' lag, which takes the servers' password.
+// TestEachPasswordGoesToItsOwner runs topology, which needs the servers' password to ask the primary for its replicas'
+// lag.
 func TestEachPasswordGoesToItsOwner(t *testing.T) {
 	primary := testenv.Start(t, "--repl-diskless-sync-delay", "0")
 	host, port, _ := strings.Cut(primary.Addr, ":")

@@ -15,7 +15,7 @@ import (
 	"valkey/cli/options"
 )
 
-// views are what can be looked at, by name.
+// views maps the name of each read-only view to the method that prints it.
 var views = map[string]func(*knowledge, io.Writer) error{
 	"topology": (*knowledge).topology, "status": (*knowledge).status, "history": (*knowledge).history,
 }
@@ -23,14 +23,15 @@ var views = map[string]func(*knowledge, io.Writer) error{
 // IsView tells whether a word is the name of a view.
 func IsView(word string) bool { return views[word] != nil }
 
-// watchEvery is how often a view is renewed.
+// watchEvery is the refresh interval of a view under -w.
 const watchEvery = time.Second
 
-// clearScreen also takes the cursor to the top.
+// clearScreen is the ANSI sequence that clears the terminal and moves the cursor to the top left.
 const clearScreen = "\x1b[H\x1b[2J"
 
-// View shows one. words are its name and its options: -w renews it without end, in place on a terminal; with --check,
-// status returns ErrNoFailover unless one of the sentinels could have every primary failed over.
+// View prints the view named words[0]; the other words are its options. With -w it refreshes forever, in place on a
+// terminal. With --check, status returns ErrNoFailover unless at least one sentinel finds a failover possible for every
+// primary.
 func (g *Group) View(w io.Writer, words []string, terminal bool) error {
 	name, show := words[0], views[words[0]]
 	var watch, check, asJSON bool
@@ -71,8 +72,8 @@ func redraw(w io.Writer, text string, err error, terminal bool) {
 	fmt.Fprintf(w, "%s\n%s", time.Now().Format(time.DateTime), text)
 }
 
-// render makes a view from the first sentinel that answers. A check goes on to the next where one sees an obstacle, as
-// that one may be cut off alone.
+// render returns a view as seen by the first sentinel that answers. If check is set and that sentinel sees an obstacle,
+// it tries the next, since the first may be the only one that is cut off.
 func (g *Group) render(show func(*knowledge, io.Writer) error, check bool) (text string, err error) {
 	var verdict error
 	err = g.first(func(asked *client.Target, conn *client.Conn) error {
@@ -97,19 +98,24 @@ func (g *Group) render(show func(*knowledge, io.Writer) error, check bool) (text
 	return text, cmp.Or(verdict, err)
 }
 
-// knowledge is what one sentinel knows.
+// knowledge holds a connection to one sentinel, and what has been learned from it while rendering a view.
 type knowledge struct {
-	group   *Group
-	asked   *client.Target // an element of the group's addrs
-	conn    *client.Conn
-	members []Row             // of the group that decides; none with Valkey's sentinels, which have none
-	addrs   map[string]string // of sentinels, by id
+	group *Group
+	// asked points to this sentinel's element of group.addrs.
+	asked *client.Target
+	conn  *client.Conn
+	// members are the members of the sentinel's Raft group. Valkey's sentinels have no group, and so none.
+	members []Row
+	// addrs maps each member's id to its address.
+	addrs map[string]string
 
-	checking bool     // the view is status --check
-	stuck    []string // the primaries that could not be failed over
+	// checking is set for status --check.
+	checking bool
+	// stuck names the primaries that could not be failed over.
+	stuck []string
 }
 
-// learn asks for the group's members. Those who refuse to answer have no group.
+// learn fetches the members of the sentinel's group. A sentinel that refuses QUORUM MEMBERS has no group.
 func (k *knowledge) learn() error {
 	v, err := k.conn.Do("SENTINEL", "QUORUM", "MEMBERS")
 	k.members = Rows(v)
@@ -125,10 +131,10 @@ func (k *knowledge) learn() error {
 // namesShown is how many primaries a member's row lists by name.
 const namesShown = 3
 
-// idShown is how much of an id stands beside an address.
+// idShown is how many characters of a sentinel's id are shown.
 const idShown = 8
 
-// who names a sentinel.
+// who returns a sentinel's label in the views: its address, if known, and its shortened id.
 func (k *knowledge) who(id string) string {
 	short := id[:min(len(id), idShown)]
 	if addr := k.addrs[id]; addr != "" {
@@ -137,7 +143,7 @@ func (k *knowledge) who(id string) string {
 	return short
 }
 
-// primaries are those that the person wants to see.
+// primaries returns the records of the primaries to show: the one given with --primary-name, or else all.
 func (k *knowledge) primaries() ([]Row, error) {
 	all, err := ownView(k.conn, "MASTERS")
 	if k.group.name != "" {
@@ -155,7 +161,7 @@ func (k *knowledge) primaries() ([]Row, error) {
 // Addr is the address of an instance, as sentinels write it.
 func (r Row) Addr() string { return r["ip"] + ":" + r["port"] }
 
-// topology shows who is what.
+// topology prints each primary with its replicas, its sentinels and their health.
 func (k *knowledge) topology(w io.Writer) error {
 	primaries, err := k.primaries()
 	if err != nil {
@@ -210,7 +216,7 @@ func controls(w io.Writer, p Row) {
 	}
 }
 
-// lastDecision writes the latest one about a primary. Valkey's sentinels keep none.
+// lastDecision writes the group's latest decision about a primary. Valkey's sentinels keep no history.
 func (k *knowledge) lastDecision(w io.Writer, primary string) {
 	all, _ := table(k.conn, "HISTORY", primary)
 	all = slices.DeleteFunc(all, func(d Row) bool { return slices.Contains(observations, d["what"]) })
@@ -242,7 +248,7 @@ func (k *knowledge) sentinelsOf(w io.Writer, primary string) error {
 	return nil
 }
 
-// role is a member's part in its group.
+// role describes a member's role in its group, and whether it is the leader or is leaving.
 func role(m Row) string {
 	text := m["role"]
 	if m["leader"] == "yes" {
@@ -254,7 +260,8 @@ func role(m Row) string {
 	return text
 }
 
-// lags asks a primary how far its replicas are behind, by address. One that does not answer leaves them out.
+// lags asks the primary p how far each replica is behind, and returns a description for each, by address. The map is
+// empty if p does not answer.
 func (g *Group) lags(p Row) map[string]string {
 	t := g.Server(p)
 	told := map[string]string{}
@@ -275,7 +282,7 @@ func (g *Group) lags(p Row) map[string]string {
 	return told
 }
 
-// status shows the group of sentinels that decides, and the primaries that it could not fail over.
+// status prints the state of the sentinels' group, and any primaries that it could not fail over.
 func (k *knowledge) status(w io.Writer) error {
 	v, err := k.conn.Do("SENTINEL", "QUORUM", "STATUS")
 	switch {
@@ -283,7 +290,7 @@ func (k *knowledge) status(w io.Writer) error {
 		return err
 	case !v.IsError():
 		k.groupStatus(w, Fields(v))
-	case !k.checking: // a check works with Valkey's sentinels too
+	case !k.checking: // With --check, Valkey's sentinels are acceptable too.
 		return fmt.Errorf("these sentinels do not decide as a group: %s", v.Str)
 	}
 	primaries, err := k.primaries()
@@ -306,10 +313,12 @@ func (k *knowledge) status(w io.Writer) error {
 	return nil
 }
 
-// notes writes what only the other sentinels and the servers can tell. told has the lines that were written before.
+// notes writes the other sentinels' problems and the replicas' differences. told holds the lines already written, which
+// are not repeated.
 func (k *knowledge) notes(w io.Writer, primaries []Row, told string) error {
 	k.warnOfOthers(w, told)
-	if err := k.conn.SetDeadline(time.Now().Add(askMax)); err != nil { // A silent sentinel has used the time up.
+	// Renew the deadline, which the wait for a silent sentinel may have used up.
+	if err := k.conn.SetDeadline(time.Now().Add(askMax)); err != nil {
 		return err
 	}
 	return k.differences(w, primaries)
@@ -332,12 +341,12 @@ func (k *knowledge) groupStatus(w io.Writer, st Row) {
 	}
 }
 
-// observations are entries of the history that decide nothing.
+// observations are the kinds of history entry that only record a fact, rather than a decision.
 var observations = []string{"watch", "report", "remark", "task", "task-end", "backup"}
 
-// when is the local time of a decision.
+// when formats the time of the history entry d in the local time zone.
 func when(d Row) string {
-	ms, _ := strconv.ParseInt(d["time-ms"], 10, 64) // the epoch's beginning looks wrong, as it should
+	ms, _ := strconv.ParseInt(d["time-ms"], 10, 64) // A bad value shows as 1970, which is visibly wrong.
 	return time.UnixMilli(ms).Format("2006-01-02 15:04:05.000")
 }
 
