@@ -8,7 +8,7 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// Why a node is left out.
+// Reasons for leaving a node out of a task, worded to follow the node's name.
 const (
 	silent   = "does not answer"
 	unlinked = "is not linked to the primary"
@@ -19,8 +19,8 @@ func (r *runner) leaveOut(n *node, why string) {
 	r.absent = append(r.absent, n)
 }
 
-// leaveOutSilent lets a task go on without the replicas and sentinels that do not answer now, and without the sentinels
-// that are cut off. They stay out until its end, and so cannot join it halfway.
+// leaveOutSilent excludes from the task the replicas and sentinels that do not answer now, and the sentinels that are
+// cut off from the majority. They stay excluded until the task ends, so that none can join halfway.
 func (r *runner) leaveOutSilent(name string) error {
 	f, err := r.locate(name)
 	if err != nil {
@@ -36,11 +36,11 @@ func (r *runner) leaveOutSilent(name string) error {
 	return nil
 }
 
-// leaveOutUnlinked lets a task go on without the replicas that answer, but do not reach their primary for briefTrouble.
-// One that waits for a full sync is on its way, and stays.
+// leaveOutUnlinked excludes from the task the replicas that answer, but stay without a link to their primary for
+// briefTrouble. A replica that is waiting for a full sync is recovering, and is kept.
 func (r *runner) leaveOutUnlinked(ctx context.Context, f *fleet) {
 	var cutOff []*node
-	_ = r.awaitWithin(ctx, briefTrouble, func() (trouble error) { // Any other trouble is for the test of health.
+	_ = r.awaitWithin(ctx, briefTrouble, func() (trouble error) { // The health check reports any other problem later.
 		cutOff = nil
 		if f.checkPrimary() != nil {
 			return nil
@@ -50,7 +50,8 @@ func (r *runner) leaveOutUnlinked(ctx context.Context, f *fleet) {
 			if errors.Is(err, errUnlinked) && isCutOff(n) {
 				cutOff = append(cutOff, n)
 			}
-			if _, busy := errors.AsType[busyError](err); err != nil && !busy { // One that is behind may just have been cut off.
+			// Keep polling: a lagging replica may have just been cut off.
+			if _, busy := errors.AsType[busyError](err); err != nil && !busy {
 				trouble = err
 			}
 		}
@@ -67,7 +68,8 @@ func (n *node) isSilent() bool {
 	return err != nil && refusal(err) == "" && !lockedOut
 }
 
-// presentSentinels has the suspect ones last, as each question to them may cost a timeout.
+// presentSentinels returns the sentinels that the task has not left out. Suspect ones come last, as each query to them
+// may cost a timeout.
 func (r *runner) presentSentinels() []*node {
 	var answering, suspect []*node
 	for _, s := range r.sentinels {
@@ -88,7 +90,7 @@ func (r *runner) withoutAbsent(rows []sentinels.Row) []sentinels.Row {
 	return slices.DeleteFunc(rows, isAbsent)
 }
 
-// noteAbsent names the servers that a plan leaves out, and how they catch up.
+// noteAbsent adds a note to p for each server that is left out. remedy says how such a server catches up.
 func (r *runner) noteAbsent(p *plan, remedy string) {
 	for _, n := range r.absent {
 		if n.kind == "server" {

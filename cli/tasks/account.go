@@ -11,17 +11,20 @@ import (
 	"valkey/cli/client"
 )
 
-// account is one user on the servers, or on the sentinels, and the password that it is to get.
+// account is an ACL user whose password rotate-password changes, either on the servers or on the sentinels.
 type account struct {
 	*runner
-	where    string
-	nodes    []*node // primaries before their replicas
+	where string
+	// nodes lists primaries before their replicas.
+	nodes    []*node
 	name     string
 	password string
-	others   int // the most passwords beside the new one that it has on any node
+	// others is the highest number of passwords, apart from the new one, that the user has on any node.
+	others int
 }
 
-// newAccount says why the user's password could not be changed without a client failing.
+// newAccount reads the user's passwords on nodes. It fails if the password could not be changed without locking out
+// clients.
 func (r *runner) newAccount(where string, nodes []*node, password string) (*account, error) {
 	a := &account{runner: r, where: where, nodes: nodes, name: r.user, password: password}
 	if a.name == "" {
@@ -46,7 +49,8 @@ func (r *runner) newAccount(where string, nodes []*node, password string) (*acco
 	})
 }
 
-// checkDisks notes which servers may be unable to save the user. It only knows the disks of their data.
+// checkDisks adds a note to p if a server may lack the space to save the user. It can check only the data disk, which
+// may not be the one with the configuration files.
 func (a *account) checkDisks(p *plan) error {
 	const fileBytes = 64 << 10
 	short, err := a.shortDisks(a.nodes, spaceForAny, func(*node, int64) int64 { return fileBytes })
@@ -56,13 +60,14 @@ func (a *account) checkDisks(p *plan) error {
 	return err
 }
 
-// hash is the new password as ACL rules have it. Only this is sent where it will do.
+// hash returns the SHA-256 of the new password, as ACL rules write it. The task sends the hash instead of the password
+// wherever it can.
 func (a *account) hash() string {
 	sum := sha256.Sum256([]byte(a.password))
 	return hex.EncodeToString(sum[:])
 }
 
-// hashes are those of the user's passwords on a node.
+// hashes returns the user's password hashes on n. It fails if the user is missing or has nopass.
 func (a *account) hashes(n *node) ([]string, error) {
 	user, err := n.record("ACL", "GETUSER", a.name)
 	switch flags := strings.Fields(user["flags"]); {
@@ -76,8 +81,8 @@ func (a *account) hashes(n *node) ([]string, error) {
 	return strings.Fields(user["passwords"]), nil
 }
 
-// change applies rules to the user on all nodes, and saves it there. A replica with replicate-acl refuses them, and
-// gets them from its primary.
+// change applies ACL rules to the user on every node, waits until done accepts the node's hashes, and saves the change.
+// A replica with replicate-acl refuses the rules, and gets them from its primary instead.
 func (a *account) change(ctx context.Context, done func(hashes []string) bool, rules ...string) error {
 	return each(a.nodes, func(n *node) error {
 		err := n.order(append([]string{"ACL", "SETUSER", a.name}, rules...)...)
@@ -106,7 +111,7 @@ func (a *account) removeOthers(ctx context.Context) error {
 		"resetpass", "#"+a.hash())
 }
 
-// saveUsers has a node write its configuration, and its ACL file if it has one.
+// saveUsers makes n rewrite its configuration file, and its ACL file if it has one.
 func saveUsers(n *node) error {
 	if err := n.order("ACL", "SAVE"); err != nil && !client.NoACLFile.In(refusal(err)) {
 		return err

@@ -15,16 +15,19 @@ import (
 // plan and asks no question. It writes its progress to standard error, and a one-line result to standard output.
 type automation struct {
 	*runner
-	name     string  // It is the primary's name at the sentinels, or "" if they watch several and none was chosen.
-	subject  *node   // It is the server of the task's argument, or nil if the task has none.
-	declared []*node // They are the servers of --servers.
+	// name is the primary's name at the sentinels, or "" if they watch several and none was chosen.
+	name string
+	// subject is the server named by the task's argument, or nil if the task takes none.
+	subject *node
+	// declared holds the servers listed in --servers.
+	declared []*node
 }
 
-// nothingToDo is the result of hand-over and forget-retired when they have changed nothing. Playbooks match its code,
-// and older ones its beginning.
+// nothingToDo returns the result line of hand-over and forget-retired when they have changed nothing. Playbooks match
+// the code [unchanged], and older playbooks match the first words.
 func nothingToDo(why string) string { return "Nothing to do: " + why + ". [unchanged]" }
 
-// automated makes a row of the table of tasks from a method that returns its result.
+// automated adapts work, which returns a result line, to the plan function of an entry in the task table.
 func automated(
 	work func(*automation, context.Context) (string, error),
 ) func(*runner, context.Context, []string) (*plan, error) {
@@ -72,8 +75,8 @@ func (r *runner) newAutomation(args []string) (a *automation, err error) {
 	return a, err
 }
 
-// shardOfSubject returns the name of the shard that the server belongs to. It asks no other server, as probes are in
-// a hurry.
+// shardOfSubject returns the name of the shard to which a.subject belongs. It queries no other server, as probes have
+// short timeouts.
 func (a *automation) shardOfSubject(names []string) (string, error) {
 	primaries, err := a.shardRecords()
 	if len(primaries) == 0 {
@@ -90,8 +93,8 @@ func (a *automation) shardOfSubject(names []string) (string, error) {
 	return "", fmt.Errorf("%s has the slot map of no shard, and %w", a.subject, errChoose(names))
 }
 
-// byFleet returns the task for the chosen primary or, without a choice, for each shard of the cluster. A shard gets
-// those of the declared servers that are its own.
+// byFleet returns an automation for the chosen primary or, if none was chosen, one for each shard of the cluster. Each
+// shard's automation gets only the declared servers that belong to that shard.
 func (a *automation) byFleet() (within scope, all []*automation, err error) {
 	if a.name != "" {
 		return scope{names: []string{a.name}}, []*automation{a}, nil

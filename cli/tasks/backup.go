@@ -13,22 +13,26 @@ import (
 	"valkey/store/rdb"
 )
 
-// backup is the state of that task.
+// backup is the state of the backup task.
 type backup struct {
 	*runner
 	scope scope
 	began time.Time
-	picks []*pick // There is one for the fleet, or for each shard that has slots.
+	// picks holds the choice of a source server for the fleet, or for each shard that has slots.
+	picks []*pick
 	dump  *dump
 
 	destination string
-	series      *series // It is nil without --keep.
-	draft       *draft
-	larger      string // This earlier backup has much more data than the dump, and must outlast it.
+	// series is the folder of dated backups. It is nil without --keep.
+	series *series
+	draft  *draft
+	// larger names an earlier backup that has much more data than the new dump, and so must be kept. It is "" if there is
+	// none.
+	larger string
 }
 
-// planBackup asks less of the fleet than other tasks do, as a fleet in trouble needs its backups most: one server with
-// data is enough.
+// planBackup plans the backup task. Unlike other tasks it needs only one server with data, since a fleet in trouble
+// needs its backups most.
 func (r *runner) planBackup(ctx context.Context, args []string) (_ *plan, err error) {
 	b := &backup{runner: r, destination: args[0]}
 	out := r.Out
@@ -67,8 +71,9 @@ func (r *runner) planBackup(ctx context.Context, args []string) (_ *plan, err er
 	return p, nil
 }
 
-// findFleets fails for good once a sentinel has answered. Until then it may be repeated, because a scheduled backup
-// often starts in a new container, which the network admits only after some seconds. Slots that move are waited for.
+// findFleets finds the fleet or the shards to back up. While no sentinel has answered, its error is retryable, because
+// a scheduled backup often starts in a new container that the network admits only after some seconds. After that, a
+// failure to find them is final. Moving slots also cause a retry.
 func (b *backup) findFleets() (err error) {
 	b.scope, err = b.findScope()
 	answered := slices.ContainsFunc(b.sentinels, func(s *node) bool { return !s.suspect })
@@ -93,7 +98,7 @@ func (b *backup) chooseSources() error {
 	return nil
 }
 
-// origin says where the dump comes from.
+// origin names the source of the dump, for the plan.
 func (b *backup) origin() string {
 	if len(b.picks) == 1 {
 		return b.picks[0].source.String()
@@ -101,7 +106,7 @@ func (b *backup) origin() string {
 	return "each of " + counted(len(b.picks), "shard")
 }
 
-// seriesName begins the names of dated files. That of a cluster stays the same as shards come and go.
+// seriesName returns the prefix of dated file names. A cluster uses its id, which stays the same as shards come and go.
 func (b *backup) seriesName() string {
 	if c := b.scope.cluster; c != nil {
 		return "cluster-" + c.id
@@ -163,11 +168,12 @@ func (b *backup) result() string {
 	return fmt.Sprintf("Saved %s from %s to %s.", b.dump, addresses(from), b.destination)
 }
 
-// stream needs no disk. The dump's end is written last, so that output which fails its check can never be restored.
+// stream writes the dump to out and verifies it on the way, without a temporary file. The dump's last bytes are written
+// only after the check, so that output which fails it can never be restored.
 func (b *backup) stream(ctx context.Context, out io.Writer) (err error) {
 	received, sent := io.Pipe()
 	checked := make(chan error, 1)
-	go func() { // It ends with the pipe, and is waited for.
+	go func() { // The goroutine ends with the pipe, and stream waits for it.
 		var err error
 		if b.dump, err = inspect("the dump", received); err == nil {
 			_, err = io.Copy(io.Discard, received)
@@ -188,7 +194,8 @@ func (b *backup) stream(ctx context.Context, out io.Writer) (err error) {
 	return err
 }
 
-// withheld passes a dump on but for its end mark and checksum.
+// withheld is a writer that forwards a dump except for the last 9 bytes, its EOF marker and checksum, which it keeps in
+// end.
 type withheld struct {
 	to  io.Writer
 	end []byte
@@ -221,7 +228,8 @@ func (b *backup) fetchDump(ctx context.Context, to io.Writer) error {
 	return b.picks[0].fetchFromAny(ctx, to)
 }
 
-// checkContents says why a sound dump may lack data. The parts of a cluster's were checked before they were merged.
+// checkContents fails if the dump, though well-formed, may lack data. A cluster's shard dumps were already checked
+// before they were merged.
 func (b *backup) checkContents() error {
 	switch {
 	case b.scope.cluster != nil:
@@ -232,7 +240,8 @@ func (b *backup) checkContents() error {
 	return b.picks[0].source.vouchesFor(b.dump)
 }
 
-// fetchFromAny turns to the next source if a replica gives no dump at all, as when its disk is full.
+// fetchFromAny fetches a dump from the chosen source. If that is a replica and sends no bytes at all, as when its disk
+// is full, it moves on to the next source.
 func (p *pick) fetchFromAny(ctx context.Context, to io.Writer) error {
 	for {
 		out := &tally{to: to}
@@ -248,7 +257,7 @@ func (p *pick) fetchFromAny(ctx context.Context, to io.Writer) error {
 	}
 }
 
-// tally notes whether anything was written.
+// tally is a writer that records whether anything was written.
 type tally struct {
 	to   io.Writer
 	used bool
@@ -269,7 +278,8 @@ func (b *backup) check(ctx context.Context) (err error) {
 	return b.compare(ctx)
 }
 
-// compare keeps a scheduled backup from destroying the one that would undo a FLUSHALL. Damaged files are passed over.
+// compare sets b.larger if the new dump is much smaller than the latest readable backup. This keeps a scheduled backup
+// after a FLUSHALL from destroying the file that could undo it. Damaged files are skipped.
 func (b *backup) compare(ctx context.Context) (err error) {
 	earlier := []string{b.destination}
 	if b.series != nil {
@@ -280,7 +290,7 @@ func (b *backup) compare(ctx context.Context) (err error) {
 	for _, name := range earlier {
 		switch former, err := b.verifyFile(ctx, name); {
 		case errors.Is(err, os.ErrPermission) && b.series != nil:
-			b.larger = name // Another user has written it, and it may be the last good one.
+			b.larger = name // Keep another user's file, which may be the last good backup.
 		case err != nil:
 			continue
 		case b.series == nil && b.dump.Keys() == 0 && former.Keys() > 0:

@@ -16,24 +16,30 @@ import (
 
 var errGaps = errors.New("the rehearsal has found gaps")
 
-// rehearsed is what the sentinels have found for one primary.
+// rehearsed holds the result of the sentinels' failover rehearsal for one primary.
 type rehearsed struct {
 	name    string
 	primary string
-	// findings are the reply of the sentinel whose view is the latest. The others add only their own connections.
+	// findings is the REHEARSE reply of the sentinel with the latest view. From the other sentinels' replies, only the
+	// rows about their own connections are used.
 	findings []sentinels.Row
-	gaps     []*gap // These are the connections and commands that have failed.
-	outages  []*gap // These are the machines without which writes would stop.
-	unfit    []string
-	untried  []string
+	// gaps lists the connections and commands that failed in the rehearsal.
+	gaps []*gap
+	// outages lists the machines whose loss would stop writes.
+	outages []*gap
+	unfit   []string
+	untried []string
 
-	cluster, clusterWarnings string // They are empty unless the primary is a shard of a strict cluster.
+	// cluster and clusterWarnings are the id and the warnings of the strict cluster of which the primary is a shard, if
+	// any.
+	cluster, clusterWarnings string
 }
 
-// gap is one failure, in the sentinel's words.
+// gap is one failure that a rehearsal has found, as the sentinel words it.
 type gap struct {
 	problem, remedy, code string
-	sentinels             []string // These have the gap on their own connections.
+	// sentinels lists the sentinels that have this problem on their own connections, by address.
+	sentinels []string
 }
 
 func gapOf(row sentinels.Row) *gap {
@@ -42,7 +48,7 @@ func gapOf(row sentinels.Row) *gap {
 
 func (x *rehearsed) hasGaps() bool { return len(x.gaps)+len(x.outages) > 0 }
 
-// planCheck has every sentinel rehearse the failover of each chosen primary.
+// planCheck implements the check task: it tells every sentinel to rehearse a failover of each chosen primary.
 func (r *runner) planCheck(context.Context, []string) (*plan, error) {
 	names, err := r.chosen()
 	if err != nil {
@@ -50,7 +56,7 @@ func (r *runner) planCheck(context.Context, []string) (*plan, error) {
 	}
 	return &plan{direct: func(ctx context.Context) error {
 		var failed error
-		troubled := map[string]string{} // It has the warnings of strict clusters, by their IDs.
+		troubled := map[string]string{} // the warnings of strict clusters, by cluster id
 		for i, name := range names {
 			if ctx.Err() != nil {
 				return errInterrupted
@@ -78,7 +84,7 @@ func (r *runner) planCheck(context.Context, []string) (*plan, error) {
 	}}, nil
 }
 
-// rehearse asks all sentinels at once, since each may wait seconds for a firewall.
+// rehearse sends SENTINEL REHEARSE to all sentinels concurrently, since each may spend seconds waiting on a firewall.
 func (r *runner) rehearse(name string) (*rehearsed, error) {
 	v, err := r.latestView(name)
 	if err != nil {
@@ -89,7 +95,7 @@ func (r *runner) rehearse(name string) (*rehearsed, error) {
 	replies, errs := make([][]sentinels.Row, len(all)), make([]error, len(all))
 	var asking sync.WaitGroup
 	for i, s := range all {
-		asking.Go(func() { // It ends within the node's patience.
+		asking.Go(func() { // The goroutine ends within the node's command timeout.
 			reply, err := s.repeatable("SENTINEL", "REHEARSE", name)
 			replies[i], errs[i] = sentinels.Rows(reply), err
 		})
@@ -105,7 +111,7 @@ func (r *runner) rehearse(name string) (*rehearsed, error) {
 	return found, nil
 }
 
-// add takes in one sentinel's reply.
+// add merges one sentinel's findings, or its error, into x.
 func (x *rehearsed) add(s *node, findings []sentinels.Row, err error) {
 	switch {
 	case notWatched(err):
@@ -140,8 +146,8 @@ func (x *rehearsed) add(s *node, findings []sentinels.Row, err error) {
 	}
 }
 
-// addLinks takes in the open connections that no rehearsal covers: those to the other sentinels and, if no sentinel
-// rehearses, those to the replicas.
+// addLinks adds a gap for each broken link in v that no rehearsal covers: the links to the other sentinels and, if no
+// sentinel can rehearse, those to the replicas.
 func (x *rehearsed) addLinks(v view) {
 	rows := v.peerRows
 	if x.findings == nil {
@@ -160,11 +166,12 @@ func (x *rehearsed) addLinks(v view) {
 
 func addressOf(row sentinels.Row) string { return net.JoinHostPort(row["ip"], row["port"]) }
 
-// addLead takes in why a replica could not replace the primary. Other causes than these have a finding of their own.
+// addLead records a finding that a replica could not replace the primary. It ignores the causes that another finding
+// already reports.
 func (x *rehearsed) addLead(row sentinels.Row) {
 	isOutage := func(other sentinels.Row) bool { return other["check"] == "loss" && other["problem"] == row["problem"] }
 	switch client.Code(row["code"]) {
-	case client.UnfitTarget: // That is no gap, since a fleet may have replicas that are not meant to lead.
+	case client.UnfitTarget: // This is not a gap, since some replicas may not be meant to become primary.
 		x.unfit = append(x.unfit, row["problem"])
 	case client.WouldRefuseWrites, client.FewReplicas:
 		if !slices.ContainsFunc(x.findings, isOutage) {
@@ -177,13 +184,13 @@ func (x *rehearsed) addLead(row sentinels.Row) {
 func (x *rehearsed) addOutage(row sentinels.Row) {
 	g := gapOf(row)
 	g.problem = "without the machine of " + row["server"] + ", " + g.problem
-	if client.Code(g.code) == client.NoNewLinks { // The sentinel's remedy is to run this task.
+	if client.Code(g.code) == client.NoNewLinks { // The sentinel's own remedy would be to run this very task.
 		g.remedy = "close the gaps above"
 	}
 	x.outages = append(x.outages, g)
 }
 
-// addUnasked takes in a sentinel that has given no findings.
+// addUnasked records a gap for a sentinel that returned err instead of findings.
 func (x *rehearsed) addUnasked(err error) {
 	g := &gap{problem: err.Error()}
 	if !isFinal(err) && refusal(err) == "" {
@@ -192,7 +199,7 @@ func (x *rehearsed) addUnasked(err error) {
 	x.addGap(g)
 }
 
-// addUnrehearsed takes CKQUORUM's word from a sentinel that cannot rehearse.
+// addUnrehearsed falls back to CKQUORUM for a sentinel that does not support REHEARSE.
 func (x *rehearsed) addUnrehearsed(s *node) {
 	x.addUntried(fmt.Sprintf("%s: all but CKQUORUM, since it is Valkey's, Redis's or of an older release", s))
 	if _, err := s.repeatable("SENTINEL", "CKQUORUM", x.name); err != nil {
@@ -200,8 +207,8 @@ func (x *rehearsed) addUnrehearsed(s *node) {
 	}
 }
 
-// addGap returns the listed gap, which may be an equal one. It goes behind the last with its remedy, so that they share
-// that line.
+// addGap adds g unless its problem is already listed, and returns the listed gap. It inserts g after the last gap with
+// the same remedy, so that the remedy is printed once for both.
 func (x *rehearsed) addGap(g *gap) *gap {
 	at := len(x.gaps)
 	for i, listed := range x.gaps {

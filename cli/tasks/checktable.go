@@ -11,7 +11,8 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// followedMax is how many servers a cell of the table names. More are counted, and the gaps name those that fail.
+// followedMax is the most servers that a COULD FOLLOW cell lists. Beyond that it shows a count, and the gaps name the
+// failures.
 const followedMax = 3
 
 // print writes the table of a rehearsal, its gaps with their remedies, and what it could not try.
@@ -67,17 +68,19 @@ func (g *gap) String() string {
 	return "each of the sentinels " + strings.Join(g.sentinels, ", ") + ": " + g.problem
 }
 
-// serverLine is one line of the table.
+// serverLine is one server's row in the table of rehearsal results.
 type serverLine struct {
 	address, lead, loss string
-	targets             int // The server was to follow this many others.
-	follows             []string
-	unsure              bool // Some of those links could not be tried in full.
+	// targets is the number of servers that this one was tested as a replica of.
+	targets int
+	follows []string
+	// unsure is set if some of the links to the targets could not be tested in full.
+	unsure bool
 }
 
 func (x *rehearsed) printTable(w io.Writer) {
 	var lines []*serverLine
-	for _, row := range x.findings { // The findings about one server stand together.
+	for _, row := range x.findings { // The findings for each server are consecutive.
 		if len(lines) == 0 || lines[len(lines)-1].address != row["server"] {
 			lines = append(lines, &serverLine{address: row["server"]})
 		}
@@ -92,7 +95,7 @@ func (x *rehearsed) printTable(w io.Writer) {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", line.address, cmp.Or(line.lead, "-"), line.followed(),
 			cmp.Or(line.loss, "it does not answer"))
 	}
-	_ = table.Flush() // A closed output ends no task.
+	_ = table.Flush() // A closed output is no reason to fail the task.
 }
 
 func (line *serverLine) add(row sentinels.Row) {

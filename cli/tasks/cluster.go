@@ -15,7 +15,7 @@ import (
 	"valkey/internal/slot"
 )
 
-// cluster is the nodes of one, as a task has last found them healthy.
+// cluster is a cluster without strict mode, with its shards as of the task's last successful health check.
 type cluster struct {
 	*runner
 	seed   *node
@@ -31,14 +31,16 @@ type shard struct {
 // member is a line of CLUSTER NODES.
 type member struct {
 	id, address string
-	primary     string // This is the id of the node that it replicates, or "-".
-	slots       slot.Set
-	suspected   bool
-	moving      bool // It has a slot that moves key by key.
+	// primary is the id of the node that this one replicates, or "-".
+	primary   string
+	slots     slot.Set
+	suspected bool
+	// moving is set if the node has an importing or migrating slot.
+	moving bool
 }
 
 func parseMembers(text string) (members []member) {
-	const id, address, flags, primary, slots = 0, 1, 2, 3, 8 // These are the columns.
+	const id, address, flags, primary, slots = 0, 1, 2, 3, 8 // column indexes
 	for line := range strings.Lines(text) {
 		f := strings.Fields(line)
 		// An address in a handshake belongs to no member yet, and must not be sent the password.
@@ -53,7 +55,7 @@ func parseMembers(text string) (members []member) {
 		for _, span := range f[slots:] {
 			from, to, _ := strings.Cut(span, "-")
 			first, err := strconv.Atoi(from)
-			last, _ := strconv.Atoi(cmp.Or(to, from)) // A wrong one makes no range.
+			last, _ := strconv.Atoi(cmp.Or(to, from)) // An invalid number becomes 0, which addRange normally rejects.
 			if err != nil || !addRange(&m.slots, first, last) {
 				m.moving = true
 			}
@@ -74,8 +76,8 @@ func addRange(s *slot.Set, first, last int) (valid bool) {
 	return true
 }
 
-// findCluster returns a healthy cluster. A tolerant task leaves out the silent nodes that have no slots, and the
-// replicas without a link.
+// findCluster discovers the cluster of the node at address, and waits until it is healthy. If tolerant is set, it
+// leaves out unreachable nodes that have no slots, and replicas without a link to their primary.
 func (r *runner) findCluster(ctx context.Context, address string, tolerant bool) (*cluster, error) {
 	if host, port := client.SplitAddress(address); host == "" || port == 0 {
 		return nil, errors.New("the first argument has to be the HOST:PORT of a node")
@@ -132,7 +134,8 @@ func (c *cluster) nodes() (nodes []*node) {
 	return nodes
 }
 
-// healthy renews the shards if all nodes answer and agree, no slot moves, and every replica is up to date.
+// healthy checks that all nodes answer and agree, no slot is moving, and every replica is up to date. On success it
+// updates c.shards.
 func (c *cluster) healthy() error {
 	members, err := membersOf(c.seed)
 	if err != nil {
@@ -202,7 +205,7 @@ func (c *cluster) checkNode(n *node, agreed []member) error {
 	if !slices.EqualFunc(seen, agreed, same) {
 		return fmt.Errorf("%s and %s see different shards", n, c.seed)
 	}
-	moves, _ := n.repeatable("CLUSTER", "GETSLOTMIGRATIONS") // Servers before Valkey 9 have none.
+	moves, _ := n.repeatable("CLUSTER", "GETSLOTMIGRATIONS") // Servers before Valkey 9 lack this command.
 	for _, move := range sentinels.Rows(moves) {
 		if !slices.Contains([]string{"success", "failed", "cancelled"}, move["state"]) {
 			return fmt.Errorf("%s is moving the slots %s", n, move["slot_ranges"])
@@ -215,21 +218,23 @@ func (c *cluster) checkNode(n *node, agreed []member) error {
 	return err
 }
 
-// keepOthersOut stands in for the lease, as a cluster has no log. A task names its connection to each node and then
-// looks for another such name, so of two tasks at least the later one stops. The name ends with the connection.
+// keepOthersOut excludes concurrent tasks, in place of the lease, which needs the sentinels' log. A task names its
+// connection to each node, and then looks for another task's name in CLIENT LIST. So of two tasks, at least the later
+// one stops. The name disappears with the connection.
 func (c *cluster) keepOthersOut(n *node) error {
 	const prefix = "valkey-cli-task:"
 	if c.dryRun {
 		return nil
 	}
 	own := prefix + url.QueryEscape(c.holder)
-	if err := n.order("CLIENT", "SETNAME", own); err != nil || c.shards != nil { // A task that has begun does not yield.
+	// A task that has already found the cluster healthy does not give way.
+	if err := n.order("CLIENT", "SETNAME", own); err != nil || c.shards != nil {
 		return err
 	}
 	clients, err := n.otherClients()
 	for _, other := range clients {
 		if name, isTask := strings.CutPrefix(other["name"], prefix); isTask && other["name"] != own {
-			holder, _ := url.QueryUnescape(name) // It is only shown.
+			holder, _ := url.QueryUnescape(name) // The name is only used in the message.
 			return final("another task is running: %q, as the client %s of %s", holder, other["id"], n)
 		}
 	}

@@ -11,10 +11,10 @@ import (
 	"valkey/internal/slot"
 )
 
-// layoutFile lists the nodes in a folder of `--cluster backup`, be it ours, Valkey's or Redis's.
+// layoutFile lists the nodes in a folder written by `--cluster backup`, whether ours, Valkey's or Redis's.
 const layoutFile = "nodes.json"
 
-// savedNode is what a restore needs of an entry there.
+// savedNode holds the fields that a restore needs of an entry in layoutFile.
 type savedNode struct {
 	Name      string   `json:"name"`
 	Host      string   `json:"host"`
@@ -27,7 +27,8 @@ func (n savedNode) file(folder, product string) string {
 	return filepath.Join(folder, filepath.Base(fmt.Sprintf("%s-node-%s-%d-%s.rdb", product, n.Host, n.Port, n.Name)))
 }
 
-// findFile returns the name of the node's dump, or the one that it ought to have.
+// findFile returns the path of the node's dump in folder, which may be compressed. If none exists, it returns the
+// default path.
 func (n savedNode) findFile(folder string) string {
 	for _, product := range []string{"valkey", "redis"} {
 		for _, packed := range []string{"", ".gz", ".zst"} {
@@ -105,7 +106,7 @@ func (s *shard) saved() savedNode {
 	return n
 }
 
-// keeps is the test of health for a cluster that has to keep its primaries and their slots.
+// keeps is the plan's health check. It also fails, for good, if the primaries or their slots differ from planned.
 func (c *cluster) keeps(planned []*shard) error {
 	if err := c.healthy(); err != nil {
 		return err
@@ -116,7 +117,7 @@ func (c *cluster) keeps(planned []*shard) error {
 	return nil
 }
 
-// writeLayout begins a folder that can itself be restored.
+// writeLayout creates folder with a layoutFile, so that the replaced data saved there can be restored in turn.
 func writeLayout(folder string, layout []savedNode) error {
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		return err
@@ -144,10 +145,11 @@ func readLayout(folder string) (layout []savedNode, err error) {
 	return layout, nil
 }
 
-// openFleetDump takes the dump of a server outside any cluster for the backup of a cluster with one shard.
+// openFleetDump opens a single dump file as if it were the backup of a cluster with one shard. It refuses a file that
+// is part of a cluster's backup folder.
 func (r *runner) openFleetDump(ctx context.Context, name, scratch string) (*clusterBackup, error) {
 	folder := filepath.Dir(name)
-	layout, _ := readLayout(folder) // Most folders have none.
+	layout, _ := readLayout(folder) // Most folders have no layout file.
 	if slices.ContainsFunc(layout, func(n savedNode) bool { return n.findFile(folder) == filepath.Clean(name) }) {
 		return nil, fmt.Errorf("%s is one shard of a backup, and would empty the others: name its folder", name)
 	}
@@ -158,7 +160,7 @@ func (r *runner) openFleetDump(ctx context.Context, name, scratch string) (*clus
 	return r.backupOf(ctx, in, scratch)
 }
 
-// backupOf takes a dump to have all slots, unless it has a slot map.
+// backupOf wraps one dump as a clusterBackup. The dump owns all slots, unless it contains a slot map.
 func (r *runner) backupOf(ctx context.Context, in *input, scratch string) (*clusterBackup, error) {
 	d := &shardDump{input: in}
 	addRange(&d.owned, 0, slot.Count-1)
@@ -199,7 +201,8 @@ func (r *runner) openClusterBackup(ctx context.Context, folder, scratch string) 
 	return b, nil
 }
 
-// checkCoverage refuses to drop keys of the backup, or to empty slots of which it knows nothing.
+// checkCoverage fails if the backup has keys in slots that no node serves, or if it lacks served slots, which the
+// restore would empty. The latter is allowed in a cluster without keys.
 func (b *clusterBackup) checkCoverage(shards []*shard) error {
 	var served, filled slot.Set
 	hasKeys := false

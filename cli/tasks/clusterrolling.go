@@ -12,11 +12,13 @@ import (
 
 const (
 	portMark = "{port}"
-	// takeOverAgain is when CLUSTER FAILOVER is repeated. By default the nodes give one up after 5 s.
+	// takeOverAgain is how long to wait before repeating CLUSTER FAILOVER. By default the nodes abandon a manual failover
+	// after 5 s.
 	takeOverAgain = 7 * time.Second
 )
 
-// clusterRolling is rolling for a cluster. With {port} in the command, each node counts as a machine.
+// clusterRolling is the state of the rolling task for --cluster. With {port} in the command, each node counts as a
+// machine.
 type clusterRolling struct {
 	rolling
 	cluster *cluster
@@ -66,7 +68,7 @@ func (r *runner) planClusterRolling(ctx context.Context, args []string) (_ *plan
 	return p, t.checkDisks(ctx, p, fleets)
 }
 
-// machines returns those that are not skipped, the ones with the fewest primaries first.
+// machines returns the machines to visit, without those in --skip, in ascending order of their numbers of primaries.
 func (t *clusterRolling) machines(ctx context.Context) (all machines, err error) {
 	var hosts machines
 	for _, n := range t.cluster.nodes() {
@@ -92,12 +94,12 @@ func (t *clusterRolling) shardsLedFrom(m *machine) []*shard {
 	})
 }
 
-// elsewhere are the nodes of a shard that are not on a machine.
+// elsewhere returns the shard's nodes that are not on m.
 func (s *shard) elsewhere(m *machine) []*node {
 	return slices.DeleteFunc(s.servers(), func(n *node) bool { return slices.Contains(m.servers, n) })
 }
 
-// checkWithout says why the cluster would not take all writes while a machine is away.
+// checkWithout fails if the cluster could not accept all writes while m is down.
 func (t *clusterRolling) checkWithout(m *machine) error {
 	for _, s := range t.cluster.shards {
 		left := len(s.elsewhere(m))
@@ -141,7 +143,7 @@ func (t *clusterRolling) visitNodes(ctx context.Context, m *machine) error {
 	return t.await(ctx, t.cluster.healthy)
 }
 
-// promote makes a node the primary of its shard, by the failover that loses no write.
+// promote makes n the primary of its shard with CLUSTER FAILOVER, which loses no acknowledged write.
 func (t *clusterRolling) promote(ctx context.Context, n *node) error {
 	var orderedAt time.Time
 	return t.settle(ctx, func() error {

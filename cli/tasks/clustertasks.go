@@ -7,7 +7,7 @@ import (
 	"valkey/cli/options"
 )
 
-// ofClusters are the tasks behind --cluster.
+// ofClusters lists the tasks that run under --cluster.
 var ofClusters = []task{
 	{name: "restore", arguments: "HOST:PORT FOLDER|FILE", options: restoreOptions, plan: (*runner).planClusterRestore},
 	{name: "rolling", arguments: "HOST:PORT", options: rollingOptions, plan: (*runner).planClusterRolling},
@@ -17,15 +17,16 @@ func findOfCluster(name string) int {
 	return slices.IndexFunc(ofClusters, func(t task) bool { return t.name == name })
 }
 
-// IsClusterTask tells whether the word behind --cluster is a task.
+// IsClusterTask reports whether name, the word after --cluster, is a task.
 func IsClusterTask(name string) bool { return findOfCluster(name) >= 0 }
 
-// RunOnCluster is Run for such a task.
+// RunOnCluster is like Run, for a task that IsClusterTask accepts.
 func RunOnCluster(words []string, shell Shell) error {
 	return ofClusters[findOfCluster(words[0])].carryOut(words[1:], shell)
 }
 
-// SplitClusterOptions takes the options of such a task out of a command line, where they mingle with the program's.
+// SplitClusterOptions separates the options of a --cluster task from valkey-cli's own, since a command line may mix the
+// two.
 func SplitClusterOptions(argv []string) (ofProgram, ofTask []string) {
 	at := slices.Index(argv, "--cluster") + 1
 	if at == 0 || at == len(argv) || !IsClusterTask(argv[at]) {

@@ -13,7 +13,7 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// Why a directive is not set alike on all servers.
+// Reasons why configure refuses a directive, worded to follow the directive's name.
 const (
 	isPassword = "would lock out replicas and sentinels: use rotate-password"
 	isRole     = "is the sentinels' to set: use SENTINEL FAILOVER"
@@ -31,29 +31,37 @@ var perServer = map[string]string{
 	"tls-replication": isLink,
 }
 
-// change is the state of configure for one fleet or shard.
+// change is the state of the configure task for one fleet or shard.
 type change struct {
 	*runner
-	fleet       *fleet
-	order       []*node // These servers get the value, one after the other.
+	fleet *fleet
+	// order lists the servers in the order in which they get the value.
+	order       []*node
 	name, value string
-	trouble     error // The fleet was unhealthy for this reason before the task began.
+	// trouble is why the fleet was unhealthy before the task began, or nil.
+	trouble error
 
-	doubts    []string // The operator has to accept these effects of the value.
-	isWatched bool     // The shard took writes before the task began, so it has to go on doing so.
+	// doubts lists the effects of the value that the operator must confirm.
+	doubts []string
+	// isWatched is set if the shard accepted writes before the task began, and so must continue to.
+	isWatched bool
 
-	before    map[*node]string
-	touched   []*node // that may have the new value, in order
-	rewritten []*node // whose files may have it
+	before map[*node]string
+	// touched lists the servers that may have the new value, in the order in which they got it.
+	touched []*node
+	// rewritten lists the servers whose configuration files may have the new value.
+	rewritten []*node
 }
 
-// planConfigSet serves scripts that know these words as a plain command, which asks no question.
+// planConfigSet is planConfig under the name "config set". Without a terminal it asks no question, since scripts use
+// those words as a plain command.
 func (r *runner) planConfigSet(ctx context.Context, args []string) (*plan, error) {
 	r.yes = r.yes || !r.Terminal || !r.Screen
 	return r.planConfig(ctx, args)
 }
 
-// planConfig writes to standard error, and only OK to standard output, like the plain command.
+// planConfig plans the configure task. Its progress goes to standard error, and only OK to standard output, as with a
+// plain CONFIG SET.
 func (r *runner) planConfig(ctx context.Context, args []string) (*plan, error) {
 	r.changesLinks = true
 	out := r.Out
@@ -108,11 +116,11 @@ func (r *runner) prepareChanges(ctx context.Context, name, value string) (within
 	if err := checkShardValue(name, value); err != nil && within.cluster != nil {
 		return within, nil, err
 	}
-	// Scripts run several at once, and expect all to succeed.
+	// Wait up to --timeout for the lease: scripts run several of these tasks at once, and expect all to succeed.
 	if within, err = r.lockScope(ctx, r.timeout, within); err != nil {
 		return within, nil, err
 	}
-	patientUntil := time.Now().Add(briefTrouble) // A machine that is down troubles many shards at once.
+	patientUntil := time.Now().Add(briefTrouble) // All shards share one deadline, as one dead machine affects many.
 	for _, primary := range within.names {
 		c := &change{runner: r, name: name, value: value, before: map[*node]string{}}
 		if err := c.findServers(ctx, primary, time.Until(patientUntil)); err != nil {
@@ -167,8 +175,9 @@ func (c *change) addDoubts(p *plan) {
 	}
 }
 
-// checkWrites has a value undone at once if the primary refuses writes because of it. Strict mode takes a moment, and a
-// primary at its memory limit refuses writes now and then, whatever else is set.
+// checkWrites tests that the primary accepts writes. It makes the refusals that the value has likely caused final, so
+// that the value is undone at once. Others are retried: strict mode needs a moment to start, and a primary at its
+// memory limit refuses some writes whatever is being set.
 func (c *change) checkWrites() error {
 	err := c.fleet.checkWrites(probeKey)
 	codes := []client.Code{"MISCONF", "NOREPLICAS"}
@@ -181,8 +190,8 @@ func (c *change) checkWrites() error {
 	return err
 }
 
-// warnOfNextFailure catches a value that spares the open connections, and breaks those that a failover would make. The
-// value stays, since the operator may be midway through several changes.
+// warnOfNextFailure rehearses a failover, to warn of a value that leaves the open connections working but breaks the
+// new ones that a failover would need. The value stays, since the operator may be midway through several changes.
 func (c *change) warnOfNextFailure() {
 	if c.lacksPrimary() {
 		return
@@ -192,7 +201,8 @@ func (c *change) warnOfNextFailure() {
 	}
 }
 
-// healthy stops a value that harms a healthy fleet. In an unhealthy one the value may be the cure.
+// healthy is the plan's health check, which stops a value that harms a healthy fleet. If the fleet was already
+// unhealthy, it checks only the primary, since the value may be the cure.
 func (c *change) healthy() error {
 	switch {
 	case c.lacksPrimary():
@@ -206,7 +216,8 @@ func (c *change) healthy() error {
 
 func (c *change) lacksPrimary() bool { return slices.Contains(c.absent, c.fleet.primary) }
 
-// findServers gives a fleet a moment to be healthy, and then takes the servers that answer.
+// findServers waits up to patience for the fleet to be healthy. Failing that, it records why in c.trouble, and proceeds
+// with the servers that answer.
 func (c *change) findServers(ctx context.Context, name string, patience time.Duration) error {
 	c.trouble = c.awaitWithin(ctx, patience, func() (err error) {
 		c.fleet, err = c.survey(name)
@@ -271,26 +282,27 @@ func (c *change) show(value string) string {
 
 func (c *change) set(ctx context.Context, n *node) error {
 	err := n.order("CONFIG", "SET", c.name, c.value)
-	if refusal(err) == "" { // without an answer it may have been set
+	if refusal(err) == "" { // Without a reply, the value may have been set.
 		c.touched = append(c.touched, n)
 	}
 	if err != nil {
 		return err
 	}
-	newcomer := n.another() // the old connection can still undo a value that keeps new ones out
+	newcomer := n.another() // Test a new connection, keeping the old one to undo a value that locks clients out.
 	defer newcomer.close()
 	if err := newcomer.refresh(); err != nil {
 		return fmt.Errorf("with this value a new connection fails: %w", err)
 	}
-	// A disk that is too short shows before the next server depends on its own. A server that restarted with the line
-	// and without the file would also be empty.
+	// Wait for the AOF, so that a lack of disk space shows before the next server is changed. Also, a server that
+	// restarted with appendonly yes but no AOF would come up empty.
 	if c.name == "appendonly" {
 		return c.awaitLog(ctx, n)
 	}
 	return nil
 }
 
-// awaitStrictSentinels keeps the primary from entering strict mode before it can be given a set.
+// awaitStrictSentinels waits until the sentinels can give the primary an in-sync set, so that it does not enter strict
+// mode too early.
 func (c *change) awaitStrictSentinels(ctx context.Context) error {
 	return c.settle(ctx, func() error {
 		f, err := c.locate(c.fleet.name)
@@ -314,12 +326,12 @@ func (c *change) rewrite(ctx context.Context, n *node) error {
 		c.rewritten = append(c.rewritten, n)
 		return err
 	}
-	// The file may be read-only, or on the very disk whose filling up the value is to cure.
+	// The file may be read-only, or on the full disk that the new value is meant to relieve.
 	c.say("Note: %s loses the value when it restarts: %v", n.target.Address(), err)
 	return c.confirm(ctx, "Keep the value all the same?")
 }
 
-// undo gives each server its own old value back.
+// undo restores each server's previous value, and returns a description of the resulting state.
 func (all changes) undo() string {
 	var touched []*node
 	for _, c := range all {

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// This file foresees what a value would do, so that a dry run shows it and no client meets it. What it misses is caught
-// after the step, and undone.
+// This file predicts the harm that a new value would do, so that a dry run shows it and no client suffers it. Harm that
+// it misses is caught by the write test after each step, and undone.
 
-// checkValue refuses values that each server takes, and that stop the fleet or its failovers.
+// checkValue refuses values that each server would accept, but that would stop the fleet's writes or failovers.
 func (c *change) checkValue(ctx context.Context) error {
 	n, err := strconv.ParseInt(c.value, 10, 64)
 	switch c.name {
@@ -49,11 +49,12 @@ func mayBeInSync(replica *node) bool {
 	return isLinked(replica) && replica.info.Int("slave_priority") > 0
 }
 
-// checkReplicas counts only the able replicas for a rise, since a lower number may be a step towards a cure.
+// checkReplicas fails if the fleet has fewer replicas than the needed number. When that number is being raised, only
+// replicas that pass able count. When it is being lowered, all count, since that may be a step towards a cure.
 func (c *change) checkReplicas(needed int64, able func(*node) bool) error {
 	replicas := slices.Clone(c.fleet.replicas)
 	if c.lacksPrimary() {
-		replicas = replicas[1:] // One of them has to lead.
+		replicas = replicas[1:] // One replica will have to become the primary.
 	} else if before, _ := strconv.ParseInt(c.before[c.fleet.primary], 10, 64); needed > before {
 		replicas = slices.DeleteFunc(replicas, func(n *node) bool { return !able(n) })
 	}
@@ -65,7 +66,8 @@ func (c *change) checkReplicas(needed int64, able func(*node) bool) error {
 	return nil
 }
 
-// checkStrictStart knows that the first in-sync set needs a majority of the sentinels, and waits for every server.
+// checkStrictStart refuses to turn on strict mode unless a majority of the sentinels and every server answer, since the
+// first in-sync set requires both.
 func (c *change) checkStrictStart(needed int64) error {
 	if needed <= 0 || c.before[c.fleet.primary] != "0" {
 		return nil
@@ -90,7 +92,8 @@ func (c *change) checkClients(server *node, limit int64) error {
 	return nil
 }
 
-// checkMemory judges the limit and the policy that the primary would have.
+// checkMemory checks the maxmemory and policy that the primary would have against its memory use. It refuses a change
+// that would stop writes, and asks before one that would evict keys.
 func (c *change) checkMemory() error {
 	if c.lacksPrimary() {
 		return nil
@@ -120,7 +123,7 @@ func (c *change) checkMemory() error {
 	return nil
 }
 
-// memoryBytes reads an amount as a directive has it. It is 0 for one that the servers will refuse.
+// memoryBytes parses a size such as 4gb. It returns 0 for an invalid one, which the servers will refuse.
 func memoryBytes(value string) int64 {
 	units := map[string]int64{"": 1, "b": 1, "k": 1e3, "kb": 1 << 10, "m": 1e6, "mb": 1 << 20, "g": 1e9, "gb": 1 << 30}
 	unit := strings.TrimLeft(value, "0123456789")
@@ -128,8 +131,8 @@ func memoryBytes(value string) int64 {
 	return n * units[strings.ToLower(unit)]
 }
 
-// checkFiles looks at the servers whose writes begin to depend on their disks. A replica that fails to save ends, so
-// this harm could not be undone.
+// checkFiles checks the disks of the servers whose writes the new value would make depend on persistence. A replica
+// that fails to save exits, so that harm could not be undone afterwards.
 func (c *change) checkFiles(ctx context.Context) error {
 	beginners := slices.DeleteFunc(slices.Clone(c.order), func(n *node) bool { return !c.beginsToNeedDisk(n) })
 	for _, n := range beginners {
@@ -151,7 +154,8 @@ func (c *change) checkFiles(ctx context.Context) error {
 	return err
 }
 
-// beginsToNeedDisk knows that a failed dump stops writes only under both save and stop-writes-on-bgsave-error.
+// beginsToNeedDisk reports whether the new value makes n's writes depend on its disk. A failed dump stops writes only
+// if both save and stop-writes-on-bgsave-error are on.
 func (c *change) beginsToNeedDisk(n *node) bool {
 	isOff := func(value string) bool { return value == "" || strings.EqualFold(value, "no") }
 	if isOff(c.value) || !isOff(c.before[n]) {
@@ -161,12 +165,13 @@ func (c *change) beginsToNeedDisk(n *node) bool {
 	if partners[c.name] == "" {
 		return true
 	}
-	value, known, _ := n.directive(partners[c.name]) // A server that does not say counts as having it on.
+	value, known, _ := n.directive(partners[c.name]) // If the server does not say, assume that it is on.
 	return !known || !isOff(value)
 }
 
-// repeatedDumps is the need of save points, under which each dump is written beside the one before. A server that has
-// saved or loaded data may have the first one already, and no reply says whether it does.
+// repeatedDumps returns the disk space needed under save points: room for two dumps, since each is written beside the
+// previous one. A server that has saved or loaded data may already have the first, but no reply tells. For such a
+// server, room for one passes with a caveat.
 func (c *change) repeatedDumps(dump need) need {
 	return func(n *node, free int64) int64 {
 		one := dump(n, free/2)

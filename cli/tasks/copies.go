@@ -7,19 +7,23 @@ import (
 	"slices"
 )
 
-// syncsMax is how many full syncs each replica may need for the restored data. Writes are held back meanwhile.
+// syncsMax is how many full syncs per replica a restore tolerates before it gives up, since writes are refused
+// meanwhile.
 const syncsMax = 3
 
 // laggard is a replica that lacks the restored data.
 type laggard struct {
 	*node
-	cause  error
-	isFull bool  // Its disk cannot take the data, so waiting is of no use.
-	free   int64 // A full disk has so many bytes left.
+	cause error
+	// isFull is set if the replica's disk cannot hold the data, so waiting is of no use.
+	isFull bool
+	// free is the replica's free disk space in bytes, if isFull is set.
+	free int64
 }
 
-// awaitCopies waits for as long as a full sync makes progress, but not for one after the other. Replicas that do not
-// get the data are left out, if the fleet can serve without them.
+// awaitCopies waits until the replicas and the primary's files have the restored data. It waits as long as a full sync
+// makes progress, but gives up on syncs that keep failing. Replicas that do not get the data are left out, if the fleet
+// can serve without them.
 func (u *upload) awaitCopies(ctx context.Context) error {
 	f := u.fleet
 	if err := f.primary.refresh(); err != nil {
@@ -61,7 +65,7 @@ func (u *upload) findLaggards() {
 		if l.cause == nil {
 			continue
 		}
-		// A sync that is under way has used some of the space, and one that has succeeded needs no more.
+		// Check the disk only between syncs: a running one has used up some space, and a finished one needs no more.
 		isWaiting := n.info["master_sync_in_progress"] == "0" && n.info["master_replid"] != u.status["replid"]
 		if isWaiting && !n.suspect {
 			free, err := n.repeatable("LOADRDB", spaceForData)
@@ -74,7 +78,8 @@ func (u *upload) findLaggards() {
 	}
 }
 
-// obstacleOfLaggards prefers a replica that is on its way, as the wait continues for that one.
+// obstacleOfLaggards returns the cause to wait on, or nil. It prefers that of a replica that is syncing, which extends
+// the wait. The error is final only if every laggard has a full disk.
 func (u *upload) obstacleOfLaggards() error {
 	var hopeful, hopeless error
 	for _, l := range u.laggards {
@@ -90,7 +95,8 @@ func (u *upload) obstacleOfLaggards() error {
 	return cmp.Or(hopeful, hopeless)
 }
 
-// leaveOutLaggards reports whether the restore can go on without them. At least one replica must have the data.
+// leaveOutLaggards excludes the laggards from the task, and reports true, if enough replicas have the restored data: as
+// many as writes need, and at least one.
 func (u *upload) leaveOutLaggards() bool {
 	if len(u.laggards) == 0 || u.refresh() != nil || u.checkHistory() != nil || u.copies() < max(u.copiesForWrites(), 1) {
 		return false
@@ -112,9 +118,9 @@ func (u *upload) copiesForWrites() int64 {
 	return max(needed, u.fleet.primary.info.Int("min_sync_replicas"))
 }
 
-// checkStranded says why writes cannot resume on the restored data: they need replicas that have no room for the
-// data. Such a replica counts as good for a moment after each full sync, so a write that succeeds proves nothing. A
-// strict fleet is never stranded, since its sentinels fail over to the former data.
+// checkStranded fails if writes cannot resume after the restore, because they need replicas whose disks cannot hold the
+// data. A test write would prove nothing, as the primary counts such a replica as good for a moment after each full
+// sync. A strict fleet is never stranded, since its sentinels fail over to the former data.
 func (u *upload) checkStranded() error {
 	full := slices.DeleteFunc(slices.Clone(u.laggards), func(l laggard) bool { return !l.isFull })
 	if len(full) == 0 || u.fleet.primary.info.Int("min_sync_replicas") > 0 {

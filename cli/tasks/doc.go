@@ -1,15 +1,15 @@
-// Package tasks does an operator's work on a fleet under sentinels, each task as one command of valkey-cli: backup,
-// restore, configure, rotate-password and rolling. Clusters have restore and rolling too.
+// Package tasks implements an operator's routine jobs on a fleet (a primary, its replicas and their sentinels). Each
+// task is one command of valkey-cli: backup, restore, configure, rotate-password and rolling. Clusters have restore and
+// rolling too.
 //
-// A task looks at the fleet and makes a plan, without changing anything. The plan is printed, and its steps run one
-// after the other, each once the fleet is healthy. If clients then cannot write, the task gives up and clears up
-// (service.go). No state is kept between runs: every step may be repeated, and all that must not last is tied to a
-// connection or expires by itself. So a task that was killed is simply run again.
+// A task first inspects the fleet and makes a plan, without changing anything. The plan is printed, and its steps run
+// in order, each once the fleet is healthy. If clients cannot write after a step, the task gives up and cleans up
+// (service.go). No state is kept between runs: every step is safe to repeat, and everything temporary is tied to a
+// connection or expires by itself. So a task that was killed can simply be run again.
 //
-// The shards of a strict cluster are fleets too. scope.go decides which of them a task covers, and the files whose
-// names begin with strict have what a task does otherwise there.
+// Each shard of a strict cluster is a fleet too. scope.go decides which shards a task covers, and the files whose names
+// begin with "strict" hold what a task does differently for them.
 //
-// Start reading at plan.go, then fleet.go. Each task has a file.
-// The tasks that shape a strict cluster begin at shards.go.
-// The tasks for probes, hooks and playbooks have no plan, and begin at automation.go.
+// Start reading at plan.go, then fleet.go. Each task has its own file. The tasks that add and remove shards of a strict
+// cluster begin in shards.go. The tasks for probes, hooks and playbooks have no plan, and begin in automation.go.
 package tasks

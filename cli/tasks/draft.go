@@ -9,14 +9,15 @@ import (
 	"syscall"
 )
 
-// draft is a dump on its way into a file, which appears whole or not at all.
+// draft is a temporary file that install renames to its final name, so that the file appears complete or not at all.
 type draft struct {
 	*os.File
-	name      string // The file gets this name in the end.
+	// name is the final name.
+	name      string
 	installed bool
 }
 
-// checkDestination says why no dump could get a name, and returns the name behind any links.
+// checkDestination checks that a dump can be written to name, and returns name with symbolic links resolved.
 func checkDestination(name string) (string, error) {
 	if target, err := filepath.EvalSymlinks(name); err == nil {
 		name = target
@@ -40,7 +41,8 @@ func exists(name string) bool {
 	return err == nil
 }
 
-// newDraft begins one. Its temporary name is always the same, so that a run removes what a killed one has left.
+// newDraft creates and locks the temporary file for name. The temporary name is always the same, so that each run
+// removes what a killed one has left.
 func newDraft(name string) (*draft, error) {
 	temp := name + ".partial"
 	if left, err := os.OpenFile(temp, os.O_RDONLY|syscall.O_NONBLOCK, 0); err == nil {
@@ -56,29 +58,29 @@ func newDraft(name string) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) // without locks, install still notices a rival
+	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) // Without flock, install still detects another writer.
 	return &draft{File: f, name: name}, nil
 }
 
-// ours reports whether the temporary name still stands for this draft.
+// ours reports whether the temporary name still refers to this draft's file, rather than to another process's.
 func (d *draft) ours() bool {
 	open, err := d.Stat()
 	named, nameErr := os.Stat(d.Name())
 	return err == nil && nameErr == nil && os.SameFile(open, named)
 }
 
-// drop removes a draft that was not installed. It may be nil.
+// drop closes the draft, and removes its file unless it was installed. d may be nil.
 func (d *draft) drop() {
 	if d == nil {
 		return
 	}
 	if d.ours() {
-		_ = os.Remove(d.Name()) // or the next run does
+		_ = os.Remove(d.Name()) // If this fails, the next run removes the file.
 	}
-	_ = d.Close() // its bytes are synced, or not wanted
+	_ = d.Close() // The data is already synced, or unwanted.
 }
 
-// install gives the file its name, durably.
+// install fsyncs the file, renames it to its final name, and fsyncs the folder.
 func (d *draft) install() error {
 	if err := d.Sync(); err != nil {
 		return err

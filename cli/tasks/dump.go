@@ -19,13 +19,14 @@ import (
 	"valkey/store/rdb/rdbcheck"
 )
 
-// transferSilenceMax is how long a dump may stall once it has begun to come.
+// transferSilenceMax is how long the transfer of a dump may stall once it has begun.
 const transferSilenceMax = time.Minute
 
-// dump is what a check has found in a file.
+// dump describes an RDB file that inspect has verified.
 type dump struct {
 	*rdbcheck.Report
-	head    map[string]string // its auxiliary fields
+	// head holds the auxiliary fields at the start of the file.
+	head    map[string]string
 	version rdb.Version
 }
 
@@ -37,7 +38,8 @@ func (d *dump) String() string {
 	return text + ", " + size(d.Bytes)
 }
 
-// taken is the time of the file's data, in words. A dump that was made of an AOF is younger than its data.
+// taken returns the formatted time of the dump's data. It prefers point-in-time to ctime, since a dump made from an AOF
+// is newer than its data.
 func (d *dump) taken() string {
 	seconds, err := strconv.ParseInt(cmp.Or(d.head["point-in-time"], d.head["ctime"]), 10, 64)
 	if err != nil || seconds == 0 {
@@ -53,7 +55,7 @@ func size(bytes int64) string {
 	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
 }
 
-// meter is a reader that shows its progress, and ends with an interruption.
+// meter is a reader that counts bytes and prints progress. It fails with errInterrupted once ctx is cancelled.
 type meter struct {
 	r     *runner
 	ctx   context.Context
@@ -137,10 +139,11 @@ func positionOf(primary *node) streamPosition {
 	return streamPosition{primary.info["master_replid"], primary.info.Int("master_repl_offset")}
 }
 
-// reaches says why a dump may lack a write from before a place. One of a server without replicas names no place.
+// reaches fails if the dump may lack writes made before position p. A dump without a replication id, as from a server
+// without replicas, passes.
 func (d *dump) reaches(p streamPosition) error {
 	id := d.head["repl-id"]
-	offset, _ := strconv.ParseInt(d.head["repl-offset"], 10, 64) // then it reaches nothing
+	offset, _ := strconv.ParseInt(d.head["repl-offset"], 10, 64) // An invalid offset counts as 0.
 	switch {
 	case id != "" && id != p.id:
 		return errors.New("the dump is not of the primary's history: there was a failover, or the replica has lost data")
@@ -150,11 +153,11 @@ func (d *dump) reaches(p streamPosition) error {
 	return nil
 }
 
-// fetch has a server send its data, over a separate connection.
+// fetch downloads a dump from server with SYNC, over a separate connection.
 func (r *runner) fetch(ctx context.Context, server *node, to io.Writer) error {
 	n := server.another()
 	defer n.close()
-	// A client that tells no version may get an older format, which lacks some types.
+	// A client that announces no version may get an older RDB format, which lacks some types.
 	options := [][2]string{{"capa", "eof"}, {"capa", "stale-dump"}, {"version", manual.Version}}
 	if !closesEarly(n) {
 		options = append(options, [2]string{"rdb-only", "1"})
@@ -182,11 +185,11 @@ func (r *runner) fetch(ctx context.Context, server *node, to io.Writer) error {
 	return err
 }
 
-// closesEarly reports whether a server may drop the end of a dump when it closes the connection behind it, as release
-// 0.4.0 does with TLS. Without rdb-only it leaves the connection open.
+// closesEarly reports whether n may truncate a dump by closing the connection right after it, as release 0.4.0 does
+// with TLS. Such a server is asked without rdb-only, so that it leaves the connection open.
 func closesEarly(n *node) bool { return n.target.TLS && lacksStep(n.order("LOADRDB", "FITS", "0")) }
 
-// patientReader reads a node's raw stream, for as long as that keeps coming.
+// patientReader reads a node's raw stream, with silence as the timeout of each read.
 type patientReader struct {
 	n       *node
 	silence time.Duration

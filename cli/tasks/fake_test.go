@@ -10,7 +10,8 @@ import (
 	"valkey/frontend/resp"
 )
 
-// fakeNode starts a node on loopback that answers each command, given as one line, in the protocol's own form.
+// fakeNode starts a fake server or sentinel on loopback. It passes each command to answer as one line of text, and
+// sends back the result, which must be in RESP.
 func fakeNode(t *testing.T, kind string, answer func(command string) string) *node {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -28,9 +29,9 @@ func fakeNode(t *testing.T, kind string, answer func(command string) string) *no
 			}
 		}
 	}
-	running.Go(func() { // It ends with the listener.
+	running.Go(func() { // The goroutine ends with the listener.
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			running.Go(func() { serve(conn) }) // It ends with the connection.
+			running.Go(func() { serve(conn) }) // The goroutine ends with the connection.
 		}
 	})
 	n := &node{kind: kind, target: client.Local()}

@@ -7,15 +7,17 @@ import (
 	"slices"
 )
 
-// This file returns an asynchronous fleet to its former data, if its writes need replicas that have no room for the
-// restored data. The sentinels do the same for a strict fleet. Lowering min-replicas-to-write would also end the stop,
-// but would acknowledge writes that the operator has chosen to refuse.
+// This file makes a failed restore fall back to the former data in a fleet without strict mode, if writes need replicas
+// whose disks cannot hold the restored data. In a strict fleet, the sentinels do that themselves. Lowering
+// min-replicas-to-write would also let writes resume, but would acknowledge writes that the operator has chosen to
+// refuse.
 
-// logRoomMin is the free space below which a server with an AOF would refuse writes as soon as it led.
+// logRoomMin is the free disk space below which a server with an AOF would refuse writes as soon as it became the
+// primary.
 const logRoomMin = 256 << 10
 
-// canFallBack reports whether a forced failover would restore service, and lose no acknowledged write. Every replica
-// has to be fit, since the sentinels choose among them.
+// canFallBack reports whether a forced failover to the former data would restore service, and lose no acknowledged
+// write. Every replica must qualify, since the sentinels may choose any of them.
 func (u *upload) canFallBack() bool {
 	isHeld := u.owner != nil && u.refresh() == nil
 	mayBeChosen := func(n *node) bool { return n.kind == "server" && !n.isSilent() }
@@ -33,10 +35,11 @@ func (u *upload) couldLeadWithFormerData(l laggard) bool {
 	return at.id == u.heldAt.id && at.offset >= u.heldAt.offset
 }
 
-// fallBack reports whether a replica leads with the former data. Writes are held back until the primary follows it.
+// fallBack tries to fail over to a replica that still has the former data, and reports success. The old primary refuses
+// writes until it has become a replica.
 func (s *restore) fallBack(ctx context.Context) bool {
 	u := s.uploads[0]
-	if s.pausedAt.IsZero() || !u.canFallBack() { // Only a fleet under sentinels is paused.
+	if s.pausedAt.IsZero() || !u.canFallBack() { // Only a fleet under sentinels has its failovers paused.
 		return false
 	}
 	s.say("      failing over to the former data")
@@ -52,7 +55,8 @@ func (s *restore) fallBack(ctx context.Context) bool {
 	return true
 }
 
-// forceFailover asks only a sentinel with a majority, since FORCE has any other form a new group.
+// forceFailover sends SENTINEL FAILOVER FORCE, but only to a sentinel that has a majority. One without would respond by
+// forming a new group.
 func (s *restore) forceFailover() error {
 	if err := s.lease.check(); err != nil {
 		return err
@@ -68,9 +72,9 @@ func (s *restore) forceFailover() error {
 	return err
 }
 
-// checkFallenBack says why the fleet does not continue the former history yet.
+// checkFallenBack fails until a replica has become the primary, with the replication history from before the restore.
 func (u *upload) checkFallenBack() error {
-	_ = u.refresh() // This keeps the hold alive until the failover closes its connection.
+	_ = u.refresh() // Keep the hold on writes alive until the failover closes its connection.
 	f := u.fleet
 	if err := each(f.servers(), (*node).refresh); err != nil {
 		return err

@@ -7,8 +7,7 @@ import (
 	"valkey/cli/client"
 )
 
-// awaitLog waits until a server's append-only file, if it has one, is not being replaced. Before that, a restart may
-// load older data.
+// awaitLog waits until n has no AOF rewrite running or scheduled. Until then, a restart could load older data.
 func (r *runner) awaitLog(ctx context.Context, n *node) error {
 	return r.await(ctx, func() error {
 		switch err := n.refresh(); {
@@ -25,13 +24,14 @@ func (r *runner) awaitLog(ctx context.Context, n *node) error {
 	})
 }
 
-// writeFiles waits until a server's files have its present data. One that keeps no dump gets none.
+// writeFiles waits until n's AOF and dump hold its current data, running BGSAVE if needed. It saves no dump on a server
+// that keeps none.
 func (r *runner) writeFiles(ctx context.Context, n *node) error {
 	if err := r.awaitLog(ctx, n); err != nil {
 		return err
 	}
 	points, _, err := n.directive("save")
-	withoutConfig := refusal(err) != "" // A needless dump does less harm than an outdated one.
+	withoutConfig := refusal(err) != "" // If CONFIG is refused, save anyway: a stale dump would be worse.
 	if keepsDump := points != "" || n.info.Int("rdb_saves") > 0 || withoutConfig; !keepsDump {
 		return err
 	}

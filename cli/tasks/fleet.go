@@ -12,7 +12,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// fleet is a primary and its replicas at one moment.
+// fleet is a primary and its replicas, as a sentinel listed them at one moment.
 type fleet struct {
 	name     string
 	primary  *node
@@ -20,7 +20,7 @@ type fleet struct {
 	view
 }
 
-// servers are the primary, then the replicas.
+// servers returns the primary, followed by the replicas.
 func (f *fleet) servers() []*node { return append([]*node{f.primary}, f.replicas...) }
 
 // view is what one sentinel says of a primary.
@@ -28,11 +28,14 @@ type view struct {
 	asked       *node
 	record      sentinels.Row
 	replicaRows []sentinels.Row
-	peerRows    []sentinels.Row // the other sentinels
-	confirmed   bool            // The sentinel is in contact with a majority.
+	// peerRows are the records of the other sentinels.
+	peerRows []sentinels.Row
+	// confirmed is set if the sentinel is in contact with a majority.
+	confirmed bool
 }
 
-// local asks a sentinel about instances. Without a majority, one of ours may answer only LOCAL.
+// local runs a SENTINEL query with the LOCAL prefix, and without it if that is refused. One of our sentinels that has
+// lost its majority may answer only with LOCAL.
 func local(sentinel *node, args ...string) (resp.Value, error) {
 	v, err := sentinel.repeatable(append([]string{"SENTINEL", "LOCAL"}, args...)...)
 	if refusal(err) != "" {
@@ -55,8 +58,9 @@ func viewOf(sentinel *node, name string) (view, error) {
 	}, nil
 }
 
-// dropRetired leaves out the dead sentinels that are no longer members of the group, which a sentinel lists until its
-// next RESET. A group that could spare no voter may still be waiting for one of them.
+// dropRetired removes from peerRows the dead sentinels that have left the group, which a sentinel lists until its next
+// RESET. It keeps them if the group has fewer than three voters, since such a group may still be waiting for one of
+// them.
 func (v *view) dropRetired() {
 	const votersWithSpare = 3
 	isDown := func(peer sentinels.Row) bool { return strings.Contains(peer["flags"], "s_down") }
@@ -78,8 +82,8 @@ func (v *view) dropRetired() {
 	}
 }
 
-// latestView is that of a sentinel in contact with a majority, or else the one with the highest config epoch. The first
-// sentinel to answer may be cut off together with a former primary.
+// latestView returns the view of a sentinel in contact with a majority, or else the view with the highest config epoch.
+// The first answer will not do, as that sentinel may be cut off together with a former primary.
 func (r *runner) latestView(name string) (latest view, first error) {
 	for _, s := range r.presentSentinels() {
 		v, err := viewOf(s, name)
@@ -102,10 +106,10 @@ func (r *runner) latestView(name string) (latest view, first error) {
 	return latest, nil
 }
 
-// noMajority begins what a task says of a view that is not confirmed.
+// noMajority begins the messages about a view that is not confirmed.
 const noMajority = "no majority of the sentinels confirms the primary"
 
-// hasMajority reports whether a sentinel would know of a failover.
+// hasMajority reports whether s is in contact with a majority, and so would know of a failover.
 func hasMajority(s *node, name string) bool {
 	status, _ := s.record("SENTINEL", "QUORUM", "STATUS") // Valkey's sentinels refuse it.
 	return sentinels.HasMajority(status, func() ([]sentinels.Row, error) {
@@ -116,7 +120,7 @@ func hasMajority(s *node, name string) bool {
 
 func notWatched(err error) bool { return client.NoSuchPrimary.In(refusal(err)) }
 
-// anySentinel has one sentinel after the other try something, until one can. The error is the first one's.
+// anySentinel calls try on each sentinel in turn, until a call succeeds. If none does, it returns the first error.
 func (r *runner) anySentinel(try func(*node) error) (first error) {
 	for _, s := range r.presentSentinels() {
 		err := try(s)
@@ -128,7 +132,7 @@ func (r *runner) anySentinel(try func(*node) error) (first error) {
 	return first
 }
 
-// watched are the names of all primaries.
+// watched returns the sorted names of all primaries that the sentinels watch.
 func (r *runner) watched() (names []string, err error) {
 	err = r.anySentinel(func(s *node) error {
 		v, err := local(s, "MASTERS")
@@ -144,7 +148,7 @@ func (r *runner) watched() (names []string, err error) {
 	return names, err
 }
 
-// chosen are the names of the primaries that the command line means: all, unless it names one.
+// chosen returns the name given with --primary-name, or else the names of all primaries.
 func (r *runner) chosen() ([]string, error) {
 	name := r.Group.Name()
 	if name == "" {
@@ -160,7 +164,7 @@ func (r *runner) chosen() ([]string, error) {
 	return []string{name}, err
 }
 
-// only is chosen for a task that works on one primary.
+// only is like chosen, for a task that works on a single primary. It fails if there are several.
 func (r *runner) only() (string, error) {
 	names, err := r.chosen()
 	if err != nil {
@@ -172,7 +176,7 @@ func (r *runner) only() (string, error) {
 	return names[0], nil
 }
 
-// locate asks the sentinels for the servers of a primary, and none of these.
+// locate asks the sentinels for the servers of the primary name. It does not contact the servers.
 func (r *runner) locate(name string) (*fleet, error) {
 	v, err := r.latestView(name)
 	if err != nil {
@@ -198,7 +202,7 @@ func (r *runner) server(row sentinels.Row) *node {
 	return r.servers[row.Addr()]
 }
 
-// settled returns a healthy fleet to make a plan for.
+// settled waits until the fleet name is healthy, and returns it.
 func (r *runner) settled(ctx context.Context, name string) (*fleet, error) {
 	return r.settledBy(ctx, name, r.survey)
 }
@@ -214,7 +218,8 @@ func (r *runner) settledBy(ctx context.Context, name string, look func(string) (
 	return f, err
 }
 
-// unchanged is a plan's test of health for a fleet that has to keep its servers.
+// unchanged is a plan's health check. It surveys the fleet, and fails for good if a server has joined since planned was
+// read.
 func (r *runner) unchanged(planned *fleet) (*fleet, error) {
 	f, err := r.survey(planned.name)
 	if err != nil {

@@ -12,11 +12,14 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// departure is the state of hand-over. Its server is going to stop in any case, so it needs no healthy fleet.
+// departure is the state of the hand-over task. Its server is going to stop in any case, so the task does not require a
+// healthy fleet.
 type departure struct {
 	*automation
-	patientUntil time.Time // Until then, the task waits for a successor that can take writes without this server.
-	moved        bool      // The server was the primary when the task began, or has been since.
+	// patientUntil is when the task stops waiting for a successor that could take writes without this server.
+	patientUntil time.Time
+	// moved is set once the task has seen the server as the primary.
+	moved bool
 }
 
 func (a *automation) handOver(ctx context.Context) (string, error) {
@@ -39,7 +42,7 @@ func (a *automation) handOver(ctx context.Context) (string, error) {
 
 func (d *departure) patient() bool { return time.Now().Before(d.patientUntil) }
 
-// advance takes the next step, and says why the server should not stop yet.
+// advance takes the next step of the hand-over. It returns why the server should not stop yet, or nil once it may.
 func (d *departure) advance() error {
 	n := d.subject
 	if err := n.refresh(); err != nil {
@@ -86,7 +89,7 @@ func (d *departure) begin(all witnesses) error {
 	}
 	args := []string{"SENTINEL", "FAILOVER", d.name, "COORDINATED"}
 	fit = slices.DeleteFunc(fit, func(row sentinels.Row) bool { return !sentinels.Promotable(row) })
-	takesTarget, _ := v.asked.knows("sentinel|pause") // Both came in one release.
+	takesTarget, _ := v.asked.knows("sentinel|pause") // FAILOVER TO and PAUSE came in the same release.
 	if takesTarget && len(fit) > 0 && d.patient() {
 		to := slices.MinFunc(fit, d.compareSuccessors)
 		args = append(args, "TO", to["ip"], to["port"])
@@ -97,7 +100,8 @@ func (d *departure) begin(all witnesses) error {
 	return err
 }
 
-// candidates are the replicas that answer, that all witnesses see in sync, and that --servers does not leave out.
+// candidates returns the possible successors: the replicas that answer, that all witnesses (the sentinels asked) see in
+// sync, and that are in --servers, if that was given.
 func (d *departure) candidates(all witnesses) []sentinels.Row {
 	return slices.DeleteFunc(slices.Clone(all[0].replicaRows), func(row sentinels.Row) bool {
 		n := d.server(row)
@@ -106,14 +110,15 @@ func (d *departure) candidates(all witnesses) []sentinels.Row {
 	})
 }
 
-// compareSuccessors prefers, at equal priority, the server that has run longest. Name servers may still give clients
-// and replicas the former address of a younger one.
+// compareSuccessors orders replicas by priority, and then by longest uptime. For a recently started server, DNS may
+// still give clients and replicas its former address.
 func (d *departure) compareSuccessors(a, b sentinels.Row) int {
 	uptime := func(row sentinels.Row) int64 { return d.server(row).info.Int("uptime_in_seconds") }
 	return cmp.Or(cmp.Compare(a.Int("slave-priority"), b.Int("slave-priority")), cmp.Compare(uptime(b), uptime(a)))
 }
 
-// checkSucceeded says what the fleet still needs its former primary for, and otherwise has that save its new role.
+// checkSucceeded fails until the sentinels have finished the failover. It then makes the former primary save its new
+// role in its configuration file.
 func (d *departure) checkSucceeded(all witnesses) error {
 	n := d.subject
 	for _, v := range all {
@@ -127,7 +132,7 @@ func (d *departure) checkSucceeded(all witnesses) error {
 	return n.order("CONFIG", "REWRITE")
 }
 
-// replicasForWrites is the number of replicas without which a server takes no writes as a primary.
+// replicasForWrites returns how many replicas n needs, as a primary, to accept writes.
 func replicasForWrites(n *node) (int64, error) {
 	limits, err := n.record("CONFIG", "GET", "min-*")
 	return max(limits.Int("min-sync-replicas"), limits.Int("min-slaves-to-write")), err

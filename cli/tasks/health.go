@@ -12,14 +12,14 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// catchUpMax is how far a healthy replica may be behind.
+// catchUpMax is how long a healthy replica may take to catch up with its primary.
 const catchUpMax = time.Second
 
 var errUnlinked = errors.New(unlinked)
 
-// survey returns a fleet with the servers' INFO, or says why it is not healthy. In a healthy one, every sentinel and
-// server answers, the sentinels agree on the primary and have their quorum, and every replica is up to date. A pause of
-// failovers is left to the task to judge.
+// survey returns the fleet name with fresh INFO from its servers, or why it is not healthy. In a healthy fleet, every
+// sentinel and server answers, the sentinels agree on the primary and have their quorum, and every replica is up to
+// date. Paused failovers do not count as unhealthy; each task decides about those.
 func (r *runner) survey(name string) (*fleet, error) {
 	f, err := r.locate(name)
 	if err != nil {
@@ -53,7 +53,7 @@ func (f *fleet) checkPrimary() error {
 	return nil
 }
 
-// checkReplica says why a replica does not get, within catchUpMax, all that the primary had at its last INFO.
+// checkReplica fails unless replica n reaches, within catchUpMax, the offset in the primary's last INFO.
 func (f *fleet) checkReplica(n *node) error {
 	p := f.primary.info
 	for end := time.Now().Add(catchUpMax); ; time.Sleep(catchUpMax / 100) {
@@ -80,14 +80,14 @@ func (f *fleet) checkReplica(n *node) error {
 	}
 }
 
-// isCutOff reports whether a replica that lacks writes gets nothing from its primary. If packets are dropped, its link
-// counts as up until repl-timeout.
+// isCutOff reports whether a lagging replica receives nothing from its primary. The link status alone does not tell: if
+// packets are dropped, the link counts as up until repl-timeout.
 func isCutOff(replica *node) bool {
 	const silentSecondsMin = 2
 	return !isLinked(replica) || replica.info.Int("master_last_io_seconds_ago") >= silentSecondsMin
 }
 
-// withRemedy adds to the error of a replica that the sentinels have given up.
+// withRemedy appends advice to err if the sentinels also find the replica n unreachable.
 func (f *fleet) withRemedy(err error, n *node) error {
 	if i := slices.Index(f.replicas, n); i >= 0 && i < len(f.replicaRows) && sentinels.Unreachable(f.replicaRows[i]) {
 		return fmt.Errorf("%w; if it is gone for good, run SENTINEL RESET %s on each sentinel", err, f.name)
@@ -95,14 +95,15 @@ func (f *fleet) withRemedy(err error, n *node) error {
 	return err
 }
 
-// followers are the replicas that a server feeds, without clients that only fetch a dump.
+// followers returns the online replicas in a server's INFO, without clients that only fetch a dump.
 func followers(server *node) []sentinels.Row {
 	return slices.DeleteFunc(server.info.Replicas(), func(r sentinels.Row) bool {
 		return r["state"] != "online" || r.Int("port") == 0
 	})
 }
 
-// addUnlisted adds the replicas that only the primary names: new ones, and those with replica-announced no.
+// addUnlisted adds to f the replicas that the primary lists but the sentinels do not: new ones, and those with
+// replica-announced no.
 func (r *runner) addUnlisted(f *fleet) error {
 	rows := r.withoutAbsent(followers(f.primary))
 	if len(rows) <= len(f.replicas) {
@@ -120,8 +121,9 @@ func (r *runner) addUnlisted(f *fleet) error {
 	return nil
 }
 
-// checkStrict says why a strict primary does not serve, or does not commit within catchUpMax all that it had at its
-// last INFO. A slow replica may be out of its set for as long as there are writes, which stops no client.
+// checkStrict fails if a strict primary has no lease, or does not commit within catchUpMax the offset in its last INFO.
+// It does not require every replica in the in-sync set: a slow one may stay out as long as writes continue, which stops
+// no client.
 func (f *fleet) checkStrict() error {
 	p := f.primary
 	if p.info.Int("min_sync_replicas") == 0 {
@@ -158,7 +160,7 @@ func (r *runner) checkSentinel(f *fleet, s *node) error {
 	case v.record.Addr() != f.record.Addr():
 		return fmt.Errorf("%s names %s as the primary, and %s names %s", s, v.record.Addr(), f.asked, f.record.Addr())
 	case r.needsNoFailover && !strings.Contains(v.record["flags"], "o_down") && v.record["failover-state"] == "":
-		return nil // What one sentinel cannot reach does not matter, as the task asks the servers itself.
+		return nil // One sentinel's broken links do not matter, as the task checks the servers itself.
 	case v.record["flags"] != "master":
 		return fmt.Errorf("%s sees the primary as %s %s", s, v.record["flags"], v.record["link-trouble"])
 	case len(v.replicaRows) != len(f.replicaRows):
@@ -176,7 +178,8 @@ func (r *runner) checkSentinel(f *fleet, s *node) error {
 		return nil
 	case r.changesLinks && isRehearsalGap(refusal(err)):
 		return nil
-	case strings.Contains(verdict.Str, sentinels.AmongStock): // it has no votes, though release 0.3.0 warns of them
+	case strings.Contains(verdict.Str, sentinels.AmongStock):
+		// This sentinel has no votes, though release 0.3.0 warns of them.
 		return err
 	case err == nil && !r.majoritySuffices && client.VotesChanging.In(verdict.Str):
 		return fmt.Errorf("%s says that a vote is moving, or a voter is silent", s)
@@ -184,13 +187,15 @@ func (r *runner) checkSentinel(f *fleet, s *node) error {
 	return err
 }
 
-// isRehearsalGap reports whether CKQUORUM fails for what a failover would meet, and not for the fleet's present state.
+// isRehearsalGap reports whether CKQUORUM's verdict is about a problem that only a future failover would hit, rather
+// than about the fleet's current state.
 func isRehearsalGap(verdict string) bool {
 	codes := []client.Code{client.NoNewLinks, client.PromotionDenied, client.PromotionRenamed, client.WouldRefuseWrites}
 	return slices.ContainsFunc(codes, func(code client.Code) bool { return code.In(verdict) })
 }
 
-// errPaused refuses a task that must not override an operator's pause, or run during one.
+// errPaused returns the final error for a task that must not override an operator's pause of failovers, or run during
+// one.
 func (f *fleet) errPaused() error {
 	return final("failovers of %s are paused by the %s (%s): run SENTINEL RESUME %s first", f.name,
 		f.record["paused-by"], f.record["pause-reason"], f.name)

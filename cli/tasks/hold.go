@@ -7,10 +7,13 @@ import (
 	"time"
 )
 
-// hold is the time in which a restore refuses writes. It may last while something advances.
+// hold tracks the period in which a restore makes the primaries refuse writes. The period may last as long as the
+// servers make progress.
 type hold struct {
-	limit    time.Duration // Nothing may stand still for longer.
-	progress string        // It changes whenever something advances.
+	// limit is the longest time allowed without progress.
+	limit time.Duration
+	// progress is a fingerprint of the progress counters, which last changed at movedAt.
+	progress string
 	movedAt  time.Time
 }
 
@@ -27,7 +30,8 @@ func (s *restore) primaries() (all []*node) {
 	return all
 }
 
-// holdWrites adds to the limit the time for which a primary waits on purpose before a full sync.
+// holdWrites makes the primaries refuse writes, and starts tracking progress. The stall limit is --max-stall plus
+// repl-diskless-sync-delay, for which a primary deliberately waits before a full sync.
 func (s *restore) holdWrites(ctx context.Context) error {
 	s.hold = &hold{limit: s.maxStall, movedAt: time.Now()}
 	for _, n := range s.primaries() {
@@ -38,7 +42,8 @@ func (s *restore) holdWrites(ctx context.Context) error {
 	return s.onAll((*upload).holdWrites)(ctx)
 }
 
-// setReplicasPatience keeps one question to a frozen replica from outlasting a short --max-stall. Zero ends that.
+// setReplicasPatience sets the replicas' command timeout, so that one query to a frozen replica cannot outlast a short
+// --max-stall. 0 restores the default.
 func (s *restore) setReplicasPatience(patience time.Duration) {
 	for _, u := range s.uploads {
 		for _, n := range u.fleet.replicas {
@@ -47,7 +52,8 @@ func (s *restore) setReplicasPatience(patience time.Duration) {
 	}
 }
 
-// checkProgress ends a hold in which nothing advances. The waits themselves renew the INFO of the replicas.
+// checkProgress fails if nothing has advanced for s.hold.limit while writes are held. It refreshes only the primaries'
+// INFO, since the waiting steps refresh the replicas'.
 func (s *restore) checkProgress() error {
 	if s.hold == nil {
 		return nil

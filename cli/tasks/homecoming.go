@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// addHomecoming ends a rolling task by giving the shards of a strict cluster their former primaries. The hand-overs
-// would otherwise leave all primaries, and so all writes, on the machines that came first.
+// addHomecoming adds a last step to a rolling task, which returns each shard of a strict cluster to its former primary.
+// The hand-overs would otherwise leave all primaries, and so all writes, on the machines that were visited first.
 func (t *rolling) addHomecoming(p *plan) {
 	shards := slices.DeleteFunc(t.seen(), func(f *fleet) bool { return f.primary.info.Int("shard_known_shards") < 2 })
 	if len(shards) == 0 {
@@ -23,7 +23,8 @@ func (t *rolling) addHomecoming(p *plan) {
 	}, "return each shard to its present primary, by a coordinated failover")
 }
 
-// bringHome only notes a failover that the sentinels refuse, since the shard serves all the same.
+// bringHome fails a shard back to the primary of before. If the sentinels refuse, it only prints a note, since the
+// shard still serves.
 func (t *rolling) bringHome(ctx context.Context, before *fleet) error {
 	now, err := t.settled(ctx, before.name)
 	if err != nil || now.primary == before.primary {

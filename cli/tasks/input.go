@@ -15,10 +15,10 @@ import (
 	"valkey/store/rdb"
 )
 
-// standardStream stands for standard input or output in the place of a file's name.
+// standardStream is the file name that means standard input or output.
 const standardStream = "-"
 
-// headBytes is enough of a file to tell its format.
+// headBytes is how many leading bytes of a file suffice to identify its format.
 const headBytes = 16
 
 // input is a verified dump that is to be restored. Its file stays open until the task ends, so that the bytes that were
@@ -37,7 +37,7 @@ func (r *runner) checkAnswerable(name string) error {
 	return nil
 }
 
-// openInput checks a file. A pipe or a packed file is first copied to a scratch file in a folder.
+// openInput opens and verifies the dump name. A pipe or a compressed file is first copied to a scratch file in folder.
 func (r *runner) openInput(ctx context.Context, name, folder string) (in *input, err error) {
 	in = &input{name: name}
 	if name != standardStream {
@@ -76,7 +76,7 @@ func (r *runner) openPlain(ctx context.Context, name, folder string) (*os.File, 
 	}
 	r.files = append(r.files, f)
 	head := make([]byte, headBytes)
-	_, _ = f.ReadAt(head, 0) // It stays zero for a pipe.
+	_, _ = f.ReadAt(head, 0) // For a pipe this fails, and head stays zero.
 	switch info, err := f.Stat(); {
 	case err != nil:
 		return nil, err
@@ -102,7 +102,7 @@ func (r *runner) unpack(ctx context.Context, name string, from io.Reader, folder
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, fmt.Errorf("%s is damaged or cut off", name)
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
-		// The decoder would reserve twice such a window at once, and a machine that lacks it would end the program.
+		// The decoder would allocate twice the window size at once, and running out of memory would crash the program.
 		return nil, fmt.Errorf("%s is packed with a window of over 512 MiB: unpack it with zstd -dc --long=31, "+
 			"into a file or a pipe to restore -", name)
 	case err != nil:
@@ -111,10 +111,11 @@ func (r *runner) unpack(ctx context.Context, name string, from io.Reader, folder
 	return f, nil
 }
 
-// copyUnpacked stops after the head of anything that is no dump, which would only fill the disk.
+// copyUnpacked copies a stream, decompressing gzip or zstd. If the data is not a dump, it stops after the first bytes
+// rather than fill the disk.
 func copyUnpacked(to io.Writer, from io.Reader) error {
 	in := bufio.NewReader(from)
-	switch head, _ := in.Peek(headBytes); { // An error shows again below.
+	switch head, _ := in.Peek(headBytes); { // Any error recurs at the next Peek.
 	case isGzip(head):
 		plain, err := gzip.NewReader(in)
 		if err != nil {
@@ -140,7 +141,8 @@ func copyUnpacked(to io.Writer, from io.Reader) error {
 	return err
 }
 
-// scratchFile has no name, so not even a killed task leaves it behind.
+// scratchFile creates a temporary file in folder and unlinks it at once, so that not even a killed task leaves it
+// behind.
 func (r *runner) scratchFile(folder string) (*os.File, error) {
 	f, err := os.CreateTemp(folder, ".restore-")
 	if err != nil {
@@ -150,11 +152,11 @@ func (r *runner) scratchFile(folder string) (*os.File, error) {
 	return f, os.Remove(f.Name())
 }
 
-// commandsAt reports whether a command or an annotation of an AOF begins at an offset. Such a file may begin with a
-// dump, which lacks the later writes. Other bytes behind a dump are harmless, such as the mark that ends a transfer.
+// commandsAt reports whether an AOF command or annotation begins at offset. This detects an AOF with an RDB preamble,
+// which alone would lack the later writes. Other bytes after a dump are harmless, such as a transfer's EOF mark.
 func commandsAt(f io.ReaderAt, offset int64) bool {
 	var first [1]byte
-	_, _ = f.ReadAt(first[:], offset) // at the end of the file it stays 0
+	_, _ = f.ReadAt(first[:], offset) // At the end of the file, the byte stays 0.
 	return first[0] == '*' || first[0] == '#'
 }
 

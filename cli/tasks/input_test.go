@@ -60,7 +60,8 @@ func TestPackedInputIsReadWholeOrRefused(t *testing.T) {
 	}
 }
 
-// TestLongWindowIsRefusedWithAdvice has the frames that zstd --long makes of a pipe, whose length it does not know.
+// TestLongWindowIsRefusedWithAdvice uses frames like those that zstd --long writes for a pipe, whose length it does not
+// know.
 func TestLongWindowIsRefusedWithAdvice(t *testing.T) {
 	const magic, windowLogMin = "\x28\xb5\x2f\xfd", 10
 	lastRawBlock := string([]byte{byte(len(oneKey)<<3 | 1), 0, 0}) + oneKey

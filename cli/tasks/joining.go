@@ -8,7 +8,8 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// findPrimary waits for the server that a new one should follow, and returns it as the arguments of replicaof.
+// findPrimary waits until the sentinels name a primary that a new server can replicate, and returns it as "host port"
+// for replicaof.
 func (a *automation) findPrimary(ctx context.Context) (found string, err error) {
 	if a.name == "" {
 		if a.name, err = a.only(); err != nil {
@@ -36,8 +37,9 @@ func (a *automation) findPrimary(ctx context.Context) (found string, err error) 
 	return found, err
 }
 
-// checkNoData says why an empty server must not lead although the sentinels name it: it has lost its disk, and they
-// have yet to replace it. A server that does not answer counts as new, because new ones wait here before they listen.
+// checkNoData fails if the sentinels name the empty founder as the primary while another declared server has data. The
+// founder has then lost its disk, and the sentinels have yet to replace it. A server that does not answer counts as
+// empty, because new servers wait in this task before they listen.
 func (a *automation) checkNoData(founder *node) error {
 	for _, n := range a.declared {
 		if n == founder {
@@ -53,7 +55,7 @@ func (a *automation) checkNoData(founder *node) error {
 	return nil
 }
 
-// hasHistory reports whether a server is a primary, or has ever copied one.
+// hasHistory reports whether a server has keys, is a primary, is loading, or has ever replicated.
 func hasHistory(info sentinels.Row) bool {
 	for field, value := range info {
 		if strings.HasPrefix(field, "db") && strings.HasPrefix(value, "keys=") {

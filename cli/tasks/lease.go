@@ -15,30 +15,39 @@ import (
 )
 
 const (
-	// renewEvery and renewalMax let a renewal pass two silent sentinels within the 10 s that a lease lasts.
+	// renewEvery is the interval between renewals, and renewalMax the timeout for each sentinel. Together they let a
+	// renewal get past two silent sentinels within the 10 s that a lease lasts.
 	renewEvery = 2 * time.Second
 	renewalMax = 3 * time.Second
-	// holderVariable lets the tasks that a rolling command starts work under its lease.
+	// holderVariable is the environment variable in which rolling passes its holder name to its command, so that tasks
+	// started by the command work under rolling's lease.
 	holderVariable = "VALKEYCLI_TASK"
 )
 
-// lease keeps other tasks off some primaries. It is agreed in the sentinels' log, and lapses unless it is renewed.
+// lease gives a task the exclusive right to change some primaries. It is recorded in the sentinels' log, and lapses
+// unless it is renewed.
 type lease struct {
 	holder string
-	names  []string // They are sorted, so that two tasks cannot wait for each other.
+	// names are the primaries covered. They are sorted, so that two tasks cannot deadlock.
+	names []string
 
-	// From the start of keep to its end, these belong to its goroutine.
-	sentinels []*node // The one that has last agreed comes first.
+	// While keep runs, its goroutine owns sentinels, granted and held.
+	//
+	// sentinels begins with the one that last accepted a request.
+	sentinels []*node
 	granted   bool
-	held      []string // These are the names whose lease the task has had.
+	// held lists the primaries whose lease the task has had at some point.
+	held []string
 
-	checks chan chan error // Closing it ends keep.
+	// checks carries the requests of check to keep. Closing it ends keep.
+	checks chan chan error
 	ended  chan struct{}
 }
 
-// newHolder names this run of a task in HISTORY. Containers may share a host name and a process id.
+// newHolder returns a unique name for this run of a task, as shown in HISTORY. It has a random part, since containers
+// may share a host name and a process id.
 func newHolder(task string) string {
-	host, _ := os.Hostname() // The rest is unique without it.
+	host, _ := os.Hostname() // The name is unique even without the host.
 	return fmt.Sprintf("%s on %.64s (pid %d, run %.8s)", task, host, os.Getpid(), rand.Text())
 }
 
@@ -54,8 +63,9 @@ func (r *runner) newLease(names ...string) *lease {
 	return l
 }
 
-// lock takes the lease before a task looks at what it is going to change, and waits for another task for a while. If
-// the sentinels can give none, the task says so and keeps asking as it goes.
+// lock takes the lease on names, waiting up to patience for another task to finish. A task calls it before it reads the
+// state that it will change. If the sentinels cannot grant leases, lock adds a caveat, and keeps trying in the
+// background.
 func (r *runner) lock(ctx context.Context, patience time.Duration, names ...string) error {
 	if r.dryRun {
 		return nil
@@ -71,7 +81,7 @@ func (r *runner) lock(ctx context.Context, patience time.Duration, names ...stri
 		return nil
 	})
 	r.lease = l
-	go l.keep() // It ends in release, which waits for it.
+	go l.keep() // The goroutine ends in release, which waits for it.
 	if err == nil && last != nil {
 		cause, _, _ := strings.Cut(last.Error(), ", nothing was done")
 		r.caveat("there is no lease, so make sure that no other task runs (%s)", cause)
@@ -93,7 +103,7 @@ func (l *lease) hold() (first error) {
 			first = cmp.Or(first, err)
 		case parent != "" && strings.HasSuffix(refusal(err), parent):
 		case slices.Contains(l.held, name):
-			return finalError{err} // Another task has run since this one made its plan.
+			return finalError{err} // The lease was lost, so another task has run since this one made its plan.
 		default:
 			return err
 		}
@@ -101,7 +111,8 @@ func (l *lease) hold() (first error) {
 	return first
 }
 
-// send tries the sentinels until one agrees. One that is cut off may deny a lease that the majority gives.
+// send tries SENTINEL TASK on each sentinel until one accepts it, since a sentinel that is cut off may deny a lease
+// that the majority would grant. If all fail, it returns the most informative error.
 func (l *lease) send(args ...string) (failure error) {
 	for i, s := range l.sentinels {
 		err := s.order(append([]string{"SENTINEL", "TASK"}, args...)...)
@@ -119,7 +130,7 @@ func (l *lease) send(args ...string) (failure error) {
 	return failure
 }
 
-// weight ranks failures by how much they show about the lease. A missing answer shows the least.
+// weight ranks an error by how much it reveals about the lease. No reply at all ranks lowest.
 func weight(err error) int {
 	code, _, _ := strings.Cut(refusal(err), " ")
 	return slices.Index([]string{"ERR", "NOPERM", "NOQUORUM", "NOLEASE"}, code)
@@ -127,8 +138,8 @@ func weight(err error) int {
 
 var errNoLeases = errors.New("the sentinels that answer are Valkey's, or of release 0.4.0 or older")
 
-// keep renews the lease, also while the task waits for a command or an answer. Sentinels that are out of reach stop
-// nothing here: the task's test of health decides that.
+// keep renews the lease in the background, even while the task waits for a shell command or for the operator. It
+// ignores unreachable sentinels, which are a matter for the task's health check.
 func (l *lease) keep() {
 	defer close(l.ended)
 	var denial error
@@ -149,7 +160,7 @@ func (l *lease) keep() {
 			if !open {
 				return
 			}
-			if l.granted || denial != nil { // The process may have been suspended since the last renewal.
+			if l.granted || denial != nil { // Renew now, as the process may have been suspended since the last renewal.
 				renew()
 			}
 			verdict <- denial
@@ -157,11 +168,12 @@ func (l *lease) keep() {
 	}
 }
 
-// check says why the task must take no further step. The lease may be nil.
+// check returns an error if another task holds the lease, in which case this task must take no further step. l may be
+// nil.
 //
-// Unless the error is final, the task has never had the lease, and the holder may be long gone. A sentinel that has
-// just been upgraded finds in its log the lease of the task that took it back to a release without leases, and cannot
-// tell for a term that nobody renews it.
+// An error that is not final means that this task has never had the lease, and is worth retrying, since the holder may
+// be long gone. For example, a sentinel that has just been upgraded finds in its log the lease of the task that
+// downgraded it to a release without leases. It takes one lease period to see that this lease is not being renewed.
 func (l *lease) check() error {
 	if l == nil {
 		return nil
@@ -171,7 +183,8 @@ func (l *lease) check() error {
 	return <-verdict
 }
 
-// release ends the lease, which may be nil. HISTORY gets no error's text, as that may quote a value.
+// release ends the lease, and records in HISTORY whether the task succeeded. It omits the text of failure, which may
+// quote a secret value. l may be nil.
 func (l *lease) release(failure error) {
 	if l == nil {
 		return
@@ -187,7 +200,7 @@ func (l *lease) release(failure error) {
 		outcome = "it has failed, or was called off"
 	}
 	for _, name := range l.names {
-		_ = l.send(name, "END", l.holder, outcome) // Otherwise it lapses.
+		_ = l.send(name, "END", l.holder, outcome) // If this fails, the lease lapses by itself.
 	}
 }
 
@@ -197,7 +210,7 @@ func (l *lease) close() {
 	}
 }
 
-// recordBackup gives the sentinels the time for their metric.
+// recordBackup reports a completed backup to the sentinels, for their metric of the latest backup's age.
 func (r *runner) recordBackup(names []string, d *dump) {
 	l := r.newLease()
 	defer l.close()

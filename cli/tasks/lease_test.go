@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A sentinel's answers to HOLD change with the first step, as when rolling has upgraded its machine.
+// The sentinel's replies to TASK HOLD change during the first step, as when rolling has upgraded its machine.
 func TestOnlyALostLeaseEndsATask(t *testing.T) {
 	const (
 		granted = "+OK\r\n"

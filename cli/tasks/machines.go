@@ -14,10 +14,12 @@ import (
 
 // machine is a host with servers, sentinels or both.
 type machine struct {
-	host      string
-	aliases   []string // its names and addresses
-	servers   []*node
-	sentinels []string // their addresses
+	host string
+	// aliases holds all known host names and IP addresses of the machine.
+	aliases []string
+	servers []*node
+	// sentinels holds the addresses of the machine's sentinels.
+	sentinels []string
 }
 
 func (m *machine) String() string {
@@ -33,22 +35,23 @@ func (m *machine) String() string {
 
 func (m *machine) holds(server *node) bool { return slices.Contains(m.aliases, server.target.Host) }
 
-// machines are in the order in which they were met.
+// machines lists machines in the order in which they were discovered.
 type machines []*machine
 
 func (all machines) hold(server *node) bool {
 	return slices.ContainsFunc(all, func(m *machine) bool { return m.holds(server) })
 }
 
-// at returns the machine of a host, which may be new. A server and a sentinel may call one machine by different names.
+// at returns the machine for host, adding it if it is new. It matches by resolved addresses, since a server and a
+// sentinel may use different names for one machine.
 func (all *machines) at(ctx context.Context, host string) (*machine, error) {
-	// The name has come over the network, and may reach a remote shell or be taken for an option there.
+	// Validate the name: it came over the network, and may reach a remote shell or be parsed as an option.
 	if !hosts.IsHost(host, true) || host[0] == '-' {
 		return nil, fmt.Errorf("the sentinels name a host %q, which is no host name or address", host)
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerMax)
 	defer cancel()
-	aliases, _ := net.DefaultResolver.LookupHost(ctx, host) // the command may know a name that this machine does not
+	aliases, _ := net.DefaultResolver.LookupHost(ctx, host) // The operator's command may resolve a name that we cannot.
 	aliases = append(aliases, host)
 	for _, m := range *all {
 		if slices.ContainsFunc(aliases, func(a string) bool { return slices.Contains(m.aliases, a) }) {
@@ -61,7 +64,7 @@ func (all *machines) at(ctx context.Context, host string) (*machine, error) {
 	return m, nil
 }
 
-// add notes the machines of a fleet.
+// add records the servers and sentinels of f under their machines.
 func (all *machines) add(ctx context.Context, f *fleet, listed []*node) error {
 	for _, n := range f.servers() {
 		m, err := all.at(ctx, n.target.Host)
@@ -88,12 +91,14 @@ func (all *machines) add(ctx context.Context, f *fleet, listed []*node) error {
 	return nil
 }
 
-// announced is the address under which the others know a sentinel. The command line may have it as localhost.
+// announced returns the address under which the other sentinels know s. The command line may use another, such as
+// localhost.
 func announced(s *node, name string, listed []*node) string {
 	if status, _ := s.record("SENTINEL", "QUORUM", "STATUS"); status["address"] != "" {
 		return status["address"]
 	}
-	// Valkey's sentinels have no group, and do not tell their address. Another one of the list may.
+	// Valkey's sentinels have no group, and do not report their own address. Look for s among the peers of the other
+	// listed sentinels.
 	id, _ := s.repeatable("SENTINEL", "MYID")
 	for _, other := range listed {
 		v, _ := viewOf(other, name)
@@ -104,8 +109,8 @@ func announced(s *node, name string, listed []*node) string {
 	return s.target.Address()
 }
 
-// withHostAsArgument turns each {host} in a shell command into a reference to the shell's first argument, quoted as the
-// place requires. So the name is never parsed.
+// withHostAsArgument replaces each {host} in a shell command with $1, quoted to suit the surrounding quotes. The shell
+// thus never parses the host name as code.
 func withHostAsArgument(command string) string {
 	var b strings.Builder
 	quote := byte(0)

@@ -13,22 +13,22 @@ import (
 	"valkey/store/rdb"
 )
 
-// This file makes one ordinary dump of the dumps of a strict cluster's shards. Each has its shard's slot map as of the
-// same moment as its keys. So if those maps give every slot to exactly one shard, no key is missing or doubled,
-// whatever has moved meanwhile.
+// This file merges the dumps of a strict cluster's shards into one ordinary dump. Each shard's dump contains its slot
+// map as of the same moment as its keys. So if those maps give every slot to exactly one shard, no key is missing or
+// duplicated, even if slots have moved meanwhile.
 
 // fetchesAtOnce is how many shards send their dumps at the same time.
 const fetchesAtOnce = 16
 
 var errMoved = errors.New("slots have moved while the shards were copied: run the task again when rebalance has ended")
 
-// fetched is a verified dump in a scratch file, or the reason why the file has none.
+// fetched is a verified dump in a scratch file, or the error with which fetching it failed.
 type fetched struct {
 	*input
 	err error
 }
 
-// fetchAll copies the data of several servers to scratch files in a folder. It works on several at once, since each may
+// fetchAll downloads a dump from each server to a scratch file in folder. It fetches several at once, since each may
 // wait for repl-diskless-sync-delay, and since that leaves slots less time to move.
 func (r *runner) fetchAll(ctx context.Context, servers []*node, folder string) ([]fetched, error) {
 	all, workers := make([]fetched, len(servers)), make([]*runner, len(servers))
@@ -43,7 +43,7 @@ func (r *runner) fetchAll(ctx context.Context, servers []*node, folder string) (
 	var done atomic.Int64
 	turns := make(chan struct{}, fetchesAtOnce)
 	for i, n := range servers {
-		go func() { // It ends with ctx or its timeouts, and the loop below waits for it.
+		go func() { // The goroutine ends with ctx or its timeouts, and the loop below waits for it.
 			turns <- struct{}{}
 			f := &all[i]
 			if f.err = workers[i].fetch(ctx, n, f.file); f.err == nil {
@@ -63,7 +63,8 @@ func (r *runner) fetchAll(ctx context.Context, servers []*node, folder string) (
 	return all, nil
 }
 
-// merge writes the keys that each dump's map owns, and the functions of all. Without every slot it writes nothing.
+// merge writes one dump with each part's keys in the slots that the part owns, and the functions of all parts. It fails
+// before writing anything unless the parts cover every slot exactly once.
 func (r *runner) merge(ctx context.Context, parts []fetched, to io.Writer) error {
 	b := &clusterBackup{runner: r}
 	for _, part := range parts {
@@ -89,8 +90,9 @@ func (r *runner) merge(ctx context.Context, parts []fetched, to io.Writer) error
 	return c.fill(ctx, b.dumps)
 }
 
-// readMap takes the slots of a strict cluster's shard from its dump. The keys of all other slots were hidden there. The
-// map's text is its format, the shard's ID, and a word such as 0-99:owned:3 for each range.
+// readMap sets d.owned from the slot map in the dump of a strict cluster's shard, if there is one. All other slots
+// become d.hidden, as the shard was not serving their keys. The map's text consists of a format version, the shard's
+// id, and a word such as 0-99:owned:3 for each range.
 func (d *shardDump) readMap() error {
 	const format, runsFrom = "1", 2
 	words := strings.Fields(d.head[rdb.AuxSlotMap])

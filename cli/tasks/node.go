@@ -16,24 +16,31 @@ import (
 // answerMax is how long a node may take to answer a command.
 const answerMax = 10 * time.Second
 
-// suspectMax is how long a node that is likely to be down may take for its first answer.
+// suspectMax is the shorter timeout for the first PING to a node that is suspected to be down.
 const suspectMax = 2 * time.Second
 
-// node is a server or a sentinel. It connects when it is needed, and again after an error.
+// node is a client for one server or sentinel. It connects on first use, and reconnects after an error.
 type node struct {
 	kind   string
 	target client.Target
-	spare  string // if any, a password to try when the target's is refused
-	conn   *client.Conn
+	// spare is a second password to try if the target's is refused, or "".
+	spare string
+	conn  *client.Conn
 
-	patience time.Duration // If set, it takes the place of answerMax.
-	suspect  bool          // It has failed, or was reported down, since its last answer.
-	absence  string        // The task leaves it out for this reason.
+	// patience, if not 0, replaces answerMax as the command timeout.
+	patience time.Duration
+	// suspect is set if the node has failed, or was reported down, since its last reply.
+	suspect bool
+	// absence is the reason why the task leaves the node out, if it does.
+	absence string
 
-	deniesProbe bool // The login may not send the write with which a task tests the service.
+	// deniesProbe is set if the task's user may not send the test write that checks the service.
+	deniesProbe bool
 
-	loggedIn bool          // it has wanted a password
-	info     sentinels.Row // a server's last INFO
+	// loggedIn is set once the node has required a login.
+	loggedIn bool
+	// info is a server's last INFO; see refresh.
+	info sentinels.Row
 }
 
 func (n *node) String() string { return n.kind + " " + n.target.Address() }
@@ -47,13 +54,13 @@ type refusalError struct {
 
 func (e refusalError) Error() string { return fmt.Sprintf("%s refuses %s: %s", e.node, e.what, e.text) }
 
-// refusal is the text of an error reply, "" for any other error.
+// refusal returns the text of the error reply in err, or "" if err is not a refusalError.
 func refusal(err error) string {
 	e, _ := errors.AsType[refusalError](err)
 	return e.text
 }
 
-// loginError says that a node does not take the task's password.
+// loginError reports that a node requires a password, and that the task has none or a wrong one.
 type loginError struct{ error }
 
 func (e loginError) Unwrap() error { return e.error }
@@ -66,12 +73,12 @@ func (n *node) broken(err error) error {
 
 func (n *node) close() {
 	if n.conn != nil {
-		_ = n.conn.Close() // nothing is on the way
+		_ = n.conn.Close() // No request is in flight.
 		n.conn = nil
 	}
 }
 
-// another is the same node over a separate connection.
+// another returns a new node for the same target, with a separate connection.
 func (n *node) another() *node { return &node{kind: n.kind, target: n.target, spare: n.spare} }
 
 func (n *node) connect() (err error) {
@@ -117,7 +124,8 @@ func (n *node) logIn(password string) error {
 	return err
 }
 
-// do sends a command. An error reply is a refusalError, which never repeats the arguments.
+// do sends a command, connecting first if necessary. An error reply becomes a refusalError, whose text omits the
+// arguments, as they may be secret.
 func (n *node) do(args ...string) (resp.Value, error) {
 	if n.conn == nil {
 		if err := n.connect(); err != nil {
@@ -127,8 +135,8 @@ func (n *node) do(args ...string) (resp.Value, error) {
 	return n.exchange(args...)
 }
 
-// repeatable is do for a command that may run twice. It outlasts a connection that was closed since its last use, as
-// sentinels do in a failover.
+// repeatable is like do, for a command that is safe to send twice. It retries once if an existing connection turns out
+// to be closed, since sentinels kill client connections during a failover.
 func (n *node) repeatable(args ...string) (resp.Value, error) {
 	wasConnected := n.conn != nil
 	v, err := n.do(args...)
@@ -138,7 +146,7 @@ func (n *node) repeatable(args ...string) (resp.Value, error) {
 	return v, err
 }
 
-// order is repeatable for a command whose reply tells nothing.
+// order is like repeatable, but discards the reply.
 func (n *node) order(args ...string) error {
 	_, err := n.repeatable(args...)
 	return err
@@ -172,13 +180,13 @@ func (n *node) exchange(args ...string) (v resp.Value, err error) {
 	return v, err
 }
 
-// record asks for names and values.
+// record runs a repeatable command whose reply alternates names and values.
 func (n *node) record(args ...string) (sentinels.Row, error) {
 	v, err := n.repeatable(args...)
 	return sentinels.Fields(v), err
 }
 
-// refresh renews a server's info.
+// refresh updates n.info from INFO.
 func (n *node) refresh() error {
 	v, err := n.repeatable("INFO")
 	if err == nil {
@@ -187,7 +195,8 @@ func (n *node) refresh() error {
 	return err
 }
 
-// directive is the value of one, as it is. known is false if the server has no such directive.
+// directive returns the unaltered value of a configuration directive. known is false if the server has no such
+// directive.
 func (n *node) directive(name string) (value string, known bool, err error) {
 	v, err := n.repeatable("CONFIG", "GET", name)
 	if len(v.Elems) != 2 || !strings.EqualFold(v.Elems[0].Str, name) {
@@ -202,7 +211,7 @@ func (n *node) knows(command string) (bool, error) {
 	return len(v.Elems) == 1 && len(v.Elems[0].Elems) > 0, err
 }
 
-// otherClients are the lines of CLIENT LIST, but for that of this connection.
+// otherClients returns the parsed lines of CLIENT LIST, except that of this connection.
 func (n *node) otherClients() (clients []sentinels.Row, err error) {
 	own, err := n.repeatable("CLIENT", "ID")
 	if err != nil {
@@ -222,7 +231,7 @@ func (n *node) otherClients() (clients []sentinels.Row, err error) {
 	return clients, err
 }
 
-// each does something on one node after the other, up to the first error.
+// each calls do for each node in turn, and stops at the first error.
 func each(nodes []*node, do func(*node) error) error {
 	for _, n := range nodes {
 		if err := do(n); err != nil {

@@ -15,26 +15,29 @@ import (
 
 // plan is what a task is going to do.
 type plan struct {
-	title    string
-	notes    []string
-	steps    []step
-	question string // if any, the operator has to answer it with yes
+	title string
+	notes []string
+	steps []step
+	// question, if not empty, must be answered with yes before the first step.
+	question string
 
-	// healthy says why the fleet is not. It is waited for before each step.
+	// healthy returns why the fleet is not healthy, or nil. Before each step, the task waits for nil.
 	healthy func() error
-	// abort, if any, clears up after a failure or an interruption, and says in what state that leaves the fleet.
+	// abort, if not nil, cleans up after a failure or an interruption, and describes the state in which that leaves the
+	// fleet.
 	abort func() string
-	// result is the last line after a success.
+	// result returns the last line to print after a success.
 	result func() string
-	// direct, if any, is the whole task, and no other field counts.
+	// direct, if not nil, runs the whole task without a plan. All other fields are then ignored.
 	direct func(context.Context) error
 }
 
-// step is a part of a plan, which may be repeated.
+// step is one action of a plan. It must be safe to repeat in a later run.
 type step struct {
 	text string
 	run  func(context.Context) error
-	// recovers marks a step that mends what an earlier one has disturbed, and so cannot wait for a healthy fleet.
+	// recovers marks a step that repairs what an earlier step has disturbed, and so does not wait for a healthy fleet
+	// first.
 	recovers bool
 }
 
@@ -50,7 +53,7 @@ func (p *plan) note(format string, args ...any) {
 	p.notes = append(p.notes, fmt.Sprintf(format, args...))
 }
 
-// doubt notes something that the task cannot promise, and has the operator decide.
+// doubt adds a note about something that the task cannot guarantee, and makes the plan ask for confirmation.
 func (p *plan) doubt(format string, args ...any) {
 	p.note(format, args...)
 	p.question = cmp.Or(p.question, "Continue all the same?")
@@ -59,8 +62,8 @@ func (p *plan) doubt(format string, args ...any) {
 const (
 	pollEvery     = 100 * time.Millisecond
 	progressEvery = 2 * time.Second
-	// settleMax is how long a fleet may be unhealthy without a sign of recovery. It outlasts the 10 s in which sentinels
-	// ask their servers again.
+	// settleMax is how long a fleet may be unhealthy without a sign of recovery. It exceeds the 10 s interval at which
+	// sentinels poll their servers' INFO.
 	settleMax = 20 * time.Second
 	// briefTrouble is how long a task waits for a replica that it can do without.
 	briefTrouble = 3 * time.Second
@@ -68,32 +71,49 @@ const (
 
 var errInterrupted = errors.New("interrupted")
 
-// runner is one run of a task.
+// runner holds the state that every task needs during one run.
 type runner struct {
 	Shell
 	settings
-	sentinels []*node          // those of the command line: no other gets their password
-	servers   map[string]*node // by address, as they were met
+	// sentinels are those on the command line. No other sentinel is contacted, so no other gets their password.
+	sentinels []*node
+	// servers holds a node for each server seen so far, by address.
+	servers map[string]*node
 
-	absent           []*node // The task leaves these servers and sentinels out.
-	majoritySuffices bool    // The task stops no sentinel, so the group needs none to spare.
-	needsNoFailover  bool    // The task keeps the primary, so it can do without a majority and without a replica.
-	changesLinks     bool    // The task may open or close a gap that rehearsals find, so it does not wait for those.
+	// absent lists the servers and sentinels that the task leaves out.
+	absent []*node
+	// majoritySuffices relaxes the health check to a majority of the sentinels, for a task that stops none of them.
+	majoritySuffices bool
+	// needsNoFailover relaxes the health check for a task that keeps the primary: it requires neither a majority nor a
+	// replica.
+	needsNoFailover bool
+	// changesLinks makes the health check ignore the gaps that failover rehearsals find, since the task itself may open or
+	// close them.
+	changesLinks bool
 
-	holder  string   // This names the run to other tasks.
-	lease   *lease   // It is nil until the task has asked for one.
-	caveats []string // These notes have come up before the plan.
-	checks  []string // These say what the task has made sure of.
-	service *service // It is nil unless the task watches that clients can write.
+	// holder identifies this run to other tasks, as the holder of the lease.
+	holder string
+	// lease is nil until the task has asked for one.
+	lease *lease
+	// caveats are notes that came up before the plan existed. They are printed with its notes.
+	caveats []string
+	// checks are the plan's "Checked:" lines, which say what the task has verified.
+	checks []string
+	// service monitors that clients can write. It is nil if the task does not monitor that.
+	service *service
 
-	files []*os.File // These stay open until the task ends.
+	// files are closed when the task ends.
+	files []*os.File
 
-	sparePassword string // for node.spare of the servers
+	// sparePassword becomes node.spare for every server.
+	sparePassword string
 
-	// heartbeat, if any, is called throughout every wait, and ends it with an error.
+	// heartbeat, if not nil, is called on each poll of every wait. An error from it ends the wait.
 	heartbeat func() error
-	toldAt    time.Time    // when the last line was written
-	metered   atomic.Int64 // It counts the bytes of all dumps that were sent, received or checked.
+	// toldAt is when the last line was printed, for throttling progress messages.
+	toldAt time.Time
+	// metered counts the bytes of all dumps that were sent, received or checked, as a sign of progress.
+	metered atomic.Int64
 }
 
 func (r *runner) caveat(format string, args ...any) {
@@ -117,7 +137,7 @@ func newRunner(shell Shell, set settings) *runner {
 
 func (r *runner) close() {
 	for _, f := range r.files {
-		_ = f.Close() // It was only read, or is scratch.
+		_ = f.Close() // The file was only read, or is a scratch file.
 	}
 	for _, n := range r.sentinels {
 		n.close()
@@ -136,7 +156,7 @@ func (r *runner) execute(ctx context.Context, p *plan) error {
 	for i, s := range p.steps {
 		r.say("  %d. %s", i+1, s.text)
 	}
-	for _, check := range slices.Compact(r.checks) { // Shards are often alike.
+	for _, check := range slices.Compact(r.checks) { // Shards often yield identical lines.
 		r.say("Checked: %s", check)
 	}
 	for _, note := range slices.Concat(p.notes, r.caveats) {
@@ -162,10 +182,11 @@ func (r *runner) execute(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// clearUp aborts a plan, and says in what state that leaves the fleet. Scripts find the advice in the last line.
+// clearUp aborts p, and describes the state in which that leaves the fleet. The text from abort comes last, because
+// scripts look for its advice in the last line.
 func (r *runner) clearUp(p *plan) string {
 	watched := r.service
-	r.heartbeat = nil // Nothing may cut the clearing up short.
+	r.heartbeat = nil // Nothing may interrupt the cleanup.
 	r.service = nil
 	state := p.abort()
 	if watched == nil {
@@ -195,7 +216,7 @@ func (r *runner) take(ctx context.Context, p *plan, i int) error {
 		err = r.awaitWrites(ctx)
 	}
 	if err != nil && ctx.Err() != nil {
-		return errInterrupted // whatever that has broken
+		return errInterrupted // Report the interruption, not the error that it has caused.
 	}
 	return err
 }
@@ -209,8 +230,8 @@ func (r *runner) confirm(ctx context.Context, question string) error {
 	}
 	fmt.Fprintf(r.Errs, "%s Type yes: ", question)
 	answer := make(chan string, 1)
-	go func() { // ends with the line, or with the program
-		line, _ := bufio.NewReader(r.In).ReadString('\n') // no line is no consent
+	go func() { // The goroutine ends with the input line, or with the program.
+		line, _ := bufio.NewReader(r.In).ReadString('\n') // A read error leaves no "yes", and so refuses.
 		answer <- line
 	}()
 	select {
@@ -229,14 +250,14 @@ func (r *runner) say(format string, args ...any) {
 	r.toldAt = time.Now()
 }
 
-// progress writes a line unless there has just been one.
+// progress prints a line, unless another was printed within progressEvery.
 func (r *runner) progress(format string, args ...any) {
 	if time.Since(r.toldAt) >= progressEvery {
 		r.say("      "+format, args...)
 	}
 }
 
-// finalError is an obstacle that no wait removes.
+// finalError marks an error that waiting will not cure, so polling stops at once.
 type finalError struct{ error }
 
 func (e finalError) Unwrap() error { return e.error }
@@ -248,16 +269,17 @@ func isFinal(err error) bool {
 	return found
 }
 
-// busyError is an obstacle that is going away, though that may take long.
+// busyError marks a condition that will clear by itself but may take long, such as loading. It restarts the timeout of
+// awaitWithin.
 type busyError struct{ error }
 
-// await polls until there is no obstacle, for --timeout at most.
+// await polls obstacle until it returns nil, for up to --timeout.
 func (r *runner) await(ctx context.Context, obstacle func() error) error {
 	return r.awaitWithin(ctx, r.timeout, obstacle)
 }
 
-// settle is await for a fleet that ought to be healthy. A broken one is better reported than waited for, above all
-// while a task has it half changed, or holds its writes.
+// settle is like await, for a fleet that ought to be healthy already: it gives up after settleMax. A broken fleet is
+// better reported than waited for, especially while a task has half changed it or is holding its writes.
 func (r *runner) settle(ctx context.Context, obstacle func() error) error {
 	return r.awaitWithin(ctx, min(settleMax, r.timeout), obstacle)
 }
@@ -278,7 +300,7 @@ func (r *runner) awaitWithin(ctx context.Context, patience time.Duration, obstac
 		if waited := time.Since(start); time.Now().After(end) || waited > r.timeout {
 			return fmt.Errorf("after %s: %w", waited.Round(time.Second), err)
 		}
-		cause, _, _ := strings.Cut(err.Error(), "; ") // a remedy, such as FORCE, is bad advice for what soon passes
+		cause, _, _ := strings.Cut(err.Error(), "; ") // Omit any advice, such as FORCE, which is wrong for a passing problem.
 		r.progress("waiting: %s", cause)
 		select {
 		case <-ctx.Done():
@@ -288,7 +310,8 @@ func (r *runner) awaitWithin(ctx context.Context, patience time.Duration, obstac
 	return errInterrupted
 }
 
-// beat says why a wait must end, whatever it is for. A stall is put down to the wait's obstacle, if there is one.
+// beat runs the checks that can end any wait: the write monitor and the heartbeat. It appends obstacle, the reason for
+// the wait, to an errStalled as its likely cause.
 func (r *runner) beat(obstacle error) error {
 	if err := r.service.watch(); err != nil || r.heartbeat == nil {
 		return err
@@ -300,7 +323,7 @@ func (r *runner) beat(obstacle error) error {
 	return err
 }
 
-// counted is a number with its noun.
+// counted formats n with noun, in the plural unless n is 1.
 func counted[N int | int64 | uint64](n N, noun string) string {
 	if n == 1 {
 		return "1 " + noun

@@ -8,8 +8,9 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// checkReady passes a server that serves its data, and that the sentinels have as the primary or could promote. While
-// they cannot tell, the first half decides: otherwise their outage would take every server out of a load balancer.
+// checkReady implements check-ready. It passes a server that serves its data, and that the sentinels have as the
+// primary or could promote. If the sentinels cannot tell, serving alone suffices; otherwise their outage would take
+// every server out of a load balancer.
 func (a *automation) checkReady(context.Context) (string, error) {
 	n := a.subject
 	if err := checkServing(n); err != nil {
@@ -38,9 +39,9 @@ func (a *automation) checkReady(context.Context) (string, error) {
 	return "The server is a replica that the sentinels see in sync.", nil
 }
 
-// checkServing renews a server's info, and says why clients get no data from it.
+// checkServing refreshes n.info, and fails if n cannot serve data to clients.
 func checkServing(n *node) error {
-	if err := n.order("PING"); err != nil { // A server refuses it while it loads, is busy, or cannot write its files.
+	if err := n.order("PING"); err != nil { // PING fails while a server loads, is busy, or cannot persist.
 		return err
 	}
 	if err := n.refresh(); err != nil {
@@ -52,7 +53,7 @@ func checkServing(n *node) error {
 	return nil
 }
 
-// waitHealthy waits until any one machine could stop, and in a cluster until every slot has its owner.
+// waitHealthy waits until the fleet could lose any one machine and, in a cluster, until every slot has an owner.
 func (a *automation) waitHealthy(ctx context.Context) (result string, err error) {
 	err = a.await(ctx, func() error {
 		within, all, err := a.byFleet()
@@ -74,8 +75,9 @@ func (a *automation) waitHealthy(ctx context.Context) (result string, err error)
 	return result, err
 }
 
-// checkWhole adds to a survey that a failover is possible, and that every sentinel knows all that the command line
-// lists. A sentinel that has just started or been reset finds nothing wrong with the little that it knows.
+// checkWhole surveys the fleet. It also requires that a failover is possible, and that every sentinel knows all the
+// servers and sentinels on the command line. A survey alone would pass a sentinel that has just started or been reset,
+// and knows hardly any.
 func (a *automation) checkWhole() error {
 	f, err := a.survey(a.name)
 	switch {
@@ -90,7 +92,7 @@ func (a *automation) checkWhole() error {
 	return each(a.sentinels, a.checkKnowsAll)
 }
 
-// checkKnowsAll says which of the listed servers and sentinels a sentinel does not reach.
+// checkKnowsAll fails unless sentinel s reaches every server and sentinel listed on the command line.
 func (a *automation) checkKnowsAll(s *node) error {
 	v, err := viewOf(s, a.name)
 	if err != nil {

@@ -11,14 +11,18 @@ import (
 	"valkey/internal/slot"
 )
 
-// reshaping is the state of rebalance and of shard remove.
+// reshaping is the state of the tasks rebalance and shard remove.
 type reshaping struct {
 	*runner
-	cluster *strictCluster // It is as it was when the plan was made.
-	leaving string         // This shard is being removed, if any is.
+	// cluster is the cluster as awaitRest last read it. Moves do not update it.
+	cluster *strictCluster
+	// leaving is the name of the shard being removed, or "".
+	leaving string
 
-	sizes        map[string]*slotSizes // These are by the name of a source.
-	total, moved int                   // These count slots.
+	// sizes holds the estimated slot sizes of each source shard, by its name.
+	sizes map[string]*slotSizes
+	// total is the number of slots to move, and moved the number moved so far.
+	total, moved int
 }
 
 var errNoCluster = errors.New("the sentinels watch no strict cluster: begin one with shard adopt or shard add")
@@ -52,7 +56,8 @@ func (t *reshaping) finish(ctx context.Context) error {
 	return nil
 }
 
-// newReshaping locks the cluster of a shard, or for "" the only cluster, and waits until its maps can be trusted.
+// newReshaping takes the lease on the cluster of the shard name, or on the only cluster if name is "". It then waits
+// until no slot is moving.
 func (r *runner) newReshaping(ctx context.Context, name, leaving string) (*reshaping, error) {
 	c, err := r.findStrictCluster(name)
 	switch {
@@ -75,7 +80,7 @@ func (r *runner) newReshaping(ctx context.Context, name, leaving string) (*resha
 func (t *reshaping) newPlan(title string) *plan {
 	p := &plan{
 		title:   title,
-		healthy: func() error { return nil }, // A move waits for its own two shards, and for no other.
+		healthy: func() error { return nil }, // Each move waits only for its own two shards.
 		abort: func() string {
 			return fmt.Sprintf("%d of %s have moved, and a move that is under way ends by itself. No key is lost: "+
 				"run the task again to continue", t.moved, counted(t.total, "slot"))
@@ -98,8 +103,8 @@ func (s *strictShard) describeSuperseded() string {
 		describeSlots(s.slotMap.slots(slotSuperseded)), s.primary.target.Address())
 }
 
-// awaitRest renews the cluster once no slot is on its way. The shards are read one after the other, so only two equal
-// readings show that all maps were as they are read at one moment.
+// awaitRest waits until no slot is moving, and updates t.cluster. The shards are read one after the other, so it takes
+// two equal readings to prove that the slot maps are a consistent snapshot.
 func (t *reshaping) awaitRest(ctx context.Context) error {
 	return t.awaitWithin(ctx, t.cluster.failoverPatience(), func() error {
 		before, err := t.readAtRest()
@@ -142,7 +147,8 @@ func (t *reshaping) readAtRest() (*strictCluster, error) {
 	return c, nil
 }
 
-// checkOwnedOnce names slots with two owners. Shards that hear each other on the bus settle that within moments.
+// checkOwnedOnce fails if two shards own the same slot. Shards that reach each other over the cluster bus resolve that
+// within moments.
 func (c *strictCluster) checkOwnedOnce() error {
 	var seen slot.Set
 	for _, s := range c.shards {
@@ -175,7 +181,8 @@ func (t *reshaping) describeShares() string {
 	return strings.Join(parts, ", ")
 }
 
-// addMoves adds a step for each transfer, after the checks that need them all.
+// addMoves adds a step to p for each transfer. It checks that each target can take its slots, and has the memory and
+// disk space for all that it receives.
 func (t *reshaping) addMoves(p *plan, transfers []transfer) error {
 	incoming := map[string]int64{}
 	for _, tr := range transfers {

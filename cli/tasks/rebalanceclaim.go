@@ -9,11 +9,12 @@ import (
 	"valkey/internal/slot"
 )
 
-// claimLead puts a claim's version above any that a lost map may have reached, as a move adds only one.
+// claimLead is added to the highest known slot version for a claim. It puts the claim above any version that a lost
+// shard's map may have reached, as each move adds only one.
 const claimLead = 1_000_000
 
-// addClaims gives out the slots that no shard owns, and adds them to the shares. A shard that still hides keys of such
-// a slot gets it, as those may be the last copy.
+// addClaims adds steps that assign the slots which no shard owns, and updates shares to match. A shard that still holds
+// hidden keys of such a slot gets it, as those may be the last copy.
 func (t *reshaping) addClaims(p *plan, shares []share) error {
 	unowned := slotsWithout(allSlots(), t.cluster.ownedSlots())
 	if unowned.Empty() {
@@ -43,7 +44,8 @@ func (t *reshaping) addClaims(p *plan, shares []share) error {
 	return nil
 }
 
-// checkNoneMissing is stricter than checkWhole. It is for steps that would harm a shard which is only out of reach.
+// checkNoneMissing fails if any shard may be missing from c. It is stricter than checkWhole, for steps that would harm
+// a shard that is merely unreachable.
 func (c *strictCluster) checkNoneMissing() error {
 	if len(c.unread) > 0 {
 		return fmt.Errorf("%w; if that primary is gone for good, run SENTINEL REMOVE on each sentinel", c.unread[0])
@@ -65,7 +67,7 @@ func (c *strictCluster) highestVersion() (highest int64) {
 	return highest
 }
 
-// claim makes a shard the owner of slots, and waits until that would survive a failover.
+// claim makes the shard name the owner of slots, and waits until that ownership would survive a failover.
 func (r *runner) claim(ctx context.Context, name string, slots *slot.Set, version int64) error {
 	return r.settle(ctx, func() error {
 		s, err := r.servingShard(name)

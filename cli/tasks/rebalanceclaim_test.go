@@ -9,7 +9,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// clusterWithGap has two shards, of which the second hides keys of 200-299. Nobody owns the slots from 200 on.
+// clusterWithGap returns a cluster of two shards, in which no shard owns the slots from 200 on. The second shard has
+// hidden keys in 200-299.
 func clusterWithGap(knownShards string) *strictCluster {
 	shard := func(name string, runs ...slotRun) *strictShard {
 		speaker := &node{info: sentinels.Row{"shard_known_shards": knownShards}}

@@ -11,21 +11,24 @@ import (
 )
 
 const (
-	// moveAttemptsMax and the pause between attempts, which doubles, let a move outlast a failover at each end.
+	// moveAttemptsMax limits the attempts to move one chunk. The pause between them starts at movePauseFirst and doubles,
+	// so that a move can outlast a failover of each shard.
 	moveAttemptsMax = 6
 	movePauseFirst  = 250 * time.Millisecond
 )
 
-// chunkMove brings some slots from one shard to another. Only the two maps tell how far it has got: a job may report a
-// failure after it has given the slots, and a failover forgets it.
+// chunkMove moves a chunk of slots from one shard to another. It judges progress only by the two slot maps, since a
+// migration job may report failure after it has given up the slots, and a failover loses the job.
 type chunkMove struct {
 	*runner
 	from, to string
 	slots    *slot.Set
 
 	attempts int
-	running  bool      // The outcome of the last attempt has yet to be seen.
-	retryAt  time.Time // The next attempt waits for this time.
+	// running is set from the start of an attempt until its outcome is seen.
+	running bool
+	// retryAt is the earliest time for the next attempt.
+	retryAt time.Time
 }
 
 // advance takes the next step, and returns nil once the target owns the slots.
@@ -97,9 +100,9 @@ func (m *chunkMove) noteFailure(source, target *strictShard, slots *slot.Set) er
 	return busyError{failure}
 }
 
-// lastFailure is the message of a server's latest failed job for some slots, or "".
+// lastFailure returns the message of n's latest failed migration of exactly these slots, or "".
 func lastFailure(n *node, slots *slot.Set) string {
-	jobs, _ := n.repeatable("CLUSTER", "GETSLOTMIGRATIONS") // The next step shows whether the server is gone.
+	jobs, _ := n.repeatable("CLUSTER", "GETSLOTMIGRATIONS") // If the server is gone, the next attempt reports that.
 	var latest sentinels.Row
 	for _, job := range sentinels.Rows(jobs) {
 		failed := job["state"] != "success" && job["slot_ranges"] == slot.RangesText(slots.Ranges())

@@ -6,21 +6,22 @@ import (
 	"valkey/internal/slot"
 )
 
-// share is the slots of one shard, as the planning of moves sees them.
+// share is one shard's set of slots, as input for planning moves.
 type share struct {
-	name    string
-	slots   slot.Set
-	leaving bool // The shard is to end up without slots.
+	name  string
+	slots slot.Set
+	// leaving marks a shard that must end up without slots.
+	leaving bool
 }
 
-// transfer is slots that go from one shard to another.
+// transfer is a planned move of slots from one shard to another.
 type transfer struct {
 	from, to string
 	slots    *slot.Set
 }
 
-// planTransfers hands the slots of the leaving shards to those that have the fewest. With level, it also makes the
-// shares equal. No plan reaches such shares by moving fewer slots. At least one shard has to stay.
+// planTransfers plans moves that hand the slots of the leaving shards to those that have the fewest. If level is set,
+// it also equalizes the shares. It moves as few slots as possible. At least one shard must not be leaving.
 func planTransfers(shares []share, level bool) (transfers []transfer) {
 	shares = slices.Clone(shares)
 	quotas := quotasOf(shares, level)
@@ -63,7 +64,7 @@ func quotasOf(shares []share, level bool) []int {
 	return quotas
 }
 
-// give passes a number of slots on, and returns them.
+// give moves count slots from s to target, and returns them.
 func (s *share) give(target *share, count int) *slot.Set {
 	given := new(slot.Set)
 	for count > 0 {
@@ -78,8 +79,8 @@ func (s *share) give(target *share, count int) *slot.Set {
 	return given
 }
 
-// nextRange chooses up to count slots so that both shards keep few ranges. Slots move in ascending order, so a range
-// that follows one of the target's comes first: it continues a move that was interrupted.
+// nextRange chooses up to count of s's slots to give to target, so that both keep few ranges. It prefers a range that
+// starts right after one of target's: slots move in ascending order, so that continues an interrupted move.
 func (s *share) nextRange(target *slot.Set, count int) slot.Range {
 	const follows, precedes, apart = 0, 1, 2
 	place := func(r slot.Range) int {
@@ -107,8 +108,8 @@ func (s *share) nextRange(target *slot.Set, count int) slot.Range {
 
 func lengthOf(r slot.Range) int { return r.Last - r.First + 1 }
 
-// A chunk is the slots of one CLUSTER MIGRATESLOTS. Its limits bound the work that an interruption wastes, and the part
-// of the keys whose writers wait at the same moment.
+// A chunk is the set of slots moved by one CLUSTER MIGRATESLOTS. These limits bound the work that an interruption
+// wastes, and the share of the keys whose writes are paused at once.
 const (
 	chunkSlotsMax = 1024
 	chunkBytesMax = 64 << 20
@@ -124,7 +125,7 @@ func (z *slotSizes) of(slots *slot.Set) (bytes int64) {
 	return bytes
 }
 
-// chunks cuts slots up in ascending order. A slot above chunkBytesMax is a chunk by itself.
+// chunks splits slots into chunks, in ascending order. A slot larger than chunkBytesMax is a chunk by itself.
 func (z *slotSizes) chunks(slots *slot.Set) (chunks []*slot.Set) {
 	var count, bytes int64
 	for n := range slots.All() {

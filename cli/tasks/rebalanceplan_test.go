@@ -9,7 +9,7 @@ import (
 	"valkey/internal/slot"
 )
 
-// randomShares deals ranges of random lengths, and leaves some shards without any.
+// randomShares distributes slot ranges of random lengths among shards, and leaves some shards without any.
 func randomShares(random *rand.Rand) []share {
 	shares := make([]share, 2+random.IntN(7))
 	for i := range shares {
@@ -51,7 +51,8 @@ func sortedCounts(shares []share) (counts []int) {
 	return counts
 }
 
-// fewestMoves is what the shards have above equal shares, if the largest keep the remainder.
+// fewestMoves returns the minimum number of slots to move: the shards' total surplus over equal shares, where the
+// largest shards keep the remainder.
 func fewestMoves(shares []share) (surplus int) {
 	counts := sortedCounts(shares)
 	for i, count := range counts {

@@ -10,7 +10,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// measureSlots spreads a shard's memory over its slots by their numbers of keys, as hash tags may crowd a few slots.
+// measureSlots estimates each slot's size by dividing the shard's memory in proportion to the slots' key counts, as
+// hash tags may crowd a few slots.
 func (s *strictShard) measureSlots() (*slotSizes, error) {
 	stats, err := s.primary.repeatable("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slot.Count-1))
 	if err != nil {
@@ -27,14 +28,15 @@ func (s *strictShard) measureSlots() (*slotSizes, error) {
 		switch {
 		case keys > 0:
 			sizes[n] = int64(float64(bytes) * float64(sizes[n]) / float64(keys))
-		case len(databasesWithKeys(s.primary)) > 0: // The statistics leave other databases out.
+		case len(databasesWithKeys(s.primary)) > 0: // SLOT-STATS misses the keys of other databases, so divide evenly.
 			sizes[n] = bytes / int64(owned.Len())
 		}
 	}
 	return sizes, nil
 }
 
-// checkRoom refuses to fill a target beyond maxmemory, where it would refuse writes, and asks before it evicts.
+// checkRoom checks that target can take bytes more. It fails if target would exceed maxmemory and refuse writes, and
+// asks the operator if target would evict keys or lacks disk space.
 func (t *reshaping) checkRoom(p *plan, target *strictShard, bytes int64) error {
 	info := target.primary.info
 	limit, free := info.Int("maxmemory"), max(info.Int("maxmemory")-countedMemory(target.primary), 0)
@@ -57,8 +59,8 @@ func (t *reshaping) checkRoom(p *plan, target *strictShard, bytes int64) error {
 	return nil
 }
 
-// checkModules refuses targets that could not hold the source's values. A replica stops at the first such value, and
-// its shard serves nothing once too few are left.
+// checkModules fails if a target lacks a module that source has, and so could not hold its values. A replica stops at
+// the first such value, and its shard serves nothing once too few replicas are left.
 func checkModules(source *node, targets []*node) error {
 	needed, err := source.repeatable("INFO", "modules")
 	if err != nil {

@@ -17,15 +17,16 @@ import (
 	"valkey/store/rdb"
 )
 
-// clusterBackup is the dumps of a cluster's primaries. It splits them again for another layout of slots, and copies
-// each key's bytes as they are.
+// clusterBackup holds the dumps of a cluster's primaries. It can redistribute their keys into new dumps for another
+// slot layout, copying each key's bytes unchanged.
 type clusterBackup struct {
 	*runner
-	scratch string // This folder takes the new files.
+	// scratch is the folder for the new dumps.
+	scratch string
 	dumps   []*shardDump
 	owned   slot.Set
-	// moved has the keys that were found outside their node's slots. The nodes are saved one after the other, so a key
-	// that was migrating may be in two files, and this copy is the later one.
+	// moved maps each key that was found outside its node's own slots to the dump that had it. The nodes are saved one
+	// after the other, so a migrating key may be in two files, and this copy is the newer one.
 	moved map[keyName]*shardDump
 }
 
@@ -37,20 +38,24 @@ type keyName struct {
 // shardDump is one primary's file.
 type shardDump struct {
 	*input
-	owned     slot.Set
-	hasMap    bool          // It is of a strict cluster's shard, and its slot map decides which keys count.
-	hidden    slot.Set      // The keys of these slots are unfinished or outdated copies of another node's.
-	filled    slot.Set      // It has other keys in these.
-	slotBytes map[int]int64 // They take so much of the file.
+	owned slot.Set
+	// hasMap is set for the dump of a strict cluster's shard, whose slot map decides which keys count.
+	hasMap bool
+	// hidden holds the slots whose keys are ignored, as incomplete or outdated copies of another node's.
+	hidden slot.Set
+	// filled holds the slots in which the dump has keys, other than hidden ones.
+	filled slot.Set
+	// slotBytes is how many bytes of the file the keys of each filled slot take.
+	slotBytes map[int]int64
 }
 
-// walk shows the items of a file with the offset behind each. Values are not kept.
+// walk calls visit for each item of d's file. Values are skipped, but Item.End gives the offset after each item.
 func (b *clusterBackup) walk(ctx context.Context, d *shardDump, visit func(*rdb.Item) error) error {
 	st, err := store.New(store.Options{Databases: 1, Kinds: kinds.All()})
 	if err != nil {
 		return err
 	}
-	defer func() { _ = st.Close() }() // It holds nothing.
+	defer func() { _ = st.Close() }() // The store is empty.
 	in := rdb.NewReader(&meter{r: b.runner, ctx: ctx, from: whole(d.file), verb: "sorted"}, rdb.ReadOptions{
 		Relaxed: true, Kinds: st.Kinds(), AnyOpaque: true,
 		Pieces: func(rdb.Item) error { return nil },
@@ -75,7 +80,7 @@ func (b *clusterBackup) walk(ctx context.Context, d *shardDump, visit func(*rdb.
 	}
 }
 
-// add finds out which slots a file has keys of.
+// add appends d to the backup, and scans it to find which slots have keys, and their sizes.
 func (b *clusterBackup) add(ctx context.Context, d *shardDump) error {
 	if err := d.readMap(); err != nil {
 		return err
@@ -102,7 +107,8 @@ func (b *clusterBackup) add(ctx context.Context, d *shardDump) error {
 
 // inputFor returns a verified dump with the keys of some slots.
 func (b *clusterBackup) inputFor(ctx context.Context, slots *slot.Set) (*input, error) {
-	// The file that covers most of the slots comes first, and gives what cannot be merged.
+	// The dump that owns most of the slots comes first, and supplies the data that cannot be merged, such as search
+	// indexes.
 	sources := []*shardDump{slices.MinFunc(b.dumps, func(x, y *shardDump) int {
 		return without(*slots, &x.owned).Len() - without(*slots, &y.owned).Len()
 	})}
@@ -155,7 +161,7 @@ func (b *clusterBackup) inputsFor(ctx context.Context, shares []*slot.Set) (inpu
 	return inputs, nil
 }
 
-// beginInput begins a cut in a scratch file.
+// beginInput starts a new dump for slots in a scratch file.
 func (b *clusterBackup) beginInput(slots *slot.Set, sources []*shardDump) (in *input, c *cut, err error) {
 	in = &input{name: "the new cut of " + sources[0].name}
 	if in.file, err = b.scratchFile(b.scratch); err != nil {
@@ -165,9 +171,9 @@ func (b *clusterBackup) beginInput(slots *slot.Set, sources []*shardDump) (in *i
 	return in, c, err
 }
 
-// commonVersion is one in which the keys of all files keep their meaning.
+// commonVersion returns the RDB version for a new dump, in which the bytes copied from all sources stay valid.
 func commonVersion(sources []*shardDump) (newest rdb.Version, err error) {
-	const sharesFieldNames = 15 // From this version of Redis on, a hash may refer to another part of its file.
+	const sharesFieldNames = 15 // From this RDB version on, a Redis hash may refer to another part of its file.
 	for _, d := range sources {
 		newest = max(newest, d.version)
 	}
@@ -180,15 +186,16 @@ func commonVersion(sources []*shardDump) (newest rdb.Version, err error) {
 	return newest, nil
 }
 
-// cut is a new dump on its way.
+// cut is a new dump that is being written, with the keys of a subset of the slots.
 type cut struct {
-	backup    *clusterBackup
-	slots     *slot.Set
-	out       *rdb.Sealer
-	libraries map[string]bool // These are written already, by their first line, which has the name.
+	backup *clusterBackup
+	slots  *slot.Set
+	out    *rdb.Sealer
+	// libraries records the function libraries already written, by their first line, which contains the name.
+	libraries map[string]bool
 }
 
-// beginCut writes the head of a dump for some slots.
+// beginCut writes the header and auxiliary fields of a new dump for slots.
 func (b *clusterBackup) beginCut(to io.Writer, slots *slot.Set, sources []*shardDump) (*cut, error) {
 	version, err := commonVersion(sources)
 	if err != nil {
@@ -212,7 +219,7 @@ func (b *clusterBackup) beginCut(to io.Writer, slots *slot.Set, sources []*shard
 	return c, errors.Join(c.out.Begin(), c.out.Seal(&head))
 }
 
-// fill writes the rest of the dump.
+// fill copies the cut's keys from sources, and finishes the dump.
 func (c *cut) fill(ctx context.Context, sources []*shardDump) error {
 	for i, d := range sources {
 		if err := c.backup.copyInto(ctx, []*cut{c}, d, i == 0); err != nil {
@@ -222,9 +229,9 @@ func (c *cut) fill(ctx context.Context, sources []*shardDump) error {
 	return c.out.End()
 }
 
-// memoryOf estimates the share of some slots in the memory of the file's keys.
+// memoryOf estimates the memory that d's keys in slots take when loaded.
 func (d *shardDump) memoryOf(slots *slot.Set) int64 {
-	if d.slotBytes == nil { // A file that is merged as a whole has not been measured.
+	if d.slotBytes == nil { // merge takes whole dumps, and does not measure their slots.
 		return d.memory()
 	}
 	var share, all int64
@@ -237,10 +244,11 @@ func (d *shardDump) memoryOf(slots *slot.Set) int64 {
 	return int64(float64(d.memory()) * float64(share) / float64(max(all, 1)))
 }
 
-// copyInto gives each item of a file to the cuts that take it. Only the first file gives a module's data outside keys.
+// copyInto copies each item of d to the cuts that need it. Modules' data outside keys is copied only if first is set.
 func (b *clusterBackup) copyInto(ctx context.Context, cuts []*cut, d *shardDump, first bool) error {
 	raw := bufio.NewReader(whole(d.file))
-	if head, _ := raw.Peek(headBytes); envelope.Begins(head) { // The offsets are those of the plain bytes.
+	// Item offsets refer to the decoded bytes, so unwrap the file.
+	if head, _ := raw.Peek(headBytes); envelope.Begins(head) {
 		raw = bufio.NewReader(envelope.NewReader(raw))
 	}
 	offset := int64(0)
@@ -263,7 +271,8 @@ func (b *clusterBackup) copyInto(ctx context.Context, cuts []*cut, d *shardDump,
 	})
 }
 
-// takerOf returns the one cut that takes a key, or none.
+// takerOf returns, as a slice, the one cut that takes the key it. It returns nil if no cut has the key's slot, or if
+// this copy is hidden or outdated.
 func (b *clusterBackup) takerOf(cuts []*cut, d *shardDump, it *rdb.Item) []*cut {
 	n, later := slot.Of(it.Key), b.moved[keyName{it.DB, string(it.Key)}]
 	i := slices.IndexFunc(cuts, func(c *cut) bool { return c.slots.Has(n) })
@@ -273,7 +282,8 @@ func (b *clusterBackup) takerOf(cuts []*cut, d *shardDump, it *rdb.Item) []*cut 
 	return cuts[i : i+1]
 }
 
-// restate writes an item that every cut needs.
+// restate re-encodes an item that every cut needs: a database selector, or a function library that c does not have yet.
+// It ignores other items.
 func (c *cut) restate(it *rdb.Item) error {
 	var draft rdb.Draft
 	switch line, _, _ := bytes.Cut(it.Text, []byte("\n")); {
@@ -297,7 +307,7 @@ func copyBytes(to []*cut, from *bufio.Reader, length int) error {
 				return err
 			}
 		}
-		_, _ = from.Discard(len(part)) // They are buffered.
+		_, _ = from.Discard(len(part)) // Discarding buffered bytes cannot fail.
 		length -= len(part)
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// writeShardDump writes strings whose deadline tells which file they have come from.
+// writeShardDump writes a dump of string keys. Their expiry times encode mark, to show which file a key came from.
 func writeShardDump(t *testing.T, name string, codec envelope.Codec, mark byte, head *rdb.Draft, keys ...string) {
 	t.Helper()
 	f, err := os.Create(name)

@@ -15,10 +15,12 @@ import (
 
 var errSaveAndNot = errors.New("--save-to and --no-save exclude each other")
 
-// nameReplaced chooses a name that no file has: after an interruption, the first run's file is the one that matters.
+// nameReplaced chooses s.scratch, and the name under which the replaced data is saved. It never reuses an existing
+// name, because after an interrupted restore the first run's file has the original data.
 func (s *restore) nameReplaced(restored, extension string) error {
 	s.scratch = filepath.Dir(restored)
-	if s.scratch == "/dev" || s.scratch == "/dev/fd" || s.scratch == "/proc/self/fd" { // The shell has named a pipe.
+	// The path names a pipe from the shell, not a real folder.
+	if s.scratch == "/dev" || s.scratch == "/dev/fd" || s.scratch == "/proc/self/fd" {
 		s.scratch = "."
 	}
 	if s.noSave {
@@ -43,8 +45,8 @@ func (s *restore) nameReplaced(restored, extension string) error {
 	return nil
 }
 
-// checkOwnDisk says why the replaced data could not be saved. Otherwise that would show only when writes have stopped.
-// copies is how many times the data takes room on its way.
+// checkOwnDisk fails if the local disk cannot hold the replaced data, which would otherwise show only after writes have
+// stopped. copies is how many copies of the data exist at once while it is saved.
 func (s *restore) checkOwnDisk(ctx context.Context, copies int64) error {
 	free, _, known := vfs.Space(vfs.OS{}, s.scratch)
 	if s.noSave || !known {
@@ -62,13 +64,13 @@ func (s *restore) checkOwnDisk(ctx context.Context, copies int64) error {
 	return nil
 }
 
-// saveReplaced copies the primaries while they take no writes, so every acknowledged write is in the copy or comes
-// after the restore.
+// saveReplaced stops writes and then saves a dump of each primary, so that every acknowledged write is in that dump or
+// comes after the restore.
 func (s *restore) saveReplaced(ctx context.Context) error {
 	return s.saveBy(ctx, s.onAll((*upload).copyPrimary))
 }
 
-// saveBy is saveReplaced with a given way to copy.
+// saveBy is like saveReplaced, but fetches the dumps with copyAll.
 func (s *restore) saveBy(ctx context.Context, copyAll func(context.Context) error) error {
 	if err := s.holdWrites(ctx); err != nil {
 		return err
@@ -76,7 +78,7 @@ func (s *restore) saveBy(ctx context.Context, copyAll func(context.Context) erro
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)
-	go func() { done <- copyAll(ctx) }() // ends with ctx, and is waited for
+	go func() { done <- copyAll(ctx) }() // The goroutine ends with ctx, and saveBy waits for it.
 	noCopy := errors.New("no copy of the present data arrives from " + addresses(s.primaries()))
 	for {
 		select {

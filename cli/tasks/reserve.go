@@ -10,15 +10,15 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// checkReserve refuses a value that leaves the primary's clients outside priority-subnets no new connection. The test
-// after each step cannot see that, as the task itself is likely to have priority.
+// checkReserve refuses a value with which no client outside priority-subnets could connect to the primary. The write
+// test after each step would miss that, as the task itself probably connects from a priority subnet.
 func (c *change) checkReserve() error {
 	if c.lacksPrimary() {
 		return nil
 	}
 	primary := c.fleet.primary
 	before, _ := primary.record("CONFIG", "GET", "maxclients", "maxclients-reserved", "priority-subnets")
-	if before.Int("maxclients") == 0 { // Redis 6 takes only one name, and has no reserve.
+	if before.Int("maxclients") == 0 { // Redis 6 refuses a CONFIG GET of several names, and has no reserve anyway.
 		return nil
 	}
 	after := maps.Clone(before)
@@ -26,7 +26,7 @@ func (c *change) checkReserve() error {
 	if !hasReserve(after) {
 		return nil
 	}
-	clients, _ := primary.otherClients() // A login that may not list them learns of no harm.
+	clients, _ := primary.otherClients() // If CLIENT LIST is denied, the check passes.
 	if !shutsOut(after, clients) || shutsOut(before, clients) {
 		return nil
 	}
@@ -46,7 +46,7 @@ func shutsOut(settings sentinels.Row, clients []sentinels.Row) bool {
 	return hasReserve(settings) && outsiders(settings, clients) >= max(unreserved(settings), 1)
 }
 
-// outsiders counts the clients without priority.
+// outsiders counts the clients whose address is outside priority-subnets.
 func outsiders(settings sentinels.Row, clients []sentinels.Row) (count int64) {
 	subnets := strings.Fields(strings.ReplaceAll(settings["priority-subnets"], ",", " "))
 	for _, c := range clients {
@@ -59,7 +59,7 @@ func outsiders(settings sentinels.Row, clients []sentinels.Row) (count int64) {
 	return count
 }
 
-// isInSubnet also takes a single address for a subnet.
+// isInSubnet reports whether address is in subnet, which is a CIDR prefix or a single address.
 func isInSubnet(address netip.Addr, subnet string) bool {
 	if only, err := netip.ParseAddr(subnet); err == nil {
 		return only.Unmap() == address

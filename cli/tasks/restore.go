@@ -15,7 +15,8 @@ import (
 
 const (
 	restoreOptions = "--yes --save-to --no-save --in-place --max-stall"
-	// pauseSeconds is how long failovers stay paused after the program was killed. The pause is renewed until then.
+	// pauseSeconds is the duration of the failover pause. The task keeps renewing it, so it bounds how long failovers stay
+	// paused if the task is killed.
 	pauseSeconds = 60
 	pauseRenewal = pauseSeconds * time.Second / 3
 	pauseReason  = "valkey-cli restore"
@@ -24,22 +25,31 @@ const (
 	electionMax = 10 * time.Second
 )
 
-// restore is the state of that task. Each step is taken on all primaries before the next, so that a cluster changes
-// only when every shard has its file.
+// restore is the state of the restore task. Each step completes on all primaries before the next begins, so that a
+// cluster's data changes only once every shard has its file.
 type restore struct {
 	*runner
-	uploads  []*upload // There is one for each primary.
-	replaced string    // This file, or a cluster's folder, gets the present data. It is "" with --no-save.
-	scratch  string    // This folder takes the plain copy of a packed file or a pipe.
-	hold     *hold     // It is nil unless the task holds writes back.
+	// uploads has one entry for each primary.
+	uploads []*upload
+	// replaced is the file, or for a cluster the folder, to which the current data is saved. It is "" with --no-save.
+	replaced string
+	// scratch is the folder for the uncompressed copy of a compressed file or a pipe.
+	scratch string
+	// hold is nil except while the task makes the primaries refuse writes.
+	hold *hold
 
-	loadsInOneStep bool // Each step tests all shards, so a step for each would cost the square of their number.
+	// loadsInOneStep loads all shards in a single step. Every step checks the health of all shards, so a step per shard
+	// would take quadratic time.
+	loadsInOneStep bool
 
-	pauses    []string  // Failovers of the primaries with these names are paused; none if no sentinel could do that.
-	pausedAt  time.Time // The pause was last asked for then. It is zero without a pause.
-	tendedAt  time.Time
-	saved     bool
-	committed bool // A commit may have reached a primary.
+	// pauses names the primaries whose failovers the task pauses. It omits those whose sentinels have no majority.
+	pauses []string
+	// pausedAt is when the pause was last requested or renewed. It is zero without a pause.
+	pausedAt time.Time
+	tendedAt time.Time
+	saved    bool
+	// committed is set once LOADRDB COMMIT may have reached a primary.
+	committed bool
 }
 
 func (r *runner) planRestore(ctx context.Context, args []string) (*plan, error) {
@@ -119,7 +129,8 @@ func (s *restore) doubtMajority(p *plan) {
 	}
 }
 
-// plan has the steps that fleets and clusters share.
+// plan builds the steps that the restores of a fleet and of a cluster have in common. save is the step that saves the
+// replaced data.
 func (s *restore) plan(subject string, save func(context.Context) error) *plan {
 	p := &plan{abort: s.abort, result: s.result}
 	s.heartbeat = s.tend
@@ -166,7 +177,7 @@ func (s *restore) plan(subject string, save func(context.Context) error) *plan {
 	return p
 }
 
-// onAll makes a step of something that each upload does.
+// onAll returns a step that calls do for each upload in turn.
 func (s *restore) onAll(do func(*upload, context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for _, u := range s.uploads {
@@ -178,7 +189,8 @@ func (s *restore) onAll(do func(*upload, context.Context) error) func(context.Co
 	}
 }
 
-// guard watches writes, except while the task itself holds them back. A dump that fills maxmemory is restored well.
+// guard monitors that clients can write, except while the task itself holds writes back. OOM after the commit is
+// accepted, since a dump that fills maxmemory has still been restored correctly.
 func (s *restore) guard(subject string, check func() error) {
 	s.guardWrites(subject, func() error {
 		if s.hold != nil {
@@ -197,13 +209,13 @@ func (s *restore) guard(subject string, check func() error) {
 	})
 }
 
-// lockData finds what the task restores, and takes its lease.
+// lockData determines which primaries the task restores, and takes the lease on them.
 func (s *restore) lockData(ctx context.Context) (scope, error) {
 	within, err := s.wholeScope(ctx)
 	if err != nil {
 		return within, err
 	}
-	_ = s.awaitWithin(ctx, electionMax, func() error { // The plan says so if this fails.
+	_ = s.awaitWithin(ctx, electionMax, func() error { // If no majority appears, the plan warns of that.
 		if v, err := s.latestView(within.names[0]); err != nil || v.confirmed {
 			return err
 		}
@@ -241,7 +253,8 @@ func (s *restore) preparePause(f *fleet) error {
 	})
 }
 
-// keepsPrimary is the test of health under sentinels. The primary may change before and after its upload.
+// keepsPrimary is the plan's health check under sentinels. It fails for good if the primary changes while an upload is
+// open, but accepts a change before or after.
 func (s *restore) keepsPrimary(u *upload) error {
 	f, err := s.unchanged(u.fleet)
 	switch {
@@ -255,7 +268,7 @@ func (s *restore) keepsPrimary(u *upload) error {
 	return nil
 }
 
-// tend keeps the uploads and the pause alive.
+// tend is the restore's heartbeat. It keeps the uploads and the failover pause alive, and checks for progress.
 func (s *restore) tend() error {
 	if time.Since(s.tendedAt) < tendEvery {
 		return nil
@@ -275,7 +288,8 @@ func (s *restore) tend() error {
 	return nil
 }
 
-// pause does without one if a sentinel that is down is not known to read it. A failover then fails the task.
+// pause pauses failovers. It continues without a pause if the group refuses because a sentinel that is down may be too
+// old to support one. A failover then fails the task.
 func (s *restore) pause(context.Context) error {
 	err := s.askForPause()
 	if client.OlderMembers.In(refusal(err)) {
@@ -287,7 +301,7 @@ func (s *restore) pause(context.Context) error {
 }
 
 func (s *restore) askForPause() error {
-	s.pausedAt = time.Now() // also if the answer is lost
+	s.pausedAt = time.Now() // Set this first, since the pause may take effect even if the reply is lost.
 	return s.orderForPauses("PAUSE", strconv.Itoa(pauseSeconds), pauseReason)
 }
 
@@ -300,7 +314,8 @@ func (s *restore) orderForPauses(subcommand string, args ...string) (first error
 	return first
 }
 
-// commit looks at the disks again, as this is the last moment at which giving up changes nothing.
+// commit switches every primary to the uploaded data. It first rechecks the disks, as this is the last moment at which
+// giving up changes nothing.
 func (s *restore) commit(ctx context.Context) error {
 	for _, u := range s.uploads {
 		if err := u.checkDisks(); err != nil {
@@ -348,7 +363,7 @@ func (s *restore) result() string {
 
 func (s *restore) abort() string {
 	fellBack := s.fallBack(context.Background())
-	_ = s.release(context.Background()) // pausedAt tells
+	_ = s.release(context.Background()) // On failure, pausedAt stays set, which is reported below.
 	text := "The data is as it was, and the task no longer holds writes back"
 	switch {
 	case fellBack:

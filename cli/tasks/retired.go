@@ -14,8 +14,9 @@ import (
 // helloSilenceMin is how long a sentinel must have sent no hello to count as gone. A living one sends one every 2 s.
 const helloSilenceMin = 6 * time.Second
 
-// forgetRetired has the sentinels forget the dead servers and sentinels that the command line does not list. RESET
-// forgets the listed ones too, so it waits until those answer. Each sentinel finds them again before the next is reset.
+// forgetRetired makes the sentinels forget the dead servers and sentinels that the command line does not list. SENTINEL
+// RESET forgets the listed ones too, so the task first waits until those answer, and lets each sentinel rediscover them
+// before it resets the next.
 func (a *automation) forgetRetired(ctx context.Context) (string, error) {
 	if len(a.declared) == 0 {
 		return "", errors.New("--servers must list the servers that stay")
@@ -80,7 +81,8 @@ func (a *automation) forgetAtSentinels(ctx context.Context) (forgotten []string,
 	return forgotten, nil
 }
 
-// retiredAt returns the rows that a sentinel should forget, or says why that cannot be told yet.
+// retiredAt returns the records of the instances that sentinel s should forget, or an error if that cannot be decided
+// yet.
 func (a *automation) retiredAt(s *node) ([]sentinels.Row, error) {
 	v, err := viewOf(s, a.name)
 	if err != nil {
@@ -122,7 +124,7 @@ func showsLife(row sentinels.Row, primary *node) bool {
 
 func (a *automation) forget(s *node, gone []sentinels.Row) error {
 	members, err := s.repeatable("SENTINEL", "QUORUM", "MEMBERS")
-	if err != nil && refusal(err) == "" { // Stock Sentinel has no group, and refuses.
+	if err != nil && refusal(err) == "" { // Valkey's sentinels have no group, and refuse this.
 		return err
 	}
 	for _, member := range sentinels.Rows(members) {

@@ -16,21 +16,27 @@ import (
 
 const (
 	rollingOptions = "--exec --skip --max-stall --yes"
-	// restartMax is how long a machine is watched for a restart that its command has only set off.
+	// restartMax is how long the task watches for a machine's servers to restart after the command has returned, since the
+	// command may only have triggered the restart.
 	restartMax = 3 * time.Second
 )
 
-// rolling is the state of that task.
+// rolling is the state of the rolling task, which runs a command on one machine after the other.
 type rolling struct {
 	*runner
-	fleets []*fleet // all that have a server on one of the machines, as last seen
-	left   machines // that are not done
-	done   []string // hosts
+	// fleets holds every fleet with a server on one of the machines, as last seen.
+	fleets []*fleet
+	// left lists the machines that are not done yet.
+	left machines
+	// done lists the hosts that are finished or skipped, for the --skip advice.
+	done []string
 
-	unseen       []string // The servers of these primaries refuse the login, so only the sentinels report them.
+	// unseen names the primaries whose servers refuse the task's login, and so are known only through the sentinels.
+	unseen       []string
 	commandEnded time.Time
 
-	// handBacks undo the hand-overs since the last command. Each does nothing if the new primary takes writes.
+	// handBacks undo the hand-overs made since the last command, if the task aborts. Each does nothing if the new primary
+	// accepts writes.
 	handBacks []func() error
 }
 
@@ -87,7 +93,8 @@ func (r *runner) planRolling(ctx context.Context, _ []string) (*plan, error) {
 	return p, t.checkDisks(ctx, p, t.seen())
 }
 
-// findMachines returns those of the chosen primaries. Other primaries with a server there are looked after too.
+// findMachines returns the machines of the chosen primaries. It puts those fleets into t.fleets, and also any other
+// fleet with a server on one of the machines.
 func (t *rolling) findMachines(ctx context.Context) (all machines, err error) {
 	chosen, err := t.chosenWithShards(ctx)
 	if err != nil {
@@ -97,7 +104,8 @@ func (t *rolling) findMachines(ctx context.Context) (all machines, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := t.lock(ctx, settleMax, watched...); err != nil { // All of them depend on the sentinels' machines.
+	// Lock every primary, since all depend on the sentinels' machines.
+	if err := t.lock(ctx, settleMax, watched...); err != nil {
 		return nil, err
 	}
 	if err := t.findUnseen(watched, chosen); err != nil {
@@ -141,12 +149,12 @@ func (t *rolling) withoutSkipped(all machines) (machines, error) {
 	return left, nil
 }
 
-// ledFrom are the fleets whose primary is on a machine.
+// ledFrom returns the fleets whose primary is on m.
 func (t *rolling) ledFrom(m *machine) []*fleet {
 	return slices.DeleteFunc(slices.Clone(t.fleets), func(f *fleet) bool { return !m.holds(f.primary) })
 }
 
-// checkMachine says why a machine could not be taken away.
+// checkMachine fails if a fleet could not keep accepting writes while m is down.
 func (t *rolling) checkMachine(p *plan, m *machine) error {
 	for _, f := range t.fleets {
 		here := len(slices.DeleteFunc(f.servers(), func(n *node) bool { return !m.holds(n) }))
@@ -177,7 +185,8 @@ func (t *rolling) checkMachine(p *plan, m *machine) error {
 	return nil
 }
 
-// noteWarnings shows what the sentinels warn of before a failover. The loss of users needs the operator's consent.
+// noteWarnings adds the sentinels' warnings about f to the plan. If a failover would lose ACL users, the plan asks for
+// confirmation.
 func noteWarnings(p *plan, f *fleet) {
 	warnings := f.record["warnings"]
 	if warnings != "" {
@@ -188,7 +197,8 @@ func noteWarnings(p *plan, f *fleet) {
 	}
 }
 
-// checkReturn catches a primary that has never been a replica, and could not log in at its successor.
+// checkReturn fails if the primary lacks the primaryauth that its replicas need, as it may if it has never been a
+// replica. It could then not log in to its successor.
 func checkReturn(f *fleet) error {
 	own, _, err := f.primary.directive("masterauth")
 	if err != nil || own != "" {
@@ -211,7 +221,7 @@ func checkCoordinated(s *node) error {
 	return err
 }
 
-// successor is the replica with the best priority outside some machines, or nil.
+// successor returns the promotable replica with the best priority that is on none of the machines in outside, or nil.
 func successor(f *fleet, outside machines) (best sentinels.Row) {
 	for i, row := range f.replicaRows {
 		better := best == nil || row.Int("slave-priority") < best.Int("slave-priority")
@@ -222,7 +232,8 @@ func successor(f *fleet, outside machines) (best sentinels.Row) {
 	return best
 }
 
-// healthy also wants a failover to be possible, and all back that were there: a sentinel may have forgotten them.
+// healthy is the plan's health check. Beyond the usual checks, it requires that a failover is possible, and that as
+// many replicas and sentinels are back as before, since a restarted sentinel may have forgotten some.
 func (t *rolling) healthy() error {
 	for i, before := range t.fleets {
 		f, err := t.look(before.name)
@@ -244,7 +255,7 @@ func (t *rolling) healthy() error {
 	return nil
 }
 
-// handOver moves a primary off a machine, unless it has left already.
+// handOver fails the primary name over to another machine, if it is still on m.
 func (t *rolling) handOver(ctx context.Context, name string, m *machine) error {
 	current := func() *fleet {
 		return t.fleets[slices.IndexFunc(t.fleets, func(f *fleet) bool { return f.name == name })]
@@ -254,7 +265,7 @@ func (t *rolling) handOver(ctx context.Context, name string, m *machine) error {
 		return nil
 	}
 	t.prepareHandBack(f)
-	// A sentinel refuses until it has seen a restarted replica follow.
+	// Retry, since a sentinel refuses until it has seen a restarted replica resume replication.
 	if err := t.settle(ctx, func() error {
 		if now, err := t.locate(name); err != nil || now.primary != f.primary {
 			return err
@@ -274,8 +285,8 @@ func (t *rolling) handOver(ctx context.Context, name string, m *machine) error {
 	return nil
 }
 
-// orderFailover asks a member of a group if there is one: its members do not vote in the elections of Valkey's
-// sentinels, and only they take a target.
+// orderFailover requests a coordinated failover of f. It prefers a sentinel that is a member of a group, because
+// members do not vote in the elections of Valkey's sentinels, and only members accept a target.
 func (t *rolling) orderFailover(f *fleet, from *machine) error {
 	args := []string{"SENTINEL", "FAILOVER", f.name, "COORDINATED"}
 	order := func(s *node) error {
@@ -286,15 +297,15 @@ func (t *rolling) orderFailover(f *fleet, from *machine) error {
 		return err
 	}
 	for _, s := range t.sentinels {
-		status, _ := s.record("SENTINEL", "QUORUM", "STATUS") // Valkey's refuse it
+		status, _ := s.record("SENTINEL", "QUORUM", "STATUS") // Valkey's sentinels refuse this.
 		if _, err := local(s, "MASTER", f.name); err != nil || status["in-contact"] != "yes" {
 			continue
 		}
-		to := successor(f, t.left) // which does not have to move again
+		to := successor(f, t.left) // Prefer a finished machine, so that the primary moves only once.
 		if to == nil {
 			to = successor(f, machines{from})
 		}
-		takesTarget, _ := s.knows("sentinel|pause") // both came in one release
+		takesTarget, _ := s.knows("sentinel|pause") // FAILOVER TO and PAUSE came in the same release.
 		if takesTarget && to != nil && slices.ContainsFunc(f.replicas, t.left.hold) {
 			args = append(args, "TO", to["ip"], to["port"])
 		}
@@ -304,7 +315,7 @@ func (t *rolling) orderFailover(f *fleet, from *machine) error {
 }
 
 func (t *rolling) visit(ctx context.Context, m *machine) error {
-	for _, f := range t.ledFrom(m) { // it has moved here since the plan was made
+	for _, f := range t.ledFrom(m) { // A primary may have moved here since the plan was made.
 		t.say("      handing %s over first", f.name)
 		if err := t.handOver(ctx, f.name, m); err != nil {
 			return err
@@ -318,7 +329,8 @@ func (t *rolling) visit(ctx context.Context, m *machine) error {
 
 // restart runs the command for a machine, and gives its servers a moment to go down.
 func (t *rolling) restart(ctx context.Context, m *machine, command, host string) error {
-	if err := t.awaitWrites(ctx); err != nil { // A former primary can take over again only while it runs.
+	// Check writes first: a former primary can take over again only until it is stopped.
+	if err := t.awaitWrites(ctx); err != nil {
 		return err
 	}
 	t.handBacks = nil
@@ -338,7 +350,7 @@ func (t *rolling) restart(ctx context.Context, m *machine, command, host string)
 	return nil
 }
 
-// runIDs changes when a server of a machine stops or restarts.
+// runIDs returns the concatenated run ids of m's servers that answer. The result changes when one stops or restarts.
 func runIDs(m *machine) (ids string) {
 	for _, n := range m.servers {
 		if n.refresh() == nil {
@@ -348,7 +360,8 @@ func runIDs(m *machine) (ids string) {
 	return ids
 }
 
-// runCommand lets the command end by itself after an interruption, as it might leave a machine down otherwise.
+// runCommand runs the operator's command for host in a shell. Ctrl-C does not kill it, as that might leave a machine
+// down; only --timeout does.
 func (t *rolling) runCommand(interrupted context.Context, command, host string) error {
 	if interrupted.Err() != nil {
 		return errInterrupted

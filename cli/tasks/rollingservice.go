@@ -6,13 +6,13 @@ import (
 	"strconv"
 )
 
-// seen are the fleets whose servers take the task's login.
+// seen returns the fleets whose servers accept the task's login.
 func (t *rolling) seen() []*fleet {
 	return slices.DeleteFunc(slices.Clone(t.fleets), func(f *fleet) bool { return slices.Contains(t.unseen, f.name) })
 }
 
-// checkDisks notes the servers that could not write a dump, as they may when they stop or take a full sync. It neither
-// refuses nor asks, since most restarts need no dump, and the command may be what makes room.
+// checkDisks adds a note for servers without the space for a dump, which they may need to write on shutdown or in a
+// full sync. It neither fails nor asks, since most restarts need no dump, and the command may be what frees the space.
 func (t *rolling) checkDisks(ctx context.Context, p *plan, fleets []*fleet) error {
 	for _, f := range fleets {
 		short, err := t.shortDisks(f.servers(), spaceForData, t.dumpSize(ctx, f))
@@ -26,12 +26,12 @@ func (t *rolling) checkDisks(ctx context.Context, p *plan, fleets []*fleet) erro
 	return nil
 }
 
-// prepareHandBack lets the present primary of a fleet return, should its successor take no writes.
+// prepareHandBack registers a failover back to the current primary of f, for use if its successor accepts no writes.
 func (t *rolling) prepareHandBack(f *fleet) {
 	t.addHandBack(f, probeKey, func() error { return t.orderReturn(f) })
 }
 
-// orderReturn orders a coordinated failover to the server that was the primary when a fleet was looked at.
+// orderReturn requests a coordinated failover back to f.primary, the server that was the primary when f was read.
 func (t *rolling) orderReturn(f *fleet) error {
 	former := f.primary.target
 	return t.anySentinel(func(s *node) error {

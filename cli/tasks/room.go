@@ -7,26 +7,29 @@ import (
 	"sync"
 )
 
-// The steps of LOADRDB that ask for free disk space.
+// The subcommands of LOADRDB that report free disk space.
 const (
-	spaceForData = "DISK" // A server that would write no file has no limit.
+	// spaceForData reports noLimit on a server that would write no data file. spaceForAny reports the free space
+	// regardless.
+	spaceForData = "DISK"
 	spaceForAny  = "SPACE"
 )
 
-// noLimit is the free space of a server that has nothing to write.
+// noLimit is the free space reported by a server that writes no data files.
 const noLimit = -1
 
-// need is how many bytes a server is going to write. It may overestimate while that stays within the free bytes.
+// need returns how many bytes server is going to write, given its free space. It may return a cheap overestimate, as
+// long as that does not exceed free.
 type need func(server *node, free int64) int64
 
-// shortDisks has a line for each server that lacks the disk space for something, so that an operator can mend all at
-// once. The plan shows the others.
+// shortDisks returns a line for each server whose free disk space is less than it needs, so that the operator can fix
+// all at once. The other servers get a "Checked:" line in the plan. step is spaceForData or spaceForAny.
 func (r *runner) shortDisks(servers []*node, step string, needs need) (lines string, err error) {
 	var untold []*node
 	for _, n := range servers {
 		free, err := n.repeatable("LOADRDB", step)
 		switch {
-		case refusal(err) != "": // Valkey and releases up to 0.5.0 lack these steps.
+		case refusal(err) != "": // Valkey and releases up to 0.5.0 lack these subcommands.
 			untold = append(untold, n)
 			continue
 		case err != nil:
@@ -59,8 +62,8 @@ func (c *byteCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// dumpSize returns the need of one dump of a fleet's data. The memory in use is a bound that mostly settles the matter.
-// A dump is often much smaller, so it is fetched and counted before a disk is called too short.
+// dumpSize returns the need for one dump of f's data. It uses used_memory as an upper bound, which is usually enough to
+// pass. A dump is often much smaller, so if the bound does not fit, it fetches a dump to measure its size.
 func (r *runner) dumpSize(ctx context.Context, f *fleet) need {
 	source := f.primary
 	if i := slices.IndexFunc(f.replicas, isLinked); i >= 0 {
@@ -84,7 +87,8 @@ func (r *runner) dumpSize(ctx context.Context, f *fleet) need {
 
 func isLinked(replica *node) bool { return replica.info["master_link_status"] == "up" }
 
-// noteSetAside names the servers that keep data of earlier histories. It takes disk space, and outlasts a restore.
+// noteSetAside returns a note naming the servers that have set-aside data from earlier histories, or "". Such data
+// takes disk space, and survives a restore.
 func noteSetAside(servers []*node) string {
 	keepers := slices.DeleteFunc(slices.Clone(servers), func(n *node) bool { return n.info.Int("set_aside_items") == 0 })
 	if len(keepers) == 0 {

@@ -10,13 +10,14 @@ import (
 	"valkey/cli/client"
 )
 
-// rotation is the state of rotate-password. Every node accepts the new password, also after a restart, before any node
-// sends it; and every node sends it, also after a restart, before any stops accepting the old one.
+// rotation is the state of rotate-password. It keeps two invariants, both even across restarts: every node accepts the
+// new password before any node sends it, and every node sends it before any stops accepting the old one.
 type rotation struct {
 	*runner
 	plan   *plan
 	fleets []*fleet
-	hasOld bool // some node has a password beside the new one
+	// hasOld is set if some node has a password other than the new one.
+	hasOld bool
 }
 
 func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
@@ -31,7 +32,8 @@ func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
 		return nil, err
 	}
 	if forSentinels == "" && r.SharedPassword && r.user == "" && r.sentinels[0].loggedIn {
-		if watched, err := r.watched(); err == nil && len(watched) == len(t.fleets) { // else other clients need the old one
+		// Otherwise the clients of other primaries still need the old password.
+		if watched, err := r.watched(); err == nil && len(watched) == len(t.fleets) {
 			forSentinels = forServers
 		}
 	}
@@ -53,7 +55,7 @@ func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
 	return t.plan, nil
 }
 
-// expect has the program's own logins try the new passwords too, as an earlier run may have removed the old ones.
+// expect makes the task's own connections try the new passwords too, as an earlier run may have removed the old ones.
 func (t *rotation) expect(forServers, forSentinels string) {
 	if t.SharedPassword {
 		forSentinels = cmp.Or(forSentinels, forServers)
@@ -89,7 +91,8 @@ func (t *rotation) findFleets(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// Any client that may PUBLISH can have sentinels list an address, so passwords go only where the operator says.
+		// Any client that may PUBLISH can make the sentinels list a fake peer, so send passwords only to the addresses in
+		// --sentinel.
 		for _, peer := range f.peerRows {
 			if !slices.Contains(listed, peer["runid"]) {
 				return fmt.Errorf("%s watches %s too: list all sentinels in --sentinel", peer.Addr(), name)
@@ -109,7 +112,8 @@ func (t *rotation) healthy() error {
 	return nil
 }
 
-// planAccount adds the steps that servers and sentinels share around those that switch their links.
+// planAccount adds the steps that change the password of a, for servers and sentinels alike. switches are the steps
+// that make the nodes log in with the new password; they run after it is added and before the old ones are removed.
 func (t *rotation) planAccount(a *account, switches ...step) {
 	p := t.plan
 	t.hasOld = t.hasOld || a.others > 0
@@ -167,7 +171,7 @@ func (t *rotation) planServers(password string) error {
 		if err != nil {
 			return err
 		}
-		for _, s := range watchers { // one at a time, as each then opens its links again
+		for _, s := range watchers { // One step per sentinel, as each then reopens its links.
 			switches = append(switches, step{text: fmt.Sprintf("set auth-pass of %s on %s", f.name, s),
 				run: func(context.Context) error { return s.order("SENTINEL", "SET", f.name, "auth-pass", password) }})
 		}
@@ -183,7 +187,8 @@ func (t *rotation) planServers(password string) error {
 	return nil
 }
 
-// noteClients names the machines whose clients may still have the old password. No server tells which one they gave.
+// noteClients adds a note naming the hosts whose clients may still use the old password. A server does not reveal which
+// password a client gave.
 func (t *rotation) noteClients(a *account) {
 	const hostsShown = 10
 	var hosts []string
@@ -218,7 +223,8 @@ func setAndRewrite(servers []*node, name, value string) error {
 	})
 }
 
-// replaceRequirepass has to wait for --finish, since setting the directive removes all other passwords.
+// replaceRequirepass sets requirepass on the servers that have one. It runs only with --finish, since setting the
+// directive removes all other passwords.
 func replaceRequirepass(servers []*node, password string) error {
 	return each(servers, func(n *node) error {
 		if old, _, err := n.directive("requirepass"); err != nil || old == "" {
@@ -228,7 +234,8 @@ func replaceRequirepass(servers []*node, password string) error {
 	})
 }
 
-// loggedInAs are the sentinels that watch a fleet as a user. They do not tell their auth-user, but the primary does.
+// loggedInAs returns the sentinels that log in to f's servers as user. Sentinels do not reveal their auth-user, so it
+// reads the primary's CLIENT LIST.
 func (t *rotation) loggedInAs(f *fleet, user string) (watchers []*node, err error) {
 	clients, err := f.primary.repeatable("CLIENT", "LIST")
 	if err != nil {
@@ -267,7 +274,7 @@ func (t *rotation) planSentinels(password string) error {
 			return err
 		}
 		user := c["sentinel-user"]
-		if c["sentinel-pass"] == "" { // it sends its requirepass, as the default user
+		if c["sentinel-pass"] == "" { // The sentinel then sends its requirepass, as the default user.
 			user = ""
 		}
 		if cmp.Or(user, "default") != a.name {
@@ -291,7 +298,8 @@ func (t *rotation) planSentinels(password string) error {
 	return nil
 }
 
-// replaceSentinelRequirepass leaves a file with one line for the password, as it was before the first call.
+// replaceSentinelRequirepass sets requirepass on s. Unless s has a sentinel-user, it also clears sentinel-pass, so that
+// the file has the password in a single line, as before the rotation.
 func (t *rotation) replaceSentinelRequirepass(s *node, password string) error {
 	c, err := s.record("SENTINEL", "CONFIG", "GET", "sentinel-user")
 	if err != nil {
@@ -308,7 +316,7 @@ func (t *rotation) replaceSentinelRequirepass(s *node, password string) error {
 	return err
 }
 
-// reconnect proves that the fleet is healthy for a new connection too.
+// reconnect closes all connections and checks the fleet's health again, to prove that new logins work.
 func (t *rotation) reconnect(ctx context.Context) error {
 	t.close()
 	return t.await(ctx, t.healthy)

@@ -12,11 +12,13 @@ import (
 	"valkey/internal/slot"
 )
 
-// scope is what a task on data or settings works on: one fleet, or all shards of a strict cluster. The name of a shard
-// stands for its cluster, so that no part passes for the whole.
+// scope is what a task on data or settings works on: one fleet, or all shards of a strict cluster. Naming one shard
+// selects its whole cluster, so that a single shard is never mistaken for all the data.
 type scope struct {
-	names   []string       // They are sorted.
-	cluster *strictCluster // It is nil for a fleet that is no shard.
+	// names holds the primaries' names, sorted.
+	names []string
+	// cluster is nil for a fleet that is not a shard.
+	cluster *strictCluster
 }
 
 func (s scope) String() string {
@@ -34,13 +36,13 @@ func errChoose(names []string) error {
 	return final("there are %d primaries: choose with --primary-name %s", len(names), strings.Join(names, "|"))
 }
 
-// errLateShard stops a task that has taken a primary for a fleet, because none of its servers answered then.
+// errLateShard stops a task that treated a shard as a standalone fleet, because none of its servers answered at first.
 func errLateShard(name string) error {
 	return final("%s has turned out to be a shard of a strict cluster: run the task again", name)
 }
 
-// findScope needs no name if the sentinels watch nothing but one fleet or one cluster. The cluster may lack shards that
-// do not answer.
+// findScope returns the fleet or cluster that the task covers. It needs no --primary-name if the sentinels watch only
+// one fleet or one cluster. The cluster may lack shards that do not answer.
 func (r *runner) findScope() (scope, error) {
 	names, err := r.chosen()
 	if err != nil {
@@ -72,8 +74,8 @@ func (r *runner) findScope() (scope, error) {
 	return scope{names: c.names(), cluster: c}, nil
 }
 
-// clusterOf returns nil for a primary that is no shard. One whose servers do not tell counts as none, unless it is
-// known to be one: the task itself will say what is wrong with it.
+// clusterOf returns the strict cluster of which the primary name is a shard, or nil. A primary whose servers cannot be
+// read counts as standalone, unless it is known to be a shard; the task will later report what is wrong with it.
 func (r *runner) clusterOf(name string) (*strictCluster, error) {
 	c, err := r.findStrictCluster(name)
 	if err != nil && r.isKnownShard(name) {
@@ -82,14 +84,14 @@ func (r *runner) clusterOf(name string) (*strictCluster, error) {
 	return c, nil
 }
 
-// isKnownShard reports whether a sentinel, or the primary's last INFO, has shown a slot map.
+// isKnownShard reports whether a sentinel's record, or the primary's last INFO, shows that the primary name is a shard.
 func (r *runner) isKnownShard(name string) bool {
 	f, err := r.locate(name)
 	return err == nil && (f.record["shard-id"] != "" || f.primary.info["shard_id"] != "")
 }
 
-// checkComplete is checkWhole that also misses a watched shard without slots, whose servers need a new password or
-// setting like all others.
+// checkComplete is like checkWhole, but also fails if c lacks a watched shard that has no slots. Its servers need a new
+// password or setting like all others.
 func (r *runner) checkComplete(c *strictCluster) error {
 	if err := c.checkWhole(); err != nil {
 		return err
@@ -103,7 +105,7 @@ func (r *runner) checkComplete(c *strictCluster) error {
 	return err
 }
 
-// shardRecords are a sentinel's records of the primaries that it knows to be shards.
+// shardRecords returns a sentinel's records of the primaries that it knows to be shards.
 func (r *runner) shardRecords() (records []sentinels.Row, err error) {
 	err = r.anySentinel(func(s *node) error {
 		v, err := local(s, "MASTERS")
@@ -113,13 +115,13 @@ func (r *runner) shardRecords() (records []sentinels.Row, err error) {
 	return records, err
 }
 
-// wholeScope is findScope for a task that must not miss a shard.
+// wholeScope is like findScope, but fails if a shard of the cluster is missing.
 func (r *runner) wholeScope(ctx context.Context) (scope, error) {
 	s, err := r.findScope()
 	if err != nil || s.cluster == nil || r.checkComplete(s.cluster) == nil {
 		return s, err
 	}
-	err = r.awaitWithin(ctx, briefTrouble, func() (err error) { // The bus needs a moment after a failover.
+	err = r.awaitWithin(ctx, briefTrouble, func() (err error) { // The cluster bus needs a moment after a failover.
 		if s, err = r.findScope(); err != nil || s.cluster == nil {
 			return err
 		}
@@ -131,7 +133,8 @@ func (r *runner) wholeScope(ctx context.Context) (scope, error) {
 	return s, err
 }
 
-// lockScope takes the lease of every primary in a scope, and returns the scope as it is then.
+// lockScope takes the lease of every primary in before, and returns the scope as read afterwards. It fails if the
+// shards have changed meanwhile.
 func (r *runner) lockScope(ctx context.Context, patience time.Duration, before scope) (scope, error) {
 	if err := r.lock(ctx, patience, before.names...); err != nil || before.cluster == nil {
 		return before, err
@@ -143,8 +146,8 @@ func (r *runner) lockScope(ctx context.Context, patience time.Duration, before s
 	return now, err
 }
 
-// chosenWithShards is chosen for a task that takes several fleets, and no part of a cluster. If a shard is missing, it
-// returns the other names with the error.
+// chosenWithShards is like chosen, for a task that can cover several fleets but only whole clusters. If a shard is
+// missing, it returns the other names with the error.
 func (r *runner) chosenWithShards(ctx context.Context) ([]string, error) {
 	if r.Group.Name() != "" {
 		s, err := r.wholeScope(ctx)
@@ -163,7 +166,7 @@ func (r *runner) chosenWithShards(ctx context.Context) ([]string, error) {
 	})
 }
 
-// checkOwners says why the maps do not give each slot to exactly one shard.
+// checkOwners fails unless the shards' slot maps give each slot to exactly one shard.
 func (c *strictCluster) checkOwners() error {
 	var owned slot.Set
 	for _, s := range c.shards {
@@ -182,8 +185,8 @@ func (c *strictCluster) checkOwners() error {
 	return fmt.Errorf("no shard owns %s, as during a move; status says more if that lasts", missing)
 }
 
-// checkShard says why the primary of a shard could not be replaced now without delaying cluster clients. It passes for
-// any other fleet.
+// checkShard fails if a failover of this shard now would delay cluster clients. It passes for a fleet that is not a
+// shard.
 func (f *fleet) checkShard() error {
 	switch p := f.primary; {
 	case p.info["shard_id"] == "":

@@ -17,7 +17,8 @@ const passwordBytesMax = 512
 var errNoNewPassword = errors.New("give the new password in VALKEYCLI_NEW_AUTH (servers) or " +
 	"VALKEYCLI_NEW_SENTINEL_AUTH (sentinels), or with --password-file or --sentinel-password-file")
 
-// newPasswords are those for the servers and for the sentinels; "" leaves one as it is.
+// newPasswords returns the new passwords for the servers and the sentinels, from files, variables or a prompt. An empty
+// one is to stay unchanged.
 func (r *runner) newPasswords() (servers, sentinels string, err error) {
 	if servers, err = readPassword(r.passwordFile, "VALKEYCLI_NEW_AUTH"); err != nil {
 		return "", "", err

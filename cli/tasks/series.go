@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// seriesLayout ends the name of a file in a series. It is in UTC, so that names sort by age all year round.
+// seriesLayout is the time layout of the suffix of a dated backup's name. Times are in UTC, so that names sort by age
+// despite daylight saving time.
 const seriesLayout = "-20060102T150405Z.rdb"
 
 // series is the dated backups of one primary in a folder. Files with any other name are never touched.
@@ -21,7 +22,8 @@ type series struct {
 	prefix string
 }
 
-// newSeries says why a folder could not hold one. The folder may be missing, but its parent may not.
+// newSeries returns the series of primary in folder, after checking that it is writable. The folder may be missing, but
+// its parent must exist.
 func newSeries(folder, primary string) (*series, error) {
 	s := &series{folder: filepath.Clean(folder), prefix: url.PathEscape(primary)}
 	info, err := os.Stat(s.folder)
@@ -36,7 +38,8 @@ func newSeries(folder, primary string) (*series, error) {
 	return s, err
 }
 
-// newDraft begins the next file. All drafts share one temporary name, so runs exclude each other and leave no litter.
+// newDraft creates the draft of the next dated file. All drafts of a series share one temporary name, so concurrent
+// runs exclude each other, and killed runs do not accumulate files.
 func (s *series) newDraft() (*draft, error) {
 	if err := os.Mkdir(s.folder, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
@@ -53,7 +56,7 @@ func (s *series) newDraft() (*draft, error) {
 	}
 }
 
-// keptName is the name that takes a file out of its series.
+// keptName returns the name to which a file is renamed to take it out of its series, so that prune never deletes it.
 func keptName(file string) string { return strings.TrimSuffix(file, ".rdb") + ".kept.rdb" }
 
 // files lists the series, the newest first.
@@ -68,7 +71,8 @@ func (s *series) files() (names []string, err error) {
 	return names, err
 }
 
-// prune leaves so many files. The one just written is among them, even if the clock was set back.
+// prune deletes all but the newest keep files. The file written always counts among those, even if the clock was set
+// back.
 func (s *series) prune(keep int, written string) error {
 	others, err := s.files()
 	others = slices.DeleteFunc(others, func(name string) bool { return name == written })

@@ -17,7 +17,7 @@ const (
 	// stallDefault is how long writes may stay stopped without progress, unless --max-stall says otherwise.
 	stallDefault = 20 * time.Second
 	probeEvery   = time.Second
-	// probeKey is never written.
+	// probeKey is the key of the test write, a SET XX that never creates it.
 	probeKey = "valkey-cli:probe:5f0c9e1b7a"
 )
 
@@ -25,14 +25,16 @@ var errStalled = errors.New("writes have stopped")
 
 // service watches, during a task, that clients can write.
 type service struct {
-	check     func() error // It says why they cannot.
+	// check returns why clients cannot write, or nil.
+	check     func() error
 	limit     time.Duration
 	checkedAt time.Time
-	stoppedAt time.Time // It is zero while they can.
+	// stoppedAt is when writes were first seen to fail. It is zero while they work.
+	stoppedAt time.Time
 }
 
-// guardWrites has the task verify after each step, and throughout its waits, that clients can write. Writes that have
-// stopped before are not the task's doing, and it may be their cure.
+// guardWrites makes the task verify, after each step and throughout its waits, that clients can write. If writes are
+// already failing, it only adds a caveat: the task did not cause that, and may be the cure.
 func (r *runner) guardWrites(subject string, check func() error) {
 	if err := check(); err != nil {
 		r.caveat("%s takes no writes now, so the task does not watch them: %v", subject, err)
@@ -42,7 +44,7 @@ func (r *runner) guardWrites(subject string, check func() error) {
 	r.checked("%s takes writes; the task gives up if they stall for %s", subject, r.maxStall)
 }
 
-// look says why clients cannot write. The error is final once that has lasted for the limit.
+// look tests a write, and returns why it fails. The error becomes final once writes have been failing for s.limit.
 func (s *service) look() error {
 	began := time.Now()
 	err := s.check()
@@ -60,7 +62,8 @@ func (s *service) look() error {
 	return err
 }
 
-// watch is look for a wait that is about something else. The service may be nil.
+// watch calls look at most once per probeEvery, from a wait for something else, and returns only a final error. s may
+// be nil.
 func (s *service) watch() error {
 	if s == nil || time.Since(s.checkedAt) < probeEvery {
 		return nil
@@ -76,7 +79,7 @@ func (r *runner) awaitWrites(ctx context.Context) error {
 	if r.service == nil {
 		return nil
 	}
-	r.service.checkedAt = time.Now() // The wait looks by itself.
+	r.service.checkedAt = time.Now() // Keep watch from repeating the test that this wait makes anyway.
 	return r.await(ctx, r.service.look)
 }
 
@@ -89,8 +92,9 @@ func checkWritesOf(fleets []*fleet) error {
 	return nil
 }
 
-// checkWrites says why no server of a fleet takes a write of a key. The primary may have changed since the last look,
-// and one that lacks its replicas may be cut off, and not know of its successor.
+// checkWrites returns why no server of f accepts a write to key, or nil. It tries every server, since the primary may
+// have changed since f was read. It continues past a primary that lacks its replicas, which may be cut off and unaware
+// of its successor.
 func (f *fleet) checkWrites(key string) error {
 	var first, deserted error
 	for _, n := range f.servers() {
@@ -107,14 +111,16 @@ func (f *fleet) checkWrites(key string) error {
 	return cmp.Or(deserted, first, fmt.Errorf("no server of %s is a primary", f.name))
 }
 
-// lacksReplicas reports whether a primary refuses a write for that reason. A shard puts CLUSTERDOWN before the code.
+// lacksReplicas reports whether err is a primary's refusal to write for lack of replicas. A shard puts CLUSTERDOWN
+// before the code.
 func lacksReplicas(err error) bool {
 	text := strings.TrimPrefix(refusal(err), "CLUSTERDOWN ")
 	return client.Code("NOREPLICAS").In(text) || client.Code("NOSYNCREPLICAS").In(text)
 }
 
-// checkWrites has a new client send a primary a write that passes every check of the server, and changes nothing: its
-// condition is that a key exists, which does not. A shard of a strict cluster gets a key of a slot that it owns now.
+// checkWrites reports whether n is a primary, and if so tests a write over a new connection. The write is a SET XX of a
+// key that does not exist, which goes through all of the server's checks but changes nothing. On a shard of a strict
+// cluster, key is replaced by one in a slot that the shard owns now.
 func (n *node) checkWrites(key string) (leads bool, err error) {
 	newcomer := n.another()
 	defer newcomer.close()
@@ -123,7 +129,7 @@ func (n *node) checkWrites(key string) (leads bool, err error) {
 		return false, err
 	}
 	if newcomer.info["shard_id"] != "" {
-		owned, _ := slot.ParseRanges(newcomer.info["shard_slot_ranges"]) // Without slots, INFO decides.
+		owned, _ := slot.ParseRanges(newcomer.info["shard_slot_ranges"]) // A shard without slots is judged by its INFO.
 		if owned.Empty() {
 			return true, newcomer.inferWrites()
 		}
@@ -140,9 +146,10 @@ func (n *node) checkWrites(key string) (leads bool, err error) {
 	return true, newcomer.inferWrites()
 }
 
-// inferWrites stands in for the write, for a login that may only administer or a shard that has no slot for it.
+// inferWrites judges from INFO whether n would accept writes. It replaces the test write for a user that may only
+// administer, or a shard that owns no slot.
 func (n *node) inferWrites() error {
-	if err := n.order("PING"); err != nil && !isFinal(err) { // A server refuses it while it cannot write its files.
+	if err := n.order("PING"); err != nil && !isFinal(err) { // PING fails while a server cannot persist.
 		return err
 	}
 	limits, _ := n.record("CONFIG", "GET", "min-slaves-to-write") // CONFIG may be switched off.
@@ -159,12 +166,12 @@ func (n *node) inferWrites() error {
 	return nil
 }
 
-// countedMemory is what a server compares with maxmemory.
+// countedMemory returns the memory use that n compares with maxmemory.
 func countedMemory(n *node) int64 {
 	return n.info.Int("used_memory") - n.info.Int("mem_not_counted_for_evict")
 }
 
-// checkWrites says why a shard of the cluster takes no writes.
+// checkWrites fails if any shard with slots refuses writes.
 func (c *cluster) checkWrites() error {
 	for _, s := range c.shards {
 		if s.slots.Empty() {
@@ -177,10 +184,10 @@ func (c *cluster) checkWrites() error {
 	return nil
 }
 
-// probeKey is in one of the shard's slots, of which there must be some.
+// probeKey returns a key for the test write in one of the shard's slots. The shard must have slots.
 func (s *shard) probeKey() string { return probeKeyIn(&s.slots) }
 
-// probeKeyIn returns a key that is never written, in one of some slots. The set must not be empty.
+// probeKeyIn returns a variant of probeKey that hashes to one of slots, which must not be empty.
 func probeKeyIn(slots *slot.Set) string {
 	key := probeKey
 	for i := 0; !slots.Has(slot.Of([]byte(key))); i++ {

@@ -14,7 +14,8 @@ import (
 
 func bulk(text string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(text), text) }
 
-// fakeServer has an INFO, and gives the replies that are listed for the beginnings of other commands.
+// fakeServer starts a fake server that answers INFO with info. replies maps the prefixes of other commands to their
+// replies.
 func fakeServer(t *testing.T, info string, replies map[string]string) *node {
 	t.Helper()
 	n := fakeNode(t, "server", func(command string) string {
@@ -132,7 +133,8 @@ func TestConfigureForeseesAStop(t *testing.T) {
 	}
 }
 
-// TestHarmlessTasksNeedNoConsent, since a script without a terminal would fail at a question as at a refusal.
+// TestHarmlessTasksNeedNoConsent checks that harmless tasks ask no question, since a question makes a script without a
+// terminal fail.
 func TestHarmlessTasksNeedNoConsent(t *testing.T) {
 	const info = "role:master used_memory:1000 used_memory_dataset:1000 maxmemory:1010 maxmemory_policy:allkeys-lru "
 	off := func(name, value string) map[string]string {

@@ -10,19 +10,20 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// keptItem is data that a server has set aside.
+// keptItem is an entry of SETASIDE LIST: data that a server has saved to disk rather than destroy it.
 type keptItem struct {
 	sentinels.Row
-	server  *node
-	primary *node // It has the present data of the server's fleet.
+	server *node
+	// primary is the primary of the server's fleet, which has the current data.
+	primary *node
 	files   []string
 }
 
-// id tells items of different servers apart.
+// id returns HOST:PORT/NAME, which is unique across servers.
 func (it keptItem) id() string { return it.server.target.Address() + "/" + it.Row["name"] }
 
-// keptItems asks every server. A server that does not answer must not hide the items of the others, so it is only
-// named in unasked. One of an earlier release has none.
+// keptItems lists the items of every server. Servers that do not answer are reported in unasked rather than err, so
+// that they do not hide the others' items. A server of a release without SETASIDE has no items.
 func (r *runner) keptItems() (items []keptItem, unasked error, err error) {
 	fleets, err := r.keepers()
 	if err != nil {
@@ -36,7 +37,7 @@ func (r *runner) keptItems() (items []keptItem, unasked error, err error) {
 			}
 			for _, e := range v.Elems {
 				it := keptItem{Row: sentinels.Fields(e), server: n, primary: f.primary}
-				for _, field := range e.Elems { // The files are the only list.
+				for _, field := range e.Elems { // The file names are the only field that is a list.
 					for _, file := range field.Elems {
 						it.files = append(it.files, file.Str)
 					}
@@ -48,7 +49,8 @@ func (r *runner) keptItems() (items []keptItem, unasked error, err error) {
 	return items, unasked, nil
 }
 
-// keepers are the fleets of the command line. Without --sentinel, its server stands for one.
+// keepers returns the fleets that the command line selects. Without --sentinel, that is the one server given, as a
+// fleet by itself.
 func (r *runner) keepers() (fleets []*fleet, err error) {
 	if r.Group == nil {
 		n := &node{kind: "server", target: r.Target}

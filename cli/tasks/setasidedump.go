@@ -11,19 +11,22 @@ import (
 	"strconv"
 )
 
-// salvager replays append-only files. It runs beside this program, so that no server needs memory for a second data
-// set.
+// salvager is the program that replays append-only files. It runs on this machine, so that no server needs memory for a
+// second data set.
 const salvager = "valkey-check-aof"
 
-// keptDump is the state of the task that turns an item into a dump.
+// keptDump is the state of the task set-aside dump, which converts a set-aside item into an RDB file.
 type keptDump struct {
 	*runner
 	item        keptItem
 	destination string
-	salvager    string // This is its path.
+	// salvager is the path of the salvager program.
+	salvager string
 
-	scratch string   // This folder holds all files until the dump is verified.
-	sources []string // The salvager replays these.
+	// scratch is the folder that holds all files until the dump is verified.
+	scratch string
+	// sources are the files and folders that the salvager replays, in order.
+	sources []string
 	made    string
 	dump    *dump
 }
@@ -63,7 +66,7 @@ func (r *runner) planKeptDump(_ context.Context, args []string) (_ *plan, err er
 	return p, nil
 }
 
-// findSalvager prefers the program of the same installation.
+// findSalvager returns the path of the salvager, preferring the one beside this executable to one in PATH.
 func findSalvager() (string, error) {
 	if self, err := os.Executable(); err == nil && exists(filepath.Join(filepath.Dir(self), salvager)) {
 		return filepath.Join(filepath.Dir(self), salvager), nil
@@ -77,7 +80,7 @@ func findSalvager() (string, error) {
 
 func (d *keptDump) dropScratch() {
 	if d.scratch != "" {
-		_ = os.RemoveAll(d.scratch) // The server still has the item.
+		_ = os.RemoveAll(d.scratch) // Nothing is lost: the server still has the item.
 	}
 }
 
@@ -101,7 +104,8 @@ func (d *keptDump) download(ctx context.Context) (err error) {
 		if err := writeNew(name, func(to io.Writer) error { return d.read(ctx, file, to) }); err != nil {
 			return err
 		}
-		if len(d.item.files) == 1 { // discarded.aof has no note
+		// A lone file, discarded.aof, lacks the note that describes an item's folder, so pass the file itself.
+		if len(d.item.files) == 1 {
 			d.sources = []string{name}
 		}
 	}
@@ -137,7 +141,7 @@ func (d *keptDump) fetchPresent(ctx context.Context) error {
 	if err := writeNew(name, func(to io.Writer) error { return d.fetch(ctx, d.item.primary, to) }); err != nil {
 		return err
 	}
-	_, err := d.verifyFile(ctx, name) // The salvager would take a part of it for the whole.
+	_, err := d.verifyFile(ctx, name) // The salvager would silently accept a truncated dump.
 	return err
 }
 

@@ -13,20 +13,26 @@ import (
 	"unicode"
 )
 
-// meetEvery gives a handshake time before it is asked for again.
+// meetEvery is the interval between repetitions of CLUSTER MEET, which gives the handshake time to finish.
 const meetEvery = time.Second
 
 // addition is the state of shard add.
 type addition struct {
 	*runner
-	name    string
-	listed  []*node // These are the servers of the command line.
-	primary *node   // It is one of them.
+	name string
+	// listed holds the servers named on the command line.
+	listed []*node
+	// primary is the listed server that is, or is to be, the shard's primary.
+	primary *node
 
-	cluster *strictCluster // It is nil if the shard begins a cluster.
-	model   *strictShard   // The shard gets its settings from this other one, unless that is nil.
-	watched *fleet         // It is nil unless a sentinel watches the name already.
-	metAt   time.Time      // CLUSTER MEET was last sent at this time.
+	// cluster is the cluster to join, or nil if the shard starts a new one.
+	cluster *strictCluster
+	// model is an existing shard whose settings the new one copies, or nil.
+	model *strictShard
+	// watched is the fleet that the sentinels already watch under name, or nil.
+	watched *fleet
+	// metAt is when CLUSTER MEET was last sent.
+	metAt time.Time
 }
 
 func (r *runner) planShardAdd(ctx context.Context, args []string) (*plan, error) {
@@ -44,7 +50,7 @@ func (r *runner) planShardAdd(ctx context.Context, args []string) (*plan, error)
 	}
 	p := &plan{
 		title:   fmt.Sprintf("Add the shard %s on %s", t.name, addresses(t.listed)),
-		healthy: func() error { return nil }, // The steps wait for what they need.
+		healthy: func() error { return nil }, // Each step waits for its own preconditions.
 		abort:   func() string { return "No other shard has changed: run the task again to finish" },
 	}
 	if err := t.findCluster(ctx, p); err != nil {
@@ -119,7 +125,7 @@ func (t *addition) findCluster(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// choose returns nil if there is no cluster.
+// choose returns the cluster that the shard is to join, or nil if there is none yet.
 func (t *addition) choose(clusters []*strictCluster) (*strictCluster, error) {
 	for _, name := range []string{t.name, t.Group.Name()} {
 		if i := slices.IndexFunc(clusters, func(c *strictCluster) bool { return c.named(name) != nil }); i >= 0 {
@@ -137,7 +143,8 @@ func (t *addition) choose(clusters []*strictCluster) (*strictCluster, error) {
 	return nil, nil
 }
 
-// checkFirst makes sure that the operator means a new cluster.
+// checkFirst asks for confirmation before starting a new cluster, if the sentinels watch other primaries or some could
+// not be read.
 func (t *addition) checkFirst(p *plan, unread []error) error {
 	for _, err := range unread {
 		p.doubt("this begins a new cluster, although a primary does not tell whether it is a shard: %v", err)
@@ -150,7 +157,8 @@ func (t *addition) checkFirst(p *plan, unread []error) error {
 	return err
 }
 
-// link has the replicas follow before the sentinels look, so that these find them at once.
+// link makes the other listed servers replicas of t.primary. It runs before the sentinels watch the shard, so that they
+// discover the replicas at once.
 func (t *addition) link(ctx context.Context) error {
 	primary := t.primary.target
 	for _, n := range t.strays() {
@@ -178,8 +186,9 @@ func (t *addition) link(ctx context.Context) error {
 	})
 }
 
-// beginCluster takes all slots in the first record, so that no interruption leaves a cluster without them. The claim
-// then ends the state adopted, which is for a fleet's former clients.
+// beginCluster makes the shard the first of a new cluster. SLOTMAP ADOPT takes all slots in a single record, so that no
+// interruption leaves a cluster without them. The claim then ends the state "adopted", which exists only for a fleet's
+// former clients.
 func (t *addition) beginCluster(ctx context.Context) error {
 	if err := t.found(ctx, t.name, "ADOPT"); err != nil {
 		return err
@@ -217,8 +226,8 @@ func (t *addition) finish(ctx context.Context) error {
 	})
 }
 
-// checkMet says which servers of this shard and of another do not know each other. With introduce, it has them meet,
-// which is faster than gossip.
+// checkMet fails if a server of this shard and a server of another shard do not know each other. If introduce is set,
+// it also sends them CLUSTER MEET, which is faster than gossip.
 func (t *addition) checkMet(introduce bool) error {
 	isOwn := func(s *strictShard) bool { return s.name == t.name }
 	others := t.answering(slices.DeleteFunc(slices.Clone(t.cluster.shards), isOwn))
@@ -260,7 +269,8 @@ func (t *addition) checkMet(introduce bool) error {
 	})
 }
 
-// meet introduces another server. The bus takes no host names, so it gets the address at which the task reaches that.
+// meet sends n a CLUSTER MEET for other. The cluster bus takes no host names, so it uses the IP address at which the
+// task reaches other.
 func (n *node) meet(other *node) error {
 	if err := other.refresh(); err != nil {
 		return err

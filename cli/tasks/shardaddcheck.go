@@ -9,7 +9,8 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// checkServers refuses servers that have data or another use. It accepts all that an interrupted run leaves behind.
+// checkServers refuses listed servers that have data or are otherwise in use. It accepts any state that an interrupted
+// run leaves behind.
 func (t *addition) checkServers(p *plan) error {
 	for i, n := range t.listed {
 		if err := n.refresh(); err != nil {
@@ -49,7 +50,8 @@ func (t *addition) checkServers(p *plan) error {
 	return nil
 }
 
-// checkUnwatched refuses servers that the sentinels know under another name, and finds those under this one.
+// checkUnwatched refuses servers that the sentinels know under another primary's name. If they already watch t.name, it
+// sets t.watched.
 func (t *addition) checkUnwatched() error {
 	names, err := t.watchedIfAny()
 	if err != nil {
@@ -74,7 +76,8 @@ func (t *addition) checkUnwatched() error {
 	return nil
 }
 
-// leaveOutReplaced lets a repeated run go on without the shard's former servers, which the sentinels may still list.
+// leaveOutReplaced lets a repeated run proceed without the shard's dead former servers, which the sentinels may still
+// list.
 func (t *addition) leaveOutReplaced() {
 	for _, n := range t.watched.replicas {
 		if !slices.Contains(t.listed, n) && n.isSilent() {
@@ -93,7 +96,8 @@ func (t *addition) listedAs(row sentinels.Row) *node {
 	return nil
 }
 
-// choosePrimary takes the first server, unless the sentinels or the servers have another one already.
+// choosePrimary sets t.primary to the first listed server, unless the sentinels or the existing replication links
+// already show another primary.
 func (t *addition) choosePrimary() error {
 	if t.watched != nil {
 		if t.primary = t.listedAs(t.watched.record); t.primary == nil {
@@ -111,7 +115,8 @@ func (t *addition) choosePrimary() error {
 	return nil
 }
 
-// follows allows for another spelling of the primary's host.
+// follows reports whether n is a replica of primary. It also matches by replication id, since n may spell the primary's
+// host differently.
 func (n *node) follows(primary *node) bool {
 	atAddress := n.info["master_host"] == primary.target.Host && n.info["master_port"] == strconv.Itoa(primary.target.Port)
 	return n.info["role"] == "slave" && (atAddress || n.info["master_replid"] == primary.info["master_replid"])
@@ -121,7 +126,7 @@ func (t *addition) replicas() []*node {
 	return slices.DeleteFunc(slices.Clone(t.listed), func(n *node) bool { return n == t.primary })
 }
 
-// strays are the replicas that do not follow the primary yet.
+// strays returns the listed servers that do not replicate t.primary yet.
 func (t *addition) strays() []*node {
 	return slices.DeleteFunc(t.replicas(), func(n *node) bool { return n.follows(t.primary) })
 }
@@ -158,7 +163,8 @@ func (t *addition) checkUnused(n *node) error {
 	return err
 }
 
-// checkCanLogIn refuses a server that wants a password, and has none to give to its primary or to another shard.
+// checkCanLogIn refuses a server that requires a password but has no primaryauth, and so could not log in to its
+// primary or to another shard.
 func (n *node) checkCanLogIn() error {
 	password, known, _ := n.directive("primaryauth") // CONFIG may be switched off.
 	if n.loggedIn && n.target.User == "" && known && password == "" {

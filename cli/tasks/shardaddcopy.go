@@ -10,14 +10,14 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// sharedDirectives are those whose difference between shards breaks a move, or changes what clients can rely on.
+// sharedDirectives should be equal on all shards: a difference breaks slot moves, or changes what clients can rely on.
 var sharedDirectives = []string{
 	"databases", "cluster-databases", "primaryuser", "primaryauth", "tls-cluster", "tls-replication", "min-sync-replicas",
 	"appendfsync", "maxmemory-policy", "notify-keyspace-events",
 }
 
-// compareWithModel covers what does not move with the slots. Users that the new servers lack are copied. Any other
-// difference is for the operator to judge.
+// compareWithModel compares the listed servers with the model shard in what does not move with slots: settings, modules
+// and users. It plans to copy missing users, and asks the operator about any other difference.
 func (t *addition) compareWithModel(p *plan) error {
 	model := t.model.speaker
 	wanted, err := traitsOf(model)
@@ -57,7 +57,7 @@ func (t *addition) compareWithModel(p *plan) error {
 	return nil
 }
 
-// traits are what a server has beside its data. A login that may not see some of them leaves those out.
+// traits are a server's settings, modules and users. Whatever the task's login may not read is left out.
 type traits struct {
 	settings sentinels.Row
 	users    []aclEntry
@@ -83,12 +83,13 @@ func traitsOf(n *node) (traits, error) {
 // aclEntry is a line of ACL LIST, for a user or a role.
 type aclEntry struct{ line string }
 
-// name is the keyword and the name, such as "user default".
+// name returns the entry's keyword and name, such as "user default".
 func (e aclEntry) name() string { return strings.Join(strings.Fields(e.line)[:2], " ") }
 
 func (e aclEntry) hasName(other aclEntry) bool { return e.name() == other.name() }
 
-// rules leaves out sanitize-payload, which depends on the way in which a user was made.
+// rules returns the entry's words in sorted order, for comparison. It omits sanitize-payload, which depends on how the
+// user was created.
 func (e aclEntry) rules() string {
 	rules := slices.DeleteFunc(strings.Fields(e.line), func(rule string) bool {
 		return strings.HasSuffix(rule, "sanitize-payload")
@@ -97,8 +98,8 @@ func (e aclEntry) rules() string {
 	return strings.Join(rules, " ")
 }
 
-// copyUsers sends lines of ACL LIST, roles before the users that have them. A replica with replicate-acl refuses them,
-// and gets them from its primary.
+// copyUsers creates the missing users and roles from their lines of ACL LIST, roles first. A replica with replicate-acl
+// refuses them, and gets them from its primary instead.
 func (t *addition) copyUsers(missing map[*node][]string) error {
 	return each(t.listed, func(n *node) error {
 		for _, line := range slices.Sorted(slices.Values(missing[n])) {

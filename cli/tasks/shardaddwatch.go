@@ -12,17 +12,22 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// copiedOptions have the same name in a primary's record and in SENTINEL SET.
+// copiedOptions are the sentinel options that a new shard copies from the model shard. Each has the same name in a
+// primary's record and in SENTINEL SET.
 var copiedOptions = []string{
 	"quorum", "down-after-milliseconds", "failover-timeout", "parallel-syncs", "max-lag-bytes", "crash-after-milliseconds",
 }
 
-// watch has the sentinels monitor a new shard.
+// watch is the part of shard add that makes the sentinels monitor the new shard.
 type watch struct {
 	*addition
-	missing  []*node  // These sentinels do not watch the shard yet.
-	outsider []*node  // These have never got an answer from it, and so may lack the login. It includes the missing.
-	login    []string // These are the options auth-user and auth-pass, as far as they are needed.
+	// missing lists the sentinels that do not watch the shard yet.
+	missing []*node
+	// outsider lists the sentinels that have never had a reply from the shard, and so may lack its login. It includes
+	// missing.
+	outsider []*node
+	// login holds the SENTINEL SET arguments for auth-user and auth-pass, where needed.
+	login []string
 }
 
 func (t *addition) newWatch(p *plan) (*watch, error) {
@@ -73,8 +78,9 @@ func (w *watch) checkHost(s *node) error {
 	return err
 }
 
-// findLogin decides how the sentinels log in to the shard. No sentinel shows its auth-pass, so they get the task's
-// login, but never in place of another user that they have for the other shards.
+// findLogin decides how the sentinels log in to the shard. Sentinels do not reveal their auth-pass, so by default they
+// get the task's own login. If they use a different user for the other shards, they get that user, and its password
+// must be supplied.
 func (w *watch) findLogin() error {
 	password, err := readPassword(w.authPassFile, "VALKEYCLI_AUTH_PASS")
 	if err != nil {
@@ -95,7 +101,8 @@ func (w *watch) findLogin() error {
 	return each(w.listed, func(n *node) error { return tryLogin(n, user, password) })
 }
 
-// tryLogin wants the user to exist already. With replicate-acl, a new one is a write, which waits for the sentinels.
+// tryLogin checks that user can log in to n with password. The user must exist already: with replicate-acl, creating
+// one is a write, which cannot succeed until the sentinels watch the shard.
 func tryLogin(n *node, user, password string) error {
 	trial := n.another()
 	defer trial.close()
@@ -112,12 +119,12 @@ func tryLogin(n *node, user, password string) error {
 	return err
 }
 
-// userAtModel is the user as which sentinels are connected to another shard, or "".
+// userAtModel returns the user as which the sentinels log in to the model shard, or "".
 func (w *watch) userAtModel() string {
 	if w.model == nil {
 		return ""
 	}
-	clients, _ := w.model.speaker.otherClients() // The login is tried in any case.
+	clients, _ := w.model.speaker.otherClients() // The resulting login is tested anyway.
 	for _, c := range clients {
 		if strings.HasPrefix(c["name"], "sentinel-") {
 			return c["user"]
@@ -142,7 +149,8 @@ func (w *watch) begin(ctx context.Context) error {
 	})
 }
 
-// monitor leaves a sentinel alone that has watched the finished shard before.
+// monitor makes sentinel s watch the shard, and sets its options. If the shard is already complete and s has reached it
+// before, s keeps its settings.
 func (w *watch) monitor(s *node) error {
 	options := w.optionsFor(s)
 	if _, err := local(s, "MASTER", w.name); notWatched(err) {
@@ -165,7 +173,8 @@ func (w *watch) monitor(s *node) error {
 	return s.order(append([]string{"SENTINEL", "SET", w.name}, options...)...)
 }
 
-// optionsFor returns a sentinel's own settings for the model, as each sentinel has its own.
+// optionsFor returns the SENTINEL SET arguments that copy the settings of s for the model shard. Those can differ
+// between sentinels.
 func (w *watch) optionsFor(s *node) (options []string) {
 	if w.model == nil {
 		return nil

@@ -19,7 +19,7 @@ func (r *runner) planShardAdopt(ctx context.Context, args []string) (*plan, erro
 	}
 	p := &plan{
 		title:   fmt.Sprintf("Make %s the only shard of a strict cluster, with its keys", name),
-		healthy: func() error { return nil }, // The steps wait for what they need.
+		healthy: func() error { return nil }, // Each step waits for its own preconditions.
 		abort:   func() string { return "No key is lost: run the task again to finish" },
 		result: func() string {
 			return name + " is a strict cluster of one shard. Cluster clients work now, and all others until slots move."
@@ -42,7 +42,8 @@ func (r *runner) planShardAdopt(ctx context.Context, args []string) (*plan, erro
 	return p, nil
 }
 
-// checkAdoption says what would break even if the fleet is not ready, so that a dry run helps before any restart.
+// checkAdoption checks that the fleet name can become a shard, and notes what would break for its clients. It prints
+// those notes even if the fleet is not ready yet, so that a dry run is useful before any restart.
 func (r *runner) checkAdoption(ctx context.Context, p *plan, name string) error {
 	f, err := r.settled(ctx, name)
 	if err != nil {
@@ -69,7 +70,7 @@ func (r *runner) checkAdoption(ctx context.Context, p *plan, name string) error 
 	return err
 }
 
-// found gives a fleet its first slot map, unless it has one. The words follow SLOTMAP.
+// found creates the first slot map of the fleet name, unless it has one. words are the arguments of SLOTMAP.
 func (r *runner) found(ctx context.Context, name string, words ...string) error {
 	return r.settle(ctx, func() error {
 		f, err := r.locate(name)
@@ -87,7 +88,7 @@ func (r *runner) found(ctx context.Context, name string, words ...string) error 
 	})
 }
 
-// checkFounded says why a new shard's map may not survive a failover, or why its servers do not all know each other.
+// checkFounded fails until a new shard's slot map would survive a failover, and its servers all know each other.
 func (r *runner) checkFounded(name string) error {
 	s, err := r.servingShard(name)
 	if err != nil {
@@ -110,7 +111,7 @@ func (r *runner) checkFounded(name string) error {
 	})
 }
 
-// busIDs returns the names that servers have on the cluster bus.
+// busIDs returns the cluster node id of each server.
 func busIDs(servers []*node) (map[*node]string, error) {
 	ids := map[*node]string{}
 	return ids, each(servers, func(n *node) error {
@@ -120,7 +121,7 @@ func busIDs(servers []*node) (map[*node]string, error) {
 	})
 }
 
-// strangersTo returns those of some servers that a server has not met.
+// strangersTo returns those of servers that are missing from n's CLUSTER NODES.
 func strangersTo(n *node, servers []*node, ids map[*node]string) ([]*node, error) {
 	members, err := membersOf(n)
 	if err != nil {

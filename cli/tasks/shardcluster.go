@@ -42,7 +42,7 @@ func (r *runner) clusterByID(id string) (*strictCluster, error) {
 	return nil, final("the sentinels no longer watch the cluster %s", id)
 }
 
-// servingShard reads a shard from its primary, or says why that does not serve.
+// servingShard reads the shard name, and fails unless its primary is serving.
 func (r *runner) servingShard(name string) (*strictShard, error) {
 	s, err := r.readShard(name)
 	switch {
@@ -54,7 +54,8 @@ func (r *runner) servingShard(name string) (*strictShard, error) {
 	return s, s.checkServes()
 }
 
-// checkServes says why a shard's map may be out of date. Only the holder of the lease has the latest one.
+// checkServes fails unless the shard's map was read from a primary that holds the lease of strict mode. Only such a
+// primary is sure to have the latest map.
 func (s *strictShard) checkServes() error {
 	switch p := s.primary; {
 	case s.speaker != p:
@@ -67,7 +68,8 @@ func (s *strictShard) checkServes() error {
 	return nil
 }
 
-// checkAtRest says why a shard's map may still change without a task.
+// checkAtRest fails if the shard's slot map may still change by itself: a move is under way or undecided, or the map is
+// not on every member's disk yet.
 func (s *strictShard) checkAtRest() error {
 	switch info := s.speaker.info; {
 	case info.Int("shard_exporting_slots")+info.Int("shard_importing_slots") > 0:
@@ -81,7 +83,8 @@ func (s *strictShard) checkAtRest() error {
 	return nil
 }
 
-// failoverPatience is how long a task waits for a shard that does not serve. It outlasts the detection of a failure.
+// failoverPatience returns how long a task waits for a shard that is not serving. It includes down-after-milliseconds,
+// to leave time for a failover.
 func (c *strictCluster) failoverPatience() time.Duration {
 	var longestMs int64
 	for _, s := range c.shards {
@@ -90,11 +93,11 @@ func (c *strictCluster) failoverPatience() time.Duration {
 	return settleMax + time.Duration(longestMs)*time.Millisecond
 }
 
-// noticePatience covers a few of a sentinel's readings of a shard's primary.
+// noticePatience is the timeout of awaitNoticed, long enough for a sentinel to poll a shard's primary a few times.
 const noticePatience = 3 * time.Second
 
-// awaitNoticed gives the sentinels time to read the shards' slots, so that a status right after the task shows its
-// result. The work is done by then, so a sentinel that lags fails no task.
+// awaitNoticed waits briefly until the sentinels have seen the shards' current slots, so that a status right after the
+// task shows its result. The work is done by then, so a timeout is not an error.
 func (r *runner) awaitNoticed(ctx context.Context, shards ...*strictShard) {
 	_ = r.awaitWithin(ctx, noticePatience, func() error {
 		return each(r.presentSentinels(), func(sentinel *node) error {
@@ -113,7 +116,7 @@ func (r *runner) awaitNoticed(ctx context.Context, shards ...*strictShard) {
 	})
 }
 
-// ownedSlots are those that any shard owns.
+// ownedSlots returns the slots that any shard owns.
 func (c *strictCluster) ownedSlots() *slot.Set {
 	owned := new(slot.Set)
 	for _, s := range c.shards {
@@ -122,7 +125,7 @@ func (c *strictCluster) ownedSlots() *slot.Set {
 	return owned
 }
 
-// answering returns the servers of some shards that answer now. The others stay out until the task ends.
+// answering returns the servers of shards that answer now. It leaves the others out for the rest of the task.
 func (r *runner) answering(shards []*strictShard) (servers []*node) {
 	for _, s := range shards {
 		for _, n := range s.servers() {
@@ -138,8 +141,9 @@ func (r *runner) answering(shards []*strictShard) (servers []*node) {
 	return servers
 }
 
-// leaveOutSilentSentinels lets a task that visits every sentinel go on with a majority. The note has the remedy for
-// those that it misses. like is a fleet that all sentinels watch, or nil.
+// leaveOutSilentSentinels lets a task that must update every sentinel proceed with a majority. It adds a note with
+// remedy for each one that does not answer. like, if not nil, is a fleet that all sentinels watch, and serves to detect
+// sentinels missing from --sentinel.
 func (r *runner) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) error {
 	r.majoritySuffices = true
 	for _, s := range r.sentinels {
@@ -165,7 +169,8 @@ func (r *runner) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) er
 	return nil
 }
 
-// doubtAdopted has the operator agree to the end of an adopted shard, which still serves every kind of client.
+// doubtAdopted asks for confirmation if s is still in the state "adopted", in which it also serves non-cluster clients.
+// The argument when says in words at what point that ends, such as "From the first move on".
 func (r *runner) doubtAdopted(p *plan, s *strictShard, when string) {
 	if s.speaker.info["shard_state"] != stateAdopted {
 		return
@@ -178,8 +183,8 @@ func (r *runner) doubtAdopted(p *plan, s *strictShard, when string) {
 	p.question = "Do all applications use cluster clients?"
 }
 
-// sentinelClients names the machines and libraries of the sentinels' clients, without other sentinels and this task.
-// A client that asks for the primary and hangs up is not seen.
+// sentinelClients lists the hosts, names and libraries of the clients connected to the sentinels, except other
+// sentinels and this task. It misses a client that asks for the primary and then disconnects.
 func (r *runner) sentinelClients() string {
 	const clientsShown = 10
 	var found []string
@@ -206,7 +211,7 @@ func (r *runner) sentinelClients() string {
 	return strings.Join(found, ", ")
 }
 
-// unchangedPlan is that of a task which finds its work done.
+// unchangedPlan returns the plan for a task that has nothing to do. It only prints p's notes and why.
 func (r *runner) unchangedPlan(p *plan, why string) *plan {
 	return &plan{direct: func(context.Context) error {
 		for _, note := range p.notes {

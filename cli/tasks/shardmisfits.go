@@ -10,7 +10,7 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// misfitTexts explain the kinds of SLOTMAP MISFITS.
+// misfitTexts explains each kind in SLOTMAP MISFITS, which counts the commands that would not work in a cluster.
 var misfitTexts = map[string]string{
 	"cross-slot":   "these commands had keys in several slots, and will be refused; give such keys one {hash tag}",
 	"script-slots": "scripts ran these commands on a second slot; give a script's keys one {hash tag}",
@@ -31,9 +31,10 @@ func noteOtherDatabases(p *plan, primary *node) {
 	}
 }
 
-// noteMisfits sums what the servers have counted, as replicas have readers and any server may have been the primary.
+// noteMisfits adds the commands that a cluster would refuse to the plan. It sums SLOTMAP MISFITS over all servers, as
+// replicas serve reads and any server may have been the primary.
 func (r *runner) noteMisfits(p *plan, f *fleet) error {
-	const kind, subject, count = 0, 1, 2 // These are the columns.
+	const kind, subject, count = 0, 1, 2 // column indexes
 	sums := map[string]map[string]int64{}
 	for _, n := range f.servers() {
 		v, err := n.repeatable("SLOTMAP", "MISFITS")
@@ -79,7 +80,8 @@ func listCounts(counts map[string]int64) string {
 	return strings.Join(parts, ", ")
 }
 
-// noteMultiKeyCommands is the best guess for a fleet whose servers do not count misfits yet.
+// noteMultiKeyCommands approximates noteMisfits from the command statistics, for a fleet whose servers do not count
+// misfits yet.
 func noteMultiKeyCommands(p *plan, f *fleet) {
 	calls := map[string]int64{}
 	for _, n := range f.servers() {
@@ -97,9 +99,10 @@ func noteMultiKeyCommands(p *plan, f *fleet) {
 	p.note("%s. With cluster-enabled yes, the servers count exactly the calls that would fail", describeCounting(f))
 }
 
-// addMultiKeyCalls reads a server's statistics. A replica's include its primary's writes, so only its reads count.
+// addMultiKeyCalls adds to calls how often n has run each command that can take several keys or another database.
+// Unless withWrites is set, only reads count, since a replica's statistics include its primary's writes.
 func addMultiKeyCalls(calls map[string]int64, n *node, withWrites bool) error {
-	const flags, firstKey, lastKey = 2, 3, 4 // These are columns of COMMAND INFO.
+	const flags, firstKey, lastKey = 2, 3, 4 // indexes in an entry of COMMAND INFO
 	stats, err := n.repeatable("INFO", "commandstats")
 	if err != nil {
 		return err

@@ -13,7 +13,8 @@ import (
 // removal is the state of shard remove.
 type removal struct {
 	*reshaping
-	nodeIDs []string // The shard's servers have these names on the bus.
+	// nodeIDs holds the cluster node ids of the shard's servers.
+	nodeIDs []string
 }
 
 func (r *runner) planShardRemove(ctx context.Context, args []string) (*plan, error) {
@@ -58,7 +59,8 @@ func (t *removal) checkRemovable() error {
 	switch unowned := slotsWithout(allSlots(), c.ownedSlots()); {
 	case c.named(t.leaving) == nil:
 		return fmt.Errorf("%s is no longer among the shards that answer", t.leaving)
-	case len(c.unread) > 0 && c.checkKnownTo(c.named(t.leaving)) != nil: // The missing one may have prepared slots.
+	case len(c.unread) > 0 && c.checkKnownTo(c.named(t.leaving)) != nil:
+		// The unreadable shard may be waiting to learn from this one how a move has ended.
 		return c.checkKnownTo(c.named(t.leaving))
 	case len(c.shards) == 1:
 		return fmt.Errorf("%s is the last shard of its cluster, so its keys have nowhere to go", t.leaving)
@@ -68,7 +70,8 @@ func (t *removal) checkRemovable() error {
 	return nil
 }
 
-// nodeIDs lists a shard's nodes as its speaker knows them, also those that are down. The primary is the last.
+// nodeIDs returns the cluster node ids of the shard's servers, including any that are down, as s.speaker knows them.
+// The primary's comes last.
 func (s *strictShard) nodeIDs() (ids []string, err error) {
 	own, err := s.speaker.repeatable("CLUSTER", "MYID")
 	if err != nil {
@@ -89,7 +92,7 @@ func (s *strictShard) nodeIDs() (ids []string, err error) {
 	return append(ids, head), err
 }
 
-// awaitEmptied waits until the other shards own all slots for good. Until then, one of them may have to ask this shard
+// awaitEmptied waits until the other shards durably own all slots. Until then, one of them may have to ask this shard
 // how a move has ended.
 func (t *removal) awaitEmptied(ctx context.Context) error {
 	if err := t.awaitRest(ctx); err != nil {
@@ -105,8 +108,8 @@ func (t *removal) awaitEmptied(ctx context.Context) error {
 	return nil
 }
 
-// forget first waits until every node has heard where the slots went. One that had not would be left without an owner
-// for them, and the order to forget spreads over the bus.
+// forget sends CLUSTER FORGET for the leaving shard to all other nodes. It first waits until every node knows where the
+// slots went: FORGET spreads over the bus, and would leave an uninformed node with no owner for them.
 func (t *removal) forget(ctx context.Context) error {
 	for _, visit := range []func(*node) error{t.checkInformed, t.forgetAt} {
 		if err := t.settle(ctx, func() error { return each(t.answering(t.staying()), visit) }); err != nil {
@@ -116,7 +119,7 @@ func (t *removal) forget(ctx context.Context) error {
 	return nil
 }
 
-// leaversAt returns the shard's nodes as another node knows them.
+// leaversAt returns the leaving shard's entries in n's CLUSTER NODES.
 func (t *removal) leaversAt(n *node) ([]member, error) {
 	members, err := membersOf(n)
 	return slices.DeleteFunc(members, func(m member) bool {

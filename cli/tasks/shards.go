@@ -12,13 +12,15 @@ import (
 	"valkey/internal/slot"
 )
 
-// These are the values of shard_state in INFO.
+// The values of shard_state in INFO that tasks act on. A fleet has no slot map yet. An adopted shard has all slots, and
+// still serves non-cluster clients.
 const (
 	stateFleet   = "fleet"
 	stateAdopted = "adopted"
 )
 
-// These are the states in a shard's map that tasks tell apart.
+// The states of a slot range in a shard's map that tasks distinguish. A prepared range has arrived but is not confirmed
+// by its source yet, a given one has moved away, and a superseded one has a newer owner, so its keys are hidden.
 const (
 	slotOwned      = "owned"
 	slotPrepared   = "prepared"
@@ -31,14 +33,15 @@ type slotRun struct {
 	slot.Range
 	state   string
 	version int64
-	peer    string // This is the ID of the other shard of a move.
+	// peer is the id of the shard at the other end of a move.
+	peer string
 }
 
-// slotMap is what a shard says of the slots that it has or has had.
+// slotMap is a shard's record of the slots that it owns or has owned.
 type slotMap []slotRun
 
 func parseSlotMap(v resp.Value) (m slotMap, err error) {
-	const first, last, state, version, peer = 0, 1, 2, 3, 4 // These are the columns.
+	const first, last, state, version, peer = 0, 1, 2, 3, 4 // column indexes
 	for _, row := range v.Elems {
 		f := row.Elems
 		if len(f) <= peer || f[first].Int < 0 || f[first].Int > f[last].Int || f[last].Int >= slot.Count {
@@ -50,7 +53,7 @@ func parseSlotMap(v resp.Value) (m slotMap, err error) {
 	return m, nil
 }
 
-// slots returns those that are in a state.
+// slots returns the slots that are in the given state.
 func (m slotMap) slots(state string) *slot.Set {
 	var ranges []slot.Range
 	for _, run := range m {
@@ -64,7 +67,8 @@ func (m slotMap) slots(state string) *slot.Set {
 // strictShard is a fleet that is a shard of a strict cluster, at one moment.
 type strictShard struct {
 	*fleet
-	// speaker has given the map, and its info is as recent. It is the primary unless that does not answer.
+	// speaker is the server from which slotMap was read, and its info dates from the same time. It is the primary, unless
+	// the primary does not answer.
 	speaker     *node
 	id, cluster string
 	slotMap     slotMap
@@ -74,9 +78,12 @@ func (s *strictShard) owned() *slot.Set { return s.slotMap.slots(slotOwned) }
 
 // strictCluster is the shards of one cluster that the sentinels watch.
 type strictCluster struct {
-	id     string
-	shards []*strictShard // They are sorted by name.
-	unread []error        // Each is about a primary that may be a shard of this cluster, as none of its servers tells.
+	id string
+	// shards is sorted by name.
+	shards []*strictShard
+	// unread has an error for each primary none of whose servers could be read. Any of those may be a shard of this
+	// cluster.
+	unread []error
 }
 
 func (c *strictCluster) names() []string {
@@ -87,7 +94,7 @@ func (c *strictCluster) names() []string {
 	return names
 }
 
-// named returns nil if no shard has the name.
+// named returns the shard with the given name, or nil.
 func (c *strictCluster) named(name string) *strictShard {
 	if i := slices.Index(c.names(), name); i >= 0 {
 		return c.shards[i]
@@ -95,7 +102,8 @@ func (c *strictCluster) named(name string) *strictShard {
 	return nil
 }
 
-// checkWhole says why a task cannot be sure that it has found every shard with slots.
+// checkWhole fails if a shard with slots may be missing from c: some slots have no owner, and a shard knows of more
+// shards than c has.
 func (c *strictCluster) checkWhole() error {
 	if c.ownedSlots().Len() == slot.Count {
 		return nil
@@ -108,7 +116,7 @@ func (c *strictCluster) checkWhole() error {
 	return nil
 }
 
-// checkKnownTo says that a shard has heard of more shards on the bus than the task has found.
+// checkKnownTo fails if s knows of more shards on the cluster bus than the task has found.
 func (c *strictCluster) checkKnownTo(s *strictShard) error {
 	known := int(s.speaker.info.Int("shard_known_shards"))
 	if known <= len(c.shards) {
@@ -123,7 +131,8 @@ func (c *strictCluster) checkKnownTo(s *strictShard) error {
 		"each of its nodes on every remaining server", err)
 }
 
-// readShard returns nil and no error for a fleet that has no slot map.
+// readShard reads the shard name from the first of its servers that answers. It returns nil and no error for a fleet
+// without a slot map.
 func (r *runner) readShard(name string) (*strictShard, error) {
 	f, err := r.locate(name)
 	if err != nil {
@@ -158,8 +167,8 @@ func (f *fleet) shardAt(n *node) (*strictShard, error) {
 	return s, err
 }
 
-// watchedIfAny is watched for a task that also works with sentinels that watch nothing yet. It asks all of them, as
-// MONITOR and REMOVE reach one at a time.
+// watchedIfAny is like watched, but accepts sentinels that watch nothing yet. It merges the lists of all sentinels,
+// since SENTINEL MONITOR and REMOVE affect only one at a time.
 func (r *runner) watchedIfAny() (names []string, err error) {
 	answered := false
 	for _, s := range r.presentSentinels() {
@@ -207,8 +216,9 @@ func (r *runner) strictClusters() (clusters []*strictCluster, unread []error, er
 	return clusters, unread, nil
 }
 
-// findStrictCluster returns the cluster of the shard with a name, or for "" the only cluster. It returns nil and no
-// error if that primary is no shard, or if none is. A primary that cannot be read is then an error, as it may be one.
+// findStrictCluster returns the cluster of the shard name, or the only cluster if name is "". It returns nil and no
+// error if that primary is not a shard, or if none is. If it finds no cluster and a primary cannot be read, it fails,
+// as that primary may be a shard.
 func (r *runner) findStrictCluster(name string) (*strictCluster, error) {
 	if name != "" {
 		if s, err := r.readShard(name); s == nil {

@@ -11,17 +11,18 @@ import (
 
 // requirement is something that every server of a shard needs.
 type requirement struct {
-	lack   string
-	remedy string // It is for a running fleet.
+	lack string
+	// remedy says how to meet the requirement in a running fleet.
+	remedy string
 	isMet  func(*node) bool
 }
 
-// requirements are in the order in which a running fleet has to meet them: a replica with cluster-enabled does not
-// start without min-sync-replicas.
+// requirements is in the order in which a running fleet has to meet them, because a replica with cluster-enabled does
+// not start without min-sync-replicas.
 var requirements = []requirement{
 	{"a release that has strict clusters", "upgrade with rolling", func(n *node) bool {
 		knows, err := n.knows("slotmap")
-		return knows || err != nil // A login that may not ask meets the other checks.
+		return knows || err != nil // If the login may not ask, rely on the other checks.
 	}},
 	{"appendonly yes", "run configure appendonly yes", func(n *node) bool { return n.info["aof_enabled"] == "1" }},
 	{"min-sync-replicas 1", "run configure min-sync-replicas 1", func(n *node) bool {
@@ -38,7 +39,7 @@ func (q requirement) lacking(servers []*node) []*node {
 	return slices.DeleteFunc(slices.Clone(servers), q.isMet)
 }
 
-// checkConvertible lists all that a running fleet lacks for a shard.
+// checkConvertible fails with a list of all requirements for a shard that the running fleet f does not meet.
 func checkConvertible(f *fleet) error {
 	var lines strings.Builder
 	for _, q := range requirements {
@@ -52,7 +53,7 @@ func checkConvertible(f *fleet) error {
 	return nil
 }
 
-// checkStartedAsShard lists all that new servers lack for a shard.
+// checkStartedAsShard fails with a list of all requirements for a shard that the new servers do not meet.
 func checkStartedAsShard(servers []*node) error {
 	var lines strings.Builder
 	for _, q := range requirements {
@@ -71,7 +72,8 @@ func checkStartedAsShard(servers []*node) error {
 	})
 }
 
-// checkBusPorts only raises a doubt, as a firewall may open those ports to the servers alone.
+// checkBusPorts tries to connect to each server's cluster bus port. A failure only makes the plan ask, as a firewall
+// may open those ports to the servers alone.
 func (r *runner) checkBusPorts(p *plan, servers []*node) {
 	var closed []string
 	for _, n := range servers {
@@ -103,7 +105,7 @@ func databasesWithKeys(n *node) map[int]int64 {
 	return found
 }
 
-// infoValue reads a number from a value of INFO such as "keys=1,expires=0". A missing one counts as 0.
+// infoValue returns the number called name in an INFO value such as "keys=1,expires=0", or 0 if it is missing.
 func infoValue(list, name string) int64 {
 	for pair := range strings.SplitSeq(list, ",") {
 		if value, found := strings.CutPrefix(pair, name+"="); found {

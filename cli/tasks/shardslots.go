@@ -20,7 +20,7 @@ func slotsWithout(a, b *slot.Set) *slot.Set {
 
 func commonSlots(a, b *slot.Set) *slot.Set { return slotsWithout(a, slotsWithout(a, b)) }
 
-// slotBounds are the first and last slot of each range, as commands take them.
+// slotBounds returns the first and last slot of each range, as command arguments.
 func slotBounds(slots *slot.Set) (words []string) {
 	for _, r := range slots.Ranges() {
 		words = append(words, strconv.Itoa(r.First), strconv.Itoa(r.Last))

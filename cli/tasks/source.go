@@ -14,23 +14,24 @@ import (
 // source is the server that a backup is taken from.
 type source struct {
 	*node
-	// since is the primary's place when the server was chosen, which the dump has to reach. It is zero without a primary.
+	// since is the primary's replication position when the server was chosen, which the dump must reach. It is zero if the
+	// primary was unavailable.
 	since streamPosition
 	// caveat says why the dump may lack acknowledged writes.
 	caveat string
-	// mayBeStale says that a running primary may have those writes, so the dump is not the best that there is.
+	// mayBeStale is set if a running primary may have the missing writes, so that a better dump may exist.
 	mayBeStale bool
 }
 
-// pick is a backup's choice of a server for one primary.
+// pick holds a backup's choice of source server for one primary.
 type pick struct {
 	*backup
 	name   string
 	source source
 }
 
-// chooseSource prefers a replica that is up to date, then the primary, then any replica with data. The task settles
-// for less than the first only after briefTrouble.
+// chooseSource sets p.source. It prefers an up-to-date replica, then the primary, then any replica with data. It falls
+// back from the first choice only after briefTrouble.
 func (p *pick) chooseSource() error {
 	f, err := p.locate(p.name)
 	if err != nil {
@@ -44,7 +45,7 @@ func (p *pick) chooseSource() error {
 	if err != nil {
 		return err
 	}
-	// No other server can have been promoted while all of them follow this primary.
+	// Without a majority, the primary is certain only if every replica follows it, so that none can have been promoted.
 	if !f.confirmed && (next.caveat != "" || each(f.replicas, f.checkReplica) != nil) {
 		next.caveat = noMajority + ", so the dump may lack the writes of a newer one"
 		next.mayBeStale = true
@@ -57,7 +58,9 @@ func (p *pick) chooseSource() error {
 	return nil
 }
 
-// currentSource returns a server with all of the primary's data.
+// currentSource returns a server with all of the primary's data: preferred if it is an up-to-date replica, else another
+// such replica, else the primary. While patient is set, it fails rather than pass over lagging replicas for the
+// primary.
 func (f *fleet) currentSource(preferred *node, patient bool) (source, error) {
 	if err := f.checkPrimary(); err != nil {
 		return source{}, err
@@ -77,13 +80,14 @@ func (f *fleet) currentSource(preferred *node, patient bool) (source, error) {
 	if first != nil && patient {
 		return source{}, fmt.Errorf("no replica is up to date: %w", first)
 	}
-	if strings.Contains(f.record["flags"], "down") { // It may have restarted with less data than a replica.
+	if strings.Contains(f.record["flags"], "down") { // The primary may have restarted with less data than a replica.
 		return source{}, fmt.Errorf("no replica is up to date, and %s sees the primary as %s", f.asked, f.record["flags"])
 	}
 	return source{node: f.primary, since: since}, nil
 }
 
-// survivor returns the replica that has got furthest, or else the primary's trouble. A failover is waited for.
+// survivor returns the replica with the highest offset, for use when the primary has failed with trouble. It returns
+// trouble if no replica has data, or if a failover is in progress, so that the caller waits.
 func (f *fleet) survivor(trouble error) (source, error) {
 	var best *node
 	for _, n := range f.replicas {
@@ -109,14 +113,15 @@ func (s source) String() string {
 	return "the replica " + s.target.Address()
 }
 
-// vouchesFor says why a dump lacks data that the server had when it was chosen.
+// vouchesFor fails if the dump d lacks data that the server had when it was chosen.
 func (s source) vouchesFor(d *dump) error {
 	switch {
 	case s.since == streamPosition{} && d.Keys() == 0:
 		return fmt.Errorf("%s has lost its data meanwhile", s.node)
 	case s.since == streamPosition{}:
 		return nil
-	case s.info["role"] == "master" && s.info["repl_backlog_active"] == "0": // The transfer has begun a history.
+	case s.info["role"] == "master" && s.info["repl_backlog_active"] == "0":
+		// The SYNC itself began a new replication history.
 		return nil
 	}
 	return d.reaches(s.since)

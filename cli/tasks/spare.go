@@ -9,8 +9,8 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// checkSpare says why a healthy fleet could not go on without any one of its servers. The sentinels decide that, and a
-// yes counts only after a new rehearsal.
+// checkSpare fails if a healthy fleet could not keep accepting writes after the loss of any one server. The sentinels
+// judge that, and their approval counts only after a fresh failover rehearsal.
 func (f *fleet) checkSpare() error {
 	if err := cmp.Or(f.checkSetIsWhole(), f.checkShard()); err != nil {
 		return err
@@ -21,10 +21,10 @@ func (f *fleet) checkSpare() error {
 	return f.rehearseLoss()
 }
 
-// rehearseLoss is lossObstacle after a new rehearsal.
+// rehearseLoss makes a sentinel rehearse a failover, and then returns lossObstacle for the updated record.
 func (f *fleet) rehearseLoss() error {
 	if _, err := f.asked.repeatable("SENTINEL", "REHEARSE", f.name); refusal(err) != "" {
-		return nil // Stock and older sentinels have said all that they know.
+		return nil // Valkey's sentinels and our older ones cannot rehearse.
 	} else if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func (f *fleet) rehearseLoss() error {
 	return f.lossObstacle()
 }
 
-// checkMachines is checkSpare for machines that stop unannounced, and take their sentinels with them.
+// checkMachines is like checkSpare, for whole machines that fail without warning and take their sentinels with them.
 func (f *fleet) checkMachines() error {
 	if err := f.checkSpare(); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (f *fleet) checkMachines() error {
 	return nil
 }
 
-// checkSetIsWhole waits for the strict replicas that have yet to join the set.
+// checkSetIsWhole fails while a replica that is eligible for strict mode's in-sync set has not joined it yet.
 func (f *fleet) checkSetIsWhole() error {
 	fit := 0
 	for _, n := range f.replicas {
@@ -62,8 +62,8 @@ func (f *fleet) checkSetIsWhole() error {
 	return nil
 }
 
-// lossObstacle is what the primary's record has against the loss of a server. A planned stop hands the primary
-// over first, so it does not mind which sentinels go with it.
+// lossObstacle fails if the primary's record shows that the fleet could not survive the loss of a server. It ignores
+// the risk of losing sentinels on the same machine, since a planned stop hands the primary over first.
 func (f *fleet) lossObstacle() error {
 	switch why := f.record["loss-obstacle"]; {
 	case sentinels.Obstacle(f.record) != "":

@@ -9,7 +9,8 @@ import (
 	"path/filepath"
 )
 
-// pickShards takes the shards that have slots, once the maps of those that answer have all slots between them.
+// pickShards adds a pick for each shard that has slots. It fails unless the shards that answer own all slots between
+// them.
 func (b *backup) pickShards() error {
 	if err := b.scope.cluster.checkOwners(); err != nil {
 		return err
@@ -25,8 +26,8 @@ func (b *backup) pickShards() error {
 	return nil
 }
 
-// fetchShards writes one dump with the keys of all shards. It begins again if a move has ended between two shards'
-// copies, since those begin within moments of each other and the next try may well fall between two moves.
+// fetchShards writes one dump with the keys of all shards. It retries if a slot move completed between two shards'
+// snapshots. The snapshots begin within moments of each other, so the next try may well fall between two moves.
 func (b *backup) fetchShards(ctx context.Context, to io.Writer) error {
 	const triesMax = 3
 	for try := 1; ; try++ {
@@ -53,7 +54,7 @@ func (b *backup) tryShards(ctx context.Context, to io.Writer) error {
 	}
 	defer func() {
 		for _, part := range parts {
-			_ = part.file.Close() // That frees its disk space.
+			_ = part.file.Close() // Closing frees the unlinked file's disk space.
 		}
 	}()
 	for i, p := range b.picks {
@@ -64,7 +65,8 @@ func (b *backup) tryShards(ctx context.Context, to io.Writer) error {
 	return b.merge(ctx, parts, to)
 }
 
-// complete says why a shard's dump is not good enough. If its server has sent nothing, the others get a turn.
+// complete checks the dump that was fetched for a shard. If the server sent nothing at all, it first retries with
+// fetchFromAny.
 func (p *pick) complete(ctx context.Context, part *fetched) error {
 	if info, err := part.file.Stat(); part.err != nil && err == nil && info.Size() == 0 {
 		if part.err = p.fetchFromAny(ctx, part.file); part.err == nil {

@@ -18,10 +18,11 @@ func checkShardValue(name, value string) error {
 	return nil
 }
 
-// changes are those of one value for the shards of a strict cluster. They succeed or are undone together.
+// changes holds one change for each shard of a strict cluster. They succeed or are undone together.
 type changes []*change
 
-// addSteps has one step for the replicas of all shards, so that a refused or harmful value reaches no primary.
+// addSteps sets the value on the replicas of all shards in one first step, so that a refused or harmful value reaches
+// no primary.
 func (all changes) addSteps(p *plan) {
 	var before []string
 	for _, c := range all {
@@ -37,7 +38,7 @@ func (all changes) addSteps(p *plan) {
 	p.add(all.onEach((*change).rewriteAll), "rewrite the files of all servers")
 }
 
-// guardWrites watches the shards that take writes now. For the others the value may be the cure.
+// guardWrites monitors writes on the shards that accept them now. For the other shards, the value may be the cure.
 func (all changes) guardWrites(r *runner) {
 	var watched changes
 	for _, c := range all {
@@ -53,7 +54,7 @@ func (all changes) guardWrites(r *runner) {
 	}
 }
 
-// onEach makes a step of something that is done for one shard after the other, each once it is healthy.
+// onEach returns a step that calls do for each shard in turn, once that shard is healthy.
 func (all changes) onEach(do func(*change, context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for _, c := range all {
@@ -68,7 +69,7 @@ func (all changes) onEach(do func(*change, context.Context) error) func(context.
 	}
 }
 
-// each returns the first error of the shards.
+// each calls check for each shard, and stops at the first error.
 func (all changes) each(check func(*change) error) error {
 	for _, c := range all {
 		if err := check(c); err != nil {
@@ -87,7 +88,8 @@ func (c *change) setOnReplicas(ctx context.Context) error {
 	})
 }
 
-// setOnPrimary keeps a value that stops this shard's writes from reaching the next one.
+// setOnPrimary sets the value on the shard's primary, and waits until writes work, so that a harmful value does not
+// reach the next shard.
 func (c *change) setOnPrimary(ctx context.Context) error {
 	if c.lacksPrimary() {
 		return nil

@@ -10,7 +10,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// planShards plans the restore of a strict cluster. Every shard gets an upload, as one without slots has functions too.
+// planShards plans the restore of a strict cluster. Every shard gets an upload, since even one without slots needs the
+// functions.
 func (s *restore) planShards(ctx context.Context, within scope, b *clusterBackup, name string) (*plan, error) {
 	shards, err := s.findShards(ctx, within)
 	if err != nil {
@@ -42,7 +43,8 @@ func (s *restore) planShards(ctx context.Context, within scope, b *clusterBackup
 	return p, nil
 }
 
-// findShards returns healthy shards that have all slots between them, and move none.
+// findShards returns the shards of within, once they are healthy. It fails unless they own all slots between them and
+// none is moving slots.
 func (s *restore) findShards(ctx context.Context, within scope) (shards []*shard, err error) {
 	for _, name := range within.names {
 		f, err := s.findFleet(ctx, name)
@@ -58,7 +60,7 @@ func (s *restore) findShards(ctx context.Context, within scope) (shards []*shard
 	return shards, within.cluster.checkOwners()
 }
 
-// checkUnmoved says why the last INFO of a primary does not show the shard's slots at rest.
+// checkUnmoved fails if the last INFO of primary shows that slots are moving, or that they differ from s.slots.
 func (s *shard) checkUnmoved(primary *node) error {
 	info := primary.info
 	if info.Int("shard_exporting_slots")+info.Int("shard_importing_slots")+info.Int("shard_prepared_slots") > 0 {
@@ -70,8 +72,8 @@ func (s *shard) checkUnmoved(primary *node) error {
 	return nil
 }
 
-// shardOfDump returns the shard to restore alone, or nil. The dump of one shard would empty the others, so the command
-// line has to name that shard.
+// shardOfDump returns the single shard to restore, or nil to restore all. Restoring one shard's dump to the whole
+// cluster would empty the other shards, so it fails if they have keys and --primary-name does not name that shard.
 func (s *restore) shardOfDump(b *clusterBackup, shards []*shard) (*shard, error) {
 	i := slices.IndexFunc(shards, func(to *shard) bool { return b.dumps[0].isOfShard(&to.slots) })
 	if i < 0 || len(b.dumps) > 1 {
@@ -88,12 +90,13 @@ func (s *restore) shardOfDump(b *clusterBackup, shards []*shard) (*shard, error)
 	return nil, nil
 }
 
-// isOfShard reports whether a dump is that of the shard with some slots, and not of the whole cluster.
+// isOfShard reports whether d is the dump of the single shard that owns slots, rather than of a whole cluster.
 func (d *shardDump) isOfShard(slots *slot.Set) bool {
 	return d.hasMap && d.owned == *slots && slots.Len() < slot.Count
 }
 
-// prepareUploads cuts the backup for the shards, and says why one could not take its part.
+// prepareUploads splits the backup by the shards' slots, and checks that each shard can take its part. It returns the
+// total number of keys.
 func (s *restore) prepareUploads(ctx context.Context, b *clusterBackup, shards []*shard) (keys uint64, err error) {
 	shares := make([]*slot.Set, len(shards))
 	for i, to := range shards {
@@ -115,7 +118,7 @@ func (s *restore) prepareUploads(ctx context.Context, b *clusterBackup, shards [
 		keys += u.input.Keys()
 		s.uploads = append(s.uploads, u)
 	}
-	const copies = 2 // The shards' dumps wait beside the file that they are merged into.
+	const copies = 2 // The shards' dumps stay on disk beside the file into which they are merged.
 	return keys, s.checkOwnDisk(ctx, copies)
 }
 
@@ -126,10 +129,12 @@ func (s *restore) fleets() (all []*fleet) {
 	return all
 }
 
-// keepsShards is the test of health. The uploads are in the order of the shards.
+// keepsShards is the plan's health check: no shard may have changed its primary or its slots. planned is in the order
+// of s.uploads.
 func (s *restore) keepsShards(planned []*shard) error {
 	for i, u := range s.uploads {
-		if err := cmp.Or(s.tend(), s.keepsPrimary(u)); err != nil { // Many shards take longer than an upload may idle.
+		// Tend the uploads as we go, since checking many shards could exceed their idle timeout.
+		if err := cmp.Or(s.tend(), s.keepsPrimary(u)); err != nil {
 			return err
 		}
 		if err := planned[i].checkUnmoved(u.fleet.primary); err != nil {

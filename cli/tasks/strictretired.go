@@ -8,8 +8,8 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// forgetOnBus has a strict cluster's nodes forget the nodes that are no longer servers of the shard, and
-// returns their addresses. It does nothing for any other fleet.
+// forgetOnBus makes a strict cluster's nodes forget the retired servers of the shard a.name, and returns their
+// addresses. It does nothing for a fleet that is not a shard.
 func (a *automation) forgetOnBus(ctx context.Context) (forgotten []string, err error) {
 	c, err := a.clusterOf(a.name)
 	if c == nil {
@@ -36,7 +36,7 @@ func (a *automation) forgetOnBus(ctx context.Context) (forgotten []string, err e
 	return forgotten, nil
 }
 
-// forgetNode leaves it to gossip to tell a server that does not answer.
+// forgetNode sends n a CLUSTER FORGET for id. If n does not answer, gossip will tell it later.
 func forgetNode(n *node, id string) error {
 	if n.suspect {
 		return nil
@@ -47,7 +47,8 @@ func forgetNode(n *node, id string) error {
 	return nil
 }
 
-// retiredNodes returns the nodes that the bus has in the shard, and that are neither listed nor linked to its primary.
+// retiredNodes returns the nodes that CLUSTER SHARDS lists in the shard, but that are not in --servers, linked to the
+// primary or reachable by the sentinel.
 func (a *automation) retiredNodes() (retired []sentinels.Row, err error) {
 	f, err := a.locate(a.name)
 	if err != nil {

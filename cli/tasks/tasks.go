@@ -19,26 +19,33 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// Shell is what a task has of the program.
+// Shell holds the streams, connection settings and callbacks that valkey-cli provides to a task.
 type Shell struct {
-	Group          *sentinels.Group // It is nil for a cluster or a single server.
-	Target         client.Target    // This is that server, or has the login for the nodes of a cluster.
-	SharedPassword bool             // the sentinels are given the servers' login
+	// Group is the sentinels of --sentinel. It is nil for --cluster or a single server.
+	Group *sentinels.Group
+	// Target is the single server or, for --cluster, supplies the login for the nodes.
+	Target client.Target
+	// SharedPassword is set if the sentinels get the servers' login, having no password of their own.
+	SharedPassword bool
 
-	In          io.Reader
-	Out, Errs   io.Writer
-	Terminal    bool // a person types into In
-	Screen      bool // Out is a terminal.
+	In        io.Reader
+	Out, Errs io.Writer
+	// Terminal is set if In is a terminal, so that the task can ask questions.
+	Terminal bool
+	// Screen is set if Out is a terminal.
+	Screen      bool
 	AskPassword func(question string) (string, error)
 }
 
-// task is one command.
+// task is an entry in the table of tasks: its syntax, its description, and the function that plans it.
 type task struct {
 	name      string
 	arguments string
-	options   string // that it takes beside --dry-run and --timeout
-	text      string // for the manual
-	plan      func(r *runner, ctx context.Context, args []string) (*plan, error)
+	// options lists the options that the task accepts besides --dry-run and --timeout.
+	options string
+	// text is the description in the manual.
+	text string
+	plan func(r *runner, ctx context.Context, args []string) (*plan, error)
 }
 
 var all = []task{
@@ -88,7 +95,7 @@ var all = []task{
 		"--sentinel do not list.", automated((*automation).forgetRetired)},
 }
 
-// settings are the options behind a task's name.
+// settings holds the options that follow a task's name.
 type settings struct {
 	dryRun, yes, finish bool
 	timeout, maxStall   time.Duration
@@ -170,7 +177,7 @@ func table() options.Table[settings] {
 	}
 }
 
-// Sections describe the tasks for --help and the manual.
+// Sections returns the descriptions of the tasks and their options, for --help and the manual.
 func Sections() []manual.Section {
 	list := manual.Section{Title: "Tasks, with --sentinel"}
 	for _, t := range all {
@@ -179,7 +186,8 @@ func Sections() []manual.Section {
 	return append([]manual.Section{list}, table().Sections()...)
 }
 
-// find takes configure in any case. Other names have to be in lower case, as servers have commands of some of them.
+// find returns the task that words begin with, or nil, and the remaining words. Only configure matches in any letter
+// case. The other names must be in lower case, since some are also server commands.
 func find(words []string) (t *task, rest []string) {
 	if len(words) > 0 && strings.EqualFold(words[0], "configure") {
 		words = append([]string{"configure"}, words[1:]...)
@@ -199,9 +207,9 @@ func IsTask(words []string) bool {
 	switch {
 	case t == nil:
 		return IsSetAside(words) || isShardTask(words)
-	case t.name == "restore": // key ttl value
+	case t.name == "restore": // The server command is RESTORE key ttl value.
 		return len(rest) < 3 || strings.Trim(rest[1], "0123456789") != "" || rest[0] == "--timeout"
-	case t.name == "config set": // no directive's name begins like an option
+	case t.name == "config set": // No directive's name begins with "--".
 		return len(rest) == 2 || len(rest) > 2 && (isOption(rest[0]) || isOption(rest[2]))
 	}
 	return true
@@ -216,8 +224,8 @@ func isShardTask(words []string) bool { return len(words) > 0 && words[0] == "sh
 
 var errShardUsage = errors.New("usage: shard adopt NAME, shard add NAME HOST:PORT..., or shard remove NAME")
 
-// Caution is for words that look like a task and are sent as a plain command, or "". fleet tells that there is
-// --sentinel.
+// Caution returns a warning if words look like a task but will be sent as a plain command, and "" otherwise. fleet is
+// whether --sentinel was given.
 func Caution(words []string, fleet bool) string {
 	t, rest := find(words)
 	switch {
@@ -235,7 +243,7 @@ func Caution(words []string, fleet bool) string {
 
 func isOption(word string) bool { return strings.HasPrefix(word, "--") }
 
-// parse reads options and arguments in any order. Its errors repeat no argument, as that may be a password.
+// parse reads options and arguments in any order. Its errors never quote an argument, as that may be a password.
 func (t *task) parse(words []string) (set settings, args []string, err error) {
 	set.timeout = timeoutDefault
 	set.maxStall = stallDefault
@@ -270,7 +278,8 @@ func (t *task) parse(words []string) (set settings, args []string, err error) {
 	return set, args, nil
 }
 
-// Run carries out the task that IsTask has recognized. The first signal ends it in good order, a second one at once.
+// Run runs the task that IsTask has recognized. The first signal makes it clean up and stop; a second one ends it at
+// once.
 func Run(words []string, shell Shell) error {
 	t, rest := find(words)
 	switch {
@@ -291,21 +300,23 @@ func (t *task) carryOut(words []string, shell Shell) (err error) {
 	r.holder = newHolder(t.name)
 	defer r.close()
 	defer func() { r.lease.release(err) }()
-	p, err := t.plan(r, context.Background(), args) // until there is a plan, a signal has nothing to clear up
+	// While planning, a signal may just kill the process: there is nothing to clean up.
+	p, err := t.plan(r, context.Background(), args)
 	if err != nil {
 		return fmt.Errorf("%s: %w\nNothing was changed", t.name, err)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), endingSignals()...)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed output must not end a step halfway
+	// A closed output must not kill the task in the middle of a step.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	if err := r.execute(ctx, p); err != nil {
 		return fmt.Errorf("%s: %w", t.name, err)
 	}
 	return nil
 }
 
-// endingSignals leaves SIGHUP ignored under nohup.
+// endingSignals returns the signals that interrupt a task. It omits SIGHUP if that is ignored, as under nohup.
 func endingSignals() []os.Signal {
 	if signal.Ignored(syscall.SIGHUP) {
 		return []os.Signal{os.Interrupt, syscall.SIGTERM}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// findUnseen notes the primaries that have another password than the task. A password that fits none of the chosen
-// ones is wrong.
+// findUnseen adds to t.unseen the watched primaries that refuse the task's login. If all the chosen ones refuse it, the
+// password is wrong, and findUnseen fails.
 func (t *rolling) findUnseen(watched, chosen []string) error {
 	var refusals []error
 	for _, name := range watched {
@@ -37,7 +37,8 @@ func (t *rolling) noteUnseen(p *plan) {
 	}
 }
 
-// look is survey, or for an unseen fleet what the sentinels have heard of it since the last command.
+// look is like survey. For a fleet in t.unseen it relies on the sentinels instead, which must have seen each replica
+// linked since the last command ended.
 func (t *rolling) look(name string) (*fleet, error) {
 	if !slices.Contains(t.unseen, name) {
 		return t.survey(name)

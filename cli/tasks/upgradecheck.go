@@ -16,7 +16,8 @@ import (
 	"valkey/internal/vfs"
 )
 
-// ErrUpgradeChanges ends an upgrade-check that has checked everything, and has printed what an upgrade changes.
+// ErrUpgradeChanges is returned by an upgrade-check that has checked everything, and has printed changes. It makes
+// valkey-cli exit with 2.
 var ErrUpgradeChanges = errors.New("an upgrade changes what is listed above; see docs/upgrading.md")
 
 var errIncomplete = errors.New("the check is incomplete")
@@ -69,13 +70,17 @@ func noteUpgrade(p *plan, servers []*node) {
 
 // upgradeCheck collects what an upgrade changes on some servers. It only reads.
 type upgradeCheck struct {
-	asked    int
-	findings []upgrade.Finding // They are in the order in which they were first met.
+	asked int
+	// findings is in the order of first discovery.
+	findings []upgrade.Finding
 	where    map[upgrade.Finding][]*node
-	gaps     []string // Each says what could not be checked, and why.
-	// skipping are the servers that may have skipped settings in their files. They do not show those.
+	// gaps has a message for each thing that could not be checked, with the reason.
+	gaps []string
+	// skipping lists the servers whose release may have ignored module settings in their files. Such settings cannot be
+	// queried.
 	skipping []*node
-	// postponed is true if a server lacks commands that the line for one of its users names.
+	// postponed is set if a suggested ACL line names commands that the server may lack, so that it has to be run after the
+	// upgrade.
 	postponed bool
 }
 
@@ -89,7 +94,7 @@ func (c *upgradeCheck) add(servers []*node) {
 	}
 	for _, n := range servers {
 		c.asked++
-		own := n.another() // The search for indexes selects other databases.
+		own := n.another() // Use a separate connection, as indexesOf changes the selected database.
 		own.suspect = n.suspect
 		described := c.describe(own)
 		own.close()
@@ -131,7 +136,8 @@ func (c *upgradeCheck) report() (paragraphs []string) {
 	return append(paragraphs, c.gaps...)
 }
 
-// describe asks a server for what the rules need. The result is empty unless an upgrade concerns the server.
+// describe collects from n the facts that package upgrade's rules need. The result is empty unless an upgrade affects
+// the server.
 func (c *upgradeCheck) describe(n *node) (s upgrade.Server) {
 	modules, err := modulesOf(n)
 	early := false
@@ -145,7 +151,7 @@ func (c *upgradeCheck) describe(n *node) (s upgrade.Server) {
 		return s
 	}
 	s.Modules = modules
-	restores, _ := n.knows("loadrdb") // It came in release 0.4.0. A failure leaves the release in doubt.
+	restores, _ := n.knows("loadrdb") // LOADRDB came in release 0.4.0. On an error, the server may be 0.3.0.
 	s.MayBe030 = !restores
 	if s.Settings, err = settingsOf(n, modules); err != nil {
 		c.gap("the module settings of "+n.target.Address(), err)
@@ -194,8 +200,8 @@ func modulesOf(n *node) (modules []configs.LoadedModule, err error) {
 	return modules, err
 }
 
-// isEarly reports whether a server is of a release before 0.5.0, given a module that has Redis's name there. All report
-// Valkey's version, but only those have the module's reads in @fast or @slow.
+// isEarly reports whether n runs a release before 0.5.0. m is a module that n has loaded under Redis's name. All
+// releases report Valkey's version number, but only the early ones put the module's read commands in @fast or @slow.
 func isEarly(n *node, m *configs.Module) (bool, error) {
 	const categoriesAt = 6
 	name := map[*configs.Module]string{
@@ -212,8 +218,8 @@ func isEarly(n *node, m *configs.Module) (bool, error) {
 	return slices.Contains(categories, "@fast") || slices.Contains(categories, "@slow"), nil
 }
 
-// settingsOf reads a server's loadmodule lines as this release would. A directive that does not have its default there
-// was set by our own name, which still wins.
+// settingsOf returns the settings that this release would take from the arguments of n's loadmodule lines. It omits a
+// directive that n has at a non-default value: that was set under our own name, which still takes precedence.
 func settingsOf(n *node, modules []configs.LoadedModule) (adopted []configs.Adopted, err error) {
 	var lines strings.Builder
 	for _, m := range modules {
@@ -241,7 +247,7 @@ func settingsOf(n *node, modules []configs.LoadedModule) (adopted []configs.Adop
 	return adopted, nil
 }
 
-// indexesOf goes through the databases until it has met as many indexes as INFO counts.
+// indexesOf returns n's search indexes. It goes through the databases until it has found as many as INFO reports.
 func indexesOf(n *node) (all []upgrade.Index, err error) {
 	v, err := n.do("INFO", "search")
 	count := options.Atoi(sentinels.Info(v)["search_number_of_indexes"])

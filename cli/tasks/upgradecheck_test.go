@@ -11,7 +11,7 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// array spells its elements in the protocol. One that is spelled already ends in a line feed.
+// array encodes elements as a RESP array. An element that ends in a line feed is taken as already encoded.
 func array(elements ...string) string {
 	text := fmt.Sprintf("*%d\r\n", len(elements))
 	for _, e := range elements {
@@ -27,7 +27,7 @@ func categorized(categories ...string) string {
 	return array(array("json.get", "", "", "", "", "", array(categories...)))
 }
 
-// answersOf040 are those of a server of that release, by the beginning of the command.
+// answersOf040 holds the replies of a server of release 0.4.0, by command prefix.
 var answersOf040 = map[string]string{
 	"PING": "+PONG\r\n",
 	"MODULE LIST": array(array("name", "ReJSON", "path", "/lib/rejson.so", "args", array()),

@@ -13,31 +13,40 @@ import (
 	"valkey/frontend/resp"
 )
 
-// partBytes stays below the smallest proto-max-bulk-len, and below what the log of large requests takes note of.
+// partBytes is the size of each LOADRDB APPEND. It is below the smallest proto-max-bulk-len, and below the threshold of
+// the log of large requests.
 const partBytes = 512 << 10
 
-// upload is the part of a restore that one primary and its replicas take. Until the commit of LOADRDB nothing has
-// changed. The end of the connection drops the file, and allows writes again.
+// upload is the part of a restore that concerns one primary and its replicas. Nothing changes until LOADRDB COMMIT. If
+// the upload's connection closes, the primary discards the file and accepts writes again.
 type upload struct {
 	*runner
-	fleet    *fleet
-	input    *input
-	replaced string // This file gets the present data.
+	fleet *fleet
+	input *input
+	// replaced is the file to which the primary's current data is saved.
+	replaced string
 
-	canStage bool // The primary knows LOADRDB STAGE.
-	staged   bool // The file waits on the primary's disk, and is loaded when the present data has gone.
+	// canStage is set if the primary supports LOADRDB STAGE.
+	canStage bool
+	// staged selects a restore in place: the file waits on the primary's disk, and is loaded after the current data has
+	// been dropped.
+	staged bool
 
-	owner  *node // This is the primary, over the connection that owns the upload; nil before and after it.
+	// owner is the dedicated connection to the primary that owns the upload. It is nil before and after the upload.
+	owner  *node
 	status sentinels.Row
-	heldAt streamPosition // The primary's data ends here while writes are held back.
+	// heldAt is the primary's replication position while writes are held back.
+	heldAt streamPosition
 
-	laggards []laggard // These replicas lacked the restored data at the last look.
+	// laggards lists the replicas that lacked the restored data at the last check.
+	laggards []laggard
 }
 
-// prepare says why the servers could not take the file, and chooses the way.
+// prepare checks that the servers can take the file, and decides whether to restore in place.
 func (u *upload) prepare() error {
 	primary := u.fleet.primary
-	if err := primary.order("PING"); strings.HasPrefix(refusal(err), "MISCONF") { // Replicas get the same answer.
+	// Its replicas would get MISCONF too, and could not sync.
+	if err := primary.order("PING"); strings.HasPrefix(refusal(err), "MISCONF") {
 		return fmt.Errorf("%s cannot write its files, and its replicas could not take the new data: see its log", primary)
 	}
 	switch known, err := primary.knows("loadrdb"); {
@@ -69,7 +78,7 @@ func (u *upload) prepare() error {
 // lacksStep reports whether an error is that of release 0.4.0, whose LOADRDB knows neither FITS nor STAGE.
 func lacksStep(err error) bool { return client.BadSyntax.In(refusal(err)) }
 
-// checkServer says why a server could not hold the file, given the modules of the primary.
+// checkServer fails if n has too few databases for the file, or lacks one of the primary's modules.
 func (u *upload) checkServer(n *node, modules map[string]bool) error {
 	if has := databasesOf(n); has > 0 && has < int64(u.input.Databases) {
 		return fmt.Errorf("the file needs %d databases, and %s has %d", u.input.Databases, n, has)
@@ -83,11 +92,13 @@ func (u *upload) checkServer(n *node, modules map[string]bool) error {
 	return err
 }
 
-// databasesOf returns the number of a server's databases. Where CONFIG is switched off it is 0, and the load tells.
+// databasesOf returns n's number of databases. It returns 0 if CONFIG is disabled, in which case the load itself
+// detects a shortage.
 func databasesOf(n *node) int64 {
 	has, _ := n.record("CONFIG", "GET", "*databases")
 	switch {
-	case n.info["shard_state"] != "": // A node of a strict cluster keeps those of the fleet that it may have been.
+	case n.info["shard_state"] != "":
+		// A strict cluster's node keeps the databases of the fleet that it may once have been.
 		return max(has.Int("databases"), has.Int("cluster-databases"))
 	case n.info["cluster_enabled"] == "1":
 		return has.Int("cluster-databases")
@@ -95,23 +106,24 @@ func databasesOf(n *node) int64 {
 	return has.Int("databases")
 }
 
-// diskNeed is what a server writes beside its present files. The file's size stands for that of the data.
+// diskNeed returns how many bytes n will write in addition to its current files. It uses the dump's size as the size of
+// the data.
 func (u *upload) diskNeed(n *node, _ int64) int64 {
 	needed := u.input.Bytes
 	if n == u.fleet.primary && u.staged && u.owner == nil {
-		needed += u.input.Bytes // The file itself is going to wait there.
+		needed += u.input.Bytes // The staged file needs space too.
 	}
 	if n.info["aof_enabled"] != "1" {
 		return needed
 	}
-	// The second of an AOF and a dump can use the room that the replacement of the first has freed.
+	// With both an AOF and a dump, the second file can reuse the space that replacing the first has freed.
 	if points, _, _ := n.directive("save"); points != "" { // CONFIG may be switched off.
 		needed += max(u.input.Bytes-n.info.Int("aof_current_size"), 0)
 	}
 	return needed
 }
 
-// checkDisks says which servers could not write the new data.
+// checkDisks fails with a list of the servers that lack the disk space for the new data.
 func (u *upload) checkDisks() error {
 	short, err := u.shortDisks(u.fleet.servers(), spaceForData, u.diskNeed)
 	if short == "" {
@@ -136,14 +148,15 @@ func keysOf(server *node) (keys int64) {
 	for name, value := range server.info {
 		if count, ok := strings.CutPrefix(value, "keys="); ok && strings.HasPrefix(name, "db") {
 			count, _, _ = strings.Cut(count, ",")
-			n, _ := strconv.ParseInt(count, 10, 64) // it is only shown
+			n, _ := strconv.ParseInt(count, 10, 64) // A malformed count is taken as 0.
 			keys += n
 		}
 	}
 	return keys
 }
 
-// send is a step of the upload. A new connection would be another client.
+// send runs a LOADRDB subcommand on the upload's connection. It never reconnects, since a new connection would not own
+// the upload.
 func (u *upload) send(args ...string) (resp.Value, error) {
 	if u.owner.conn == nil {
 		return resp.Value{}, fmt.Errorf("%s has closed the connection", u.owner)
@@ -151,7 +164,7 @@ func (u *upload) send(args ...string) (resp.Value, error) {
 	return u.owner.do(append([]string{"LOADRDB"}, args...)...)
 }
 
-// refresh renews the status, which also keeps the upload alive.
+// refresh updates u.status from LOADRDB STATUS, which also keeps the upload alive.
 func (u *upload) refresh() error {
 	if u.owner == nil {
 		return nil
@@ -177,10 +190,11 @@ func (u *upload) awaitState(ctx context.Context, state string) error {
 	})
 }
 
-// inPlaceCost is what the operator has to know of that way.
+// inPlaceCost tells the operator what the primary does in a restore in place.
 const inPlaceCost = "drops its data before it loads the file, and serves nothing meanwhile"
 
-// load brings the file to the primary. The plan rests on an estimate, so the room beside the data may run out.
+// load sends the file to the primary. The plan relies on a memory estimate, so if the file turns out not to fit beside
+// the data, load asks, and retries in place.
 func (u *upload) load(ctx context.Context) error {
 	err := u.transfer(ctx)
 	if u.staged || !u.canStage || !client.NoRoomBeside.In(refusal(err)) {
@@ -260,7 +274,7 @@ func (u *upload) copyPrimary(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(u.fleet.replicas) > 0 { // or the copy itself may have begun a history
+	if len(u.fleet.replicas) > 0 { // Without replicas, the SYNC itself may have begun a new replication history.
 		if err := copied.reaches(u.heldAt); err != nil {
 			return err
 		}
@@ -274,7 +288,7 @@ func (u *upload) saveOnReplicas(ctx context.Context) error {
 
 func (u *upload) end() {
 	if u.owner != nil {
-		_, _ = u.send("END") // Closing does the same, a moment later.
+		_, _ = u.send("END") // If this fails, closing the connection has the same effect a moment later.
 		u.owner.close()
 		u.owner = nil
 	}

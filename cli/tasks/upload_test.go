@@ -50,7 +50,8 @@ func TestRestoreAsksBeforeItLoadsInPlace(t *testing.T) {
 	}
 }
 
-// TestRestoreGivesUpOnFailingSyncs, although the replica is busy with one at every look.
+// TestRestoreGivesUpOnFailingSyncs checks that a restore gives up on repeated full syncs, even though the replica is
+// busy syncing at every poll.
 func TestRestoreGivesUpOnFailingSyncs(t *testing.T) {
 	var syncs atomic.Int64
 	primary := fakeNode(t, "server", func(string) string {
@@ -67,7 +68,7 @@ func TestRestoreGivesUpOnFailingSyncs(t *testing.T) {
 	}
 }
 
-// committedUpload has a primary with a restored history of 1000 bytes.
+// committedUpload returns an upload of a 1000-byte file, whose primary has already switched to the restored data.
 func committedUpload(t *testing.T, neededReplicas string, replicas ...*node) *upload {
 	t.Helper()
 	primary := fakeServer(t, "role:master master_replid:new", map[string]string{

@@ -11,14 +11,14 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// witnessMax is how long probes and hooks wait for the sentinels, however many of them hang.
+// witnessMax is the total time that probes and hooks wait for the sentinels, however many of them hang.
 const witnessMax = 2 * time.Second
 
-// witnesses are the views of the sentinels that could drive a failover, the highest config epoch first.
+// witnesses holds the views of the sentinels that could drive a failover, the highest config epoch first.
 type witnesses []view
 
-// askWitnesses asks all sentinels at once, and returns at least one view or an error. A sentinel without a majority
-// counts only if none has one.
+// askWitnesses asks all sentinels concurrently for their view of the primary name, and returns at least one view or an
+// error. It drops the views of sentinels without a majority, unless none has one.
 func (r *runner) askWitnesses(name string) (all witnesses, first error) {
 	type answer struct {
 		view view
@@ -27,7 +27,7 @@ func (r *runner) askWitnesses(name string) (all witnesses, first error) {
 	answers := make(chan answer, len(r.sentinels))
 	for _, s := range r.sentinels {
 		own := s.another()
-		go func() { // It owns its connection, and ends within that connection's timeouts.
+		go func() { // The goroutine owns its connection, whose timeouts end it.
 			defer own.close()
 			v, err := viewOf(own, name)
 			if err == nil {
@@ -61,8 +61,9 @@ func (r *runner) askWitnesses(name string) (all witnesses, first error) {
 	return all, nil
 }
 
-// checkCandidate says why a witness does not see a process as a replica that is fit for promotion, its priority aside.
-// The run id tells a restarted server from its predecessor, whose address a name server may still have in its cache.
+// checkCandidate fails unless every witness sees the server with runID as a replica that is fit for promotion,
+// regardless of its priority. The run id distinguishes a restarted server from its predecessor, whose address DNS may
+// still have cached.
 func (all witnesses) checkCandidate(runID string) error {
 	for _, v := range all {
 		i := slices.IndexFunc(v.replicaRows, func(row sentinels.Row) bool { return reaches(row, runID) })
@@ -81,13 +82,13 @@ func (all witnesses) checkCandidate(runID string) error {
 	return nil
 }
 
-// reaches reports whether a sentinel's row stands for a working connection to a process.
+// reaches reports whether row shows that the sentinel has a working connection to the process with runID.
 func reaches(row sentinels.Row, runID string) bool {
 	return row["runid"] == runID && !sentinels.Unreachable(row)
 }
 
-// hasInSet reports whether a replica is in strict mode's set. A set may spell hosts otherwise than the rows do, so one
-// that has the primary and as many replicas as are known counts as having them all.
+// hasInSet reports whether replica is in strict mode's in-sync set. The set may spell hosts differently from the
+// records, so a set that is large enough for the primary and all known replicas counts as containing them all.
 func (v view) hasInSet(replica sentinels.Row) bool {
 	members := strings.Split(v.record["sync-members"], ",")
 	return len(members) > len(v.replicaRows) || slices.Contains(members, net.JoinHostPort(replica["ip"], replica["port"]))
