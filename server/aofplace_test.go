@@ -202,7 +202,7 @@ func TestReplicaRestartsFromLog(t *testing.T) {
 	}
 }
 
-// replicationOffset returns a server's master_repl_offset.
+// replicationOffset returns a server's `master_repl_offset`.
 func replicationOffset(t *testing.T, socket string) int64 {
 	t.Helper()
 	n, err := strconv.ParseInt(replicationField(t, socket, "master_repl_offset"), 10, 64)

@@ -10,7 +10,7 @@ import (
 const (
 	// NoExpire is the deadline of a key that has none.
 	NoExpire int64 = -1
-	// KeepTTL, passed as a deadline, leaves the key's current deadline unchanged.
+	// KeepTTL is passed as a deadline to leave the key's current deadline unchanged.
 	KeepTTL int64 = -2
 )
 

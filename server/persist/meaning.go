@@ -46,16 +46,11 @@ func (s *server) meaningAux() []snapshot.Aux {
 type writerKind uint8
 
 const (
-	// byNobody means that there is no snapshot header, as in an AOF without a preamble.
-	byNobody writerKind = iota
-	// byRedis is any version of Redis.
-	byRedis
-	// byValkey is Valkey, or one of our releases that has left no mark. None before 0.5.0 leaves one.
-	byValkey
-	// byRelease050 is release 0.5.0, which leaves a mark if a module has Redis's name or the server has a backlog.
-	byRelease050
-	// byLaterRelease is a release after 0.5.0, which leaves a mark if any module is loaded.
-	byLaterRelease
+	byNobody       writerKind = iota // There is no snapshot header, as in an AOF without a preamble.
+	byRedis                          // The writer is any version of Redis.
+	byValkey                         // The writer is Valkey, or a release of ours with no mark, like all before 0.5.0.
+	byRelease050                     // Release 0.5.0 leaves a mark if a module has Redis's name or there is a backlog.
+	byLaterRelease                   // Later releases leave a mark if any module is loaded.
 )
 
 // writer is the server that wrote a snapshot.

@@ -14,6 +14,6 @@ const (
 const lineSaveFailed = "-ERR BGSAVE failed, replication can't continue\r\n"
 
 // errNotShard refuses a replica that would ignore the shard's slots, since sentinels could promote it. The code
-// NOMASTERLINK makes the replica retry later instead of falling back to SYNC.
+// "NOMASTERLINK" makes the replica retry later instead of falling back to SYNC.
 const errNotShard = resp.Error("NOMASTERLINK This server is a shard of a strict cluster: its replicas need this " +
 	"release, cluster-enabled yes and min-sync-replicas")
