@@ -150,7 +150,7 @@ func RaiseFileLimit(log zerolog.Logger, c *configs.Config) int {
 	if got < want {
 		old := c.Maxclients
 		c.Maxclients = max(int64(got)-reserved, 1)
-		log.Warn().Int64("maxclients", int64(old)).Int64("files_needed", int64(want)).Int64("files_allowed", int64(got)).
+		log.Warn().Int64("maxclients", old).Int64("files_needed", int64(want)).Int64("files_allowed", int64(got)).
 			Int64("lowered_to", c.Maxclients).
 			Msg("maxclients needs more open files than the limit allows, so it is lowered. To allow more clients, raise the " +
 				"limit (ulimit -n, LimitNOFILE)")

@@ -135,7 +135,7 @@ func (n *Node) closeOverflowing() {
 	}
 	for id, l := range n.links {
 		if used := l.queuedBytes.Load() + emptyQueueBytes; uint64(used) > limit {
-			n.Log.Warn().Int64("unsent_bytes", int64(used)).
+			n.Log.Warn().Int64("unsent_bytes", used).
 				Msg("A link of the cluster bus is closed: its unsent bytes exceed cluster-link-sendbuf-limit")
 			n.overflows++
 			n.step(core.Closed{Link: id})

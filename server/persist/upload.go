@@ -467,7 +467,7 @@ func (u *Uploads) complete(up *upload, loaded snapshot.Loaded, libraries *script
 	s.loader.restoreIndexes(loaded, false)
 	u.persistAnew()
 	up.status.State, up.status.History = "committed", s.history.ID()
-	s.log.Info().Int64("keys", int64(loaded.Keys)).Str("history", s.history.ID()).
+	s.log.Info().Int64("keys", loaded.Keys).Str("history", s.history.ID()).
 		Msg("LOADRDB: the file has replaced the data, which continues as a new history")
 }
 

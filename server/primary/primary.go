@@ -327,7 +327,7 @@ func (p *Primary) TellLagging() {
 		}
 		// Matched by Valkey's tests: "Lagging replica".
 		p.Log.Info().Str("replica", name(cl)).Int64("behind_bytes", p.history.Offset()-r.AckOffset).
-			Int64("last_ack_s", int64(seconds)).Stringer("state", r.State).Msg("Lagging replica")
+			Int64("last_ack_s", seconds).Stringer("state", r.State).Msg("Lagging replica")
 	}
 	if n := len(p.Engine.Repl.Replicas()); n > 0 {
 		// Matched by Valkey's tests: "N of M replicas are in sync".

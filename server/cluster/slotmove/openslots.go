@@ -34,7 +34,7 @@ func (m *Mover) applyOrders() {
 		if err := m.Node.Order(o.Order); err != nil && m.Engine.Now() < o.untilMs {
 			return
 		} else if err != nil {
-			m.Log.Warn().Err(err).Int("slot", int(o.Slot)).Msg("The primary's CLUSTER SETSLOT cannot be applied")
+			m.Log.Warn().Err(err).Int("slot", o.Slot).Msg("The primary's CLUSTER SETSLOT cannot be applied")
 		}
 		m.orders = m.orders[1:]
 	}
