@@ -121,7 +121,8 @@ func TestBadAnswersEndWithAMessage(t *testing.T) {
 // reply.
 func TestPasswordsStayOutOfTheProcessList(t *testing.T) {
 	for _, args := range []string{"-a secret get k", "--pass secret get k", "-u redis://me:secret@127.0.0.1:PORT get k",
-		"auth me secret", "CONFIG SET requirepass secret"} {
+		"auth me secret", "CONFIG SET requirepass secret",
+		"--sentinel-pass secret get k", "--cluster-from-pass secret get k"} {
 		port := answering(t, []string{"+OK\r\n", "+OK\r\n", "+OK\r\n"})
 		args = strings.ReplaceAll(args, "PORT", port)
 		cmd := exec.Command(testenv.Ours.Tool(t, "valkey-cli"), append([]string{"-r", "-1", "-i", "60", "-p", port},

@@ -194,7 +194,7 @@ func connectionOptions() options.Table[settings] {
 			Set: text(func(s *settings) *string { return &s.sentinels })},
 		{Names: "--sentinel-pass", Value: "<password>", Text: "Password of the sentinels, if it is not the servers'. " +
 			"The environment variable VALKEYCLI_SENTINEL_AUTH is safer.",
-			Set: text(func(s *settings) *string { return &s.sentinelPass })},
+			Set: func(s *settings, value string) error { s.sentinelPass = client.Hide(value); return nil }},
 		{Names: "--primary-name", Value: "<name>", Text: "Name of the primary, if the sentinels watch several.",
 			Set: text(func(s *settings) *string { return &s.primaryName })},
 	}
