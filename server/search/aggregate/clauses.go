@@ -15,15 +15,15 @@ type Clauses struct {
 	stages    []clause
 }
 
-// load is a name in LOAD, with what AS gives it or "".
+// load is one field of a LOAD clause. as is the name given by AS, or empty.
 type load struct{ name, as string }
 
-// clause is a stage before its names are known.
+// clause is a parsed stage whose field names have not been resolved to columns yet.
 type clause interface {
 	compile(s *scope) (stage, error)
 }
 
-// Take reads a clause, and reports false if the next word begins none.
+// Take parses the next clause from args. It reports false if the next word does not begin a clause.
 func (c *Clauses) Take(args *schema.Args) (taken bool, err error) {
 	var next clause
 	name := ""
@@ -55,7 +55,7 @@ func (c *Clauses) Take(args *schema.Args) (taken bool, err error) {
 	return true, schema.ValueError(name, err)
 }
 
-// takeList reads a count and as many words.
+// takeList reads a count followed by that number of words, and returns the words.
 func takeList(args *schema.Args) (*schema.Args, error) {
 	words, whole, err := args.List()
 	if err == nil && !whole {
@@ -120,7 +120,7 @@ func (c *Clauses) Compile(source Source) (*Pipeline, error) {
 		p.stages = append(p.stages, stage)
 	}
 	p.last, p.Order = s.layout, s.order(stages)
-	if p.last != &p.first { // Only named fields outlast a GROUPBY, and Load has those.
+	if p.last != &p.first { // Only named fields survive a GROUPBY, and Load already lists them.
 		p.LoadAll = false
 	}
 	return p, nil
@@ -152,7 +152,8 @@ func (c *Clauses) arrange(source Source) (stages []clause, err error) {
 				return nil, schema.ValueError("SORTBY", err)
 			}
 			next = stage
-			if source.Redis && at > 0 && isLimit(stages[at-1]) { // to Redis the two are one stage
+			// Redis treats a LIMIT followed by a SORTBY as one stage, which sorts first.
+			if source.Redis && at > 0 && isLimit(stages[at-1]) {
 				at--
 			}
 		case filter, groupBy:

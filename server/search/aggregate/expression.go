@@ -16,9 +16,10 @@ const spaces = " \t\n\v\f\r"
 
 var numberPattern = regexp.MustCompile(`^[+-]?((\d+\.?\d*|\.\d+)([eE][+-]?\d+)?|(?i:inf(inity)?)\b)`)
 
-// parser reads an expression by recursive descent:
+// parser reads an expression by recursive descent. level(i) is a precedence level, and the level after the last is an
+// operand:
 //
-//	level(i) = level(i+1) { operator of level i, level(i+1) }, and behind the last level an operand
+//	level(i) = level(i+1) { operator of level i, level(i+1) }
 //	operand  = number | string | @field | $parameter | name(level(0), …) | (level(0)) | !operand | -operand
 type parser struct {
 	scope *scope
@@ -79,7 +80,7 @@ func (p *parser) level(i int) (expression, error) {
 	return e, err
 }
 
-// nested reads a level within the limit on depth.
+// nested parses a precedence level recursively, counting the recursion against depthMax.
 func (p *parser) nested(level int) (expression, error) {
 	p.depth++
 	defer func() { p.depth-- }()
@@ -110,7 +111,7 @@ func (p *parser) operand() (expression, error) {
 	if digits := numberPattern.FindString(p.text[p.at:]); digits != "" {
 		p.at += len(digits)
 		n, err := strconv.ParseFloat(digits, 64)
-		if errors.Is(err, strconv.ErrRange) { // infinity
+		if errors.Is(err, strconv.ErrRange) { // A number out of range becomes infinity.
 			err = nil
 		}
 		return constant(number(n)), err
@@ -145,7 +146,7 @@ func (p *parser) operand() (expression, error) {
 	return p.call()
 }
 
-// inContext says where an error has happened; nil stays nil.
+// inContext appends where to the message of err. It returns nil if err is nil.
 func inContext(err error, where string) error {
 	if err == nil {
 		return nil
@@ -166,7 +167,7 @@ func (p *parser) name() string {
 	return p.text[start:p.at]
 }
 
-// quoted reads the rest of a string, in which a backslash stands for the byte behind it.
+// quoted parses a string literal after its opening quote. A backslash escapes the next byte.
 func (p *parser) quoted(quote byte) (expression, error) {
 	var s []byte
 	for ; p.at < len(p.text); p.at++ {

@@ -9,7 +9,7 @@ import (
 	"valkey/server/search/geo"
 )
 
-// function is one that an expression can call. Unless it takes any value, an argument that is neither a number nor a
+// function is a built-in function of expressions. Unless takesAny is set, an argument that is neither a number nor a
 // string makes the result Null.
 type function struct {
 	argsMin, argsMax int
@@ -70,7 +70,8 @@ func toNumber(_ *run, a []Value) Value {
 	return null()
 }
 
-// geoDistance returns the metres, to two decimals, between two points. Each is a string or two numbers.
+// geoDistance returns the distance between two points in metres, rounded to two decimals. Each point is given as one
+// "lon,lat" string or as two numbers.
 func geoDistance(_ *run, a []Value) Value {
 	from, rest, fromOK := takePoint(a)
 	to, rest, toOK := takePoint(rest)
@@ -102,14 +103,14 @@ func numeric(f func(float64) float64) function {
 	}}
 }
 
-// toTime converts seconds since 1970, in UTC.
+// toTime interprets v as Unix seconds, and returns the time in UTC.
 func (v Value) toTime() (t time.Time, ok bool) {
-	const secondsMax = 1 << 55 // a year fits into 32 bits
+	const secondsMax = 1 << 55 // The limit keeps the year within 32 bits.
 	seconds, ok := v.toNumber()
 	return time.Unix(int64(seconds), 0).UTC(), ok && math.Abs(seconds) < secondsMax
 }
 
-// calendar makes a function of a time, which is Null before 1970.
+// calendar wraps f as an expression function of a Unix timestamp. The result is Null for a time before 1970.
 func calendar(f func(time.Time) int64) function {
 	return function{argsMin: 1, argsMax: 1, call: func(_ *run, a []Value) Value {
 		seconds, _ := a[0].toNumber()
@@ -120,7 +121,7 @@ func calendar(f func(time.Time) int64) function {
 	}}
 }
 
-// timeFormat returns the strftime format among the arguments of timefmt or parsetime.
+// timeFormat returns the strftime format argument of timefmt or parsetime, or the default format if there is none.
 func timeFormat(a []Value) (format string, ok bool) {
 	if len(a) < 2 {
 		return "%FT%TZ", true

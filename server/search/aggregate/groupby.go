@@ -38,10 +38,10 @@ type grouping struct {
 	redis    bool
 }
 
-// groupKey is a column before and after the stage.
+// groupKey is a field that rows are grouped by: its column in the input rows (from) and in the output rows (to).
 type groupKey struct{ from, to int }
 
-// reducer is a compiled reduce.
+// reducer is a compiled REDUCE clause.
 type reducer struct {
 	reduce
 	value, by expression
@@ -84,7 +84,7 @@ type group struct {
 	accumulators []accumulator
 }
 
-// stage yields the groups in the order of their first rows.
+// stage yields one row per group, in the order in which the groups first appeared.
 func (g *grouping) stage(r *run, in iter.Seq[Row]) iter.Seq[Row] {
 	if g.redis {
 		for _, k := range g.keys {
@@ -104,8 +104,8 @@ func (g *grouping) stage(r *run, in iter.Seq[Row]) iter.Seq[Row] {
 	}
 }
 
-// unnest yields a row once for each item of the list that it has in a column, and gives it Null there for no value. The
-// rows are valid until the next.
+// unnest yields each row once per item of the list in the given column, with the item in place of the list. A missing
+// value or an empty list becomes Null. A yielded row is valid only until the next one.
 func unnest(r *run, in iter.Seq[Row], column int) iter.Seq[Row] {
 	return func(yield func(Row) bool) {
 		for row := range in {
@@ -143,7 +143,8 @@ func (g *grouping) collect(r *run, in iter.Seq[Row]) (groups []group) {
 		}
 		place, ok := places[string(key)]
 		if !ok {
-			if !r.take(2*len(key) + (3+len(g.out.labels)+2*len(g.reducers))*valueBytes) { // its row has the key too
+			// The key counts twice: in the map and in the group's row.
+			if !r.take(2*len(key) + (3+len(g.out.labels)+2*len(g.reducers))*valueBytes) {
 				break
 			}
 			place, places[string(key)] = len(groups), len(groups)

@@ -9,7 +9,7 @@ const (
 	operandsMax = 10_000
 	depthMax    = 1000
 
-	// expressionBytesMax is the length of all expressions of a pipeline. It bounds the time of compiling them.
+	// expressionBytesMax limits the total length of a pipeline's expressions, and so the time to compile them.
 	expressionBytesMax = 256 << 10
 
 	// bytesMax is the most memory that a pipeline may hold: the values that it keeps, and those made for one row.
@@ -21,9 +21,9 @@ const (
 	// sampleMax is the most values of RANDOM_SAMPLE.
 	sampleMax = 1000
 
-	// sortedRowsDefault is how many rows SORTBY keeps if neither MAX nor a later LIMIT says.
+	// sortedRowsDefault is how many rows SORTBY keeps if it has no MAX and no LIMIT follows it.
 	sortedRowsDefault = 10
 
-	// pollSteps is how many operands or comparisons are computed between two calls of stop.
+	// pollSteps is how many operands or comparisons are computed between two checks for cancellation (run.stop).
 	pollSteps = 4096
 )

@@ -7,7 +7,7 @@ type operator struct {
 	apply func(a, b Value) Value
 }
 
-// grammar is how tightly operators bind.
+// grammar defines the precedence and associativity of operators.
 type grammar struct {
 	// levels groups the binary operators by precedence, from the loosest to the tightest.
 	levels [][]operator
@@ -17,7 +17,7 @@ type grammar struct {
 	negated int
 }
 
-// In valkey-search, && is no tighter than ||, nor ^ than *, and a division by zero is NaN.
+// In valkey-search, && has the same precedence as ||, ^ has the same as *, and a division by zero yields NaN.
 var (
 	valkeyGrammar = grammar{
 		levels:    [][]operator{{or, and}, comparisons, sums, {times, {"/", arithmetic(divideOrNaN)}, modulo, power}},
@@ -32,7 +32,7 @@ var (
 var (
 	or  = operator{"||", func(a, b Value) Value { return boolean(a.isTrue() || b.isTrue()) }}
 	and = operator{"&&", func(a, b Value) Value { return boolean(a.isTrue() && b.isTrue()) }}
-	// A token stands before those that it begins with.
+	// Tokens are tried in order, so "<=" and ">=" must precede "<" and ">".
 	comparisons = []operator{
 		{"==", func(a, b Value) Value { return boolean(equal(a, b)) }},
 		{"!=", func(a, b Value) Value { return boolean(!equal(a, b)) }},
@@ -78,7 +78,8 @@ func divideOrNaN(x, y float64) float64 {
 	return x / y
 }
 
-// signedNaN gives the NaN of an argument outside of a function's domain the sign that C's has, which replies show.
+// signedNaN makes a NaN negative, as C's math functions do for an argument outside their domain. The sign shows in
+// replies as "-nan".
 func signedNaN(n float64) float64 {
 	if math.IsNaN(n) {
 		return math.Copysign(n, -1)

@@ -7,10 +7,10 @@ import (
 	"valkey/server/search/schema"
 )
 
-// unlimited is a number of rows that no index has, and that can be added to another.
+// unlimited is a row count that no index reaches. It is small enough that adding two counts does not overflow.
 const unlimited = math.MaxInt / 2
 
-// Pipeline is compiled clauses.
+// Pipeline is the compiled, runnable form of Clauses.
 type Pipeline struct {
 	// Load, LoadAll and RowsNeeded say what the query must supply: the hash fields or JSON paths in Load, and every field
 	// with LoadAll, for the first RowsNeeded matches.
@@ -19,14 +19,15 @@ type Pipeline struct {
 	RowsNeeded int
 	// WantsRank is true after ADDSCORES. Otherwise the pipeline ignores Document.Rank.
 	WantsRank bool
-	// Order, unless nil, says that the result depends on only the first rows by one field.
+	// Order, unless nil, says that the result depends only on the first rows in the order of one field, so the query may
+	// supply just those rows.
 	Order *Order
 
 	// HasRoom, unless nil, says whether the process can allocate n more bytes.
 	HasRoom func(n int) bool
-	// Claim, unless nil, says whether a run may hold n bytes more than it has held at any time before.
+	// Claim, unless nil, is called when a run's peak memory grows by n bytes. If it returns false, the run fails.
 	Claim func(n int) bool
-	// Seed decides what RANDOM_SAMPLE chooses.
+	// Seed seeds the random generator of RANDOM_SAMPLE.
 	Seed uint64
 
 	// inputs maps the identifier of a field to the columns that its value fills.
@@ -40,7 +41,7 @@ type Pipeline struct {
 	last   *layout
 }
 
-// Order is a SORTBY that comes before all other stages, and that the index can do as well.
+// Order describes a leading SORTBY that the index can perform itself, so that fewer documents have to be loaded.
 type Order struct {
 	Field      *schema.Field
 	Descending bool
@@ -60,14 +61,14 @@ type Document struct {
 	Fields iter.Seq2[string, string]
 }
 
-// Row is the values of a layout's columns. Behind them stand the other fields of LOAD *, each a name and a value.
+// Row holds one value for each column of a layout. With LOAD *, the document's other fields follow as name-value pairs.
 type Row []Value
 
-// stage turns rows into others. It owns the rows that it is given.
+// stage transforms a stream of rows. It owns its input rows, and may modify them.
 type stage func(r *run, in iter.Seq[Row]) iter.Seq[Row]
 
-// RunCounting returns the rows that come out of the last stage, and their number. With Source.Count that includes those
-// left out by a LIMIT or SORTBY behind the last FILTER or GROUPBY. It polls stop, which may be nil.
+// RunCounting runs the pipeline on docs, and returns the output rows and their count. With Source.Count, total also
+// includes the rows dropped by a LIMIT or SORTBY after the last FILTER or GROUPBY. It polls stop, which may be nil.
 func (p *Pipeline) RunCounting(docs iter.Seq[Document], stop func() bool) (out []Row, total int, err error) {
 	r := &run{stop: stop, hasRoom: p.HasRoom, claim: p.Claim, random: p.Seed}
 	rows := iter.Seq[Row](func(yield func(Row) bool) {
@@ -93,7 +94,8 @@ func (p *Pipeline) RunCounting(docs iter.Seq[Document], stop func() bool) (out [
 	return out, max(r.total, len(out)), nil
 }
 
-// Bytes returns the size of a row. It counts strings too: many columns can share one, which a reply repeats.
+// Bytes returns the size of a row. A string that several columns share counts once per column, since the reply repeats
+// it.
 func (row Row) Bytes() int {
 	n := len(row) * valueBytes
 	for _, v := range row {
@@ -137,7 +139,7 @@ func numericField(v Value) Value {
 	return Value{}
 }
 
-// Fields yields the names and values of a row that RunCounting has returned, but for those that are Missing.
+// Fields yields the names and values of a row that RunCounting has returned, except for Missing values.
 func (p *Pipeline) Fields(row Row) iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		for column, name := range p.last.labels {

@@ -16,7 +16,7 @@ import (
 	"valkey/server/search/schema"
 )
 
-// asRedis in front of clauses sets Source.Redis.
+// asRedis is a prefix for a test's clauses that makes compile set Source.Redis.
 const asRedis = "redis:"
 
 // compile takes clauses whose words are separated by semicolons.
@@ -45,7 +45,7 @@ func compileFor(t testing.TB, source Source, clauses string) (*Pipeline, error) 
 	return c.Compile(source)
 }
 
-// documents yields, of "key field=value …", what a pipeline asks for.
+// documents turns lines of the form "key field=value …" into documents, with only the rows and fields that p asks for.
 func documents(p *Pipeline, lines ...string) iter.Seq[Document] {
 	return func(yield func(Document) bool) {
 		for _, line := range lines[:min(len(lines), p.RowsNeeded)] {
@@ -121,10 +121,10 @@ func TestExpressions(t *testing.T) {
 		`case(1<2,"y","n")`: "y", `case(lower(1),1,2)`: "2", `to_number("1e2")+1`: "101", `to_number("a")`: "null",
 		`to_str(10)>"9"`: "0", `to_str(lower(1))`: "", `format("%s%% of %s%s",5,"a",lower(1))`: "5% of a(null)",
 		`split(" a, b c,,")`: "[a b c]", `split("-a-:b|c","|:","-")`: "[a b c]", `split("")`: "[]",
-		// a degree of the equator is 6372797.560856 m × π / 180
+		// One degree along the equator is 6372797.560856 m × π / 180.
 		`geodistance("0,0","1,0")`: "111226.3", `geodistance(0,0,"0,1")`: "111226.3", `geodistance("1,0",0,0)`: "111226.3",
 		"geodistance(179.5,0,-179.5,0)": "111226.3", `geodistance("x","1,0")`: "nan", "geodistance(1,2,3)": "nan",
-		// 2024-02-29 13:45:10, a Thursday
+		// 1709214310 is 2024-02-29 13:45:10, a Thursday.
 		"dayofweek(1709214310)": "4", "dayofmonth(1709214310)": "29", "dayofyear(1709214310)": "59",
 		"monthofyear(1709214310)": "1", "year(1709214310)": "2024", "year(-1)": "null", "year(1e300)": "null",
 		"timefmt(minute(1709214310))": "2024-02-29T13:45:00Z", "timefmt(hour(1709214310))": "2024-02-29T13:00:00Z",
@@ -302,7 +302,8 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-// TestOnlyWhatIsHeldIsClaimed passes 2 MB through stages that keep all of it, or little.
+// TestOnlyWhatIsHeldIsClaimed passes 2 MB through stages that buffer all of it or only a little, and checks that
+// Pipeline.Claim is asked only for the buffered bytes.
 func TestOnlyWhatIsHeldIsClaimed(t *testing.T) {
 	lines := make([]string, 2000)
 	for i := range lines {
@@ -349,7 +350,7 @@ func TestSortKeepsTheFirstRows(t *testing.T) {
 	}
 }
 
-// FuzzPipeline wants no panic, and the same answer twice.
+// FuzzPipeline checks that no pipeline panics, and that two runs return the same answer.
 func FuzzPipeline(f *testing.F) {
 	f.Add("LOAD;4;@n;AS;m;__key;APPLY;substr(concat(@kind,'a\\'',$p),-1,@m^2)||!(1e3<=-@n);AS;x;FILTER;@x;LIMIT;1;2")
 	f.Add("LOAD;*;GROUPBY;1;@kind;REDUCE;TOLIST;1;@n;AS;l;REDUCE;FIRST_VALUE;3;@n;BY;@short;SORTBY;2;@l;DESC;MAX;2")

@@ -28,7 +28,7 @@ type reduce struct {
 	start func() accumulator
 }
 
-// reducers has, by name, the counts of arguments that a reducer takes and its state before the first row.
+// reducers maps each reducer's name to the argument counts that it accepts and a constructor for its initial state.
 var reducers = map[string]struct {
 	counts []int
 	// start is nil for a reducer whose initial state depends on its arguments.
@@ -117,7 +117,8 @@ type count int
 func (c *count) add(*run, Value, Value) { *c++ }
 func (c *count) result() Value          { return number(float64(*c)) }
 
-// distinct counts different values, or lists them. A list counts as its items.
+// distinct is the accumulator that counts distinct values or, for TOLIST, lists them. A list value contributes each of
+// its items.
 type distinct struct {
 	seen map[Value]bool
 	// items lists the values in the order in which they were first seen. It is nil if they are only counted.
@@ -129,7 +130,7 @@ func (d *distinct) add(r *run, v, _ Value) {
 		d.add(r, item, Value{})
 	}
 	key := v
-	if math.IsNaN(v.number) { // unequal to itself
+	if math.IsNaN(v.number) { // NaN is unequal to itself, so it cannot be a map key.
 		key = null()
 	}
 	if !v.isScalar() || d.seen[key] || !r.take(3*valueBytes+len(v.text)) {
@@ -174,7 +175,7 @@ func (m *moments) total() float64     { return m.sum }
 func (m *moments) average() float64   { return m.sum / max(m.count, 1) }
 func (m *moments) deviation() float64 { return math.Sqrt(m.squares / max(m.count-1, 1)) }
 
-// orNaN makes a result NaN for a group without a number.
+// orNaN wraps the result function of, so that it returns NaN for a group without any number.
 func orNaN(of func(*moments) float64) func(*moments) float64 {
 	return func(m *moments) float64 {
 		if m.count == 0 {
@@ -184,7 +185,8 @@ func orNaN(of func(*moments) float64) func(*moments) float64 {
 	}
 }
 
-// first keeps the value of the row that sorts first, and of equal rows that of the earliest.
+// first is the accumulator of FIRST_VALUE, MIN and MAX. It keeps the value of the row that sorts first; the earliest
+// row wins a tie.
 type first struct {
 	byValue, descending bool
 	seen                bool
@@ -206,14 +208,15 @@ func (f *first) add(r *run, v, by Value) {
 
 func (f *first) result() Value { return f.value }
 
-// extreme is MIN or MAX as Redis has them: of the values that convert to numbers, and infinite without any.
+// extreme is the accumulator of MIN and MAX as Redis computes them. It considers only values that convert to numbers,
+// and its result is infinite if there are none.
 type extreme struct {
 	n    float64
 	pick func(a, b float64) float64
 }
 
-// redisReducers are the reducers that differ under Redis's name. They take only numbers, and do not give 0 for a group
-// without any.
+// redisReducers replaces the reducers that behave differently with Source.Redis. They consider only numbers, and do not
+// return 0 for a group without any.
 var redisReducers = map[string]func() accumulator{
 	"SUM": func() accumulator { return &moments{of: orNaN((*moments).total)} },
 	"AVG": func() accumulator { return &moments{of: orNaN((*moments).average)} },

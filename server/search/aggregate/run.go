@@ -21,7 +21,7 @@ type run struct {
 	stack []Value
 }
 
-// step counts work, and reports whether the run continues.
+// step counts n units of work, polls r.stop every pollSteps units, and reports whether the run continues.
 func (r *run) step(n int) bool {
 	r.steps += n
 	if r.steps >= pollSteps {
@@ -33,7 +33,8 @@ func (r *run) step(n int) bool {
 	return r.err == nil
 }
 
-// read counts the work of looking at a value, and returns it unless the run has ended.
+// read charges the run for the work of processing v, in proportion to its size. It returns v, or Null if the run has
+// failed.
 func (r *run) read(v Value) Value {
 	if !r.step(1 + len(v.text)/64 + len(v.Items())) {
 		return null()
@@ -58,20 +59,21 @@ func (r *run) take(bytes int) bool {
 
 func (r *run) release(bytes int) { r.bytes -= bytes }
 
-// takeForRow is take for the result of an expression, which counts until the next row. A stage that keeps it longer
-// counts it again.
+// takeForRow is like take, for the result of an expression: nextRow releases the bytes again. A stage that keeps the
+// result longer must count it again with take.
 func (r *run) takeForRow(bytes int) bool {
 	r.rowBytes += bytes
 	return r.take(bytes)
 }
 
-// nextRow is called by the stages that rows start from.
+// nextRow releases the memory that expressions took for the previous row. Every producer of rows (the input, GROUPBY
+// and SORTBY) calls it before each row.
 func (r *run) nextRow() {
 	r.release(r.rowBytes)
 	r.rowBytes = 0
 }
 
-// afford asks the process for memory, and reports whether the run continues.
+// afford fails the run if the process cannot allocate the given bytes, and reports whether the run continues.
 func (r *run) afford(bytes int) bool {
 	if r.err == nil && r.hasRoom != nil && !r.hasRoom(bytes) {
 		r.err = errNoRoom

@@ -8,7 +8,8 @@ import (
 	"valkey/server/search/schema"
 )
 
-// quantile keeps all numbers, and returns the least that a share of them do not exceed. A list counts as its items.
+// quantile is the accumulator of QUANTILE. It keeps all numbers, and returns the smallest one that at least the
+// fraction share of them do not exceed. A list value contributes each of its items.
 type quantile struct {
 	share   float64
 	numbers []float64
@@ -26,7 +27,8 @@ func (q *quantile) add(r *run, v, _ Value) {
 	for _, item := range v.Items() {
 		q.add(r, item, Value{})
 	}
-	if n, ok := v.toNumber(); ok && !math.IsNaN(n) && r.take(2*8) { // the slice grows ahead
+	// A number counts twice its size, to allow for the slice's spare capacity.
+	if n, ok := v.toNumber(); ok && !math.IsNaN(n) && r.take(2*8) {
 		q.numbers = append(q.numbers, n)
 	}
 }
@@ -39,7 +41,7 @@ func (q *quantile) result() Value {
 	return number(q.numbers[max(int(math.Ceil(q.share*float64(len(q.numbers))))-1, 0)])
 }
 
-// sample keeps some values by reservoir sampling, each with the same chance.
+// sample is the accumulator of RANDOM_SAMPLE. It picks up to size values uniformly, by reservoir sampling.
 type sample struct {
 	size  int
 	seen  uint64

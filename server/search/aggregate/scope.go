@@ -8,7 +8,7 @@ import (
 	"valkey/server/search/schema"
 )
 
-// The names under which a row can have its document's key, and after ADDSCORES its relevance.
+// keyName and rankName are the column names of a document's key and, with ADDSCORES, of its relevance.
 const (
 	keyName  = "__key"
 	rankName = "__score"
@@ -21,10 +21,10 @@ type Source struct {
 	Numbers []string
 	Params  map[string]string
 
-	// Redis asks for the answers of Redis where valkey-search gives others: names of columns, the precedence of
-	// operators, MIN and MAX, and groups of absent values and of lists.
+	// Redis selects Redis's behaviour where valkey-search differs: the names of columns, the precedence of operators, MIN
+	// and MAX, and grouping by absent values and by lists.
 	Redis bool
-	// Count asks for the total of RunCounting, for which rows are read beyond a LIMIT.
+	// Count makes RunCounting compute the total number of rows, which requires reading rows beyond a LIMIT.
 	Count bool
 }
 
@@ -37,7 +37,7 @@ type input struct {
 // numberInput is a column that is filled from one of a document's Numbers.
 type numberInput struct{ column, index int }
 
-// scope gives names their columns while a pipeline is compiled. GROUPBY begins a new set of them.
+// scope resolves names to columns while a pipeline is compiled. Each GROUPBY starts a new set of columns.
 type scope struct {
 	source   Source
 	pipeline *Pipeline
@@ -48,7 +48,8 @@ type scope struct {
 	operands, expressionBytes int
 }
 
-// layout is the columns of the rows between two GROUPBY stages. It grows until all those stages are compiled.
+// layout describes the columns that rows have from one GROUPBY to the next. It grows as the stages in between are
+// compiled.
 type layout struct {
 	// labels holds the name that each column has in a reply.
 	labels []string
@@ -56,7 +57,7 @@ type layout struct {
 	columns map[string]int
 }
 
-// define labels the column of a name, which it adds if necessary.
+// define returns the column for name, adding one if necessary, and sets the column's label.
 func (l *layout) define(name, label string) (int, error) {
 	if column, ok := l.columns[name]; ok {
 		l.labels[column] = label
@@ -72,13 +73,14 @@ func (l *layout) define(name, label string) (int, error) {
 	return len(l.labels) - 1, nil
 }
 
-// find returns the column that a name refers to. A field of the schema is loaded without being asked for, and after
-// LOAD * any field of a hash.
+// find returns the column that name refers to. It implicitly loads a field of the schema or, after LOAD *, any field of
+// a hash.
 func (s *scope) find(name string) (int, error) {
 	if column, ok := s.layout.columns[name]; ok {
 		return column, nil
 	}
-	// Redis names a column as it was asked for, so it loads a field again under its alias.
+	// Redis labels a column with the name that was requested, so a field that is already loaded under its identifier is
+	// loaded again under its alias.
 	loadsAgain := s.source.Redis && s.layout == &s.pipeline.first
 	if column, ok := s.layout.columns[s.field(name).Identifier]; ok && !loadsAgain {
 		return column, nil
@@ -127,7 +129,7 @@ func (s *scope) load(l load) (int, error) {
 	return column, err
 }
 
-// field finds a field by its alias or its identifier. One outside of the schema counts as text.
+// field returns the schema field whose alias or identifier is name. For any other name it returns a made-up TEXT field.
 func (s *scope) field(name string) *schema.Field {
 	if field := s.source.Schema.Field(name); field != nil {
 		return field
@@ -140,8 +142,8 @@ func (s *scope) field(name string) *schema.Field {
 	return &schema.Field{Identifier: name, Type: schema.Text}
 }
 
-// operand compiles an argument of SORTBY or REDUCE: an expression, or a name with any characters in it and
-// with or without @.
+// operand compiles an argument of SORTBY or REDUCE. The argument is an expression, or a field name, which may contain
+// any characters and may lack the @.
 func (s *scope) operand(word string) (expression, error) {
 	name := strings.TrimPrefix(word, "@")
 	if _, known := s.layout.columns[name]; known || name == keyName || s.source.Schema.Field(name) != nil {

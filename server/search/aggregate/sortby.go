@@ -21,7 +21,7 @@ func takeSortBy(args *schema.Args) (s sortBy, err error) {
 	for list.More() {
 		word, _ := list.Next()
 		direction := list
-		if !list.More() { // the count need not include the last one
+		if !list.More() { // The last ASC or DESC may come after the counted words.
 			direction = args
 		}
 		s.operands = append(s.operands, word)
@@ -33,7 +33,7 @@ func takeSortBy(args *schema.Args) (s sortBy, err error) {
 	return s, err
 }
 
-// before determines the number of rows by the stages that follow, if there is no MAX.
+// before returns s with its row limit derived from the later stages, unless MAX has set the limit.
 func (s sortBy) before(later []clause) sortBy {
 	if s.rows.n > 0 {
 		return s
@@ -51,7 +51,7 @@ func (s sortBy) before(later []clause) sortBy {
 	return s
 }
 
-// sortedRow is a row with what it is sorted by.
+// sortedRow is a row with its sort keys and its position in the input, which breaks ties.
 type sortedRow struct {
 	row     Row
 	keys    []Value
@@ -83,7 +83,8 @@ func (s sortBy) compile(scope *scope) (stage, error) {
 	}, nil
 }
 
-// collect returns the first rows in order. It holds twice as many at most, or a small batch more.
+// collect returns the first s.rows.n rows in sort order. It buffers at most twice that number, or that number plus
+// batch if the limit is small.
 func (s sortBy) collect(r *run, keys []expression, in iter.Seq[Row]) []sortedRow {
 	const batch = 256
 	var held []sortedRow
@@ -102,11 +103,11 @@ func (s sortBy) collect(r *run, keys []expression, in iter.Seq[Row]) []sortedRow
 	return s.first(r, held)
 }
 
-// first sorts rows, and drops those that are not wanted.
+// first sorts rows and returns the first s.rows.n of them. It releases the memory of the others.
 func (s sortBy) first(r *run, rows []sortedRow) []sortedRow {
 	slices.SortFunc(rows, func(a, b sortedRow) int {
 		if r.err != nil {
-			return 0 // ends the sort quickly
+			return 0 // After an error, treating all rows as equal ends the sort quickly.
 		}
 		for i, descending := range s.descending {
 			if c := order(r.read(a.keys[i]), b.keys[i], descending); c != 0 {
@@ -123,8 +124,8 @@ func (s sortBy) first(r *run, rows []sortedRow) []sortedRow {
 	return rows[:kept]
 }
 
-// order returns the Order of compiled stages, or nil. A JSON document has none, since a row has the text of an array
-// where the index has its elements.
+// order returns the leading SORTBY of stages if the index can perform it, or else nil. It is always nil for JSON
+// documents, since a row holds an array as text whereas the index holds its elements.
 func (s *scope) order(stages []clause) *Order {
 	counted := len(stages) > 0 && stages[0] == (counter{})
 	if counted {
@@ -144,7 +145,7 @@ func (s *scope) order(stages []clause) *Order {
 	}
 	column, loaded := s.pipeline.first.columns[name]
 	if !loaded || !slices.Contains(s.pipeline.inputs[f.Identifier], input{column, f.Type == schema.Numeric}) {
-		return nil // LOAD has given the name to something else
+		return nil // LOAD … AS has bound the name to a different field.
 	}
 	return &Order{Field: f, Descending: by.descending[0], Rows: by.before(stages[1:]).rows.n, Counted: counted}
 }

@@ -60,7 +60,7 @@ func (f filter) compile(s *scope) (stage, error) {
 	}, schema.ValueError("FILTER", err)
 }
 
-// amount is a number of rows, or a parameter for one until that is resolved.
+// amount is a row count, given either literally or as a $parameter that resolve looks up later.
 type amount struct {
 	n int
 	// param is the name of the parameter, including its $. It is empty if the number was given literally.
@@ -121,7 +121,7 @@ func (l limit) compile(*scope) (stage, error) {
 	}, nil
 }
 
-// counter counts all of its rows, also those that the next stage no longer takes.
+// counter is a stage that counts all of its input rows in run.total, even after the next stage has stopped taking rows.
 type counter struct{}
 
 func (counter) compile(*scope) (stage, error) {

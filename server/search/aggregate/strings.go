@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// letters moves the ASCII letters from one case to the other.
+// letters returns the function lower or upper, which converts ASCII letters only. from and to are 'A' and 'a', in
+// either order.
 func letters(from, to byte) function {
 	return function{argsMin: 1, argsMax: 1, call: func(r *run, a []Value) Value {
 		if a[0].Kind != String || !r.takeForRow(len(a[0].text)) {
@@ -27,7 +28,7 @@ func startsWith(_ *run, a []Value) Value {
 	return boolean(strings.HasPrefix(a[0].String(), a[1].String()))
 }
 
-// contains counts occurrences. The empty string occurs around every byte.
+// contains returns the number of occurrences of a[1] in a[0]. The empty string occurs at every byte boundary.
 func contains(_ *run, a []Value) Value {
 	s, part := a[0].String(), a[1].String()
 	if part == "" {
@@ -36,7 +37,8 @@ func contains(_ *run, a []Value) Value {
 	return number(float64(strings.Count(s, part)))
 }
 
-// substr counts bytes. A negative offset is from the end, and a negative length leaves out so many at the end.
+// substr returns a substring by byte offset and length. A negative offset counts from the end, and a length of -n
+// leaves out the last n bytes.
 func substr(r *run, a []Value) Value {
 	s := a[0].String()
 	offset, offsetOK := a[1].toNumber()
@@ -57,7 +59,7 @@ func substr(r *run, a []Value) Value {
 	return piece(r, s[:int(min(max(length, 0), float64(len(s))))])
 }
 
-// piece copies a part of a string, which would otherwise keep all of it in memory.
+// piece returns a copy of the substring s, so that the value does not keep the whole source string in memory.
 func piece(r *run, s string) Value {
 	if !r.takeForRow(len(s)) {
 		return null()
@@ -78,13 +80,13 @@ func join(r *run, parts []string) Value {
 	for _, part := range parts {
 		total += len(part)
 	}
-	if !r.takeForRow(total) { // at once: each part may fit into the free memory while their sum does not
+	if !r.takeForRow(total) { // Count the total at once: each part may fit into the free memory while their sum does not.
 		return null()
 	}
 	return text(strings.Join(parts, ""))
 }
 
-// formatString replaces each %s of its first argument by the next one.
+// formatString replaces each %s in its first argument with the next of the remaining arguments.
 func formatString(r *run, a []Value) Value {
 	if !a[0].isScalar() {
 		return null()
@@ -112,7 +114,8 @@ func formatString(r *run, a []Value) Value {
 	}
 }
 
-// split cuts a string at any of some characters, trims others from each piece, and lists those that are not empty.
+// split splits a[0] at any of the characters in a[1], trims the characters in a[2] from each piece, and returns the
+// list of non-empty pieces.
 func split(r *run, a []Value) Value {
 	separators, trimmed := ",", " "
 	if len(a) > 1 {
@@ -122,7 +125,7 @@ func split(r *run, a []Value) Value {
 		trimmed = a[2].String()
 	}
 	var items []Value
-	steps := (len(separators) + len(trimmed)) / 64 // for each character
+	steps := (len(separators) + len(trimmed)) / 64 // steps is the work charged for each character of the string.
 	isSeparator := func(c rune) bool { return !r.step(steps) || strings.ContainsRune(separators, c) }
 	for part := range strings.FieldsFuncSeq(a[0].String(), isSeparator) {
 		if part = strings.Trim(part, trimmed); part != "" && r.takeForRow(valueBytes) {

@@ -10,10 +10,11 @@ import (
 	"unsafe"
 )
 
-// Kind is the type of a value. Values of different kinds sort in this order, but for those that are nil.
+// Kind is the type of a value. Values of different kinds sort in the order of the constants, except that Missing and
+// Null always sort last.
 type Kind uint8
 
-// The kinds.
+// The kinds of Value.
 const (
 	// Missing means that the document lacks the field. Replies leave such a value out.
 	Missing Kind = iota
@@ -24,7 +25,7 @@ const (
 	List
 )
 
-// Value is what a row has in a column. The zero value is Missing.
+// Value is the content of one column of a row. The zero value is Missing.
 type Value struct {
 	Kind   Kind
 	number float64
@@ -64,7 +65,8 @@ func (v Value) Items() []Value {
 // bytes returns the size of what a value points to.
 func (v Value) bytes() int { return len(v.text) + Row(v.Items()).Bytes() }
 
-// String returns a String, or a Number as a reply has it: an integer in full, any other with 12 digits.
+// String returns the text of a String, or a Number formatted for a reply: an integer in full, any other number with 12
+// significant digits.
 func (v Value) String() string {
 	switch n := v.number; {
 	case v.Kind != Number:
@@ -79,7 +81,7 @@ func (v Value) String() string {
 	return strconv.FormatFloat(v.number, 'g', 12, 64)
 }
 
-// toNumber converts as strtod does, for which an empty string is 0.
+// toNumber converts v to a number as C's strtod does, so an empty string is 0.
 func (v Value) toNumber() (n float64, ok bool) {
 	if v.Kind != String || v.text == "" {
 		return v.number, v.isScalar()
@@ -88,8 +90,8 @@ func (v Value) toNumber() (n float64, ok bool) {
 	return n, (err == nil || errors.Is(err, strconv.ErrRange)) && !math.IsNaN(n)
 }
 
-// compare orders two scalars for an operator: as numbers if one is and the other converts, else as strings. NaN is
-// equal to every number.
+// compare orders two scalars for a comparison operator: as numbers if one is a Number and the other converts to one,
+// and otherwise as strings. NaN is equal to every number.
 func compare(a, b Value) int {
 	if a.Kind == Number || b.Kind == Number {
 		x, xOK := a.toNumber()
@@ -117,12 +119,14 @@ func order(a, b Value, descending bool) int {
 		cmp.Compare(len(a.Items()), len(b.Items())))
 }
 
-// appendKey appends bytes that are the same for the values of one group, and do not begin those of another.
+// appendKey appends an encoding of v to a GROUPBY key. Values of the same group encode equally, and no encoding is a
+// prefix of another.
 func (v Value) appendKey(key []byte) []byte {
 	key = append(key, byte(max(v.Kind, Null)))
 	switch v.Kind {
 	case Number:
-		return binary.LittleEndian.AppendUint64(key, math.Float64bits(v.number+0)) // −0 + 0 = 0
+		// Adding 0 turns −0 into 0, so both fall into one group.
+		return binary.LittleEndian.AppendUint64(key, math.Float64bits(v.number+0))
 	case String:
 		return append(binary.AppendUvarint(key, uint64(len(v.text))), v.text...)
 	case List:
