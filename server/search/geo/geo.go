@@ -1,7 +1,8 @@
 // Package geo indexes the positions of documents, and finds the documents in a circle.
 //
-// The earth is cut into bands of latitude. All points lie in one tree, by band and then from west to east. A query
-// reads one run of each band that its circle touches, or two across the date line, and measures the points in those.
+// The earth is cut into bands of latitude. All points are in one tree, sorted by band and then from west to east. A
+// query reads one range of longitudes in each band that its circle touches, or two across the date line, and checks the
+// distance of each point in those ranges.
 package geo
 
 import (
@@ -16,15 +17,16 @@ import (
 )
 
 const (
-	// bandsPerDegree makes a band 1.7 km high, so that the widest circle seeks 11,000 times.
+	// bandsPerDegree makes a band 1.7 km high, so that the largest circle needs 11,000 tree seeks.
 	bandsPerDegree = 64
-	// bandScores is the difference between the scores of two bands: more than the 360 that longitudes take.
+	// bandScores is the difference between the tree scores of adjacent bands. It exceeds the 360 degrees of longitude, so
+	// bands do not overlap.
 	bandScores = 512
 
 	pointBytes = 16
 )
 
-// Index holds the points of one field. Queries may run beside each other, but not beside a change.
+// Index holds the points of one field. Queries may run concurrently with each other, but not with a change.
 type Index struct {
 	arena *mem.Arena
 	// order is the tree of all points. Each member is a point followed by its document id.
@@ -38,7 +40,7 @@ type Index struct {
 	encoded []byte
 }
 
-// New returns an empty index that lies in an arena.
+// New returns an empty index that allocates from a.
 func New(a *mem.Arena) *Index { return &Index{arena: a, order: tree.New(a)} }
 
 // Len returns how many documents have a point.
@@ -50,10 +52,10 @@ func (x *Index) ValueBytes() int {
 	return t.Len() * pointBytes
 }
 
-// HeapBytes returns the memory that the index takes beside the arena.
+// HeapBytes returns the memory that the index takes outside the arena.
 func (x *Index) HeapBytes() int { return 8 * cap(x.values) }
 
-// Set replaces the points of a document by some valid ones, or by none.
+// Set replaces the points of a document. The points must be valid; an empty slice removes the document.
 func (x *Index) Set(doc uint32, points []Point) {
 	x.remove(doc)
 	if len(points) == 0 {
@@ -129,7 +131,7 @@ func (x *Index) Match(c Circle) *roaring.Bitmap {
 	return roaring.BitmapOf(docs...)
 }
 
-// appendRun appends the documents of the points between two longitudes of a band that are in a circle.
+// appendRun appends to docs the document of each point in band, between the longitudes west and east, that lies in c.
 func (x *Index) appendRun(docs []uint32, c Circle, band int, west, east float64) []uint32 {
 	t := tree.At(x.arena, x.order)
 	from := tree.ScoreBound(scoreOf(band, west), false)

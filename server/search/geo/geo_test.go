@@ -10,7 +10,8 @@ import (
 	"valkey/store/mem"
 )
 
-// chord measures along the straight line between two points, and turns that into an arc.
+// chord computes the distance between two points without the haversine formula: it measures the straight line between
+// them, and converts that to an arc.
 func chord(a, b geo.Point) float64 {
 	place := func(p geo.Point) (x, y, z float64) {
 		lon, lat := p.Lon*math.Pi/180, p.Lat*math.Pi/180
@@ -21,7 +22,8 @@ func chord(a, b geo.Point) float64 {
 	return 2 * 6372797.560856 * math.Asin(min(math.Hypot(math.Hypot(ax-bx, ay-by), az-bz)/2, 1))
 }
 
-// TestAgainstList has points in clusters, also on the date line and near the poles, and circles of every size.
+// TestAgainstList compares the index with a plain list. It uses clusters of points, including on the date line and near
+// the poles, and circles of every size.
 func TestAgainstList(t *testing.T) {
 	arena, err := mem.New(mem.Options{ReserveBytes: 1 << 30})
 	if err != nil {

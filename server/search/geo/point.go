@@ -21,7 +21,7 @@ type Point struct{ Lon, Lat float64 }
 // Valid reports whether a point is within the bounds.
 func (p Point) Valid() bool { return math.Abs(p.Lon) <= lonMax && math.Abs(p.Lat) <= latMax }
 
-// Parse reads a valid point: its longitude, a comma or a space, and its latitude.
+// Parse parses a longitude and a latitude, separated by a comma or a space. It reports false unless the point is valid.
 func Parse(text string) (p Point, ok bool) {
 	lon, lat, found := strings.Cut(text, ",")
 	if !found {
@@ -39,7 +39,7 @@ func parseDegrees(text string) float64 {
 	return v
 }
 
-// ParseUnit returns the metres in m, km, mi or ft, written in any case.
+// ParseUnit returns the length in metres of the unit m, km, mi or ft. It ignores case.
 func ParseUnit(name string) (metres float64, ok bool) {
 	switch strings.ToLower(name) {
 	case "m":
@@ -61,7 +61,7 @@ func Distance(a, b Point) float64 {
 	return 2 * earthRadius * math.Asin(math.Sqrt(min(h, 1)))
 }
 
-// Circle is the points at most some metres from a valid center.
+// Circle is the area within Metres of Center, which must be a valid point.
 type Circle struct {
 	Center Point
 	Metres float64
@@ -69,7 +69,7 @@ type Circle struct {
 
 // reach returns by how many degrees the longitude and latitude of a point in the circle can differ from the center's.
 func (c Circle) reach() (lon, lat float64) {
-	const margin = 1e-6 // degrees, for rounding
+	const margin = 1e-6 // The margin, in degrees, allows for rounding errors.
 	angle := c.Metres / earthRadius
 	lat = angle/radiansPerDegree + margin
 	if hasPole := math.Abs(c.Center.Lat)+lat >= 90; hasPole {

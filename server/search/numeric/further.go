@@ -9,7 +9,8 @@ import (
 	"valkey/store/tree"
 )
 
-// further is the numbers that documents have beyond their first. It takes no memory until there are any.
+// further indexes each document's numbers after the first, which come from JSON arrays. It takes no memory until a
+// document has such numbers.
 type further struct {
 	// order is a tree with the same layout as Index.order. It is 0 until the first number is added.
 	order mem.Ref

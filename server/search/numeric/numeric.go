@@ -1,8 +1,8 @@
 // Package numeric indexes the numbers of documents, and finds the documents in a range.
 //
-// The numbers are kept twice: in a column by document, and in a counted tree in their order. The tree tells how many
-// documents a range has. A narrow range is then read from the tree, a wide one by scanning the column, which has no
-// cache misses. Further numbers of a document, from a JSON array, lie in a second tree.
+// The numbers are kept twice: in a column indexed by document id, and sorted in an order-statistic tree. The tree tells
+// how many documents a range has. A narrow range is then read from the tree, a wide one by scanning the column, which
+// has no cache misses. Further numbers of a document, from a JSON array, are in a second tree.
 package numeric
 
 import (
@@ -19,7 +19,7 @@ import (
 	"valkey/store/tree"
 )
 
-// Index holds the numbers of one field. Queries may run beside each other, but not beside a change.
+// Index holds the numbers of one field. Queries may run concurrently with each other, but not with a change.
 type Index struct {
 	arena *mem.Arena
 	// order is a tree whose members are document ids, each scored by the document's first number.
@@ -45,7 +45,7 @@ func (r *Range) Contains(v float64) bool {
 // scanFactor is how many cells of the column cost as much to scan as one entry of the tree costs to read and sort.
 const scanFactor = 32
 
-// New returns an empty index whose tree lies in an arena.
+// New returns an empty index whose trees are allocated from a.
 func New(a *mem.Arena) *Index { return &Index{arena: a, order: tree.New(a)} }
 
 // Len returns how many documents have a number.
@@ -54,7 +54,7 @@ func (x *Index) Len() int {
 	return t.Len()
 }
 
-// HeapBytes returns the memory that the index takes beside the arena.
+// HeapBytes returns the memory that the index takes outside the arena.
 func (x *Index) HeapBytes() int { return 8 * (cap(x.column) + cap(x.more.values)) }
 
 // Get returns a document's first number, or NaN.
@@ -65,7 +65,7 @@ func (x *Index) Get(doc uint32) float64 {
 	return x.column[doc]
 }
 
-// SetAll replaces the numbers of a document by any count of them, of which none is NaN.
+// SetAll replaces all numbers of a document. numbers may be empty, but must not contain NaN.
 func (x *Index) SetAll(doc uint32, numbers []float64) {
 	if len(numbers) == 0 {
 		x.Set(doc, math.NaN())
@@ -75,7 +75,7 @@ func (x *Index) SetAll(doc uint32, numbers []float64) {
 	x.more.add(x.arena, doc, numbers[1:])
 }
 
-// Set replaces the numbers of a document by one, or by none for NaN.
+// Set replaces all numbers of a document with v. A NaN removes the document.
 func (x *Index) Set(doc uint32, v float64) {
 	x.more.remove(x.arena, doc)
 	old := x.Get(doc)
@@ -143,7 +143,7 @@ func (x *Index) scan(r Range) *roaring.Bitmap {
 	return roaring.FromDense(words, false)
 }
 
-// bit compiles to no branch, which would be mispredicted for half of the documents.
+// bit converts b to 0 or 1. It compiles without a branch, which scan would mispredict for half of the documents.
 func bit(b bool) uint64 {
 	if b {
 		return 1
@@ -151,7 +151,7 @@ func bit(b bool) uint64 {
 	return 0
 }
 
-// Parse returns the number that a text spells in decimal, or NaN. Too large a number is infinite.
+// Parse parses a decimal number, and returns NaN if text is not one. A number that overflows becomes infinite.
 func Parse(text string) float64 {
 	text = strings.TrimSpace(text)
 	v, err := strconv.ParseFloat(text, 64)

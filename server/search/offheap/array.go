@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// mappedBytesMin is the size from which an array gets a mapping. Smaller ones stay in the Go heap, as a process
-	// may have only 65,530 mappings.
+	// mappedBytesMin is the size from which an array gets its own memory mapping. Smaller arrays stay in the Go heap, as a
+	// process may have only 65,530 mappings.
 	mappedBytesMin = 64 << 10
 
 	// hugeBytesMin is the size from which a mapping asks for huge pages, which spare random reads most of their TLB
@@ -20,10 +20,10 @@ const (
 	hugePageBytes = 2 << 20
 )
 
-// Array is a slice of T, which must be free of pointers. The zero value is empty. A large array grows by moving its
-// pages, not its bytes, and only the pages that were written are resident.
+// Array is a slice of T, which must be free of pointers. The zero value is empty. A large array grows by mremap,
+// without copying, and only the pages that were written are resident.
 type Array[T any] struct {
-	// Items is valid until the next Reserve, Truncate or Free. The caller may append what it has reserved.
+	// Items is valid until the next Reserve, Truncate or Free. The caller may append as many items as it has reserved.
 	Items []T
 
 	mapping []byte
@@ -31,7 +31,7 @@ type Array[T any] struct {
 	residentBytes int
 }
 
-// Reserve makes room for n more items.
+// Reserve ensures capacity for n more items.
 func (a *Array[T]) Reserve(n int) error {
 	length := len(a.Items)
 	if length+n <= cap(a.Items) {
@@ -77,7 +77,7 @@ func (a *Array[T]) Extend(n int) error {
 	return err
 }
 
-// Truncate shortens the array to n items. The pages behind them return to the system, but for a margin.
+// Truncate shortens the array to n items. It returns the unused pages to the system, except for a margin.
 func (a *Array[T]) Truncate(n int) {
 	a.residentBytes = max(a.residentBytes, a.Bytes())
 	a.Items = a.Items[:n]
@@ -86,7 +86,7 @@ func (a *Array[T]) Truncate(n int) {
 	case n == 0 && a.residentBytes >= hugePageBytes/2:
 		a.Free()
 	case a.residentBytes >= keep+hugePageBytes/2:
-		_ = unix.Madvise(a.mapping[keep:], unix.MADV_DONTNEED) // if refused, the pages stay
+		_ = unix.Madvise(a.mapping[keep:], unix.MADV_DONTNEED) // If the kernel refuses, the pages just stay resident.
 		a.residentBytes = keep
 	}
 }
@@ -94,7 +94,7 @@ func (a *Array[T]) Truncate(n int) {
 // Bytes returns the size of the items.
 func (a *Array[T]) Bytes() int { return len(a.Items) * int(unsafe.Sizeof(*new(T))) }
 
-// Free gives the memory back and leaves an empty array.
+// Free releases the memory and leaves an empty array.
 func (a *Array[T]) Free() {
 	if a.mapping != nil {
 		_ = unix.Munmap(a.mapping) // fails only for a range that is not mapped

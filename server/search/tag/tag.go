@@ -1,8 +1,8 @@
 // Package tag indexes the tags of documents, and finds the documents that have a tag, or one that matches a pattern.
 //
-// All tags lie in one tree, in their order. A rare tag has an entry there for each of its documents, so that a field
-// with a different tag in every document costs no Go object per document. A tag that becomes common gets a bitmap, and
-// keeps a single entry that says so.
+// All tags are in one sorted tree. A rare tag has an entry there for each of its documents, so that a field with a
+// different tag in every document costs no Go object per document. A tag that becomes common gets a bitmap of its
+// documents, and keeps a single entry in the tree as a marker.
 package tag
 
 import (
@@ -21,23 +21,27 @@ import (
 )
 
 const (
-	// commonFrom is from how many documents on a tag has a bitmap. It keeps it until the last one is gone.
+	// commonFrom is the number of documents at which a tag gets a bitmap. The tag keeps the bitmap until its last document
+	// is gone.
 	commonFrom = 64
-	// inBitmap stands for the document in the entry of a common tag.
+	// inBitmap replaces the document id in the single tree entry of a tag that has a bitmap.
 	inBitmap = math.MaxUint32
-	// suffixBytes follow the tag in an entry: a zero, which keeps the entries of one tag together, and the document.
+	// suffixBytes is the length of what follows the tag in a tree entry: a zero byte, which keeps the entries of one tag
+	// together, and the document id.
 	suffixBytes = 5
 	anyLength   = -1
-	// bitmapBytes and bitmapDocBytes estimate a bitmap: itself with its place in the map, and each document.
+	// bitmapBytes and bitmapDocBytes estimate the memory of a bitmap: its fixed cost, including its map entry, and its
+	// cost per document.
 	bitmapBytes    = 256
 	bitmapDocBytes = 2
 )
 
-// Index holds the tags of one field. Queries may run beside each other, but not beside a change.
+// Index holds the tags of one field. Queries may run concurrently with each other, but not with a change.
 type Index struct {
-	// KeepEmpty makes the empty text a tag like any other. It is set before the first document.
+	// KeepEmpty indexes the empty string like any other tag. It must be set before the first call of Set.
 	KeepEmpty bool
-	// Lowercase compares tags in lower case, not folded, so that ß is not ss. It is set before the first document.
+	// Lowercase compares tags in lower case instead of case-folded, so that ß differs from ss. It must be set before the
+	// first call of Set.
 	Lowercase bool
 
 	arena         *mem.Arena
@@ -61,14 +65,14 @@ type Index struct {
 	member []byte
 }
 
-// Pattern is a tag, the beginning of one, or a pattern of text.MatchWildcard.
+// Pattern is what a query matches tags against: an exact tag, a prefix, or a pattern for text.MatchWildcard.
 type Pattern struct {
 	Text     string
 	Prefix   bool
 	Wildcard bool
 }
 
-// New returns an empty index that lies in an arena.
+// New returns an empty index that allocates from a.
 func New(a *mem.Arena, separator byte, caseSensitive bool) *Index {
 	return &Index{
 		arena: a, separator: separator, caseSensitive: caseSensitive,
@@ -82,10 +86,10 @@ func (x *Index) Len() int { return x.documents }
 // ValueBytes returns the size of the tags of all documents.
 func (x *Index) ValueBytes() int { return x.valueBytes }
 
-// HeapBytes estimates the memory that the index takes beside the arena.
+// HeapBytes estimates the memory that the index takes outside the arena.
 func (x *Index) HeapBytes() int { return x.heapBytes + 8*cap(x.values) }
 
-// Set replaces the tags of a document by those of a field's value. A nil value has none.
+// Set replaces the tags of doc with those in value, split at the separator. A nil value has no tags.
 func (x *Index) Set(doc uint32, value []byte) {
 	x.folded = x.folded[:0]
 	for tag := range bytes.SplitSeq(value, []byte{x.separator}) {
@@ -117,7 +121,7 @@ func (x *Index) Set(doc uint32, value []byte) {
 	eachTag(x.folded, func(tag []byte) { x.add(tag, doc) })
 }
 
-// eachTag goes through tags that each follow their length.
+// eachTag calls visit for each tag in a list of length-prefixed tags.
 func eachTag(list []byte, visit func(tag []byte)) {
 	for len(list) > 0 {
 		n, at := binary.Uvarint(list)
@@ -126,7 +130,8 @@ func eachTag(list []byte, visit func(tag []byte)) {
 	}
 }
 
-// fold appends a tag in the form in which it is compared. In one that is not UTF-8, only ASCII has a case.
+// fold appends tag to the slice to, in the case-normalized form used for comparisons. If tag is not valid UTF-8, only
+// its ASCII letters are changed.
 func (x *Index) fold(to, tag []byte) []byte {
 	if x.caseSensitive {
 		return append(to, tag...)
@@ -146,7 +151,7 @@ func (x *Index) fold(to, tag []byte) []byte {
 	return to
 }
 
-// memberOf returns the entry's text for a tag of a document. It is good until the next call.
+// memberOf returns the tree member for tag and doc. The slice is valid until the next call.
 func (x *Index) memberOf(tag []byte, doc uint32) []byte {
 	x.member = binary.BigEndian.AppendUint32(append(append(x.member[:0], tag...), 0), doc)
 	return x.member
@@ -165,7 +170,7 @@ func (x *Index) add(tag []byte, doc uint32) {
 		docs = append(docs, doc)
 	}
 	switch {
-	case slices.Contains(docs, doc): // the value has the tag twice
+	case slices.Contains(docs, doc): // The document's value has the same tag twice.
 	case len(docs)+1 < commonFrom:
 		x.insertEntry(tag, doc)
 	default:
@@ -212,8 +217,8 @@ func (x *Index) removeEntry(tag []byte, doc uint32) {
 	}
 }
 
-// entries yields the tags and documents of the entries that begin with some bytes, if their tags have a length. For
-// anyLength they must have all of those bytes.
+// entries yields the tag and the document id of each tree entry that begins with start and whose tag has the given
+// length. With anyLength, it yields every tag that has start as a prefix.
 func (x *Index) entries(start []byte, length int) iter.Seq2[[]byte, uint32] {
 	return func(yield func([]byte, uint32) bool) {
 		t, from := tree.At(x.arena, x.order), tree.MemberBound(start, false)
@@ -232,7 +237,7 @@ func (x *Index) entries(start []byte, length int) iter.Seq2[[]byte, uint32] {
 	}
 }
 
-// Match adds the documents that have a tag which matches a pattern to a set.
+// Match adds to docs every document that has a tag matching p.
 func (x *Index) Match(p Pattern, docs *roaring.Bitmap) {
 	start, length := x.fold(nil, []byte(p.Text)), anyLength
 	pattern := string(start)
@@ -255,11 +260,13 @@ func (x *Index) Match(p Pattern, docs *roaring.Bitmap) {
 	docs.AddMany(rare)
 }
 
-// Values yields each tag once, folded, and valid until the next change. Tags without a zero byte are in order.
+// Values yields each distinct tag once, in folded form. A slice is valid until the next change. Tags without a zero
+// byte come in sorted order.
 func (x *Index) Values() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		var previous []byte
-		seen := map[string]bool{} // the entries of a tag with a zero byte can lie among those of other tags
+		// The entries of a tag that contains a zero byte can be interleaved with those of other tags.
+		seen := map[string]bool{}
 		for tag := range x.entries(nil, anyLength) {
 			var repeated bool
 			if bytes.IndexByte(tag, 0) < 0 {

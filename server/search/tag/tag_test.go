@@ -22,7 +22,8 @@ func newArena(t *testing.T) *mem.Arena {
 	return arena
 }
 
-// checkValues wants each of some tags listed once. An empty one stands for none, unless the index keeps it.
+// checkValues checks that x.Values yields each tag in want exactly once. An empty string in want means no tag, unless
+// the index has KeepEmpty.
 func checkValues(t *testing.T, x *tag.Index, want []string) {
 	t.Helper()
 	var got []string
@@ -59,8 +60,8 @@ func TestCaseEmptyTagsAndWildcards(t *testing.T) {
 	checkValues(t, x, []string{"", "a*b", "strasse", "österreich", "οδοσ", "москва", "\xffÖa"})
 }
 
-// TestAgainstList makes tags common and rare again. Some differ only behind a zero byte, which also ends a tag in the
-// tree.
+// TestAgainstList compares the index with a plain list while tags become common and rare again. Some tags differ only
+// after a zero byte, which is also the tag terminator in the tree.
 func TestAgainstList(t *testing.T) {
 	arena := newArena(t)
 	x, rng := tag.New(arena, ',', false), rand.New(rand.NewPCG(1, 2))
