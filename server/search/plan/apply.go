@@ -15,16 +15,17 @@ import (
 	"valkey/server/search/vector"
 )
 
-// The indexes in the arena grow by at most growthMax for a byte of a value, beyond spareBytes.
+// Indexing a value grows the arena by at most growthMax bytes per byte of the value, plus spareBytes.
 const (
 	growthMax  = 64
 	spareBytes = 512 << 10
 )
 
-// Between stands between the numbers, places, texts or vectors that a JSON document has for one field.
+// Between is the separator of the multiple numbers, geo points, texts or vectors that a JSON document has for one
+// field.
 const Between = text.ValueSeparator
 
-// fit says how well the values of a document suit their fields. A greater one is worse.
+// fit says how well the values of a document suit the types of their fields. A greater fit value is worse.
 type fit uint8
 
 const (
@@ -54,11 +55,12 @@ func (x *Fields) Apply(b *Batch) {
 			x.setAll(doc, false)
 		}
 	})
-	clear(x.values) // which would keep the batch
+	clear(x.values) // Otherwise these slices would keep the batch's buffer alive.
 	clear(x.texts)
 }
 
-// setAll gives a document x.values, or removes it.
+// setAll indexes x.values as the fields of doc, or removes doc if exists is false. It returns the worst fit of any
+// value.
 func (x *Fields) setAll(doc uint32, exists bool) (worst fit) {
 	if !exists {
 		clear(x.values)
@@ -88,8 +90,8 @@ func mark(set *roaring.Bitmap, doc uint32, member bool) {
 	}
 }
 
-// set gives a document a value, or none if that is nil, and reports whether it fits the field. An empty value always
-// does.
+// set indexes value as field f of doc, and returns how well it fits the field. A nil value removes the field from the
+// document. An empty value always fits.
 func (x *Fields) set(f *schema.Field, doc uint32, value []byte) fit {
 	var fits bool
 	index := &x.fields[f.Number]
@@ -100,7 +102,7 @@ func (x *Fields) set(f *schema.Field, doc uint32, value []byte) fit {
 	if index.sortKeys.set(doc, value) != nil {
 		x.starved.Add(doc)
 	}
-	if f.NoIndex && f.Type != schema.Numeric { // whose index is its order too
+	if f.NoIndex && f.Type != schema.Numeric { // A NUMERIC field is indexed despite NOINDEX, since sorting uses its index.
 		return fitting
 	}
 	switch f.Type {
@@ -138,7 +140,8 @@ func (x *Fields) set(f *schema.Field, doc uint32, value []byte) fit {
 	return fitting
 }
 
-// arenaGrowth returns by how much a value can make the arena grow. Of a text it has only the sort key.
+// arenaGrowth returns the most bytes by which indexing value can grow the arena. For a TEXT field it returns 0, since
+// the arena holds only the text's sort key.
 func arenaGrowth(f *schema.Field, value []byte) int {
 	if f.Type == schema.Text {
 		return 0
@@ -146,7 +149,8 @@ func arenaGrowth(f *schema.Field, value []byte) int {
 	return len(value) * growthMax
 }
 
-// parseEach appends the one element of a value, or each of several. If any does not fit, it appends none.
+// parseEach parses value and appends the result to the slice to. If several is true, value holds multiple elements
+// separated by Between. If any element fails to parse, it returns an empty slice and false.
 func parseEach[T any](to []T, value []byte, several bool, parse func([]byte) (T, bool)) (_ []T, fits bool) {
 	for more := len(value) > 0; more; {
 		element := value
@@ -184,7 +188,8 @@ func (x *Fields) setTexts(doc uint32, exists bool) (fits bool) {
 	return err == nil
 }
 
-// setScore gives a document the number in its ScoreField, or else the schema's.
+// setScore sets the score of doc from value, the content of its ScoreField. If that is absent or invalid, it uses the
+// schema's default score.
 func (x *Fields) setScore(doc uint32, value []byte) {
 	score, ok := parseNumber(value)
 	if !ok || score < 0 || score > math.MaxFloat32 {
@@ -197,8 +202,8 @@ func (x *Fields) setScore(doc uint32, value []byte) {
 	x.scores.Items[doc] = float32(score)
 }
 
-// LeavesOut reports whether Apply would drop a document for a malformed value. value gives that of a field, or nil. It
-// reads nothing that changes, so it may run beside Apply.
+// LeavesOut reports whether Apply would drop a document for a malformed value. The callback value returns the
+// document's value for a field, or nil. LeavesOut reads no mutable state, so it may run concurrently with Apply.
 func (x *Fields) LeavesOut(value func(field int) []byte) bool {
 	return x.DropsMalformed && slices.ContainsFunc(x.schema.Fields, func(f *schema.Field) bool {
 		fits := true

@@ -9,7 +9,8 @@ import (
 	"valkey/server/search/vector"
 )
 
-// evaluation is the state of one search. It turns a filter into the set of its documents, from the leaves up.
+// evaluation is the state of one search. It turns a filter tree into the bitmap of matching documents, from the leaves
+// up.
 type evaluation struct {
 	*Fields
 	search *Search
@@ -18,7 +19,8 @@ type evaluation struct {
 	kept map[*query.Node]*roaring.Bitmap
 }
 
-// match returns a bitmap that is the caller's. It need be right only among some documents; nil is all.
+// match returns the documents that match n, in a bitmap that the caller may modify. The result need only be correct for
+// the documents in among; a nil among means all documents.
 func (e *evaluation) match(n *query.Node, among *roaring.Bitmap) (*roaring.Bitmap, error) {
 	if e.search.Stop() {
 		return nil, ErrStopped
@@ -71,7 +73,8 @@ func (e *evaluation) matchField(n *query.Node, among *roaring.Bitmap) (*roaring.
 	return e.tags(n)
 }
 
-// tags polls between patterns: a query can have thousands, and each may walk most of the field.
+// tags returns the documents that match any tag pattern of n. It polls Stop between patterns: a query can have
+// thousands, and each may walk most of the field's tags.
 func (e *evaluation) tags(n *query.Node) (*roaring.Bitmap, error) {
 	docs := roaring.New()
 	for _, p := range n.Tags {
@@ -122,7 +125,8 @@ func (e *evaluation) union(nodes []*query.Node, among *roaring.Bitmap) (*roaring
 	return docs, nil
 }
 
-// intersection ends with the first empty set. Ranges of vectors come last, so that they measure only what is left.
+// intersection returns the documents that match all nodes, and stops as soon as the result is empty. Vector ranges are
+// evaluated last, so that they compute distances only for the remaining documents.
 func (e *evaluation) intersection(nodes []*query.Node, among *roaring.Bitmap) (docs *roaring.Bitmap, err error) {
 	for _, last := range []bool{false, true} {
 		for _, n := range nodes {

@@ -17,16 +17,18 @@ import (
 	"valkey/store/mem"
 )
 
-// ArenaBytes is the address space of one arena of an index. A thousand indexes, with two arenas each, fit into half of
-// what a process has.
+// ArenaBytes is the address space that one arena of an index reserves. A thousand indexes, with two arenas each, fit
+// into half of a process's address space.
 const ArenaBytes = 32 << 30
 
-// Fields are the indexes of all fields of a schema. Apply, Link and Close need them alone; the other methods may run
-// beside each other.
+// Fields holds the indexes of all fields of a schema. Apply, Link and Close need exclusive access; the other methods
+// may run concurrently.
 type Fields struct {
-	// DropsMalformed leaves out the whole document of a malformed value, as RediSearch does. It is set before any Apply.
+	// DropsMalformed makes Apply leave out the whole document if one of its values is malformed, as RediSearch does. It
+	// must be set before the first Apply.
 	DropsMalformed bool
-	// NotesSplits has Apply look for what Splits returns. It is set before any Apply.
+	// NotesSplits makes Apply record where it splits text differently from RediSearch; see Splits. It must be set before
+	// the first Apply.
 	NotesSplits bool
 
 	schema *schema.Schema
@@ -52,7 +54,8 @@ type Fields struct {
 	points        []geo.Point
 }
 
-// field has the index of its type, unless that is TEXT.
+// field holds the index of one schema field. Only the pointer for the field's type is set, and none for TEXT, which
+// uses Fields.text.
 type field struct {
 	tags    *tag.Index
 	numbers *numeric.Index
@@ -67,7 +70,8 @@ type field struct {
 	empty roaring.Bitmap
 }
 
-// New returns empty indexes. The lexer is that of the schema's TEXT fields; the allowance is mem.Options'.
+// New returns empty indexes for the fields of s. lexer splits the TEXT fields into words, and allowance is passed on as
+// mem.Options.Allowance.
 func New(s *schema.Schema, lexer *text.Lexer, allowance func() int) (*Fields, error) {
 	arena, err := mem.New(mem.Options{ReserveBytes: ArenaBytes, Allowance: allowance})
 	if err != nil {
@@ -99,7 +103,8 @@ func New(s *schema.Schema, lexer *text.Lexer, allowance func() int) (*Fields, er
 	return x, nil
 }
 
-// LowercaseTags compares tags in lower case, as RediSearch does. It is called before any Apply.
+// LowercaseTags makes the TAG fields compare tags in lower case, as RediSearch does. It must be called before the first
+// Apply.
 func (x *Fields) LowercaseTags() {
 	for i := range x.fields {
 		if tags := x.fields[i].tags; tags != nil {
@@ -108,7 +113,7 @@ func (x *Fields) LowercaseTags() {
 	}
 }
 
-// Splits returns the ways in which any text so far was split otherwise than RediSearch would.
+// Splits returns the ways in which the text indexed so far was split into words differently from RediSearch.
 func (x *Fields) Splits() text.Splits { return x.splits }
 
 // open makes the index of a field.
@@ -130,7 +135,7 @@ func (x *Fields) open(f *schema.Field) (err error) {
 	return err
 }
 
-// Close gives the memory back. Nothing may be called afterwards.
+// Close releases the memory. No method may be called afterwards.
 func (x *Fields) Close() {
 	for i := range x.fields {
 		f := &x.fields[i]
@@ -141,7 +146,7 @@ func (x *Fields) Close() {
 	}
 	x.text.Close()
 	x.scores.Free()
-	_ = x.arena.Close() // unmapping what was mapped does not fail
+	_ = x.arena.Close() // Unmapping a valid mapping cannot fail.
 }
 
 // Unlinked returns how many vectors are not in their graphs yet.
@@ -154,7 +159,7 @@ func (x *Fields) Unlinked() (n int) {
 	return n
 }
 
-// Link inserts one vector into its graph, and reports whether more of them wait.
+// Link inserts one pending vector into its HNSW graph, and reports whether more may be pending.
 func (x *Fields) Link() (more bool) {
 	for i := range x.fields {
 		if v := x.fields[i].vectors; v != nil && v.index.Link() {
@@ -164,13 +169,13 @@ func (x *Fields) Link() (more bool) {
 	return false
 }
 
-// TagValues yields the different tags of a TAG field in order, each valid until the next.
+// TagValues yields the distinct tags of a TAG field, sorted. Each slice is valid until the next is yielded.
 func (x *Fields) TagValues(f *schema.Field) iter.Seq[[]byte] { return x.fields[f.Number].tags.Values() }
 
-// Similar returns the words of all TEXT fields that are at most so many edits from one.
+// Similar returns the words in any TEXT field whose edit distance from word is at most distance.
 func (x *Fields) Similar(word string, distance int, limits text.Limits) ([]text.Suggestion, error) {
 	return x.text.Similar(word, distance, math.MaxUint64, limits)
 }
 
-// Documents yields the numbers of all documents.
+// Documents yields the ids of all documents.
 func (x *Fields) Documents(yield func(uint32) bool) { x.all.Iterate(yield) }

@@ -17,8 +17,8 @@ const definition = "idx SCHEMA t TAG INDEXEMPTY n NUMERIC INDEXMISSING w TEXT WI
 	"x TEXT WEIGHT 2 g GEO " +
 	"v VECTOR HNSW 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2"
 
-// FuzzQuery parses a definition and a query, and runs what is accepted. A refusal is an error for the client, and a
-// filter and its negation divide the documents between them.
+// FuzzQuery parses a schema and a query, and runs the query if both are accepted. It checks that every refusal is an
+// error fit for a client, and that each document matches either a filter or its negation.
 func FuzzQuery(f *testing.F) {
 	for _, source := range []string{
 		"*", `@t:{a|b\}c|de*} -@n:[(1 +inf]`, `(one | "two three") @w:(*ree | %tow%) fo* \, the`, "@n:[$p,1e3]",

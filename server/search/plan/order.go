@@ -10,7 +10,7 @@ import (
 	"valkey/server/search/schema"
 )
 
-// choose finds the first of the documents that match.
+// choose fills e.found with the total of docs and with their first Search.Count hits in the requested order.
 func (e *evaluation) choose(docs *roaring.Bitmap) (err error) {
 	s, found := e.search, e.found
 	found.Total = int(docs.GetCardinality())
@@ -39,7 +39,7 @@ func (e *evaluation) choose(docs *roaring.Bitmap) (err error) {
 	return e.score(found.Hits)
 }
 
-// CompareNumbers orders two numbers or distances. NaN, which stands for none, is last in both directions.
+// CompareNumbers orders two numbers or distances. NaN, which stands for a missing value, sorts last in both directions.
 func CompareNumbers(a, b float64, descending bool) int {
 	if descending || math.IsNaN(a) || math.IsNaN(b) {
 		return cmp.Compare(b, a)
@@ -55,8 +55,8 @@ func firstByDocument(docs *roaring.Bitmap, count int) []Hit {
 	return hits
 }
 
-// firstByText orders by sort keys. Those that are cut do not tell the order of their values, so if the last one is,
-// all documents with the same key are added.
+// firstByText selects the first count documents by their sort keys. Equal truncated keys do not tell the order of the
+// full values, so if the last hit's key may be truncated, all other documents with that key are added too.
 func (e *evaluation) firstByText(docs *roaring.Bitmap, count int) error {
 	s, found := e.search, e.found
 	keys, order := &e.fields[s.OrderBy.Number].sortKeys, TextOrder(s.Query, s.OrderBy)
@@ -89,8 +89,9 @@ func (e *evaluation) firstByText(docs *roaring.Bitmap, count int) error {
 	return nil
 }
 
-// first selects the first of some documents by a key, and then by their numbers. It gathers candidates and keeps the
-// best of them now and then, whose worst turns most later documents away with one comparison.
+// first returns the first count of docs, ordered by keyOf and then by document id. It collects candidates and
+// periodically trims them to the best count, so that one comparison with the worst of these rejects most later
+// documents.
 func first[K any](
 	docs *roaring.Bitmap, count int, keyOf func(doc uint32) K, compare func(a, b K) int, stop func() bool,
 ) ([]Hit, error) {
@@ -104,8 +105,8 @@ func first[K any](
 		best = best[:count]
 	}
 	atTail := false
-	// Keys often rise or fall with the documents. In the order of the batches, each document could then be a candidate;
-	// so the last ones, which are the best in that case, go first.
+	// Sort keys often rise with the document id, or fall. In id order, every document could then beat the ones before it
+	// and become a candidate. So the last documents, which are the best in that case, are taken first.
 	tail, _ := docs.Select(uint32(docs.GetCardinality()) - uint32(count))
 	for it := docs.ReverseIterator(); len(best) < count; {
 		doc := it.Next()

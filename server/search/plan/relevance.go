@@ -7,7 +7,7 @@ import (
 	"valkey/server/search/text"
 )
 
-// rank finds the most relevant of the documents that match.
+// rank sets the hits to the count most relevant documents in docs.
 func (e *evaluation) rank(docs *roaring.Bitmap, count int) error {
 	q, err := e.scoredQuery()
 	if err != nil {
@@ -21,7 +21,7 @@ func (e *evaluation) rank(docs *roaring.Bitmap, count int) error {
 	return err
 }
 
-// score gives hits that were chosen in another order their relevance, if the query asks for it.
+// score fills in the relevance of hits that were not ordered by relevance, if the query asks for scores.
 func (e *evaluation) score(hits []Hit) error {
 	if !e.search.Scored || len(hits) == 0 {
 		return nil
@@ -66,8 +66,8 @@ func (e *evaluation) textLimits() text.Limits {
 	return text.Limits{Expansions: e.search.Expansions, Stop: e.search.Stop}
 }
 
-// forText translates a node for the text index, which alone knows where and how often words stand. Parts without
-// words are evaluated here.
+// forText translates n into a query for the text index, which alone knows the positions and frequencies of words.
+// Subtrees without words are evaluated here, and passed on as bitmaps.
 func (e *evaluation) forText(n *query.Node) (q *text.Query, err error) {
 	switch n.Op {
 	case query.Text:
@@ -113,10 +113,11 @@ func (e *evaluation) docsForText(n *query.Node, role text.Role) (q *text.Query, 
 	return q, err
 }
 
-// scoredTagsMax is the most alternatives that are scored one by one, for which each needs a bitmap.
+// scoredTagsMax is the most alternatives of a tag condition that are scored separately. Each needs its own bitmap.
 const scoredTagsMax = 32
 
-// tagsForText keeps the alternatives apart, since a rare tag counts more than a common one.
+// tagsForText translates a tag condition into a text query with one child per alternative, since a rare tag scores
+// higher than a common one.
 func (e *evaluation) tagsForText(n *query.Node) (*text.Query, error) {
 	if len(n.Tags) > scoredTagsMax {
 		return e.docsForText(n, text.AsTag)

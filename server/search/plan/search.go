@@ -16,15 +16,16 @@ import (
 // ErrStopped ends a search whose Stop has returned true.
 var ErrStopped = errors.New("the search was stopped")
 
-// Search is a query with what is wanted of its result.
+// Search is a query plus the number and the order of the hits wanted.
 type Search struct {
 	*query.Query
-	// Among, unless nil, are the only documents that can match.
+	// Among, unless nil, restricts the search to the documents in it.
 	Among *roaring.Bitmap
 	// Count is how many hits are wanted.
 	Count int
-	// OrderBy is a field, and OrderByDistance one of the query's Distances. Documents without it come last, in both
-	// directions. Without either, hits come by the distance of KNN, by relevance if the query is ranked, or by document.
+	// OrderBy orders the hits by a field, and OrderByDistance by one of the query's Distances. Documents that lack the
+	// value come last in both directions. If neither is set, hits are ordered by KNN distance, by relevance if the query
+	// is ranked, or else by document id.
 	OrderBy         *schema.Field
 	OrderByDistance string
 	Descending      bool
@@ -33,7 +34,8 @@ type Search struct {
 	Expansions int
 	// Stop is polled during the search, which ends once it returns true. It must not be nil.
 	Stop func() bool
-	// Scratches has one for each of the query's Searches, which is left in it.
+	// Scratches holds one vector.Scratch for each of the query's vector searches (Query.Searches). Each keeps the state of
+	// its search afterwards, for the caller to use.
 	Scratches []*vector.Scratch
 }
 
@@ -48,14 +50,15 @@ type Hit struct {
 type Found struct {
 	Total int
 	Hits  []Hit
-	// Unordered says that the index cannot tell the order. Hits then has all that may be among the first.
+	// Unordered is true if the index cannot determine the order. Hits then holds every document that may be among the
+	// first, and the caller must sort them by their values.
 	Unordered bool
 
 	// distances has one list of hits for each of the query's Distances. Each list is sorted by document id.
 	distances [][]vector.Hit
 }
 
-// Distance returns one of the query's Distances for a hit, or NaN if it matches without that part of the query.
+// Distance returns the value of Query.Distances[i] for doc, or NaN if doc matches without that part of the query.
 func (f *Found) Distance(i int, doc uint32) float32 {
 	at, ok := slices.BinarySearchFunc(f.distances[i], doc, func(h vector.Hit, doc uint32) int {
 		return cmp.Compare(h.Doc, doc)
@@ -66,13 +69,13 @@ func (f *Found) Distance(i int, doc uint32) float32 {
 	return f.distances[i][at].Distance
 }
 
-// keep notes the hits of one of the query's Distances.
+// keep stores a copy of the hits for Query.Distances[i], for Distance to look up.
 func (f *Found) keep(i int, hits []vector.Hit) {
 	f.distances[i] = slices.Clone(hits)
 	slices.SortFunc(f.distances[i], func(a, b vector.Hit) int { return cmp.Compare(a.Doc, b.Doc) })
 }
 
-// Search returns how many documents match, and the first of them.
+// Search returns the number of matching documents, and the first s.Count of them.
 func (x *Fields) Search(s *Search) (*Found, error) {
 	if !x.starved.IsEmpty() {
 		return nil, errStarved(x.schema.Name, x.starved.GetCardinality())
@@ -90,7 +93,7 @@ func (x *Fields) Search(s *Search) (*Found, error) {
 	return e.found, err
 }
 
-// filter returns the documents that match, but for KNN. They must not be changed.
+// filter returns the documents that match the query, ignoring its KNN clause. The caller must not modify the bitmap.
 func (e *evaluation) filter() (docs *roaring.Bitmap, err error) {
 	s := e.search
 	docs = e.all
@@ -102,7 +105,8 @@ func (e *evaluation) filter() (docs *roaring.Bitmap, err error) {
 	if s.Among != nil {
 		docs = roaring.And(docs, s.Among)
 	}
-	for _, n := range s.Yields { // an optional one has not been needed so far
+	// Matching skips a vector range in an optional clause, but the result still needs its distances.
+	for _, n := range s.Yields {
 		if _, evaluated := e.kept[n]; !evaluated {
 			if _, err := e.match(n, docs); err != nil {
 				return nil, err
@@ -112,7 +116,8 @@ func (e *evaluation) filter() (docs *roaring.Bitmap, err error) {
 	return docs, nil
 }
 
-// nearest finds the neighbours among some documents. There are few, so any other order is left to the caller.
+// nearest runs the query's KNN search on the documents in among. There are few neighbours, so any order other than by
+// ascending distance or by a NUMERIC field is left to the caller.
 func (e *evaluation) nearest(among *roaring.Bitmap) error {
 	s, found := e.search, e.found
 	q := vector.Query{Vector: s.KNN.Vector, K: s.KNN.K, EF: s.KNN.EF, Stop: s.Stop}

@@ -8,8 +8,9 @@ import (
 	"valkey/server/search/offheap"
 )
 
-// slots gives each vector of a document a dense number of its own. A document keeps its slots when it changes, so that
-// a vector that stays the same stays in the graph.
+// slots assigns a dense number, called a slot, to each vector of a field in which a document can have several. These
+// are unrelated to cluster slots. A document keeps its slots when it changes, so that an unchanged vector stays in the
+// graph.
 type slots struct {
 	all offheap.Array[slot]
 	// first maps a document id to the head of the document's list of slots, or to none.
@@ -19,10 +20,10 @@ type slots struct {
 	documents int
 }
 
-// slot is a link in the list of a document, or in that of the free slots.
+// slot is a node in the linked list of a document's slots, or in the free list.
 type slot struct{ doc, next uint32 }
 
-// none ends a list. No vector has this slot.
+// none terminates a list of slots. No vector has this slot.
 const none uint32 = 0
 
 func (s *slots) bytes() int { return s.all.Bytes() + s.first.Bytes() }
@@ -32,7 +33,8 @@ func (s *slots) free() {
 	s.first.Free()
 }
 
-// behind returns the slot of a document that follows another, or its first after none. It adds one if necessary.
+// behind returns the slot that follows previous in the list of doc, or the first slot if previous is none. It allocates
+// the slot if the list ends there.
 func (s *slots) behind(doc, previous uint32) (uint32, error) {
 	if s.unused == none {
 		added := max(len(s.all.Items), 1)
@@ -57,7 +59,7 @@ func (s *slots) behind(doc, previous uint32) (uint32, error) {
 	return *link, nil
 }
 
-// cut frees all but the first slots of a document, and tells which.
+// cut frees the slots of doc after the first kept, and calls freed for each.
 func (s *slots) cut(doc uint32, kept int, freed func(number uint32)) {
 	if int(doc) >= len(s.first.Items) || s.first.Items[doc] == none {
 		return
@@ -77,7 +79,7 @@ func (s *slots) cut(doc uint32, kept int, freed func(number uint32)) {
 	}
 }
 
-// of returns the slots of some documents; nil is all.
+// of returns the slots of the documents in docs. For a nil docs, which means all documents, it returns nil.
 func (s *slots) of(docs *roaring.Bitmap) *roaring.Bitmap {
 	if docs == nil {
 		return nil

@@ -13,22 +13,24 @@ import (
 	"valkey/store/mem"
 )
 
-// How many characters of a value are its sort key. Values that agree in all of those are ordered by reading them from
-// their keys.
+// These constants are the number of leading characters of a value that form its sort key. Documents whose sort keys are
+// equal are ordered by reading their full values from the keyspace.
 const (
 	textKeyRunes     = 32
 	tagKeyRunes      = 128
 	sortableKeyRunes = 256
 )
 
-// sortKeys are the beginnings of the values of a TAG or TEXT field, by document. Those of another field are empty.
+// sortKeys holds a prefix of each document's value in a TAG or TEXT field, for SORTBY. It is empty for other field
+// types.
 type sortKeys struct {
 	arena  *mem.Arena
 	runes  int
 	column offheap.Array[sortKey]
 }
 
-// sortKey is the place of a key in the arena, above its length plus 1. It is 0 for a document without a value.
+// sortKey refers to a stored prefix: the high bits hold its arena reference, and the low lengthBits its length plus 1.
+// It is 0 for a document without a value.
 type sortKey uint64
 
 const lengthBits = 16
@@ -55,7 +57,7 @@ func (s *sortKeys) get(doc uint32) sortKey {
 	return s.column.Items[doc]
 }
 
-// text is good until the next change.
+// text returns the prefix that k refers to. The string points into the arena, and is valid until the next change.
 func (s *sortKeys) text(k sortKey) string {
 	if k.len() <= 0 {
 		return ""
@@ -63,10 +65,10 @@ func (s *sortKeys) text(k sortKey) string {
 	return unsafe.String(mem.At[byte](s.arena, k.ref()), k.len())
 }
 
-// mayBeCut reports whether a key's value may go on behind it.
+// mayBeCut reports whether k has the maximum length, so that it may be only a prefix of the value.
 func (s *sortKeys) mayBeCut(k sortKey) bool { return utf8.RuneCountInString(s.text(k)) == s.runes }
 
-// set replaces the key of a document; nil is no value.
+// set replaces the sort key of doc with a prefix of value. A nil value removes the sort key.
 func (s *sortKeys) set(doc uint32, value []byte) error {
 	if old := s.get(doc); old != 0 {
 		s.column.Items[doc] = 0
@@ -97,8 +99,8 @@ func (s *sortKeys) set(doc uint32, value []byte) error {
 	return nil
 }
 
-// TextOrder returns how the values of a field that is not NUMERIC compare: by their bytes, but RediSearch ignores the
-// case of a SORTABLE field without UNF.
+// TextOrder returns the comparison function for the values of a field that is not NUMERIC. Values compare bytewise,
+// except that RediSearch ignores case in a SORTABLE field without UNF.
 func TextOrder(q *query.Query, f *schema.Field) func(a, b string) int {
 	if q.Normalized && f.Sortable && !f.Unnormalized && !f.CaseSensitive {
 		return compareLowered

@@ -45,7 +45,7 @@ type FieldStats struct {
 	Bytes int
 }
 
-// Stats takes stock.
+// Stats returns the current statistics of the indexes.
 func (x *Fields) Stats() Stats {
 	s := Stats{Documents: int(x.all.GetCardinality()), Failures: x.failures, Fields: make([]FieldStats, len(x.fields))}
 	s.Unlinked = x.Unlinked()

@@ -37,11 +37,13 @@ func newVectors(s *schema.Schema, f *schema.Field) (*vectors, error) {
 	return v, nil
 }
 
-// PackedDimMin is the length from which packing makes a graph faster as well as smaller.
+// PackedDimMin is the number of dimensions from which packing vectors into 16 bits per element makes a graph faster as
+// well as smaller.
 const PackedDimMin = 256
 
-// IsPacked reports whether the index of a field rounds its vectors, so that a hit's distance must come from its key.
-// The vector of a JSON document would take longer to read than the search.
+// IsPacked reports whether the index of f rounds its vectors to 16 bits, so that a hit's exact distance must be
+// computed from the vector in its key. JSON indexes are never packed: reading their vectors would take longer than the
+// search.
 func IsPacked(s *schema.Schema, f *schema.Field) bool {
 	return f.Vector.HNSW && !s.JSON && f.Vector.Dimensions >= PackedDimMin
 }
@@ -79,7 +81,7 @@ func (v *vectors) bytes() int {
 	return v.index.Bytes() + v.slots.bytes()
 }
 
-// documents returns how many have a vector.
+// documents returns the number of documents that have a vector.
 func (v *vectors) documents() int {
 	if v.slots == nil {
 		return v.index.Len()
@@ -87,7 +89,8 @@ func (v *vectors) documents() int {
 	return v.slots.documents
 }
 
-// set takes the bytes of a hash's field, or arrays from a JSON document. After an error the document has no vector.
+// set replaces the vectors of doc. value is the raw bytes of a hash field, or JSON arrays separated by Between. After
+// an error the document has no vector.
 func (v *vectors) set(doc uint32, value []byte) (err error) {
 	if len(value) > 0 {
 		err = v.put(doc, value)
@@ -128,7 +131,8 @@ func (v *vectors) putOne(number uint32, value []byte) (err error) {
 	return v.index.Set(number, v.floats)
 }
 
-// nearest asks for ever more vectors, until they belong to enough documents.
+// nearest returns the q.K nearest documents. If a document can have several vectors, it repeats the search with a
+// growing K until the hits belong to enough distinct documents.
 func (v *vectors) nearest(s *vector.Scratch, q vector.Query) ([]vector.Hit, error) {
 	if v.slots == nil {
 		return v.index.Search(s, q)
@@ -153,7 +157,7 @@ func (v *vectors) within(s *vector.Scratch, q vector.RangeQuery) ([]vector.Hit, 
 	return v.byDocument(hits), err
 }
 
-// byDocument turns hits of slots into the first hit of each document.
+// byDocument maps hits from vector slots to document ids in place, and keeps only the first hit of each document.
 func (v *vectors) byDocument(hits []vector.Hit) []vector.Hit {
 	for i, h := range hits {
 		hits[i].Doc = v.slots.all.Items[h.Doc].doc
