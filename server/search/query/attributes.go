@@ -7,10 +7,10 @@ import (
 	"valkey/server/search/text"
 )
 
-// attribute is a name in lower case with its value.
+// attribute is one "$name: value" pair of a "=>{…}" list in a query. name is in lower case.
 type attribute struct{ name, value string }
 
-// attributes reads all lists of attributes that come next.
+// attributes parses any "=>{$name: value; …}" lists at the current position.
 func (p *parser) attributes() (list []attribute, err error) {
 	for ahead := p.scanner; ahead.takeWord(arrow) && ahead.take('{'); ahead = p.scanner {
 		p.scanner = ahead
@@ -49,7 +49,8 @@ func (p *parser) attribute() (a attribute, err error) {
 	return a, err
 }
 
-// withAttributes applies the attributes that come next to what was just read.
+// withAttributes parses any attribute lists after the node n that was just parsed, and applies them to n. A non-nil err
+// is passed through.
 func (p *parser) withAttributes(n *Node, err error) (*Node, error) {
 	if err != nil {
 		return nil, err
@@ -96,7 +97,8 @@ func (a attribute) isTrue() (bool, error) {
 	return word == "TRUE" || word == "1", err
 }
 
-// setWords sets how near to each other the words of an And or a phrase must be. Other nodes have no such words.
+// setWords applies the attribute $slop or $inorder to an And or a phrase, and has no effect on other nodes. It also
+// accepts $phonetic if that is false.
 func (p *parser) setWords(n *Node, a attribute) (known bool, err error) {
 	near := Near{Slop: text.AnySlop}
 	isPhrase := n.Op == Text && n.Text.Near

@@ -32,7 +32,7 @@ func errFilter(filter string, why error) error {
 	return schema.Errorf("Invalid filter expression: `%s`. %v", filter, why)
 }
 
-// errSyntaxAt is errFilter in the words that RediSearch's clients look for.
+// errSyntaxAt is the counterpart of errFilter, with the wording that RediSearch's clients look for.
 func errSyntaxAt(offset int, why error) error {
 	return schema.Errorf("Syntax error at offset %d: %v", offset, why)
 }
@@ -77,7 +77,7 @@ func errNoParam(name string) error {
 	return schema.Errorf("Parameter %s not found.", name)
 }
 
-// ErrUnusedParam refuses a parameter that nothing names, which is most likely a misspelling.
+// ErrUnusedParam returns the error for a parameter that the query does not use, which is most likely a misspelling.
 func ErrUnusedParam(name string) error {
 	return schema.Errorf("Parameter `%s` not used.", name)
 }
@@ -166,10 +166,10 @@ func errBlobSize(got, want int) error {
 	return schema.Errorf("query vector blob size (%d) does not match index's expected size (%d).", got, want)
 }
 
-// ErrNoField refuses an alias that the schema does not have.
+// ErrNoField returns the error for a field alias that the schema does not have.
 func ErrNoField(alias string) error { return schema.Errorf("Index field `%s` does not exist", alias) }
 
-// errsShortClause refuse a vector clause by the number of its words.
+// errsShortClause holds the errors for a KNN clause with too few words, indexed by the number of words.
 var errsShortClause = [...]schema.Error{
 	"Missing parameters", "KNN argument is missing", "Vector field argument is missing",
 	"Blob attribute argument is missing",

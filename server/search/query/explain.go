@@ -148,7 +148,7 @@ func (x *explainer) words(q *text.Query) {
 	}
 }
 
-// fields names the TEXT fields of a mask, unless it has all.
+// fields returns the "@a|b:" prefix for the TEXT fields in mask, or "" if mask has all of them.
 func (x *explainer) fields(mask uint64) string {
 	var aliases []string
 	texts := 0

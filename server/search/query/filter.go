@@ -8,7 +8,7 @@ import (
 	"valkey/server/search/text"
 )
 
-// depthMax bounds the stack of the parser and of the evaluation, whatever the limits allow.
+// depthMax bounds the recursion of the parser and of the evaluation, even if Limits.Depth allows more.
 const depthMax = 100_000
 
 // parser reads a query by recursive descent.
@@ -32,10 +32,10 @@ type parser struct {
 	hasWords bool
 }
 
-// scope is the aliases of the fields that words are looked for in. Nil is all, and an empty one is none.
+// scope lists the aliases of the fields in which words are searched. Nil means all fields; an empty list means none.
 type scope []string
 
-// count notes further nodes of the tree.
+// count adds nodes to the query's term count, and fails if the count exceeds Limits.Terms.
 func (p *parser) count(nodes int) error {
 	p.terms += nodes
 	if p.terms <= p.limits.Terms {
@@ -46,7 +46,7 @@ func (p *parser) count(nodes int) error {
 	return p.advise(err, "search.query-string-terms-count")
 }
 
-// nested reads a part that lies one level deeper.
+// nested calls read for a group one nesting level deeper, and enforces the depth limit.
 func (p *parser) nested(read func(scope) (*Node, error), in scope) (*Node, error) {
 	p.depth++
 	defer func() { p.depth-- }()
@@ -56,7 +56,7 @@ func (p *parser) nested(read func(scope) (*Node, error), in scope) (*Node, error
 	return read(in)
 }
 
-// value returns a word or, if it begins with a dollar sign, the parameter that it names.
+// value returns word itself or, if word begins with a dollar sign, the value of the parameter that it names.
 func (p *parser) value(word string) (string, error) {
 	name, isParam := strings.CutPrefix(word, "$")
 	if !isParam {
@@ -70,8 +70,8 @@ func (p *parser) value(word string) (string, error) {
 	return v, nil
 }
 
-// filter reads up to the vector clause or the end. A filter of stop words alone matches nothing, but leaves a vector
-// clause all documents to choose from.
+// filter parses the query up to its vector clause or its end. A filter of only stop words matches nothing, except
+// before a vector clause, where it matches all documents.
 func (p *parser) filter() (*Node, error) {
 	if strings.Join(strings.Fields(withoutClause(p.source)), "") == "(*" {
 		return nil, errOpenAll
@@ -90,8 +90,8 @@ func (p *parser) filter() (*Node, error) {
 	return n, nil
 }
 
-// group reads a whole filter, or what stands in parentheses. It and the functions below it return nil for a part that
-// has only stop words and punctuation, which is left out of what it stands in.
+// group parses a whole filter, or the contents of parentheses. Like the parsing functions that it calls, it returns a
+// nil node for a part that has only stop words and punctuation; the parent node leaves such a part out.
 func (p *parser) group(in scope) (*Node, error) {
 	if ahead := p.scanner; in == nil && (p.Dialect != 1 || p.depth == 1) && ahead.take('*') && ahead.atGroupEnd() {
 		p.scanner = ahead
@@ -129,7 +129,7 @@ func (p *parser) and(in scope) (*Node, error) {
 	return p.join(n)
 }
 
-// add takes what was read as a further child, and passes its error on.
+// add appends child to n unless child is nil, and returns err. It takes the results of a parsing function directly.
 func (n *Node) add(child *Node, err error) error {
 	if child != nil {
 		n.Children = append(n.Children, child)
@@ -137,7 +137,7 @@ func (n *Node) add(child *Node, err error) error {
 	return err
 }
 
-// join returns an And or an Or, unless it has fewer than two children.
+// join finishes the And or Or node n. It returns nil if n has no children, and the child itself if n has only one.
 func (p *parser) join(n *Node) (*Node, error) {
 	switch len(n.Children) {
 	case 0:
@@ -167,8 +167,8 @@ func (p *parser) operand(in scope) (*Node, error) {
 	return p.withAttributes(p.words(in))
 }
 
-// seesTilde reports whether an optional part comes next. To valkey-search a tilde is punctuation, and it stays that
-// where it does not lead a word, as in "1~2" or "a ~ b".
+// seesTilde reports whether the next byte is the optional operator "~". To valkey-search a tilde is punctuation, so
+// without Options.Redis it is an operator only at the start of a word, and not in "1~2" or "a ~ b".
 func (p *parser) seesTilde() bool {
 	if !p.sees('~') || p.Redis {
 		return p.here() == "~"
@@ -177,8 +177,8 @@ func (p *parser) seesTilde() bool {
 	return leads && p.atWordStart() && p.lexer.IsPunctuation('~')
 }
 
-// takeConnective skips an AND in front of a field or a group. Libraries write it there and count on its being a stop
-// word, which it is not in every index.
+// takeConnective skips an "AND" before a field or a group. Client libraries write it there and rely on it being a stop
+// word, which is not true of every index.
 func (p *parser) takeConnective() bool {
 	ahead := p.scanner
 	ahead.at += len("AND ")
@@ -189,7 +189,7 @@ func (p *parser) takeConnective() bool {
 	return true
 }
 
-// unary reads what a minus or a tilde applies to. Two minuses cancel out.
+// unary parses the operand of a minus or a tilde, and wraps it in op. Two minuses cancel out.
 func (p *parser) unary(op Op, in scope) (*Node, error) {
 	read := p.reach2
 	if p.Dialect == 1 {
@@ -220,7 +220,7 @@ func (p *parser) parentheses(in scope) (*Node, error) {
 	return n, err
 }
 
-// ofField reads what begins with a field, behind its @.
+// ofField parses an operand that begins with a field name, after the "@" has been consumed.
 func (p *parser) ofField(outer scope) (*Node, error) {
 	p.fieldsRead++
 	in := scope{p.alias()}
@@ -242,7 +242,7 @@ func (p *parser) ofField(outer scope) (*Node, error) {
 		return p.inBoth(outer, in)
 	case p.Dialect == 1:
 		return p.prefixed(p.alternatives1, in)
-	case !p.Redis: // valkey-search minds a field only when a word follows
+	case !p.Redis: // valkey-search checks the field only when a word follows.
 	case p.sees('|') || p.atGroupEnd():
 		return nil, errNoOperand(in[len(in)-1])
 	default:
@@ -253,7 +253,8 @@ func (p *parser) ofField(outer scope) (*Node, error) {
 	return p.prefixed(p.reachOfField2, in)
 }
 
-// prefixed reads what a field, a minus or a tilde applies to. Those are no level of the limit on parentheses.
+// prefixed calls read for the operand of a field, a minus or a tilde. These prefixes count against depthMax, but not
+// against Limits.Depth, which limits parentheses.
 func (p *parser) prefixed(read func(scope) (*Node, error), in scope) (*Node, error) {
 	p.prefixes++
 	defer func() { p.prefixes-- }()
@@ -265,7 +266,7 @@ func (p *parser) prefixed(read func(scope) (*Node, error), in scope) (*Node, err
 
 func (p *parser) alias() string { return unescape(p.untilUnescaped(":|<>=!)" + blanks)) }
 
-// field returns the field of an alias, which must be of a type.
+// field returns the field with the given alias, or an error if there is no such field of type t.
 func (p *parser) field(alias string, t schema.Type) (*schema.Field, error) {
 	switch f := p.schema.Field(alias); {
 	case f == nil && p.Redis:
@@ -278,7 +279,7 @@ func (p *parser) field(alias string, t schema.Type) (*schema.Field, error) {
 	return nil, errFieldType(alias, strings.ToLower(t.String()))
 }
 
-// leaf begins a node for a field, which must be of a type.
+// leaf returns a new op node for the field with the given alias, which must be of type t.
 func (p *parser) leaf(op Op, alias string, t schema.Type) (*Node, error) {
 	f, err := p.field(alias, t)
 	if err != nil {

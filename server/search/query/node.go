@@ -10,10 +10,10 @@ import (
 	"valkey/server/search/text"
 )
 
-// Op is what a node does.
+// Op is the kind of a Node.
 type Op uint8
 
-// The operations.
+// The kinds of Node.
 const (
 	And Op = iota + 1
 	Or
@@ -35,7 +35,7 @@ const (
 	VectorRange
 )
 
-// Node is a part of a filter.
+// Node is a node in the syntax tree of a query's filter.
 type Node struct {
 	Op Op
 	// Children holds the operands of And and Or. Not, Optional and Weighted have exactly one; other nodes have none.
@@ -51,19 +51,20 @@ type Node struct {
 	Text *text.Query
 	// Near is nil except for an And whose words must stand close together or in order.
 	Near *Near
-	// Word is set only for RediSearch, in a node that stands for one word with its stem and synonyms. A weight around that
-	// node counts for the word alone, and so has been moved into Word.
+	// Word is set only with Options.Redis, in a node that matches one word along with its stem and synonyms. It is the
+	// leaf for the word itself. A $weight on such a node applies only to that word, so the parser stores the weight in
+	// Word.
 	Word *text.Query
 }
 
-// Near is what SLOP and INORDER ask of the words of an And.
+// Near holds the SLOP and INORDER constraints on the words of an And.
 type Near struct {
 	// Slop is the most other words that may lie between the matching ones. text.AnySlop sets no limit.
 	Slop    int
 	InOrder bool
 }
 
-// KNN asks for the documents whose vectors are nearest to one.
+// KNN asks for the K documents whose vectors are nearest to Vector.
 type KNN struct {
 	Field  *schema.Field
 	Vector []float32
@@ -74,7 +75,7 @@ type KNN struct {
 	As string
 }
 
-// Within asks for the documents whose vectors are no farther from one than a radius.
+// Within asks for the documents whose vectors are at most Radius away from Vector.
 type Within struct {
 	Vector  []float32
 	Radius  float32
@@ -83,7 +84,7 @@ type Within struct {
 	As string
 }
 
-// Unweighted returns the node that is left without the weights around it.
+// Unweighted returns n without any Weighted nodes that wrap it.
 func (n *Node) Unweighted() *Node {
 	for n.Op == Weighted {
 		n = n.Children[0]
@@ -91,7 +92,7 @@ func (n *Node) Unweighted() *Node {
 	return n
 }
 
-// Requires reports whether all documents that match a node match a part of it.
+// Requires reports whether every document that matches n must also match its subtree part.
 func (n *Node) Requires(part *Node) bool {
 	joinsAll := n.Op == And || n.Op == Weighted
 	return n == part || joinsAll && slices.ContainsFunc(n.Children, func(child *Node) bool { return child.Requires(part) })

@@ -8,7 +8,7 @@
 //	condition  = "{" tags "}" | "[" ( range | lon lat radius unit | "VECTOR_RANGE" radius "$" name ) "]"
 //	attributes = "=>" "{" { "$" name ":" value ";" } "}"
 //
-// That is dialects 2 to 4. Dialect 1 has the same operands and binds them otherwise; see dialect1.go.
+// This is the grammar of dialects 2 to 4. Dialect 1 has the same operands but different precedence; see dialect1.go.
 package query
 
 import (
@@ -20,18 +20,20 @@ import (
 	"valkey/server/search/text"
 )
 
-// Query is a parsed query. Nothing in it changes afterwards.
+// Query is a parsed query. It is immutable.
 type Query struct {
 	// Filter is nil if every document matches.
 	Filter *Node
 	// KNN is nil if the query has no vector clause.
 	KNN *KNN
 
-	// Distances name the distances that a match has: that of KNN first, then those that VECTOR_RANGE yields.
+	// Distances holds the names of the vector distances that each match reports: the KNN distance first, then those that
+	// VECTOR_RANGE nodes yield.
 	Distances []string
-	// Yields holds the VectorRange nodes that name their distance, in the order in which their names end Distances.
+	// Yields holds the VectorRange nodes that name their distance. They correspond, in order, to the last entries of
+	// Distances.
 	Yields []*Node
-	// Keys, unless nil, are the only keys that can match, in order.
+	// Keys, unless nil, is the sorted list of the only keys that can match (INKEYS).
 	Keys []string
 
 	// Redis is a copy of Options.Redis.
@@ -39,7 +41,7 @@ type Query struct {
 	// Normalized is true if a SORTABLE field without UNF is ordered regardless of case. It is false in an aggregation.
 	Normalized bool
 	Scorer     text.Scorer
-	// Scored is true if matches get their relevance, whatever their order is.
+	// Scored is true if the relevance of each match is computed, even when the matches are not ordered by it.
 	Scored bool
 	// Ranked is true if matches come by descending relevance, unless KNN or the request orders them.
 	Ranked bool
@@ -51,19 +53,20 @@ type Query struct {
 	ranges int
 }
 
-// Options are the arguments of a command that bear on its query.
+// Options holds the arguments of a command that affect how its query is parsed.
 type Options struct {
 	Params map[string]string
 	// Verbatim turns off stemming and synonyms.
 	Verbatim bool
-	// NoStems and NoSynonyms turn off one of those.
+	// NoStems turns off only stemming, and NoSynonyms only synonyms.
 	NoStems, NoSynonyms bool
 	// Near is nil unless SLOP or INORDER was given.
 	Near *Near
 
-	// Redis reads the query as RediSearch does where valkey-search differs, and ranks the matches of words.
+	// Redis parses the query as RediSearch does where valkey-search differs, and ranks the matches of a query with words
+	// by relevance.
 	Redis bool
-	// RedisGrammar also follows RediSearch where it surprises; see redisgrammar.go. It needs Redis.
+	// RedisGrammar also reproduces the surprising parts of RediSearch's grammar; see redisgrammar.go. It requires Redis.
 	RedisGrammar bool
 	// Dialect is from 1 to 4, or 0, which means 2.
 	Dialect int
@@ -79,7 +82,7 @@ type Options struct {
 	// Filters holds the arguments of each FILTER (field, min, max) and GEOFILTER (field, lon, lat, radius, unit).
 	Filters [][]string
 
-	// Synonyms, unless nil, returns the other words that a folded word matches.
+	// Synonyms, unless nil, returns the synonyms of a case-folded word.
 	Synonyms func(word string) []string
 
 	// Scorer is the name of the scoring function. Empty means BM25STD.
@@ -96,8 +99,8 @@ type Options struct {
 type Limits struct {
 	Bytes, Depth, Terms int
 	Fuzziness           int
-	// TagPrefixBytes is the length of the shortest prefix that a tag may have before a star.
-	// With Options.Redis a shorter one is no error, and with Options.RedisGrammar it matches nothing, also in words.
+	// TagPrefixBytes is the minimum length of a tag prefix before a star. With Options.Redis a shorter prefix is not an
+	// error. With Options.RedisGrammar it matches nothing, and the same holds for the prefix of a word.
 	TagPrefixBytes int
 	K, EF          int
 }
@@ -135,7 +138,8 @@ func Parse(source string, s *schema.Schema, lexer *text.Lexer, o Options, limits
 	return q, nil
 }
 
-// advise names the directive of a limit. valkey-search's clients get its words alone.
+// advise extends err, the error for an exceeded limit, with the name of the config directive that sets the limit.
+// Without Options.Redis it returns err unchanged, to keep valkey-search's exact message.
 func (o *Options) advise(err error, directive string) error {
 	if !o.Redis {
 		return err
@@ -143,7 +147,7 @@ func (o *Options) advise(err error, directive string) error {
 	return schema.Errorf("%v (see %s)", err, directive)
 }
 
-// readOptions checks the options, and turns their names into what they stand for.
+// readOptions validates the options, and resolves the names of the scorer and the language.
 func (p *parser) readOptions() error {
 	var ok bool
 	if p.query.Scorer, ok = text.ParseScorer(cmp.Or(p.Scorer, text.BM25Std.String())); !ok {
@@ -187,7 +191,7 @@ func (p *parser) readSource() (err error) {
 	return err
 }
 
-// withoutClause returns a query without what looks like its vector clause, for an error.
+// withoutClause returns source without what looks like its vector clause, for use in error messages.
 func withoutClause(source string) string {
 	if at := strings.LastIndex(source, arrow); at >= 0 {
 		if behind := (scanner{source: source, at: at + len(arrow)}); behind.sees('[') {
@@ -210,7 +214,7 @@ func (q *Query) nameDistances() error {
 	return nil
 }
 
-// Measured returns the field of one of the Distances and, unless that is the distance of KNN, its node.
+// Measured returns the vector field of Distances[i] and its VectorRange node. The node is nil for the KNN distance.
 func (q *Query) Measured(i int) (*schema.Field, *Node) {
 	i -= len(q.Distances) - len(q.Yields)
 	if i >= 0 {
@@ -219,8 +223,8 @@ func (q *Query) Measured(i int) (*schema.Field, *Node) {
 	return q.KNN.Field, nil
 }
 
-// Searches returns how many searches for vectors must be kept apart: one for each of the Distances, and one for all
-// ranges that yield none.
+// Searches returns the number of vector.Scratch values that the query needs: one for each of the Distances, plus one
+// shared by all vector ranges that yield no distance.
 func (q *Query) Searches() int {
 	if q.ranges > len(q.Yields) {
 		return len(q.Distances) + 1
@@ -228,7 +232,7 @@ func (q *Query) Searches() int {
 	return len(q.Distances)
 }
 
-// Leaves returns the words and phrases that a match may have: all that are not negated.
+// Leaves returns the query's words and phrases that are not negated, which are those that a match may contain.
 func (q *Query) Leaves() []*text.Query {
 	if q.Filter == nil {
 		return nil
@@ -236,7 +240,7 @@ func (q *Query) Leaves() []*text.Query {
 	return q.Filter.appendLeaves(nil)
 }
 
-// Admits reports whether a key is one that can match.
+// Admits reports whether q.Keys allows key to match.
 func (q *Query) Admits(key []byte) bool {
 	if q.Keys == nil {
 		return true

@@ -10,7 +10,7 @@ import (
 	"valkey/server/search/schema"
 )
 
-// brackets reads a range of numbers, places or vectors, behind its opening bracket.
+// brackets parses a numeric range, a geo circle or a vector range, after its opening bracket.
 func (p *parser) brackets(alias string) (n *Node, err error) {
 	switch f := p.schema.Field(alias); {
 	case f != nil && f.Type == schema.Geo:
@@ -26,12 +26,12 @@ func (p *parser) brackets(alias string) (n *Node, err error) {
 	return n, err
 }
 
-// bracketWords reads up to the closing bracket.
+// bracketWords returns the words up to the closing bracket, split at commas and blanks.
 func (p *parser) bracketWords() []string {
 	return strings.FieldsFunc(p.until("]"), func(c rune) bool { return strings.ContainsRune(","+blanks, c) })
 }
 
-// numbers reads two bounds, or one number.
+// numbers parses a numeric range after its opening bracket: two bounds, or a single number.
 func (p *parser) numbers(alias string) (*Node, error) {
 	n, err := p.leaf(Range, alias, schema.Numeric)
 	if err != nil {
@@ -97,7 +97,7 @@ func (p *scanner) comparison() string {
 	return ""
 }
 
-// compare reads the number behind an operator. A document without a number is unequal to any.
+// compare parses the number after a comparison operator. "!=" also matches documents that have no number in the field.
 func (p *parser) compare(alias, operator string) (*Node, error) {
 	n, err := p.leaf(Range, alias, schema.Numeric)
 	if err != nil {
@@ -119,7 +119,7 @@ func (p *parser) compare(alias, operator string) (*Node, error) {
 	return n, err
 }
 
-// circle makes a node of a longitude, a latitude, a radius and its unit.
+// circle builds a Geo node from four words: longitude, latitude, radius and unit.
 func (p *parser) circle(alias string, words []string) (*Node, error) {
 	n, err := p.leaf(Geo, alias, schema.Geo)
 	if err != nil {
@@ -147,7 +147,7 @@ func (p *parser) circle(alias string, words []string) (*Node, error) {
 	return n, nil
 }
 
-// addFilters joins the options FILTER and GEOFILTER to the filter.
+// addFilters intersects the query's filter with the FILTER and GEOFILTER options.
 func (p *parser) addFilters() error {
 	if len(p.Filters) == 0 {
 		return nil

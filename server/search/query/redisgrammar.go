@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// RediSearch reads some queries otherwise than their looks suggest. The obvious reading would return documents that a
-// program written for it has never seen, so Options.RedisGrammar follows it:
+// RediSearch parses some queries differently from how they look. The obvious reading would return documents that a
+// program written for RediSearch has never seen, so Options.RedisGrammar reproduces these quirks:
 //
 //	a-12          is  a and the word "-12", not a without 12
 //	a*            is  nothing, if shorter than MINPREFIX
@@ -17,17 +17,18 @@ import (
 //	@f:, a        is  @f:a, as stray punctuation is a blank
 //	@f:the a      is  a in any field in dialect 1, as the field covers only the stop word
 //	a|b|c @t:{d}  is  (a|b|c) @t:{d} from dialect 2 on, though a|b @t:{d} is a|(b @t:{d})
-//	@f:a b* c     is  @f:(a b*) c from dialect 2 on, and likewise behind a minus or a tilde
+//	@f:a b* c     is  @f:(a b*) c from dialect 2 on, and likewise after a minus or a tilde
 
 func (p *parser) isRedis1() bool { return p.RedisGrammar && p.Dialect == 1 }
 
 var (
 	negative = regexp.MustCompile(`^-\d+(\.\d+)?([eE]-?\d+)?`)
-	// numeral is a word that binds as a number does.
+	// numeral matches the words that RediSearch's grammar treats as numbers, which bind differently from other words.
 	numeral = regexp.MustCompile(`^(\d+([eE]\d+)?|inf)$`)
 )
 
-// negativeNumber returns the number that comes next, after blanks, if its minus is a part of the word.
+// negativeNumber returns the negative number that comes next, after any blanks, or "". Only with RedisGrammar is such a
+// minus part of the word instead of a negation.
 func (p *parser) negativeNumber() string {
 	if rest := strings.TrimLeft(p.rest(), blanks); p.RedisGrammar && strings.HasPrefix(rest, "-") {
 		return negative.FindString(rest)
@@ -35,11 +36,11 @@ func (p *parser) negativeNumber() string {
 	return ""
 }
 
-// takeMinus skips a minus that negates.
+// takeMinus skips the next minus if it is a negation and not the sign of a number, and reports whether it did.
 func (p *parser) takeMinus() bool { return p.sees('-') && p.negativeNumber() == "" && p.take('-') }
 
-// endsRun reports whether the next word stays outside a run of so many words in dialect 1. A stop word always does, and
-// a number from the third place on.
+// endsRun reports whether, in dialect 1, the next word cannot join a run that already has the given number of words. A
+// stop word never joins, and a number joins only as the first or second word.
 func (p *parser) endsRun(words int) bool {
 	if !p.RedisGrammar {
 		return false
@@ -51,7 +52,8 @@ func (p *parser) endsRun(words int) bool {
 	return !p.NoStopWords && p.lexer.IsStopWord(word) || words >= 2 && isNumber
 }
 
-// wordOfRun is operand for a plain word in dialect 1, where attributes belong to the whole run.
+// wordOfRun is like operand, for a plain word in dialect 1. It does not parse attributes, which belong to the whole run
+// of words.
 func (p *parser) wordOfRun(in scope) (*Node, error) {
 	if p.takeConnective() {
 		return nil, nil
@@ -59,12 +61,13 @@ func (p *parser) wordOfRun(in scope) (*Node, error) {
 	return p.words(in)
 }
 
-// isTooShort reports whether a word or tag with stars matches nothing for its length.
+// isTooShort reports whether a word or tag with stars is below the minimum prefix length, and so matches nothing.
 func (p *parser) isTooShort(literal string, stars affix) bool {
 	return p.RedisGrammar && stars != affix{} && len(literal) < p.limits.TagPrefixBytes
 }
 
-// inBoth reads the operand of fields that stand in the operand of other fields.
+// inBoth parses the operand of a field prefix nested in another, as in "@f:a | @g:b". Words are searched in the fields
+// that both outer and inner name.
 func (p *parser) inBoth(outer, inner scope) (*Node, error) {
 	if err := p.checkScope(slices.Concat(outer, inner)); err != nil {
 		return nil, err
@@ -73,7 +76,8 @@ func (p *parser) inBoth(outer, inner scope) (*Node, error) {
 	return p.prefixed(p.alternatives1, both)
 }
 
-// tagsBehindBrace adds the alternatives that follow a closing brace: each is a run of plain words, or one with stars.
+// tagsBehindBrace adds to n the alternatives that follow the closing brace, as in "@t:{a} | b" in dialect 1. Each is a
+// run of plain words, or one word with stars.
 func (p *parser) tagsBehindBrace(n *Node) error {
 	for {
 		before := p.scanner
@@ -95,8 +99,8 @@ func (p *parser) tagsBehindBrace(n *Node) error {
 	}
 }
 
-// runOfTag reads the plain words that make one such tag. A stop word is a tag by itself, ends a tag of one word,
-// and is left out of a longer one.
+// runOfTag reads the plain words that form one tag for tagsBehindBrace. A leading stop word is a tag by itself. A stop
+// word ends the tag after one word, and is skipped after two or more.
 func (p *parser) runOfTag() (words []string) {
 	for more := p.seesPlainWord(); more; {
 		isStopWord := p.endsRun(0)
@@ -117,11 +121,12 @@ func (p *parser) runOfTag() (words []string) {
 	return words
 }
 
-// alternatives2 reads a group from dialect 2 on. Behind two alternatives of nothing but words, the next one ends at its
-// first field, and all of them become one operand in front of that field.
+// alternatives2 parses a group in dialect 2 and later with RedisGrammar. After two or more alternatives that name no
+// field, the next alternative ends at its first field, and their union becomes one operand before that field: "a|b|c
+// @t:{d}" is "(a|b|c) @t:{d}".
 func (p *parser) alternatives2(in scope) (*Node, error) {
-	var all []*Node // An alternative of stop words alone is nil.
-	ofWords := 0    // So many at the end of all have no field, and belong together.
+	var all []*Node // An alternative of only stop words is a nil entry.
+	ofWords := 0    // ofWords counts the trailing entries of all that name no field and may be merged into one union.
 	for first := true; first || p.take('|'); first = false {
 		if p.sees('|') || !first && p.atGroupEnd() {
 			return nil, errOrTerm
@@ -157,7 +162,8 @@ func (p *parser) alternatives2(in scope) (*Node, error) {
 	return p.joinAll(Or, all)
 }
 
-// dividedOperands reads the operands of an alternative, and divides them in front of the first that names a field.
+// dividedOperands parses the operands of one alternative. It returns those before the first operand that names a field
+// in words, and the remaining ones in others.
 func (p *parser) dividedOperands(in scope) (words, others []*Node, err error) {
 	fields := p.fieldsRead
 	for !p.sees('|') && !p.atGroupEnd() {
@@ -174,7 +180,7 @@ func (p *parser) dividedOperands(in scope) (words, others []*Node, err error) {
 	return words, others, nil
 }
 
-// joinAll is join for parts of which some may be nil.
+// joinAll joins the non-nil parts under a new op node, as join does.
 func (p *parser) joinAll(op Op, parts []*Node) (*Node, error) {
 	n := &Node{Op: op, Children: slices.DeleteFunc(slices.Clone(parts), func(part *Node) bool { return part == nil })}
 	if op == And {
@@ -183,7 +189,7 @@ func (p *parser) joinAll(op Op, parts []*Node) (*Node, error) {
 	return p.join(n)
 }
 
-// reach2 reads what a minus or a tilde applies to from dialect 2 on.
+// reach2 parses the operand of a minus or a tilde in dialect 2 and later.
 func (p *parser) reach2(in scope) (*Node, error) {
 	first, err := p.operand(in)
 	if err != nil {
@@ -192,7 +198,7 @@ func (p *parser) reach2(in scope) (*Node, error) {
 	return p.withClinging(first, in)
 }
 
-// reachOfField2 is reach2 for a field, which also ends at attributes.
+// reachOfField2 is like reach2, for the operand of a field. No further words join that operand after an attribute list.
 func (p *parser) reachOfField2(in scope) (*Node, error) {
 	first, err := p.operand(in)
 	if err != nil || strings.HasSuffix(strings.TrimRight(p.source[:p.at], blanks), "}") {
@@ -214,8 +220,8 @@ func (p *parser) withClinging(first *Node, in scope) (*Node, error) {
 	return p.join(n)
 }
 
-// seesClingingWord reports whether a word comes next that joins the operand in front of it: a number, a parameter, a
-// pattern or a fuzzy word.
+// seesClingingWord reports whether the next word is one that RediSearch attaches to the preceding operand: a number, a
+// parameter, a pattern or a fuzzy word.
 func (p *parser) seesClingingWord() bool {
 	ahead := p.scanner
 	if !p.RedisGrammar || ahead.atGroupEnd() {

@@ -4,7 +4,7 @@ import "strings"
 
 const blanks = " \t\n\v\f\r"
 
-// scanner is a place in the text of a query.
+// scanner is a position in the text of a query. The parser copies it to look ahead.
 type scanner struct {
 	source string
 	at     int
@@ -12,20 +12,20 @@ type scanner struct {
 
 func (p *scanner) more() bool { return p.at < len(p.source) }
 
-// here is the next byte as text, empty at the end.
+// here returns the next byte as a string, or "" at the end.
 func (p *scanner) here() string { return p.source[p.at:min(p.at+1, len(p.source))] }
 
 func (p *scanner) skipBlanks() {
 	p.at = len(p.source) - len(strings.TrimLeft(p.source[p.at:], blanks))
 }
 
-// sees reports whether a byte comes next, after blanks.
+// sees skips blanks and reports whether the next byte is c.
 func (p *scanner) sees(c byte) bool {
 	p.skipBlanks()
 	return p.more() && p.source[p.at] == c
 }
 
-// take skips a byte if it comes next, after blanks.
+// take skips blanks, then skips c if it comes next, and reports whether it did.
 func (p *scanner) take(c byte) bool {
 	seen := p.sees(c)
 	if seen {
@@ -34,7 +34,7 @@ func (p *scanner) take(c byte) bool {
 	return seen
 }
 
-// until returns the text up to any of some bytes.
+// until consumes and returns the text up to the first byte that is in ends.
 func (p *scanner) until(ends string) string {
 	start := p.at
 	for p.more() && strings.IndexByte(ends, p.source[p.at]) < 0 {
@@ -49,7 +49,7 @@ func (p *scanner) unexpected() error {
 
 func (p *scanner) rest() string { return p.source[p.at:] }
 
-// takeWord skips a word in any case if it comes next, after blanks.
+// takeWord skips blanks, then skips word if it comes next, ignoring case. It reports whether it did.
 func (p *scanner) takeWord(word string) bool {
 	p.skipBlanks()
 	seen := len(p.rest()) >= len(word) && strings.EqualFold(p.rest()[:len(word)], word)
@@ -59,7 +59,7 @@ func (p *scanner) takeWord(word string) bool {
 	return seen
 }
 
-// run skips up to so many of a byte, and counts them.
+// run skips consecutive copies of c, no more than most, and returns how many it skipped.
 func (p *scanner) run(c byte, most int) (n int) {
 	for n < most && p.more() && p.source[p.at] == c {
 		p.at++
@@ -68,7 +68,7 @@ func (p *scanner) run(c byte, most int) (n int) {
 	return n
 }
 
-// untilUnescaped is until for a text in which a backslash protects the next byte. The backslashes stay.
+// untilUnescaped is like until, except that a backslash escapes the next byte. The result keeps the backslashes.
 func (p *scanner) untilUnescaped(ends string) string {
 	start := p.at
 	for ; p.more() && strings.IndexByte(ends, p.source[p.at]) < 0; p.at++ {
@@ -106,7 +106,7 @@ func (p *scanner) wildcard() (pattern string, ok bool) {
 	return pattern, ok
 }
 
-// arrow stands in front of attributes, and of a vector clause.
+// arrow introduces an attribute list or a vector clause.
 const arrow = "=>"
 
 func (p *scanner) atArrow() bool { return strings.HasPrefix(p.rest(), arrow) }
@@ -119,7 +119,7 @@ func (p *scanner) seesArrow() bool {
 // atGroupEnd reports whether a sequence of operands ends here, after blanks.
 func (p *scanner) atGroupEnd() bool { return p.seesArrow() || p.sees(')') || !p.more() }
 
-// unescape drops each backslash that protects a byte.
+// unescape removes each backslash that escapes a byte.
 func unescape(written string) string {
 	if !strings.Contains(written, `\`) {
 		return written

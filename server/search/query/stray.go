@@ -7,11 +7,11 @@ import (
 	"unicode/utf8"
 )
 
-// stray is the punctuation that has no role in RediSearch's grammar, and that it takes for a blank.
+// stray lists the punctuation that has no role in RediSearch's grammar, where it counts as a blank.
 const stray = ",./!#^&?+<=>"
 
-// blankStray returns the query with blanks for stray punctuation, so that none of it passes for the operand of a field
-// or a minus, or comes between an operand and a bar. Offsets stay the same.
+// blankStray returns the query with stray punctuation replaced by blanks. Otherwise the punctuation could be taken for
+// the operand of a field or a minus, or come between an operand and a "|". Byte offsets stay the same.
 func (p *parser) blankStray() string {
 	if !p.RedisGrammar {
 		return p.source
@@ -42,15 +42,16 @@ func (p *parser) isStray(s scanner) bool {
 	return !s.atArrow() && (s.at == 0 || !fraction.MatchString(s.source[s.at-1:]))
 }
 
-// isWholeOperand reports whether punctuation between two places is all that an operator has. It then stays, and is left
-// out like a stop word.
+// isWholeOperand reports whether the punctuation between the text before and the position behind is the entire operand
+// of an operator. Such punctuation is not blanked, and is later left out like a stop word.
 func isWholeOperand(before string, behind scanner) bool {
 	before = strings.TrimRight(before, blanks)
 	followsOperator := before == "" || strings.IndexByte("(|:-~", before[len(before)-1]) >= 0
 	return followsOperator && (behind.sees('|') || behind.atGroupEnd())
 }
 
-// skipToken skips a byte, or all of a part in which punctuation has a meaning.
+// skipToken skips one byte, or a whole construct in which punctuation has a meaning, such as a quoted string, a tag
+// list or a range.
 func (p *scanner) skipToken() {
 	c := p.source[p.at]
 	if _, isWildcard := p.wildcard(); isWildcard {

@@ -8,7 +8,7 @@ import (
 	"valkey/server/search/text"
 )
 
-// tags reads alternatives of tags, behind their opening brace.
+// tags parses the alternatives of a tag condition, after its opening brace.
 func (p *parser) tags(alias string) (*Node, error) {
 	n, err := p.leaf(Tags, alias, schema.Tag)
 	for more := true; more && err == nil; more = p.take('|') {
@@ -22,15 +22,15 @@ func (p *parser) tags(alias string) (*Node, error) {
 		err = p.tagsBehindBrace(n)
 	}
 	if err == nil && p.UnscoredTags {
-		return above(Weighted, n), nil // by 0
+		return above(Weighted, n), nil // Weight is 0, so the tags add no relevance.
 	}
 	return n, err
 }
 
-// affix says on which sides of a word or a tag a star stands.
+// affix records whether a word or a tag has a star before it, after it, or both.
 type affix struct{ before, behind bool }
 
-// wildcard returns the pattern for a text with these stars.
+// wildcard returns the wildcard pattern for literal with the stars of a.
 func (a affix) wildcard(literal string) string {
 	pattern := text.QuoteWildcard(literal)
 	if a.before {
@@ -42,8 +42,8 @@ func (a affix) wildcard(literal string) string {
 	return pattern
 }
 
-// tag reads one alternative. To valkey-search quotes are a part of the tag, so under its name a tag that has them is
-// found too.
+// tag parses one alternative of a tag condition, and adds it to n. In valkey-search quotes are part of the tag, so
+// without Options.Redis a quoted tag also matches with its quotes.
 func (p *parser) tag(n *Node) error {
 	plain := p.scanner
 	written := plain.untilUnescaped("|}")
@@ -61,7 +61,8 @@ func (p *parser) tag(n *Node) error {
 	return err
 }
 
-// quotedTag reads w'pattern', or a tag in quotes with its stars, if the whole alternative is that.
+// quotedTag parses an alternative that consists entirely of w'pattern', or of a quoted tag with optional stars. It
+// reports false for any other alternative.
 func (p *parser) quotedTag(n *Node) (taken bool, err error) {
 	ahead, stars := p.scanner, affix{}
 	inner, isWildcard := ahead.wildcard()
@@ -82,7 +83,7 @@ func (p *parser) quotedTag(n *Node) (taken bool, err error) {
 	return true, err
 }
 
-// plainTag adds a tag or a parameter, with its stars.
+// plainTag adds to n an unquoted tag or a parameter, with optional stars.
 func (p *parser) plainTag(n *Node, written string) error {
 	if p.Redis && hasOperator(strings.TrimRight(written, blanks)) {
 		return errTagOperator(written)
@@ -107,7 +108,8 @@ func (p *parser) plainTag(n *Node, written string) error {
 	switch {
 	case err != nil && p.Redis:
 		return err
-	case err != nil, !strings.HasPrefix(inner, "$"): // to valkey-search a dollar sign that names no parameter is text
+	case err != nil, !strings.HasPrefix(inner, "$"):
+		// In valkey-search, a dollar sign that names no parameter is literal text.
 		v = unescape(inner)
 	}
 	switch {
@@ -121,15 +123,15 @@ func (p *parser) plainTag(n *Node, written string) error {
 	return nil
 }
 
-// hasOperator reports whether a tag is written like a fuzzy word, an optional one or the beginning of a group. Tags
-// have none of those, and taking it literally would hide that.
+// hasOperator reports whether a tag is written like a fuzzy word, an optional word or the start of a group. Tags
+// support none of these, and matching the text literally would hide the mistake.
 func hasOperator(written string) bool {
 	isFuzzy := len(written) > 2 && strings.HasPrefix(written, "%") && strings.HasSuffix(written, "%")
 	opensGroup := strings.HasPrefix(written, "(") && !strings.Contains(written, ")")
 	return isFuzzy || opensGroup || strings.HasPrefix(written, "~")
 }
 
-// trimUnescaped drops the blanks at the end of a tag, which the index does not keep, and a backslash in front of them.
+// trimUnescaped drops trailing blanks from a tag, even escaped ones, since the index trims its tags too.
 func trimUnescaped(written string) string {
 	end := 0
 	for i := 0; i < len(written); i++ {

@@ -10,21 +10,21 @@ import (
 	"valkey/server/search/vector"
 )
 
-// yieldsMax bounds the distances of ranges that a query names. Each takes the memory of a search.
+// yieldsMax is the most VECTOR_RANGE distances that a query may name. Each needs its own vector.Scratch.
 const yieldsMax = 32
 
-// knnWords are the parts of a vector clause as they were written; each but the field may name a parameter.
+// knnWords holds the parts of a KNN clause as they were written. Each part except field may name a parameter.
 type knnWords struct {
 	k, field, blob string
 	options        []attribute
 }
 
-// knnOptions are the options of a vector clause, with the attributes that mean the same.
+// knnOptions maps each option of a KNN clause to the name of the equivalent attribute.
 var knnOptions = map[string]string{
 	"AS": "yield_distance_as", "EF_RUNTIME": "ef_runtime", "HYBRID_POLICY": "hybrid_policy", "BATCH_SIZE": "batch_size",
 }
 
-// knn reads a vector clause with its attributes, behind the arrow.
+// knn parses a KNN clause and its attributes, after the "=>".
 func (p *parser) knn() (*KNN, error) {
 	clause := strings.Trim(p.rest(), blanks)
 	p.at = len(p.source)
@@ -124,8 +124,8 @@ func (p *parser) fillKNN(knn *KNN, w knnWords) (err error) {
 	return err
 }
 
-// set takes an option. Those that say how to apply a filter, or how few neighbours a shard may return, are checked and
-// not followed: the index chooses by the filter's size, and every shard returns all.
+// set applies a KNN option. hybrid_policy, batch_size and shard_k_ratio are validated but ignored: the index chooses
+// its strategy by the filter's size, and every shard returns all of its neighbours.
 func (knn *KNN) set(a attribute) (known bool, err error) {
 	switch a.name {
 	case "yield_distance_as":
@@ -144,7 +144,7 @@ func (knn *KNN) set(a attribute) (known bool, err error) {
 	return true, err
 }
 
-// vector decodes the blob that a word names.
+// vector decodes the query vector for field f from word, which usually names a parameter.
 func (p *parser) vector(f *schema.Field, word string) ([]float32, error) {
 	blob, err := p.value(word)
 	if err != nil {
@@ -161,7 +161,7 @@ func (p *parser) vector(f *schema.Field, word string) ([]float32, error) {
 	return v, err
 }
 
-// vectorRange makes a node of VECTOR_RANGE, a radius and a vector.
+// vectorRange builds a VectorRange node from three words: "VECTOR_RANGE", a radius and a vector.
 func (p *parser) vectorRange(f *schema.Field, words []string) (*Node, error) {
 	if len(words) != 3 || !strings.EqualFold(words[0], "VECTOR_RANGE") {
 		return nil, errVectorRange
@@ -170,7 +170,7 @@ func (p *parser) vectorRange(f *schema.Field, words []string) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if radius < 0 && f.Vector.Metric != "IP" { // only an inner product gives a distance below 0
+	if radius < 0 && f.Vector.Metric != "IP" { // Only the inner product metric has negative distances.
 		return nil, errNegativeRadius
 	}
 	within := &Within{Radius: float32(min(radius, math.MaxFloat32)), Epsilon: f.Vector.Epsilon}

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// operators end a run of words. A minus does so only in front of a word.
+	// operators lists the bytes that end a run of words. A minus does so only at the start of a word.
 	operators = "()|@-"
 	// reserved lists the bytes that must be escaped outside a phrase.
 	reserved = "{}[]:;$"
 	wordEnds = `()|@"%*` + reserved
-	// parameterEnds end the name of a parameter.
+	// parameterEnds lists the bytes that end the name of a parameter.
 	parameterEnds = `()|@"%*~=,-{}[]:;` + blanks
 )
 
-// words reads the next phrase or word, and the punctuation in front of it. valkey-search skips stop words there too, so
-// that a field or a minus applies to the first word that counts. To RediSearch it applies to the stop word.
+// words parses the next phrase or word, skipping any punctuation before it. valkey-search also skips stop words there,
+// so a field or a minus applies to the first other word. In RediSearch it applies to the stop word.
 func (p *parser) words(in scope) (*Node, error) {
 	for first := true; first || p.continuesWords(); first = false {
 		if p.atGroupEnd() || p.seesOperator(operators) {
@@ -35,18 +35,19 @@ func (p *parser) words(in scope) (*Node, error) {
 	return nil, nil
 }
 
-// continuesWords reports whether what comes next is no operand of another kind.
+// continuesWords reports whether words may keep scanning, because neither a "~" operator nor ismissing() comes next.
 func (p *parser) continuesWords() bool {
 	ahead := p.scanner
 	return !p.seesTilde() && !ahead.takeMissing()
 }
 
-// atWordStart reports whether no word ends directly in front of here. A quote behind a word is an apostrophe.
+// atWordStart reports whether a word can begin at the current position. A single quote anywhere else is an apostrophe.
 func (p *scanner) atWordStart() bool {
 	return p.at == 0 || strings.IndexByte(blanks+"(|:-~", p.source[p.at-1]) >= 0
 }
 
-// term reads a pattern, a phrase or a word. It returns nil for a stop word, and where none of them begins.
+// term parses a wildcard pattern, a phrase or a word. It returns nil for a stop word, or if none of the three begins at
+// the current position.
 func (p *parser) term(in scope) (*Node, error) {
 	if p.atWordStart() {
 		if pattern, ok := p.wildcard(); ok {
@@ -78,7 +79,7 @@ func (p *parser) checkScope(in scope) error {
 	return nil
 }
 
-// textFields returns the fields of a scope that INFIELDS leaves, and that are indexed.
+// textFields returns the indexed TEXT fields that are both in the scope and allowed by INFIELDS.
 func (p *parser) textFields(in scope) (fields []*schema.Field, err error) {
 	if !p.schema.HasText() && !p.Redis {
 		return nil, errNoText
@@ -93,7 +94,8 @@ func (p *parser) textFields(in scope) (fields []*schema.Field, err error) {
 	return fields, p.checkScope(in)
 }
 
-// emptyText makes a node for the empty string. To valkey-search that is punctuation, unless a field has INDEXEMPTY.
+// emptyText builds the node for the empty string (""), which matches in fields with INDEXEMPTY. If there are none,
+// valkey-search ignores the quotes as punctuation.
 func (p *parser) emptyText(in scope) (*Node, error) {
 	fields, err := p.textFields(in)
 	if err != nil {
@@ -113,7 +115,7 @@ func (p *parser) emptyText(in scope) (*Node, error) {
 	return p.join(n)
 }
 
-// inFields makes a node of a word or phrase that is looked for in a scope.
+// inFields builds the node that searches the fields of a scope for q, a word or a phrase.
 func (p *parser) inFields(q *text.Query, in scope) (*Node, error) {
 	fields, err := p.textFields(in)
 	if err != nil {
@@ -142,7 +144,7 @@ func (p *parser) inFields(q *text.Query, in scope) (*Node, error) {
 	return &Node{Op: Text, Text: q}, p.count(1 + len(q.Children))
 }
 
-// nothingIn makes a node of a word that no field of a scope can have.
+// nothingIn validates the scope and returns a None node, for a word that cannot match in any of the scope's fields.
 func (p *parser) nothingIn(in scope) (*Node, error) {
 	if err := p.checkScope(in); err != nil {
 		return nil, err
@@ -150,8 +152,8 @@ func (p *parser) nothingIn(in scope) (*Node, error) {
 	return &Node{Op: None}, p.count(1)
 }
 
-// suffixFields returns the fields that a suffix is looked for in. valkey-search takes only those with WITHSUFFIXTRIE.
-// RediSearch takes all, so the suffix becomes a pattern.
+// suffixFields returns the fields to search for the suffix query q. valkey-search searches only those with
+// WITHSUFFIXTRIE. RediSearch searches all, so q is turned into a wildcard pattern if some field lacks that option.
 func (p *parser) suffixFields(q *text.Query, fields []*schema.Field, in scope) ([]*schema.Field, error) {
 	prepared := slices.DeleteFunc(slices.Clone(fields), func(f *schema.Field) bool { return !f.Suffixes })
 	switch {
@@ -167,8 +169,8 @@ func (p *parser) suffixFields(q *text.Query, fields []*schema.Field, in scope) (
 	return prepared, nil
 }
 
-// letters reads up to punctuation or any of some other bytes, and returns the word folded. A backslash makes the
-// punctuation behind it a letter.
+// letters reads a word up to punctuation or a byte in ends, and returns it case-folded. Punctuation escaped with a
+// backslash is part of the word.
 func (p *parser) letters(ends string) (string, error) {
 	var b []byte
 	for ; p.more(); p.at++ {
@@ -185,14 +187,14 @@ func (p *parser) letters(ends string) (string, error) {
 			return "", errEscape
 		}
 		if c = p.source[p.at]; p.lexer.IsPunctuation('\\') && !p.lexer.IsPunctuation(c) {
-			break // it is punctuation itself
+			break // The backslash escapes no punctuation, so it acts as punctuation itself.
 		}
 		b = append(b, c)
 	}
 	return p.lexer.Fold(string(b)), nil
 }
 
-// spelling reads the letters of a word, or a parameter that has them.
+// spelling reads the text of a word, either written out or supplied by a $parameter.
 func (p *parser) spelling() (word string, isParam bool, err error) {
 	isParam = p.here() == "$"
 	switch word = p.negativeNumber(); {
@@ -266,8 +268,9 @@ func (p *parser) plainWord(word string, in scope) (*Node, error) {
 	return p.join(either)
 }
 
-// parameterWords makes a node of a parameter's value, in which nothing is an operator. If it has punctuation, it
-// matches as one word that a document has escaped, and as all of its words.
+// parameterWords builds the node for a parameter's value, in which no character is an operator. A value with
+// punctuation matches either as one word, as if the document had escaped the punctuation, or as all of its separate
+// words.
 func (p *parser) parameterWords(value string, in scope) (*Node, error) {
 	if value == "" {
 		return p.emptyText(in)
@@ -290,8 +293,8 @@ func (p *parser) parameterWords(value string, in scope) (*Node, error) {
 	return p.join(either)
 }
 
-// phrase reads words in quotes. Stop words have no place in the index, so they have none in a phrase either. A
-// phrase of nothing else stands for one of them, which no document has.
+// phrase parses a quoted phrase. Stop words have no position in the index, so they are dropped from the phrase too. A
+// phrase of only stop words becomes a search for one of them, which matches nothing.
 func (p *parser) phrase(in scope) (*Node, error) {
 	var words []*text.Query
 	var stopWord *text.Query

@@ -29,7 +29,7 @@ func (a *Args) More() bool { return a.At < len(a.Words) }
 // Left returns how many words are left.
 func (a *Args) Left() int { return len(a.Words) - a.At }
 
-// Take skips the next word if it is the given one, in any case.
+// Take skips the next word if it equals word, ignoring case, and reports whether it did.
 func (a *Args) Take(word string) bool {
 	if a.More() && strings.EqualFold(a.Words[a.At], word) {
 		a.At++
@@ -56,7 +56,7 @@ func (a *Args) Int() (int, error) {
 	return Count(word)
 }
 
-// Float returns the next word as a number from 0 to a bound.
+// Float parses the next word as a number from 0 to most.
 func (a *Args) Float(most float64) (float64, error) {
 	word, err := a.Next()
 	if err != nil {
@@ -65,7 +65,8 @@ func (a *Args) Float(most float64) (float64, error) {
 	return Amount(word, most)
 }
 
-// OneOf returns the next word in upper case, if it is one of some.
+// OneOf consumes the next word and returns the entry of words that it equals, ignoring case. Any other word is an
+// error.
 func (a *Args) OneOf(words ...string) (string, error) {
 	for _, w := range words {
 		if a.Take(w) {
@@ -79,7 +80,7 @@ func (a *Args) OneOf(words ...string) (string, error) {
 	return "", errUnknown(word)
 }
 
-// List returns a count and as many words. It reports false if fewer follow.
+// List reads a count and returns that number of following words. whole is false if fewer words follow.
 func (a *Args) List() (words []string, whole bool, err error) {
 	n, err := a.Int()
 	if err != nil || n > a.Left() {
@@ -89,7 +90,7 @@ func (a *Args) List() (words []string, whole bool, err error) {
 	return a.Words[a.At-n : a.At], true, nil
 }
 
-// Amount parses a number from 0 to a bound, which may have a fraction.
+// Amount parses a floating-point number from 0 to most.
 func Amount(word string, most float64) (float64, error) {
 	switch v, err := strconv.ParseFloat(word, 64); {
 	case err != nil, math.IsNaN(v):
@@ -101,7 +102,7 @@ func Amount(word string, most float64) (float64, error) {
 	}
 }
 
-// Count parses a number that is not negative. It is small enough that two can be added.
+// Count parses a non-negative integer. It caps the result so that adding two counts cannot overflow.
 func Count(word string) (int, error) {
 	n, err := strconv.ParseInt(word, 10, 64)
 	switch {

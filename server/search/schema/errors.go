@@ -2,7 +2,8 @@ package schema
 
 import "fmt"
 
-// Error is an error for a client. Most are in the words of valkey-search, which have no code in front.
+// Error is an error to send to a client. Most use the wording of valkey-search, which has no error code such as ERR in
+// front.
 type Error string
 
 // Error returns the text.
@@ -14,7 +15,7 @@ func Errorf(format string, args ...any) error { return Error(fmt.Sprintf(format,
 // ErrMissingArgument means that a command ends too early.
 const ErrMissingArgument = Error("Missing argument")
 
-// ValueError puts the name of an option in front of the error of its value; nil stays nil.
+// ValueError prefixes err, an error in the value of an option, with the option's name. It returns nil if err is nil.
 func ValueError(option string, err error) error {
 	if err == nil {
 		return nil
@@ -22,7 +23,7 @@ func ValueError(option string, err error) error {
 	return Errorf("Error parsing value for the parameter `%s` - %v", option, err)
 }
 
-// badArguments is ValueError for the options that valkey-search words otherwise.
+// badArguments is like ValueError, for the options whose errors valkey-search words differently.
 func badArguments(option string, err error) error {
 	if err == nil {
 		return nil
@@ -30,7 +31,7 @@ func badArguments(option string, err error) error {
 	return Errorf("Bad arguments for %s: %v", option, err)
 }
 
-// InRange refuses a number outside of a range, with a sentence that explains the range.
+// InRange returns an error that includes explanation if n is below least or above most.
 func InRange(n, least, most int, explanation string) error {
 	switch {
 	case n < least:
@@ -41,7 +42,7 @@ func InRange(n, least, most int, explanation string) error {
 	return nil
 }
 
-// Positive is InRange for a parameter that counts from 1.
+// Positive is like InRange, for a parameter whose range is from 1 to most.
 func Positive(name string, n, most int) error {
 	if n >= 1 && n <= most {
 		return nil

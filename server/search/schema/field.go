@@ -87,9 +87,10 @@ func (p *parser) field(f *Field) (err error) {
 
 var typeWords = []string{"TAG", "NUMERIC", "TEXT", "VECTOR", "GEO"}
 
-// atIdentifier reports whether the next word begins a field, even if it is spelled like an option. An identifier is
-// followed by one type or AS, and each further name that is spelled like those brings a second: so "weight NUMERIC" is
-// a field, and "SORTABLE text TEXT" an option and a field.
+// atIdentifier reports whether the next word is the identifier of a new field, even if it is spelled like an option. An
+// identifier is followed by an odd number of words that are spelled like a type or AS: its own, plus two for each
+// further name that is spelled that way. So "weight NUMERIC" is a field, and "SORTABLE text TEXT" is an option and a
+// field.
 func (p *parser) atIdentifier() bool {
 	behind := Args{Words: p.Words[p.At+1:]}
 	for behind.Take("AS") || slices.ContainsFunc(typeWords, behind.Take) {

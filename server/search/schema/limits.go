@@ -2,7 +2,7 @@ package schema
 
 import "math"
 
-// Limits bound a definition.
+// Limits holds the limits that Parse enforces on an index definition.
 type Limits struct {
 	Prefixes, Fields int
 	// TagNameBytes and NumberNameBytes bound the length of the identifier of a TAG and a NUMERIC field.
@@ -10,16 +10,17 @@ type Limits struct {
 	Dimensions                    int
 	M, EFConstruction, EFRuntime  int
 
-	// Lenient lifts the rules that valkey-search has for new indexes alone, and RediSearch not at all: about
+	// Lenient lifts the rules that valkey-search applies only to new indexes, and RediSearch not at all. They concern
 	// punctuation in aliases, hash tags in names and prefixes, and INITIAL_CAP and BLOCK_SIZE.
 	Lenient bool
-	// WholeJSONTags is RediSearch's rule that a TAG field of JSON documents splits no string unless it has a SEPARATOR.
-	// The schema's Words spell that out, so that they mean the same without it.
+	// WholeJSONTags selects RediSearch's rule that a TAG field of JSON documents does not split strings unless it has a
+	// SEPARATOR. The parser then adds an explicit SEPARATOR to Schema.Words, so that the stored definition means the same
+	// without this setting.
 	WholeJSONTags bool
 }
 
-// Widest are the limits of a definition that was accepted once: by a primary, before a restart, or by any release of
-// valkey-search.
+// Widest holds the most permissive limits. They apply to a definition that has already been accepted: by a primary,
+// before a restart, or by any release of valkey-search.
 var Widest = Limits{
 	Prefixes: math.MaxInt, Fields: 10_000, TagNameBytes: math.MaxInt, NumberNameBytes: math.MaxInt, Dimensions: 64_000,
 	M: math.MaxInt, EFConstruction: math.MaxInt, EFRuntime: math.MaxInt, Lenient: true,

@@ -11,8 +11,8 @@ import (
 
 const defaultMinStemSize = 4
 
-// keepingWords follow the name in a definition with KeepsKeys. That way it reaches files, replicas and other shards,
-// and every release can read it.
+// keepingWords encodes Schema.KeepsKeys in a stored definition, directly after the index name. As a repeated ordinary
+// option, the flag reaches files, replicas and other shards, and every release can parse it.
 var keepingWords = []string{"SKIPINITIALSCAN", "SKIPINITIALSCAN"}
 
 // Parse reads the arguments of FT.CREATE, from the name of the index on.
@@ -41,8 +41,8 @@ func Parse(words []string, limits Limits) (*Schema, error) {
 	return p.s, nil
 }
 
-// Alter returns the schema with further fields, which are written as behind SCHEMA. Its Words define all of it.
-// Without scan, keys that the index has skipped stay out of it.
+// Alter returns a copy of s with additional fields, given in the syntax that follows SCHEMA. The copy's Words define
+// the whole new schema. If scan is false, keys that the index has skipped stay out of it.
 func (s *Schema) Alter(fields []string, scan bool, limits Limits) (*Schema, error) {
 	if len(fields) == 0 {
 		return nil, errNoField
@@ -60,7 +60,8 @@ func (s *Schema) Alter(fields []string, scan bool, limits Limits) (*Schema, erro
 	if err := p.fields(); err != nil {
 		return nil, err
 	}
-	// The stored form must mean the same, though the first new word could pass for an option of the last old field.
+	// Check that the stored form parses to the same fields: the first new word could be mistaken for an option of the last
+	// old field.
 	stored, err := Parse(p.s.Words, Widest)
 	if err != nil || !slices.EqualFunc(stored.Fields, p.s.Fields, func(a, b *Field) bool { return *a == *b }) {
 		return nil, errUnexpected(fields[0])
@@ -101,7 +102,7 @@ func (p *parser) option() error {
 		return badArguments(option, err)
 	case "MAXTEXTFIELDS", "NOFIELDS", "NOFREQS", "NOHL":
 		s.Hints = append(s.Hints, option)
-	case "INDEXALL": // a negation or a star never needs a scan of the keys here
+	case "INDEXALL": // INDEXALL is ignored: a negation or "*" never needs a scan of the keys in this implementation.
 		_, err = p.OneOf("ENABLE", "DISABLE")
 		return badArguments(option, err)
 	case "PUNCTUATION":
@@ -162,7 +163,8 @@ func (p *parser) stopWords() error {
 	return err
 }
 
-// checkOptions holds an index with a hash tag in its name to keys of that slot.
+// checkOptions validates the index-wide options. Unless the limits are Lenient, every prefix must have the same hash
+// tag as the index name, which confines a tagged index to one slot.
 func (p *parser) checkOptions() error {
 	s := p.s
 	tag := HashTag(s.Name)

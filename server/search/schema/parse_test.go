@@ -25,7 +25,8 @@ func aliases(s *schema.Schema) string {
 	return strings.Join(all, " ")
 }
 
-// TestFieldsNamedLikeKeywords: a word that has become an option is still a name where a definition has it as one.
+// TestFieldsNamedLikeKeywords checks that a word which is also an option, such as "weight", still works as a field
+// name.
 func TestFieldsNamedLikeKeywords(t *testing.T) {
 	for fields, want := range map[string]string{
 		"a TAG noindex TAG":                               "a noindex",
@@ -68,7 +69,8 @@ func TestAlter(t *testing.T) {
 	}
 }
 
-// TestWholeTagsAreStored: what a definition means must not depend on the name under which it is loaded again.
+// TestWholeTagsAreStored checks that a stored definition keeps the effect of WholeJSONTags, so that it means the same
+// under either name of the module.
 func TestWholeTagsAreStored(t *testing.T) {
 	limits := schema.Widest
 	limits.WholeJSONTags = true
@@ -88,7 +90,8 @@ func TestWholeTagsAreStored(t *testing.T) {
 	}
 }
 
-// TestStoredDefinitionsLoad has what releases of valkey-search have saved, though FT.CREATE refuses it now.
+// TestStoredDefinitionsLoad parses definitions that some releases of valkey-search have saved, but that FT.CREATE
+// refuses.
 func TestStoredDefinitionsLoad(t *testing.T) {
 	const vector = "i SCHEMA v VECTOR HNSW 8 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2 "
 	for _, line := range []string{

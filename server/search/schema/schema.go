@@ -15,13 +15,14 @@ type Schema struct {
 	// Prefixes holds the prefixes of the keys that the index covers. It is never empty; the prefix "" covers every key.
 	Prefixes        []string
 	SkipInitialScan bool
-	// KeepsKeys is true if the index is to have only the keys of the one that it replaces; see keepingWords.
+	// KeepsKeys is true if the index takes over the keys of the index that it replaces, instead of scanning the database.
+	// See keepingWords.
 	KeepsKeys bool
 	Fields    []*Field
 
 	// Score multiplies the relevance of a document that has no number in ScoreField.
 	Score float64
-	// ScoreField names a field of the hash or a JSON path, or is empty.
+	// ScoreField names the hash field or JSON path that holds each document's score (SCORE_FIELD), or is empty.
 	ScoreField string
 
 	// Hints are the options that only save memory in RediSearch: MAXTEXTFIELDS, NOFIELDS, NOFREQS and NOHL. They are
@@ -36,7 +37,7 @@ type Schema struct {
 	// Offsets is true if the positions of words are kept, which phrases, SLOP and INORDER need.
 	Offsets bool
 
-	// Words are the arguments of an FT.CREATE that defines it. They are its stored form.
+	// Words holds the arguments of an FT.CREATE that defines this schema. It is the form that is stored and replicated.
 	Words []string
 
 	byAlias map[string]*Field
@@ -47,7 +48,7 @@ type Schema struct {
 // Type is the type of a field.
 type Type uint8
 
-// The types.
+// The field types.
 const (
 	Tag Type = iota + 1
 	Numeric
@@ -61,7 +62,8 @@ func (t Type) String() string {
 	return [...]string{Tag: "TAG", Numeric: "NUMERIC", Text: "TEXT", Vector: "VECTOR", Geo: "GEO"}[t]
 }
 
-// NoSeparator is the Separator of tags that are not split: a byte that texts do not have.
+// NoSeparator is the Separator of a TAG field whose values are not split. It is the zero byte, which text does not
+// contain.
 const NoSeparator = 0
 
 // Field is one indexed field.
@@ -74,8 +76,8 @@ type Field struct {
 	Alias string
 	Type  Type
 
-	// Sortable makes sorting quick for longer values; any field can be sorted by without it. Under Redis's name it also
-	// makes the order ignore case, unless Unnormalized is set.
+	// Sortable (SORTABLE) speeds up sorting by long values; any field can be sorted by without it. When the module runs as
+	// RediSearch, it also makes the order ignore case, unless Unnormalized (UNF) is set.
 	Sortable, Unnormalized bool
 	// NoIndex keeps queries from matching the field's values. Results can still be sorted by it.
 	NoIndex bool
@@ -83,7 +85,7 @@ type Field struct {
 	IndexMissing bool
 	// IndexEmpty allows a query to match the empty string.
 	IndexEmpty bool
-	// Suffixes is set by WITHSUFFIXTRIE. For a TAG field it is only reported.
+	// Suffixes is set by WITHSUFFIXTRIE. On a TAG field it has no effect, except that FT.INFO reports it.
 	Suffixes bool
 
 	// Separator splits the value of a TAG field into tags. With NoSeparator the value is one tag.
@@ -113,11 +115,11 @@ type VectorOptions struct {
 	M, EFConstruction, EFRuntime int
 	// Epsilon is how far beyond its radius a range query walks the graph, as a share of the radius.
 	Epsilon float64
-	// InitialCap and BlockSize are only reported: memory grows with the vectors.
+	// InitialCap and BlockSize have no effect, except that FT.INFO reports them. Memory grows as vectors are added.
 	InitialCap, BlockSize int
 }
 
-// Field returns the field that has an alias, or nil.
+// Field returns the field with the given alias, or nil.
 func (s *Schema) Field(alias string) *Field { return s.byAlias[alias] }
 
 // HasText reports whether any field is of type TEXT.
@@ -149,7 +151,7 @@ func (s *Schema) SlotTag() string {
 	return tag
 }
 
-// HashTag returns the part of a name that decides its slot in a cluster, or "" if all of it does.
+// HashTag returns the hash tag of name, which decides its cluster slot, or "" if name has none.
 func HashTag(name string) string {
 	_, rest, _ := strings.Cut(name, "{")
 	if tag, _, closed := strings.Cut(rest, "}"); closed {
