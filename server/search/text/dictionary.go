@@ -8,12 +8,13 @@ import (
 	"valkey/store/tree"
 )
 
-// ref is a mem.Ref in an arena of at most indexBytesMax.
+// ref is a mem.Ref shortened to 32 bits, which is enough for an arena of at most indexBytesMax.
 type ref uint32
 
 func at[T any](a *mem.Arena, r ref) *T { return mem.At[T](a, mem.Ref(r)) }
 
-// dictionary is an ordered map from strings to refs. An item is the value, in 8 bytes, and an entry of the tree.
+// dictionary is an ordered map from strings to refs. Each item is one allocation: 8 bytes for the value, followed by
+// the tree entry that holds the key.
 type dictionary struct {
 	arena *mem.Arena
 	tree  tree.Tree
@@ -64,7 +65,7 @@ func (d *dictionary) remove(item ref) {
 	d.arena.Free(mem.Ref(item), valueBytes+tree.EntryBytes(d.arena, entryOf(item)))
 }
 
-// seek returns a cursor at the first item whose key is not below a key.
+// seek returns a cursor at the first item whose key is greater than or equal to key.
 func (d *dictionary) seek(key []byte) tree.Cursor {
 	bound := tree.EntryBound(scoreOf(key), key, false)
 	return d.tree.SeekBound(&bound)

@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// speller computes the edit distances (optimal string alignment) between a pattern and a word that grows and shrinks at
-// its end. Row i has the distances between the word's first i characters and the pattern's first i−limit to i+limit:
-// all others are above the limit.
+// speller computes the edit distance (optimal string alignment) between a pattern and a word that grows and shrinks at
+// its end. Row i of the table holds the distances between the word's first i characters and the pattern's prefixes of
+// length i−limit to i+limit; all other distances exceed limit.
 type speller struct {
 	pattern []rune
 	limit   int
@@ -32,7 +32,8 @@ func (s *speller) cell(i, j int) int {
 	return s.rows[i*(2*s.limit+1)+j-i+s.limit]
 }
 
-// put makes c the word's last character, at an index. It reports whether a word that begins so can be within the limit.
+// put truncates the word to index characters and appends c. It reports whether any word with that prefix can still be
+// within the limit.
 func (s *speller) put(index int, c rune) bool {
 	i, width := index+1, 2*s.limit+1
 	s.word, s.rows = append(s.word[:index], c), s.rows[:i*width]
@@ -50,7 +51,8 @@ func (s *speller) put(index int, c rune) bool {
 	return slices.Min(s.rows[i*width:]) <= s.limit
 }
 
-// spell reports whether a word is within the limit. If no word with the same beginning can be, it returns that too.
+// spell reports whether word is within the edit limit of the pattern. If a prefix of word already rules out a match, it
+// also returns that prefix as hopeless.
 func (s *speller) spell(word []byte) (matches bool, hopeless []byte) {
 	index := 0
 	for end := 0; end < len(word); index++ {
@@ -64,14 +66,15 @@ func (s *speller) spell(word []byte) (matches bool, hopeless []byte) {
 	return s.cell(index, len(s.pattern)) <= s.limit, nil
 }
 
-// Suggestion is a word of the index.
+// Suggestion is an indexed word that Similar found close to the word asked for.
 type Suggestion struct {
 	Word string
 	// Documents is the number of documents that have the word in any of the fields searched.
 	Documents int
 }
 
-// Similar returns, in order, the words of some fields that are within a distance of a folded word, itself included.
+// Similar returns, sorted, the words in the given fields that are at most distance edits from word, including word
+// itself. word must be case-folded.
 func (ix *Index) Similar(word string, distance int, fields uint64, limits Limits) (words []Suggestion, err error) {
 	if ix.arena == nil {
 		return nil, nil
@@ -93,7 +96,8 @@ func (ix *Index) Similar(word string, distance int, fields uint64, limits Limits
 	return words, nil
 }
 
-// similar yields the words within a distance of a pattern, in order. It skips all words with a hopeless beginning.
+// similar yields the words that are at most distance edits from pattern, sorted. It seeks past all words whose prefix
+// rules out a match.
 func (s *searcher) similar(pattern string, distance int) iter.Seq[ref] {
 	return func(yield func(ref) bool) {
 		words, speller := &s.ix.words, newSpeller(pattern, max(distance, 0))

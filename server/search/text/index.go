@@ -17,16 +17,18 @@ type Field struct {
 	NoStem bool
 	// Suffixes lets Suffix queries match in the field.
 	Suffixes bool
-	// Weight is how many times each word of the field counts for a score. As in Redis, it is rounded down, to 1 at least.
+	// Weight is how many times each word in the field counts toward a score. As in Redis, it is rounded down, but to no
+	// less than 1.
 	Weight float64
 }
 
-// repeats returns what an occurrence of a word counts for, at a share of the field's weight.
+// repeats returns how many times one occurrence of a word counts toward its frequency: the field's weight times share,
+// rounded down, but at least 1.
 func (f Field) repeats(share float32) float64 {
 	return max(1, math.Floor(float64(float32(min(f.Weight, weightMax))*share)))
 }
 
-// Options says how an index is made.
+// Options configures a new Index.
 type Options struct {
 	Lexer *Lexer
 	// Fields has at most FieldsMax entries.
@@ -41,7 +43,7 @@ type Options struct {
 	Allowance func() int
 }
 
-// Index is the words of all text fields of a schema.
+// Index is the inverted index of all text fields of a schema.
 type Index struct {
 	options Options
 	// stemmed has a bit set for each field without NoStem, and reversed for each field with Suffixes.
@@ -68,13 +70,13 @@ type Index struct {
 	writer recordWriter
 }
 
-// ValueSeparator joins several values of one field. A phrase does not reach from one into the next.
+// ValueSeparator joins several values of one field. A phrase cannot match across two values.
 const ValueSeparator = 0x1e
 
-// valueGap is the positions between two values: more than a usual SLOP.
+// valueGap is the number of word positions left unused between two values of a field. It exceeds any usual SLOP.
 const valueGap = 100
 
-// beyond is a byte that UTF-8 does not have, above all that it has.
+// beyond is a byte that never occurs in UTF-8, and sorts after every byte that does.
 const beyond = "\xff"
 
 // New returns an empty index, which takes memory only as it fills.
@@ -91,8 +93,9 @@ func New(o Options) *Index {
 	return ix
 }
 
-// Set indexes the values of a document by field, in the place of those that it had; nil is no value. A value that is
-// not UTF-8 is left out and gives ErrInvalidUTF8. After any other error the document is not in the index.
+// Set indexes doc with one value per field, replacing its previous values. A nil value means that the field is absent.
+// A value that is not UTF-8 is left out, and Set returns ErrInvalidUTF8. After any other error the document is not in
+// the index.
 func (ix *Index) Set(doc uint32, values [][]byte) (err error) {
 	var fields uint64
 	size := 0
@@ -116,7 +119,7 @@ func (ix *Index) Set(doc uint32, values [][]byte) (err error) {
 	return err
 }
 
-// reserve makes sure of the memory for a document with so many bytes of text.
+// reserve ensures that there is enough memory to index size bytes of text for doc.
 func (ix *Index) reserve(doc uint32, size int) error {
 	if ix.arena == nil {
 		a, err := mem.New(mem.Options{ReserveBytes: indexBytesMax, Allowance: ix.options.Allowance})
@@ -167,7 +170,7 @@ func (ix *Index) addTokens(field uint32, values []byte) {
 			ix.tokens = append(ix.tokens, newToken(ix.openPosting(word, field), position))
 			position++
 		}
-		if position < math.MaxInt32 { // leaves room for all the words of the longest value
+		if position < math.MaxInt32 { // The cap keeps position from overflowing, even in the longest value.
 			position += valueGap
 		}
 	}
@@ -175,7 +178,7 @@ func (ix *Index) addTokens(field uint32, values []byte) {
 
 func (ix *Index) posting(r ref) *posting { return at[posting](ix.arena, r) }
 
-// openPosting finds or makes the posting of a word in a field.
+// openPosting returns the posting list for word in field, and creates it if necessary.
 func (ix *Index) openPosting(word []byte, field uint32) ref {
 	item := ix.words.find(word)
 	if item == 0 {
@@ -193,7 +196,7 @@ func (ix *Index) openPosting(word []byte, field uint32) ref {
 	return *link
 }
 
-// closePosting frees an empty posting, and the word with its last one.
+// closePosting frees an empty posting list. If that was the word's last list, it removes the word too.
 func (ix *Index) closePosting(r ref) {
 	p := *ix.posting(r)
 	link := ix.words.value(p.word)
@@ -208,7 +211,7 @@ func (ix *Index) closePosting(r ref) {
 	}
 }
 
-// eachAlias visits the keys that lead to a word in the other dictionaries.
+// eachAlias calls visit with the key that word has in ix.stems and in ix.reversals, where it has one.
 func (ix *Index) eachAlias(word []byte, visit func(d *dictionary, key []byte)) {
 	if ix.stemmed != 0 && len(word) >= ix.options.MinStemSize {
 		if root := ix.options.Language.Stem(string(word)); root != string(word) {
@@ -293,7 +296,7 @@ func (ix *Index) Bytes() int { return ix.Stats().Bytes }
 // FieldLen returns the number of documents that have a value in a field.
 func (ix *Index) FieldLen(field int) int { return ix.fieldDocs[field] }
 
-// Close gives all memory back and leaves an empty index.
+// Close releases all memory and leaves an empty index.
 func (ix *Index) Close() {
 	if ix.arena != nil {
 		_ = ix.arena.Close() // fails only for a range that is not mapped

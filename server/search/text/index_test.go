@@ -63,7 +63,8 @@ func TestWords(t *testing.T) {
 	}
 }
 
-// stems is the model's vocabulary. The index does not stem a word of under 4 bytes, but a query does.
+// stems maps each word of the test vocabulary to its stem. The index does not stem a word of under 4 bytes, but a query
+// does.
 var stems = map[string]string{
 	"run": "run", "runs": "run", "running": "run", "runner": "runner", "rnu": "rnu", "sun": "sun", "sunny": "sunni",
 	"cat": "cat", "cats": "cat", "act": "act", "acting": "act", "café": "café", "cafe": "cafe", "ate": "ate",
@@ -72,7 +73,7 @@ var stems = map[string]string{
 
 var modelFields = []Field{{Suffixes: true}, {NoStem: true, Suffixes: true}, {}}
 
-// document is the words of each field.
+// document is the model of a document: the words of each of its three fields.
 type document [3][]string
 
 type modelSpan struct{ field, start, end int }
@@ -111,7 +112,7 @@ func matchesWord(q *Query, field Field, word string) bool {
 	}
 }
 
-// bruteForce returns every span of a query; a match without any has no position.
+// bruteForce evaluates q on d directly, and returns every matching span. A match without spans has no position.
 func bruteForce(q *Query, doc uint32, d document) (spans []modelSpan, matches bool) {
 	switch q.Op {
 	case Docs:
@@ -180,7 +181,7 @@ type generator struct {
 
 func (g generator) word() string { return g.words[g.IntN(len(g.words))] }
 
-// query draws a query.
+// query returns a random query of at most the given depth.
 func (g generator) query(depth int) *Query {
 	q := &Query{Op: Op(g.IntN(int(Docs) + 1)), Word: g.word(), Fields: 1 + g.Uint64N(7), Exact: g.IntN(3) == 0}
 	if depth == 0 {
@@ -217,7 +218,7 @@ func TestAgainstBruteForce(t *testing.T) {
 	occurrences, hits := 0, 0
 	for round := range 1500 {
 		doc := g.Uint32N(uint32(len(docs)))
-		if round%300 < 30 { // all but a few documents go, and words with them
+		if round%300 < 30 { // Delete all but a few documents, so that words disappear from the index too.
 			for doc := range docs[3:] {
 				ix.Delete(uint32(3 + doc))
 				docs[3+doc] = document{}
@@ -301,7 +302,8 @@ func TestLongPostings(t *testing.T) {
 	}
 }
 
-// TestAnyOrderWithOverlaps: children that match the same words are each given one, wherever that is possible.
+// TestAnyOrderWithOverlaps checks unordered proximity when several children match the same words: each child must be
+// assigned its own word whenever that is possible.
 func TestAnyOrderWithOverlaps(t *testing.T) {
 	ix := newIndex(t, Options{Fields: modelFields})
 	set(t, ix, 1, "sun cat cafe fox")

@@ -51,17 +51,17 @@ var stemmers = map[Language]func(*snowballstem.Env) bool{
 	"swedish":    swedish.Stem,
 	"tamil":      tamil.Stem,
 	"turkish":    turkish.Stem,
-	"chinese":    nil, // has no endings
+	"chinese":    nil, // Chinese has no word endings to strip.
 }
 
-// ParseLanguage returns the language of a name in any case, if its words can be stemmed.
+// ParseLanguage returns the language with the given name, ignoring case. ok is false if the language is not supported.
 func ParseLanguage(name string) (l Language, ok bool) {
 	l = Language(strings.ToLower(name))
 	_, ok = stemmers[l]
 	return l, ok
 }
 
-// Stem returns the stem of a folded word.
+// Stem returns the stem of a case-folded word.
 func (l Language) Stem(word string) string {
 	stemmer := stemmers[cmp.Or(l, English)]
 	if stemmer == nil || len(word) > stemBytesMax || !utf8.ValidString(word) {

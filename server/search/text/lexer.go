@@ -8,7 +8,8 @@ import (
 	"golang.org/x/text/cases"
 )
 
-// DefaultPunctuation separates words, besides spaces and control characters. It stands for Unicode's punctuation too.
+// DefaultPunctuation lists the ASCII characters that separate words by default, besides spaces and control characters.
+// A lexer with exactly this list also splits at all Unicode punctuation.
 const DefaultPunctuation = `,.<>{}[]"':;!@#$%^&*()-+=~/\|?`
 
 // DefaultStopWords returns the words that are not indexed unless a schema names others.
@@ -33,8 +34,8 @@ func NewLexer(punctuation string, stopWords []string) *Lexer {
 	return newLexer(punctuation, stopWords, false)
 }
 
-// NewLowercaseLexer is NewLexer for words that are compared as in RediSearch; see Lower. There the default punctuation
-// has the backquote too.
+// NewLowercaseLexer is like NewLexer, but compares words in lower case as RediSearch does; see Lower. As in RediSearch,
+// the default punctuation then includes the backquote.
 func NewLowercaseLexer(punctuation string, stopWords []string) *Lexer {
 	l := newLexer(punctuation, stopWords, true)
 	if punctuation == DefaultPunctuation {
@@ -61,13 +62,14 @@ func (l *Lexer) IsPunctuation(c byte) bool { return l.punctuation[c] }
 // IsStopWord reports whether a folded word is left out of the index.
 func (l *Lexer) IsStopWord(folded string) bool { return l.stopWords[folded] }
 
-// Extent is where a word stands in a text, in bytes.
+// Extent is a range of byte offsets in a text. End is exclusive.
 type Extent struct{ Start, End int }
 
-// Words yields the folded words of a text but for the stop words, each valid until the next.
+// Words yields the case-folded words of text and their extents, except for stop words. Each slice is valid until the
+// next is yielded.
 //
-// A backslash makes the ASCII punctuation behind it part of the word. Before any other byte it is dropped, and ends the
-// word if it is punctuation itself.
+// A backslash makes the ASCII punctuation after it part of the word. Before any other byte it is dropped, and it ends
+// the word if the backslash itself counts as punctuation.
 func (l *Lexer) Words(text []byte) iter.Seq2[[]byte, Extent] {
 	return func(yield func([]byte, Extent) bool) {
 		word := make([]byte, 0, 64)
@@ -81,7 +83,8 @@ func (l *Lexer) Words(text []byte) iter.Seq2[[]byte, Extent] {
 	}
 }
 
-// nextWord appends the word that begins at an index, which may be empty, and returns where the next may begin.
+// nextWord appends to word the word that begins at text[start], which may be empty. It also returns the word's extent,
+// and the offset at which the next word may begin.
 func (l *Lexer) nextWord(word, text []byte, start int) (_ []byte, where Extent, next int) {
 	for i := start; i < len(text); {
 		c := text[i]
@@ -118,10 +121,11 @@ func (l *Lexer) Fold(word string) string { return string(fold([]byte(word), l.lo
 // Fold applies Unicode's full case folding, by which ß is ss.
 func Fold(word string) string { return string(fold([]byte(word), false)) }
 
-// Lower puts UTF-8 into lower case letter by letter, so ß is not ss. strings.ToLower alone would drop the dot of İ.
+// Lower converts word to lower case letter by letter, so ß stays distinct from ss. strings.ToLower alone would drop the
+// dot of İ.
 func Lower(word string) string { return strings.ToLower(strings.ReplaceAll(word, "İ", "i\u0307")) }
 
-// fold may overwrite the word.
+// fold case-folds word or, with lowercase, converts it to lower case. It may modify word in place.
 func fold(word []byte, lowercase bool) []byte {
 	for i, c := range word {
 		switch {

@@ -5,15 +5,16 @@ import (
 	"strings"
 )
 
-// Marker finds the words of a query in texts, to highlight them or to cut a summary around them. It is for one
-// goroutine.
+// Marker finds the words of a query in texts, to highlight them or to build a summary around them. It is not safe for
+// concurrent use.
 type Marker struct {
 	// Stop, unless nil, is polled. Once it returns true, no more words are found.
 	Stop func() bool
 
 	lexer    *Lexer
 	language Language
-	// patterns are leaves that must match words in a row: one alone, or the ideographs of a phrase.
+	// patterns holds sequences of leaves that must match consecutive words. Each is a single leaf, or the ideographs of a
+	// phrase.
 	patterns [][]markedLeaf
 	longest  int
 	steps    int
@@ -25,13 +26,13 @@ type markedLeaf struct {
 	speller *speller
 }
 
-// mark is where a pattern has matched.
+// mark is the extent of one match in a text, with the index in Marker.patterns of the pattern that matched.
 type mark struct {
 	Extent
 	pattern int
 }
 
-// NewMarker returns a marker for the words of some queries, in an index of a language.
+// NewMarker returns a marker for the words of queries. language is the index's stemming language.
 func NewMarker(lexer *Lexer, language Language, queries []*Query) *Marker {
 	m := &Marker{lexer: lexer, language: language}
 	m.add(&Query{Op: Or, Children: queries})
@@ -88,7 +89,7 @@ func (l markedLeaf) matches(w seenWord) bool {
 	return w.word == l.Word || l.stem != "" && (w.stem == l.stem || w.stem != "" && w.word == l.stem)
 }
 
-// find returns the marks in a field's value, in order. Marks that touch are one.
+// find returns the matches in a field's value, in order. Matches that touch or overlap are merged.
 func (m *Marker) find(value string, field int, noStem bool) (marks []mark) {
 	var recent []seenWord
 	for word, where := range m.lexer.Words([]byte(value)) {

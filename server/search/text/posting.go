@@ -9,7 +9,7 @@ import (
 	"valkey/store/mem"
 )
 
-// posting is the documents that have a word in a field. It exists while there are any.
+// posting is a posting list: the documents that have one word in one field. It is freed when it becomes empty.
 type posting struct {
 	// word is the word's item in Index.words, whose value is the first of the word's posting lists.
 	word ref
@@ -21,7 +21,8 @@ type posting struct {
 
 const postingBytes = int(unsafe.Sizeof(posting{}))
 
-// block is a sorted run of documents, never empty. Its documents lie between its floor and that of the next block.
+// block is a sorted, non-empty run of document ids in a posting list. Its ids are at least its floor, and below the
+// floor of the next block.
 type block struct {
 	// floor is a lower bound on the block's document ids. It is 0 in the first block.
 	floor uint32
@@ -47,7 +48,8 @@ func (p *posting) add(a *mem.Arena, doc uint32) {
 	switch {
 	case len(docs) < blockDocsMax:
 		b.docs.insert(a, place, doc)
-	case place == len(docs) && i == int(p.blocks.len)-1: // ascending documents leave full blocks
+	case place == len(docs) && i == int(p.blocks.len)-1:
+		// Start a new block instead of splitting, so that ascending ids fill blocks completely.
 		next := block{floor: doc}
 		next.docs.insert(a, 0, doc)
 		p.blocks.insert(a, i+1, next)

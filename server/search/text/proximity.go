@@ -7,16 +7,17 @@ import (
 	"sort"
 )
 
-// wordPosition is a field and a position in it.
+// wordPosition identifies a word of a document: the field in the high 32 bits, and the position within the field in the
+// low 32 bits.
 type wordPosition uint64
 
 const nowhere = wordPosition(math.MaxUint64)
 
-// span is a match from one word to another, both included. Lists of spans are sorted, and have only the shortest span
-// of each start: a longer one can satisfy no condition that it cannot.
+// span is the range of word positions that a match covers, including both ends. Lists of spans are sorted, and keep
+// only the shortest span for each start, since it satisfies every condition that a longer one would.
 type span struct{ start, end wordPosition }
 
-// verdict is how a node matches a document.
+// verdict says whether a node matches a document, and whether the match has word positions.
 type verdict uint8
 
 const (
@@ -25,7 +26,8 @@ const (
 	matchWithSpans
 )
 
-// match checks a node against a document. If it returns matchWithSpans, the node has spans: all, if that is asked for.
+// match checks n against doc. If it returns matchWithSpans, n.spans holds the matches: every one if all is true, and
+// otherwise at least one.
 func (s *searcher) match(n *node, doc uint32, all bool) verdict {
 	n.spans = n.spans[:0]
 	switch n.Op {
@@ -62,7 +64,7 @@ func (n *node) sortSpans() verdict {
 	return matchWithSpans
 }
 
-// readSpans appends the places of a leaf's words.
+// readSpans appends to n.spans the positions in doc of the words of the leaf n.
 func (s *searcher) readSpans(n *node, doc uint32) {
 	r := s.ix.recordOf(doc)
 	if r == 0 || s.stops(1+len(n.postings)) {
@@ -86,7 +88,7 @@ func (s *searcher) readSpans(n *node, doc uint32) {
 	s.stops(len(n.spans))
 }
 
-// joinFields makes readSpans take the fields of a document as one text, until splitFields.
+// joinFields makes readSpans number the words of doc as if its fields were one text, until splitFields is called.
 func (s *searcher) joinFields(doc uint32) {
 	s.fieldStarts = append(s.fieldStarts[:0], make([]wordPosition, 1+len(s.ix.options.Fields))...)
 	if r := s.ix.recordOf(doc); r != 0 {
@@ -142,7 +144,7 @@ func (s *searcher) matchAnd(n *node, doc uint32, all bool) verdict {
 	return n.sortSpans()
 }
 
-// lastStart returns where the last child's span may start at the latest, given the first.
+// lastStart returns the latest position at which the last child's span may start, given the first span and the slop.
 func (n *node) lastStart(first span) wordPosition {
 	fieldEnd := first.start | math.MaxUint32
 	if n.Slop == AnySlop {
@@ -151,11 +153,12 @@ func (n *node) lastStart(first span) wordPosition {
 	return min(fieldEnd, first.start+wordPosition(len(n.lists)-1)+wordPosition(min(n.Slop, math.MaxUint32)))
 }
 
-// chain places a span of each list behind a place, and returns where the last ends at the soonest, or nowhere.
+// chain picks one span from each list, without overlaps, all starting later than after and no later than lastStart. It
+// returns the earliest position at which the last span can end, or nowhere.
 //
-// Of a list, the span that ends soonest leaves most room for the rest. Without a given order, the list with the soonest
-// of those can come next, unless that overlaps a span of another list. Then each of those lists is tried, which can
-// take exponential time; Limits.Stop bounds it.
+// Within a list, the span that ends first leaves the most room for the other lists. Without InOrder, the list whose
+// span ends first can come next, unless that span overlaps a span of another list. Then each of those lists is tried,
+// which can take exponential time; Limits.Stop bounds it.
 func (s *searcher) chain(n *node, after, lastStart wordPosition, lists [][]span) wordPosition {
 	if len(lists) == 0 {
 		return after
@@ -181,14 +184,15 @@ func (s *searcher) chain(n *node, after, lastStart wordPosition, lists [][]span)
 		lists[0], lists[i] = list, lists[0]
 		best = min(best, s.chain(n, soonestEnd(list, after, lastStart), lastStart, lists[1:]))
 		lists[0], lists[i] = lists[i], list
-		if best < soonest+wordPosition(len(lists)) { // the spans are side by side, so no order ends sooner
+		if best < soonest+wordPosition(len(lists)) { // The spans are adjacent, so no other order can end sooner.
 			break
 		}
 	}
 	return best
 }
 
-// soonestEnd returns the least end of the spans that start after one place and not after another, or nowhere.
+// soonestEnd returns the smallest end among the spans that start later than after and no later than lastStart, or
+// nowhere if there is none.
 func soonestEnd(spans []span, after, lastStart wordPosition) wordPosition {
 	end := nowhere
 	for _, s := range spans[sort.Search(len(spans), func(i int) bool { return spans[i].start > after }):] {

@@ -5,7 +5,7 @@ import "github.com/RoaringBitmap/roaring/v2"
 // Op is the kind of a query.
 type Op uint8
 
-// The kinds. All but And, Or and Docs match words.
+// The kinds of Query. All except And, Or and Docs match words.
 const (
 	// Term matches Word and, unless Exact is set, the words with the same stem.
 	Term Op = iota
@@ -23,10 +23,10 @@ const (
 	Wildcard
 )
 
-// Role is what the documents of a Docs node stand for, which decides their score.
+// Role says what kind of condition the documents of a Docs node have matched, which decides how they are scored.
 type Role uint8
 
-// The roles.
+// The roles of a Docs node.
 const (
 	Unscored Role = iota
 	// AsRange marks the matches of a range of numbers, points or vectors. The variants of BM25STD do not score them.
@@ -40,7 +40,7 @@ const (
 // AnySlop is the Slop that sets no limit.
 const AnySlop = -1
 
-// Query is a node of a query. The caller bounds the depth.
+// Query is a node of a query tree. The caller must bound the tree's depth, since searches recurse over it.
 type Query struct {
 	Op Op
 
@@ -56,22 +56,22 @@ type Query struct {
 	// Language selects the stemmer for a Term. Empty means that of the index.
 	Language Language
 
-	// Weight multiplies the node's score, if Weighted.
+	// Weight multiplies the node's score if Weighted is true.
 	Weighted bool
 	Weight   float64
-	// SparesStem limits the Weight of a Term to the word itself.
+	// SparesStem applies the Weight of a Term only to matches of the word itself, not to matches by its stem.
 	SparesStem bool
 
 	Children []*Query
 
-	// Near makes an And ask for matches of its children in one field that do not overlap, with at most Slop other
-	// positions between the beginnings of the first and the last, and in the children's order if InOrder. Stop words
-	// have no position. A child that matches without words, as Docs does, has no position and sets no condition on them.
-	// A phrase is Near and InOrder with Slop 0.
+	// Near makes an And require non-overlapping matches of its children within one field. At most Slop other positions may
+	// lie between the starts of the first and the last match, and with InOrder the matches must be in the children's
+	// order. Stop words have no position. A child that matches without words, such as Docs, has no position and does not
+	// constrain the others. A phrase is Near and InOrder with Slop 0.
 	Near    bool
 	Slop    int
 	InOrder bool
-	// AcrossFields makes Near, also of the nodes below, take a document's fields as one text in their order.
+	// AcrossFields makes Near, in this node and its descendants, treat a document's fields as one concatenated text.
 	AcrossFields bool
 
 	Docs *roaring.Bitmap

@@ -25,7 +25,7 @@ type Hit struct {
 	Score float64
 }
 
-// Scores returns the scores of documents that match a query, in the order of their numbers.
+// Scores returns the score of each document in docs, in document id order. All of docs must match q.
 func (ix *Index) Scores(q *Query, docs *roaring.Bitmap, ranking Ranking, limits Limits) ([]float64, error) {
 	scores := make([]float64, 0, docs.GetCardinality())
 	divisor, err := ix.rank(q, docs, ranking, limits, func(h Hit) { scores = append(scores, h.Score) })
@@ -38,9 +38,10 @@ func (ix *Index) Scores(q *Query, docs *roaring.Bitmap, ranking Ranking, limits 
 	return scores, nil
 }
 
-// Top returns the best k of some documents that match a query, best first. Of equal ones the lower number is first.
+// Top returns the k best-scoring documents in docs, best first; the lower id wins a tie. All of docs must match q.
 //
-// It gathers up to 2k candidates and then keeps the better half, whose worst turns most later ones away.
+// It collects up to 2k candidates and then keeps the better half, so that one comparison with the worst of these
+// rejects most later documents.
 func (ix *Index) Top(q *Query, docs *roaring.Bitmap, k int, ranking Ranking, limits Limits) ([]Hit, error) {
 	if k = min(k, int(docs.GetCardinality())); k <= 0 {
 		return nil, nil
@@ -70,7 +71,8 @@ func sortHits(hits []Hit) []Hit {
 	return hits
 }
 
-// rank visits documents in order, with scores that have yet to be divided by what it returns.
+// rank scores docs in id order and calls visit for each. The caller must divide the scores by the returned divisor,
+// which normalizes them for BM25StdNorm.
 func (ix *Index) rank(
 	q *Query, docs *roaring.Bitmap, ranking Ranking, limits Limits, visit func(Hit),
 ) (divisor float64, err error) {
@@ -101,7 +103,8 @@ func (ix *Index) rank(
 	return 1, nil
 }
 
-// prefetchRecords lets the cache misses of a batch overlap. Two lines hold the record of a short document.
+// prefetchRecords prefetches the records of docs, so that their cache misses overlap. It fetches two cache lines of
+// each, which hold the whole record of a short document.
 func (ix *Index) prefetchRecords(docs []uint32) {
 	var lines [2 * rankBatch]mem.Ref
 	n := 0
@@ -170,7 +173,8 @@ func (r *ranker) score(doc uint32) float64 {
 	return own * sum
 }
 
-// nodeScore returns the document's score for a node, and notes whether it matches. That may be known already.
+// nodeScore returns the score of r.doc for n, and sets n.matched. matches is true if the document is already known to
+// match n.
 func (r *ranker) nodeScore(n *node, matches bool) (score float64) {
 	switch n.Op {
 	case And:
@@ -221,7 +225,7 @@ func (r *ranker) termScore(n *node, t *term) float64 {
 	return score
 }
 
-// either joins the scores of two alternatives.
+// either combines the scores of two alternatives: their maximum for DisMax, and otherwise their sum.
 func (r *ranker) either(a, b float64) float64 {
 	if r.Scorer == DisMax {
 		return max(a, b)

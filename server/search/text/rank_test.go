@@ -14,14 +14,15 @@ import (
 	"github.com/RoaringBitmap/roaring/v2"
 )
 
-// The weights of modelFields, and what a word then counts as itself and for its stem.
+// The weights of modelFields, and how much one occurrence in each field then counts toward the word itself and toward
+// its stem.
 var (
 	modelWeights = [3]float64{10.5, 2, 0.5}
 	wordCounts   = [3]float64{10, 2, 1}
 	stemCounts   = [3]float64{2, 0, 1}
 )
 
-// corpus computes BM25 from the words of its documents, by the textbook.
+// corpus is a reference model that computes textbook BM25 from the words of its documents.
 type corpus map[uint32]document
 
 // counter says what a word in a field adds to the frequency of a term.
@@ -120,7 +121,7 @@ func (c corpus) score(q *Query, doc uint32) (sum float64) {
 	return sum
 }
 
-// decorate gives the nodes of a query weights and roles.
+// decorate assigns random weights and roles to the nodes of a query.
 func (g generator) decorate(q *Query, all *roaring.Bitmap, positions bool) {
 	q.Weighted = g.IntN(3) == 0
 	q.Weight = float64(g.IntN(5)) / 2
@@ -165,7 +166,7 @@ func TestBM25AgainstTextbook(t *testing.T) {
 	}
 }
 
-// setDocument indexes random words. Some documents are long enough for positions of two bytes.
+// setDocument indexes random words. Some documents are long enough for positions whose varints take two bytes.
 func (g generator) setDocument(t *testing.T, ix *Index, doc uint32) (d document) {
 	t.Helper()
 	values := make([][]byte, len(d))
@@ -208,7 +209,8 @@ func (c corpus) check(t *testing.T, ix *Index, q *Query, k int) (scored int) {
 	return scored
 }
 
-// TestScorers has two documents of 5 and 10 words. The logarithmic IDF is 1 for "fox" and 2 for "red".
+// TestScorers checks the scorers on two documents of 5 and 10 words. The logarithmic IDF is 1 for "fox" and 2 for
+// "red".
 func TestScorers(t *testing.T) {
 	ix := newIndex(t, Options{Fields: modelFields})
 	set(t, ix, 0, "red w1 w2 fox w3")

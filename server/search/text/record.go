@@ -8,8 +8,8 @@ import (
 	"valkey/store/mem"
 )
 
-// record is the head of what a document has put into the index. Its uses follow, sorted by posting, and then the
-// positions of each use as varints of their differences.
+// record is the header of a document's entry in the forward index. The document's uses follow it, sorted by posting,
+// and then the word positions of each use as delta-encoded varints.
 type record struct {
 	// fields has a bit set for each field in which the document has a value.
 	fields        uint64
@@ -20,15 +20,15 @@ type record struct {
 	length uint32
 }
 
-// use is a posting that has the document.
+// use is an entry of a record: one posting list that contains the document, and so one word in one field.
 type use struct {
 	posting ref
-	// end is the offset at which its positions end. They begin at the end of the previous use. An index without positions
-	// counts as if each took one byte.
+	// end is the offset in the record's position bytes at which this use's positions end. They begin at the end of the
+	// previous use. An index without positions counts one byte per occurrence, so that end still gives the frequency.
 	end uint32
 }
 
-// token is an occurrence of a word: its posting, then its position in the field.
+// token is one occurrence of a word: its posting in the high 32 bits, and its position in the field in the low 32 bits.
 type token uint64
 
 func newToken(posting ref, position uint32) token { return token(posting)<<32 | token(position) }
@@ -38,13 +38,14 @@ const (
 	useBytes    = int(unsafe.Sizeof(use{}))
 )
 
-// recordWriter makes records, and keeps its buffers between them.
+// recordWriter encodes records, and reuses its buffers from one record to the next.
 type recordWriter struct {
 	uses      []use
 	positions []byte
 }
 
-// write stores the record of sorted tokens, under a head that has its fields and length.
+// write allocates and fills the record for the sorted tokens of a document. The caller has set head.fields and
+// head.length.
 func (w *recordWriter) write(a *mem.Arena, head record, tokens []token, withPositions bool) ref {
 	w.uses, w.positions = w.uses[:0], w.positions[:0]
 	var previous token
@@ -73,7 +74,7 @@ func (w *recordWriter) write(a *mem.Arena, head record, tokens []token, withPosi
 
 func (r *record) bytes() int { return recordBytes + int(r.uses)*useBytes + int(r.positionBytes) }
 
-// body returns what follows the head of a record.
+// body returns the uses and the position bytes that follow the header of record r.
 func body(a *mem.Arena, r ref) (uses []use, positions []byte) {
 	head := at[record](a, r)
 	all := a.Bytes(mem.Ref(r), head.bytes())
@@ -96,7 +97,7 @@ func findUse(uses []use, posting ref) int {
 	return low
 }
 
-// boundsOf returns where the positions of a use lie.
+// boundsOf returns the range of the record's position bytes that belongs to uses[i].
 func boundsOf(uses []use, i int) (start, end uint32) {
 	if i > 0 {
 		start = uses[i-1].end
@@ -124,7 +125,7 @@ func frequencyOf(uses []use, positions []byte, i int) int {
 	n := int(end - start)
 	if n > 1 && len(positions) > 0 {
 		for _, c := range positions[start:end] {
-			n -= int(c >> 7) // the varint goes on
+			n -= int(c >> 7) // A continuation byte does not end a varint.
 		}
 	}
 	return n

@@ -33,7 +33,7 @@ var scorerNames = []string{
 	"BM25STD", "BM25STD.NORM", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE",
 }
 
-// ParseScorer returns the scorer of a name in any case.
+// ParseScorer returns the scorer with the given name, ignoring case.
 func ParseScorer(name string) (s Scorer, ok bool) {
 	i := slices.Index(scorerNames, strings.ToUpper(name))
 	return Scorer(max(i, 0)), i >= 0
@@ -44,19 +44,21 @@ func (s Scorer) String() string { return scorerNames[s] }
 func (s Scorer) isOkapi() bool { return s <= BM25StdTanh }
 
 const (
-	// k1 is how slowly repetitions of a word stop counting. Redis has it and k1 + 1 in single precision.
+	// k1 is BM25's saturation parameter: the larger it is, the longer repetitions of a word keep adding to the score. It
+	// and k1PlusOne are rounded to single precision, as in Redis.
 	k1        = float64(float32(1.2))
 	k1PlusOne = float64(float32(k1 + 1))
-	// lengthShare is BM25's b: how much of a frequency is set against the document's length.
+	// lengthShare is BM25's parameter b: how strongly a frequency is normalized by the document's length.
 	lengthShare    = 0.75
 	oldLengthShare = 0.5
-	// stemShare is the share of a field's weight with which a word counts for its stem.
+	// stemShare is the fraction of a field's weight with which an inflected word counts toward the frequency of its stem.
 	stemShare = 0.2
 
 	tanhFactor = 4
 )
 
-// idf returns the inverse document frequency of a term that some of all documents have.
+// idf returns the inverse document frequency of a term. some is the number of documents that have the term, and all is
+// the total number of documents.
 func (s Scorer) idf(some, all int) float64 {
 	switch {
 	case s.isOkapi():
@@ -67,7 +69,8 @@ func (s Scorer) idf(some, all int) float64 {
 	return math.Logb(1 + float64(all+1)/float64(max(some, 1)))
 }
 
-// damping returns the frequency at which a term has half of its greatest score, for the scorers that have a greatest.
+// damping returns the term frequency at which a term reaches half of its maximum score. Only the BM25 scorers, whose
+// scores saturate, use it.
 func (s Scorer) damping(length, meanLength float64) float64 {
 	switch {
 	case s == BM25:

@@ -15,11 +15,12 @@ type searcher struct {
 	stopped bool
 	// others is a buffer for the lists that matchAnd passes to chain, which reorders them.
 	others [][]span
-	// fieldStarts is where each field of the document begins while they are taken as one text, and else empty.
+	// fieldStarts holds the position at which each field begins while joinFields treats the document's fields as one text.
+	// Otherwise it is empty.
 	fieldStarts []wordPosition
 }
 
-// node is a query with its words looked up.
+// node is a compiled Query, whose words have been resolved to posting lists.
 type node struct {
 	*Query
 	children []*node
@@ -28,7 +29,7 @@ type node struct {
 	postings []ref
 	// spans holds the node's matches in the document that is being checked.
 	spans []span
-	// lists holds the spans of each child that matches that document with positions.
+	// lists holds the spans of each child that matches the current document with positions.
 	lists [][]span
 	// terms holds the indexes of a leaf's terms in vocabulary.terms. Only a ranker fills it.
 	terms []int
@@ -60,7 +61,7 @@ func (q *Query) needsPositions() bool {
 
 func (q *Query) isProximity() bool { return q.Op == And && q.Near && len(q.Children) > 1 }
 
-// stops counts work and reports whether the search is to end.
+// stops counts steps units of work, polls Limits.Stop periodically, and reports whether the search must end.
 func (s *searcher) stops(steps int) bool {
 	s.steps += steps
 	if s.steps >= pollSteps && s.limits.Stop != nil {
@@ -100,10 +101,10 @@ func (s *searcher) compile(q *Query) *node {
 	return n
 }
 
-// stem returns the stem of a Term for an index of a language.
+// stem returns the stem of a Term's word. It uses q.Language or, if that is empty, indexed, the language of the index.
 func (q *Query) stem(indexed Language) string { return cmp.Or(q.Language, indexed).Stem(q.Word) }
 
-// aliased yields the words that the keys with a prefix lead to.
+// aliased yields the words that the keys of d with the given prefix map to. d is Index.stems or Index.reversals.
 func aliased(d *dictionary, prefix []byte) iter.Seq[ref] {
 	return func(yield func(ref) bool) {
 		for item := range d.withPrefix(prefix) {
@@ -114,7 +115,7 @@ func aliased(d *dictionary, prefix []byte) iter.Seq[ref] {
 	}
 }
 
-// sameStem yields a word's stem and the words with that stem, but for the word itself.
+// sameStem yields root, the stem of word, and the indexed words with that stem, except for word itself.
 func (s *searcher) sameStem(word, root string) iter.Seq[ref] {
 	words := &s.ix.words
 	return func(yield func(ref) bool) {
@@ -129,7 +130,8 @@ func (s *searcher) sameStem(word, root string) iter.Seq[ref] {
 	}
 }
 
-// expand adds words to a leaf, up to the limit. Only the words that the fields have count.
+// expand adds the postings of words to the leaf n, for up to Limits.Expansions words. A word that occurs in none of the
+// fields does not count toward the limit.
 func (s *searcher) expand(n *node, words iter.Seq[ref], fields uint64) {
 	count := 0
 	for word := range words {
@@ -145,7 +147,8 @@ func (s *searcher) expand(n *node, words iter.Seq[ref], fields uint64) {
 	}
 }
 
-// addWord adds the postings of a word, or of 0 for none, and reports whether the fields had any.
+// addWord adds to n the postings of word in the given fields, and reports whether there were any. word is 0 for a word
+// that is not in the index.
 func (s *searcher) addWord(n *node, word ref, fields uint64) bool {
 	if word == 0 {
 		return false
@@ -159,7 +162,7 @@ func (s *searcher) addWord(n *node, word ref, fields uint64) bool {
 	return len(n.postings) > before
 }
 
-// docs returns the documents that match a node. Unless checked, it ignores positions and may return more.
+// docs returns the documents that match n. If checked is false, it ignores word positions and may return a superset.
 func (s *searcher) docs(n *node, checked bool) *roaring.Bitmap {
 	docs := roaring.New()
 	switch {
@@ -189,8 +192,8 @@ func (s *searcher) docs(n *node, checked bool) *roaring.Bitmap {
 	return docs
 }
 
-// union returns the documents of some postings. If they are many for their range, it sets their bits in one array,
-// which is quicker than adding them to a bitmap.
+// union returns the documents in any of the postings. If they are dense enough, it sets their bits in a flat array
+// first, which is faster than adding them to a roaring bitmap.
 func (s *searcher) union(postings []ref) *roaring.Bitmap {
 	words := (len(s.ix.records.Items) + 63) / 64
 	if s.entries(postings) < max(words, 1) {
@@ -209,7 +212,7 @@ func (s *searcher) union(postings []ref) *roaring.Bitmap {
 	return roaring.FromDense(dense, false)
 }
 
-// entries returns the sum of the lengths of some postings.
+// entries returns the total length of the given posting lists.
 func (s *searcher) entries(postings []ref) (n int) {
 	for _, r := range postings {
 		for _, b := range s.ix.posting(r).blocks.items(s.ix.arena) {
@@ -219,7 +222,7 @@ func (s *searcher) entries(postings []ref) (n int) {
 	return n
 }
 
-// blocks yields the documents of some postings, until the search is stopped.
+// blocks yields the document ids of the given posting lists, one block at a time, until the search is stopped.
 func (s *searcher) blocks(postings []ref) iter.Seq[[]uint32] {
 	return func(yield func([]uint32) bool) {
 		for _, r := range postings {

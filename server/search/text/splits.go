@@ -6,14 +6,14 @@ import "unicode/utf8"
 type Splits uint8
 
 const (
-	// AtPunctuation is at a backslash or at punctuation beyond ASCII, which a schema can prevent.
+	// AtPunctuation is a split at a backslash or at non-ASCII punctuation. A schema can prevent it with PUNCTUATION.
 	AtPunctuation Splits = 1 << iota
-	// AtCharacter is at an ideograph, a symbol or a space beyond ASCII.
+	// AtCharacter is a split at an ideograph, or at a non-ASCII symbol or space.
 	AtCharacter
 )
 
-// OwnSplits returns the ways in which the words of a text differ from RediSearch's. A character that stands alone makes
-// no difference, and punctuation that a schema has listed is what its author wants.
+// OwnSplits returns the ways in which l splits text where RediSearch does not. It ignores a character that is not
+// adjacent to a word, and punctuation that the schema lists explicitly, since the user asked for those splits.
 func (l *Lexer) OwnSplits(text []byte) (splits Splits) {
 	isDefault := l.listed == DefaultPunctuation
 	inWord := func(i int) bool { return i >= 0 && i < len(text) && !l.punctuation[text[i]] }

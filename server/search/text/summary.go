@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// Rendering is HIGHLIGHT and SUMMARIZE for one field. The caller bounds the length of its strings.
+// Rendering holds the HIGHLIGHT and SUMMARIZE options for one field. The caller must bound the length of its strings.
 type Rendering struct {
 	// NoStem is the field's Field.NoStem: with it, words are not marked by their stems.
 	NoStem bool
@@ -27,14 +27,14 @@ type Rendering struct {
 }
 
 const (
-	// wordBytes turns the words of a summary into bytes, as Redis does.
+	// wordBytes is the assumed length of a word, for converting a summary's word count into bytes as Redis does.
 	wordBytes = 6
 	// fragmentGapBytes is the most text between two matches of one fragment.
 	fragmentGapBytes = 8 * wordBytes
 )
 
-// Render returns the value of a field with its matches highlighted, or its summary: the fragments that have the most
-// different words of the query, in the order of the text. Without a match, the summary is the beginning.
+// Render returns a field's value with its matches highlighted, or its summary. A summary consists of the fragments with
+// the most distinct query words, in text order. If nothing matches, the summary is the beginning of the value.
 func (m *Marker) Render(value string, field int, r Rendering) string {
 	if !r.Highlight {
 		r.Open, r.Close = "", ""
@@ -67,11 +67,12 @@ func (m *Marker) Render(value string, field int, r Rendering) string {
 	return b.String()
 }
 
-// bestFragments cuts marks into runs that begin within some bytes, and returns the best n of those in order.
+// bestFragments groups marks into fragments, each with marks that start at most bytes after its first. It returns the n
+// fragments with the most distinct patterns, in text order.
 func bestFragments(marks []mark, n, bytes int) (best [][]mark) {
 	type fragment struct{ from, to, patterns int }
 	var all []fragment
-	seenIn := map[int]int{} // by pattern: the last fragment that has it, from 1
+	seenIn := map[int]int{} // seenIn maps a pattern to the last fragment that contains it, numbered from 1.
 	for i, k := range marks {
 		if i == 0 || k.Start-marks[i-1].End > fragmentGapBytes || k.Start-marks[all[len(all)-1].from].Start > bytes {
 			all = append(all, fragment{from: i})
@@ -92,9 +93,9 @@ func bestFragments(marks []mark, n, bytes int) (best [][]mark) {
 	return best
 }
 
-// wholeWords widens a part of a value by the words that lie wholly within some room around it.
+// wholeWords extends part to cover every word of value that lies entirely within room.
 func (m *Marker) wholeWords(value string, part, room Extent) Extent {
-	// A margin of the longest character shows whether a word goes on beyond the room.
+	// Scanning one extra UTF-8 character on each side shows whether a word continues beyond room.
 	const margin = 4
 	offset := max(room.Start-margin, 0)
 	text := []byte(value[offset:min(room.End+margin, len(value))])
@@ -109,7 +110,8 @@ func (m *Marker) wholeWords(value string, part, room Extent) Extent {
 	return part
 }
 
-// write writes a part of a value, with tags around those of the first marks that lie in it.
+// write writes the range part of value to b, with r.Open and r.Close around each mark in it. marks must not begin
+// before part.
 func (r *Rendering) write(b *strings.Builder, value string, part Extent, marks []mark) {
 	at := part.Start
 	for _, k := range marks {
@@ -123,7 +125,7 @@ func (r *Rendering) write(b *strings.Builder, value string, part Extent, marks [
 	r.writeText(b, value[at:part.End])
 }
 
-// writeText writes what lies between marks. In a summary, each run of white space is one space.
+// writeText writes the text between two marks. In a summary, it collapses each run of white space to one space.
 func (r *Rendering) writeText(b *strings.Builder, text string) {
 	for r.Summarize {
 		i := strings.IndexFunc(text, unicode.IsSpace)

@@ -6,8 +6,9 @@ import (
 	"sort"
 )
 
-// term is what a score counts: a word, or the words that a stem was cut from. As in Redis, it counts in all fields of a
-// document once a field that the query names has it. A word with an ending counts both as itself and for its stem.
+// term is the unit of scoring: one word, or all inflected words that share a stem. As in Redis, once a term occurs in a
+// field that the query names, its occurrences in all fields of the document count. An inflected word counts both as
+// itself and toward its stem.
 type term struct {
 	idf float64
 	// isWord is true for the word of a Term, and false for its stem.
@@ -19,7 +20,7 @@ type term struct {
 	fields    uint64
 }
 
-// source is a posting whose word counts for a term.
+// source links a posting list to the term that its word counts toward, with the weight of each occurrence.
 type source struct {
 	posting ref
 	term    int
@@ -27,14 +28,14 @@ type source struct {
 	repeats float64
 }
 
-// vocabulary is the terms of a query.
+// vocabulary holds the terms of a query, and the posting lists that feed them.
 type vocabulary struct {
 	terms []term
 	// sources is sorted by posting, so that countTerms can search it.
 	sources []source
 }
 
-// addTerms gives the leaves below a node their terms.
+// addTerms creates the terms of every leaf in the subtree n.
 func (r *ranker) addTerms(n *node) {
 	switch n.Op {
 	case And, Or:
@@ -83,7 +84,8 @@ func (r *ranker) addWordAndStem(n *node) {
 	}
 }
 
-// addWords gives a leaf one term for some words in some fields, if any document has one of them there.
+// addWords adds to the leaf n one term that combines words in the given fields, each counting with the fraction share
+// of its field's weight. It adds no term if none of the words occurs there.
 func (r *ranker) addWords(n *node, words []ref, fields uint64, share float32) {
 	var found node
 	for _, word := range words {
@@ -99,7 +101,7 @@ func (r *ranker) addWords(n *node, words []ref, fields uint64, share float32) {
 	r.addTerm(n, r.Scorer.idf(r.countDocs(found.postings), r.Documents))
 }
 
-// countDocs returns how many documents are in any of some postings.
+// countDocs returns the number of distinct documents in the given posting lists.
 func (s *searcher) countDocs(postings []ref) int {
 	if len(postings) == 1 {
 		return s.entries(postings)
@@ -107,8 +109,8 @@ func (s *searcher) countDocs(postings []ref) int {
 	return int(s.union(postings).GetCardinality())
 }
 
-// countTerms sets the frequencies of the terms to those in a document, and returns its length. It goes through the
-// shorter of the two lists and searches the other.
+// countTerms sets each term's frequency to its frequency in doc, and returns the document's length. It iterates over
+// the shorter of r.sources and the document's uses, and binary-searches the other.
 func (r *ranker) countTerms(doc uint32) (length float64) {
 	for i := range r.terms {
 		r.terms[i].frequency, r.terms[i].fields = 0, 0

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// This file has the divisors of TFIDF and of the older BM25. They read the whole record of the document being scored.
+// This file computes the values by which TFIDF and the older BM25 divide a score. Computing them reads the whole record
+// of the document being scored.
 
 // greatestFrequency returns the frequency of the document's most frequent word, over all fields.
 func (r *ranker) greatestFrequency() (greatest float64) {
@@ -13,7 +14,8 @@ func (r *ranker) greatestFrequency() (greatest float64) {
 	r.stops(len(uses))
 	for _, u := range uses {
 		sum := 0.0
-		for p := u.posting; p != 0; p = r.ix.posting(p).next { // the word's first use sums all of them
+		// A word's postings are chained, so starting from the first one sums all fields.
+		for p := u.posting; p != 0; p = r.ix.posting(p).next {
 			if i := findUse(uses, p); i >= 0 {
 				sum += float64(frequencyOf(uses, positions, i)) * r.ix.options.Fields[r.ix.posting(p).field].repeats(1)
 			}
@@ -23,8 +25,8 @@ func (r *ranker) greatestFrequency() (greatest float64) {
 	return greatest
 }
 
-// spread returns how far apart the parts of the query stand in the document: the root of the summed squares of the
-// least distances between each part and the next, rounded down. Fields count as one text.
+// spread returns how far apart the query's top-level parts are in the document. It is the square root of the sum of the
+// squared minimum distances between consecutive parts, rounded down. All fields count as one text.
 func (r *ranker) spread() float64 {
 	if len(r.root.children) < 2 {
 		return 1
@@ -59,7 +61,7 @@ func (r *ranker) spread() float64 {
 	return math.Floor(math.Sqrt(squares))
 }
 
-// appendPlaces appends where the words stand by which a node has matched.
+// appendPlaces appends the positions of the words through which n has matched the current document.
 func (r *ranker) appendPlaces(places []int, n *node) []int {
 	if !n.matched {
 		return places
@@ -75,7 +77,7 @@ func (r *ranker) appendPlaces(places []int, n *node) []int {
 	return places
 }
 
-// leastDistance returns the least difference between numbers of two sorted lists.
+// leastDistance returns the smallest difference between an element of a and an element of b. Both must be sorted.
 func leastDistance(a, b []int) int {
 	least := math.MaxInt
 	for len(a) > 0 && len(b) > 0 {

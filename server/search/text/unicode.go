@@ -6,24 +6,25 @@ import (
 	"unicode/utf8"
 )
 
-// class is what a character does in a text.
+// class says how a character affects the splitting of text into words.
 type class uint8
 
 const (
 	letter class = iota
 	separator
-	// ideograph is a word by itself. Chinese, Japanese and Korean do not set all words apart, so the index has their
-	// characters, and a query looks for a run of them as a phrase. Symbols such as ™ and emoji are treated alike.
+	// ideograph is a character that is a word by itself. Chinese, Japanese and Korean do not separate all words with
+	// spaces, so the index stores single characters, and a query searches for a run of them as a phrase. Symbols such as ™
+	// and emoji are treated the same way.
 	ideograph
 )
 
 const (
-	// invisible separate words though they are no spaces: the zero-width space, the byte order mark, and the mark
-	// behind an emoji.
+	// invisible lists characters that separate words although they are not spaces: the zero-width space, the byte order
+	// mark, and the variation selector that follows an emoji.
 	invisible = "\u200b\ufeff\ufe0f"
-	// kanaMarks lengthen or voice a syllable, and belong to no script.
+	// kanaMarks lists the Japanese marks that lengthen or voice a syllable. Unicode assigns them to no specific script.
 	kanaMarks = "\u30fc\uff70\u3099\u309a\uff9e\uff9f"
-	// alphabetsEnd is the first character of the scripts of ideographs.
+	// alphabetsEnd is the lowest code point of any CJK script, so no letter below it is an ideograph.
 	alphabetsEnd = 0x1100
 )
 
@@ -44,7 +45,8 @@ func (l *Lexer) classOf(r rune) class {
 	return letter
 }
 
-// isListed reports whether the lexer's punctuation has a character beyond ASCII, or stands for it.
+// isListed reports whether the non-ASCII character r is in the lexer's punctuation. DefaultPunctuation includes all
+// Unicode punctuation.
 func (l *Lexer) isListed(r rune) bool {
 	return strings.ContainsRune(l.listed, r) || l.listed == DefaultPunctuation && unicode.IsPunct(r)
 }
@@ -54,8 +56,8 @@ func (l *Lexer) isIdeograph(word string) bool {
 	return l.classOf(r) == ideograph
 }
 
-// Parts returns the words, stop words too, that the index would make of a query's word. That has no ASCII punctuation
-// but what was escaped.
+// Parts splits a query's word into the words that the index would make of it, including stop words. It does not split
+// at ASCII punctuation, which word contains only where the query escaped it.
 func (l *Lexer) Parts(word string) (parts []string) {
 	for _, run := range l.runs(word) {
 		parts = append(parts, l.splitRun(run)...)
@@ -67,7 +69,7 @@ func (l *Lexer) runs(word string) []string {
 	return strings.FieldsFunc(word, func(r rune) bool { return l.classOf(r) == separator })
 }
 
-// splitRun cuts a text without separators before and behind each ideograph.
+// splitRun splits run, which has no separators, before and after each ideograph.
 func (l *Lexer) splitRun(run string) (parts []string) {
 	start := 0
 	for i, r := range run {
@@ -86,9 +88,9 @@ func (l *Lexer) splitRun(run string) (parts []string) {
 	return parts
 }
 
-// Split returns what a Term, Prefix, Suffix or Fuzzy leaf asks for if its word is several words to the index: all of
-// them, and as a phrase those that stand side by side, if the index has positions. It returns nil if nothing is left
-// but separators and stop words.
+// Split rewrites a Term, Prefix, Suffix or Fuzzy leaf whose word the index would split into several words. The result
+// requires all of those words; if positions is true, words with no separator between them must match as a phrase. It
+// returns nil if the word has only separators and stop words.
 func (l *Lexer) Split(q *Query, positions bool) *Query {
 	if q.Op == Wildcard {
 		return q
@@ -114,8 +116,8 @@ func (l *Lexer) Split(q *Query, positions bool) *Query {
 	return all
 }
 
-// leafOf returns the leaf for a part of a leaf's word. Only the last part is a prefix, and only the first a suffix. An
-// ideograph is never fuzzy, since one edit would make it any other.
+// leafOf returns the leaf for one part of the word of q. Only the last part stays a Prefix, and only the first a
+// Suffix. An ideograph is never Fuzzy, since one edit would turn it into any other.
 func (l *Lexer) leafOf(q *Query, part string, first, last bool) *Query {
 	leaf := *q
 	leaf.Word, leaf.Weighted = part, false
@@ -125,7 +127,8 @@ func (l *Lexer) leafOf(q *Query, part string, first, last bool) *Query {
 	return &leaf
 }
 
-// unwrap returns an And of several children, the only child of another, or nil.
+// unwrap simplifies an And: it returns nil if there are no children, the child if there is only one, and otherwise the
+// And itself.
 func unwrap(and *Query) *Query {
 	switch len(and.Children) {
 	case 0:

@@ -8,10 +8,10 @@ import (
 
 var wildcardQuoter = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`)
 
-// QuoteWildcard returns the pattern that matches only a text.
+// QuoteWildcard escapes the wildcard characters in text, so that the resulting pattern matches only text.
 func QuoteWildcard(text string) string { return wildcardQuoter.Replace(text) }
 
-// WildcardPrefix returns what all words that match a pattern begin with.
+// WildcardPrefix returns the literal prefix of pattern, with which every matching word begins.
 func WildcardPrefix(pattern string) []byte {
 	if i := strings.IndexAny(pattern, `*?\`); i >= 0 {
 		pattern = pattern[:i]
@@ -19,11 +19,11 @@ func WildcardPrefix(pattern string) []byte {
 	return []byte(pattern)
 }
 
-// MatchWildcard reports whether a word matches a pattern, in which * is any characters, ? is one, and a backslash
-// quotes the next. Only the last * is ever tried again, so it takes at most the product of the two lengths.
+// MatchWildcard reports whether word matches pattern, in which * matches any run of characters, ? matches one, and a
+// backslash escapes the next. It backtracks only to the last *, so its time is at most the product of the two lengths.
 func MatchWildcard(pattern string, word []byte) bool {
 	p, w := 0, 0
-	retryP, retryW := -1, 0 // behind the last *, and behind what that has taken
+	retryP, retryW := -1, 0 // The backtrack point: after the last * in pattern, and after what it has consumed of word.
 	for w < len(word) {
 		literal := p
 		if p+1 < len(pattern) && pattern[p] == '\\' {

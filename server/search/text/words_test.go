@@ -125,7 +125,8 @@ func TestRender(t *testing.T) {
 	}
 }
 
-// FuzzWords wants a query's word split as a document's is, and highlights that add nothing but their tags.
+// FuzzWords checks that a query's word is split the same way as a document's, and that highlighting adds nothing but
+// its tags.
 func FuzzWords(f *testing.F) {
 	f.Add("Go言語、コーヒー“running”—it’s Straße™", "言語", 3)
 	f.Add("a\\,b \\é \xff\\", "a", 0)
