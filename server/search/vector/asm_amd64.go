@@ -26,7 +26,7 @@ func dotPackedAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]flo
 //go:noescape
 func squaresPackedAVX2(query *float32, rows, next *rowGroup, n int, sums *[lanes]float32)
 
-// prefetchRows asks for the first bytes of some rows of an array. It never faults.
+// prefetchRows prefetches the first bytes of each listed row of the array at base. It never faults.
 //
 //go:noescape
 func prefetchRows(base *uint32, rowBytes, bytes int, rows []uint32)

@@ -2,8 +2,8 @@ package vector
 
 import "slices"
 
-// builder inserts nodes into a graph. It treats tombstones as any other node, so that an insert takes no longer when
-// most documents are gone.
+// builder inserts nodes into a graph. It treats tombstones like any other node, so that inserts do not slow down when
+// most documents have been deleted.
 type builder struct {
 	walker
 	ef int
@@ -17,8 +17,8 @@ type builder struct {
 	unpacked []float32
 }
 
-// insert puts a vector into the place of a tombstone or into a new node, for which there must be room. A tombstone
-// keeps its height, so that links to it stay valid.
+// insert adds v to the graph, reusing a tombstone if there is one. Otherwise it appends a node, for which the caller
+// must have reserved capacity. A reused node keeps its height, so that links to it stay valid.
 func (b *builder) insert(v []float32) (node uint32) {
 	t, g := b.table, b.graph
 	if last := len(g.tombstones.Items) - 1; last >= 0 {
@@ -28,7 +28,8 @@ func (b *builder) insert(v []float32) (node uint32) {
 		g.add(g.drawHeight())
 	}
 	top := min(g.height(node), g.height(g.entry))
-	b.findNeighbours(v, node, top) // may walk through the tombstone, which is still whole
+	// The search may pass through the reused tombstone, whose vector and links are still intact.
+	b.findNeighbours(v, node, top)
 	for level := range top + 1 {
 		b.detach(node, level)
 	}
@@ -57,11 +58,12 @@ func (b *builder) findNeighbours(v []float32, node uint32, top int) {
 	}
 }
 
-// diversify chooses at most n links from sorted candidates. It passes over a candidate that is nearer to a chosen one
-// than to the node, as a search gets there in two steps: so the links point in different directions.
+// diversify chooses at most n links from candidates sorted by distance. It skips a candidate that is nearer to an
+// already chosen node than to the node being linked, since a search reaches it in two steps. The links thus point in
+// different directions.
 //
 // Copies of one vector are at distance 0 from each other, and would fill each other's lists until no link leads out.
-// They get half of a list at most.
+// They get at most half of a list.
 func (b *builder) diversify(chosen []uint32, sorted []candidate, n int) []uint32 {
 	t := b.table
 	copies := 0
@@ -94,7 +96,8 @@ func (b *builder) isCovered(c candidate, chosen []uint32) bool {
 	return false
 }
 
-// link adds a link. If the list is full, its links and the new one compete for the places.
+// link adds a directed link between two nodes. If the list of from is full, diversify chooses among the existing links
+// and the new one.
 func (b *builder) link(from, to uint32, level int) {
 	t, g := b.table, b.graph
 	list, links := g.list(from, level), g.links(from, level)
@@ -110,9 +113,9 @@ func (b *builder) link(from, to uint32, level int) {
 	}
 }
 
-// detach repairs the paths that led through a tombstone. Each of its neighbours drops its link to it, and is linked
-// both ways with the nearest other neighbour that it has no link to. Links to the tombstone from elsewhere cannot be
-// found; they stay, as long links to the new vector.
+// detach repairs the paths that led through a tombstone, before the node is reused. Each of its neighbours drops its
+// link to the tombstone, and is linked both ways with the nearest other neighbour that it has no link to yet. Links to
+// the tombstone from other nodes cannot be found; they remain as long-range links to the new vector.
 func (b *builder) detach(node uint32, level int) {
 	t, g := b.table, b.graph
 	b.former = append(b.former[:0], g.links(node, level)...)

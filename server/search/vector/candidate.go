@@ -2,13 +2,13 @@ package vector
 
 import "math"
 
-// candidate is a distance and a node in one word, so that integers compare by distance and then by node.
+// candidate packs a distance and a node into one integer, so that candidates compare by distance and then by node.
 type candidate uint64
 
-// farthest is behind every candidate.
+// farthest compares greater than every real candidate.
 const farthest = candidate(math.MaxUint64)
 
-// Parts of a float32.
+// Masks for the parts of a float32's bits.
 const (
 	signBit      = 1 << 31
 	exponentBits = 0xff << 23
@@ -29,7 +29,7 @@ func (c candidate) distance() float32 {
 	return math.Float32frombits(b ^ (uint32(int32(^b)>>31) | signBit))
 }
 
-// heap is a binary heap with the largest candidate first. Complements of candidates make it one with the smallest.
+// heap is a binary max-heap of candidates. Storing bitwise complements turns it into a min-heap.
 type heap []candidate
 
 func (h *heap) push(c candidate) {
@@ -58,7 +58,7 @@ func (h *heap) replaceTop(c candidate) {
 	for child := 1; child < len(s); child = 2*i + 1 {
 		if child+1 < len(s) {
 			right := 0
-			if s[child+1] > s[child] { // compiles to no branch
+			if s[child+1] > s[child] { // This form compiles without a branch.
 				right = 1
 			}
 			child += right
@@ -72,7 +72,7 @@ func (h *heap) replaceTop(c candidate) {
 	s[i] = c
 }
 
-// keep adds a candidate below the bound to a heap of the n nearest, and returns the new bound.
+// keep adds c, which must be below the current bound, to a heap of the n nearest candidates. It returns the new bound.
 func (h *heap) keep(c candidate, n int) (bound candidate) {
 	if len(*h) < n {
 		h.push(c)
@@ -82,7 +82,8 @@ func (h *heap) keep(c candidate, n int) (bound candidate) {
 	return h.bound(n)
 }
 
-// bound returns what a candidate must be below to be among the n nearest.
+// bound returns the value below which a candidate is among the n nearest: the heap's worst entry, or farthest while the
+// heap has fewer than n.
 func (h *heap) bound(n int) candidate {
 	if len(*h) < n {
 		return farthest

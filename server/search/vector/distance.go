@@ -3,16 +3,16 @@ package vector
 import "math"
 
 const (
-	// lanes is how many rows a kernel compares with a query at once.
+	// lanes is how many rows a distance kernel (the assembly routines) compares with a query at once.
 	lanes = 4
-	// lineFloats is a cache line. Vectors are padded with zeros to whole lines.
+	// lineFloats is the number of floats in a cache line. Vectors are padded with zeros to whole lines.
 	lineFloats = 16
 )
 
-// rowGroup is the beginnings of the rows for one call of a kernel.
+// rowGroup holds pointers to the rows that one call of a distance kernel processes.
 type rowGroup [lanes]*uint32
 
-// sumGo is the portable twin of the kernels, for one row.
+// sumGo is the portable equivalent of the assembly kernels, for one row.
 func sumGo[T float32 | int16](m Metric, a []float32, b []T, scale float32) float32 {
 	var s0, s1, s2, s3 float32
 	for ; len(a) >= 4 && len(b) >= 4; a, b = a[4:], b[4:] {
@@ -42,8 +42,8 @@ func sumGo[T float32 | int16](m Metric, a []float32, b []T, scale float32) float
 	return (s0 + s1) + (s2 + s3)
 }
 
-// measure appends to out a candidate for each node, with its distance from a padded vector. The distance of two
-// vectors does not depend on their order or on their place in the list.
+// measure appends to out a candidate for each node, with its distance from the padded vector from. The distance of two
+// vectors is the same whichever of them is the query, and wherever the node is in nodes.
 func (t *table) measure(out []candidate, from []float32, nodes []uint32) []candidate {
 	if len(nodes) == 0 {
 		return out
@@ -69,7 +69,7 @@ func (t *table) measure(out []candidate, from []float32, nodes []uint32) []candi
 	return out
 }
 
-// group fills a rowGroup with the first nodes, repeating the last one if there are too few.
+// group points g at the rows of the first nodes, repeating the last node if there are fewer than lanes.
 func (t *table) group(g *rowGroup, nodes []uint32) {
 	for i := range g {
 		g[i] = &t.words.Items[int(nodes[min(i, len(nodes)-1)])*t.stride()]
@@ -111,7 +111,8 @@ func (m Metric) distance(sum float32) float32 {
 	return 1 - sum
 }
 
-// normalize scales a vector to length 1. The zero vector stays, and is at distance 1 from all.
+// normalize scales a vector to length 1. The zero vector is left unchanged, and so has a cosine distance of 1 from
+// every vector.
 func normalize(v []float32) {
 	var squares float64
 	for _, x := range v {

@@ -24,7 +24,7 @@ const (
 
 var elementNames = [...]string{Float32: "FLOAT32", Float64: "FLOAT64", Float16: "FLOAT16", BFloat16: "BFLOAT16"}
 
-// ElementNamed returns the type that FT.CREATE calls by a name, which is in upper case.
+// ElementNamed returns the element type with the given FT.CREATE name, which must be in upper case.
 func ElementNamed(name string) (e Element, ok bool) {
 	i := slices.Index(elementNames[:], name)
 	return Element(max(i, 0)), i >= 0
@@ -36,7 +36,7 @@ func (e Element) String() string { return elementNames[e] }
 // Bytes returns the size of one number in a blob.
 func (e Element) Bytes() int { return [...]int{Float32: 4, Float64: 8, Float16: 2, BFloat16: 2}[e] }
 
-// Decode returns the little-endian numbers of a blob in the memory of dst.
+// Decode decodes a blob of little-endian numbers, reusing the memory of dst.
 func (e Element) Decode(dst []float32, blob []byte) ([]float32, error) {
 	n := len(blob) / e.Bytes()
 	if len(blob)%e.Bytes() != 0 || n > DimMax {
@@ -64,8 +64,8 @@ func (e Element) Decode(dst []float32, blob []byte) ([]float32, error) {
 	return dst, nil
 }
 
-// DecodeJSON returns the numbers of a JSON array in the memory of dst. Each is rounded to the type, so that a query
-// with the blob of the same numbers is at distance 0.
+// DecodeJSON decodes a JSON array of numbers, reusing the memory of dst. Each number is rounded to type e, so that a
+// query blob of the same numbers is at distance 0.
 func (e Element) DecodeJSON(dst []float32, array []byte) ([]float32, error) {
 	dst = dst[:0]
 	for word := range bytes.SplitSeq(bytes.Trim(array, "[] "), []byte{','}) {
@@ -99,14 +99,15 @@ func (e Element) round(x float64) float32 {
 	return float32(x)
 }
 
-// roundToBits rounds to a number of significant bits, of which the last is worth at least 2^exponentMin.
+// roundToBits rounds x to the given number of significant bits, where the last bit is worth at least 2^exponentMin.
 func roundToBits(x float64, bits, exponentMin int) float64 {
 	_, exponent := math.Frexp(x)
 	last := max(exponent-bits, exponentMin)
 	return math.Ldexp(math.RoundToEven(math.Ldexp(x, -last)), last)
 }
 
-// widenFloat16 moves the bits into a Float32. The product corrects the exponent's bias, for subnormal numbers too.
+// widenFloat16 converts a Float16 to a float32 by shifting its bits into place. The multiplication corrects the
+// exponent's bias, for subnormal numbers too.
 func widenFloat16(h uint16) float32 {
 	const exponent = 0x7c00
 	bits := uint32(h&0x8000)<<16 | uint32(h&0x7fff)<<13

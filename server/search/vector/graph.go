@@ -19,13 +19,14 @@ type graph struct {
 	upperAt offheap.Array[uint32]
 	// upper holds, for each node that reaches above level 0, its height followed by its lists from level 1 up.
 	upper offheap.Array[uint32]
-	// tombstones lists the deleted nodes, which inserts reuse. It has room for every node, so that a delete cannot fail.
+	// tombstones lists the deleted nodes, which inserts reuse. It has capacity for every node, so that a delete cannot
+	// fail.
 	tombstones offheap.Array[uint32]
 	// entry is a node of the greatest height, at which walks start. It is meaningless in an empty graph.
 	entry uint32
 }
 
-// list returns all places of a node's list, the unused ones too.
+// list returns a node's whole link list on a level, including the unused entries, which are none.
 func (g *graph) list(node uint32, level int) []uint32 {
 	if level == 0 {
 		return g.base.Items[int(node)*2*g.m:][:2*g.m]
@@ -33,7 +34,8 @@ func (g *graph) list(node uint32, level int) []uint32 {
 	return g.upper.Items[int(g.upperAt.Items[node])+1+(level-1)*g.m:][:g.m]
 }
 
-// links returns the used places of a list. It finds the end by bisection, without a branch to mispredict.
+// links returns the used entries of a node's link list. It finds the end by binary search, without a branch to
+// mispredict.
 func (g *graph) links(node uint32, level int) []uint32 {
 	list := g.list(node, level)
 	used := func(i int) int { return 1 - int((uint64(list[i])+1)>>32) }
@@ -58,7 +60,7 @@ func (g *graph) height(node uint32) int {
 	return 0
 }
 
-// drawHeight gives one node in m of each level the next level too.
+// drawHeight returns a random height for a new node. Each further level is reached with probability 1/m.
 func (g *graph) drawHeight() int {
 	height := 0
 	for height < levelMax && splitmix.Below(&g.random, uint64(g.m)) == 0 {
@@ -67,7 +69,7 @@ func (g *graph) drawHeight() int {
 	return height
 }
 
-// reserve makes room for one more node.
+// reserve ensures capacity for one more node.
 func (g *graph) reserve() error {
 	nodes := len(g.upperAt.Items) + 1
 	return errors.Join(g.base.Reserve(2*g.m), g.upperAt.Reserve(1), g.upper.Reserve(1+levelMax*g.m),

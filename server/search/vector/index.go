@@ -29,7 +29,7 @@ const (
 	Cosine
 )
 
-// Options says how an index is made. Flat needs only Metric, Dim and Element.
+// Options configures a new Index. Flat needs only Metric, Dim and Element.
 type Options struct {
 	Algorithm Algorithm
 	Metric    Metric
@@ -46,12 +46,12 @@ type Options struct {
 	// Seed determines the heights of nodes. The same seed and the same changes give the same graph.
 	Seed uint64
 
-	// Packed halves the vectors of an HNSW index by rounding them. The distances of hits are then approximate, until the
-	// caller corrects them with Scratch.Distance.
+	// Packed halves the memory of an HNSW index's vectors by rounding them to 16 bits. The distances of hits are then
+	// approximate, until the caller corrects them with Scratch.Distance.
 	Packed bool
 }
 
-// Index is the vectors of one field.
+// Index holds the vectors of one field.
 type Index struct {
 	// flat holds the vectors that every query scans: all those of a Flat index, or those that wait for Link.
 	flat table
@@ -59,7 +59,8 @@ type Index struct {
 	linked table
 	// builder is nil in a Flat index.
 	builder *builder
-	// evacuated is the next node to move out of a sparse graph. The nodes below it have been moved.
+	// evacuated is the next node to move back to flat while a graph of mostly tombstones is being rebuilt. The nodes below
+	// it have been moved.
 	evacuated int
 
 	element   Element
@@ -89,8 +90,8 @@ func New(o Options) (*Index, error) {
 	return ix, nil
 }
 
-// Set gives a document a vector, in the place of the one that it had. It only copies the vector, which queries find
-// at once. After an error the document has no vector.
+// Set sets or replaces the vector of doc. It only copies the vector into the flat table, where queries find it at once;
+// Link adds it to the graph later. After an error the document has no vector.
 func (ix *Index) Set(doc uint32, v []float32) (err error) {
 	ix.vector, err = ix.flat.prepare(ix.vector, v)
 	if err == nil && ix.isLinked(doc, ix.vector) {
@@ -103,7 +104,7 @@ func (ix *Index) Set(doc uint32, v []float32) (err error) {
 	return ix.flat.put(doc, ix.vector)
 }
 
-// isLinked reports whether the graph has a document with this vector.
+// isLinked reports whether doc is already in the graph with the vector v.
 func (ix *Index) isLinked(doc uint32, v []float32) bool {
 	t := &ix.linked
 	node := t.nodeOf(doc)
@@ -127,7 +128,7 @@ func (ix *Index) Delete(doc uint32) {
 	}
 }
 
-// bury makes a node a tombstone, and frees the graph with its last document.
+// bury turns a node into a tombstone. It frees the graph if that was the last live node.
 func (ix *Index) bury(node uint32) {
 	g := ix.builder.graph
 	ix.linked.unbind(node)
@@ -143,7 +144,8 @@ func (ix *Index) freeGraph() {
 	ix.evacuated = 0
 }
 
-// Unlinked returns how many vectors wait for Link. Deletes can raise it too.
+// Unlinked returns how many vectors wait for Link. Deletes can raise the number too, by triggering a rebuild of the
+// graph.
 func (ix *Index) Unlinked() int {
 	switch {
 	case ix.builder == nil:
@@ -155,7 +157,7 @@ func (ix *Index) Unlinked() int {
 }
 
 // Link does one step of the work that Set and Delete have left, in about the time of one insert into the graph. It
-// reports whether another call would do more: not when all is done, and not while the system refuses memory.
+// reports whether another call would do more, which is false when all is done or while the system refuses memory.
 func (ix *Index) Link() (more bool) {
 	if ix.Unlinked() == 0 {
 		return false
@@ -173,7 +175,7 @@ func (ix *Index) Link() (more bool) {
 	return ix.flat.live > 0
 }
 
-// isSparse reports whether the graph has so many tombstones that it is to be built again.
+// isSparse reports whether the graph has enough tombstones that it must be rebuilt.
 func (ix *Index) isSparse() bool { return ix.linked.live < ix.linked.size()/sparseRatio }
 
 // evacuate moves some documents from the graph back to the flat table.
@@ -201,8 +203,8 @@ func (ix *Index) Has(doc uint32) bool {
 // Len returns the number of documents that have a vector.
 func (ix *Index) Len() int { return ix.flat.live + ix.linked.live }
 
-// Bytes returns the memory in use. Tombstones are left out as an allocator's free blocks are: the next vectors take
-// their places. To count them would make eviction go on until the graph is sparse.
+// Bytes returns the memory in use. Like an allocator's free blocks, tombstones are not counted, since the next vectors
+// reuse them. Counting them would make eviction continue until the graph is rebuilt.
 func (ix *Index) Bytes() int {
 	t := &ix.linked
 	if t.live == 0 {
@@ -211,7 +213,7 @@ func (ix *Index) Bytes() int {
 	return ix.flat.bytes() + (t.bytes()+ix.builder.graph.bytes())/t.size()*t.live
 }
 
-// Close gives all memory back and leaves an empty index.
+// Close releases all memory and leaves an empty index.
 func (ix *Index) Close() {
 	ix.flat.free()
 	if ix.builder != nil {

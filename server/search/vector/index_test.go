@@ -12,7 +12,7 @@ import (
 	"github.com/RoaringBitmap/roaring/v2"
 )
 
-// model is an index beside the vectors that it should hold.
+// model pairs an index with the vectors that it should hold.
 type model struct {
 	*Index
 	t       *testing.T
@@ -94,7 +94,7 @@ func trueDistance(metric Metric, a, b []float32) float64 {
 	return [...]float64{L2: aa + bb - 2*dot, IP: 1 - dot, Cosine: 1 - dot/math.Sqrt(aa*bb)}[metric]
 }
 
-// recall checks what holds for every result, and returns the share of hits that are among the true nearest.
+// recall runs q, checks the invariants of any result, and returns the fraction of hits that are among the true nearest.
 func (m *model) recall(q Query) float64 {
 	m.t.Helper()
 	const tolerance = 2e-3
@@ -328,7 +328,7 @@ func TestFilters(t *testing.T) {
 	}
 	readers.Wait()
 
-	for _, ef := range []int{600, math.MaxInt} { // a walk and a scan
+	for _, ef := range []int{600, math.MaxInt} { // The first EF leads to a graph walk, the second to a scan.
 		q := Query{Vector: m.draw(), K: 10, EF: ef, Stop: func() bool { return true }}
 		if _, err := m.Search(&m.scratch, q); !errors.Is(err, ErrStopped) {
 			t.Errorf("EF %d: %v", ef, err)

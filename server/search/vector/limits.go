@@ -4,30 +4,31 @@ const (
 	// DimMax is the most dimensions of a vector.
 	DimMax = 64000
 
-	// MMax bounds the time of one insert. A larger M acts as this one: recall gains nothing there.
+	// MMax caps Options.M, to bound the time of one insert. A larger M would not improve recall.
 	MMax = 512
-	// EFConstructionMax does the same for EFConstruction.
+	// EFConstructionMax caps Options.EFConstruction, to bound the time of one insert.
 	EFConstructionMax = 4096
 
-	// EpsilonDefault is that of a RangeQuery that names none.
+	// EpsilonDefault is the Epsilon of a RangeQuery that sets none.
 	EpsilonDefault = 0.01
-	// A range's first walk keeps at least rangeCandidatesMin candidates, and each further one rangeGrowth times as many.
+	// A range query's first walk keeps at least rangeCandidatesMin candidates, and each further walk rangeGrowth times as
+	// many.
 	rangeCandidatesMin = 64
 	rangeGrowth        = 4
 
 	// levelMax is the highest level of a graph; one node in 2^levelMax reaches it at the smallest M.
 	levelMax = 24
 
-	// sparseRatio is the most nodes that a graph keeps for each document.
+	// sparseRatio is the most nodes, including tombstones, that a graph may have per live node before it is rebuilt.
 	sparseRatio = 4
 
-	// evacuateFloats is how many floats one Link moves out of a sparse graph at most.
+	// evacuateFloats is the most floats that one call of Link moves out of a graph that is being rebuilt.
 	evacuateFloats = 1 << 16
 
-	// stepNodes is how many candidates a walk follows at once. The second costs a few more distances, and halves the
-	// waits for memory.
+	// stepNodes is how many candidates a walk follows at once. Following two instead of one costs a few more distance
+	// computations, but halves the waits for memory.
 	stepNodes = 2
-	// prefetchBytes is how much of each row a step asks for beforehand. The kernels ask for the rest.
+	// prefetchBytes is how much of each row a step of a walk prefetches. The distance kernels prefetch the remainder.
 	prefetchBytes = 512
 
 	// pollFloats is how many floats a search reads between two calls of Query.Stop: about 30 µs.

@@ -6,20 +6,20 @@ import (
 )
 
 const (
-	// bridgingShareMax is the share of matching nodes below which stepping over the others is cheaper than measuring
-	// them.
+	// bridgingShareMax is the fraction of nodes matching the filter below which a walk bridges: it steps over non-matching
+	// nodes, which is then cheaper than computing their distances.
 	bridgingShareMax = 0.25
 
-	// bridgedLinksMin is how many matching nodes a node must have within two links, if its lists were full, for the
-	// matching nodes to be connected.
+	// bridgedLinksMin is how many matching nodes must be expected within two links of a node, assuming full link lists,
+	// for a bridging walk to stay connected.
 	bridgedLinksMin = 40
 
-	// descentDistances is what the upper levels cost, per m.
+	// descentDistances times m estimates the distance computations needed to descend a graph's upper levels.
 	descentDistances = 6
 )
 
-// plan is how a query searches a graph, and what it has spent on that. Costs are counted in distances, so a scan
-// costs as much as there are matching documents.
+// plan holds a query's strategy for walking a graph, and the cost spent so far. Costs are counted in distance
+// computations, so the cost of a scan is the number of matching documents.
 type plan struct {
 	// docs maps a node to its document id, or to none for a tombstone.
 	docs []uint32
@@ -35,23 +35,27 @@ type plan struct {
 	budget   float64
 	poll     *poller
 
-	// distances and bridges count the nodes that the walk has measured and stepped over so far.
+	// distances counts the nodes whose distance the walk has computed so far, and bridges the nodes that it has stepped
+	// over.
 	distances, bridges int
-	// tested counts the links of bridges that were checked against the filter, and passed those that matched.
+	// tested counts the links of stepped-over nodes that were checked against the filter, and passed counts those that
+	// matched.
 	tested, passed int
 }
 
-// newPlan chooses between the two walks, and reports whether that one is expected to cost less than a scan.
+// newPlan chooses between a plain walk and a bridging walk, and reports whether the choice is expected to cost less
+// than a scan.
 func newPlan(t *table, m, ef, matching int, filtered bool) (p plan, worthwhile bool) {
 	links := float64(2 * m)
 	share := float64(matching) / float64(t.size())
 	p = plan{
-		docs:       t.docs.Items,
-		bridgeCost: (20 + links) / (10 + float64(t.stride())/10), // both in nanoseconds, from main memory
+		docs: t.docs.Items,
+		// The time to read a node's links over the time to read a row, both in ns from main memory.
+		bridgeCost: (20 + links) / (10 + float64(t.stride())/10),
 		shareMin:   bridgedLinksMin / (links * links),
 		budget:     float64(matching),
 	}
-	// A walk follows the links of about ef matching nodes, of which half are new to it.
+	// A walk follows the links of about ef matching nodes, and about half of those links lead to unseen nodes.
 	fresh := float64(ef) * links / 2
 	cost := fresh / share
 	if p.bridging = filtered && p.shareMin <= share && share < bridgingShareMax; p.bridging {
@@ -67,13 +71,13 @@ func (p *plan) matches(node uint32) bool {
 	return bitOf(p.filter, p.docs[node]) != 0
 }
 
-// bitOf returns a document's bit in a filter, whose last word is zero and stands for all further ones.
+// bitOf returns the bit of doc in filter. The last word of filter is zero, and stands in for all ids beyond the end.
 func bitOf(filter []uint64, doc uint32) int {
 	return int(filter[min(int(doc/64), len(filter)-1)] >> (doc % 64) & 1)
 }
 
-// appendMatching appends the nodes that pass the filter. It looks all their documents up first, and no branch depends
-// on those, so that the loads overlap.
+// appendMatching appends the nodes that pass the filter. It looks up all their document ids first, and does not branch
+// on them, so that the memory loads overlap.
 func (p *plan) appendMatching(out, nodes []uint32) []uint32 {
 	start := len(out)
 	out = slices.Grow(out, len(nodes))
@@ -94,19 +98,20 @@ func (p *plan) appendMatching(out, nodes []uint32) []uint32 {
 	return out[:start+n]
 }
 
-// spend accounts for distances, and reports whether the walk may continue.
+// spend charges the given number of distance computations to the plan's budget, and reports whether the walk may
+// continue.
 func (p *plan) spend(distances int) bool {
 	p.distances += distances
 	return float64(p.distances)+float64(p.bridges)*p.bridgeCost <= p.budget && !p.poll.stops(distances)
 }
 
-// wasSparse reports whether bridging met too few matching nodes for its result to be trusted. That happens when the
-// filter excludes the target's surroundings.
+// wasSparse reports whether a bridging walk met too few matching nodes for its result to be trusted. That happens when
+// the filter excludes the nodes around the query vector.
 func (p *plan) wasSparse() bool {
 	return float64(p.passed) < math.Floor(float64(p.tested)*p.shareMin*0.75)
 }
 
-// poller calls Query.Stop at intervals of work.
+// poller calls Query.Stop each time a search has done about pollFloats of work.
 type poller struct {
 	stop   func() bool
 	stride int

@@ -6,19 +6,20 @@ import (
 	"unsafe"
 )
 
-// format is how a vector lies in a row of 32-bit words. A plain row is its floats. A packed row is a 16-bit integer for
-// each of them, and then their scale: a power of two, so that unpacking is exact and packing again changes nothing.
-// Each value is then off by at most 2⁻¹⁴ of the largest.
+// format describes how a vector is stored in a row of 32-bit words. A plain row holds the floats. A packed row holds a
+// 16-bit integer for each float, followed by their common scale. The scale is a power of two, so that unpacking is
+// exact and packing again changes nothing. Each value is then off by at most 2⁻¹⁴ of the largest.
 type format struct {
 	// floats is the length of a vector, padded to a multiple of lineFloats.
 	floats int
 	packed bool
 }
 
-// scaleWords is the room for a scale, which keeps rows aligned for the kernels.
+// scaleWords is the number of words reserved for a packed row's scale. The padding keeps rows aligned for the distance
+// kernels.
 const scaleWords = 8
 
-// stride returns the words of a row.
+// stride returns the length of a row in 32-bit words.
 func (f format) stride() int {
 	if f.packed {
 		return f.floats/2 + scaleWords
@@ -51,7 +52,7 @@ func (f format) write(row []uint32, v []float32) {
 	row[f.floats/2] = math.Float32bits(float32(scale))
 }
 
-// read returns the vector of a row: the row itself, or a copy in the memory of buf.
+// read returns the vector in row. The result aliases a plain row; a packed row is unpacked into buf.
 func (f format) read(buf *[]float32, row []uint32) []float32 {
 	if !f.packed {
 		return view[float32](row, f.floats)

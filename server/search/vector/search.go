@@ -24,7 +24,8 @@ type Hit struct {
 	Distance float32
 }
 
-// Scratch is the memory of a search. The zero value is ready. It serves any index, one search at a time.
+// Scratch holds the reusable buffers and state of a search. The zero value is ready to use. It works with any index,
+// for one search at a time.
 type Scratch struct {
 	// Walked is true if the last search was answered by a walk of the graph, and false if by a scan.
 	Walked bool
@@ -44,8 +45,8 @@ type Scratch struct {
 // scanBatch is how many vectors a scan measures at a time.
 const scanBatch = 256
 
-// Search returns the hits by distance and then by document: K of them, or all that match if those are fewer. They are
-// valid until the scratch is used again.
+// Search returns the K nearest documents, or all matching ones if there are fewer, sorted by distance and then by
+// document id. The hits are valid until s is used again.
 func (ix *Index) Search(s *Scratch, q Query) ([]Hit, error) {
 	matching, err := ix.begin(s, q)
 	if q.K = min(q.K, matching); err != nil || q.K <= 0 {
@@ -59,7 +60,7 @@ func (ix *Index) Search(s *Scratch, q Query) ([]Hit, error) {
 	return s.end()
 }
 
-// begin readies a scratch for a query, and returns the most documents that can match.
+// begin prepares s for q, and returns an upper bound on the number of matching documents.
 func (ix *Index) begin(s *Scratch, q Query) (matching int, err error) {
 	if s.walker.target, err = ix.flat.prepare(s.walker.target, q.Vector); err != nil {
 		return 0, err
@@ -88,7 +89,8 @@ func (s *Scratch) end() ([]Hit, error) {
 	return s.hits, nil
 }
 
-// Distance returns that of a blob from the last search's vector, to the bit as a Flat index would.
+// Distance returns the distance between blob and the query vector of the last search, bit for bit as a Flat index would
+// compute it.
 func (s *Scratch) Distance(blob []byte) (distance float32, err error) {
 	if s.vector, err = s.element.Decode(s.vector, blob); err != nil {
 		return 0, err
@@ -99,7 +101,7 @@ func (s *Scratch) Distance(blob []byte) (distance float32, err error) {
 	return s.measureAs(format{floats: s.single.floats}, s.vector), nil
 }
 
-// measureAs returns the distance of the target from a prepared vector in a row of some format.
+// measureAs returns the distance between the query vector and the prepared vector v, as if v were stored in format f.
 func (s *Scratch) measureAs(f format, v []float32) float32 {
 	t := &s.single
 	t.format = f
@@ -109,8 +111,8 @@ func (s *Scratch) measureAs(f format, v []float32) float32 {
 	return t.measure(room[:0], s.walker.target, []uint32{0})[0].distance()
 }
 
-// walk searches the graph if that pays, and reports whether it has left the K nearest in the walker, with
-// documents in place of nodes.
+// walk searches the graph, unless a scan is expected to be cheaper. It reports whether it succeeded, in which case
+// s.walker.best holds the K nearest, with document ids in place of nodes.
 func (ix *Index) walk(s *Scratch, q Query, matching int) bool {
 	t, w := &ix.linked, &s.walker
 	if matching == 0 {
@@ -141,15 +143,17 @@ func (ix *Index) walk(s *Scratch, q Query, matching int) bool {
 	}
 	slices.Sort(w.best)
 	w.best = w.best[:q.K]
-	slices.Reverse(w.best) // a heap again
+	slices.Reverse(w.best) // Descending order makes the slice a valid max-heap again.
 	return true
 }
 
-// scan measures the matching vectors of a table, and merges those below a limit into the K nearest that the walker has.
+// scan computes the distance of every vector in t that passes the filter, and merges those below limit into
+// s.walker.best, the heap of the K nearest.
 func (s *Scratch) scan(t *table, q Query, limit candidate) {
 	w := &s.walker
 	w.table, w.batch = t, slices.Grow(w.batch[:0], scanBatch)
-	byFilter := q.Filter != nil && int(q.Filter.GetCardinality()) < 4*t.size() // a table is quicker to ask than a bitmap
+	// A lookup in the table is faster than one in the bitmap, so prefer to iterate over the filter.
+	byFilter := q.Filter != nil && int(q.Filter.GetCardinality()) < 4*t.size()
 	if byFilter {
 		s.docs.Initialize(q.Filter)
 	}
@@ -174,7 +178,7 @@ func (s *Scratch) scan(t *table, q Query, limit candidate) {
 	}
 }
 
-// batchByFilter returns the nodes of the filter's next documents.
+// batchByFilter returns the nodes of the next scanBatch documents in the filter.
 func (s *Scratch) batchByFilter() (nodes []uint32, more bool) {
 	docs := s.walker.batch[:scanBatch]
 	docs, nodes = docs[:s.docs.NextMany(docs)], docs[:0]
@@ -186,7 +190,7 @@ func (s *Scratch) batchByFilter() (nodes []uint32, more bool) {
 	return nodes, len(docs) == scanBatch
 }
 
-// batchByTable returns the nodes that match, from one on.
+// batchByTable returns the live nodes that pass the filter, among the scanBatch nodes starting at first.
 func (s *Scratch) batchByTable(first int, filter *roaring.Bitmap) (nodes []uint32, more bool) {
 	docs := s.walker.table.docs.Items
 	end := min(first+scanBatch, len(docs))

@@ -31,7 +31,7 @@ func (t *table) size() int { return len(t.docs.Items) }
 
 func (t *table) row(node uint32) []uint32 { return t.words.Items[int(node)*t.stride():][:t.stride()] }
 
-// vector returns that of a node, perhaps in the memory of buf.
+// vector returns the vector of node. A packed row is unpacked into buf.
 func (t *table) vector(buf *[]float32, node uint32) []float32 { return t.read(buf, t.row(node)) }
 
 func (t *table) nodeOf(doc uint32) uint32 {
@@ -41,7 +41,7 @@ func (t *table) nodeOf(doc uint32) uint32 {
 	return ^t.nodes.Items[doc]
 }
 
-// prepare checks a vector and returns it padded and, for Cosine, normalized, in the memory of buf.
+// prepare validates v and returns a copy in the memory of buf, padded to whole cache lines and, for Cosine, normalized.
 func (t *table) prepare(buf, v []float32) ([]float32, error) {
 	if len(v) != t.dim {
 		return buf, ErrDimension
@@ -59,7 +59,7 @@ func (t *table) prepare(buf, v []float32) ([]float32, error) {
 	return buf, nil
 }
 
-// reserve makes room for one more node, and for a document to be bound.
+// reserve ensures capacity to add one more node and to bind doc to it.
 func (t *table) reserve(doc uint32) error {
 	return errors.Join(t.words.Reserve(t.stride()), t.docs.Reserve(1), t.nodes.Extend(int(doc)+1))
 }
@@ -93,7 +93,8 @@ func (t *table) put(doc uint32, v []float32) error {
 	return err
 }
 
-// remove takes a node out by moving the last one into its place. It is for tables without a graph.
+// remove deletes a node by moving the last node into its row. That renumbers the last node, so it is only for tables
+// without a graph.
 func (t *table) remove(node uint32) {
 	t.unbind(node)
 	last := uint32(t.size() - 1)

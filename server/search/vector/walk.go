@@ -12,7 +12,8 @@ type walker struct {
 	target []float32
 
 	seen nodeSet
-	// frontier holds the candidates whose links have yet to be followed. They are complemented, so the nearest is on top.
+	// frontier holds the candidates whose links have yet to be followed. They are stored as bitwise complements, so that
+	// the nearest is on top of the heap.
 	frontier heap
 	best     heap
 	// batch is a buffer for the nodes to measure next.
@@ -22,13 +23,14 @@ type walker struct {
 	measured []candidate
 }
 
-// nodeSet is a set that is emptied in the time that it took to fill it.
+// nodeSet is a bit set of nodes. It also lists its members, so that clearing it takes time proportional to their
+// number.
 type nodeSet struct {
 	words   []uint64
 	members []uint32
 }
 
-// reset empties the set and makes room for the nodes below size.
+// reset empties the set and grows it to hold the nodes below size.
 func (s *nodeSet) reset(size int) {
 	for _, node := range s.members {
 		s.words[node/64] = 0
@@ -39,7 +41,7 @@ func (s *nodeSet) reset(size int) {
 	}
 }
 
-// addNew adds the nodes of a list up to its end mark, and returns those that were not in the set.
+// addNew adds the nodes in list, up to the first none, and returns those that were not in the set yet.
 func (s *nodeSet) addNew(list []uint32) []uint32 {
 	start := len(s.members)
 	members, n := slices.Grow(s.members, len(list))[:start+len(list)], start
@@ -49,28 +51,29 @@ func (s *nodeSet) addNew(list []uint32) []uint32 {
 		}
 		word := &s.words[node/64]
 		members[n] = node
-		n += int(^*word >> (node % 64) & 1) // a branch here could not be predicted
+		n += int(^*word >> (node % 64) & 1) // Arithmetic avoids a branch that could not be predicted.
 		*word |= 1 << (node % 64)
 	}
 	s.members = members[:n]
 	return members[start:n]
 }
 
-// prefetch asks for the beginnings of some rows of an array all at once, so that the waits for memory overlap.
+// prefetch prefetches the start of each listed row of words, all at once, so that the waits for memory overlap.
 func prefetch(words []uint32, stride int, rows []uint32) {
 	prefetchRows(unsafe.SliceData(words), 4*stride, min(4*stride, prefetchBytes), rows)
 }
 
 func (w *walker) prefetchLinks(nodes ...uint32) { prefetch(w.graph.base.Items, 2*w.graph.m, nodes) }
 
-// measure is for the few nodes of one step.
+// measure returns a candidate for each node, with its distance from the target. It prefetches all their rows at once,
+// which suits the few nodes of one step.
 func (w *walker) measure(nodes []uint32) []candidate {
 	prefetch(w.table.words.Items, w.table.stride(), nodes)
 	w.measured = w.table.measure(w.measured[:0], w.target, nodes)
 	return w.measured
 }
 
-// descend moves greedily towards the target on the levels above one, and returns where it arrives.
+// descend moves greedily towards the target on each level higher than level, and returns the nearest node found.
 func (w *walker) descend(level int) candidate {
 	g := w.graph
 	w.seen.reset(w.table.size())
@@ -86,8 +89,9 @@ func (w *walker) descend(level int) candidate {
 	return nearest
 }
 
-// explore leaves in w.best the ef nearest nodes that a best-first search of a level finds. Without a plan every node
-// counts, tombstones too. With one, only the nodes that match do, and explore reports whether the plan let it finish.
+// explore runs a best-first search on one level, and leaves the ef nearest nodes found in w.best. With a nil p, any
+// node can be a result, including tombstones. Otherwise only nodes that p matches can, and explore reports false if p
+// ended the search early.
 func (w *walker) explore(start candidate, level, ef int, p *plan) bool {
 	w.seen.reset(w.table.size())
 	w.seen.addNew([]uint32{start.node()})
@@ -123,7 +127,7 @@ func (w *walker) explore(start candidate, level, ef int, p *plan) bool {
 // isOpen reports whether the frontier has a candidate within the bound.
 func (w *walker) isOpen(bound candidate) bool { return len(w.frontier) > 0 && ^w.frontier[0] <= bound }
 
-// follow takes the nearest candidates from the frontier, and returns their neighbours that were not seen.
+// follow pops up to stepNodes of the nearest candidates from the frontier, and returns their unseen neighbours.
 func (w *walker) follow(level int, bound candidate) []uint32 {
 	start := len(w.seen.members)
 	for n := 0; n < stepNodes && w.isOpen(bound); n++ {
@@ -132,7 +136,7 @@ func (w *walker) follow(level int, bound candidate) []uint32 {
 	return w.seen.members[start:]
 }
 
-// bridge replaces each node that does not match by those of its neighbours that do and were not seen.
+// bridge replaces each node that does not match the filter with its unseen neighbours that do match.
 func (w *walker) bridge(nodes []uint32, p *plan) []uint32 {
 	w.prefetchLinks(nodes...)
 	w.batch, w.beyond = w.batch[:0], w.beyond[:0]

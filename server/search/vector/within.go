@@ -12,7 +12,7 @@ type RangeQuery struct {
 	Vector []float32
 	// Radius is inclusive: a document at exactly this distance is a hit.
 	Radius float32
-	// Epsilon is the share of the radius by which a walk must get beyond it before it ends. 0 is EpsilonDefault.
+	// Epsilon is how far beyond Radius a walk must get before it ends, as a fraction of Radius. 0 means EpsilonDefault.
 	Epsilon float64
 	// Filter holds the documents to choose from, and may include some without a vector. Nil means all documents.
 	Filter *roaring.Bitmap
@@ -20,7 +20,8 @@ type RangeQuery struct {
 	Stop func() bool
 }
 
-// Within returns the hits of a range, in the order of Search and valid as long.
+// Within returns the documents within r.Radius of r.Vector. As with Search, the hits are sorted by distance, and are
+// valid until s is used again.
 func (ix *Index) Within(s *Scratch, r RangeQuery) ([]Hit, error) {
 	q := Query{Vector: r.Vector, Filter: r.Filter, Stop: r.Stop}
 	matching, err := ix.begin(s, q)
@@ -32,7 +33,7 @@ func (ix *Index) Within(s *Scratch, r RangeQuery) ([]Hit, error) {
 		r.Epsilon = EpsilonDefault
 	}
 	beyond := float64(r.Radius) + math.Abs(float64(r.Radius))*r.Epsilon
-	// The walk for the K nearest is repeated until half of them are out of range, or until a scan is cheaper.
+	// Repeat the walk with a growing K until half of the K nearest are out of range, or until a scan is cheaper.
 	for q.K = max(ix.efRuntime, rangeCandidatesMin); ; q.K *= rangeGrowth {
 		s.Walked = ix.walk(s, q, matching*ix.linked.live/ix.Len())
 		if !s.Walked || float64(w.best[len(w.best)/2].distance()) > beyond {
@@ -42,7 +43,8 @@ func (ix *Index) Within(s *Scratch, r RangeQuery) ([]Hit, error) {
 	q.K = matching
 	limit := newCandidate(r.Radius+s.roundingError(&ix.flat), none)
 	if s.Walked {
-		w.best = slices.DeleteFunc(w.best, func(c candidate) bool { return c > limit }) // sorted, so still a heap
+		// w.best is sorted, so it stays a valid heap.
+		w.best = slices.DeleteFunc(w.best, func(c candidate) bool { return c > limit })
 	} else {
 		w.best = w.best[:0]
 		s.scan(&ix.linked, q, limit)
@@ -51,8 +53,8 @@ func (ix *Index) Within(s *Scratch, r RangeQuery) ([]Hit, error) {
 	return s.end()
 }
 
-// roundingError returns by how much a table's rounding would move a copy of the target away from the target. A range
-// is that much wider, so that the smallest radius finds a vector by its own bytes.
+// roundingError returns the distance that packing in t would put between the query vector and a stored copy of it.
+// Within widens the radius by that much, so that even the smallest radius finds an identical vector.
 func (s *Scratch) roundingError(t *table) float32 {
 	if !t.packed {
 		return 0

@@ -7,7 +7,8 @@ import (
 	"github.com/RoaringBitmap/roaring/v2"
 )
 
-// rangeRecall searches the range that holds the n nearest, and returns the share of them that it finds.
+// rangeRecall runs a range query whose radius holds the n nearest vectors, and returns the fraction of them that it
+// finds.
 func (m *model) rangeRecall(n int, filter *roaring.Bitmap) float64 {
 	m.t.Helper()
 	target := m.draw()
@@ -41,7 +42,7 @@ func TestRangesOfEverySize(t *testing.T) {
 		m.fill(5000)
 		for doc := range uint32(400) {
 			m.remove(doc)
-			m.set(doc+400, m.draw()) // and not linked
+			m.set(doc+400, m.draw()) // The new vector stays unlinked, in the flat table.
 		}
 		even, walks := m.where(func(doc uint32, _ []float32) bool { return doc%2 == 0 }), 0
 		for _, filter := range []*roaring.Bitmap{nil, even} {
