@@ -2,7 +2,7 @@ package search
 
 import "slices"
 
-// Find returns the index that has a name, or else that alias, or nil.
+// Find returns the index called name, or else the index that has name as an alias, or nil.
 func (r *Registry) Find(db int, name string) *Index {
 	if ix := r.Named(db, name); ix != nil {
 		return ix
@@ -10,7 +10,7 @@ func (r *Registry) Find(db int, name string) *Index {
 	return r.Aliased(db, name)
 }
 
-// Named returns the index that has a name, or nil.
+// Named returns the index called name, or nil. It ignores aliases.
 func (r *Registry) Named(db int, name string) *Index {
 	if c := r.dbs[db]; c != nil {
 		return c.byName[name]
@@ -18,7 +18,7 @@ func (r *Registry) Named(db int, name string) *Index {
 	return nil
 }
 
-// Aliased returns the index that has an alias, or nil.
+// Aliased returns the index that alias refers to, or nil.
 func (r *Registry) Aliased(db int, alias string) *Index {
 	if c := r.dbs[db]; c != nil {
 		if name, ok := c.aliases[alias]; ok {
@@ -28,7 +28,7 @@ func (r *Registry) Aliased(db int, alias string) *Index {
 	return nil
 }
 
-// Aliases returns those of an index, in order.
+// Aliases returns the aliases of ix, sorted.
 func (r *Registry) Aliases(ix *Index) (aliases []string) {
 	for alias, name := range r.dbs[ix.DB()].aliases {
 		if name == ix.Schema.Name {
@@ -39,13 +39,13 @@ func (r *Registry) Aliases(ix *Index) (aliases []string) {
 	return aliases
 }
 
-// SetAlias gives an index an alias, which another may have had.
+// SetAlias points alias at ix, even if the alias already refers to another index.
 func (r *Registry) SetAlias(ix *Index, alias string) {
 	r.dbs[ix.DB()].aliases[alias] = ix.Schema.Name
 	clear(r.digests)
 }
 
-// DeleteAlias takes an alias from the index that has it.
+// DeleteAlias removes alias from the database of ix.
 func (r *Registry) DeleteAlias(ix *Index, alias string) {
 	delete(r.dbs[ix.DB()].aliases, alias)
 	clear(r.digests)

@@ -6,12 +6,15 @@ import (
 	"valkey/store"
 )
 
-// backfill finds keys that have come or gone without a write: those of a whole database or, in a cluster, of some
-// slots. Of a slot it walks the index's documents first, to find those that are gone, and then the keys.
+// backfill is an index's background scan for keys that have appeared or vanished without a write. It covers a whole
+// database or, in a cluster, some slots. For each slot it first walks the index's documents, to find those whose keys
+// are gone, and then the slot's keys.
 type backfill struct {
-	// passes is the number of passes of the database's sweep that must still end before the index has every key.
+	// passes is the number of passes that the database's shared scan (see sweep) must still finish before the index has
+	// every key.
 	passes int
-	// found holds the documents that the sweep found while the batch was full. They have yet to be read.
+	// found holds the documents that the backfill has yet to read, such as those that the sweep found while the index's
+	// batch was full.
 	found queue
 	// slots lists the slots to walk once the sweep is over. The walk takes them from the end.
 	slots []int
@@ -29,15 +32,16 @@ type backfill struct {
 
 func (b *backfill) active() bool { return b.passes > 0 || b.found.len() > 0 || len(b.slots) > 0 }
 
-// sweep is the walk through a database that all of its new indexes share, so that a start costs one scan and not one
-// for each index. Any of them moves it on, and none waits for the worker of another.
+// sweep is a scan of a database's keys that all of its new indexes share, so that startup costs one scan instead of one
+// per index. Any of these indexes can advance it, and none waits for another's worker.
 type sweep struct {
 	cursor uint64
 	// scanned is the number of keys that the current pass has visited.
 	scanned int
 }
 
-// join has an index filled by the sweep of its database. One that has missed the beginning stays for a second pass.
+// join starts a backfill of ix from its database's shared sweep. An index that joins in the middle of a pass stays for
+// a second pass.
 func (c *catalog) join(ix *Index) {
 	joined := false
 	for _, o := range c.byName {
@@ -46,7 +50,7 @@ func (c *catalog) join(ix *Index) {
 	if !joined {
 		c.sweep = sweep{}
 	}
-	ix.registry.paused = false // until a step finds otherwise
+	ix.registry.paused = false // The next Step pauses backfills again if memory is still short.
 	ix.backfill = backfill{passes: 1, keys: ix.db.Len()}
 	if c.sweep.cursor != 0 {
 		ix.backfill.passes++
@@ -55,7 +59,8 @@ func (c *catalog) join(ix *Index) {
 	ix.registry.schedule(ix)
 }
 
-// reread has an index filled from the documents that it has taken over, and from the slots that were yet to be walked.
+// reread starts a backfill of the documents that ix took over from the index it replaces. slots lists the cluster slots
+// that the old index had yet to walk.
 func (ix *Index) reread(slots []int) {
 	for number := range ix.docs.next {
 		if d := ix.docs.at(number); d != nil {
@@ -66,12 +71,12 @@ func (ix *Index) reread(slots []int) {
 		}
 	}
 	ix.backfill.keys = ix.backfill.found.len()
-	ix.registry.paused = false // until a step finds otherwise
+	ix.registry.paused = false // The next Step pauses backfills again if memory is still short.
 	ix.rescan(slots)
 	ix.registry.schedule(ix)
 }
 
-// advance moves the sweep one bucket further.
+// advance scans the next hash table bucket of the sweep.
 func (c *catalog) advance(db *store.DB) {
 	c.sweep.cursor = db.Scan(c.sweep.cursor, c.swept)
 	if c.sweep.cursor != 0 {
@@ -83,7 +88,8 @@ func (c *catalog) advance(db *store.DB) {
 	}
 }
 
-// swept gives a key to the new indexes that cover it. One that has its document already follows it by itself.
+// swept adds a key found by the sweep to each backfilling index that covers it. An index that already has a document
+// for the key is skipped, since writes keep that document current.
 func (c *catalog) swept(en store.Entry) {
 	c.sweep.scanned++
 	if en.Type() == store.String {
@@ -120,7 +126,7 @@ func (ix *Index) unscanned() int {
 	return left
 }
 
-// rescan has some slots walked, after what is under way.
+// rescan schedules a walk of the given cluster slots, to run after the backfill work already in progress.
 func (ix *Index) rescan(slots []int) {
 	b := &ix.backfill
 	if !b.active() {
@@ -140,7 +146,7 @@ func (ix *Index) rescan(slots []int) {
 	}
 }
 
-// scan reads a document that was found, or walks one bucket further.
+// scan does one step of the backfill: it reads one document queued in found, or scans one more hash table bucket.
 func (ix *Index) scan() {
 	b := &ix.backfill
 	last := len(b.slots) - 1
@@ -166,7 +172,7 @@ func (ix *Index) scan() {
 	}
 }
 
-// scanned reads a key of a slot.
+// scanned is the callback of a slot's key scan. It adds or refreshes the key's document if the index covers the key.
 func (ix *Index) scanned(en store.Entry) {
 	ix.backfill.scanned++
 	key := en.Key()

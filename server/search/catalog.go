@@ -2,7 +2,7 @@ package search
 
 import "slices"
 
-// catalog has the indexes of one database.
+// catalog holds the indexes and aliases of one database.
 type catalog struct {
 	byName map[string]*Index
 	// aliases maps each alias to the name of an index, which is always in byName.
@@ -36,7 +36,7 @@ func (c *catalog) remove(ix *Index) {
 	}
 }
 
-// covering yields the indexes that have a prefix of a key, once for each such prefix.
+// covering yields each index that has a prefix matching key, once per matching prefix.
 func (c *catalog) covering(key []byte, yield func(*Index)) {
 	if c == nil {
 		return

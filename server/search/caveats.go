@@ -11,8 +11,9 @@ import (
 	"valkey/server/search/text"
 )
 
-// Under the name redisearch.so, the log says once for each index where it will answer otherwise than RediSearch. These
-// differences can be neither ended nor refused, since programs that were written for this server count on them.
+// Caveats are warnings that an index will answer differently from RediSearch. When the module is loaded as
+// redisearch.so, each is logged once per index. These differences can be neither removed nor turned into errors, since
+// programs written for this server rely on them.
 
 const (
 	splitsAtPunctuation = "has text in which a backslash or punctuation beyond ASCII ends a word. RediSearch does not " +
@@ -26,7 +27,7 @@ const (
 		"Set search-default-scorer to TFIDF to keep that order, or to BM25STD to end this warning"
 )
 
-// warnOfSchema logs the caveats that follow from the definition.
+// warnOfSchema logs the differences from RediSearch that follow from the index's schema.
 func (ix *Index) warnOfSchema() {
 	c := ix.registry.server.Config
 	if !c.AsRedis(&configs.SearchModule) {
@@ -41,12 +42,13 @@ func (ix *Index) warnOfSchema() {
 	}
 }
 
-// isFromStack reports whether a line names the search module in the folder of Redis Stack's packages and image.
+// isFromStack reports whether a loadmodule line loads the search module from the directory that Redis Stack's packages
+// and image use.
 func isFromStack(l configs.LoadedModule) bool {
 	return l.Module == &configs.SearchModule && strings.Contains(l.Path, "redis-stack")
 }
 
-// warnOfText logs the caveats that follow from what the worker has met.
+// warnOfText logs a warning if the worker has split any indexed text into words differently from RediSearch.
 func (ix *Index) warnOfText() {
 	splits := ix.worker.usage.Load().splits
 	if splits&text.AtPunctuation != 0 {

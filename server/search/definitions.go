@@ -12,11 +12,11 @@ import (
 	"valkey/server/search/schema"
 )
 
-// A snapshot keeps the definitions of indexes, and not their contents, which a backfill makes from the keys. They are
-// stored as the commands that create them, in wire form: SELECT and FT.CREATE for each index. Aliases, lists and
-// stamps follow all of those, because a release without them stops reading there.
+// A snapshot stores the definitions of indexes but not their contents, which a backfill rebuilds from the keys. The
+// definitions are RESP-encoded commands: a SELECT and an FT.CREATE for each index. Aliases, word lists and version
+// stamps come after all indexes, because an older release stops reading at the first of them.
 
-// Definitions implements persist.IndexDefinitions.
+// Definitions implements snapshot.IndexDefinitions.
 func (r *Registry) Definitions() (commands []byte) {
 	if len(r.all) > 0 {
 		r.Counts.Saved.Add(1)
@@ -46,7 +46,7 @@ func (r *Registry) Definitions() (commands []byte) {
 	return commands
 }
 
-// Restore implements persist.IndexDefinitions. A refused definition does not stop the others.
+// Restore implements snapshot.IndexDefinitions. A refused definition does not stop the others.
 func (r *Registry) Restore(commands []byte) error {
 	err := r.replaceAll(commands)
 	if err != nil {
@@ -89,9 +89,10 @@ func (r *Registry) restore(db int, command string, args []string) error {
 		if err := r.restoreIndex(db, args); err != nil {
 			return fmt.Errorf("index %q: %w", args[0], err)
 		}
-	case db >= r.server.Store.Databases(): // the refusal of its indexes says why
+	case db >= r.server.Store.Databases():
+		// The database does not exist. restoreIndex has already reported that for its indexes.
 	case command == "FT.ALIASUPDATE":
-		if ix := r.Named(db, last); ix != nil { // else it was refused
+		if ix := r.Named(db, last); ix != nil { // The index is missing if its definition was refused.
 			r.SetAlias(ix, args[0])
 		}
 	case args[0] == "LIST" && len(args) > 3:

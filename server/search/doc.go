@@ -1,3 +1,3 @@
 // Package search keeps search indexes in step with the keyspace, and runs queries on them outside the engine lock.
-// DESIGN.md says how. A reader starts with registry.go, then follow.go, worker.go and run.go.
+// DESIGN.md explains how. Read registry.go first, then follow.go, worker.go and run.go.
 package search

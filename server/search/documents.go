@@ -12,8 +12,9 @@ import (
 	"valkey/store/tree"
 )
 
-// documents gives the keys of an index their numbers, and remembers what was last read of each. Numbers are dense: that
-// of a deleted key goes to the next new one. All of it but the numbers lies in an arena of its own.
+// documents assigns each key of an index a document id (a "number" in the code), and remembers what was last read from
+// the key. Ids are dense: a deleted key's id is reused for the next new key. Everything but pages and free lives in a
+// dedicated arena.
 type documents struct {
 	arena *mem.Arena
 	// byKey finds a document by the hash of its key. In a cluster it has one partition for each group of slots.
@@ -23,14 +24,15 @@ type documents struct {
 	// next is the lowest document id that has never been used.
 	next uint32
 	free []uint32
-	// deadlines is a tree of the documents that expiry will change, ordered by deadline.
+	// deadlines is a tree of the documents whose key or fields will expire, ordered by expiry time.
 	deadlines mem.Ref
 }
 
-// pageDocs is how many numbers a page has. Pages keep growth from copying under the engine lock.
+// pageDocs is the number of ids per page of documents.pages. With pages, the table grows without being copied under the
+// engine lock.
 const pageDocs = 4096
 
-// document lies in the arena, in front of its key.
+// document is an index's record of one key. It is stored in the arena, directly followed by the key's bytes.
 type document struct {
 	// hash is the store's hash of the key.
 	hash uint64
@@ -62,13 +64,13 @@ func newDocuments(partitions int) (*documents, error) {
 	return &documents{arena: arena, byKey: index.NewPartitioned(arena, hash, partitions), deadlines: tree.New(arena)}, nil
 }
 
-func (t *documents) close() { _ = t.arena.Close() } // unmapping what was mapped does not fail
+func (t *documents) close() { _ = t.arena.Close() } // Unmapping a valid mapping cannot fail.
 
 func (t *documents) bytes() int { return t.arena.Used() + 8*pageDocs*len(t.pages) + 4*cap(t.free) }
 
 func (t *documents) ref(number uint32) *mem.Ref { return &t.pages[number/pageDocs][number%pageDocs] }
 
-// at returns the document that has a number which was once given out, or nil.
+// at returns the document with the given id, or nil if the id is free. The id must be below t.next.
 func (t *documents) at(number uint32) *document {
 	if r := *t.ref(number); r != 0 {
 		return mem.At[document](t.arena, r)
@@ -76,7 +78,7 @@ func (t *documents) at(number uint32) *document {
 	return nil
 }
 
-// key is good until the document is removed.
+// key returns the key of d. The slice is valid until d is removed.
 func (t *documents) key(d *document) []byte {
 	return t.arena.Bytes(*t.ref(d.number), documentBytes+int(d.keyBytes))[documentBytes:]
 }
@@ -92,7 +94,7 @@ func (t *documents) find(key []byte, hash uint64) *document {
 	return nil
 }
 
-// add makes the document of a key that has none.
+// add creates a document for key, which must not have one yet.
 func (t *documents) add(key []byte, hash uint64) *document {
 	number := t.next
 	if n := len(t.free); n > 0 {
@@ -121,15 +123,17 @@ func (t *documents) remove(d *document) {
 	*r = 0
 }
 
-// nearSlot returns how many documents the group of a slot has.
+// nearSlot returns the number of documents in the partition of byKey that holds slot. Other slots share the partition.
 func (t *documents) nearSlot(slot int) int { return t.byKey.LenOf(slot % slotGroups) }
 
-// scanSlot visits those in one bucket of that group, and returns the next cursor. visit may remove its document.
+// scanSlot visits the documents in one bucket of the partition that holds slot, and returns the next cursor. visit may
+// remove the document that it is given.
 func (t *documents) scanSlot(slot int, cursor uint64, visit func(*document)) (next uint64) {
 	return t.byKey.ScanOf(slot%slotGroups, cursor, func(r mem.Ref) { visit(mem.At[document](t.arena, r)) })
 }
 
-// setDeadline says after which Unix millisecond a document has to be read again, though nobody has written to it.
+// setDeadline records the Unix millisecond after which d must be read again, because its key or a field expires.
+// noDeadline clears the deadline.
 func (t *documents) setDeadline(d *document, ms int64) {
 	order := tree.At(t.arena, t.deadlines)
 	if d.deadline != 0 {
@@ -148,12 +152,12 @@ func (t *documents) setDeadline(d *document, ms int64) {
 	}
 }
 
-// isDue reports whether a document's deadline lies before a time.
+// isDue reports whether the deadline of d is before nowMs.
 func (t *documents) isDue(d *document, nowMs clock.Wall) bool {
 	return d.deadline != 0 && tree.Score(t.arena, d.deadline) < float64(nowMs)
 }
 
-// due returns a document whose deadline lies before a time, or nil.
+// due returns a document whose deadline is before nowMs, or nil.
 func (t *documents) due(nowMs clock.Wall) *document {
 	order := tree.At(t.arena, t.deadlines)
 	if order.Len() == 0 {

@@ -11,11 +11,11 @@ import (
 	"valkey/store/hashes"
 )
 
-// gone is the number of a row that no longer matches.
+// gone is the Row.doc value that marks a row which no longer matches the query.
 const gone = ^uint32(0)
 
-// fetch reads the sort keys of rows and, with whole, their keys and values. Rows that have stopped matching since the
-// search are left out, so that no reply shows values that contradict its query.
+// fetch reads the rows' sort keys from the keyspace and, if whole is true, their keys and values too. It drops rows
+// that have stopped matching since the search, so that no reply shows values that contradict its query.
 func (r *run) fetch(rows []Row, whole bool) (_ []Row, err error) {
 	r.changed.Reset()
 	for at := 0; at < len(rows) && err == nil; {
@@ -34,7 +34,8 @@ func (r *run) fetch(rows []Row, whole bool) (_ []Row, err error) {
 	return kept, nil
 }
 
-// fetchSlice reads some rows from one on, and returns the next. The engine lock is held.
+// fetchSlice reads a bounded number of rows, starting at rows[at], and returns the index of the first unread row. The
+// caller holds the engine lock.
 func (r *run) fetchSlice(rows []Row, at int, whole bool) (next int, err error) {
 	ix := r.ix
 	if ix.dropped {
@@ -45,7 +46,8 @@ func (r *run) fetchSlice(rows []Row, at int, whole bool) (next int, err error) {
 	for end := min(at+fetchRows, len(rows)); at < end && size < fetchBytes; at++ {
 		row := &rows[at]
 		d, en := r.current(row.doc, nowMs)
-		if d == nil || !r.Query.Admits(en.Key()) { // the number may have changed hands since it was looked up
+		// The document id may have been reused for another key since numbersOf looked it up.
+		if d == nil || !r.Query.Admits(en.Key()) {
 			row.doc = gone
 			continue
 		}
@@ -61,14 +63,14 @@ func (r *run) fetchSlice(rows []Row, at int, whole bool) (next int, err error) {
 		}
 		size += len(row.SortKey)
 	}
-	if !ix.registry.server.Memory.CanAllocate(size) { // for the next slice
+	if !ix.registry.server.Memory.CanAllocate(size) { // The next slice will probably need as much memory as this one.
 		return at, ErrNoRoom
 	}
 	return at, nil
 }
 
-// current returns the document that the search has found under a number, brought up to date, with its entry. It returns
-// nil if the key is gone, even if the number has gone to another.
+// current returns the up-to-date document and the store entry for a document id that the search found. It returns nil
+// if the key is gone, even if the id has since been reused for another key.
 func (r *run) current(number uint32, nowMs clock.Wall) (*document, store.Entry) {
 	ix := r.ix
 	d := ix.docs.at(number)
@@ -106,8 +108,8 @@ func (r *run) fill(row *Row, en store.Entry, nowMs clock.Wall) (size int) {
 	return size + len(row.Key) + lookupBytes*(len(r.load)+len(row.Values))
 }
 
-// rescore gives a row its exact distances where the index knows only approximate ones, and returns the bytes read.
-// A vector that has stopped fitting its field has changed, and is left to recheck.
+// rescore replaces a row's approximate distances, which come from packed vectors, with exact ones computed from the
+// key. It returns the bytes read. A vector that is no longer valid for its field has changed, so recheck deals with it.
 func (r *run) rescore(row *Row, en store.Entry) (size int) {
 	for i, approximate := range row.Distances {
 		f, n := r.Query.Measured(i)
@@ -124,8 +126,9 @@ func (r *run) rescore(row *Row, en store.Entry) (size int) {
 	return size
 }
 
-// recheck runs the query on an index of the changed rows alone. That needs no second way to evaluate a filter. The rows
-// keep their relevance, which depends on all other documents.
+// recheck marks the changed rows that no longer match as gone. It runs the query on a temporary index of just those
+// rows, which avoids a second implementation of filters. The rows keep their relevance, since that depends on all other
+// documents.
 func (r *run) recheck(rows []Row) error {
 	few, err := plan.New(r.ix.Schema, r.ix.Lexer, r.ix.registry.server.Memory.Headroom().Mappable)
 	if err != nil {
@@ -145,7 +148,8 @@ func (r *run) recheck(rows []Row) error {
 	for _, h := range found.Hits {
 		matches[h.Doc] = true
 		for i := range q.Distances {
-			if f, _ := q.Measured(i); !plan.IsPacked(r.ix.Schema, f) { // else rescore knows better
+			// For a packed field, rescore has already computed the exact distance.
+			if f, _ := q.Measured(i); !plan.IsPacked(r.ix.Schema, f) {
 				rows[h.Doc].Distances[i] = found.Distance(i, h.Doc)
 			}
 		}

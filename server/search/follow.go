@@ -9,11 +9,11 @@ import (
 	"valkey/store/hashes"
 )
 
-// How an index follows the keyspace. A write only marks its key's document dirty. Between batches of commands, dirty
-// documents are read into a batch of changes, which the worker indexes outside the engine lock.
+// This file keeps an index in step with the keyspace. A write only marks its key's document dirty. Between batches of
+// commands, dirty documents are read into a batch of changes, which the worker indexes outside the engine lock.
 
-// touch marks the document of a key that has changed. That of a deleted key goes at once, so that eviction sees what
-// it has gained.
+// touch marks the document of a changed key dirty. The document of a deleted key is removed at once, so that eviction
+// sees how much memory it has freed.
 func (ix *Index) touch(key []byte, hash uint64) {
 	d, en := ix.docs.find(key, hash), ix.db.Find(key, hash)
 	switch {
@@ -33,18 +33,19 @@ func (ix *Index) touch(key []byte, hash uint64) {
 		ix.registry.schedule(ix)
 	}
 	if ix.behind() {
-		ix.registry.server.States.Set(ix.registry.lagging, true) // until a step finds that no index is
+		ix.registry.server.States.Set(ix.registry.lagging, true) // Step clears the state once no index is behind.
 	}
 }
 
 func (ix *Index) behind() bool { return ix.dirty.len() > backlogMax }
 
-// onlyBackfills reports whether the index has no work that a client waits for.
+// onlyBackfills reports whether the backfill is the index's only work, with no dirty documents or waiting queries.
 func (ix *Index) onlyBackfills() bool {
 	return ix.backfill.active() && ix.dirty.len()+len(ix.turns) == 0
 }
 
-// holds reports whether an entry with one of the prefixes is a document now.
+// holds reports whether en belongs in the index now: it has the right type, has not expired, and is in a slot that this
+// shard serves. The caller has already checked the key's prefix.
 func (ix *Index) holds(en store.Entry, hash uint64) bool {
 	wanted := store.Hash
 	if ix.Schema.JSON {
@@ -61,7 +62,7 @@ func (ix *Index) holds(en store.Entry, hash uint64) bool {
 	return hasField
 }
 
-// entry looks a document's key up, without any trace.
+// entry looks up the key of d without side effects such as expiry or LRU updates.
 func (ix *Index) entry(d *document) store.Entry { return ix.db.Find(ix.docs.key(d), d.hash) }
 
 // refresh reads a document from its entry, and adds it to the batch if its indexed values have changed. It reports
@@ -96,12 +97,14 @@ func (ix *Index) refresh(d *document, en store.Entry) (exists bool) {
 // advance does a little of each kind of work, so that none starves another, and reports whether there was any.
 func (ix *Index) advance() (worked bool) {
 	if ix.dirty.len() > 0 {
-		if d := ix.docs.at(ix.dirty.pop()); d != nil && d.dirty { // else a query has read it already
+		// A queued document may be clean or gone, for example because a query has already read it.
+		if d := ix.docs.at(ix.dirty.pop()); d != nil && d.dirty {
 			ix.refresh(d, ix.entry(d))
 		}
 		worked = true
 	}
-	// Expiry reaches the index as a deletion, but that may be late, and on a replica it is. Only queries mind.
+	// An expired key reaches the index as a deletion, which may come late and on a replica always does. Only queries
+	// notice the delay, so expired documents are refreshed only while a query waits.
 	if len(ix.turns) > 0 {
 		if d := ix.docs.due(ix.registry.server.Wall()); d != nil {
 			ix.refresh(d, ix.entry(d))
@@ -115,7 +118,7 @@ func (ix *Index) advance() (worked bool) {
 	return worked
 }
 
-// pace says what an index waits for after a step.
+// pace is the result of Index.step: whether, and how soon, the index needs another step.
 type pace uint8
 
 const (
@@ -123,12 +126,12 @@ const (
 	idle pace = iota
 	// waiting means that time must pass: the worker is behind, the batch is too young to submit, or memory is short.
 	waiting
-	// working means that the index has used up its slice and needs another.
+	// working means that the index has used up its time slice and needs another.
 	working
 )
 
-// step reads changes until none is left or the slice is over, and lets the queries go whose changes have all been
-// submitted.
+// step reads changed keys until none is left or over reports the end of the time slice. It then opens the turns of the
+// queries whose preceding changes have all been submitted to the worker.
 func (ix *Index) step(over func() bool) pace {
 	state := idle
 	for {
@@ -162,7 +165,8 @@ func (ix *Index) batchOld() bool {
 	return ix.registry.server.Now()-ix.sinceMs >= batchAgeMs
 }
 
-// submitBatch gives the worker the batch, unless it is empty. It reports false if the worker has no room for it.
+// submitBatch hands the current batch to the worker, unless the batch is empty. It reports false if the worker's queue
+// is full.
 func (ix *Index) submitBatch() bool {
 	if ix.filling.Len() == 0 {
 		return true

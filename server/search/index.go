@@ -10,7 +10,7 @@ import (
 	"valkey/store/json/path"
 )
 
-// Index is one search index. The engine lock guards all of it but the worker's part.
+// Index is one search index. The engine lock guards everything in it except the worker's state.
 type Index struct {
 	Schema *schema.Schema
 	Lexer  *text.Lexer
@@ -31,7 +31,7 @@ type Index struct {
 	held     int
 	dirty    queue
 	backfill backfill
-	// skips is true if keys that are older than the index have been left out on request.
+	// skips is true if the index leaves out keys that existed before it, because of SKIPINITIALSCAN.
 	skips bool
 	// filling collects the changes read since the last batch was submitted. It is never nil.
 	filling *plan.Batch
@@ -39,7 +39,7 @@ type Index struct {
 	sinceMs clock.Instant
 	// submitted is the number of batches given to the worker. Batches are numbered from 1, so filling is submitted+1.
 	submitted uint64
-	// turns holds the turns that are not open yet because they wait for changes to be read.
+	// turns holds the turns of the queries that are still waiting for earlier changes to be read.
 	turns []*Turn
 
 	// busy is true while the index is in Registry.busy.
@@ -47,7 +47,7 @@ type Index struct {
 	dropped bool
 	// counted is the memory in bytes that the index took when it was last counted, which is its share of Registry.bytes.
 	counted int
-	// warned holds the caveats that were logged for this index and for those that it has replaced.
+	// warned holds the warnings (see caveats.go) already logged for this index or for the indexes that it replaced.
 	warned []string
 }
 
@@ -94,8 +94,9 @@ func (ix *Index) DB() int { return ix.db.ID() }
 // Len returns how many keys the index has, or is about to read.
 func (ix *Index) Len() int { return ix.docs.byKey.Len() }
 
-// bytes returns the memory that the index takes. Documents that are gone stop counting at once, at their average size,
-// or eviction would go on until the worker had caught up. Batches are few and pass, so they cost no key either.
+// bytes returns the memory that the index takes. Deleted documents stop counting at once, at the average document size;
+// otherwise eviction would continue until the worker had caught up. Batches are few and short-lived, so they are not
+// counted and cause no eviction.
 func (ix *Index) bytes() int {
 	u := ix.worker.usage.Load()
 	fields := u.bytes
@@ -105,7 +106,7 @@ func (ix *Index) bytes() int {
 	return ix.docs.bytes() + ix.dirty.bytes() + fields
 }
 
-// Progress is how far an index has followed the keyspace.
+// Progress describes how far an index has caught up with the keyspace.
 type Progress struct {
 	Backfilling bool
 	// Paused is true while the backfill waits for memory. It implies Backfilling.
@@ -116,7 +117,7 @@ type Progress struct {
 	Backlog int
 }
 
-// Progress takes stock.
+// Progress returns the current state of the index's backfill and backlog.
 func (ix *Index) Progress() Progress {
 	b := &ix.backfill
 	p := Progress{Backfilling: b.active(), Paused: b.active() && ix.registry.paused, Done: 1, Backlog: ix.dirty.len()}
@@ -126,10 +127,11 @@ func (ix *Index) Progress() Progress {
 	return p
 }
 
-// almostDone is the most that a backfill reports while it runs: keys that were added meanwhile are scanned too.
+// almostDone caps Progress.Done while a backfill runs. The estimate could reach 1 early, since keys added during the
+// backfill are scanned too.
 const almostDone = 0.999
 
-// queue holds the numbers of documents in the order in which they became dirty.
+// queue is a FIFO of the ids of documents that are waiting to be read.
 type queue struct {
 	numbers        []uint32
 	head           int

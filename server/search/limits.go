@@ -3,52 +3,57 @@ package search
 import "time"
 
 const (
-	// idleSlice is how long the indexes may read keys before the loop looks for commands again. Behind a batch of
-	// commands, whose replies wait, they take half of its time: little for one GET, and enough for pipelines.
+	// idleSlice is how long the indexes may read keys in an idle event loop before it polls for commands again. After a
+	// batch of commands, whose replies are waiting, they get half of that batch's run time instead: little after one GET,
+	// but enough to keep up with pipelines.
 	idleSlice = 8 * time.Microsecond
-	// crowdedSpan is the time of two batches of commands below which a backfill makes do with the slices behind them. A
-	// loop that spins between such batches keeps a processor from the worker or from the clients.
+	// crowdedSpan is the threshold for a busy event loop. If two batches of commands arrive within it, a backfill gets
+	// only the time slice after each batch. A loop that spun between such batches would take a processor from the worker
+	// or the clients.
 	crowdedSpan = 200 * time.Microsecond
-	// sliceSteps bounds a slice where the clock does not.
+	// sliceSteps bounds the steps in one slice of work, in case the clock does not end the slice first.
 	sliceSteps = 4096
 
-	// A batch of changes goes to the worker when it has so many changes or bytes, or is so old, or a query needs it.
+	// A batch of changes goes to the worker when it reaches batchChanges changes, batchBytes bytes or an age of
+	// batchAgeMs, or when a query needs it.
 	batchChanges = 1024
 	batchBytes   = 256 << 10
 	batchAgeMs   = 5
-	// batchesMax is how many batches wait for the worker. Further changes wait as document numbers.
+	// batchesMax is the most batches that may be queued for the worker. Further changes stay in Index.dirty.
 	batchesMax = 4
-	// backlogMax is how many of those make the writers of an index's keys wait.
+	// backlogMax is the number of dirty documents above which clients' writes to the index's keys are delayed.
 	backlogMax = 1 << 14
 
-	// loansPerTurn is how many waiting queries go before the worker's next change.
+	// loansPerTurn is the most waiting queries that the worker admits before its next change to the index.
 	loansPerTurn = 64
 
-	// linkingMax is the longest that queries wait for the linking that earlier ones have held up.
+	// linkingMax is the longest that the worker keeps queries waiting while it catches up on linking vectors into graphs,
+	// work that earlier queries have delayed.
 	linkingMax = 250 * time.Millisecond
 
-	// recountMs is how often the memory of indexes is counted that only their workers have changed.
+	// recountMs is how often the memory of all indexes is recounted, to pick up changes made by their workers.
 	recountMs = 100
 
-	// inlineScanMax is how many keys a backfill may have left for a query in a transaction or script to finish it.
+	// inlineScanMax is the most keys that a query in a transaction or script scans to finish a backfill. If more are left,
+	// the query fails.
 	inlineScanMax = 10_000
 
 	// listedKeys is about how many keys one call of Keys returns.
 	listedKeys = 256
 
-	// slotGroups is how many tables the documents of an index have in a cluster, by the low bits of their slots. One for
-	// each slot would take most of a megabyte for the smallest index.
+	// slotGroups is the number of hash tables over which an index spreads its documents in a cluster, by the low bits of
+	// the slot. One table per slot would take most of a megabyte even for the smallest index.
 	slotGroups = 1024
 
-	// tombstonesMax is how many drops a database of a cluster remembers.
+	// tombstonesMax is how many dropped definitions each database remembers in a cluster.
 	tombstonesMax = 4096
 
-	// A query reads so many documents, or bytes of them, in one hold of the engine lock.
+	// fetchRows and fetchBytes limit the documents and the bytes that a query reads each time it takes the engine lock.
 	fetchRows  = 64
 	fetchBytes = 256 << 10
-	// rowBytes is what a row takes without its key and values.
+	// rowBytes is the size of a Row without its key and values.
 	rowBytes = 80
-	// lookupBytes is what finding one value counts against those bytes.
+	// lookupBytes is the cost of looking up one value, as charged against fetchBytes.
 	lookupBytes = 64
 
 	// bufferKept is the largest buffer that is kept for reuse.

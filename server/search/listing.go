@@ -7,23 +7,25 @@ import (
 	"valkey/store"
 )
 
-// Kinds of cursors of Keys, by their first byte. The rest is a number.
+// The first byte of a cursor of Index.Keys is one of these kinds. A decimal number follows it.
 const (
 	// documentCursor is followed by the next document id to visit.
 	documentCursor = 'd'
-	// keyspaceCursor is followed by the cursor of a scan of the database. It is used if a backfill is running when the
-	// walk begins, since the index then lacks documents. It would also find keys that the index has skipped.
+	// keyspaceCursor is followed by the cursor of a database scan. It is used if a backfill is running when the walk
+	// begins, since the index then lacks documents. It is not used after SKIPINITIALSCAN, where it would also find the
+	// keys that the index has skipped.
 	keyspaceCursor = 'k'
 )
 
-// Keys returns some of the index's keys, and the cursor of the next call. The empty cursor begins and ends the walk.
-// Every key that the index has throughout is returned, also if the caller deletes them as it goes.
+// Keys returns some of the index's keys, and the cursor for the next call. The empty cursor begins and ends the walk.
+// Every key that is in the index throughout the walk is returned, even if the caller deletes the returned keys as it
+// goes.
 func (ix *Index) Keys(cursor string) (keys [][]byte, next string) {
 	ix.registry.followTopology()
 	kind, at := byte(documentCursor), uint64(0)
 	if cursor != "" {
 		kind = cursor[0]
-		at, _ = strconv.ParseUint(cursor[1:], 10, 64) // a malformed one begins again
+		at, _ = strconv.ParseUint(cursor[1:], 10, 64) // A malformed cursor restarts the walk.
 	} else if ix.backfill.active() && !ix.skips {
 		kind = keyspaceCursor
 	}
@@ -50,7 +52,8 @@ func (ix *Index) Keys(cursor string) (keys [][]byte, next string) {
 	return keys, string(kind) + strconv.FormatUint(at, 10)
 }
 
-// lists reports whether a query can find an entry. One that is left out for a malformed value has a document too.
+// lists reports whether queries can find en. Having a document is not enough, since a key that is left out for a
+// malformed value has a document too.
 func (ix *Index) lists(en store.Entry) bool {
 	r := ix.registry
 	if !en.Exists() || !ix.Schema.Covers(en.Key()) || !ix.holds(en, r.server.Store.Hash(en.Key())) {

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// Lists of words are kept, stored and spread beside the definitions of a database. Their subjects have these scopes.
+// Word lists (synonyms and dictionaries) are held, persisted and propagated along with a database's index definitions.
+// These are the values of Subject.Scope for the two kinds of list.
 const (
 	// synonymsScope marks the synonyms of the index that the subject names. They are dropped with that index.
 	synonymsScope   = "synonyms"
@@ -23,11 +24,11 @@ func DictionarySubject(name string) Subject { return Subject{name, dictionarySco
 // IsList reports whether the subject is a list of words.
 func (s Subject) IsList() bool { return s.Scope == synonymsScope || s.Scope == dictionaryScope }
 
-// List returns the words of a list. They never change, so any goroutine may read them.
+// List returns the words of a list. The slice is never modified, so any goroutine may read it.
 func (r *Registry) List(db int, s Subject) []string { return r.lists[db][s] }
 
-// SetList replaces a list, and keeps words. Without any it removes the list. It reports false for the synonyms of an
-// index that does not exist.
+// SetList replaces the list s with words, and retains that slice. An empty words removes the list. It reports false for
+// the synonyms of an index that does not exist.
 func (r *Registry) SetList(db int, s Subject, words []string) bool {
 	clear(r.digests)
 	switch {
@@ -43,7 +44,8 @@ func (r *Registry) SetList(db int, s Subject, words []string) bool {
 	return true
 }
 
-// Dictionaries yields those of the databases from first to last, in order. The caller may change them meanwhile.
+// Dictionaries yields the dictionaries of databases first through last, sorted by database and name. The caller may
+// change dictionaries during the iteration.
 func (r *Registry) Dictionaries(first, last int) iter.Seq2[int, Subject] {
 	byName := func(a, b Subject) int { return strings.Compare(a.Name, b.Name) }
 	return func(yield func(int, Subject) bool) {
@@ -60,7 +62,7 @@ func (r *Registry) Dictionaries(first, last int) iter.Seq2[int, Subject] {
 	}
 }
 
-// swapSynonyms exchanges those of two databases, as their indexes are. Dictionaries stay.
+// swapSynonyms exchanges the synonyms of two databases, to follow their indexes in a SWAPDB. Dictionaries do not move.
 func (r *Registry) swapSynonyms(a, b int) {
 	former := map[int]map[Subject][]string{a: r.lists[a], b: r.lists[b]}
 	r.lists[a], r.lists[b] = map[Subject][]string{}, map[Subject][]string{}
@@ -75,7 +77,7 @@ func (r *Registry) swapSynonyms(a, b int) {
 	}
 }
 
-// ListCommand returns the command that sets a list on a replica or in a file.
+// ListCommand returns the command that recreates a word list on a replica, or from a snapshot or AOF.
 func ListCommand(s Subject, words []string) []string {
 	return append([]string{"FT._SHARD", "LIST", s.Scope, s.Name}, words...)
 }

@@ -43,7 +43,7 @@ func newSelector(s *schema.Schema, name string, paths path.Reading) selector {
 	return sel
 }
 
-// newSelectors returns those of a schema's fields, and then that of its ScoreField, if it has one.
+// newSelectors returns a selector for each field of the schema, followed by one for its ScoreField if it has one.
 func newSelectors(s *schema.Schema, paths path.Reading) (selectors []selector, err error) {
 	for _, f := range s.Fields {
 		selectors = append(selectors, newSelector(s, f.Identifier, paths))
@@ -59,8 +59,8 @@ func newSelectors(s *schema.Schema, paths path.Reading) (selectors []selector, e
 	return selectors, nil
 }
 
-// reader takes values out of the keyspace. The engine lock guards it, and what it returns is good until its next call
-// or the next write.
+// reader extracts field values from keys. The engine lock guards it. A returned slice is valid until the reader's next
+// call or the next write to the keyspace.
 type reader struct {
 	finder          path.Finder
 	scratch, joined []byte
@@ -68,8 +68,8 @@ type reader struct {
 	digits          block.Digits
 }
 
-// indexed returns the values of a schema's fields as a batch takes them, and the earliest time at which one of them or
-// the key may expire. Fields whose time has passed are left out.
+// indexed returns the values of the schema's fields in en, encoded for Batch.Set, and the earliest time at which the
+// key or one of those fields may expire. Expired fields are left out.
 func (r *reader) indexed(ix *Index, en store.Entry, nowMs clock.Wall) (values []byte, deadline int64) {
 	if cap(r.values) > bufferKept {
 		*r = reader{}
@@ -86,7 +86,8 @@ func (r *reader) indexed(ix *Index, en store.Entry, nowMs clock.Wall) (values []
 	return r.values, deadline
 }
 
-// value returns what one of an index's selectors finds, nil for nothing, and when that expires.
+// value returns the value that ix.selectors[selector] finds in en, or nil if there is none, and the value's expiry
+// time.
 func (r *reader) value(ix *Index, selector int, en store.Entry, nowMs clock.Wall) (value []byte, deadline int64) {
 	sel := &ix.selectors[selector]
 	if ix.Schema.JSON {
@@ -103,7 +104,7 @@ func (r *reader) value(ix *Index, selector int, en store.Entry, nowMs clock.Wall
 	return orEmpty(field.Value), field.Deadline
 }
 
-// scoreField is how the ScoreField of a schema is read.
+// scoreField stands in for a schema's ScoreField, so that its value is read like a NUMERIC field.
 var scoreField = schema.Field{Type: schema.Numeric}
 
 func orEmpty(value []byte) []byte {
@@ -113,7 +114,8 @@ func orEmpty(value []byte) []byte {
 	return value
 }
 
-// sortKey returns the value of a field as the index has it. Of several numbers the first counts.
+// sortKey returns the value of field f in en, in the form that is indexed. If a JSON path finds several numbers, it
+// returns the first.
 func (r *reader) sortKey(ix *Index, f *schema.Field, en store.Entry, nowMs clock.Wall) (key string, ok bool) {
 	value, _ := r.value(ix, f.Number, en, nowMs)
 	if ix.Schema.JSON && f.Type == schema.Numeric {
@@ -138,9 +140,9 @@ func (r *reader) find(en store.Entry, sel *selector) []json.Value {
 	return hits
 }
 
-// indexedJSON turns what a path has found into the value of a field. Several values, and the elements of an array, are
-// several tags, texts, numbers or places. For a vector, each array is one, and numbers are the elements of one. A null
-// is no value; an empty array is an empty one.
+// indexedJSON joins the hits of a JSON path into the value to index for f. Several hits, and the elements of an array,
+// become several tags, texts, numbers or geo points. For a VECTOR field, each array is one vector, while plain numbers
+// are the elements of a single vector. A null counts as no value, and an empty array as an empty value.
 func (r *reader) indexedJSON(f *schema.Field, hits []json.Value) []byte {
 	between := byte(plan.Between)
 	switch {
@@ -167,7 +169,7 @@ func (r *reader) indexedJSON(f *schema.Field, hits []json.Value) []byte {
 	return orEmpty(r.joined[:max(len(r.joined)-1, 0)])
 }
 
-// join adds a value and a byte behind it.
+// join appends v to r.joined, followed by the separator behind. It skips a null.
 func (r *reader) join(v json.Value, behind byte) {
 	if v.Type() != json.Null {
 		r.appendText(v)
@@ -175,7 +177,7 @@ func (r *reader) join(v json.Value, behind byte) {
 	}
 }
 
-// appendText adds a string as it is, and any other value as JSON.
+// appendText appends v to r.joined: a string without quotes, and any other value as JSON.
 func (r *reader) appendText(v json.Value) {
 	if v.Type() == json.String {
 		r.joined = append(r.joined, v.Text(&r.scratch)...)
@@ -184,8 +186,8 @@ func (r *reader) appendText(v json.Value) {
 	}
 }
 
-// text returns a field of a document for the result of a request. Of several values that a path finds, valkey-search
-// gives all and RediSearch the first, unless it is asked for arrays.
+// text returns the value that sel finds in en, formatted for a query's reply. If a JSON path finds several values,
+// valkey-search returns them all; RediSearch returns only the first, unless req.Arrays is set.
 func (r *reader) text(req *Request, en store.Entry, sel *selector, nowMs clock.Wall) (text string, ok bool) {
 	if en.Type() == store.Hash {
 		field, ok := hashes.Of(en.Value()).Find(sel.raw, &r.digits)
@@ -217,7 +219,7 @@ func bracket(elements string, array bool) string {
 	return elements
 }
 
-// wholeDocument names a JSON document as a field of itself.
+// wholeDocument is the field name under which a result holds an entire JSON document.
 const wholeDocument = "$"
 
 // all appends every field of a hash, or a JSON document as one value.

@@ -21,12 +21,12 @@ import (
 	"valkey/store"
 )
 
-// Registry has the indexes of all databases. The engine lock guards it.
+// Registry holds the indexes of all databases. The engine lock guards it.
 type Registry struct {
 	server *engine.Parts
 	// indexed is set while any index exists.
 	indexed state.Set
-	// stamped is set by the first stamp, and stays set.
+	// stamped is set when the first version stamp is recorded (see versions.go), and stays set.
 	stamped state.Set
 	// lagging is set while an index may be so far behind that writes to its keys have to wait.
 	lagging state.Set
@@ -40,7 +40,7 @@ type Registry struct {
 
 	// lists holds the dictionaries and synonyms of each database. A list is never empty and never changed in place.
 	lists map[int]map[Subject][]string
-	// stamps holds the stamps of each database, including tombstones. It is empty outside a cluster.
+	// stamps holds the version stamps of each database's definitions, including tombstones. It is empty outside a cluster.
 	stamps map[int]map[Subject]stamp
 	// digests caches the result of Digest for each database. A change of any version clears it.
 	digests map[int]string
@@ -68,7 +68,7 @@ type Registry struct {
 	procs int
 }
 
-// Counts are for INFO. Any goroutine may change them.
+// Counts holds the counters that INFO reports. Any goroutine may update them.
 type Counts struct {
 	// Waiting is the number of commands that are now waiting for their turn or for the reader semaphore.
 	Waiting atomic.Int64
@@ -81,7 +81,8 @@ type Counts struct {
 	Loaded, Refused atomic.Int64
 }
 
-// Attach adds a registry without an index to an engine. The caller adds a stepper that calls Step while Indexed is set.
+// Attach adds an empty registry to e. The caller must add a stepper that calls Step while one of the Indexed states is
+// set.
 func Attach(e *engine.Engine) *Registry {
 	r := &Registry{
 		server: &e.Parts, indexed: e.States.New(), stamped: e.States.New(), lagging: e.States.New(), dbs: map[int]*catalog{},
@@ -96,13 +97,13 @@ func Attach(e *engine.Engine) *Registry {
 	return r
 }
 
-// Indexed are the states of which one is set while any index or tombstone exists.
+// Indexed returns a set of engine states, at least one of which is set while any index or tombstone exists.
 func (r *Registry) Indexed() state.Set { return r.indexed | r.stamped }
 
-// All returns the indexes of all databases. The slice is good until the next change.
+// All returns the indexes of all databases. The slice is valid until an index is created or dropped.
 func (r *Registry) All() []*Index { return r.all }
 
-// Names returns those of a database's indexes, in order.
+// Names returns the names of a database's indexes, sorted.
 func (r *Registry) Names(db int) []string {
 	if c := r.dbs[db]; c != nil {
 		return slices.Sorted(maps.Keys(c.byName))
@@ -110,8 +111,8 @@ func (r *Registry) Names(db int) []string {
 	return nil
 }
 
-// Create makes an index, in the place of one that has its name, whose aliases it takes over. With scan it also gets
-// the keys that exist, or only the other's if the schema has KeepsKeys.
+// Create creates an index. It replaces any index of the same name, and takes over its aliases. If scan is true, the
+// index is backfilled from the existing keys, or only from the replaced index's keys if the schema has KeepsKeys.
 func (r *Registry) Create(db int, s *schema.Schema, scan bool) error {
 	ix, err := newIndex(r, db, s)
 	if err != nil {
@@ -121,7 +122,7 @@ func (r *Registry) Create(db int, s *schema.Schema, scan bool) error {
 	inherits := scan && old != nil && old.skips && s.KeepsKeys
 	ix.skips = inherits || !scan && s.SkipInitialScan
 	if inherits {
-		ix.docs, old.docs = old.docs, ix.docs // The old index frees the empty ones.
+		ix.docs, old.docs = old.docs, ix.docs // The old index gets the new one's empty table, and frees it.
 	}
 	if old != nil {
 		ix.warned = old.warned
@@ -143,7 +144,7 @@ func (r *Registry) Create(db int, s *schema.Schema, scan bool) error {
 		r.dbs[db].join(ix)
 	}
 	if !ix.worker.alone {
-		r.server.Workers.Go(func(ctx context.Context) { // ends when the index is dropped, or with the server
+		r.server.Workers.Go(func(ctx context.Context) { // The goroutine ends when the index is dropped, or with the server.
 			if ix.worker.run(ctx, &r.writers) {
 				ix.free()
 			}
@@ -166,7 +167,8 @@ func (r *Registry) Drop(ix *Index) {
 	r.SetList(ix.DB(), SynonymsSubject(ix.Schema.Name), nil)
 }
 
-// retire ends an index. Its goroutine frees the memory, which stops counting at once.
+// retire removes an index from the registry and stops its worker, whose goroutine frees the memory. The memory stops
+// counting in Bytes at once.
 func (r *Registry) retire(ix *Index) {
 	isIt := func(o *Index) bool { return o == ix }
 	r.dbs[ix.DB()].remove(ix)
@@ -187,7 +189,7 @@ func (ix *Index) free() {
 	ix.docs.close()
 }
 
-// Close frees all indexes, once nothing runs any more.
+// Close frees all indexes. It must be called only after all workers and queries have ended.
 func (r *Registry) Close() {
 	for _, ix := range r.all {
 		ix.free()
@@ -211,7 +213,8 @@ func (r *Registry) awaitIndex(c *engine.Call) engine.Verdict {
 	return engine.Proceed()
 }
 
-// flushed drops the indexes of an emptied database, except in a cluster, where other shards still have them.
+// flushed drops the indexes of a flushed database. In a cluster it only empties them, since other shards still have
+// them.
 func (r *Registry) flushed(db int) {
 	for _, name := range r.Names(db) {
 		ix := r.Named(db, name)
@@ -240,7 +243,7 @@ func (r *Registry) swapped(a, b int) {
 // Bytes is the memory that the indexes take.
 func (r *Registry) Bytes() int { return r.bytes }
 
-// recount brings Bytes up to date for some indexes.
+// recount measures the memory of the given indexes again, and updates the total that Bytes returns.
 func (r *Registry) recount(indexes ...*Index) {
 	for _, ix := range indexes {
 		n := ix.bytes()
@@ -253,11 +256,11 @@ func (r *Registry) Writers() int {
 	return cmp.Or(int(r.server.Config.SearchWriterThreads), max(r.procs-1, 1))
 }
 
-// serves reports whether a key, known by its hash, is this shard's to answer for. One that is not may still lie here,
-// while it is being deleted or before its slot has been migrated.
+// serves reports whether this shard answers queries for the key with the given hash. The server may also store other
+// keys, while they are being deleted or before their slot's migration has finished.
 func (r *Registry) serves(hash uint64) bool { return r.view == nil || r.served.Has(store.SlotOf(hash)) }
 
-// followTopology has the slots walked that have come or gone since the last call.
+// followTopology makes every index rescan the slots that this shard has gained or lost since the last call.
 func (r *Registry) followTopology() {
 	v := routing.View(r.server)
 	if v == r.view {
@@ -275,7 +278,8 @@ func (r *Registry) followTopology() {
 	}
 }
 
-// servedSlots returns the slots that a shard answers for. A server without a view answers for all.
+// servedSlots returns the slots that this node's shard owns or that the node is importing. Outside a cluster, where v
+// is nil, it returns all slots.
 func servedSlots(v *topology.View) topology.Slots {
 	if v == nil {
 		return *slot.SetOf(slot.Range{Last: slot.Count - 1})
@@ -287,7 +291,7 @@ func servedSlots(v *topology.View) topology.Slots {
 	return served
 }
 
-// slotFlushed has every index walk an emptied slot.
+// slotFlushed makes every index rescan a flushed slot, to remove its documents.
 func (r *Registry) slotFlushed(slot int) {
 	for _, ix := range r.all {
 		ix.rescan([]int{slot})

@@ -11,21 +11,21 @@ import (
 	"valkey/server/search/schema"
 )
 
-// All is the Count of a request for every match.
+// All is the value of Request.Count that asks for every match.
 const All = math.MaxInt / 2
 
-// Request is a query with what is wanted of its matches.
+// Request is a query plus the order, the page and the values to return for its matches.
 type Request struct {
 	Query *query.Query
 	// Offset and Count choose the rows, after they have been ordered.
 	Offset, Count int
-	// SortBy orders the rows by a field, and SortByDistance by one of Query.Distances; those without it come last.
-	// Without either they come by the distance of KNN, or by relevance if the query is ranked.
+	// SortBy orders the rows by a field, and SortByDistance by one of Query.Distances; rows that lack the value come last.
+	// If neither is set, rows are ordered by KNN distance, or by relevance if the query is ranked.
 	SortBy         *schema.Field
 	SortByDistance string
 	Descending     bool
-	// Load names the values of a row: fields of a hash, or JSON paths. LoadAll puts every field of a hash, or the whole
-	// JSON document as "$", in front of those.
+	// Load names the hash fields or JSON paths to return in each row. With LoadAll, they are preceded by every field of a
+	// hash, or by the whole JSON document as "$".
 	Load    []string
 	LoadAll bool
 	// Arrays makes each value of a JSON document an array of all that its path finds.
@@ -71,7 +71,7 @@ func (r *Row) Get(name string) (text string, ok bool) {
 	return "", false
 }
 
-// sort brings rows into the request's order. Rows that are equal in it keep theirs.
+// sort sorts rows into the request's order. The sort is stable.
 func (r *Request) sort(rows []Row) {
 	switch {
 	case r.SortBy == nil && (r.SortByDistance != "" || r.Query.KNN != nil):
@@ -107,14 +107,14 @@ func (r *Request) direct(order int) int {
 	return order
 }
 
-// page returns the part of an ordered list that a request wants.
+// page returns the part of a sorted list that r.Offset and r.Count select.
 func page[T any](r *Request, list []T) []T {
 	list = list[min(r.Offset, len(list)):]
 	return list[:min(r.Count, len(list))]
 }
 
-// OfShard returns what each shard of a cluster is asked, so that Merge can answer the request. Which of a shard's
-// nearest neighbours count is known only when all have been merged.
+// OfShard returns the request to send to each shard of a cluster, so that Merge can answer r from their results. A KNN
+// query asks for all of a shard's neighbours, since only the merge shows which are the nearest overall.
 func (r *Request) OfShard() *Request {
 	part := *r
 	part.Offset, part.Count = 0, min(r.Offset+r.Count, All)
@@ -124,13 +124,14 @@ func (r *Request) OfShard() *Request {
 	return &part
 }
 
-// Merge joins the results of shards. Their order decides among equal rows, and must be the same for every page.
+// Merge combines the results of the shards. The order of parts breaks ties between rows, so it must be the same for
+// every page.
 func (r *Request) Merge(parts []*Result) *Result {
 	all, seen := &Result{}, map[string]bool{}
 	for _, part := range parts {
 		all.Total += part.Total
 		for _, row := range part.Rows {
-			if seen[row.Key] { // it is being migrated
+			if seen[row.Key] { // A key is on two shards while it is being migrated.
 				all.Total--
 				continue
 			}

@@ -13,8 +13,8 @@ import (
 	"valkey/server/search/vector"
 )
 
-// run is a request on its way: the index finds document numbers outside the engine lock, and their keys and values are
-// then read under it, in slices.
+// run is the state of one executing request. The index is searched for document ids outside the engine lock; their keys
+// and values are then read under the lock, a few at a time.
 type run struct {
 	*Turn
 	*Request
@@ -47,8 +47,8 @@ func (t *Turn) Search(ctx context.Context, req *Request) (*Result, error) {
 	return res, nil
 }
 
-// Stream is Search for a request that orders nothing and skips nothing. It reads the rows as use asks for them, so only
-// a few are in memory at a time. If it returns an error, use may have seen only a part of them.
+// Stream is like Search, for a request without an order or an offset. It reads the rows as the callback use iterates
+// over them, so only a few are in memory at a time. If it returns an error, use may have seen only some of the rows.
 func (t *Turn) Stream(ctx context.Context, req *Request, use func(iter.Seq[Row]) error) error {
 	return t.take(ctx, req, func(r *run) error {
 		found, err := r.find()
@@ -73,7 +73,7 @@ func (t *Turn) Stream(ctx context.Context, req *Request, use func(iter.Seq[Row])
 	})
 }
 
-// take waits for the turn and runs a request.
+// take waits for the turn to open, prepares a run of req, and calls work with it.
 func (t *Turn) take(ctx context.Context, req *Request, work func(*run) error) error {
 	leave, err := t.wait(ctx)
 	if err != nil {
@@ -125,7 +125,7 @@ func (r *run) rows() (rows []Row, err error) {
 		r.sort(rows)
 	}
 	rows, err = r.fetch(page(r.Request, rows), true)
-	r.sort(rows) // some may have changed
+	r.sort(rows) // Sort keys and distances may have changed since the search.
 	return rows, err
 }
 
@@ -151,7 +151,7 @@ func (r *run) find() (found *plan.Found, err error) {
 	return found, nil
 }
 
-// numbersOf returns the documents of some keys.
+// numbersOf returns the document ids of the given keys. Keys that are not in the index are skipped.
 func (r *run) numbersOf(keys []string) *roaring.Bitmap {
 	docs, ix := roaring.New(), r.ix
 	for some := range slices.Chunk(keys, fetchRows) {
@@ -167,7 +167,7 @@ func (r *run) numbersOf(keys []string) *roaring.Bitmap {
 	return docs
 }
 
-// rowsOf returns rows that have only what the index knows of some hits.
+// rowsOf returns a row for each hit, with its relevance and distances. fetch fills in the key and the values later.
 func (r *run) rowsOf(found *plan.Found, hits []plan.Hit) []Row {
 	n := len(r.Query.Distances)
 	rows, distances := make([]Row, len(hits)), make([]float32, n*len(hits))

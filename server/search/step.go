@@ -8,7 +8,7 @@ import (
 	"valkey/server/engine/state"
 )
 
-// schedule has an index stepped.
+// schedule queues ix for Step, unless it is already queued.
 func (r *Registry) schedule(ix *Index) {
 	if !ix.busy {
 		ix.busy = true
@@ -16,7 +16,8 @@ func (r *Registry) schedule(ix *Index) {
 	}
 }
 
-// Step does a slice of the work that changes have left. The indexes take turns, so its cost does not grow with them.
+// Step does one time slice of pending indexing work. The indexes share the slice round-robin, so its length does not
+// grow with their number.
 func (r *Registry) Step() (nextMs clock.Instant, more bool) {
 	e := r.server
 	r.recountAll()
@@ -56,7 +57,7 @@ func (r *Registry) Step() (nextMs clock.Instant, more bool) {
 	return nextMs, more
 }
 
-// recountAll counts what the workers have changed, and warns of what they have met, now and then.
+// recountAll recounts the memory of all indexes and logs their workers' text warnings, at most once every recountMs.
 func (r *Registry) recountAll() {
 	now, before := r.server.Now(), r.bytes
 	if now-r.countedMs < recountMs {
@@ -67,7 +68,7 @@ func (r *Registry) recountAll() {
 	for _, ix := range r.all {
 		ix.warnOfText()
 	}
-	if r.bytes > before { // no command may come that would make room
+	if r.bytes > before { // Start eviction here, since no command may arrive to trigger it.
 		r.server.Evictor.Start()
 	}
 }

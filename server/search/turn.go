@@ -9,8 +9,8 @@ import (
 	"valkey/server/search/plan"
 )
 
-// Turn is a command's place in the order of an index's changes. Once it is open, the worker has been handed every
-// change that was made before the command, and the index has every key.
+// Turn is a command's position in the sequence of an index's changes, which lets the command see all earlier writes.
+// The turn opens once every change made before the command has been handed to the worker, and the backfill has ended.
 type Turn struct {
 	ix *Index
 	// hold runs a function under the engine lock. An inline turn has the lock already, so hold just calls the function.
@@ -18,7 +18,8 @@ type Turn struct {
 	// pool is the index's reader semaphore. It is nil for an inline turn, which runs under the engine lock.
 	pool *pool
 
-	// nowMs is the Unix time at which the turn was taken. The turn waits until all that had expired by then is gone.
+	// nowMs is the Unix time at which the turn was taken. The turn waits until the keys and fields that had expired by
+	// then have been removed from the index.
 	nowMs clock.Wall
 	// pushed is Index.dirty.pushed as it was when the turn was taken. The turn waits until popped has reached it.
 	pushed uint64
@@ -35,14 +36,15 @@ type Turn struct {
 
 // Access says how a command waits for its turn.
 type Access struct {
-	// Inline is for a command that cannot wait, as in a transaction: the work is done at once, under the engine lock,
-	// and so is everything that the turn is then used for.
+	// Inline is for a command that cannot wait, such as one in a transaction. The pending indexing work and all later use
+	// of the turn then happen synchronously, under the engine lock.
 	Inline bool
-	// Partial is for a command that only reports on the index.
+	// Partial means that the turn does not wait for the backfill. It is for commands that only report on the index.
 	Partial bool
 }
 
-// Enter takes a turn. The engine lock is held.
+// Enter takes a turn, with which a command reads the index once all earlier changes have reached it. The caller holds
+// the engine lock.
 func (ix *Index) Enter(a Access) *Turn {
 	r := ix.registry
 	r.followTopology()
@@ -120,7 +122,8 @@ func (t *Turn) wait(ctx context.Context) (leave func(), err error) {
 	return t.pool.enter(ctx)
 }
 
-// giveUp leaves the queue, and says what the turn has waited for.
+// giveUp removes a timed-out turn from the index's queue. It returns ErrTimeout, or a more specific error if the turn
+// was waiting for the backfill.
 func (t *Turn) giveUp() error {
 	var err error = ErrTimeout
 	t.hold(func() {
@@ -132,13 +135,13 @@ func (t *Turn) giveUp() error {
 	return err
 }
 
-// Report is the state of an index.
+// Report is an index's backfill progress and statistics.
 type Report struct {
 	Progress
 	plan.Stats
 }
 
-// Report waits for the turn and takes stock.
+// Report waits for the turn and returns the index's progress and statistics.
 func (t *Turn) Report(ctx context.Context) (r Report, err error) {
 	if err = t.Read(ctx, func(f *plan.Fields) { r.Stats = f.Stats() }); err == nil {
 		r.Progress = t.progress
@@ -146,7 +149,7 @@ func (t *Turn) Report(ctx context.Context) (r Report, err error) {
 	return r, err
 }
 
-// Read waits for the turn and lends the indexes of the fields to f, which must not change or keep them.
+// Read waits for the turn and calls f with the per-field indexes, which f must not change or retain.
 func (t *Turn) Read(ctx context.Context, f func(*plan.Fields)) error {
 	leave, err := t.wait(ctx)
 	if err != nil {

@@ -17,8 +17,9 @@ import (
 // In a cluster each change of a definition is stamped with its time, and a drop leaves a tombstone. So two nodes can
 // tell which of them has missed a change. Outside a cluster there are no stamps.
 
-// Subject is what a version is of: an alias, a list, or an index with certain prefixes. One of that name over other
-// prefixes is another subject, so no change reaches beyond the keys that its user was allowed to write.
+// Subject identifies a versioned definition: an alias, a word list, or an index together with its key prefixes. An
+// index of the same name with other prefixes is a different subject, so that no change affects keys that its user was
+// not allowed to write.
 type Subject struct{ Name, Scope string }
 
 const aliasScope = "alias"
@@ -42,7 +43,7 @@ func digestOf(words []string) string {
 	return hex.EncodeToString(sum[:sha256.Size/2])
 }
 
-// Version is a subject as it has been since some time.
+// Version is the state of a subject after a change: its definition or a tombstone, and the time of the change.
 type Version struct {
 	Subject
 	// Ms is the Unix time of the change.
@@ -56,10 +57,10 @@ type Version struct {
 // IsTombstone reports whether the subject was dropped.
 func (v Version) IsTombstone() bool { return len(v.Words) == 0 }
 
-// Tombstone returns the earliest version that ends this one. It is the same on every node.
+// Tombstone returns the earliest tombstone that supersedes v. Every node computes the same one.
 func (v Version) Tombstone() Version { return Version{Subject: v.Subject, Ms: v.Ms} }
 
-// Supersedes reports whether a version replaces another of its subject.
+// Supersedes reports whether v replaces o, another version of the same subject.
 func (v Version) Supersedes(o Version) bool {
 	switch {
 	case v.Ms != o.Ms:
@@ -70,8 +71,8 @@ func (v Version) Supersedes(o Version) bool {
 	return slices.Compare(v.Words, o.Words) > 0
 }
 
-// Outranks reports whether an index keeps its name against another over other prefixes. The first one does, as if the
-// second had been refused. One without a stamp is a leftover.
+// Outranks reports whether index v keeps its name against o, an index of the same name with other prefixes. The older
+// one wins, as if the newer had been refused. An index without a stamp is a leftover, and loses to a stamped one.
 func (v Version) Outranks(o Version) bool {
 	if (v.Ms == 0) != (o.Ms == 0) {
 		return o.Ms == 0
@@ -83,7 +84,8 @@ func (v Version) compare(o Version) int {
 	return cmp.Or(cmp.Compare(v.Ms, o.Ms), strings.Compare(v.Name, o.Name), strings.Compare(v.Scope, o.Scope))
 }
 
-// AppendVersions appends the form in which nodes send versions: name, scope, time, the number of words, and those.
+// AppendVersions appends versions to words in the form that nodes exchange: for each version its name, scope, time and
+// word count, followed by its Words.
 func AppendVersions(words []string, versions []Version) []string {
 	for _, v := range versions {
 		words = append(words, v.Name, v.Scope, strconv.FormatInt(v.Ms, 10), strconv.Itoa(len(v.Words)))
@@ -92,7 +94,7 @@ func AppendVersions(words []string, versions []Version) []string {
 	return words
 }
 
-// ParseVersions reads that form.
+// ParseVersions parses the output of AppendVersions.
 func ParseVersions(words []string) (versions []Version, err error) {
 	for len(words) > 0 {
 		const head = 4
@@ -111,7 +113,7 @@ func ParseVersions(words []string) (versions []Version, err error) {
 }
 
 func parseHead(name, scope, ms string) (Version, error) {
-	const msBits = 62 // leaves room for later versions
+	const msBits = 62 // The limit leaves headroom to increment a time without overflow.
 	n, err := strconv.ParseUint(ms, 10, msBits)
 	if err != nil || strings.Contains(scope, " ") {
 		return Version{}, errVersion
@@ -119,13 +121,13 @@ func parseHead(name, scope, ms string) (Version, error) {
 	return Version{Subject: Subject{name, scope}, Ms: int64(n)}, nil
 }
 
-// stamp is what is kept of a version beside the definition itself.
+// stamp is the part of a Version that the registry stores in addition to the definition itself.
 type stamp struct {
 	ms        int64
 	tombstone bool
 }
 
-// Version returns the present version of a subject, if there is one.
+// Version returns the current version of a subject, if there is one.
 func (r *Registry) Version(db int, s Subject) (v Version, known bool) {
 	st := r.stamps[db][s]
 	v = Version{Subject: s, Ms: st.ms, Words: r.List(db, s)}
@@ -134,13 +136,14 @@ func (r *Registry) Version(db int, s Subject) (v Version, known bool) {
 	} else if ix := r.Named(db, s.Name); ix != nil && ix.subject == s {
 		v.Words = ix.Schema.Words
 	}
-	if st.tombstone && !v.IsTombstone() { // a primary without stamps has created it again
+	// A primary of a release without stamps has created the subject again, which must supersede the tombstone.
+	if st.tombstone && !v.IsTombstone() {
 		v.Ms++
 	}
 	return v, st.tombstone || !v.IsTombstone()
 }
 
-// Versions returns those of a database, oldest first.
+// Versions returns the versions of all subjects in db, oldest first.
 func (r *Registry) Versions(db int) (versions []Version) {
 	subjects := map[Subject]stamp{}
 	maps.Copy(subjects, r.stamps[db])
@@ -164,7 +167,7 @@ func (r *Registry) Versions(db int) (versions []Version) {
 	return versions
 }
 
-// Digest is equal on two nodes if the versions of a database are.
+// Digest returns a hash of all versions in db. Two nodes compare digests to check that their versions agree.
 func (r *Registry) Digest(db int) string {
 	if r.digests[db] == "" {
 		r.digests[db] = digestOf(AppendVersions(nil, r.Versions(db)))
@@ -172,7 +175,7 @@ func (r *Registry) Digest(db int) string {
 	return r.digests[db]
 }
 
-// Databases returns those that may have a version, in order.
+// Databases returns the sorted numbers of the databases that may have a definition or a tombstone.
 func (r *Registry) Databases() []int {
 	dbs := slices.AppendSeq(slices.Collect(maps.Keys(r.dbs)), maps.Keys(r.stamps))
 	dbs = slices.AppendSeq(dbs, maps.Keys(r.lists))
@@ -180,7 +183,7 @@ func (r *Registry) Databases() []int {
 	return slices.Compact(dbs)
 }
 
-// Stamp notes the time of a version, whose definition the caller has made or removed.
+// Stamp records the time of v, after the caller has created or removed its definition.
 func (r *Registry) Stamp(db int, v Version) { r.setStamp(db, v.Subject, stamp{v.Ms, v.IsTombstone()}) }
 
 func (r *Registry) setStamp(db int, s Subject, st stamp) {
@@ -198,7 +201,8 @@ func (r *Registry) setStamp(db int, s Subject, st stamp) {
 	}
 }
 
-// forgetTombstone removes the oldest one if there are too many. Every node chooses the same.
+// forgetTombstone removes the oldest tombstone of db if there are more than tombstonesMax. Every node picks the same
+// one.
 func (r *Registry) forgetTombstone(db int) {
 	var oldest Version
 	n := 0
@@ -216,16 +220,17 @@ func (r *Registry) forgetTombstone(db int) {
 	}
 }
 
-// stampMark begins the argument of a stamp's command.
+// stampMark is the prefix that marks the argument of FT._SHARD DROP as a stamp instead of an index name. See
+// StampCommand.
 const stampMark = "\x00stamp "
 
-// StampCommand returns what carries the stamp of a version to replicas and files. A replica of a release without
-// stamps must be able to run it, so it has the form of a drop, of an index that does not exist.
+// StampCommand returns the command that carries the stamp of v to replicas, snapshots and the AOF. A replica of a
+// release without stamps must be able to run it, so it looks like the drop of an index that does not exist.
 func StampCommand(v Version) []string {
 	return []string{"FT._SHARD", "DROP", fmt.Sprintf("%s%d %t %s %s", stampMark, v.Ms, v.IsTombstone(), v.Scope, v.Name)}
 }
 
-// ReplayStamp notes the stamp in the argument of such a command, and reports whether it has one.
+// ReplayStamp records the stamp encoded in the argument of a StampCommand. It reports false if argument is not a stamp.
 func (r *Registry) ReplayStamp(db int, argument string) bool {
 	const parts = 4
 	rest, marked := strings.CutPrefix(argument, stampMark)

@@ -12,9 +12,9 @@ import (
 	"valkey/server/search/text"
 )
 
-// worker is the part of an index that lies outside the engine lock. Its goroutine owns the indexes of the fields: it
-// alone changes them, and between two changes it lends them to any number of queries. It never takes the engine lock,
-// so a command may wait for it under that lock.
+// worker is the part of an index that runs outside the engine lock. Its goroutine owns the per-field indexes: it alone
+// changes them, and between two changes it lends them to any number of queries for reading. It never takes the engine
+// lock, so a command may wait for the worker while holding that lock.
 type worker struct {
 	fields *plan.Fields
 	// applied is the number of the last batch applied to fields. Like linking and documents, it belongs to the goroutine.
@@ -30,32 +30,34 @@ type worker struct {
 	// spare passes an applied batch, emptied, back to the index for reuse.
 	spare chan *plan.Batch
 	usage atomic.Pointer[usage]
-	// lentNs is the total time that queries have held fields since catchUp last made up for it.
+	// lentNs is the total time that queries have held fields since the last catchUp, which spends as long on linking.
 	lentNs atomic.Int64
 	loans  chan loan
 	wake   chan struct{}
 	// quit is closed when the index is dropped.
 	quit chan struct{}
-	// ended is closed when the goroutine grants no more loans.
+	// ended is closed when the goroutine exits, after which no query can borrow fields.
 	ended chan struct{}
 
 	// alone is true if there is no goroutine. Callers then do its work, under the engine lock.
 	alone bool
 }
 
-// delivery is a batch, with the number of documents that the fields have after it.
+// delivery is a batch for the worker, with the number of documents that the index has once the batch is applied.
 type delivery struct {
 	*plan.Batch
 	documents int
 }
 
-// usage is the size of the fields at one moment, and what they have met until then.
+// usage is a snapshot of the per-field indexes that the worker publishes after each step: their size, and the ways in
+// which they have split text differently from RediSearch.
 type usage struct {
 	bytes, documents int
 	splits           text.Splits
 }
 
-// loan asks for the fields, once they have a batch that has been offered. It is granted with the last one they have.
+// loan is a query's request to read worker.fields once the already submitted batch with number batch has been applied.
+// The worker answers on granted with the number of the last batch applied.
 type loan struct {
 	batch   uint64
 	granted chan uint64
@@ -71,7 +73,7 @@ func newWorker(fields *plan.Fields, alone bool) *worker {
 	return w
 }
 
-// offer takes a batch if there is room. The engine lock is held.
+// offer queues a batch for the worker, and reports false if the queue is full. The caller holds the engine lock.
 func (w *worker) offer(b delivery) bool {
 	if len(w.batches) == cap(w.batches) {
 		return false
@@ -84,7 +86,8 @@ func (w *worker) offer(b delivery) bool {
 	return true
 }
 
-// read calls f with the fields, once they have a batch, and returns the number of the last one that they have.
+// read waits until the given batch has been applied, and then calls f with the per-field indexes. It returns the number
+// of the last batch that had been applied at that point.
 func (w *worker) read(ctx context.Context, batch uint64, f func(*plan.Fields)) (seen uint64, err error) {
 	if w.alone {
 		f(w.fields)
@@ -106,15 +109,15 @@ func (w *worker) read(ctx context.Context, batch uint64, f func(*plan.Fields)) (
 	return seen, nil
 }
 
-// run is the goroutine. It reports whether it has ended because the index was dropped. Work that no query waits for
-// takes the writer semaphore.
+// run is the worker's goroutine. It reports whether it ended because the index was dropped. Work that no query waits
+// for first acquires the writers semaphore.
 func (w *worker) run(ctx context.Context, writers *pool) (dropped bool) {
 	defer w.readers.Wait()
 	defer close(w.ended)
 	for {
 		var tokens chan struct{}
 		if w.hasWork() {
-			w.readers.Wait() // without the semaphore, which other indexes can use meanwhile
+			w.readers.Wait() // Wait for the queries before acquiring the semaphore, so that other indexes can use it meanwhile.
 			tokens = *writers.tokens.Load()
 		}
 		select {
@@ -129,7 +132,7 @@ func (w *worker) run(ctx context.Context, writers *pool) (dropped bool) {
 		case tokens <- struct{}{}:
 			w.catchUp()
 			<-tokens
-			runtime.Gosched() // or a query could wait 10 ms for a processor
+			runtime.Gosched() // Without a yield, a query could wait 10 ms for a processor.
 			w.lendToWaiting()
 		}
 	}
@@ -143,7 +146,7 @@ func (w *worker) lend(l loan) {
 	l.granted <- w.applied
 }
 
-// lendToWaiting lets the queries that have gathered run beside each other, before the next change.
+// lendToWaiting admits the waiting queries, up to loansPerTurn, so that they run concurrently before the next change.
 func (w *worker) lendToWaiting() {
 	for range loansPerTurn {
 		select {
@@ -168,8 +171,9 @@ func (w *worker) step() {
 	w.usage.Store(&usage{w.fields.Bytes(), w.documents, w.fields.Splits()})
 }
 
-// catchUp does a step, and goes on linking for as long as queries have had the fields. Each of them scans all vectors
-// that are not linked, so with one step between two queries a graph would take quadratic time.
+// catchUp does one step, and then keeps linking vectors for as long as queries have held the fields since the last
+// call. Each query scans all unlinked vectors, so with only one step between two queries, building a graph would take
+// quadratic time.
 func (w *worker) catchUp() {
 	w.step()
 	owed := min(time.Duration(w.lentNs.Swap(0)), linkingMax)
@@ -180,7 +184,7 @@ func (w *worker) catchUp() {
 
 func (w *worker) apply(b delivery) {
 	if !w.linking {
-		w.lentNs.Store(0) // those queries have held nothing up
+		w.lentNs.Store(0) // No vectors were waiting, so the queries so far have delayed no linking.
 	}
 	w.fields.Apply(b.Batch)
 	w.applied++
@@ -195,7 +199,8 @@ func (w *worker) apply(b delivery) {
 // from it afterwards.
 type pool struct{ tokens atomic.Pointer[chan struct{}] }
 
-// resize sets that number. Goroutines that are at work, or wait already, do not count against the new one.
+// resize sets the semaphore's limit to n. Goroutines that already hold it or wait for it do not count against the new
+// limit.
 func (p *pool) resize(n int) {
 	if tokens := p.tokens.Load(); tokens == nil || cap(*tokens) != n {
 		p.tokens.Store(new(make(chan struct{}, n)))
