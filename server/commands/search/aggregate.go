@@ -59,13 +59,14 @@ func (m *module) aggregate(c *engine.Call) error {
 	return m.run(c, req, a.presort(req))
 }
 
-// aggregation is the arguments that only FT.AGGREGATE has.
+// aggregation holds the parsed arguments that are specific to FT.AGGREGATE.
 type aggregation struct {
 	clauses aggregate.Clauses
 	options *options
 	// paging is nil without WITHCURSOR.
 	paging *paging
-	// readsAll says that a stage needs every row, or that only their number is asked for. RediSearch then counts them.
+	// readsAll is true if a stage needs every row, or if LIMIT asks only for the number of rows. RediSearch then reports
+	// the total count of rows.
 	readsAll bool
 
 	order *aggregate.Order
@@ -74,11 +75,12 @@ type aggregation struct {
 	total int
 }
 
-// presortedRowsMax is the most rows that the index sorts for an aggregation. They are read before they are counted
-// against its memory.
+// presortedRowsMax is the most rows that the index sorts on behalf of an aggregation. The limit is needed because those
+// rows are read before they count against the aggregation's memory limit.
 const presortedRowsMax = 1000
 
-// presort has the index choose the rows of a leading SORTBY, so that the others are not read.
+// presort makes the index select the rows of a leading SORTBY where it can, so that the other matches are never read.
+// It returns the function that writes the reply.
 func (a *aggregation) presort(req *request) replier {
 	o := a.order
 	if o == nil || o.Rows > presortedRowsMax || req.Query.KNN != nil {
@@ -111,7 +113,7 @@ func (a *aggregation) take(args *schema.Args) (taken bool, err error) {
 	return a.clauses.Take(args)
 }
 
-// parseAggregation reads a query and the clauses behind it into a request that streams its reply.
+// parseAggregation parses a query and the clauses after it into a request that streams its reply.
 func (m *module) parseAggregation(
 	c *engine.Call, ix *search.Index, source string, args *schema.Args,
 ) (*request, error) {
@@ -188,7 +190,7 @@ func fieldsOf(row *search.Row) iter.Seq2[string, string] {
 	}
 }
 
-// table is rows that a pipeline has returned.
+// table holds the output rows of a pipeline, and the total to report for them.
 type table struct {
 	pipeline *aggregate.Pipeline
 	rows     []aggregate.Row

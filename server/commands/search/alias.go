@@ -94,7 +94,7 @@ func (ch *change) deleteAlias() error {
 	return ch.announce(notice{name: alias, changed: true})
 }
 
-// mayAlias refuses to give an index an alias, which another may have.
+// mayAlias checks that the client may point an alias at ix, and may take it from former, which is nil for a new alias.
 func (ch *change) mayAlias(ix, former *search.Index) error {
 	for _, each := range []*search.Index{ix, former} {
 		if each == nil {

@@ -14,7 +14,7 @@ var AliasList = engine.Command{
 	Run: handler((*module).listAliases),
 }
 
-// listAliases takes no alias for the name of the index, as in RediSearch.
+// listAliases implements FT.ALIASLIST. As in RediSearch, the argument must be the name of an index and not an alias.
 func (m *module) listAliases(c *engine.Call) error {
 	name := string(c.Argv[1])
 	if m.Named(c.Client.DB, name) == nil {

@@ -28,7 +28,8 @@ var Alter = engine.Command{
 var alterIfMissing = quietForm(Alter, (*change).alter, "ft._alterifnx",
 	"Is FT.ALTER, unless the index has the first of the fields.", (*change).isAltered)
 
-// alter replaces the index by one with more fields. So elsewhere it is an FT.CREATE.
+// alter replaces the index with one that has more fields. Replicas, the AOF and other shards receive it as an
+// FT.CREATE.
 func (ch *change) alter() error {
 	ix, err := ch.writable(ch.args[0])
 	if err != nil {

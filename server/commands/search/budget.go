@@ -9,17 +9,17 @@ import (
 	"valkey/server/search"
 )
 
-// Aggregations and cursors together may hold one part in budgetShare of maxmemory, but always budgetMin bytes.
+// Aggregations and cursors together may hold 1/budgetShare of maxmemory, or budgetMin bytes if that is more.
 const (
 	budgetShare = 4
 	budgetMin   = 8 << 20
 )
 
-// budget counts the bytes that aggregations and cursors hold. They are part of used_memory, but no key is evicted for
-// them: a report must not empty a cache.
+// budget counts the bytes that aggregations and cursors hold. They are part of used_memory, but cause no eviction: a
+// reporting query must not empty a cache.
 type budget struct{ used atomic.Int64 }
 
-// budgetOf needs the engine lock.
+// budgetOf returns the most bytes that aggregations and cursors may hold together. The caller holds the engine lock.
 func budgetOf(server *engine.Parts) int {
 	if server.Config.Maxmemory == 0 {
 		return math.MaxInt
@@ -27,7 +27,7 @@ func budgetOf(server *engine.Parts) int {
 	return max(int(server.Config.Maxmemory)/budgetShare, budgetMin)
 }
 
-// claim is one command's part of the budget. Any goroutine may use it.
+// claim tracks the memory that one command has charged to the budget. Any goroutine may use it.
 type claim struct {
 	budget   *budget
 	headroom reclaim.Headroom
@@ -41,7 +41,7 @@ func (m *module) newClaim() *claim {
 	return &claim{budget: &m.budget, headroom: m.server.Memory.Headroom(), most: budgetOf(m.server)}
 }
 
-// grow counts more bytes, and reports whether the budget and the process have them.
+// grow charges n more bytes to the claim, and reports whether both the budget and the process can afford them.
 func (c *claim) grow(n int) bool {
 	c.held.Add(int64(n))
 	if c.budget.used.Add(int64(n)) > int64(c.most) && n > 0 {
@@ -51,7 +51,7 @@ func (c *claim) grow(n int) bool {
 	return c.headroom.Heap(n)
 }
 
-// growBy counts rows.
+// growBy charges the estimated size of rows to the claim. It returns ErrNoRoom if they do not fit.
 func (c *claim) growBy(rows ...search.Row) error {
 	const rowBytes, valueBytes = 128, 32
 	n := 0
@@ -67,7 +67,8 @@ func (c *claim) growBy(rows ...search.Row) error {
 	return nil
 }
 
-// end gives everything back, and returns the command's error: the budget's, if that is why it has failed.
+// end releases all of the claim's bytes. It returns err, replaced by the budget error if the command failed because the
+// budget was exceeded.
 func (c *claim) end(err error) error {
 	c.budget.used.Add(-c.held.Swap(0))
 	if err != nil && c.exceeded.Load() {

@@ -8,14 +8,16 @@ import (
 	"valkey/server/search"
 )
 
-// definingCommands are the commands that change definitions. Those with an underscore are what RediSearch replicates.
+// definingCommands are the commands that change the definitions of indexes and aliases. The variants whose names have
+// an underscore, such as FT._CREATEIFNX, are the forms that RediSearch replicates.
 var definingCommands = []engine.Command{
 	Create, createIfMissing, Alter, alterIfMissing, DropIndex, dropIndexIfExists, Drop, dropIfExists,
 	AliasAdd, aliasAddIfMissing, AliasUpdate, AliasDel, aliasDelIfExists,
 }
 
-// change is one run of such a command. The command may run several times, each time through all checks of admission:
-// in a cluster it first catches up with the other shards, and it deletes keys in slices.
+// change is one run of a command that changes definitions. Such a command may run several times, passing all admission
+// checks each time: in a cluster it first fetches the other shards' versions, and it deletes an index's keys a few at a
+// time.
 type change struct {
 	m    *module
 	c    *engine.Call
@@ -24,11 +26,11 @@ type change struct {
 	progress
 }
 
-// progress is what one run of a change leaves to the next. It is a waiting.Task.
+// progress is the state that one run of a change passes to the next. It is a waiting.Task.
 type progress struct {
 	// cancel stops the goroutine that the next run waits for. It is nil if there is none.
 	cancel context.CancelFunc
-	// err is the error that this goroutine returned. The next run fails with it.
+	// err is the error that the awaited goroutine returned. The next run fails with it.
 	err error
 
 	// heard holds the versions that the other shards have sent, until the next run merges them.
@@ -44,7 +46,7 @@ type progress struct {
 	cursor  string
 }
 
-// Step has no work of its own: the next run does it.
+// Step implements waiting.Task. It does nothing, since the command's next run does the work.
 func (*progress) Step(int) bool { return false }
 
 // End stops the goroutine of a command whose client has left.
@@ -54,7 +56,8 @@ func (p *progress) End() {
 	}
 }
 
-// changing makes the handler of a command that changes definitions.
+// changing returns the handler for a command that changes definitions. In a cluster the handler first fetches and
+// merges the other shards' versions, and only then calls run.
 func changing(run func(*change) error) engine.Handler {
 	return handler(func(m *module, c *engine.Call) error {
 		ch := m.newChange(c)
@@ -65,7 +68,8 @@ func changing(run func(*change) error) engine.Handler {
 			ch.consult()
 			return nil
 		}
-		_, _ = m.merge(c, ch.heard) // what cannot be merged is logged by the node that has it
+		// A version that cannot be merged is logged by the node that has it, when that node sends it in its rounds.
+		_, _ = m.merge(c, ch.heard)
 		ch.heard = nil
 		return run(ch)
 	})
@@ -79,7 +83,8 @@ func (m *module) newChange(c *engine.Call) *change {
 	return ch
 }
 
-// await has the command run again when some work outside the engine lock is done. The handler returns nil.
+// await runs work on a goroutine outside the engine lock, and then runs the command again. The handler must return nil
+// after calling await.
 func (ch *change) await(work func(context.Context, *progress) error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	next, workers := ch.progress, ch.c.Server.Workers
@@ -92,7 +97,8 @@ func (ch *change) await(work func(context.Context, *progress) error) {
 	})
 }
 
-// quietForm derives a command that replies OK where there is nothing to do.
+// quietForm derives a variant of base that replies OK without doing anything if done reports that the change is already
+// in place.
 func quietForm(base engine.Command, run func(*change) error, name, summary string,
 	done func(*change) bool,
 ) engine.Command {
@@ -109,7 +115,8 @@ func quietForm(base engine.Command, run func(*change) error, name, summary strin
 	return base
 }
 
-// writable returns the index that has a name or an alias, if the client may write all of its keys.
+// writable returns the index with the given name or alias. It fails unless the client may write all of the index's
+// keys.
 func (ch *change) writable(name string) (*search.Index, error) {
 	ix := ch.m.Find(ch.db, name)
 	if ix == nil {
@@ -118,10 +125,11 @@ func (ch *change) writable(name string) (*search.Index, error) {
 	return ix, permit(ch.c, ix.Schema.Prefixes, command.Update)
 }
 
-// recordChange counts a change of the definitions, and gives replicas and the append-only file its command.
+// recordChange counts a change of the definitions as a write, and propagates words as a command to replicas and the
+// append-only file.
 func recordChange(c *engine.Call, words ...string) { recordChangeIn(c, c.Client.DB, words...) }
 
-// recordChangeIn is recordChange in any database.
+// recordChangeIn is like recordChange, for database db instead of the client's.
 func recordChangeIn(c *engine.Call, db int, words ...string) {
 	argv := make([][]byte, len(words))
 	for i, word := range words {
@@ -131,14 +139,16 @@ func recordChangeIn(c *engine.Call, db int, words ...string) {
 	c.EffectIn(db, argv...)
 }
 
-// stampNow stamps a subject that a client has just changed: later than before, whatever the clocks of the nodes say.
+// stampNow records the version time of a subject that a client has just changed. The time is later than the previous
+// version's, even if the nodes' clocks disagree.
 func (m *module) stampNow(c *engine.Call, s search.Subject) {
 	v, _ := m.Version(c.Client.DB, s)
 	v.Ms = max(c.Wall().Ms(), v.Ms+1)
 	m.stamp(c, v)
 }
 
-// stamp notes a version in a cluster. A primary's stream and the append-only file bring their own stamps.
+// stamp records and propagates the time of v, in a cluster. It does nothing for a replayed command, since a primary's
+// stream and the append-only file carry their own stamps.
 func (m *module) stamp(c *engine.Call, v search.Version) {
 	if c.Server.Clustered() && !c.Client.Replays {
 		m.Stamp(c.Client.DB, v)

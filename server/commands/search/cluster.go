@@ -14,14 +14,15 @@ import (
 	"valkey/server/peer"
 )
 
-// target is a node that a command asks. It is made under the engine lock, and used outside.
+// target is a cluster node to which a command sends requests. It is created under the engine lock, and used outside it.
 type target struct {
 	node    *topology.Node
 	address string
 	// peer holds the connections to the node. It is nil if the target is this node.
 	peer   *peer.Pool
 	access peer.Access
-	// behind is module.spreading as it was when the target was made. Unless it is nil, requests wait for it to close.
+	// behind is module.spreading as it was when the target was made. Unless it is nil, requests wait for it to close, so
+	// that they do not overtake an earlier change of the definitions.
 	behind <-chan struct{}
 }
 
@@ -55,11 +56,12 @@ func (m *module) targets(want func(*topology.Node) bool) (list []*target) {
 	return list
 }
 
-// keepPeers hangs up on all other peers.
+// keepPeers makes kept the set of peer connection pools, and closes all others.
 func (m *module) keepPeers(kept map[string]*peer.Pool) {
 	for address, p := range m.peers {
 		if kept[address] == nil {
-			m.server.Workers.Go(func(context.Context) { p.Close() }) // closing may write
+			// Close may write to the network, so it runs outside the engine lock.
+			m.server.Workers.Go(func(context.Context) { p.Close() })
 		}
 	}
 	m.peers = kept
@@ -92,27 +94,28 @@ func (t *target) do(ctx context.Context, db int, command []string) (resp.Value, 
 	return v, err
 }
 
-// optional reports whether a command succeeds without the node: one without slots holds keys only while they are being
-// migrated to it, and may be about to become a replica.
+// optional reports whether a command can succeed without this node, which is the case if its shard has no slots. Such a
+// node holds keys only while they are being migrated to it, and may be about to become a replica.
 func (t *target) optional() bool { return t.node.Shard().Slots.Empty() }
 
-// askAll calls ask for all targets at once, and returns the results in their order.
+// askAll calls ask for all targets concurrently, and returns the results and errors in the order of targets.
 func askAll[T any](targets []*target, ask func(*target) (T, error)) ([]T, []error) {
 	results, errs := make([]T, len(targets)), make([]error, len(targets))
 	var asking sync.WaitGroup
 	for i, t := range targets {
-		asking.Go(func() { results[i], errs[i] = ask(t) }) // askAll waits for it; it ends with the job's context
+		// askAll waits for the goroutine, which ends at the latest with the job's context.
+		asking.Go(func() { results[i], errs[i] = ask(t) })
 	}
 	asking.Wait()
 	return results, errs
 }
 
-// otherPrimary accepts the primaries of the other shards.
+// otherPrimary reports whether n is the primary of another shard.
 func (m *module) otherPrimary(n *topology.Node) bool {
 	return !n.Replica && n != routing.View(m.server).Myself.Shard()
 }
 
-// warn logs from outside the engine lock.
+// warn logs a warning. It takes the engine lock, so the caller must not hold it.
 func (m *module) warn(message string, fields ...session.LogField) {
 	m.server.Workers.Hold(func() { m.server.Front.Host.Log(session.LogWarning, message, fields...) })
 }

@@ -36,7 +36,7 @@ var shardInfo = engine.Command{
 	}),
 }
 
-// reportHead is how many numbers of a report come before those of its fields.
+// reportHead is the number of index-wide integers in an FT._SHARD INFO reply. The per-field integers follow them.
 const reportHead = 5
 
 func writeReport(w *resp.Writer, _ *schema.Schema, r *search.Report) {
@@ -100,7 +100,8 @@ func (m *module) clusterInfo(
 	}})
 }
 
-// sum adds up reports. Its Done is that of the backfill that is furthest ahead, and least that of the last.
+// sum adds up the reports of several nodes. all.Done is the progress of the most advanced backfill, and least is that
+// of the least advanced.
 func sum(s *schema.Schema, parts []search.Report) (all search.Report, least float64) {
 	all, least = search.Report{Stats: plan.Stats{Fields: make([]plan.FieldStats, len(s.Fields))}}, 1.0
 	for _, r := range parts {

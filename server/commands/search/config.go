@@ -63,7 +63,7 @@ var settings = []setting{
 
 func expansions(c *configs.Config) int64 { return c.SearchMaxTermExpansions }
 
-// directive is a setting that is another name of a directive.
+// directive returns a setting that is an alias for a config directive.
 func directive(name, directive string, value func(*configs.Config) int64) setting {
 	return setting{
 		name: name,
@@ -72,7 +72,7 @@ func directive(name, directive string, value func(*configs.Config) int64) settin
 	}
 }
 
-// fixed is a setting that can only be set to the value that it has, in one of its spellings.
+// fixed returns a read-only setting. Setting it succeeds only with one of the spellings of its constant value.
 func fixed(name string, spellings ...string) setting {
 	return setting{
 		name: name,
@@ -99,7 +99,7 @@ func (m *module) timeout() string {
 	return strconv.FormatInt(m.server.Config.SearchDefaultTimeoutMs, 10)
 }
 
-// setTimeout takes 0 and longer times than the directive allows for its longest.
+// setTimeout sets the default query timeout. It maps 0, and values above timeoutMaxMs, to timeoutMaxMs.
 func (m *module) setTimeout(ms string) error {
 	if n, err := schema.Count(ms); err == nil && (n == 0 || n > timeoutMaxMs) {
 		ms = strconv.Itoa(timeoutMaxMs)

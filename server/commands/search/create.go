@@ -79,11 +79,12 @@ func (ch *change) create() error {
 	})
 }
 
-// emptyIndexBytes is what an index maps for its first keys, with a margin.
+// emptyIndexBytes is the memory that a new index maps for its first keys, plus a margin.
 const emptyIndexBytes = 8 << 20
 
-// createHere creates an index on this node. It reports false if one with the same definition exists. What a primary or
-// the append-only file says was accepted once, so it is held to no directive and replaces what has its name.
+// createHere creates an index on this node. It reports false if one with the same definition exists. A definition from
+// a primary or the append-only file has already been accepted once, so it is exempt from the configured limits and
+// replaces any index of that name.
 func (m *module) createHere(c *engine.Call, words []string) (created bool, err error) {
 	s, err := schema.Parse(words, m.limitsFor(c))
 	if err != nil {
@@ -115,8 +116,9 @@ func (m *module) mayCreate(c *engine.Call, s *schema.Schema) error {
 	return nil
 }
 
-// define makes an index, with scan from the keys that exist. One that takes the place of another always gets those,
-// or with KeepsKeys the other's.
+// define creates the index and propagates its FT.CREATE. If scan is true, the index is backfilled from the existing
+// keys. An index that replaces another is always backfilled: from the existing keys or, with KeepsKeys, from the old
+// index's keys.
 func (m *module) define(c *engine.Call, s *schema.Schema, scan bool) error {
 	switch {
 	case c.Client.Replays:
@@ -132,7 +134,7 @@ func (m *module) define(c *engine.Call, s *schema.Schema, scan bool) error {
 	return nil
 }
 
-// limitsFor returns those of the definitions in a call.
+// limitsFor returns the limits that apply to an index definition in call. Replayed commands get the widest limits.
 func (m *module) limitsFor(call *engine.Call) schema.Limits {
 	if call.Client.Replays {
 		return schema.Widest
@@ -144,7 +146,7 @@ func (m *module) limitsFor(call *engine.Call) schema.Limits {
 		Dimensions: int(c.SearchMaxVectorDimensions), M: int(c.SearchMaxVectorM),
 		EFConstruction: int(c.SearchMaxVectorEfConstruction), EFRuntime: int(c.SearchMaxVectorEfRuntime),
 		Lenient: m.asRedis(),
-		// The words of another shard must stay as they are, or the two would have different definitions.
+		// A definition sent by another shard (FT._SHARD) must keep its exact words, or the two shards would disagree.
 		WholeJSONTags: m.asRedis() && call.Cmd.Parent == nil,
 	}
 }

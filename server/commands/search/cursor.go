@@ -42,7 +42,7 @@ const (
 	idleMaxMs = 300_000
 )
 
-// paging is the arguments of WITHCURSOR.
+// paging holds the COUNT and MAXIDLE arguments of WITHCURSOR.
 type paging struct{ count, idleMs int }
 
 func takePaging(args *schema.Args) (*paging, error) {
@@ -61,8 +61,8 @@ func takePaging(args *schema.Args) (*paging, error) {
 	return nil, schema.ValueError("WITHCURSOR", err)
 }
 
-// cursor returns the id that follows the name of an index, with its cursor or nil. The user must still have access to
-// the index.
+// cursor parses an index name and a cursor id from args, and returns that cursor, or nil if there is none. It fails if
+// the user has lost access to the index.
 func (m *module) cursor(c *engine.Call, args *schema.Args) (k *cursor, id int, err error) {
 	name, _ := args.Next()
 	ix, err := m.index(c, name)

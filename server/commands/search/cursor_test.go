@@ -10,7 +10,8 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// withRows returns a server whose index has the numbers from 1 to n, each beside a text of some bytes.
+// withRows returns a server with an index of n hashes. Each has one of the numbers from 1 to n, and a text of textBytes
+// bytes.
 func withRows(t *testing.T, n, textBytes int) *enginetest.Server {
 	t.Helper()
 	s := newServer(t)

@@ -23,7 +23,8 @@ const (
 	sweepMs = 1000
 )
 
-// cursor holds the rows of an aggregation that its client has yet to read. They are those of the time of its query.
+// cursor holds the rows of an aggregation that its client has yet to read. They were computed when the query ran, and
+// do not reflect later writes.
 type cursor struct {
 	paging
 	id   int
@@ -36,14 +37,14 @@ type cursor struct {
 	untilMs clock.Instant
 }
 
-// page is a part of a cursor's rows.
+// page holds the rows of one reply from a cursor.
 type page struct {
 	table
 	// next is the id of the cursor, or 0 if no rows follow this page.
 	next int
 }
 
-// fill gives a cursor its rows, and returns the first page.
+// fill stores an aggregation's rows in the cursor, and takes the first page.
 func (k *cursor) fill(all table) page {
 	k.rest = all
 	for _, row := range all.rows {
@@ -52,7 +53,7 @@ func (k *cursor) fill(all table) page {
 	return k.take(k.count)
 }
 
-// take removes the next rows.
+// take removes up to count rows from the cursor, and returns them as a page.
 func (k *cursor) take(count int) page {
 	p, taken := page{table: k.rest}, k.rest.rows[:min(count, len(k.rest.rows))]
 	p.rows, k.rest.rows = slices.Clone(taken), k.rest.rows[len(taken):]
@@ -72,7 +73,7 @@ func (p page) write(w *resp.Writer, l layout) {
 	w.Int(int64(p.next))
 }
 
-// cursors are the open cursors of one engine. The engine lock guards them.
+// cursors holds the open cursors of one engine. The engine lock guards it.
 type cursors struct {
 	server  *engine.Parts
 	indexes *search.Registry
@@ -103,13 +104,13 @@ func userOf(c *engine.Call) string {
 	return c.Client.User.Name()
 }
 
-// prepare returns a cursor without rows. Its id is random, so that one from before a restart or from another node finds
-// nothing.
+// prepare returns a new cursor without rows. Its id is random, so that an id from before a restart or from another node
+// matches no cursor.
 func (cs *cursors) prepare(c *engine.Call, ix *search.Index, p paging) *cursor {
 	return &cursor{paging: p, id: 1 + cs.server.Rand.IntN(cursorIDMax-1), ix: ix, user: userOf(c)}
 }
 
-// keep opens a cursor if it has rows left.
+// keep registers k as open if it has rows left. It fails if that would exceed the limit on cursors or on their memory.
 func (cs *cursors) keep(k *cursor) error {
 	most := min(cursorBytesMax, budgetOf(cs.server))
 	switch {
@@ -144,7 +145,7 @@ func (cs *cursors) remove(k *cursor) {
 	cs.server.States.Set(cs.open, len(cs.byID) > 0)
 }
 
-// find returns an open cursor that the client's user has made on an index, or nil.
+// find returns the open cursor with the given id, or nil unless the client's user created it on ix.
 func (cs *cursors) find(c *engine.Call, ix *search.Index, id int) *cursor {
 	if k := cs.byID[id]; k != nil && k.ix == ix && k.user == userOf(c) && cs.server.Now() < k.untilMs {
 		return k
@@ -152,7 +153,7 @@ func (cs *cursors) find(c *engine.Call, ix *search.Index, id int) *cursor {
 	return nil
 }
 
-// read takes a page from a cursor, whose idle time begins again.
+// read takes the next page from k, and restarts its idle timeout.
 func (cs *cursors) read(k *cursor, count int) page {
 	cs.remove(k)
 	p := k.take(count)

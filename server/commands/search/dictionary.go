@@ -9,7 +9,7 @@ import (
 	"valkey/server/search"
 )
 
-// The commands for the dictionaries of FT.SPELLCHECK. A dictionary is a list of words in order.
+// The commands for the dictionaries of FT.SPELLCHECK. A dictionary is a sorted list of words.
 var (
 	DictAdd = engine.Command{
 		Spec: command.Spec{
@@ -41,7 +41,8 @@ const forWords = "O(N) for N words in the list"
 
 var dictionaryArgs = []command.Arg{command.Str("dictionary"), command.Str("word").Many()}
 
-// editDictionary replies how many words have come or gone.
+// editDictionary applies edit to a dictionary and the command's words, and replies with the number of words added or
+// removed.
 func (ch *change) editDictionary(edit func(words, given []string) []string) error {
 	subject := search.DictionarySubject(ch.args[0])
 	old := ch.m.List(ch.db, subject)
@@ -50,7 +51,7 @@ func (ch *change) editDictionary(edit func(words, given []string) []string) erro
 	return ch.setList(subject, words, func(w *resp.Writer) { w.Int(int64(changed)) })
 }
 
-// These work on lists in order and without repeats, which they leave as they are.
+// contains, union and without work on sorted lists without duplicates, and do not modify them.
 
 func contains(words []string, word string) bool {
 	_, found := slices.BinarySearch(words, word)

@@ -42,7 +42,7 @@ var (
 	}
 )
 
-// get is a query for some keys, so in a cluster they may lie on any shard.
+// get implements FT.GET and FT.MGET. It runs as a query with INKEYS, so in a cluster the keys may be on any shard.
 func (m *module) get(c *engine.Call, several bool) error {
 	words := arguments(c).Words
 	ix, err := m.index(c, words[0])
@@ -76,7 +76,7 @@ func (m *module) get(c *engine.Call, several bool) error {
 	})
 }
 
-// del deletes the key with DD and without: an index has all the keys that it covers.
+// del implements FT.DEL. It deletes the key even without DD, since a key cannot leave an index that covers it.
 func (m *module) del(c *engine.Call) error {
 	args := arguments(c)
 	ix, err := m.index(c, args.Words[0])

@@ -48,16 +48,17 @@ type dropSyntax struct {
 
 var keepingDrop, purgingDrop = dropSyntax{false, "DD"}, dropSyntax{true, "KEEPDOCS"}
 
-// purges reads the options that follow the name of the index.
+// purges parses the options after the index name, and reports whether the index's keys are to be deleted.
 func (s dropSyntax) purges(options []string) (bool, error) {
 	switch {
 	case len(options) > 1:
 		return false, errUnexpected(options[1])
-	case len(options) == 0, options[0] == "": // some libraries send the empty string for no option
+	case len(options) == 0, options[0] == "": // Some client libraries send an empty string in place of no option.
 		return s.purge, nil
 	case strings.EqualFold(options[0], s.option):
 		return !s.purge, nil
-	case strings.EqualFold(options[0], "_FORCEKEEPDOCS"): // from a primary, which has sent the deletions
+	case strings.EqualFold(options[0], "_FORCEKEEPDOCS"):
+		// A primary sends this option, and replicates the deletions separately.
 		return false, nil
 	}
 	return false, errUnexpected(options[0])
@@ -95,8 +96,9 @@ func (s dropSyntax) run(ch *change) error {
 	})
 }
 
-// dropOnOlder returns the commands for a node without versions, whose index of the name may have other prefixes. Unless
-// the client may write every key, the first of them fails if the definition is not the one that was dropped here.
+// dropOnOlder returns the commands that drop the index on a node without version support, whose index of that name may
+// have other prefixes. Unless the client may write every key, the drop is preceded by an FT._SHARD INFO, which fails if
+// that node's definition is not the one dropped here.
 func (ch *change) dropOnOlder(name string, ix *search.Index) [][]string {
 	drop := []string{shardCommand, "DROP", name}
 	switch {

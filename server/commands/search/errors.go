@@ -12,7 +12,7 @@ const (
 	errPrefix = resp.Error("The user does not have permission to access the key prefix")
 	errNoJSON = resp.Error("JSON module is not loaded.")
 
-	// Libraries for RediSearch compare these two as a whole.
+	// Client libraries for RediSearch compare these two messages in full, so they must not change.
 	errUnknownIndexName = resp.Error("Unknown index name")
 	errIndexExists      = resp.Error("Index already exists")
 
@@ -46,12 +46,14 @@ func errTooManyIndexes(most int64) error {
 	return resp.Error(fmt.Sprintf("Maximum number of indexes reached (%d). Cannot create additional indexes.", most))
 }
 
-// errUnknownIndex has the words of RediSearch 2, of RediSearch 8 and of valkey-search.
+// errUnknownIndex combines the wording of RediSearch 2, RediSearch 8 and valkey-search, so that the clients of each
+// recognize it.
 func errUnknownIndex(notFound error) error {
 	return resp.Error("Unknown index name: no such index. " + notFound.Error())
 }
 
-// errAlsoUnknownIndexName adds RediSearch's words, which some libraries look for in valkey-search's answer too.
+// errAlsoUnknownIndexName appends RediSearch's wording to notFound, since some client libraries look for it in
+// valkey-search's reply too.
 func errAlsoUnknownIndexName(notFound error) error {
 	return resp.Error(notFound.Error() + " (" + errUnknownIndexName.Error() + ")")
 }
@@ -96,7 +98,7 @@ const (
 	unknownSubcommand = "ERR unknown subcommand"
 )
 
-// errOutdated refuses a command that a shard could not follow.
+// errOutdated returns the error for a command that node t cannot apply, because of its release or its permissions.
 func errOutdated(t *target, why error) error {
 	return resp.Error(fmt.Sprintf("ERR the node %s cannot take part in this command. Upgrade it, and give the user of "+
 		"replication all of @search and all keys. It says: %v", t.address, why))
@@ -106,19 +108,19 @@ func errMerge(name string, why error) error {
 	return resp.Error(fmt.Sprintf("ERR the index %.128q is refused: %v", name, why))
 }
 
-// errShard says which node a query lacks, and why.
+// errShard returns the error for a query that got no result from node t.
 func errShard(t *target, why error) error {
 	return resp.Error(fmt.Sprintf("CLUSTERDOWN No result from the node %s: %v", t.address, why))
 }
 
-// errUnspread says which node a change of an index has not reached.
+// errUnspread returns the error for a change of the definitions that has not reached node t.
 func errUnspread(t *target, why error) error {
 	return resp.Error(fmt.Sprintf("ERR the command has taken effect on some shards only, and can be repeated. "+
 		"The node %s is left out: %v", t.address, why))
 }
 
-// coded puts a code in front of an error that would begin with a client's own text. INFO counts errors by their first
-// word, so there must be few of those.
+// coded prefixes "ERR" to an error that would otherwise begin with text from the client. INFO counts errors by their
+// first word, so there must be few distinct first words.
 func coded(err error) error {
 	if err != nil && strings.HasPrefix(err.Error(), "`") {
 		return resp.Error("ERR " + err.Error())

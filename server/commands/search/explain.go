@@ -13,7 +13,7 @@ import (
 
 const profileCommand = "ft.profile"
 
-// The commands that show how a query is read, and what it costs.
+// The commands that show how a query is parsed, and what it costs.
 var (
 	Explain = explaining("ft.explain", "Shows how a query is read.",
 		func(w *resp.Writer, tree string) { w.BulkString(tree) })
@@ -70,7 +70,7 @@ func (m *module) profile(c *engine.Call) error {
 	}
 	args.At = 1
 	kind, err := args.OneOf("SEARCH", "AGGREGATE")
-	args.Take("LIMITED") // it leaves out details that this profile never has
+	args.Take("LIMITED") // LIMITED is ignored: it omits details that this profile never has.
 	if err == nil {
 		_, err = args.OneOf("QUERY")
 	}
@@ -104,8 +104,8 @@ func (m *module) profile(c *engine.Call) error {
 	})
 }
 
-// profile is the times of a query's steps. Its layout is that of RediSearch 2, which clients expect of a server whose
-// redis_version is below 8.
+// profile holds the timings of a query's steps for FT.PROFILE. The reply has the layout of RediSearch 2, which clients
+// expect of a server whose redis_version is below 8.
 type profile struct {
 	req *request
 	layout

@@ -10,8 +10,8 @@ import (
 	"valkey/server/search/schema"
 )
 
-// fusion is how FT.HYBRID makes one ranking of two: by reciprocal ranks, where a row gets 1/(constant + its place) from
-// each, or linearly, where it gets alpha × its relevance + beta × its similarity.
+// fusion says how FT.HYBRID combines its text ranking and its vector ranking. With reciprocal rank fusion, a row scores
+// 1/(constant + its rank) in each ranking. With linear, it scores alpha × its relevance + beta × its similarity.
 type fusion struct {
 	linear                bool
 	constant, alpha, beta float64
@@ -21,7 +21,7 @@ type fusion struct {
 
 var defaultFusion = fusion{constant: 60, alpha: 0.3, beta: 0.7, window: 20}
 
-// take reads what follows COMBINE, and returns the name that it gives the score.
+// take parses the arguments after COMBINE, and returns the name that YIELD_SCORE_AS gives the combined score, if any.
 func (f *fusion) take(args *schema.Args) (name string, err error) {
 	method, err := args.OneOf("RRF", "LINEAR")
 	if err != nil {
@@ -46,7 +46,7 @@ func (f *fusion) take(args *schema.Args) (name string, err error) {
 	return values["YIELD_SCORE_AS"], err
 }
 
-// fused is a row of either ranking or of both.
+// fused is a row from one or both of the rankings, with its combined score.
 type fused struct {
 	*search.Row
 	// relevance and similarity are the row's scores in the text and vector rankings.
@@ -55,7 +55,7 @@ type fused struct {
 	score                 float64
 }
 
-// fuse returns the rows of both rankings by falling score.
+// fuse merges the rows of both rankings, and returns them by descending combined score.
 func (f *fusion) fuse(texts, vectors []search.Row, metric string) []fused {
 	rows, places := make([]fused, 0, len(texts)+len(vectors)), map[string]int{}
 	share := func(place int, weight, score float64) float64 {
@@ -81,7 +81,8 @@ func (f *fusion) fuse(texts, vectors []search.Row, metric string) []fused {
 	return rows
 }
 
-// similarity is 1 for the same vector, and falls towards 0. With IP that holds for vectors of length 1.
+// similarity converts a distance to a score that is 1 for identical vectors and falls towards 0. With the metric IP,
+// that holds only for vectors of length 1.
 func similarity(metric string, distance float64) float64 {
 	if metric == "L2" {
 		return 1 / (1 + distance)

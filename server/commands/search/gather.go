@@ -14,14 +14,16 @@ import (
 )
 
 const (
-	// retryPause lies between two attempts of a query whose shards disagree about their slots or about its index.
+	// retryPause is the delay before a query is retried because the shards disagree about their slots or about the index's
+	// definition.
 	retryPause = 20 * time.Millisecond
-	// settleTime is how long they may disagree about the index. FT.ALTER reaches them all well within it.
+	// settleTime is how long a query is retried while the shards disagree about the index's definition. FT.ALTER reaches
+	// all shards well within this time.
 	settleTime = 3 * time.Second
 )
 
-// shardsOf returns what accepts the primaries that may have keys of an index. One with a hash tag in its name has its
-// keys in one slot, whose owner has them all unless it is migrating them.
+// shardsOf returns a predicate for the primaries that may have keys of ix. An index with a hash tag in its name keeps
+// its keys in one slot; if this shard owns that slot and is not migrating it, no other shard is asked.
 func shardsOf(v *topology.View, ix *search.Index) func(*topology.Node) bool {
 	if ix.Schema.SlotTag() != "" {
 		n := slot.Of([]byte(ix.Schema.Name))
@@ -42,8 +44,8 @@ func (m *module) isLocal(ix *search.Index) bool {
 	return !slices.ContainsFunc(v.Nodes, func(n *topology.Node) bool { return has(n) && m.otherPrimary(n) })
 }
 
-// round is one attempt to answer a request from all shards, by one view of the cluster. This node answers for its own
-// shard, also as a replica; the others are asked at their primaries.
+// round is one attempt to answer a request from all shards, based on one view of the cluster. This node answers for its
+// own shard, even if it is a replica; for other shards the primary is asked.
 type round struct {
 	*request
 	db      int
@@ -55,7 +57,7 @@ type round struct {
 	covered bool
 }
 
-// newRound needs the engine lock.
+// newRound prepares an attempt at req with the current view of the cluster. The caller holds the engine lock.
 func (m *module) newRound(req *request) *round {
 	v := routing.View(m.server)
 	r := &round{
@@ -70,12 +72,13 @@ func (m *module) newRound(req *request) *round {
 	return r
 }
 
-// gather returns what answers a request from all shards, outside the engine lock. While a shard sees its slots
-// otherwise than this node does, keys could be missed or counted twice: then it begins again, until the time is up.
+// gather returns a finder that answers req from all shards, outside the engine lock. If a shard disagrees with this
+// node about its slots, keys could be missed or counted twice, so the finder retries until the timeout.
 func (m *module) gather(req *request) finder {
 	r := m.newRound(req)
 	return func(ctx context.Context) (*search.Result, error) {
-		if req.options.someShards { // a silent shard must leave time to reply with what the others have
+		// Stop waiting for a silent shard early, to leave time to reply with the other shards' rows.
+		if req.options.someShards {
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, req.options.timeout-req.options.timeout/10)
 			defer cancel()
@@ -106,7 +109,7 @@ func (r *round) run(ctx context.Context) (*search.Result, error) {
 	parts, errs := askAll(r.targets, func(t *target) (*search.Result, error) {
 		res, err := r.ask(ctx, t, part)
 		if needed := !r.options.someShards && !t.optional(); err != nil && needed || errors.Is(err, errInconsistent) {
-			cancel(shardFailure{err}) // the others' results are of no use
+			cancel(shardFailure{err}) // The round has failed, so stop waiting for the other shards.
 		}
 		return res, err
 	})
@@ -128,10 +131,11 @@ func (r *round) run(ctx context.Context) (*search.Result, error) {
 	return r.Merge(answered), nil
 }
 
-// shardFailure is the first error that a round cannot do without.
+// shardFailure wraps the first shard error that makes a whole round fail. It is the cause with which the round's
+// context is cancelled.
 type shardFailure struct{ error }
 
-// alteredError is the error of a shard that has, or has just got, another definition of the index.
+// alteredError wraps the error of a shard whose definition of the index differs, or was replaced during the query.
 type alteredError struct{ error }
 
 func (r *round) ask(ctx context.Context, t *target, part *search.Request) (*search.Result, error) {

@@ -39,7 +39,7 @@ const (
 	defaultFused   = "__score"
 )
 
-// hybrid is the arguments of FT.HYBRID:
+// hybrid holds the parsed arguments of FT.HYBRID:
 //
 //	SEARCH query [SCORER name] [YIELD_SCORE_AS name]
 //	VSIM @field $vector [KNN n K k [EF_RUNTIME ef] | RANGE n RADIUS r [EPSILON e]] [FILTER query] [YIELD_SCORE_AS name]
@@ -67,7 +67,7 @@ func (m *module) hybrid(c *engine.Call) error {
 	}
 	args.At = 1
 	h, o := &hybrid{fusion: defaultFusion}, m.newOptions()
-	o.Redis = true // valkey-search has no such command
+	o.Redis = true // valkey-search has no FT.HYBRID, so it always follows RediSearch.
 	o.admitVectors()
 	for _, take := range []func(*schema.Args) error{h.takeSearch, h.takeVector, h.takeCombine} {
 		if err := take(args); err != nil {
@@ -164,7 +164,8 @@ func (h *hybrid) takeVector(args *schema.Args) (err error) {
 	return schema.ValueError("VSIM", err)
 }
 
-// takeFilter reads a query, or a list of one and of hints on how to apply it, which change no result.
+// takeFilter parses the argument of FILTER. That is either a query, or a count followed by a query and execution hints.
+// The hints are ignored, since they do not change the result.
 func (h *hybrid) takeFilter(args *schema.Args) (err error) {
 	h.filter, err = args.Next()
 	if n, notCount := strconv.Atoi(h.filter); notCount == nil && n > 0 && n <= args.Left() {
@@ -173,7 +174,8 @@ func (h *hybrid) takeFilter(args *schema.Args) (err error) {
 	return err
 }
 
-// takeSettings reads a count and as many words: some of the given names, each with its value.
+// takeSettings parses a count followed by that number of words, which form name-value pairs. Each name must be one of
+// names.
 func takeSettings(args *schema.Args, names ...string) (map[string]string, error) {
 	words, err := takeList(args)
 	values := map[string]string{}
@@ -206,14 +208,14 @@ func (h *hybrid) takeClause(args *schema.Args) (taken bool, err error) {
 	case "ADDSCORES":
 		return false, nil
 	}
-	if args.Take("NOSORT") { // any order will do, so the best rows still come first
+	if args.Take("NOSORT") { // NOSORT allows any order, so it is ignored and the best rows still come first.
 		return true, nil
 	}
 	return h.clauses.Take(args)
 }
 
-// compile returns the pipeline behind the fusion. Without LOAD a row has its key and its score, and with it only those
-// that the command names.
+// compile returns the pipeline that processes the fused rows. Without LOAD, a row has its key and its combined score.
+// With LOAD, it has only the values that the command names.
 func (h *hybrid) compile(s *schema.Schema, params map[string]string, namesScore bool) (*aggregate.Pipeline, error) {
 	var implied schema.Args
 	if !h.loads {
@@ -234,7 +236,8 @@ func (h *hybrid) compile(s *schema.Schema, params map[string]string, namesScore 
 	return h.clauses.Compile(aggregate.Source{Schema: s, Params: params, Numbers: names, Redis: true, Count: true})
 }
 
-// requests returns the two queries, each for a window of its best rows with the values that the pipeline needs.
+// requests returns the text query and the vector query. Each asks for its best h.window rows, with the values that the
+// pipeline needs.
 func (h *hybrid) requests(ix *search.Index, o *options, p *aggregate.Pipeline) (byText, byVector *request, err error) {
 	if f := ix.Schema.Field(h.field); f == nil || f.Type != schema.Vector {
 		return nil, nil, query.ErrNoField(h.field)
@@ -259,7 +262,7 @@ func (h *hybrid) requests(ix *search.Index, o *options, p *aggregate.Pipeline) (
 	return byText, byVector, nil
 }
 
-// vectorQuery spells VSIM in the query language.
+// vectorQuery translates the VSIM clause into a query string.
 func (h *hybrid) vectorQuery() string {
 	filter := ""
 	if h.filter != "" && h.filter != "*" {
@@ -279,7 +282,8 @@ func (h *hybrid) vectorQuery() string {
 	return cmp.Or(filter, "*") + "=>[" + clause + " AS " + hybridDistance + "]"
 }
 
-// documents gives each row the scores that have a name.
+// documents converts fused rows into the pipeline's input. Each document carries only the scores that have been given a
+// name.
 func (h *hybrid) documents(rows []fused) []aggregate.Document {
 	docs := make([]aggregate.Document, len(rows))
 	for i, row := range rows {

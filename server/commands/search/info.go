@@ -55,12 +55,13 @@ func (m *module) info(c *engine.Call) error {
 		write = writeRedisInfo
 	}
 	switch {
-	case scope == "LOCAL", c.Server.Clustered() && inline(c): // a transaction gets this node's part
+	case scope == "LOCAL", c.Server.Clustered() && inline(c):
+		// A transaction cannot wait for other nodes, so it gets only this node's numbers.
 	case scope != "":
 		return m.clusterInfo(c, ix, scope, someShards, func(w *resp.Writer, parts []search.Report) {
 			writeSums(w, ix.Schema, scope, parts)
 		})
-	case m.asRedis() && !m.isLocal(ix): // RediSearch's clients know no scopes, and expect the counts of all shards
+	case m.asRedis() && !m.isLocal(ix): // RediSearch's clients send no scope, and expect the totals of all shards.
 		return m.clusterInfo(c, ix, "PRIMARY", someShards, func(w *resp.Writer, parts []search.Report) {
 			all, least := sum(ix.Schema, parts)
 			all.Done = least
@@ -93,7 +94,7 @@ func oneIf(on bool) int {
 	return 0
 }
 
-// records counts the values of all fields.
+// records returns num_records for FT.INFO: the sum, over all fields, of the documents that have a value in the field.
 func records(r *search.Report) (n int) {
 	for _, f := range r.Fields {
 		n += f.Documents
@@ -139,7 +140,8 @@ func writeProgress(p *pairs, r *search.Report) {
 	p.digits("backfill_in_progress", oneIf(r.Backfilling))
 	p.share("backfill_complete_percent", r.Done)
 	p.digits("mutation_queue_size", r.Backlog+r.Unlinked)
-	p.name("recent_mutations_queue_delay").BulkString("0 sec") // the reply has waited for every earlier change
+	// The delay is always 0, since the reply has waited for every earlier change.
+	p.name("recent_mutations_queue_delay").BulkString("0 sec")
 	p.word("state", stateOf(r.Progress))
 }
 

@@ -10,7 +10,8 @@ import (
 	"valkey/server/search"
 )
 
-// job is the part of a command that runs outside the engine lock, up to its finished reply. It is an waiting.Task.
+// job is the part of a command that runs outside the engine lock, including writing the reply into a buffer. It is a
+// waiting.Task.
 type job struct {
 	work func(ctx context.Context, w *resp.Writer) error
 	// query is true if INFO counts the job among the queries that succeeded or failed.
@@ -30,21 +31,23 @@ func (jobSpace) Terms() resp.Terms         { return resp.Terms{Refusable: true} 
 func (jobSpace) Part(int) ([]byte, func()) { return nil, nil }
 func (s jobSpace) HasRoom(n int) bool      { return s.Heap(n) }
 
-// Step is never called.
+// Step implements waiting.Task. The engine never calls it, since a goroutine does the job's work.
 func (*job) Step(int) bool { return false }
 
 // End stops a job whose client has left.
 func (j *job) End() { j.cancel() }
 
-// inline reports whether a command has to do its work at once, under the engine lock.
+// inline reports whether a command cannot wait for a goroutine, and so must do its work synchronously under the engine
+// lock.
 func inline(c *engine.Call) bool { return c.Server.Workers == nil || !c.MayDefer() || c.Client.Replays }
 
-// enter takes a command's turn at an index.
+// enter takes a turn at ix for the command, so that it sees all earlier writes. See search.Turn.
 func enter(c *engine.Call, ix *search.Index) *search.Turn {
 	return ix.Enter(search.Access{Inline: inline(c)})
 }
 
-// start runs a job, for a limited time. The handler returns what start does.
+// start runs j with a timeout: on a goroutine, or synchronously if the command cannot wait. The handler must return
+// start's result.
 func (m *module) start(c *engine.Call, timeout time.Duration, j *job) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	j.cancel = cancel
@@ -64,7 +67,7 @@ func (m *module) start(c *engine.Call, timeout time.Duration, j *job) error {
 	return nil
 }
 
-// answer replies for a job that is done.
+// answer sends the buffered reply of a finished job to the client, or returns the job's error.
 func (m *module) answer(c *engine.Call, j *job) error {
 	if j.err == nil && j.reply.Refused {
 		j.err = search.ErrNoRoom
@@ -81,7 +84,7 @@ func (m *module) answer(c *engine.Call, j *job) error {
 	return j.err
 }
 
-// defaultTimeout is the time of a command that names none.
+// defaultTimeout returns the timeout of a command that has no TIMEOUT option.
 func (m *module) defaultTimeout() time.Duration {
 	return time.Duration(m.server.Config.SearchDefaultTimeoutMs) * time.Millisecond
 }

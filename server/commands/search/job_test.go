@@ -13,17 +13,19 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// stage gives a server goroutines, and stops a job wherever it is about to take the engine lock, so that a test can put
-// commands between its steps.
+// stage is a test server that runs jobs on goroutines. It pauses a job whenever the job is about to take the engine
+// lock, so that a test can run commands between the job's steps.
 type stage struct {
 	*enginetest.Server
 	ctx     context.Context
 	running sync.WaitGroup
 	steps   chan step
-	pause   time.Duration // passes before each step
+	// pause is the simulated time that passes before each step.
+	pause time.Duration
 }
 
-// step is what a job wants to run under the lock; the last one runs its command again.
+// step is a function that a job wants to run under the engine lock. The last step runs the job's command again, to send
+// the reply.
 type step struct {
 	run  func()
 	last bool
@@ -58,8 +60,8 @@ func (s *stage) do(lines ...string) {
 	}
 }
 
-// query runs a command, with others between its search of the index and its first look at the keys. It returns the
-// reply, with blanks for the ends of lines.
+// query runs the command line, and runs the meanwhile commands after it has searched the index but before it reads any
+// key. It returns the reply, with line ends replaced by blanks.
 func (s *stage) query(line string, meanwhile ...string) string {
 	c := s.Client("asker")
 	s.Exec(c, bytes.Fields([]byte(line)))
@@ -105,10 +107,12 @@ func TestChangesDuringAQuery(t *testing.T) {
 	}
 }
 
-// TestTimeoutNamesTheBackfill: the engine takes one slice after each command here, far fewer than the backfill needs.
+// TestTimeoutNamesTheBackfill checks that a query which times out waiting for a backfill says so. The test engine does
+// only one slice of indexing after each command, far less than the backfill needs.
 func TestTimeoutNamesTheBackfill(t *testing.T) {
 	s := newStage(t)
-	for first := 0; first < 100_000; first += 100 { // invariants compare each key of a command with all others
+	// Keep each MSET small: the invariant checks compare each key of a command with all others.
+	for first := 0; first < 100_000; first += 100 {
 		keys := []string{"MSET"}
 		for i := range 100 {
 			keys = append(keys, strconv.Itoa(first+i), "")
@@ -122,7 +126,8 @@ func TestTimeoutNamesTheBackfill(t *testing.T) {
 	}
 }
 
-// TestALongQueryHoldsNobodyUp: other clients are served while it runs, and its whole time is logged.
+// TestALongQueryHoldsNobodyUp checks that other clients are served while a query runs, and that the query's whole
+// duration is logged.
 func TestALongQueryHoldsNobodyUp(t *testing.T) {
 	s := newStage(t, "FT.CREATE idx SCHEMA n NUMERIC", "HSET a n 1")
 	s.pause = time.Second

@@ -11,7 +11,7 @@ import (
 	"valkey/server/search/schema"
 )
 
-// listing is what FT.SEARCH shows of its matches.
+// listing holds the options of FT.SEARCH that decide which matches its reply shows, and with which values.
 type listing struct {
 	layout
 	schema *schema.Schema
@@ -34,10 +34,11 @@ type listing struct {
 	distances []string
 }
 
-// returned is a value in a reply.
+// returned is one field of RETURN: its identifier in the key, and its name in the reply.
 type returned struct{ identifier, name string }
 
-// write writes the number of matches, and for each row its key, what the options add, and its values.
+// write writes the reply of FT.SEARCH: the number of matches and then, for each row, its key, any score, payload and
+// sort key, and its values.
 func (l *listing) write(ctx context.Context, w *resp.Writer, res *search.Result) error {
 	if err := l.marking.applyAll(ctx, res.Rows); err != nil {
 		return err
@@ -72,7 +73,8 @@ func (l *listing) write(ctx context.Context, w *resp.Writer, res *search.Result)
 	return nil
 }
 
-// writeSortKey puts # in front of every key as valkey-search does, or as RediSearch does of numbers, and $ of strings.
+// writeSortKey writes a row's sort key with a type prefix. valkey-search uses "#" for every key; RediSearch uses "#"
+// for numbers and "$" for strings.
 func (l *listing) writeSortKey(w *resp.Writer, row *search.Row) {
 	switch distance, isDistance := l.distance(row, l.sortBy); {
 	case isDistance:
@@ -86,8 +88,8 @@ func (l *listing) writeSortKey(w *resp.Writer, row *search.Row) {
 	}
 }
 
-// distance returns one of a row's distances by its name. It has twelve digits, as in both upstream modules: more than a
-// float32 needs to be read back exactly.
+// distance returns the row's distance with the given name, as text. Like valkey-search and RediSearch it uses twelve
+// digits, which is more than a float32 needs to be read back exactly.
 func (l *listing) distance(row *search.Row, name string) (text string, ok bool) {
 	i := slices.Index(l.distances, name)
 	if i < 0 || math.IsNaN(float64(row.Distances[i])) {
@@ -103,7 +105,8 @@ func (l *listing) appendValues(values []search.Value, row *search.Row) []search.
 				values = append(values, search.Value{Name: name, Text: text})
 			}
 		}
-		if l.redis && l.schema.JSON && row.HasSortKey { // RediSearch shows it in front of the document.
+		// RediSearch returns the sort key as a field before the JSON document.
+		if l.redis && l.schema.JSON && row.HasSortKey {
 			values = append(values, search.Value{Name: l.sortBy, Text: row.SortKey})
 		}
 		return append(values, row.Values...)

@@ -7,7 +7,7 @@ import (
 	"valkey/server/search"
 )
 
-// shardList is search.ListCommand.
+// shardList is FT._SHARD LIST, the command that search.ListCommand builds.
 var shardList = engine.Command{
 	Spec: command.Spec{
 		Name: "list", Since: since, DocFlags: command.DocSyscmd,
@@ -38,8 +38,8 @@ func (m *module) replaceList(c *engine.Call, s search.Subject, words []string) b
 	return ok
 }
 
-// setList gives a list new words, or removes it without any, on all shards. Replicas and files get the command itself.
-// A nil reply is OK.
+// setList replaces the words of a list on all shards; an empty words removes the list. Replicas and the AOF get the
+// client's command unchanged. If reply is nil, the client gets OK.
 func (ch *change) setList(s search.Subject, words []string, reply func(*resp.Writer)) error {
 	if ch.outdated != nil {
 		return ch.outdated

@@ -21,10 +21,11 @@ var markingArgs = []command.Arg{
 		command.Block("tags", command.Str("open"), command.Str("close")).Tok("TAGS").Opt()).Opt(),
 }
 
-// markBytesMax bounds a tag or a separator, which a reply repeats for each match.
+// markBytesMax limits the length of a HIGHLIGHT tag or a SUMMARIZE separator, since a reply repeats it for each match.
 const markBytesMax = 256
 
-// marking is HIGHLIGHT and SUMMARIZE. They change the values of TEXT fields, on the node that replies.
+// marking holds the HIGHLIGHT and SUMMARIZE options of a query. They rewrite the values of TEXT fields on the node that
+// replies to the client.
 type marking struct {
 	text.Rendering
 	// highlighted and summarized hold the aliases that FIELDS names. An empty list means every TEXT field.
@@ -84,7 +85,8 @@ func takeMark(args *schema.Args) (string, error) {
 	return mark, err
 }
 
-// prepare binds the marking to a query, if either option was given.
+// prepare validates the options against the index and sets up the marker for req's query. It does nothing without
+// HIGHLIGHT or SUMMARIZE.
 func (k *marking) prepare(req *request) error {
 	s := req.ix.Schema
 	if !k.Highlight && !k.Summarize {
@@ -108,7 +110,7 @@ func (k *marking) prepare(req *request) error {
 	return nil
 }
 
-// applyAll changes the values of rows.
+// applyAll highlights or summarizes the values of rows in place.
 func (k *marking) applyAll(ctx context.Context, rows []search.Row) error {
 	if k.marker == nil {
 		return nil

@@ -13,11 +13,12 @@ import (
 	"valkey/server/search/schema"
 )
 
-// shardVersions replies with the versions of the database's definitions, or with nil if they have a digest:
+// shardVersions replies with the versions of the database's definitions, or with nil if their digest equals the given
+// one:
 //
 //	FT._SHARD VERSIONS digest
 //
-// The reply is their digest and then the words of search.AppendVersions.
+// The reply is the digest of the versions, followed by the words of search.AppendVersions.
 var shardVersions = engine.Command{
 	Spec: command.Spec{
 		Name: "versions", Since: since, DocFlags: command.DocSyscmd,
@@ -45,12 +46,13 @@ var shardVersions = engine.Command{
 	}),
 }
 
-// shardMerge takes the versions that supersede this shard's, and replies whether a definition has changed:
+// shardMerge applies the versions that supersede this shard's, and replies whether a definition has changed:
 //
 //	FT._SHARD MERGE digest versions...
 //
-// With a digest that is not empty they are all that the cluster has. A node without slots and keys, whose own still
-// have that digest, takes exactly those: what it has may be from another life.
+// A non-empty digest means that the versions are the cluster's complete set. If the receiver has no slots and no keys,
+// and its own versions still have that digest, it replaces them with the given ones, since its own may be left over
+// from an earlier use of the node.
 var shardMerge = engine.Command{
 	Spec: command.Spec{
 		Name: "merge", Since: since, DocFlags: command.DocSyscmd,
@@ -81,10 +83,10 @@ var shardMerge = engine.Command{
 	}),
 }
 
-// allKeys are the prefixes that cover every key.
+// allKeys is the list of prefixes that covers every key.
 var allKeys = []string{""}
 
-// mayWriteAll is permit for every key, without a trace in the log of denials.
+// mayWriteAll reports whether the client may write every key. Unlike permit, it adds no denial to the ACL log.
 func mayWriteAll(c *engine.Call) bool {
 	r := acl.Request{Command: c.Cmd, Argv: c.Argv, DB: c.Client.DB, Databases: int(c.Config.Databases)}
 	return c.Client.User == nil || c.Front.Users.CheckPrefixes(c.Client.User, r, allKeys, command.Update)
@@ -98,7 +100,8 @@ func (m *module) merge(c *engine.Call, versions []search.Version) (changed bool,
 	})
 }
 
-// adopt is merge for a node whose own versions count for nothing. It leaves no tombstones of those.
+// adopt is like merge, but replaces this node's definitions with versions whatever their times. It leaves no tombstones
+// for the definitions that it removes.
 func (m *module) adopt(c *engine.Call, versions []search.Version) (changed bool, err error) {
 	given := bySubject(versions)
 	for _, own := range m.Versions(c.Client.DB) {
@@ -118,11 +121,13 @@ func bySubject(versions []search.Version) map[search.Subject]search.Version {
 	return table
 }
 
-// applyAll applies the versions that want accepts. One that fails does not stop the others, and the first error counts.
+// applyAll applies the versions that want accepts, and reports whether a definition has changed. A failure does not
+// stop the others; the first error is returned.
 func (m *module) applyAll(c *engine.Call, versions []search.Version, want func(search.Version) bool) (bool, error) {
 	var changed bool
 	var failure error
-	// Tombstones free the names of indexes, and aliases and synonyms need their indexes.
+	// Apply tombstones first, since they free index names, then indexes, and last aliases and lists, which may need their
+	// indexes.
 	rank := func(v search.Version) int { return oneIf(!v.IsTombstone()) * (1 + oneIf(!v.IsIndex())) }
 	slices.SortStableFunc(versions, func(a, b search.Version) int { return cmp.Compare(rank(a), rank(b)) })
 	for _, v := range versions {
@@ -150,7 +155,7 @@ func (m *module) apply(c *engine.Call, v search.Version) (changed bool, err erro
 		}
 	case v.IsAlias():
 		ix := m.Named(c.Client.DB, v.Words[0])
-		if ix == nil { // either it or its tombstone is on its way
+		if ix == nil { // Either the index or the alias's tombstone will arrive later.
 			return false, nil
 		}
 		m.setAlias(c, ix, v.Name)
@@ -181,7 +186,8 @@ func (m *module) applyIndex(c *engine.Call, v search.Version) (changed bool, err
 		m.remove(c, old)
 		m.stamp(c, rival.Tombstone())
 	}
-	late := c.Wall().Ms()-v.Ms > spreadTimeout.Milliseconds() // so keys have been written that it must not skip
+	// A definition that arrives late must be backfilled despite SKIPINITIALSCAN, since keys have been written meanwhile.
+	late := c.Wall().Ms()-v.Ms > spreadTimeout.Milliseconds()
 	if err := m.define(c, s, late || !s.SkipInitialScan); err != nil {
 		return false, err
 	}
@@ -189,7 +195,7 @@ func (m *module) applyIndex(c *engine.Call, v search.Version) (changed bool, err
 	return true, nil
 }
 
-// undefine removes a subject, and reports whether it was there.
+// undefine removes the index, alias or list s, and reports whether it existed.
 func (m *module) undefine(c *engine.Call, s search.Subject) bool {
 	db := c.Client.DB
 	switch own, _ := m.Version(db, s); {

@@ -1,6 +1,6 @@
-// Package search has the commands of the search module, FT.*. They parse and check under the engine lock, and leave
-// the rest to a job (job.go). In a cluster a job asks every shard (cluster.go, shard.go). The indexes themselves are in
-// package server/search, whose DESIGN.md describes both.
+// Package search has the commands of the search module, FT.*. They parse and validate their arguments under the engine
+// lock, and do the remaining work in a job outside it (job.go). In a cluster a job asks every shard (cluster.go,
+// shard.go). The indexes themselves are in package server/search, whose DESIGN.md describes both packages.
 package search
 
 import (
@@ -21,7 +21,7 @@ import (
 	"valkey/server/snapshot"
 )
 
-// Module is the registration of the module.
+// Module registers the search module with the engine.
 var Module = engine.Module{
 	Module: &configs.SearchModule, Version: 1<<16 | 2<<8 | 1, Category: command.CategorySearch,
 	RedisName: "search", RedisVersion: 80000,
@@ -31,7 +31,8 @@ var Module = engine.Module{
 	Info:            sections,
 }
 
-// redisCategories are RediSearch's. What shards send each other is classed like the commands that it stands for.
+// redisCategories returns the ACL categories that a command has in RediSearch. An FT._SHARD subcommand gets the
+// categories of the command that it stands for.
 func redisCategories(name string) command.Category {
 	const byFlags = command.CategoryRead | command.CategoryWrite
 	switch name {
@@ -74,7 +75,8 @@ type module struct {
 	queries queryCounts
 	cursors *cursors
 	budget  budget
-	// spreading is closed when the last change of spreadLater has been sent; later requests to other nodes wait for that.
+	// spreading is closed once the latest change passed to spreadLater has been sent to the other shards. Later requests
+	// to other nodes wait for it.
 	spreading chan struct{}
 }
 
@@ -94,7 +96,8 @@ func attach(e *engine.Engine) {
 
 func moduleOf(server *engine.Parts) *module { return engine.Feature[*module](server) }
 
-// handler makes a command's handler of a method. When the command runs again for its job, the job replies.
+// handler adapts a method of module to an engine.Handler. When the command runs again because its job has finished, the
+// handler sends the job's reply instead of calling run.
 func handler(run func(*module, *engine.Call) error) engine.Handler {
 	return func(c *engine.Call) error {
 		m := moduleOf(c.Server)
@@ -105,7 +108,8 @@ func handler(run func(*module, *engine.Call) error) engine.Handler {
 	}
 }
 
-// wasReplaced reports whether a job has failed because FT.ALTER has replaced its index. Its command starts again.
+// wasReplaced reports whether j failed because FT.ALTER replaced its index. The command then starts over on the new
+// index.
 func (m *module) wasReplaced(c *engine.Call, j *job) bool {
 	return errors.Is(j.err, search.ErrDropped) && c.Cmd.Parent == nil && m.Find(c.Client.DB, string(c.Argv[1])) != nil
 }
@@ -119,7 +123,8 @@ func (m *module) index(c *engine.Call, name string) (*search.Index, error) {
 	return ix, permit(c, ix.Schema.Prefixes, command.Access)
 }
 
-// permit refuses a client that may not use every key with one of some prefixes in a way.
+// permit returns an error, and logs an ACL denial, unless the client has the access given by use to every key with one
+// of the prefixes.
 func permit(c *engine.Call, prefixes []string, use command.KeyFlag) error {
 	u := c.Client.User
 	r := acl.Request{Command: c.Cmd, Argv: c.Argv, DB: c.Client.DB, Databases: int(c.Config.Databases)}
@@ -131,7 +136,8 @@ func permit(c *engine.Call, prefixes []string, use command.KeyFlag) error {
 	return errPrefix
 }
 
-// simple writes a name as a simple string, as valkey-search does, unless it cannot be one.
+// simple writes text as a simple string, as valkey-search does for names. If text contains CR or LF, it writes a bulk
+// string instead.
 func simple(w *resp.Writer, text string) {
 	if strings.ContainsAny(text, "\r\n") {
 		w.BulkString(text)
@@ -140,7 +146,7 @@ func simple(w *resp.Writer, text string) {
 	}
 }
 
-// arguments returns a copy of what follows the command's name and that of its subcommand.
+// arguments returns a copy of the command's arguments, without the command name and any subcommand name.
 func arguments(c *engine.Call) *schema.Args {
 	if c.Cmd.Parent != nil {
 		return schema.ArgsOf(c.Argv[2:])

@@ -25,7 +25,7 @@ const (
 	dialectMax    = 4
 )
 
-// options are the arguments that FT.SEARCH and FT.AGGREGATE have in common.
+// options holds the arguments that FT.SEARCH and FT.AGGREGATE have in common.
 type options struct {
 	query.Options
 	config   *configs.Config
@@ -42,7 +42,7 @@ type options struct {
 	words []string
 }
 
-// optionArgs declares them.
+// optionArgs declares the options that FT.SEARCH and FT.AGGREGATE have in common.
 var optionArgs = []command.Arg{
 	command.OneOf("shards", command.Token("allshards", "ALLSHARDS"), command.Token("someshards", "SOMESHARDS")).Opt(),
 	command.OneOf("consistency",
@@ -86,15 +86,16 @@ func (o *options) useDialect(n int) {
 	o.words = append(o.words, "DIALECT", strconv.Itoa(n))
 }
 
-// admitVectors raises a default dialect of 1. RediSearch has no vectors in that dialect, so a query for the
-// nearest ones was written for a later one.
+// admitVectors switches to dialect 2 if dialect 1 is only the configured default. RediSearch has no vector queries in
+// dialect 1, so such a query must have been written for a later dialect.
 func (o *options) admitVectors() {
 	if o.Dialect == 1 && !o.namesDialect {
 		o.useDialect(defaultDialect)
 	}
 }
 
-// takeAll reads the rest of a command. own reads the next argument if it is one of that command alone.
+// takeAll parses all remaining arguments. It offers each first to the callback own, which parses the arguments specific
+// to the command, and then to o.take.
 func (o *options) takeAll(args *schema.Args, own func(*schema.Args) (taken bool, err error)) error {
 	for args.More() {
 		taken, err := own(args)
@@ -177,7 +178,7 @@ func (o *options) takeMatching(option string, args *schema.Args) (taken bool, er
 	return true, schema.ValueError(option, err)
 }
 
-// takeList reads a count and as many words.
+// takeList reads a count followed by that number of words, and returns the words.
 func takeList(args *schema.Args) ([]string, error) {
 	words, whole, err := args.List()
 	if err == nil && !whole {
@@ -210,8 +211,8 @@ func takeDialect(args *schema.Args) (int, error) {
 	return n, schema.ValueError("DIALECT", err)
 }
 
-// takeTimeout takes 0, which is no limit to RediSearch's clients, for the longest time, and under that module's name
-// any longer time too.
+// takeTimeout parses the value of TIMEOUT. 0, which means no limit to RediSearch's clients, becomes timeoutMaxMs. A
+// larger value is capped when the module runs as RediSearch, and is an error otherwise.
 func (o *options) takeTimeout(args *schema.Args) error {
 	ms, err := args.Int()
 	if ms > timeoutMaxMs && !o.Redis {

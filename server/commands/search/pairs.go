@@ -16,7 +16,7 @@ type pairs struct {
 
 func beginPairs(w *resp.Writer) *pairs { return &pairs{w: w, mark: w.Later()} }
 
-// beginMap is beginPairs with a map for RESP3 clients.
+// beginMap is like beginPairs, but RESP3 clients get a map instead of a flat array.
 func beginMap(w *resp.Writer) *pairs { return &pairs{w: w, mark: w.Later(), isMap: true} }
 
 func (p *pairs) end() {

@@ -9,14 +9,15 @@ import (
 	"valkey/server/search"
 )
 
-// The keys of an index are deleted before it is dropped, in slices. So a command that is cut short can be repeated, and
-// a drop that reaches a node late never deletes a key there. Replicas and files get a DEL for each key.
+// A drop that also deletes the index's keys (a purge) deletes them first, a few at a time, and drops the index last. So
+// an interrupted command can be repeated, and a drop that reaches a node late never deletes a key there. Replicas and
+// the AOF get a DEL for each key.
 
-// shardPurge deletes a slice of this shard's keys of an index:
+// shardPurge deletes the next few keys of an index on this shard:
 //
 //	FT._SHARD PURGE index definition cursor
 //
-// The reply is the next cursor. The empty one begins and ends.
+// The reply is the next cursor. The first call passes an empty cursor, and an empty reply means that no keys are left.
 var shardPurge = engine.Command{
 	Spec: command.Spec{
 		Name: "purge", Since: since, DocFlags: command.DocSyscmd,
@@ -53,7 +54,8 @@ func deleteSlice(c *engine.Call, ix *search.Index, cursor string) (next string) 
 	return next
 }
 
-// purge deletes the keys of an index on all shards. Until it is done, the handler returns its error and runs again.
+// purge deletes the keys of ix on all shards. While done is false, the handler must return err; if that is nil, the
+// command runs again to continue.
 func (ch *change) purge(ix *search.Index) (done bool, err error) {
 	if err := permit(ch.c, ix.Schema.Prefixes, command.Update); err != nil {
 		return false, err

@@ -10,7 +10,8 @@ import (
 // asRedis reports whether the module answers as RediSearch does, and not as valkey-search.
 func (m *module) asRedis() bool { return m.server.Config.AsRedis(&configs.SearchModule) }
 
-// errNoIndex refuses a name that a database has no index of. Libraries decide by its words to create the index.
+// errNoIndex returns the error for an unknown index name. Client libraries match its wording to decide that they must
+// create the index.
 func (m *module) errNoIndex(name string, db int) error {
 	err := search.ErrNoIndex(name, db)
 	if m.asRedis() {
@@ -19,7 +20,7 @@ func (m *module) errNoIndex(name string, db int) error {
 	return err
 }
 
-// errNothingToDrop is errNoIndex for FT.DROPINDEX.
+// errNothingToDrop is the counterpart of errNoIndex for FT.DROPINDEX, which has a different wording.
 func (m *module) errNothingToDrop(name string, db int) error {
 	if m.asRedis() {
 		return errUnknownIndexName
@@ -27,7 +28,7 @@ func (m *module) errNothingToDrop(name string, db int) error {
 	return errAlsoUnknownIndexName(search.ErrNoIndex(name, db))
 }
 
-// errExists refuses a second index of a name.
+// errExists returns the error for creating an index whose name is taken.
 func (m *module) errExists(name string, db int) error {
 	if m.asRedis() {
 		return errIndexExists
@@ -35,11 +36,11 @@ func (m *module) errExists(name string, db int) error {
 	return search.ErrExists(name, db)
 }
 
-// layout is the form of the replies to one command.
+// layout selects the reply format for one command.
 type layout struct {
 	// redis selects RediSearch's form of replies instead of valkey-search's.
 	redis bool
-	// maps is true if redis is and the client speaks RESP3. valkey-search sends arrays in both protocols.
+	// maps is true if redis is true and the client speaks RESP3. valkey-search sends arrays in both protocols.
 	maps bool
 	// profiled is true for FT.PROFILE, which adds a member to the map of a query's reply.
 	profiled bool
@@ -58,7 +59,7 @@ func (l layout) beginValues(w *resp.Writer, n int) {
 	}
 }
 
-// writeSet writes some different strings.
+// writeSet writes distinct strings as a RESP3 set if l.maps is true, and otherwise as an array.
 func (l layout) writeSet(w *resp.Writer, members []string) {
 	if l.maps {
 		w.Set(len(members))
@@ -70,7 +71,8 @@ func (l layout) writeSet(w *resp.Writer, members []string) {
 	}
 }
 
-// beginTuples begins a map of n members, which without maps is an array of an array for each.
+// beginTuples begins a list of n name-value pairs: a RESP3 map if l.maps is true, and otherwise an array of two-element
+// arrays.
 func (l layout) beginTuples(w *resp.Writer, n int) {
 	if l.maps {
 		w.Map(n)
@@ -79,7 +81,7 @@ func (l layout) beginTuples(w *resp.Writer, n int) {
 	}
 }
 
-// beginTuple writes the name of such a member.
+// beginTuple writes the name of one pair in a list begun by beginTuples. The caller then writes the value.
 func (l layout) beginTuple(w *resp.Writer, name string) {
 	if !l.maps {
 		w.Array(2)

@@ -9,8 +9,8 @@ import (
 	"valkey/server/search/text"
 )
 
-// writeRedisInfo writes FT.INFO in RediSearch's layout. Libraries read a schema back from it, partly by position. It
-// ends with valkey-search's fields on the backfill.
+// writeRedisInfo writes FT.INFO in RediSearch's layout. Client libraries reconstruct the schema from this reply, partly
+// by position. The reply ends with valkey-search's backfill fields.
 func writeRedisInfo(w *resp.Writer, s *schema.Schema, r *search.Report) {
 	p := beginMap(w)
 	defer p.end()
@@ -38,7 +38,7 @@ func writeRedisInfo(w *resp.Writer, s *schema.Schema, r *search.Report) {
 	}
 	failures := beginMap(p.name("Index Errors"))
 	failures.number("indexing failures", r.Failures)
-	failures.word("last indexing error", "N/A") // they are only counted
+	failures.word("last indexing error", "N/A") // Failures are only counted; their details are not kept.
 	failures.word("last indexing error key", "N/A")
 	failures.end()
 	p.double("total_index_memory_sz_mb", totalMB)
@@ -59,7 +59,8 @@ func writeRedisDefinition(w *resp.Writer, s *schema.Schema) {
 	}
 }
 
-// writeRedisField writes a field's flags behind its pairs, or for RESP3 as the value of "flags".
+// writeRedisField describes one field. Its flags follow the name-value pairs in RESP2, and are the value of "flags" in
+// RESP3.
 func writeRedisField(w *resp.Writer, f *schema.Field) {
 	p := beginMap(w)
 	p.word("identifier", f.Identifier)
@@ -125,8 +126,9 @@ func flagsOf(f *schema.Field) (flags []string) {
 	return flags
 }
 
-// writeSizes writes the bytes of the indexed values, and averages. Parts of RediSearch whose counterparts are not
-// measured separately are 0. The order is that of RediSearch 2.4, which node-redis 4 reads by position.
+// writeSizes writes the size statistics of FT.INFO: the bytes of the indexed values, and averages. Sizes of RediSearch
+// structures that are not measured separately here are 0. The order is that of RediSearch 2.4, since node-redis 4 reads
+// them by position.
 func writeSizes(p *pairs, s *schema.Schema, r *search.Report) (totalMB float64) {
 	var vectors, others int
 	for _, f := range s.Fields {

@@ -11,7 +11,7 @@ import (
 	"valkey/server/search/query"
 )
 
-// request is a query on an index, with how it is to be run.
+// request is a parsed query on an index, plus the options for running it.
 type request struct {
 	search.Request
 	ix *search.Index
@@ -19,11 +19,12 @@ type request struct {
 	source  string
 	options *options
 
-	// stream, unless nil, takes the place of the replier where rows can be read as they are needed.
+	// stream, unless nil, writes the reply from rows that are read on demand. It is used instead of a replier when the
+	// rows need not all be known first.
 	stream func(ctx context.Context, w *resp.Writer, rows iter.Seq[search.Row]) error
 	// claim counts the memory of an aggregation, and is nil for other queries.
 	claim *claim
-	// keep is the job's.
+	// keep becomes job.keep. An aggregation uses it to register its cursor under the engine lock.
 	keep func() error
 }
 
@@ -54,7 +55,7 @@ func (o *options) request(ix *search.Index, source string) (*request, error) {
 	}, nil
 }
 
-// replier writes the reply for a result, outside the engine lock. ctx ends with the command's time.
+// replier writes the reply for a result, outside the engine lock. ctx ends at the command's timeout.
 type replier func(ctx context.Context, w *resp.Writer, res *search.Result) error
 
 // streamResult is the replier of a request that has a stream.
@@ -62,7 +63,7 @@ func (req *request) streamResult(ctx context.Context, w *resp.Writer, res *searc
 	return req.stream(ctx, w, slices.Values(res.Rows))
 }
 
-// isOrdered reports whether the rows must all be known before the first, so that they cannot be streamed.
+// isOrdered reports whether all rows must be known before the first can be returned, so that they cannot be streamed.
 func (req *request) isOrdered() bool { return req.Query.KNN != nil || req.SortBy != nil }
 
 // finder finds the result of a request, outside the engine lock.
@@ -70,7 +71,8 @@ type finder func(ctx context.Context) (*search.Result, error)
 
 func (m *module) answersAlone(req *request) bool { return req.options.localOnly || m.isLocal(req.ix) }
 
-// finder takes a request's turn at its index, on all shards in a cluster.
+// finder returns the function that computes req's result, from all shards in a cluster. It takes the request's turn at
+// the local index at once, so the caller must hold the engine lock.
 func (m *module) finder(c *engine.Call, req *request) (finder, error) {
 	switch {
 	case m.answersAlone(req):
@@ -82,8 +84,8 @@ func (m *module) finder(c *engine.Call, req *request) (finder, error) {
 	return m.gather(req), nil
 }
 
-// search returns this node's rows. Those of an aggregation are counted as they are read, since they may be all there
-// are.
+// search returns this node's rows for part. An aggregation may read every document, so its rows are charged to the
+// memory budget as they are read.
 func (req *request) search(ctx context.Context, turn *search.Turn, part *search.Request) (*search.Result, error) {
 	if req.claim == nil || req.isOrdered() {
 		return turn.Search(ctx, part)
@@ -101,7 +103,7 @@ func (req *request) search(ctx context.Context, turn *search.Turn, part *search.
 	return res, err
 }
 
-// run answers a request, by its stream if it can.
+// run answers req. It streams the rows through req.stream if it can, and otherwise collects the whole result for reply.
 func (m *module) run(c *engine.Call, req *request, reply replier) error {
 	if req.stream == nil || req.isOrdered() || !m.answersAlone(req) {
 		return m.runWhole(c, req, reply)
@@ -112,7 +114,7 @@ func (m *module) run(c *engine.Call, req *request, reply replier) error {
 	})
 }
 
-// runWhole answers a request from its whole result.
+// runWhole collects the whole result of req, and passes it to reply.
 func (m *module) runWhole(c *engine.Call, req *request, reply replier) error {
 	find, err := m.finder(c, req)
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 	"valkey/server/search"
 )
 
-// rounds are the visits that make the definitions of a cluster converge. A primary that has slots and any version
-// visits the other primaries in turn, and sends each the versions that it lacks.
+// rounds is the state of the background repair that makes the definitions in a cluster converge. A primary that has
+// slots and any version visits the other primaries in turn, and sends each the versions that it lacks.
 type rounds struct {
 	visiting bool
 	// lastMs is the time at which step last looked for a node to visit.
@@ -29,7 +29,7 @@ type rounds struct {
 	visits map[string]visited
 }
 
-// visited is what the last visit of a node has left.
+// visited is the outcome of the last visit to a node, which decides when the next one is due.
 type visited struct {
 	atMs    clock.Instant
 	pauseMs int64
@@ -39,10 +39,11 @@ type visited struct {
 }
 
 const (
-	// roundPauseMs lies between any two visits, and visitPauseMs between two of one node.
+	// roundPauseMs is the minimum time between any two visits, and visitPauseMs between two visits to the same node.
 	roundPauseMs = 100
 	visitPauseMs = 1000
-	// refusedPauseMs is for a node that has refused, since each refusal goes to its logs and counters.
+	// refusedPauseMs replaces visitPauseMs for a node that has refused a visit, since each refusal shows up in its logs
+	// and counters.
 	refusedPauseMs = 10_000
 	// visitTimeout bounds how long a silent node delays the visits of the others.
 	visitTimeout = 3 * time.Second
@@ -58,7 +59,7 @@ func (m *module) step(waiting.Run) (nextMs clock.Instant, more bool) {
 	return m.Registry.Step()
 }
 
-// beginVisit chooses the node that has waited longest. So a new one comes first.
+// beginVisit starts a visit to the due primary that was visited least recently, so a new node comes first.
 func (m *module) beginVisit(nowMs clock.Instant) {
 	v, r := routing.View(m.server), &m.rounds
 	if v == nil || m.server.Workers == nil || v.Myself.Slots.Empty() || m.server.States.Any(state.Loading|state.Replica) {
@@ -90,7 +91,8 @@ func (m *module) beginVisit(nowMs clock.Instant) {
 	})
 }
 
-// endVisit logs a refusal, unless it is the complaint that was logged last. It runs outside the engine lock.
+// endVisit records the outcome of a visit. It logs a refusal unless its text equals complaint, the refusal logged last.
+// It runs outside the engine lock.
 func (m *module) endVisit(t *target, err error, complaint string) {
 	outcome := visited{pauseMs: visitPauseMs}
 	if isRefusal(err) {
@@ -110,7 +112,7 @@ func (m *module) endVisit(t *target, err error, complaint string) {
 	})
 }
 
-// isRefusal reports whether an error is a node's reply that will not pass by itself.
+// isRefusal reports whether err is an error reply from a node that retrying will not fix, such as a missing permission.
 func isRefusal(err error) bool {
 	reply, ok := errors.AsType[resp.Error](err)
 	code, _, _ := strings.Cut(string(reply), " ")
@@ -148,7 +150,7 @@ func (m *module) visit(ctx context.Context, t *target, db int) error {
 	return err
 }
 
-// differ reports whether another node's versions are not these, apart from further tombstones.
+// differ reports whether theirs differs from own, ignoring tombstones in theirs for subjects that own does not know.
 func differ(own, theirs []search.Version) bool {
 	known := bySubject(own)
 	theirs = slices.DeleteFunc(slices.Clone(theirs), func(v search.Version) bool {
@@ -158,8 +160,8 @@ func differ(own, theirs []search.Version) bool {
 	return !slices.Equal(search.AppendVersions(nil, own), search.AppendVersions(nil, theirs))
 }
 
-// greet creates every index on a node that lacks versions and has no slots yet. One with slots is left alone: it may
-// know of a drop that this node has missed.
+// greet creates every index on a node that has no version support and no slots yet. The caller leaves such a node alone
+// if it has slots, since it may know of a drop that this node has missed.
 func (t *target) greet(ctx context.Context, db int, versions []search.Version) (err error) {
 	for _, v := range versions {
 		if v.IsIndex() && !v.IsTombstone() {

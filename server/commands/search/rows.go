@@ -20,10 +20,10 @@ import (
 //
 //	FT._SHARD ROWS index query definition count [SLOTS checksum] [SORTBY alias] [DESC] [ALL] [LOAD name]... options...
 //
-// definition and checksum say what the sender takes the index and this shard's slots to be. The reply is the number of
-// matches and then, for each row, its key, the bits of its distance, its sort key or nil, and its names and values.
-// Behind those may stand an array of the bits of its relevance and of all its distances. Release 0.3 neither sends nor
-// reads that.
+// definition and checksum are checksums of the index's definition and of this shard's slots, as the sender knows them.
+// The reply is the number of matches and then, for each row, its key, the bits of its first distance, its sort key or
+// nil, and an array of its names and values. That array may end with a nested array of the bits of the row's relevance
+// and of all its distances, which release 0.3 neither sends nor reads.
 var shardRows = engine.Command{
 	Spec: command.Spec{
 		Name: "rows", Since: since, DocFlags: command.DocSyscmd,
@@ -39,7 +39,7 @@ var shardRows = engine.Command{
 	Run: handler((*module).rows),
 }
 
-// Wishes that a shard of release 0.3 cannot grant, and need not refuse, travel as names to load that no document has.
+// Options that release 0.3 lacks, but may safely ignore, are sent as LOAD of these field names, which no document has.
 const (
 	wishScores       = "\x00scores"
 	wishUnscoredTags = "\x00unscored tags"
@@ -55,7 +55,8 @@ func rowsCommand(req *request, part *search.Request, n *topology.Node) []string 
 	if part.SortBy != nil {
 		words = append(words, "SORTBY", part.SortBy.Alias)
 	}
-	if part.SortByDistance != "" && part.Query.KNN == nil { // with KNN a shard returns all of its rows
+	// With KNN a shard returns all of its rows, so it need not sort them.
+	if part.SortByDistance != "" && part.Query.KNN == nil {
 		words = append(words, "SORTBY", part.SortByDistance)
 	}
 	if req.options.Scores {
@@ -87,7 +88,8 @@ func (m *module) rows(c *engine.Call) error {
 	}
 	args.At = 3
 	part := shardPart{call: c, options: m.newOptions()}
-	part.options.Dialect = 0 // the sender names any other than the default
+	// Ignore this node's configured dialect and scorer: the sender names any that are not the built-in defaults.
+	part.options.Dialect = 0
 	part.options.Scorer = ""
 	if part.count, err = args.Int(); err != nil {
 		return err
@@ -116,7 +118,7 @@ func (m *module) rows(c *engine.Call) error {
 	})
 }
 
-// shardPart is what FT._SHARD ROWS asks for.
+// shardPart holds the parsed arguments of FT._SHARD ROWS.
 type shardPart struct {
 	call    *engine.Call
 	options *options
@@ -163,7 +165,7 @@ func (p *shardPart) takeLoad(args *schema.Args) error {
 	return err
 }
 
-// rowParts is how many elements of the reply a row has.
+// rowParts is the number of elements that each row takes in the reply of FT._SHARD ROWS.
 const rowParts = 4
 
 func writeRows(w *resp.Writer, res *search.Result, q *query.Query) {

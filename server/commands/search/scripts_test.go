@@ -12,13 +12,14 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// newServer has no goroutines, so every command does all of its work at once. Package server tests the other way.
+// newServer returns a server without worker goroutines, so every command does all of its work synchronously. The tests
+// of package server cover the asynchronous path.
 func newServer(t *testing.T) *enginetest.Server {
 	t.Helper()
 	return enginetest.NewModules(t, families.AllModules(), families.All()...)
 }
 
-// nameAsRedis gives the modules the names of Redis's libraries.
+// nameAsRedis configures the modules under the file names of Redis's modules, so that they behave like those.
 func nameAsRedis(s *enginetest.Server) {
 	for i, m := range s.Config.Loadmodule {
 		s.Config.Loadmodule[i].Path = m.RedisFiles[0]
@@ -30,12 +31,13 @@ var (
 	longDigits = regexp.MustCompile(`(\.\d{10})\d{4,}`)
 )
 
-// steady leaves out of replies what depends on the machine: times, sizes and the last digits of a double.
+// steady masks the parts of replies that depend on the machine: times, sizes and the last digits of a double.
 func steady(replies string) string {
 	return longDigits.ReplaceAllString(measures.ReplaceAllString(replies, "$1, …"), "$1…")
 }
 
-// TestScripts runs the scripts whose names begin with "redis" under those names.
+// TestScripts runs the scripts in testdata. Those whose names begin with "redis" run with the modules loaded under
+// Redis's names.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		s := newServer(t)

@@ -56,7 +56,7 @@ func (m *module) search(c *engine.Call) error {
 	return m.run(c, req, l.write)
 }
 
-// parseSearch reads a query and the options behind it.
+// parseSearch parses the query of FT.SEARCH and the options after it.
 func (m *module) parseSearch(
 	c *engine.Call, ix *search.Index, source string, args *schema.Args,
 ) (*request, *listing, error) {
@@ -130,7 +130,8 @@ func (l *listing) takeReturns(args *schema.Args) error {
 	return nil
 }
 
-// shape has a request ask for what the listing shows.
+// shape validates the listing's options, and sets up req to fetch the page, the order and the values that the reply
+// needs.
 func (l *listing) shape(req *request) error {
 	if err := l.limit(req); err != nil {
 		return schema.ValueError("LIMIT", err)
@@ -162,7 +163,7 @@ func (l *listing) shape(req *request) error {
 	return nil
 }
 
-// limit gives a request the numbers of LIMIT.
+// limit sets req.Offset and req.Count from LIMIT, resolving any $parameters.
 func (l *listing) limit(req *request) (err error) {
 	number := func(word string) (int, error) {
 		if name, isParam := strings.CutPrefix(word, "$"); isParam {
@@ -176,7 +177,7 @@ func (l *listing) limit(req *request) (err error) {
 	return err
 }
 
-// sortBy has a request order its rows by a distance or a field.
+// sortBy makes req order its rows by the distance or the field with the given name.
 func sortBy(req *request, name string) error {
 	if slices.Contains(req.Query.Distances, name) {
 		req.SortByDistance = name

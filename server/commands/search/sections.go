@@ -12,7 +12,8 @@ import (
 	"valkey/server/search/query"
 )
 
-// queryCounts count FT.SEARCH and FT.AGGREGATE from where they are parsed. RESETSTAT leaves them, as in valkey-search.
+// queryCounts counts queries for INFO, from the point at which they have been parsed. CONFIG RESETSTAT does not reset
+// them, as in valkey-search.
 type queryCounts struct{ vector, hybrid, other, succeeded, failed int }
 
 func (n *queryCounts) begin(q *query.Query) {
@@ -36,7 +37,7 @@ func (n *queryCounts) count(err error) {
 
 type field = report.Field[*module]
 
-// total is a row that adds up a number of every index.
+// total returns an INFO field whose value is the sum of the callback of over all indexes.
 func total(name string, of func(*search.Index) int) field {
 	return field{Name: name, Value: func(m *module) any { return m.sum(of) }}
 }
@@ -55,12 +56,13 @@ func indexingStatus(m *module) any {
 	return "NO_ACTIVITY"
 }
 
-// counted is a row that shows one of the registry's counts.
+// counted returns an INFO field that shows one of the registry's counters.
 func counted(name string, of func(*search.Counts) *atomic.Int64) field {
 	return field{Name: name, Value: func(m *module) any { return of(&m.Counts).Load() }}
 }
 
-// absent are rows that dashboards for valkey-search read, about parts and failures that this module does not have.
+// absent returns INFO fields with a constant value, one for each of the space-separated names. Dashboards for
+// valkey-search read them, but they describe components and failures that this module does not have.
 func absent(value int, names string) (rows []field) {
 	for name := range strings.FieldsSeq(names) {
 		rows = append(rows, field{Name: "search_" + name, Value: func(*module) any { return value }})
@@ -68,13 +70,13 @@ func absent(value int, names string) (rows []field) {
 	return rows
 }
 
-// unmeasured is what valkey-search shows for a use of CPU that it does not know.
+// unmeasured is the value that valkey-search reports for an unknown CPU usage.
 const unmeasured = -1
 
-// humanBytes has a unit of valkey-search.
+// humanBytes formats the memory of the indexes in MiB, as valkey-search does.
 func humanBytes(m *module) any { return fmt.Sprintf("%.2fMiB", float64(m.Bytes())/(1<<20)) }
 
-// sections are the module's part of INFO.
+// sections returns the module's sections of INFO.
 func sections(e *engine.Parts) []report.Section {
 	type counts = *search.Counts
 	section := func(name string, groups ...[]field) report.Section {

@@ -71,7 +71,8 @@ func definitionChecksum(s *schema.Schema) string {
 	return checksum(resp.AppendCommand(nil, s.Words...))
 }
 
-// slotsChecksum tells a replica from a primary too, since the copy of a former primary may be stale.
+// slotsChecksum returns a checksum of the slots of n. A replica gets a distinct value, so that a query notices a former
+// primary, whose data may be stale.
 func slotsChecksum(n *topology.Node) string {
 	if n.Replica {
 		return "replica"
@@ -79,7 +80,8 @@ func slotsChecksum(n *topology.Node) string {
 	return checksum(n.Slots[:])
 }
 
-// sharedIndex returns the index that another node asks about, if both have the same definition of it.
+// sharedIndex returns the index that another node asks about. It fails unless definition, the sender's checksum of the
+// index, matches this node's.
 func (m *module) sharedIndex(c *engine.Call, name, definition string) (*search.Index, error) {
 	if m.Find(c.Client.DB, name) == nil {
 		return nil, errNotHere

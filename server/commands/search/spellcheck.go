@@ -32,7 +32,7 @@ var SpellCheck = engine.Command{
 
 const distanceMax = 4
 
-// spelling is the arguments of FT.SPELLCHECK.
+// spelling holds the parsed arguments of FT.SPELLCHECK.
 type spelling struct {
 	termQuery
 	dictionary func(name string) []string
@@ -60,7 +60,7 @@ func (m *module) spellCheck(c *engine.Call) error {
 	if err := o.takeAll(args, s.take); err != nil {
 		return err
 	}
-	o.Verbatim = true // without synonyms
+	o.Verbatim = true // Verbatim keeps synonyms out of the words to check.
 	req, err := o.request(ix, args.Words[1])
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (s *spelling) take(args *schema.Args) (taken bool, err error) {
 	return true, nil
 }
 
-// addWords notes the plain words of some queries that no dictionary excludes, each once.
+// addWords appends the plain words of queries to s.words, except for duplicates and words in an excluded dictionary.
 func (s *spelling) addWords(queries []*text.Query) {
 	for _, q := range queries {
 		excludes := func(words []string) bool { return contains(words, q.Word) }
@@ -113,7 +113,8 @@ type correction struct {
 	score float64
 }
 
-// corrections returns those of a word, the most frequent first. Words of dictionaries are added to similar.
+// corrections returns the suggestions for word, most frequent first. similar maps the similar indexed words to their
+// document counts; corrections adds to it the similar words of the included dictionaries.
 func (s *spelling) corrections(word string, similar map[string]int, documents int) (all []correction) {
 	for _, words := range s.included {
 		for _, other := range words {
@@ -129,7 +130,7 @@ func (s *spelling) corrections(word string, similar map[string]int, documents in
 	return all
 }
 
-// isNear reports whether so many insertions, deletions and replacements of characters turn one word into another.
+// isNear reports whether a can be turned into b by at most edits insertions, deletions and replacements of characters.
 func isNear(a, b string, edits int) bool {
 	for a != "" && b != "" {
 		x, xSize := utf8.DecodeRuneInString(a)

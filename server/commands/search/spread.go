@@ -18,13 +18,15 @@ import (
 // spreadTimeout is how long a change of the definitions waits for a shard.
 const spreadTimeout = 10 * time.Second
 
-// spreads reports whether a client's change of the definitions has other shards to reach.
+// spreads reports whether the command's change of the definitions must be sent to other shards. That is the case in a
+// cluster with other primaries, unless the command is being replayed.
 func (m *module) spreads(c *engine.Call) bool {
 	return c.Server.Clustered() && !c.Client.Replays &&
 		slices.ContainsFunc(routing.View(c.Server).Nodes, m.otherPrimary)
 }
 
-// consult fetches the versions of the other shards, so that a command is checked against all that they know.
+// consult fetches the other shards' versions of the definitions and then runs the command again, so that it is checked
+// against everything they know.
 func (ch *change) consult() {
 	targets := ch.m.targets(ch.m.otherPrimary)
 	db := ch.db
@@ -46,7 +48,7 @@ func (ch *change) consult() {
 	})
 }
 
-// holdings are the definitions that a node has in one database.
+// holdings is a node's answer to FT._SHARD VERSIONS: the definitions that it has in one database.
 type holdings struct {
 	digest string
 	// versions is nil if the node's digest equals the one that it was sent.
@@ -69,15 +71,16 @@ func (t *target) holdings(ctx context.Context, db int, digest string) (h holding
 	return h, err
 }
 
-// lacksVersions reports whether a node's error says that it takes only FT._SHARD CREATE and DROP: it is of a release
-// without versions, or its permissions were written for one.
+// lacksVersions reports whether a node's error shows that it accepts only FT._SHARD CREATE and DROP. Either its release
+// has no versions, or its ACL rules were written for such a release.
 func lacksVersions(err error) bool {
 	reply, ok := errors.AsType[resp.Error](err)
 	return ok && (reply == errPrefix || strings.HasPrefix(string(reply), unknownSubcommand) ||
 		strings.HasPrefix(string(reply), "NOPERM"))
 }
 
-// notice is a change that this node has made, or had no need to.
+// notice describes a change of the definitions that is to be announced to the other shards. changed is false if this
+// node had nothing to change.
 type notice struct {
 	// name is the name of the subject. All versions with that name are sent to the other shards.
 	name    string
@@ -90,7 +93,8 @@ type notice struct {
 	older [][]string
 }
 
-// announce has the other shards make a change, and replies. A shard that it misses gets it in a later round.
+// announce sends a change to the other shards, and replies to the client. A shard that cannot be reached gets the
+// change later, from the background repair in rounds.go.
 func (ch *change) announce(n notice) error {
 	m, c := ch.m, ch.c
 	if n.reply == nil {
@@ -120,8 +124,8 @@ func (ch *change) announce(n notice) error {
 	}})
 }
 
-// sender returns what brings a notice to the other shards from outside the engine lock, and reports whether any of them
-// has changed. It does not wait a second time for one that was silent.
+// sender returns a function that sends n to the other shards, outside the engine lock, and reports whether any of them
+// changed. A shard that did not answer consult fails at once, instead of being waited for a second time.
 func (ch *change) sender(n notice) func(context.Context) (changed bool, err error) {
 	targets := ch.m.targets(ch.m.otherPrimary)
 	db := ch.db
@@ -143,7 +147,8 @@ func (ch *change) sender(n notice) func(context.Context) (changed bool, err erro
 	}
 }
 
-// doAll runs commands until one fails or finds no index, and reports whether the last has changed anything.
+// doAll runs commands on t in order, and reports whether the last one changed anything. It stops at the first error; a
+// missing index stops it too, but is not an error.
 func (t *target) doAll(ctx context.Context, db int, commands [][]string) (changed bool, err error) {
 	var v resp.Value
 	for _, command := range commands {
@@ -156,7 +161,7 @@ func (t *target) doAll(ctx context.Context, db int, commands [][]string) (change
 	return v.Int == 1, nil
 }
 
-// unspread returns the error of the first node that a change needs and has not reached.
+// unspread returns an error for the first required target that a change has not reached, or nil.
 func unspread(targets []*target, errs []error) error {
 	for i, t := range targets {
 		if errs[i] != nil && !t.optional() {
@@ -166,7 +171,8 @@ func unspread(targets []*target, errs []error) error {
 	return nil
 }
 
-// spreadLater sends the notice of a transaction or script, which cannot wait. A failure goes to the log.
+// spreadLater calls send in the background, for a change made by a transaction or script, which cannot wait. A failure
+// is only logged.
 func (m *module) spreadLater(name string, send func(context.Context) (bool, error)) {
 	done := make(chan struct{})
 	m.spreading = done

@@ -7,7 +7,8 @@ import (
 	"valkey/server/strict/barrier"
 )
 
-// TestStrictModeHoldsResults: a query names no key, so its reply waits until every earlier change is committed.
+// TestStrictModeHoldsResults checks that a query's reply waits until every earlier write is committed, since a query
+// names no keys to wait for.
 func TestStrictModeHoldsResults(t *testing.T) {
 	s := newServer(t)
 	e := s.Engine

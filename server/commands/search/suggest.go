@@ -13,7 +13,7 @@ import (
 	"valkey/store/zsets"
 )
 
-// The commands for autocompletion. They concern a key, and no index.
+// The commands for autocompletion. They operate on a key, not on an index.
 var (
 	SugAdd = suggesting("ft.sugadd", "Adds a suggestion, or changes its score.", -4, sugAdd,
 		command.KeyAt(1, command.RW, command.Update), command.Write|command.DenyOOM,

@@ -12,9 +12,9 @@ import (
 	"valkey/store/zsets"
 )
 
-// suggestion is an entry of FT.SUGADD. The entries of a key are the members of a sorted set whose scores are all 0, so
-// those of a prefix are a range, and every file and replica can hold them. A member is the text in lower case, the
-// text, the score and the payload, with suggestionBreak between them.
+// suggestion is an entry of FT.SUGADD. A key's entries are stored as the members of an ordinary sorted set whose scores
+// are all 0. So the entries with a given prefix form a range, and any RDB, AOF or replica can hold them. A member is
+// the text in lower case, the text, the score and the payload, separated by suggestionBreak.
 type suggestion struct {
 	text, payload string
 	score         float64
@@ -34,7 +34,8 @@ func (s suggestion) member() []byte {
 	return []byte(suggestionKey(s.text) + formatNumber(s.score) + suggestionBreak + s.payload)
 }
 
-// parseSuggestion reports false for a member that ZADD has put there.
+// parseSuggestion decodes a member of the sorted set. It reports false for a member in another format, such as one
+// added by ZADD.
 func parseSuggestion(member []byte) (s suggestion, ok bool) {
 	_, rest, _ := strings.Cut(string(member), suggestionBreak)
 	s.text, rest, _ = strings.Cut(rest, suggestionBreak)
@@ -44,11 +45,11 @@ func parseSuggestion(member []byte) (s suggestion, ok bool) {
 	return s, ok && err == nil
 }
 
-// span is some ranks; to is not among them.
+// span is a range of ranks in a sorted set. to is exclusive.
 type span struct{ from, to int }
 
-// prefixed returns the ranks of the members that begin with a prefix. Text in lower case is UTF-8, and so has no byte
-// 0xff; nor does a score.
+// prefixed returns the ranks of the members that begin with prefix. The byte 0xff serves as the upper bound, since it
+// occurs neither in lower-case text, which is UTF-8, nor in a score.
 func prefixed(set zsets.Set, prefix string) (s span) {
 	if set.Len() > 0 {
 		s.from, s.to = set.LexRanks(&zsets.Range{
@@ -65,7 +66,8 @@ func memberAt(set zsets.Set, rank int) []byte {
 	return slices.Clone(at.Member())
 }
 
-// findSuggestion returns the entry of a text and its member, or nil.
+// findSuggestion returns the suggestion with the given text and its encoded member. The member is nil if there is no
+// such suggestion.
 func findSuggestion(set zsets.Set, text string) (suggestion, []byte) {
 	if ranks := prefixed(set, suggestionKey(text)); ranks.from < ranks.to {
 		member := memberAt(set, ranks.from)
@@ -76,8 +78,8 @@ func findSuggestion(set zsets.Set, text string) (suggestion, []byte) {
 	return suggestion{}, nil
 }
 
-// nearPrefixes returns the ranks of the members that begin with something one edit away from a prefix. It tries only
-// the characters that some member has at the place of the edit.
+// nearPrefixes returns the ranks of the members that begin with a string one edit away from prefix. It tries only the
+// characters that some member has at the position of the edit.
 func nearPrefixes(set zsets.Set, prefix string) (spans []span) {
 	for i, c := range prefix {
 		head, tail := prefix[:i], prefix[i+utf8.RuneLen(c):]
@@ -92,8 +94,8 @@ func nearPrefixes(set zsets.Set, prefix string) (spans []span) {
 	return spans
 }
 
-// complete returns the best entries for a prefix, with scores that fall with the characters left to type and with a
-// typing error. An entry that is typed in full comes first.
+// complete returns the count best suggestions for prefix. A score is lowered for each character left to type, and for a
+// fuzzy match. A suggestion that equals the prefix comes first.
 func complete(set zsets.Set, prefix string, fuzzy bool, count int) (best []suggestion) {
 	prefix = strings.ToLower(prefix)
 	exact, typed := prefixed(set, prefix), utf8.RuneCountInString(prefix)

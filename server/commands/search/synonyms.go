@@ -33,7 +33,8 @@ var (
 	}
 )
 
-// synonyms are entries in order: a word in lower case, a zero byte, and the name of a group that it is in.
+// synonyms is the sorted list of an index's synonym entries. Each is a word in lower case, a zero byte, and the name of
+// a group that the word is in.
 type synonyms []string
 
 func (m *module) synonyms(ix *search.Index) synonyms {
@@ -56,7 +57,7 @@ func (s synonyms) groupsOf(word string) (groups []string) {
 	return groups
 }
 
-// of returns the other words of a word's groups.
+// of returns the synonyms of word: the other words in its groups.
 func (s synonyms) of(word string) (others []string) {
 	groups := s.groupsOf(word)
 	if len(groups) == 0 {

@@ -44,17 +44,18 @@ var shardTerms = engine.Command{
 	Run: handler((*module).answerTerms),
 }
 
-// similarMax is how many words a shard suggests for one.
+// similarMax is the most suggestions that a shard returns for one word.
 const similarMax = 1000
 
-// termQuery asks an index for the tags of a field or, without one, for the words that are similar to some.
+// termQuery asks an index for the tags of field or, if field is nil, for the indexed words within distance edits of
+// each of words.
 type termQuery struct {
 	field    *schema.Field
 	words    []string
 	distance int
 }
 
-// terms is its answer.
+// terms is the answer to a termQuery.
 type terms struct {
 	documents int
 	// lists has one map for the field, or one for each word of the query. A map gives the number of documents that have
@@ -110,7 +111,7 @@ func (m *module) answerTerms(c *engine.Call) error {
 	return m.findTerms(c, ix, q, true, writeTerms)
 }
 
-// findTerms answers a term query from this node, or from all shards.
+// findTerms answers q from this node if alone is true, and otherwise from all shards.
 func (m *module) findTerms(
 	c *engine.Call, ix *search.Index, q termQuery, alone bool, write func(*resp.Writer, terms),
 ) error {
