@@ -11,7 +11,7 @@ import (
 
 const perItem = "O(F) per item, for F filters"
 
-// Add adds an item.
+// Add is BF.ADD.
 var Add = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.add", Since: since, Complexity: perItem,
@@ -22,7 +22,7 @@ var Add = engine.Command{
 	Run: add,
 }
 
-// MAdd adds items.
+// MAdd is BF.MADD.
 var MAdd = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.madd", Since: since, Complexity: perItem,
@@ -33,7 +33,7 @@ var MAdd = engine.Command{
 	Run: func(c *engine.Call) error { return insert(c, &insertOptions{options: defaultOptions(c), items: 2}) },
 }
 
-// Insert adds items, with options for a value that it creates.
+// Insert is BF.INSERT, which adds items and takes options for the case that it creates the key.
 var Insert = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.insert", Since: since, Complexity: perItem,
@@ -64,7 +64,7 @@ var Insert = engine.Command{
 	},
 }
 
-// Reserve creates an empty value.
+// Reserve is BF.RESERVE.
 var Reserve = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.reserve", Since: since, Complexity: "O(1)",
@@ -92,14 +92,15 @@ func add(c *engine.Call) error {
 	}
 	added, err := a.add(c, &w, c.Argv[2])
 	if err != nil {
-		return err // nothing has changed: a new value has room for its first item
+		return err // Nothing has changed: the key existed, since a new filter always has capacity for its first item.
 	}
 	a.end(c, &w, 2, len(c.Argv))
 	c.Reply.Int(added)
 	return nil
 }
 
-// insert replies an array, which ends with an error at the first item that does not fit.
+// insert adds the items of BF.MADD or BF.INSERT, and replies with an array of one result per item. The array ends
+// early, with an error, at the first item that cannot be added.
 func insert(c *engine.Call, o *insertOptions) error {
 	w, err := c.Write(c.Key(1), store.Bloom)
 	if err != nil {
@@ -170,9 +171,10 @@ func reserve(c *engine.Call) (err error) {
 	return nil
 }
 
-// adding is what one command has done to a value.
+// adding tracks what one command has done to a Bloom value, so that end can replicate and announce it.
 type adding struct {
-	created *options // nil if the value was there
+	// created holds the options with which the command created the value, or nil if the key existed.
+	created *options
 	added   int
 }
 
@@ -209,8 +211,8 @@ func (a *adding) add(c *engine.Call, w *engine.Write, item []byte) (int64, error
 	return 1, nil
 }
 
-// end ends the change, whose items were the arguments from one index up to another. Items behind one that was refused
-// are not replicated: a replica applies no limit, and would add them.
+// end finishes the write: it replicates the command and sends keyspace events. The items processed are c.Argv[from:to].
+// A refused item and those after it are not replicated, since a replica applies no limit and would add them.
 func (a *adding) end(c *engine.Call, w *engine.Write, from, to int) {
 	switch {
 	case a.created != nil:
@@ -229,8 +231,8 @@ func (a *adding) end(c *engine.Call, w *engine.Write, from, to int) {
 	}
 }
 
-// afford refuses a value of a size that needs so many more bytes. The directive's limit binds clients only: what a
-// primary or the append-only file has accepted is applied, or the copy would differ.
+// afford checks that a value may grow by more bytes, to a total of size. The configured memory limit applies only to
+// clients: what a primary or the append-only file has accepted must be applied, or the data would diverge.
 func afford(c *engine.Call, size, more int64) error {
 	if size > c.Config.BfBloomMemoryUsageLimit && !c.Replayed() {
 		return errSize

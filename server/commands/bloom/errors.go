@@ -37,7 +37,7 @@ const (
 	errDumpVersion = resp.Error("ERR bloom object decoding failed. Unsupported version")
 )
 
-// growthError is the reply to a filter that cannot be added.
+// growthError converts the error from adding a filter to a full Bloom value into the reply for the client.
 func growthError(err error) error {
 	switch {
 	case errors.Is(err, bloom.ErrFull):
@@ -61,7 +61,7 @@ func goalError(err error) error {
 	return growthError(err)
 }
 
-// dumpError is the reply to an argument of BF.LOAD that holds no value.
+// dumpError converts the error from parsing the payload of BF.LOAD into the reply for the client.
 func dumpError(err error) error {
 	switch {
 	case errors.Is(err, bloom.ErrVersion):

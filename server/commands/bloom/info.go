@@ -12,7 +12,7 @@ import (
 	"valkey/store/bloom"
 )
 
-// Info describes a value.
+// Info is BF.INFO.
 var Info = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.info", Since: since, Complexity: "O(1)",
@@ -27,13 +27,13 @@ var Info = engine.Command{
 	Run: info,
 }
 
-// property is a line of BF.INFO, and the word that asks for it alone.
+// property is one entry of the reply of BF.INFO. word is the argument that selects only that entry.
 type property struct {
 	word, title string
 	write       func(c *engine.Call, b bloom.Bloom)
 }
 
-// properties has those of all values, and then scalingOnly more.
+// properties lists the entries of BF.INFO. The last scalingOnly of them apply only to a value that can scale.
 var properties = []property{
 	{"capacity", "Capacity", func(c *engine.Call, b bloom.Bloom) { c.Reply.Int(b.Capacity()) }},
 	{"size", "Size", func(c *engine.Call, b bloom.Bloom) { c.Reply.Int(b.Size()) }},
@@ -50,14 +50,16 @@ var properties = []property{
 	{"tightening", "Tightening ratio", func(c *engine.Call, b bloom.Bloom) { c.Reply.Double(b.Settings().Tightening) }},
 	{"maxscaledcapacity", "Max scaled capacity", func(c *engine.Call, b bloom.Bloom) {
 		s := b.Settings()
-		total, _ := s.Reach(b.FirstCapacity(), math.MaxInt64, c.Config.BfBloomMemoryUsageLimit) // any limit will do
+		// The goal is unreachable, so the error only says which limit ended the growth.
+		total, _ := s.Reach(b.FirstCapacity(), math.MaxInt64, c.Config.BfBloomMemoryUsageLimit)
 		c.Reply.Int(total)
 	}},
 }
 
 const scalingOnly = 2
 
-// redisProperties begin with the five of RedisBloom, which its clients read by position. It has no error rate.
+// redisProperties is properties reordered to begin with the five entries of RedisBloom, which its clients read by
+// position. RedisBloom does not report the error rate.
 var redisProperties = slices.Concat(properties[:4], properties[5:6], properties[4:5], properties[6:])
 
 func info(c *engine.Call) error {
@@ -90,7 +92,7 @@ func info(c *engine.Call) error {
 	if i < 0 {
 		return errInfoField
 	}
-	if c.Config.AsRedis(&configs.BloomModule) { // RedisBloom's clients expect a single property in an array
+	if c.Config.AsRedis(&configs.BloomModule) { // RedisBloom's clients expect a single property to be wrapped in an array.
 		c.Reply.Array(1)
 	}
 	list[i].write(c, b)

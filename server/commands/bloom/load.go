@@ -8,7 +8,7 @@ import (
 	"valkey/store/bloom"
 )
 
-// Load creates a value from the form that a rewritten append-only file has.
+// Load is BF.LOAD, which creates a value from the serialized form that a rewritten append-only file holds.
 var Load = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.load", Since: since, Complexity: "O(N) for N bytes",

@@ -1,7 +1,8 @@
-// Package bloom is the module bf: the BF.* commands of valkey-bloom, over the kind in store/bloom.
+// Package bloom is the module bf: the BF.* commands of valkey-bloom, on the data type in store/bloom.
 //
-// A value's seed and the directives that shaped it are this server's. So the command that creates a value is replicated
-// as a BF.INSERT that names all of them, and the replica's filters have the same bits.
+// A new value's seed and default settings come from this server, and a replica's may differ. So the command that
+// creates a value is replicated as a BF.INSERT that spells out all of them, and the replica's filters have the same
+// bits.
 package bloom
 
 import (
@@ -12,7 +13,7 @@ import (
 	"valkey/store"
 )
 
-// Module is the registration.
+// Module registers the Bloom module with the engine.
 var Module = engine.Module{
 	Module: &configs.BloomModule, Version: 10001, Category: command.CategoryBloom,
 	RedisCategories: redisCategories,
@@ -31,7 +32,7 @@ func redisCategories(name string) command.Category {
 // Commands are the commands of the module.
 var Commands = []engine.Command{Add, Card, Exists, Info, Insert, Load, MAdd, MExists, Reserve}
 
-// What the declarations have in common.
+// Values shared by the command declarations.
 const (
 	since  = "1.0.0"
 	writes = command.Write | command.DenyOOM | command.Fast

@@ -12,11 +12,12 @@ import (
 	"valkey/store/bloom"
 )
 
-// options shape a value that a command creates.
+// options holds the settings for a Bloom value that a command creates.
 type options struct {
 	bloom.Settings
 	capacity int64
-	seeded   bool // Seed is set; otherwise it is drawn when the value is created
+	// seeded is true if Seed is already set. Otherwise a random seed is drawn when the value is created.
+	seeded bool
 }
 
 func defaultOptions(c *engine.Call) options {
@@ -36,7 +37,8 @@ func (o *options) drawSeed(c *engine.Call) {
 	}
 }
 
-// replicate records a BF.INSERT that creates the same value anywhere, with some items.
+// replicate propagates, instead of the command, a BF.INSERT that creates an identical value on any server and adds
+// items to it.
 func (o *options) replicate(c *engine.Call, items [][]byte) {
 	word := func(s string) []byte { return []byte(s) }
 	decimal := func(f float64) []byte { return strconv.AppendFloat(nil, f, 'f', -1, 64) }
@@ -59,8 +61,10 @@ func (o *options) replicate(c *engine.Call, items [][]byte) {
 type insertOptions struct {
 	options
 	noCreate bool
-	goal     int64 // VALIDATESCALETO, or 0
-	items    int   // index of the first item
+	// goal is the capacity given by VALIDATESCALETO, or 0 without that option.
+	goal int64
+	// items is the index in Argv of the first item.
+	items int
 }
 
 func (o *insertOptions) parse(c *engine.Call) error {
@@ -84,7 +88,7 @@ func (o *insertOptions) parse(c *engine.Call) error {
 	return nil
 }
 
-// parsePair reads an option that has a value.
+// parsePair parses the option at c.Argv[i] and the value after it.
 func (o *insertOptions) parsePair(c *engine.Call, i int) (err error) {
 	var value []byte
 	if i+1 < len(c.Argv) {

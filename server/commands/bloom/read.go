@@ -7,7 +7,7 @@ import (
 	"valkey/store/bloom"
 )
 
-// Exists asks for an item.
+// Exists is BF.EXISTS.
 var Exists = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.exists", Since: since, Complexity: perItem,
@@ -24,7 +24,7 @@ var Exists = engine.Command{
 	},
 }
 
-// MExists asks for items.
+// MExists is BF.MEXISTS.
 var MExists = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.mexists", Since: since, Complexity: perItem,
@@ -45,7 +45,7 @@ var MExists = engine.Command{
 	},
 }
 
-// Card counts the items.
+// Card is BF.CARD.
 var Card = engine.Command{
 	Spec: command.Spec{
 		Name: "bf.card", Since: since, Complexity: "O(1)",

@@ -74,7 +74,8 @@ func arrInsert(c *call) error {
 	return insert(c, "json.arrinsert", c.Argv[4:], func(length int) int { return fromEnd(index, length) })
 }
 
-// fromEnd resolves a negative index; in an empty array, each means the beginning.
+// fromEnd converts a negative index into one counted from the start of an array of the given length. In an empty array,
+// every negative index means 0.
 func fromEnd(index, length int) int {
 	switch {
 	case index >= 0:
@@ -85,7 +86,8 @@ func fromEnd(index, length int) int {
 	return length + index
 }
 
-// insert puts texts into each array, at an index that depends on its length.
+// insert parses texts as JSON values and inserts them into each array at the path. indexIn returns the insertion index
+// for an array of a given length.
 func insert(c *call, event string, texts [][]byte, indexIn func(length int) int) error {
 	hits, err := c.targets(c.Argv[2], arrays)
 	if err != nil {
@@ -119,7 +121,7 @@ func arrPop(c *call) error {
 	if err != nil {
 		return err
 	}
-	ends := make([]int, 0, 8) // of the elements' texts
+	ends := make([]int, 0, 8) // ends holds the offset in c.text at which each popped element ends.
 	for _, v := range hits {
 		at := wrongType
 		if arrays.has(v) && v.Len() > 0 {
@@ -136,7 +138,7 @@ func arrPop(c *call) error {
 		c.replyTexts()
 	case len(c.text) == 0:
 		c.Reply.Null()
-	case c.redis: // it gets the last element
+	case c.redis: // For a legacy path, RedisJSON replies with the last element popped.
 		ends = slices.Compact(slices.Insert(ends, 0, 0))
 		c.Reply.Bulk(c.text[ends[len(ends)-2]:])
 	default:
@@ -145,7 +147,7 @@ func arrPop(c *call) error {
 	return nil
 }
 
-// intsAt returns two optional arguments, 0 for a missing one.
+// intsAt parses the optional integer arguments at i and i+1. A missing one is 0.
 func (c *call) intsAt(i int) (first, second int, err error) {
 	if first, err = c.intAt(i, 0); err == nil {
 		second, err = c.intAt(i+1, 0)
@@ -153,7 +155,8 @@ func (c *call) intsAt(i int) (first, second int, err error) {
 	return first, second, err
 }
 
-// arrTrim counts no index from the end in valkey-json: a negative start is 0, and a negative stop keeps nothing.
+// arrTrim implements JSON.ARRTRIM. valkey-json does not count negative indexes from the end: a negative start is 0, and
+// a negative stop keeps nothing.
 func arrTrim(c *call) error {
 	start, stop, err := c.intsAt(3)
 	if err != nil {
@@ -196,8 +199,8 @@ func arrTrim(c *call) error {
 	return nil
 }
 
-// arrIndex searches from start to before end; an end of 0, or in valkey-json of -1, is that of the array. In RedisJSON
-// an integer is not equal to a number with a fraction.
+// arrIndex implements JSON.ARRINDEX. It searches from start up to, but not including, end. An end of 0, or in
+// valkey-json also -1, means the end of the array. In RedisJSON an integer never equals a floating-point number.
 func arrIndex(c *call) error {
 	start, end, err := c.intsAt(4)
 	if err != nil {

@@ -9,16 +9,18 @@ import (
 	"valkey/store/json/path"
 )
 
-// An append-only file that began in Redis may go on with the writes of release 0.4.0, and nothing marks the change.
-// The functions here compare the meanings of such a write, so that it cannot silently give other data than before.
+// An append-only file begun by Redis may continue with writes by release 0.4.0 of this server, with nothing to mark the
+// switch, and the two give some JSON writes different meanings. The functions here compare both meanings of a replayed
+// write, so that a replay cannot silently produce different data. See engine.Authorship.
 
-// choosePaths finds the reading of the compiled path that the write's author meant.
+// choosePaths decides whether the path of a replayed write is read as in RedisJSON or as in valkey-json, and recompiles
+// c.path accordingly. It reports a clue about the write's author if the two readings differ.
 func (c *call) choosePaths(purpose path.Purpose, doc json.Value) {
 	c.redisPaths = true
 	c.path.Reset(c.pathText, path.AsRedis)
 	c.replayPath.Reset(c.pathText, path.AsValkey)
 	if _, err := c.replayFinder.FindFor(purpose, &c.replayPath, doc); err != nil {
-		return // No release has recorded a write that failed.
+		return // No release of this server logs a failed write, so the path is Redis's.
 	}
 	if c.meaning == engine.MeansEither {
 		_, err := c.finder.FindFor(purpose, &c.path, doc)
@@ -28,7 +30,7 @@ func (c *call) choosePaths(purpose path.Purpose, doc json.Value) {
 			return
 		case err == nil && len(inRedis) > 0:
 			c.suggest(engine.WrongIfRedis)
-		case len(inValkey) > 0: // Redis logs no write that has found nothing.
+		case len(inValkey) > 0: // Redis does not log a write that found nothing.
 			c.suggest(engine.NotRedis)
 		}
 	}
@@ -36,7 +38,7 @@ func (c *call) choosePaths(purpose path.Purpose, doc json.Value) {
 	c.path.Reset(c.pathText, path.AsValkey)
 }
 
-// places spells all that a search has found or would add, in a fixed order.
+// places returns the sorted paths of all values that f has found or would add.
 func places(f *path.Finder) (all []string) {
 	for _, trail := range slices.Concat(f.Trails(), f.Additions()) {
 		all = append(all, string(path.AppendTrail(nil, trail)))
@@ -45,14 +47,16 @@ func places(f *path.Finder) (all []string) {
 	return all
 }
 
-// storesOtherwise reports whether the two modules leave different documents although they find the same places.
+// storesOtherwise reports whether RedisJSON and valkey-json may leave different documents, even though the path selects
+// the same values in both.
 func (c *call) storesOtherwise(purpose path.Purpose) bool {
 	trails := c.finder.Trails()
 	return slices.ContainsFunc(c.finder.Additions(), mayBeAliased) ||
 		purpose == path.ToSet && len(outermost(trails)) < len(trails)
 }
 
-// checkNumber gives a clue if RedisJSON would have stored another result of an operation than v.
+// checkNumber reports a clue about a replayed write's author if RedisJSON would have stored something other than v as
+// the result of op on a and b.
 func (c *call) checkNumber(v json.Value, op operation, a, b json.Value) {
 	if c.meaning != engine.MeansEither {
 		return
@@ -66,7 +70,7 @@ func (c *call) checkNumber(v json.Value, op operation, a, b json.Value) {
 	}
 }
 
-// suggest passes a clue on if the write's author is in doubt.
+// suggest reports clue to the engine if it is not known whether Redis or this server logged the write being replayed.
 func (c *call) suggest(clue engine.Clue) {
 	if c.meaning == engine.MeansEither {
 		c.Suggest(clue)

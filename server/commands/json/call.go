@@ -16,7 +16,7 @@ import (
 	"valkey/store/json/path"
 )
 
-// call is a command with the buffers that it works in.
+// call is one execution of a JSON command, with its reusable buffers.
 type call struct {
 	*engine.Call
 	parser json.Parser
@@ -25,17 +25,20 @@ type call struct {
 	editor json.Editor
 
 	meaning engine.Meaning
-	// redis and redisPaths say whether the command and its present path are read as in RedisJSON.
+	// redis is true if the command follows RedisJSON instead of valkey-json, and redisPaths if its current path is read as
+	// in RedisJSON.
 	redis, redisPaths bool
 	replay
 
-	write   engine.Write
-	text    []byte
-	numbers []int        // a reply for each value at the path, or wrongType
-	values  []json.Value // that are about to be stored
+	write engine.Write
+	text  []byte
+	// numbers holds an integer result for each value at the path, or wrongType.
+	numbers []int
+	// values holds the new values that the command is about to store.
+	values []json.Value
 }
 
-// wrongType stands for the null that a value of another type gets.
+// wrongType marks an entry of call.numbers whose value has the wrong type for the command. The reply has a null there.
 const wrongType = math.MinInt
 
 var calls = sync.Pool{New: func() any {
@@ -45,7 +48,8 @@ var calls = sync.Pool{New: func() any {
 	return c
 }}
 
-// handler runs a command of at most so many words; 0 leaves that to its arity.
+// handler adapts run to an engine.Handler. It refuses a command with more than wordsMax words, including the name; 0
+// means no limit other than the declared arity.
 func handler(wordsMax int, run func(*call) error) engine.Handler {
 	return func(of *engine.Call) error {
 		if wordsMax > 0 && len(of.Argv) > wordsMax {
@@ -87,7 +91,7 @@ func (c *call) release() {
 
 var root = []byte(".")
 
-// pathAt returns the path that is an optional argument.
+// pathAt returns the optional path argument at index i, or the root path if it is missing.
 func (c *call) pathAt(i int) []byte {
 	if i < len(c.Argv) {
 		return c.Argv[i]
@@ -95,7 +99,7 @@ func (c *call) pathAt(i int) []byte {
 	return root
 }
 
-// intAt returns an argument, or what stands for a missing one.
+// intAt parses argument i as an integer. If the argument is absent, it returns missing.
 func (c *call) intAt(i, missing int) (int, error) {
 	if i >= len(c.Argv) {
 		return missing, nil
@@ -107,7 +111,7 @@ func (c *call) intAt(i, missing int) (int, error) {
 	return int(n), nil
 }
 
-// read returns the document at the key in an argument; errNoKey says that there is none.
+// read returns the document at the key in argument i, or errNoKey if the key does not exist.
 func (c *call) read(i int) (json.Value, error) {
 	switch en := c.Read(c.Key(i)); {
 	case !en.Exists():
@@ -119,7 +123,7 @@ func (c *call) read(i int) (json.Value, error) {
 	}
 }
 
-// open opens for writing the key in an argument, which holds a document or nothing.
+// open opens c.write on the key in argument i, which must hold a JSON document or not exist.
 func (c *call) open(i int) (err error) {
 	if c.write, err = c.Write(c.Key(i), store.JSON); err != nil {
 		return errNoDocument
@@ -127,13 +131,14 @@ func (c *call) open(i int) (err error) {
 	return nil
 }
 
-// document returns what is behind the w.
+// document returns the document in the key that c.write has open.
 func (c *call) document() json.Value { return json.Of(c.write.Entry().Value()) }
 
-// edit begins or continues the change of that document.
+// edit begins or continues an edit of the document in c.write.
 func (c *call) edit() *store.Edit { return c.write.Edit(json.Kind{}) }
 
-// done ends a change of the values that were found in the first key.
+// done finishes a change to the values that the path found in the first key. It announces the change and, if c.byResult
+// is set, propagates the new values instead of the command.
 func (c *call) done(event string) {
 	c.announce(event)
 	if c.byResult {
@@ -141,7 +146,7 @@ func (c *call) done(event string) {
 	}
 }
 
-// doneDeleting is done for a change that has removed those values.
+// doneDeleting is like done, for a change that has removed the values that the path found.
 func (c *call) doneDeleting(event string) {
 	c.announce(event)
 	if c.byResult {
@@ -149,7 +154,8 @@ func (c *call) doneDeleting(event string) {
 	}
 }
 
-// announce closes the w. A change that has found nothing to do is announced too, as in valkey-json.
+// announce closes c.write and sends the keyspace event. As in valkey-json, it does so even if the command changed
+// nothing.
 func (c *call) announce(event string) {
 	c.edit()
 	c.write.Done(configs.NotifyGeneric, event)
@@ -160,8 +166,8 @@ func (c *call) compile(text []byte) {
 	c.path.Reset(text, c.reading())
 }
 
-// search applies the compiled path. Every search passes here, so that no change is recorded with a path that a replica
-// would read otherwise.
+// search evaluates the compiled path on doc. Every search goes through here, so that a write whose path a replica would
+// read differently is always propagated by its result (c.byResult).
 func (c *call) search(purpose path.Purpose, doc json.Value) ([]json.Value, error) {
 	if c.meaning == engine.MeansEither || c.meaning == engine.MeansRedisCommands {
 		c.choosePaths(purpose, doc)
@@ -173,7 +179,8 @@ func (c *call) search(purpose path.Purpose, doc json.Value) ([]json.Value, error
 	return hits, err
 }
 
-// find searches for the compiled path. A JSONPath may find nothing, and fails only by a fatal error.
+// find evaluates the compiled path on doc. A legacy path fails if it finds nothing. A JSONPath may find nothing, and
+// fails only on a fatal error.
 func (c *call) find(purpose path.Purpose, doc json.Value) ([]json.Value, error) {
 	hits, err := c.search(purpose, doc)
 	switch {
@@ -185,7 +192,7 @@ func (c *call) find(purpose path.Purpose, doc json.Value) ([]json.Value, error) 
 	return hits, err
 }
 
-// lookUp returns the values at the key in an argument and the optional path behind it.
+// lookUp returns the values that the optional path in argument i+1 finds in the key in argument i.
 func (c *call) lookUp(i int) ([]json.Value, error) {
 	doc, err := c.read(i)
 	if err != nil {
@@ -203,8 +210,8 @@ func (c *call) openDocument() error {
 	return errNoKey
 }
 
-// targets opens a write handle on the first key, and returns the values that a command is to change there. Any error of
-// the search fails it.
+// targets opens a write handle on the first key, and returns the values at the path text that the command is to change.
+// Unlike find, it fails on any error of the search.
 func (c *call) targets(text []byte, want types) ([]json.Value, error) {
 	if err := c.openDocument(); err != nil {
 		return nil, err
@@ -217,7 +224,8 @@ func (c *call) targets(text []byte, want types) ([]json.Value, error) {
 	return hits, c.expect(hits, want)
 }
 
-// types are those that a command applies to, from one to another, and its error for the rest.
+// types is the range of JSON types, from first to last, that a command applies to. err is the error for a value of any
+// other type.
 type types struct {
 	first, last json.Type
 	err         error
@@ -233,8 +241,8 @@ var (
 
 func (t types) has(v json.Value) bool { return t.first <= v.Type() && v.Type() <= t.last }
 
-// expect fails a legacy path that has found nothing of some types. It also refuses a value that RedisJSON would change
-// several times.
+// expect returns an error if a legacy path has found no value of the wanted types. With RedisJSON's semantics it also
+// refuses a path that selects a value more than once, which RedisJSON would change several times.
 func (c *call) expect(hits []json.Value, want types) error {
 	switch {
 	case c.redis && !c.Client.Replays && c.finder.SelectsTwice():
@@ -247,7 +255,8 @@ func (c *call) expect(hits []json.Value, want types) error {
 	return want.err
 }
 
-// measure notes a number for each value of some types, and returns how many there are.
+// measure appends to c.numbers the result of number for each hit of the wanted types, and wrongType for any other hit.
+// It returns how many hits had a wanted type.
 func (c *call) measure(hits []json.Value, want types, number func(json.Value) int) (n int) {
 	for _, v := range hits {
 		if want.has(v) {
@@ -259,8 +268,8 @@ func (c *call) measure(hits []json.Value, want types, number func(json.Value) in
 	return n
 }
 
-// change calls f with the trail and the number of each value that measure has counted. Inner values come first, so that
-// no change moves a value that is still to be changed.
+// change calls f with the trail and the c.numbers entry of each hit that is not wrongType. Deeper values come first, so
+// that no change moves a value that is still to be changed.
 func (c *call) change(f func(trail json.Trail, number int)) {
 	trails := c.finder.Trails()
 	if len(trails) == 1 && c.numbers[0] != wrongType {
@@ -279,7 +288,7 @@ func (c *call) change(f func(trail json.Trail, number int)) {
 	}
 }
 
-// replyNumbers replies what measure has noted: for a legacy path, the first that is no null.
+// replyNumbers replies with c.numbers as an array or, for a legacy path, with the first entry that is not wrongType.
 func (c *call) replyNumbers() {
 	if c.path.Legacy() {
 		c.Reply.Int(int64(c.firstNumber()))
@@ -295,7 +304,8 @@ func (c *call) replyNumbers() {
 	}
 }
 
-// replyChanged is replyNumbers for a change of arrays, of which RedisJSON gives a legacy path the last.
+// replyChanged is like replyNumbers, for the commands that change arrays. For a legacy path, RedisJSON replies with the
+// last number instead of the first.
 func (c *call) replyChanged() {
 	if c.redis && c.path.Legacy() {
 		slices.Reverse(c.numbers)
@@ -307,7 +317,7 @@ func (c *call) firstNumber() int {
 	return c.numbers[slices.IndexFunc(c.numbers, func(n int) bool { return n != wrongType })]
 }
 
-// nullIf replies null in place of an error that is harmless.
+// nullIf replies null and returns nil if harmless is true. Otherwise it returns err.
 func (c *call) nullIf(harmless bool, err error) error {
 	if !harmless {
 		return err
@@ -319,13 +329,14 @@ func (c *call) nullIf(harmless bool, err error) error {
 // nullIfNoKey replies null in place of errNoKey.
 func (c *call) nullIfNoKey(err error) error { return c.nullIf(errors.Is(err, errNoKey), err) }
 
-// nullUnlessJSONPath is nullIf for a command whose second argument is a path. In RedisJSON a JSONPath needs the key.
+// nullUnlessJSONPath is like nullIf, for a command whose second argument is a path. With RedisJSON's semantics it keeps
+// the error for a JSONPath, which requires the key to exist.
 func (c *call) nullUnlessJSONPath(harmless bool, err error) error {
 	return c.nullIf(harmless && (!c.redis || c.reading().IsLegacy(c.pathAt(2))), err)
 }
 
-// depthMax returns json.max-path-limit. What a primary or the log has accepted is held only to the limit of the store,
-// less the level that an array adds to its new elements.
+// depthMax returns the limit on nesting, json.max-path-limit. A command replayed from a primary or the AOF is held only
+// to the store's limit, minus the level that an array adds to its new elements.
 func (c *call) depthMax() int {
 	if c.Replayed() {
 		return json.DepthMax - 1
@@ -338,7 +349,8 @@ func (c *call) parse(text []byte) (json.Value, error) {
 	return v, parseError(err)
 }
 
-// admit checks that so many copies of a value fit into the open document, as deep as the search has gone.
+// admit checks that adding the given number of copies of v, at the depth that the search has reached, keeps the open
+// document within the limits on nesting and size.
 func (c *call) admit(v json.Value, copies int) error {
 	if c.finder.Depth()+c.parser.Depth() > c.depthMax() {
 		return errDepth
@@ -346,9 +358,11 @@ func (c *call) admit(v json.Value, copies int) error {
 	return c.afford(c.document().Bytes(), copies*v.Bytes())
 }
 
-// afford checks that a document of some bytes may grow by more.
+// afford checks that a document whose size is bytes may grow by more bytes, given json.max-document-size and the free
+// memory.
 func (c *call) afford(bytes, more int) error {
-	const overhead = 3 // at most: small members of a large object have a number and a place in its index
+	// Worst-case factor: each small member of a large object also takes a number and an entry in the object's index.
+	const overhead = 3
 	switch limit := int(c.Config.JsonMaxDocumentSize); {
 	case limit > 0 && bytes+more > limit && !c.Replayed():
 		return errSize

@@ -66,7 +66,8 @@ func measuring(name, summary string, arity int, number func(json.Value) int) eng
 	}
 }
 
-// ranking declares a subcommand that reads all keys, so it is in the categories of KEYS.
+// ranking declares a subcommand that finds the document for which number is greatest. It reads all keys, so it has the
+// ACL categories of KEYS.
 func ranking(name, summary string, number func(json.Value) int) engine.Command {
 	return engine.Command{
 		Spec: command.Spec{
@@ -87,13 +88,13 @@ func ranking(name, summary string, number func(json.Value) int) engine.Command {
 			}
 			c.Reply.Array(2)
 			c.Reply.Int(int64(most))
-			c.Reply.BulkString(key) // a status, as in valkey-json, could not hold every name
+			c.Reply.BulkString(key) // valkey-json sends a simple string, which could not hold every key name.
 			return nil
 		},
 	}
 }
 
-// children yields the elements or members of any value.
+// children calls f for each element of an array or each member of an object. Other values have none.
 func children(v json.Value, f func(json.Value)) {
 	if v.Type() == json.Array {
 		for _, element := range v.Elements {
@@ -111,7 +112,7 @@ func depthOf(v json.Value) (depth int) {
 	return depth
 }
 
-// fieldsOf counts a scalar as one, and a container as all that is within it.
+// fieldsOf returns 1 for a scalar and, for a container, the number of values nested in it at any depth.
 func fieldsOf(v json.Value) (n int) {
 	if !v.Type().Container() {
 		return 1

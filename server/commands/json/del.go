@@ -11,7 +11,7 @@ import (
 	"valkey/store/json/path"
 )
 
-// The commands that remove.
+// The commands that delete or clear values.
 var (
 	Del    = removing("json.del", "Deletes the values at a path, or the key.", del)
 	Forget = removing("json.forget", "Is JSON.DEL.", del)
@@ -60,7 +60,7 @@ func (c *call) delete(text []byte) (n int, err error) {
 	}
 	if c.redis && n > 0 && c.isEmptied() {
 		c.suggest(engine.WrongIfOurs)
-		c.deleteKey() // RedisJSON keeps no document that a deletion has emptied
+		c.deleteKey() // RedisJSON deletes the key when a deletion leaves its document empty.
 		c.Effect(c.Argv[0], c.Argv[1])
 		return n, nil
 	}
@@ -75,7 +75,8 @@ func (c *call) deleteKey() {
 	c.write.Done(configs.NotifyGeneric, "json.del")
 }
 
-// innermostFirst sorts trails so that deleting what one leads to moves nothing that a later one leads to.
+// innermostFirst sorts trails, deepest first and then by descending array index, so that deleting one value does not
+// move the values that later trails lead to.
 func innermostFirst(trails []json.Trail) []json.Trail {
 	slices.SortFunc(trails, func(a, b json.Trail) int {
 		if len(a) != len(b) || len(a) == 0 {
@@ -97,7 +98,7 @@ func clearValues(c *call) error {
 	n := 0
 	for _, trail := range c.finder.Trails() {
 		switch v, ok := c.document().At(trail); {
-		case !ok || isZero(v): // it may have gone with a value around it
+		case !ok || isZero(v): // The value may be gone because an enclosing value was cleared first.
 		case c.redis && (strings.has(v) || booleans.has(v)):
 			c.suggest(engine.WrongIfOurs)
 			c.byResult = true

@@ -37,7 +37,7 @@ const (
 	errSpace = resp.Error("LIMIT The reply would have too much white space")
 )
 
-// redisErrors are RedisJSON's words for the errors that its clients tell apart.
+// redisErrors maps errors to RedisJSON's wording, for the errors that RedisJSON's clients distinguish.
 var redisErrors = []struct{ ours, theirs error }{
 	{errNoKey, resp.Error("ERR could not perform this operation on a key that doesn't exist")},
 	{errNotRoot, resp.Error("ERR new objects must be created at the root")},
@@ -55,12 +55,12 @@ func redisError(err error) error {
 	return err
 }
 
-// errArity has the name as it was sent, as the modules of Valkey do.
+// errArity returns the arity error with the command's name spelled as the client sent it, as Valkey's modules do.
 func errArity(c *engine.Call) error {
 	return session.Errorf("wrong number of arguments for '%s' command", c.Argv[0])
 }
 
-// parseError is the reply to a text that is refused.
+// parseError converts an error of the JSON parser into the reply for the client.
 func parseError(err error) error {
 	switch {
 	case err == nil:
@@ -73,7 +73,8 @@ func parseError(err error) error {
 	return errParse
 }
 
-// isAbsence reports whether an error is one of those that some commands answer with null or 0.
+// isAbsence reports whether err means a missing key or a missing or malformed path, to which some commands reply null
+// or 0.
 func isAbsence(err error) bool {
 	return errors.Is(err, errNoKey) || errors.Is(err, path.ErrMissing) || errors.Is(err, path.ErrSyntax)
 }

@@ -35,7 +35,8 @@ var MGet = engine.Command{
 	Run: handler(0, mget),
 }
 
-// getOptions appends the paths among some words, and puts the options into a format.
+// getOptions parses the arguments of JSON.GET in words. It appends the paths to paths, and stores the formatting
+// options in f.
 func getOptions(paths, words [][]byte, f *json.Format) ([][]byte, error) {
 	for i := 0; i < len(words); i++ {
 		var option *[]byte
@@ -46,7 +47,8 @@ func getOptions(paths, words [][]byte, f *json.Format) ([][]byte, error) {
 			option = &f.Newline
 		case command.IsToken(word, "SPACE"):
 			option = &f.Space
-		case command.IsToken(word, "NOESCAPE"): // nothing but quotes, backslashes and control characters ever is
+		case command.IsToken(word, "NOESCAPE"):
+			// NOESCAPE is ignored: only quotes, backslashes and control characters are ever escaped.
 			continue
 		default:
 			paths = append(paths, word)
@@ -92,7 +94,8 @@ func get(c *call) error {
 	return nil
 }
 
-// print appends the values at the compiled path to the text: the first for a legacy path, and an array otherwise.
+// print appends the values at the compiled path to c.text: the first value for a legacy path, and otherwise an array of
+// all.
 func (c *call) print(doc json.Value, f *json.Format, level int) error {
 	hits, err := c.find(path.ToRead, doc)
 	switch {
@@ -113,7 +116,8 @@ func (c *call) print(doc json.Value, f *json.Format, level int) error {
 	return nil
 }
 
-// printEach appends an object with a member for each path. One JSONPath makes all behave as such.
+// printEach appends to c.text an object with one member per path. If any path is a JSONPath, all are treated as
+// JSONPaths.
 func (c *call) printEach(doc json.Value, f *json.Format, paths [][]byte) error {
 	mixed := slices.ContainsFunc(paths, func(text []byte) bool { return !c.reading().IsLegacy(text) })
 	c.text = append(c.text, '{')
@@ -152,7 +156,8 @@ func mget(c *call) error {
 	return nil
 }
 
-// replyTexts replies an array of the pieces of the text that end at the numbers, with null for an empty one.
+// replyTexts replies with an array of pieces of c.text, whose end offsets are in c.numbers. An empty piece becomes
+// null.
 func (c *call) replyTexts() {
 	c.Reply.Array(len(c.numbers))
 	from := 0

@@ -33,7 +33,7 @@ func reading(name, summary string, use command.KeyFlag, run func(*call) error) e
 	}
 }
 
-// replyEach replies for each value, or for the first if the path is a legacy one.
+// replyEach writes an array with one reply per hit or, for a legacy path, only the reply for the first hit.
 func (c *call) replyEach(hits []json.Value, reply func(*call, json.Value)) {
 	if c.path.Legacy() {
 		hits = hits[:1]
@@ -148,7 +148,8 @@ func (c *call) replyValue(v json.Value) {
 	}
 }
 
-// replyObject puts each member into a separate array, except in RedisJSON.
+// replyObject writes an object for JSON.RESP. valkey-json wraps each name and value in a separate array, whereas
+// RedisJSON lists them flat.
 func (c *call) replyObject(v json.Value) {
 	if c.redis {
 		c.Reply.Array(1 + 2*v.Len())
@@ -175,7 +176,7 @@ func appendShortest(b []byte, f float64) []byte {
 	}
 	b = strconv.AppendFloat(b, f, 'e', -1, 64)
 	at := bytes.IndexByte(b, 'e') + 1
-	if exponent, err := strconv.Atoi(string(b[at:])); err == nil { // an infinity has none
+	if exponent, err := strconv.Atoi(string(b[at:])); err == nil { // An infinity has no exponent.
 		b = strconv.AppendInt(b[:at], int64(exponent), 10)
 	}
 	return b

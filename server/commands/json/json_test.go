@@ -36,7 +36,7 @@ type effects [][][]byte
 
 func (e *effects) Append(_ int, wire []byte) { *e = append(*e, enginetest.Words(bytes.Clone(wire))) }
 
-// A replica reaches the primary's documents and deadlines under either name.
+// A replica ends up with the primary's documents and TTLs, whether the module runs as valkey-json or as RedisJSON.
 func TestEffectsMeanTheSameUnderBothNames(t *testing.T) {
 	commands := []string{
 		`JSON.SET k $ {"a":[1,2,3,4,5],"b":{"a":[1,2,3],"s":"x","t":true,"n":7},"big":9007199254740993}`,
@@ -110,7 +110,8 @@ func TestMemoryFollowsTheDocument(t *testing.T) {
 	}
 }
 
-// A primary may have other limits, or be valkey-json, which stores what is not UTF-8 and what is no double.
+// A replica stores whatever its primary accepted. The primary may have other limits, or be valkey-json, which accepts
+// invalid UTF-8 and numbers that no double can hold.
 func TestWhatAPrimaryAcceptedIsStored(t *testing.T) {
 	s := newServer(t)
 	s.Step("config", "json.max-path-limit 1\njson.max-document-size 1")

@@ -1,8 +1,9 @@
-// Package json is the module json: the JSON.* commands of valkey-json, and JSON.MERGE, over the kind in store/json.
+// Package json is the module json: the JSON.* commands of valkey-json, and JSON.MERGE, on the data type in store/json.
 //
 // A command finds the values at its path, works out its reply and its errors from them, and only then changes the
-// document, by the trails of those values. So a command that fails has changed nothing. A JSONPath gets a reply for
-// each value, null for one of the wrong type; a legacy path gets one reply, or an error. Start reading at call.go.
+// document, through the trails (json.Trail: the steps from the root) of those values. So a command that fails has
+// changed nothing. A JSONPath gets a reply for each value, null for one of the wrong type; a legacy path gets one
+// reply, or an error. Start reading at call.go.
 package json
 
 import (
@@ -13,7 +14,7 @@ import (
 	"valkey/store"
 )
 
-// Module is the registration.
+// Module registers the JSON module with the engine.
 var Module = engine.Module{
 	Module: &configs.JSONModule, Version: 10002, Category: command.CategoryJSON,
 	RedisName: "ReJSON", RedisVersion: 80000,
@@ -29,7 +30,7 @@ var Commands = []engine.Command{
 	NumIncrBy, NumMultBy, ObjKeys, ObjLen, Resp, Set, StrAppend, StrLen, Toggle, Type,
 }
 
-// What the declarations have in common.
+// Values shared by the command declarations.
 const (
 	since     = "1.0.0"
 	reads     = command.Readonly | command.Fast | command.Parallel

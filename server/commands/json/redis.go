@@ -20,13 +20,15 @@ func (c *call) reading() path.Reading {
 	return path.AsValkey
 }
 
-// redisFloat returns a computed number in RedisJSON's spelling: the shortest one that is exact, and never an integer.
+// redisFloat returns a computed number formatted as RedisJSON does: the shortest text that parses back exactly, and
+// always with a fraction or an exponent.
 func (c *call) redisFloat(f float64) (json.Value, error) {
 	const plainMin, plainEnd = 1e-5, 1e16
 	text := c.text[:0]
 	if size := math.Abs(f); size != 0 && (size < plainMin || size >= plainEnd) {
 		digits, exponent, _ := bytes.Cut(strconv.AppendFloat(text, f, 'e', -1, 64), []byte("e"))
-		n, _ := strconv.Atoi(string(exponent)) // Go writes it with a sign and at least two digits.
+		// Go writes the exponent with a sign and at least two digits; RedisJSON does not.
+		n, _ := strconv.Atoi(string(exponent))
 		text = strconv.AppendInt(append(digits, 'e'), int64(n), 10)
 	} else if f == math.Trunc(f) {
 		text = strconv.AppendFloat(text, f, 'f', 1, 64)
@@ -38,14 +40,15 @@ func (c *call) redisFloat(f float64) (json.Value, error) {
 	return c.parse(text)
 }
 
-// redisTrim returns the elements that RedisJSON's JSON.ARRTRIM keeps. A stop before the first element is that element.
+// redisTrim returns the range of elements that RedisJSON's JSON.ARRTRIM keeps; to is exclusive. A stop before the first
+// element is clamped to that element.
 func redisTrim(start, stop, length int) (from, to int) {
 	to = min(max(fromEnd(stop, length), 0), length-1) + 1
 	return min(max(fromEnd(start, length), 0), to), to
 }
 
-// redisSearched returns the elements that RedisJSON's JSON.ARRINDEX looks at. A start behind the last element is that
-// element.
+// redisSearched returns the range of elements that RedisJSON's JSON.ARRINDEX searches; to is exclusive. A start after
+// the last element is clamped to that element.
 func redisSearched(start, end, length int) (from, to int) {
 	from = min(max(fromEnd(start, length), 0), length-1)
 	if end == 0 {
@@ -54,12 +57,12 @@ func redisSearched(start, end, length int) (from, to int) {
 	return from, fromEnd(end, length)
 }
 
-// outermost returns the trails that do not lead into the value of another.
+// outermost returns the trails whose values are not nested inside the value of another trail.
 func outermost(trails []json.Trail) (outer []json.Trail) {
 	if !slices.ContainsFunc(trails, func(t json.Trail) bool { return len(t) != len(trails[0]) }) {
 		return trails
 	}
-	// spell returns a name of a trail and the lengths at which those of the values around it end.
+	// spell returns a string that identifies trail, and the lengths of the prefixes that identify its ancestors.
 	spell := func(trail json.Trail) (name []byte, ends []int) {
 		for _, step := range trail {
 			ends = append(ends, len(name))

@@ -10,10 +10,12 @@ import (
 	"valkey/store/json/path"
 )
 
-// Replicas and the append-only file read a command as valkey-json does, in every release. A command that would do
-// something else there is recorded by its result: JSON.SET and JSON.DEL of plain paths, which have only one meaning.
+// In every release, replicas and AOF replay interpret a command as valkey-json does. A command that would have a
+// different result there is propagated by its result instead: as JSON.SET and JSON.DEL with plain paths, which have
+// only one meaning.
 
-// replay is what a call needs to decide that.
+// replay is the part of a call that decides whether a write is propagated as it was sent or, if byResult is set, by its
+// result.
 type replay struct {
 	pathText []byte
 	byResult bool
@@ -41,7 +43,8 @@ func sameTrail(a, b json.Trail) bool {
 	return slices.EqualFunc(a, b, func(x, y json.Step) bool { return x.Index == y.Index && bytes.Equal(x.Name, y.Name) })
 }
 
-// recordValues records what stands now in the places that the search has found.
+// recordValues propagates, instead of the command, a JSON.SET with the current value of each location that the search
+// has found or added.
 func (c *call) recordValues(key []byte) {
 	c.NoEffect()
 	if !c.WantsEffects() {
@@ -59,11 +62,11 @@ func (c *call) recordValues(key []byte) {
 	}
 }
 
-// recordDeletions records that the values which the search has found are gone.
+// recordDeletions propagates, instead of the command, a JSON.DEL for each value that the search has found.
 func (c *call) recordDeletions(key []byte) {
 	c.NoEffect()
 	paths, ok := plainPaths(innermostFirst(c.finder.Trails()))
-	if !ok || c.isEmptied() { // Under Redis's meaning, the last JSON.DEL would take the key along.
+	if !ok || c.isEmptied() { // With RedisJSON's semantics, the last JSON.DEL would delete the emptied key as well.
 		c.recordDocument(key)
 		return
 	}
@@ -72,7 +75,8 @@ func (c *call) recordDeletions(key []byte) {
 	}
 }
 
-// plainPaths spells trails. It fails for the root, and where the whole document is the better record.
+// plainPaths converts trails to path strings. It reports false if a trail is the root, or if the paths together exceed
+// path.BytesMax; the caller then propagates the whole document.
 func plainPaths(trails []json.Trail) (paths [][]byte, ok bool) {
 	total := 0
 	for _, trail := range trails {
@@ -86,13 +90,14 @@ func plainPaths(trails []json.Trail) (paths [][]byte, ok bool) {
 	return paths, true
 }
 
-// recordDocument records the open document as it is now.
+// recordDocument propagates the whole open document as a JSON.SET of the root, followed by its expiry time.
 func (c *call) recordDocument(key []byte) {
 	c.Effect([]byte("JSON.SET"), key, root, c.document().AppendJSON(nil))
 	c.recordDeadline(key)
 }
 
-// recordDeadline records the deadline of the open key, which a recorded JSON.SET of the root has removed.
+// recordDeadline propagates the open key's expiry time, if it has one, since a replayed JSON.SET of the root removes
+// the TTL.
 func (c *call) recordDeadline(key []byte) {
 	if at := c.write.Entry().ExpireAt(); at != store.NoExpire {
 		c.Effect([]byte("PEXPIREAT"), key, strconv.AppendInt(nil, at, 10))

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// Whatever a path means under Redis's name, a replica gets the same document in either reading, without an error.
+// Whatever a path means to a primary that runs as RedisJSON, a replica gets the same document without an error, whether
+// it reads paths as RedisJSON or as valkey-json.
 func TestRandomPathsReplay(t *testing.T) {
 	const document = `{"a":{"n":5,"a":{"n":1,"t":true},"b":{"n":9.5,"a":[3]}},"b":[{"n":1},{"n":7,"b":"s"},[1,8],4],` +
 		`"x/y":1,"$a":{"\"":[2]}}`
@@ -51,7 +52,7 @@ func TestRandomPathsReplay(t *testing.T) {
 	}
 }
 
-// Release 0.4.0 recorded filters as they were sent, with valkey-json's meaning under every name.
+// Release 0.4.0 propagated filter paths as they were sent, and gave them valkey-json's meaning under every module name.
 func TestAFilterMeansWhatItsSenderMeant(t *testing.T) {
 	for sender, want := range map[string]string{"client": "2", "Redis": "2", "0.4.0": ""} {
 		s := newServer(t)

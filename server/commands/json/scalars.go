@@ -12,7 +12,7 @@ import (
 	"valkey/store/json/path"
 )
 
-// The commands that compute.
+// The arithmetic commands.
 var (
 	NumIncrBy = computing("json.numincrby", "Adds to the numbers at a path.", (*call).sum)
 	NumMultBy = computing("json.nummultby", "Multiplies the numbers at a path.", (*call).product)
@@ -37,7 +37,7 @@ var StrAppend = engine.Command{
 	Run: handler(4, strAppend),
 }
 
-// operation returns the value to store.
+// operation computes the new value to store from the current value a and the command's operand b.
 type operation func(c *call, a, b json.Value) (json.Value, error)
 
 func computing(name, summary string, op operation) engine.Command {
@@ -82,7 +82,8 @@ func compute(c *call, event string, op operation) error {
 	return nil
 }
 
-// replyResults replies what has been stored: an array as text, or for a legacy path the last number.
+// replyResults replies with the stored results as a JSON array in text form or, for a legacy path, with only the last
+// result.
 func (c *call) replyResults() {
 	if c.path.Legacy() {
 		c.text = c.values[len(c.values)-1].AppendJSON(c.text)
@@ -118,7 +119,7 @@ func (c *call) replyTypedResults() {
 	}
 }
 
-// sum is exact for integers, as long as it fits 64 bits.
+// sum adds a and b. The sum of two integers is exact as long as it fits into 64 bits.
 func (c *call) sum(a, b json.Value) (json.Value, error) {
 	if a.Type() == json.Integer && b.Type() == json.Integer {
 		if n := a.Int() + b.Int(); n > a.Int() == (b.Int() > 0) {
@@ -135,8 +136,9 @@ func (c *call) sum(a, b json.Value) (json.Value, error) {
 	return c.parser.Float(f), nil
 }
 
-// product is computed in doubles, and stored as an integer if it is one. A client's product of integers is exact as
-// long as it fits 64 bits; a recorded one means the rounded product of valkey-json.
+// product multiplies a and b as doubles, and stores a whole result as an integer. For a client's command, the product
+// of two integers is exact as long as it fits into 64 bits. A replayed command with valkey-json's semantics gets the
+// rounded product, as in that module.
 func (c *call) product(a, b json.Value) (json.Value, error) {
 	const exactMax = 1 << 53
 	f := a.Float() * b.Float()
@@ -182,7 +184,7 @@ func toggle(c *call) error {
 	c.change(func(trail json.Trail, now int) { c.editor.Set(c.edit(), trail, json.Boolean(now == 1)) })
 	c.done("json.toggle")
 	if c.path.Legacy() {
-		if c.redis { // it gets the last value
+		if c.redis { // For a legacy path, RedisJSON replies with the last value.
 			slices.Reverse(c.numbers)
 		}
 		c.Reply.BulkString(strconv.FormatBool(c.firstNumber() == 1))
@@ -214,7 +216,7 @@ func strAppend(c *call) error {
 	}
 	c.change(func(trail json.Trail, _ int) { c.editor.Extend(c.edit(), trail, more) })
 	c.done("json.strappend")
-	if c.path.Legacy() { // it gets the last length
+	if c.path.Legacy() { // A legacy path gets the length of the last string.
 		slices.Reverse(c.numbers)
 	}
 	c.replyNumbers()

@@ -80,13 +80,16 @@ func set(c *call) error {
 	return nil
 }
 
-// replyNoPlace is RedisJSON's answer if the parent of a path is missing. Redis passes on only the writes that it has
-// made, so there the parent existed or json-auto-create-deep-paths has made it. That must not pass for a success here.
+// replyNoPlace replies null, as RedisJSON does when the parent of a path is missing. A replayed command gets an error
+// instead: Redis propagates only writes that it has made, so on Redis the parent existed or json-auto-create-deep-paths
+// created it, and skipping the write must not look like a success.
 func (c *call) replyNoPlace() error { return c.nullIf(!c.Replayed(), path.ErrMissing) }
 
-// locate, accept and store are the steps of setting the key, path and value that begin at an argument.
+// locate, accept and store are the three steps of setting a value. Each takes i, the index of the key argument, which
+// the path and the value follow.
 
-// locate opens the key, and counts the values that are replaced and those that are added.
+// locate opens the key, and counts the values that the path would replace and add. It returns errNewKey if the key does
+// not exist and the path is not the root.
 func (c *call) locate(i int, errNewKey error) (replaces, adds int, err error) {
 	c.byResult = false
 	switch err := c.open(i); {
@@ -110,7 +113,8 @@ func (c *call) locate(i int, errNewKey error) (replaces, adds int, err error) {
 	return len(hits), len(c.finder.Additions()), err
 }
 
-// accept parses the value, and checks the limits for so many copies of it.
+// accept parses the value, and checks that storing the given number of copies stays within the limits on size and
+// nesting.
 func (c *call) accept(i, copies int) (json.Value, error) {
 	c.parser.Reset()
 	v, err := c.parse(c.Argv[i+2])
@@ -128,7 +132,8 @@ func (c *call) store(i int, v json.Value) {
 		switch expires := c.write.Exists() && c.write.Entry().ExpireAt() != store.NoExpire; {
 		case expires && !c.redis:
 			c.write.SetExpire(store.NoExpire)
-		case expires && c.Client.Multi == nil: // Our releases keep a deadline by a transaction that sets it again.
+		case expires && c.Client.Multi == nil:
+			// A release of this server logs a JSON.SET that keeps the TTL as a transaction that sets the TTL again.
 			c.suggest(engine.WrongIfOurs)
 		}
 		c.editor.Set(c.edit(), nil, v)
@@ -139,7 +144,7 @@ func (c *call) store(i int, v json.Value) {
 		trails = outermost(trails)
 	}
 	for n, trail := range trails {
-		if n == 0 || c.leadsSomewhere(trail) { // a value that encloses this one may have been replaced
+		if n == 0 || c.leadsSomewhere(trail) { // An enclosing value may have been replaced, taking this one with it.
 			c.editor.Set(c.edit(), trail, v)
 		}
 	}
@@ -148,7 +153,7 @@ func (c *call) store(i int, v json.Value) {
 	}
 }
 
-// keepsDeadline reports whether store has replaced a document and left its key's deadline, as RedisJSON does.
+// keepsDeadline reports whether c.store has replaced a whole document and kept the key's TTL, as RedisJSON does.
 func (c *call) keepsDeadline(i int) bool {
 	return c.redis && path.IsRoot(c.Argv[i+1]) && c.write.Entry().ExpireAt() != store.NoExpire
 }
@@ -158,8 +163,8 @@ func (c *call) leadsSomewhere(trail json.Trail) bool {
 	return ok
 }
 
-// aliased returns the trail of a member that exists, if the new one spells its name as a JSON Pointer would: "a~1b" for
-// "a/b". valkey-json sets that member.
+// aliased redirects the trail of a new member to an existing member, if the new name is the JSON Pointer escape of the
+// existing one: "a~1b" for "a/b". valkey-json sets the existing member in that case.
 func (c *call) aliased(trail json.Trail) json.Trail {
 	last := &trail[len(trail)-1]
 	if !c.redisPaths && mayBeAliased(trail) {
@@ -174,8 +179,9 @@ func (c *call) aliased(trail json.Trail) json.Trail {
 
 func mayBeAliased(trail json.Trail) bool { return bytes.IndexByte(trail[len(trail)-1].Name, '~') >= 0 }
 
-// mset checks each part against the data as it is, then applies them in turn. A part that earlier ones have made wrong
-// is skipped, and left out of the effect: a replica is not held to the limits.
+// mset validates each key, path and value against the current data, and then applies them in order. A triple that
+// earlier ones have made invalid is skipped. It is also left out of the propagated command, since a replica does not
+// enforce the limits and might apply it.
 func mset(c *call) error {
 	if len(c.Argv)%3 != 1 {
 		return errArity(c.Call)
