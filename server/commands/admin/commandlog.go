@@ -6,7 +6,7 @@ import (
 	"valkey/server/engine/cmdstats"
 )
 
-// SlowLog shows the log of slow commands; CommandLog shows all logs of commands.
+// SlowLog is the SLOWLOG command, which shows only the log of slow commands. CommandLog shows all three command logs.
 var SlowLog = engine.Command{
 	Spec: command.Spec{
 		Name: "slowlog", Group: command.GroupServer, Since: "2.2.12",
@@ -17,7 +17,7 @@ var SlowLog = engine.Command{
 	Sub: []engine.Command{slowLogGet, slowLogHelp, slowLogLen, slowLogReset},
 }
 
-// slowLogDefault is how many entries SLOWLOG GET gives if no number is asked for.
+// slowLogDefault is how many entries SLOWLOG GET returns when no count is given.
 const slowLogDefault = 10
 
 var slowLogGet = engine.Command{
@@ -27,14 +27,15 @@ var slowLogGet = engine.Command{
 		Summary:    "Lists the latest entries of the slow log.",
 		Arity:      -2,
 		Flags:      command.Admin | command.Loading | command.Stale,
-		Args:       []command.Arg{command.Int("count").Opt()}, // COMMAND DOCS stays as in Valkey.
+		Args:       []command.Arg{command.Int("count").Opt()}, // WITHORIGIN is left out, so COMMAND DOCS matches Valkey.
 		Tips:       []string{"request_policy:all_nodes", "nondeterministic_output"},
 		History: []command.Change{
 			{Version: "4.0.0", Text: "Shows the client's address and name."},
 		},
 	},
 	Run: func(c *engine.Call) error {
-		// Libraries fail on a seventh field that is no number, so the origin has to be asked for.
+		// Client libraries fail on a seventh field that is not a number, so the origin (the client's real address behind a
+		// front port) is sent only on request.
 		args := len(c.Argv)
 		withOrigin := args > 2 && c.Is(args-1, "withorigin")
 		if withOrigin {
@@ -183,7 +184,7 @@ var commandLogHelp = engine.Command{
 var logType = command.OneOf("type", command.Token("slow", "SLOW"), command.Token("large-request", "LARGE-REQUEST"),
 	command.Token("large-reply", "LARGE-REPLY"))
 
-// onNamedLog is the handler of a subcommand whose only argument names a log.
+// onNamedLog returns the handler for a subcommand whose only argument names a log.
 func onNamedLog(run func(*engine.Call, cmdstats.LogKind) error) engine.Handler {
 	return func(c *engine.Call) error {
 		kind, err := logKind(c, 2)
@@ -206,7 +207,7 @@ func logKind(c *engine.Call, i int) (cmdstats.LogKind, error) {
 	return 0, errLogKind
 }
 
-// logCount reads the number of entries wanted, argument 2.
+// logCount parses argument 2, the number of entries wanted; -1 means all.
 func logCount(c *engine.Call) (int, error) {
 	n, err := c.Int(2)
 	if err != nil || n < -1 {

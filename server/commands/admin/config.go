@@ -134,7 +134,7 @@ func setConfig(c *engine.Call) error {
 		name := string(c.Argv[i])
 		names = append(names, name)
 		settings = append(settings, configs.Setting{Name: name, Value: string(c.Argv[i+1])})
-		// Also when the call fails: a password does not become public by a typing error beside it.
+		// Redact before validating, so that a mistake in another argument does not expose a password in the logs.
 		if d, ok := c.Config.Lookup(name); ok && d.Has(configs.Sensitive) {
 			c.Redact(i + 1)
 		}

@@ -167,7 +167,8 @@ var latencyHistogram = engine.Command{
 	},
 }
 
-// writeHistogram writes a command's name and histogram, if it has one, and returns how many it wrote.
+// writeHistogram writes the name and histogram of command d as a map entry and returns 1. If d has no histogram, it
+// writes nothing and returns 0.
 func writeHistogram(c *engine.Call, d *command.Decl) int {
 	h := c.Server.Metrics.Of(d.ID).Histogram
 	if h == nil {

@@ -9,7 +9,7 @@ import (
 	"valkey/server/metrics"
 )
 
-// examineLatency reports on every event that the monitor has samples of, and gives the advice that fits them.
+// examineLatency builds the LATENCY DOCTOR report: a summary of every event that has samples, then the matching advice.
 func examineLatency(e *engine.Parts) string {
 	events := e.Metrics.Latency().Events()
 	if len(events) == 0 {
@@ -41,7 +41,8 @@ func examineLatency(e *engine.Parts) string {
 	return b.String()
 }
 
-// spikes summarizes the samples of an event: milliseconds, and the seconds between two samples on average.
+// spikes summarizes the samples of an event. average and deviation are in milliseconds; period is the mean time between
+// two samples, in seconds.
 type spikes struct {
 	average, deviation int64
 	period             float64
@@ -61,7 +62,7 @@ func summarize(samples []metrics.LatencySample, nowUnix int64) (s spikes) {
 	return s
 }
 
-// latencyAdvice says what to do about an event, where the condition holds.
+// latencyAdvice lists the advice for each latency event. An entry applies if its when function is nil or returns true.
 var latencyAdvice = []struct {
 	event string
 	when  func(*engine.Parts) bool

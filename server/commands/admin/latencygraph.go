@@ -8,8 +8,8 @@ import (
 	"valkey/server/metrics"
 )
 
-// The graph: graphRows rows of graphColumns samples. A column is filled up to its level with bars, and ends in one
-// of the marks, so a row tells len(graphMarks) levels apart.
+// The graph is graphRows high and graphColumns wide, with one column per sample. A column is a stack of '|' topped by
+// one of graphMarks, so each row can show len(graphMarks) different levels.
 const (
 	graphColumns = 80
 	graphRows    = 4
@@ -54,7 +54,7 @@ func drawBars(b *strings.Builder, samples []metrics.LatencySample, low, span int
 	}
 }
 
-// drawLabels writes the ages downwards, a blank row above them.
+// drawLabels writes a blank row, then the age of each sample vertically under its column.
 func drawLabels(b *strings.Builder, samples []metrics.LatencySample, nowUnix int64) {
 	labels, depth := make([]string, len(samples)), 0
 	for i, s := range samples {
@@ -74,7 +74,7 @@ func drawLabels(b *strings.Builder, samples []metrics.LatencySample, nowUnix int
 	}
 }
 
-// age is a number of seconds in the largest unit that fits.
+// age formats seconds in the largest unit that fits, such as "45s" or "3h".
 func age(seconds int64) string {
 	switch {
 	case seconds < 60:

@@ -12,8 +12,8 @@ import (
 	"valkey/server/engine"
 )
 
-// LolWut draws something and tells the version. The pictures are our own; the arguments of each version, and the last
-// words of the reply, are Valkey's.
+// LolWut draws a picture and reports the server's version. The pictures are our own; the arguments of each VERSION and
+// the version line that ends the reply follow Valkey.
 var LolWut = engine.Command{
 	Spec: command.Spec{
 		Name: "lolwut", Group: command.GroupServer, Since: "5.0.0",
@@ -58,10 +58,11 @@ func versionLine(c *engine.Call) string {
 	return "Valkey ver. " + c.Front.Host.Facts().Version + "\n"
 }
 
-// size is an argument that is a number of things to draw: brought within limits, so that no picture takes long.
+// size is one dimension of a picture. value starts as the default; an argument that replaces it is clamped between low
+// and high, so that no picture takes long to draw.
 type size struct{ value, low, high int64 }
 
-// drawing reads up to len(sizes) numbers and draws with them.
+// drawing parses up to len(sizes) arguments into sizes, and calls draw with the result.
 func drawing(c *engine.Call, args [][]byte, sizes []size, draw func(*engine.Call, []size) string) (string, error) {
 	for i := range min(len(args), len(sizes)) {
 		n, ok := integer.Parse(args[i])
@@ -73,8 +74,8 @@ func drawing(c *engine.Call, args [][]byte, sizes []size, draw func(*engine.Call
 	return draw(c, sizes), nil
 }
 
-// drawTiles lays diagonal strokes at random, as home computers of one line of BASIC did: columns, then how many
-// tiles there are in a row and in a column.
+// drawTiles draws a maze of random diagonal strokes, like the classic BASIC one-liner. s holds the width in columns,
+// the number of tiles across, and the number of tiles down.
 func drawTiles(c *engine.Call, s []size) string {
 	columns := int(s[0].value)
 	across := int(s[1].value)
@@ -92,7 +93,7 @@ func drawTiles(c *engine.Call, s []size) string {
 	return b.String() + "\nA maze out of two strokes and chance. "
 }
 
-// drawHills draws ranges of hills, the far ones lighter: columns and rows.
+// drawHills draws ranges of hills, the distant ranges in lighter shades. s holds the columns and the rows.
 func drawHills(c *engine.Call, s []size) string {
 	columns, rows := int(s[0].value), int(s[1].value)
 	shades := [...]byte{'.', ':', '#'}
@@ -120,14 +121,15 @@ func drawHills(c *engine.Call, s []size) string {
 	return b.String() + "\nHills behind hills. "
 }
 
-// waves draws the interference of two round waves: columns and rows, then where on the page the second one comes from.
+// waves draws the interference of two circular waves. The optional args are columns and rows, then the x and y of the
+// second wave's source.
 func waves(c *engine.Call, args [][]byte) (string, error) {
 	if len(args) == 1 || len(args) == 3 || len(args) > 4 {
 		return "", errLolwut
 	}
 	x0, y0 := c.Rand.Float64()*2-1, c.Rand.Float64()*2-1
 	if len(args) == 4 {
-		for _, a := range args[:2] { // whose fault is told first
+		for _, a := range args[:2] { // A bad size is reported before a bad coordinate.
 			if _, ok := integer.Parse(a); !ok {
 				return "", engine.ErrNotInteger
 			}
@@ -148,13 +150,13 @@ func waves(c *engine.Call, args [][]byte) (string, error) {
 
 func drawWaves(columns, rows int, x0, y0 float64) string {
 	const marks = " .:-=+*%#@"
-	const far = 1e3 // beyond it, waves are straight
+	const far = 1e3 // The waves of a more distant source would look straight anyway.
 	sourceX, sourceY := min(max(x0, -far), far), min(max(y0, -far), far)
 	var b strings.Builder
 	for i := range rows {
 		for j := range columns {
 			x, y := 4*(float64(j)+0.5)/float64(columns)-2, 2-4*(float64(i)+0.5)/float64(rows)
-			sum := math.Sin(9*math.Hypot(x, y)) + math.Sin(9*math.Hypot(x-sourceX, y-sourceY)) // -2 to 2
+			sum := math.Sin(9*math.Hypot(x, y)) + math.Sin(9*math.Hypot(x-sourceX, y-sourceY)) // The sum lies between -2 and 2.
 			b.WriteByte(marks[min(int((sum+2)/4*float64(len(marks))), len(marks)-1)])
 		}
 		b.WriteByte('\n')

@@ -42,7 +42,7 @@ var memoryUsage = engine.Command{
 const usageSamples = 5
 
 func memoryOf(c *engine.Call) error {
-	samples := usageSamples // only libraries sample: what other keys take is known exactly
+	samples := usageSamples // Only module types are sampled; the size of other values is known exactly.
 	for i := 3; i < len(c.Argv); i += 2 {
 		if !c.Is(i, "samples") || i+1 == len(c.Argv) {
 			return engine.ErrSyntax
@@ -168,9 +168,9 @@ var memoryDoctor = engine.Command{
 	},
 }
 
-// The figures from which MEMORY DOCTOR speaks of a problem, as Valkey's.
+// Thresholds above which MEMORY DOCTOR reports a problem. They are the same as Valkey's.
 const (
-	doctorUsedMin    = 5 << 20 // below it nothing can be told
+	doctorUsedMin    = 5 << 20 // With less memory in use, the doctor makes no diagnosis.
 	doctorPeakRatio  = 1.5
 	doctorFragRatio  = 1.4
 	doctorAllocRatio = 1.1

@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Module is the command MODULE. It loads and unloads libraries; built-in modules are switched on at the start.
+// Module is the MODULE command. It loads and unloads shared libraries; built-in modules are enabled only at startup.
 var Module = engine.Command{
 	Spec: command.Spec{
 		Name: "module", Group: command.GroupServer, Since: "4.0.0",
@@ -59,7 +59,7 @@ var moduleList = engine.Command{
 	},
 }
 
-// moduleChange is what the subcommands have in common that would change the list.
+// moduleChange holds the flags shared by the subcommands that load or unload a module.
 const moduleChange = command.Admin | command.NoScript | command.Protected | command.NoAsyncLoading
 
 var moduleLoad = engine.Command{
@@ -107,7 +107,7 @@ func loadModuleEx(c *engine.Call) error {
 	at := 3
 	for ; at+2 < len(c.Argv) && c.Is(at, "config"); at += 3 {
 		l.Settings = append(l.Settings, configs.Setting{Name: string(c.Argv[at+1]), Value: string(c.Argv[at+2])})
-		c.Redact(at + 2) // only the library knows which of its directives are secret
+		c.Redact(at + 2) // Only the module knows which of its directives are secret, so redact every value.
 	}
 	switch {
 	case at == len(c.Argv):
@@ -129,8 +129,8 @@ func texts(args [][]byte) []string {
 	return out
 }
 
-// loadModule loads the library that the call names. One with the file name of a built-in module is refused: after a
-// rewrite and a restart, that module would stand in for it.
+// loadModule loads the shared library whose path is argument 2. A library with the file name of a built-in module is
+// refused: after CONFIG REWRITE and a restart, the built-in module would be loaded in its place.
 func loadModule(c *engine.Call, l configs.Library) error {
 	l.Path = string(c.Argv[2])
 	m, host := configs.ModuleAt(l.Path), engine.Feature[engine.Libraries](c.Server)

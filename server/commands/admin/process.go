@@ -6,7 +6,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Time tells the server's clock.
+// Time returns the server's current time.
 var Time = engine.Command{
 	Spec: command.Spec{
 		Name: "time", Group: command.GroupServer, Since: "2.6.0",
@@ -44,7 +44,7 @@ var Monitor = engine.Command{
 	},
 }
 
-// Shutdown ends the server.
+// Shutdown stops the server.
 var Shutdown = engine.Command{
 	Spec: session.ShutdownSpec,
 	Run:  shutdown,
@@ -87,7 +87,7 @@ func shutdown(c *engine.Call) error {
 		return errShutdownBlocks
 	}
 	if err := c.BusyError(); err != nil && !o.NoSave {
-		return err // what would be saved is in the middle of a change
+		return err // A busy script is in the middle of a change, so the data must not be saved.
 	}
 	waiting, err := c.Server.Process.Shutdown(o, " (user request from '"+c.Front.ClientForLog(c.Client)+"')")
 	switch {
@@ -96,7 +96,7 @@ func shutdown(c *engine.Call) error {
 	case waiting:
 		c.Block(engine.BlockOptions{Kind: session.BlockShutdown})
 	default:
-		c.Client.CloseASAP = true // the reply to a shutdown is the end of the connection
+		c.Client.CloseASAP = true // A successful SHUTDOWN sends no reply; it closes the connection.
 	}
 	return nil
 }
