@@ -5,18 +5,18 @@ import (
 	"math/big"
 )
 
-// The numbers of INCRBYFLOAT and its kin are those of a C compiler's long double on x86: 64 bits of precision and
-// exponents of two up to 16384. They are read as C's strtold reads and written with 17 places at most, trailing zeros
-// cut off.
+// INCRBYFLOAT and related commands compute like C's long double on x86: a 64-bit mantissa and binary exponents up to
+// 16384. Numbers are parsed as by C's strtold, and printed with at most 17 decimal places and no trailing zeros.
 const (
 	decimalPrecision = 64
 	exponentMax      = 16384
 	exponentMin      = -16445
 	decimalPlaces    = 17
-	decimalTextMax   = 5*1024 - 1 // longer texts are no numbers
+	decimalTextMax   = 5*1024 - 1 // Longer input is rejected as not a number.
 )
 
-// ParseDecimal reads a number, infinities included. It is not ok when the text is none, or one beyond the format.
+// ParseDecimal parses a number, which may be an infinity. ok is false if text is not a number or is outside the range
+// of a long double.
 func ParseDecimal(text []byte) (f *big.Float, ok bool) {
 	if len(text) == 0 || len(text) > decimalTextMax {
 		return nil, false
@@ -48,7 +48,7 @@ func ParseDecimal(text []byte) (f *big.Float, ok bool) {
 		return nil, false
 	}
 	if bytes.ContainsAny(mantissa, "123456789abcdef") && (f.Sign() == 0 || f.MantExp(nil) < exponentMin) {
-		return nil, false // so small that nothing of it is left
+		return nil, false // A nonzero number has underflowed.
 	}
 	if negative {
 		f.Neg(f)
@@ -56,8 +56,8 @@ func ParseDecimal(text []byte) (f *big.Float, ok bool) {
 	return f, true
 }
 
-// cutMantissa checks the form of a number without sign, digits with a point somewhere and perhaps an exponent behind
-// a mark, and returns what stands before the exponent.
+// cutMantissa validates an unsigned number: digits with an optional point, then an optional exponent after the byte
+// mark. It returns the part before the exponent.
 func cutMantissa(number []byte, digits string, mark byte) (mantissa []byte, ok bool) {
 	mantissa, exponent, signed := bytes.Cut(number, []byte{mark})
 	if signed {
@@ -75,16 +75,16 @@ func cutMantissa(number []byte, digits string, mark byte) (mantissa []byte, ok b
 	return mantissa, true
 }
 
-// TooLarge reports whether a number is beyond the format.
+// TooLarge reports whether f is infinite or overflows a long double.
 func TooLarge(f *big.Float) bool { return f.IsInf() || f.MantExp(nil) > exponentMax }
 
-// LargestDecimal returns the largest finite number of the format.
+// LargestDecimal returns the largest finite long double.
 func LargestDecimal() *big.Float {
 	ones := new(big.Float).SetUint64(1<<decimalPrecision - 1)
 	return ones.SetMantExp(ones, exponentMax-decimalPrecision)
 }
 
-// AppendDecimal appends a finite number's text.
+// AppendDecimal appends the finite number f with at most 17 decimal places and no trailing zeros.
 func AppendDecimal(b []byte, f *big.Float) []byte {
 	start := len(b)
 	b = f.Append(b, 'f', decimalPlaces)

@@ -9,7 +9,7 @@ import (
 
 func TestParseDecimal(t *testing.T) {
 	for _, c := range []struct {
-		text, want string // want is empty where the text is no number
+		text, want string // want is empty if text is not a valid number
 	}{
 		{"0", "0"}, {"-0", "0"}, {"1", "1"}, {"-1.50", "-1.5"}, {"+2", "2"}, {".5", "0.5"}, {"5.", "5"}, {"1e3", "1000"},
 		{"1E-3", "0.001"}, {"0x1F", "31"}, {"0X1.8P1", "3"}, {"-0x.8", "-0.5"}, {"0.1", "0.1"},
@@ -37,7 +37,7 @@ func TestParseDecimal(t *testing.T) {
 	}
 }
 
-// FuzzParseDecimal compares what is read with what the standard library reads, where both have a say.
+// FuzzParseDecimal compares ParseDecimal with strconv.ParseFloat, on the inputs that both can handle.
 func FuzzParseDecimal(f *testing.F) {
 	for _, seed := range []string{"1.5", "-1e10", "0x1p-2", "inf", "1_000", "00.10", "9e999"} {
 		f.Add(seed)
@@ -49,7 +49,8 @@ func FuzzParseDecimal(f *testing.F) {
 		}
 		want, err := strconv.ParseFloat(text, 64)
 		if err != nil && !math.IsInf(want, 0) {
-			if _, err := strconv.ParseFloat(text+"p0", 64); err != nil { // it wants an exponent behind hexadecimal digits
+			// ParseFloat requires an exponent after hexadecimal digits.
+			if _, err := strconv.ParseFloat(text+"p0", 64); err != nil {
 				t.Fatalf("%q: read as %v, but: %v", text, got, err)
 			}
 			return

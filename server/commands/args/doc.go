@@ -1,3 +1,3 @@
-// Package args reads the arguments that commands of several families share: expiry, ranges, scans, numbers with a
-// fraction. Families do not know each other, so what two of them need stands here, once.
+// Package args parses the arguments that several command families share: expiry options, ranges, scan options and
+// decimal numbers. The families do not import each other, so code that two of them need lives here.
 package args

@@ -23,7 +23,7 @@ func errTypeName(name []byte) resp.Error { return session.Errorf("unknown type n
 
 func errOption(word []byte) resp.Error { return session.Errorf("Unsupported option %s", word) }
 
-// ErrExpireTime is the reply to a time to live or a deadline that cannot be.
+// ErrExpireTime returns the error for a TTL or expiry time that is out of range.
 func ErrExpireTime(c *session.Call) resp.Error {
 	return session.Errorf("invalid expire time in '%s' command", c.Cmd.FullName)
 }

@@ -8,10 +8,10 @@ import (
 	"valkey/store"
 )
 
-// Lifetime is what a word says becomes of a deadline.
+// Lifetime identifies a command's expiry option, such as EX or KEEPTTL.
 type Lifetime uint8
 
-// The lifetimes: EX, PX, EXAT and PXAT with a number, KEEPTTL, PERSIST.
+// The expiry options, in order: none given, EX, PX, EXAT, PXAT, KEEPTTL and PERSIST.
 const (
 	Unsaid Lifetime = iota
 	InSeconds
@@ -22,16 +22,16 @@ const (
 	Persist
 )
 
-// Expiry is the word about a deadline that a command was given, with its number.
+// Expiry is the expiry option that a command was given. Time is the option's unparsed number, or nil if it takes none.
 type Expiry struct {
 	Lifetime Lifetime
 	Time     []byte
 }
 
-// Allowed says which words a command knows beside the four that name a time.
+// Allowed is the set of expiry options that a command accepts besides EX, PX, EXAT and PXAT.
 type Allowed uint8
 
-// The further words.
+// The expiry options that only some commands accept.
 const (
 	AllowKeepTTL Allowed = 1 << iota
 	AllowPersist
@@ -50,8 +50,8 @@ var lifetimeWords = [...]struct {
 	Persist:   {word: "persist", needs: AllowPersist},
 }
 
-// Take reads the word at argument i, with its number, and returns the last argument that it took. Words exclude each
-// other, repeating one is harmless. Anything else is a syntax error.
+// Take parses the expiry option at argument i, with its number, and returns the index of the last argument consumed. An
+// option may be repeated. A second, different option or any other word is a syntax error.
 func (e *Expiry) Take(c *session.Call, i int, a Allowed) (last int, err error) {
 	l := lifetimeOf(c, i)
 	if l == Unsaid || e.Lifetime != Unsaid && e.Lifetime != l {
@@ -78,10 +78,11 @@ func lifetimeOf(c *session.Call, i int) Lifetime {
 	return Unsaid
 }
 
-// Timed reports whether the word names a deadline.
+// Timed reports whether the option sets an expiry time: EX, PX, EXAT or PXAT.
 func (e *Expiry) Timed() bool { return e.Time != nil }
 
-// Deadline is the Unix time in milliseconds that the word names, or store.NoExpire or store.KeepTTL.
+// Deadline returns the expiry time in Unix milliseconds. It returns store.KeepTTL for KEEPTTL, and store.NoExpire for
+// PERSIST or no option.
 func (e *Expiry) Deadline(c *session.Call) (int64, error) {
 	switch {
 	case e.Lifetime == KeepTTL:
@@ -92,7 +93,7 @@ func (e *Expiry) Deadline(c *session.Call) (int64, error) {
 	return Deadline(c, e.Time, e.Lifetime)
 }
 
-// Deadline reads a time of a kind: it must lie after 1970.
+// Deadline converts arg, the number of the expiry option l, to Unix milliseconds. The number must be positive.
 func Deadline(c *session.Call, arg []byte, l Lifetime) (int64, error) {
 	n, ok := integer.Parse(arg)
 	if !ok {
@@ -114,10 +115,11 @@ func Deadline(c *session.Call, arg []byte, l Lifetime) (int64, error) {
 	return n, nil
 }
 
-// DeadlineConditions tie a new deadline to the one there is: NX, XX, GT and LT of EXPIRE and its kin.
+// DeadlineConditions holds the NX, XX, GT and LT options of EXPIRE and related commands, which make a new expiry time
+// depend on the current one.
 type DeadlineConditions struct{ nx, xx, gt, lt bool }
 
-// Parse reads the conditions from argument i on and before another.
+// Parse reads the conditions from the arguments c.Argv[i:end].
 func (o *DeadlineConditions) Parse(c *session.Call, i, end int) error {
 	for ; i < end; i++ {
 		switch {
@@ -142,7 +144,8 @@ func (o *DeadlineConditions) Parse(c *session.Call, i, end int) error {
 	return nil
 }
 
-// Hold compares a deadline with the one there is; what has none lives for ever.
+// Hold reports whether the conditions allow the expiry time present to be replaced by at. store.NoExpire counts as
+// infinitely late.
 func (o *DeadlineConditions) Hold(present, at int64) bool {
 	none := present == store.NoExpire
 	switch {

@@ -8,25 +8,26 @@ import (
 	"valkey/frontend/session"
 )
 
-// A kept session may bring a cursor of another server, whose tables have another order. So its cursors have a tag above
-// their position, and a scan with another tag starts over. They fit a signed integer of 32 bits:
+// A kept session (one that a front port carries across a failover) may bring a cursor from another server, whose hash
+// tables are ordered differently. Its cursors therefore carry a tag above the position, and a scan whose cursor has
+// another tag starts over. The cursors fit a signed 32-bit integer:
 //
-//	bit 30         is set, which tells them from the cursors of other clients and of Valkey
-//	bits 19 to 29  are the primary's generation
-//	bits 0 to 18   are the last position that the scan has finished
+//	bit 30         always set, to tell them from the cursors of other clients and of Valkey
+//	bits 19 to 29  the primary's generation
+//	bits 0 to 18   the last position that the scan has finished
 //
-// Release 0.5.0 has its tag, which is never 0, from bit 32 on. So neither release takes the other's cursors.
+// Release 0.5.0 keeps its tag, which is never 0, in bits 32 and up, so neither release accepts the other's cursors.
 //
-// A position is the low bits of a hash. In a table with more buckets than positions it covers several buckets, and a
-// call ends only behind the last of them. The cursor names the finished position, because a client without a kept
-// session has its tag read as further bits of a hash, which then skips nothing.
+// A position is the low bits of a hash. In a table with more buckets than positions, a position covers several buckets,
+// and a call always finishes all of them. The cursor names the finished position rather than the next one in case a
+// client without a kept session presents it: the tag is then read as more hash bits, and still no bucket is skipped.
 const (
 	positionBits = 19
 	positionMask = 1<<positionBits - 1
 	keptMark     = 1 << 30
 )
 
-// cursorTag returns the tag for a call of a kept session or of its script, and 0 for any other.
+// cursorTag returns the cursor tag if c comes from a kept session, directly or through a script, and otherwise 0.
 func cursorTag(c *session.Call) uint64 {
 	cl := c.Client
 	if cl.Link == nil && cl.Kept == nil && c.Front.Current() != nil {
@@ -59,7 +60,7 @@ func (o *Scan) replyKept(w *resp.Writer, cursor uint64, visit func(uint64) uint6
 	})
 }
 
-// stepPosition moves a position in the order of a scan, which counts with reversed bits.
+// stepPosition advances position by the given number of steps in scan order, which counts with the bits reversed.
 func stepPosition(position uint64, by int64) uint64 {
 	return bits.Reverse64(bits.Reverse64(position) + uint64(by<<(64-positionBits)))
 }

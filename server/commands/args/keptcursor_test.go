@@ -10,10 +10,10 @@ import (
 	"valkey/frontend/resp"
 )
 
-// table is so many bits deep, and has one element in each bucket.
+// table models a hash table with one element in each bucket. Its value is the depth: the table has 2^depth buckets.
 type table int
 
-// page answers one call. It returns the buckets that were visited, by their ranks in the order of a scan.
+// page runs one SCAN call. It returns the first and last bucket visited, numbered in scan order, and the next cursor.
 func (depth table) page(t *testing.T, tag, cursor uint64, count int64) (first, last, next uint64) {
 	t.Helper()
 	o := Scan{tag: tag, Count: count}

@@ -1,7 +1,7 @@
 package args
 
-// Range turns a first and a last place among n, both included, negative ones counted from the end, into a slice's
-// bounds: 0 <= from <= to <= n.
+// Range converts the inclusive indexes first and last into slice bounds for a length of n, with 0 <= from <= to <= n.
+// Negative indexes count from the end.
 func Range(first, last int64, n int) (from, to int) {
 	first, last = place(first, int64(n)), min(place(last, int64(n)), int64(n)-1)
 	if first > last {
@@ -10,8 +10,8 @@ func Range(first, last int64, n int) (from, to int) {
 	return int(first), int(last) + 1
 }
 
-// Elements is Range among elements: a last place before the first element selects none, where of a string's bytes it
-// selects the first.
+// Elements is Range for the elements of a collection. If last lies before the first element it selects nothing, whereas
+// Range, which serves strings, selects the first byte.
 func Elements(first, last int64, n int) (from, to int) {
 	if last < -int64(n) {
 		return 0, 0

@@ -16,29 +16,36 @@ import (
 // scanCount is the default of COUNT.
 const scanCount = 10
 
-// Scan is what the words after the cursor of SCAN and its kin say.
+// Scan holds the options that follow the cursor in SCAN and related commands, and the counters of one call.
 type Scan struct {
-	Pattern []byte // nil matches all
+	// Pattern is the argument of MATCH; nil matches everything.
+	Pattern []byte
 	Count   int64
 	Typed   bool
 	Type    store.Type
-	Bare    bool // NOVALUES, NOSCORES
-	Slot    int  // SLOT; the caller makes it negative before Parse
+	// Bare is set by NOVALUES or NOSCORES.
+	Bare bool
+	// Slot is the argument of SLOT. The caller sets it to a negative number before Parse.
+	Slot int
 
-	// OpaqueType finds the type of a library; a scan of keys sets it before Parse.
+	// OpaqueType looks up a module's data type by name. A scan of keys must set it before Parse.
 	OpaqueType func(name string) store.OpaqueType
-	opaque     store.OpaqueType // that TYPE names, if any
+	// opaque is the module data type that TYPE names, if any.
+	opaque store.OpaqueType
 
-	tag uint64 // The cursors of a kept session carry it. It is 0 for other clients.
+	// tag marks the cursors of a kept session (see keptcursor.go). It is 0 for other clients.
+	tag uint64
 
-	Seen int64 // what was looked at, selected or not
-	Sent int   // strings of the reply
+	// Seen counts the elements examined, whether they matched or not.
+	Seen int64
+	// Sent counts the strings written to the reply.
+	Sent int
 }
 
-// ScanOf is what is scanned; it decides which words there are beside MATCH and COUNT.
+// ScanOf says what is being scanned, which decides the options allowed besides MATCH and COUNT.
 type ScanOf uint8
 
-// What is scanned: keys have TYPE, a hash NOVALUES, a sorted set NOSCORES, a cluster's keys TYPE and SLOT.
+// The things that can be scanned. OfKeys allows TYPE, OfHash NOVALUES, OfZSet NOSCORES, and OfCluster TYPE and SLOT.
 const (
 	OfKeys ScanOf = iota
 	OfHash
@@ -47,7 +54,7 @@ const (
 	OfCluster
 )
 
-// Parse reads the words from argument i to the end.
+// Parse reads the options from argument i to the end.
 func (o *Scan) Parse(c *session.Call, i int, of ScanOf) error {
 	o.tag = cursorTag(c)
 	o.Count = scanCount
@@ -115,7 +122,7 @@ func (o *Scan) selectSlot(number []byte) (err error) {
 	return err
 }
 
-// Selects counts a key as seen and reports whether it has the type and the name that are asked for.
+// Selects counts the key in Seen and reports whether it passes the TYPE and MATCH filters.
 func (o *Scan) Selects(en store.Entry) bool {
 	o.Seen++
 	return (!o.Typed || o.hasType(en)) && o.Matches(en.Key())
@@ -125,17 +132,18 @@ func (o *Scan) hasType(en store.Entry) bool {
 	return en.Type() == o.Type && (o.Type != store.Opaque || en.Opaque().Type == o.opaque)
 }
 
-// Matches reports whether a name is selected.
+// Matches reports whether name passes the MATCH filter.
 func (o *Scan) Matches(name []byte) bool { return o.Pattern == nil || Matches(o.Pattern, name) }
 
-// Matches is glob.Match with a short cut for the pattern that most callers give.
+// Matches is glob.Match with a fast path for "*", the most common pattern.
 func Matches(pattern, name []byte) bool { return string(pattern) == "*" || glob.Match(pattern, name) }
 
-// scanBuckets bounds how many buckets, which may be empty, a call visits for each element that it is to look at.
+// scanBuckets limits a call to COUNT times this many buckets, since buckets may be empty.
 const scanBuckets = 10
 
-// Reply answers a scan that goes on from a cursor. visit goes through one bucket: it counts in Seen what is there,
-// writes what is selected, and counts that in Sent. The reply of a zero Scan is that of a walk that has ended.
+// Reply continues a scan from cursor and writes the reply. visit handles one bucket: it counts the elements in Seen,
+// writes those that match, and counts the written strings in Sent. A zero Scan writes the empty reply of a finished
+// scan, given a cursor of 0.
 func (o *Scan) Reply(w *resp.Writer, cursor uint64, visit func(cursor uint64) (next uint64)) {
 	if o.tag != 0 {
 		o.replyKept(w, cursor, visit)
@@ -144,7 +152,7 @@ func (o *Scan) Reply(w *resp.Writer, cursor uint64, visit func(cursor uint64) (n
 	o.ReplyAs(w, cursor, visit, func(cursor uint64) string { return strconv.FormatUint(cursor, 10) })
 }
 
-// ReplyAs is Reply with a cursor that is not written as a number.
+// ReplyAs is like Reply, but format turns the next cursor into text.
 func (o *Scan) ReplyAs(w *resp.Writer, cursor uint64, visit func(uint64) uint64, format func(uint64) string) {
 	mark := w.Later()
 	for range min(o.Count, math.MaxInt64/scanBuckets) * scanBuckets {
@@ -153,15 +161,16 @@ func (o *Scan) ReplyAs(w *resp.Writer, cursor uint64, visit func(uint64) uint64,
 			break
 		}
 	}
-	w.EndArray(mark, o.Sent) // the cursor, which is known only now, stands before it
+	// The cursor precedes the elements in the reply, but is known only now, so it is inserted afterwards.
+	w.EndArray(mark, o.Sent)
 	head := resp.Writer{Buf: make([]byte, 0, 64)}
 	head.Array(2)
 	head.BulkString(format(cursor))
 	w.Insert(mark, head.Buf)
 }
 
-// ParseCursor reads a cursor as C's strtoull does, which lets blanks, a sign and leading zeros pass and takes a
-// negative number as its complement; but a negative number in plain form is refused first.
+// ParseCursor parses a cursor like C's strtoull, which accepts leading whitespace, a sign and leading zeros, and wraps
+// a negative number around. A negative number in canonical form, such as "-1", is refused.
 func ParseCursor(b []byte) (uint64, bool) {
 	if n, ok := integer.Parse(b); ok && n < 0 {
 		return 0, false

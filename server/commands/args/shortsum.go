@@ -6,20 +6,20 @@ import (
 	"strconv"
 )
 
-// fixed is a number in units of 2^-fixedPoint, in two's complement. It holds every decimal of a usual size exactly, so
-// their sums need no big.Float.
+// fixed is a 128-bit two's complement fixed-point number in units of 2^-fixedPoint. It holds any long double of
+// ordinary size exactly, so adding two needs no big.Float.
 type fixed struct{ high, low uint64 }
 
 const (
 	fixedPoint = 88
 	highPoint  = fixedPoint - 64
 
-	// A short number has at most so many digits before its point, and behind it.
+	// shortWhole and shortFraction are the most digits that a short number may have before and after its point.
 	shortWhole, shortFraction = 11, 19
 )
 
-// AppendShortSum appends what AppendDecimal would for the sum of two texts. It is not ok unless both are short numbers
-// without an exponent.
+// AppendShortSum is a fast path that appends the sum of the decimal numbers a and b, formatted as by AppendDecimal. ok
+// is false unless both are short numbers (see shortWhole) without an exponent.
 func AppendShortSum(dst, a, b []byte) (sum []byte, ok bool) {
 	x, okA := parseFixed(a)
 	y, okB := parseFixed(b)
@@ -40,7 +40,8 @@ func AppendShortSum(dst, a, b []byte) (sum []byte, ok bool) {
 		return dst, true
 	}
 	point := len(dst)
-	dst = strconv.AppendUint(dst, placesUnit+places, 10) // the leading 1 keeps the zeros, and gives way to the point
+	// Adding placesUnit keeps the fraction's leading zeros. Its leading 1 is then overwritten by the decimal point.
+	dst = strconv.AppendUint(dst, placesUnit+places, 10)
 	dst[point] = '.'
 	return bytes.TrimRight(dst, "0"), true
 }
@@ -58,9 +59,9 @@ func parseFixed(text []byte) (x fixed, ok bool) {
 	}
 	first, rest := bits.Div64(fraction, 0, unit)
 	second, rest := bits.Div64(rest, 0, unit)
-	inexact := min(second<<highPoint|rest, 1) // decides the rounding in place of all bits that are cut off
+	inexact := min(second<<highPoint|rest, 1) // A sticky bit: it stands for all truncated bits when rounding.
 	x = fixed{whole<<highPoint | first>>(64-highPoint), first<<highPoint | second>>(64-highPoint) | inexact}
-	if x.high < 2 && fraction != 0 { // too few bits are left to round by
+	if x.high < 2 && fraction != 0 { // The number is so small that too few bits remain to round it correctly.
 		return x, false
 	}
 	x = x.rounded()
@@ -70,7 +71,7 @@ func parseFixed(text []byte) (x fixed, ok bool) {
 	return x, true
 }
 
-// digitsOf returns the value of some digits, and 10 to the power of their count.
+// digitsOf returns the value n of the decimal digits in text, and unit, which is 10 to the power of len(text).
 func digitsOf(text []byte) (n, unit uint64, ok bool) {
 	unit = 1
 	for _, c := range text {
@@ -89,7 +90,7 @@ func (x fixed) plus(y fixed) fixed {
 
 func (x fixed) negated() fixed { return fixed{^x.high, ^x.low}.plus(fixed{0, 1}) }
 
-// rounded rounds a number that is not negative to decimalPrecision bits, a half to the even one.
+// rounded rounds the non-negative x to decimalPrecision significant bits, with ties to even.
 func (x fixed) rounded() fixed {
 	drop := bits.Len64(x.high)
 	if drop == 0 {
@@ -103,12 +104,13 @@ func (x fixed) rounded() fixed {
 // placesUnit is 10 to the power of decimalPlaces.
 const placesUnit = 1e17
 
-// decimal rounds a number that is not negative to decimalPlaces, a half to the even one.
+// decimal rounds the non-negative x to decimalPlaces places, with ties to even. It returns the digits before and after
+// the point as integers.
 func (x fixed) decimal() (whole, places uint64) {
 	const below = 1<<highPoint - 1
 	carry, low := bits.Mul64(x.low, placesUnit)
 	high, middle := bits.Mul64(x.high&below, placesUnit)
-	product := fixed{high, middle}.plus(fixed{0, carry}) // but for low
+	product := fixed{high, middle}.plus(fixed{0, carry}) // The upper 128 bits of the product; low holds the lowest 64.
 	places = product.high<<(64-highPoint) | product.low>>highPoint
 	rest := fixed{product.low & below, low}.plus(fixed{below >> 1, 1<<64 - 1}).plus(fixed{0, places & 1})
 	places += rest.high >> highPoint

@@ -18,7 +18,7 @@ func TestShortSumEqualsLongSum(t *testing.T) {
 	}
 	number := func() string {
 		sign := []string{"", "-"}[r.IntN(2)]
-		if r.IntN(4) == 0 { // binary fractions end in a half when they are rounded
+		if r.IntN(4) == 0 { // Binary fractions produce exact ties in rounding.
 			return sign + fmt.Sprintf("%.18f", float64(r.IntN(1<<20))/(1<<18))
 		}
 		return sign + []string{"0", digits(shortWhole + 1)}[r.IntN(2)] + []string{"", ".", "." + digits(20)}[r.IntN(3)]

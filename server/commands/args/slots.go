@@ -16,8 +16,8 @@ func Slot(number []byte) (int, error) {
 	return int(n), nil
 }
 
-// PatternSlot returns the hash slot of all names that a glob pattern can match, if they have only one: the pattern has
-// no special character, or a whole hash tag before the first.
+// PatternSlot returns the hash slot of the keys that a glob pattern can match, if they all share one slot. They do if
+// the pattern has no special character, or a complete hash tag before its first special character.
 func PatternSlot(pattern []byte) (n int, ok bool) {
 	special := bytes.IndexAny(pattern, `*?[\`)
 	if special < 0 {

@@ -9,8 +9,8 @@ import (
 	"valkey/internal/integer"
 )
 
-// Timeout reads the seconds, which may have a fraction, for which a command waits, and returns when they are over;
-// 0 is never.
+// Timeout parses argument i as a blocking command's timeout in seconds, which may be fractional, and returns the
+// deadline. A deadline of 0 means to wait forever.
 func Timeout(c *session.Call, i int) (deadline clock.Instant, err error) {
 	ms, ok := milliseconds(c.Argv[i])
 	if !ok {
@@ -36,7 +36,7 @@ func milliseconds(text []byte) (ms int64, ok bool) {
 		return 0, false
 	}
 	ms, accuracy := seconds.Mul(seconds, big.NewFloat(1000)).Int64()
-	if accuracy == big.Below && ms < math.MaxInt64 { // a part of a millisecond is a whole one
+	if accuracy == big.Below && ms < math.MaxInt64 { // Round a fraction of a millisecond up.
 		ms++
 	}
 	return ms, true
