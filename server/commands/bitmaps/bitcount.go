@@ -6,7 +6,7 @@ import (
 	"valkey/store"
 )
 
-// spanArg is the range of BITCOUNT and BITPOS.
+// spanArg declares the range arguments of BITCOUNT and BITPOS.
 var spanArg = command.Block("range",
 	command.Int("start"),
 	command.Block("end-unit-block",
@@ -57,7 +57,7 @@ func bitCount(c *engine.Call) error {
 	var scratch [20]byte
 	b := text(en, &scratch)
 	from, to := s.of(len(b))
-	if s.first < 0 && s.last < 0 && s.first > s.last { // both may come to be the first byte
+	if s.first < 0 && s.last < 0 && s.first > s.last { // Clamping could otherwise turn both into index 0.
 		from, to = 0, 0
 	}
 	c.Reply.Int(int64(ones(b, from, to)))
@@ -84,7 +84,7 @@ func bitPos(c *engine.Call) error {
 	switch {
 	case !en.Exists() && !on:
 		at = 0
-	case at < 0 && !on && !s.ends && from < to: // behind the end all is clear
+	case at < 0 && !on && !s.ends && from < to: // All bits past the end of the string count as clear.
 		at = to
 	}
 	c.Reply.Int(at)

@@ -54,7 +54,7 @@ var BitFieldRO = engine.Command{
 
 var getArg = command.Block("get-block", command.Str("encoding"), command.Int("offset")).Tok("GET")
 
-// bitFieldKeys finds out whether the key is only read.
+// bitFieldKeys returns BITFIELD's key, flagged as read-only if the call has only GET and OVERFLOW operations.
 func bitFieldKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 	flags := command.RO | command.Access
 	for i := 2; i < len(argv); i++ {
@@ -71,7 +71,7 @@ func bitFieldKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error)
 	return append(dst, command.KeyRef{Index: 1, Flags: flags}), nil
 }
 
-// operation is one of a BITFIELD.
+// operation is one GET, SET or INCRBY of a BITFIELD command.
 type operation struct {
 	field
 	verb     verb
@@ -87,8 +87,8 @@ const (
 	adds
 )
 
-// parse reads the operations from argument 2 to the end, and returns how many bytes the string has to have for those
-// that write.
+// parse reads the operations from argument 2 on. end is the string length in bytes that the writing operations need, or
+// 0 if none writes.
 func parse(c *engine.Call) (ops []operation, end int, err error) {
 	o := wraps
 	for i := 2; i < len(c.Argv); {
@@ -185,7 +185,7 @@ func bitField(c *engine.Call, readOnly bool) error {
 	switch {
 	case changes > 0:
 		w.DoneMany(changes, configs.NotifyString, "setbit")
-	case grows: // though every operation has failed: replicas do likewise
+	case grows: // Every write overflowed, but the string grew, so the command must still be replicated.
 		w.DoneMany(0, 0, "")
 	default:
 		w.Unshare()
@@ -193,7 +193,7 @@ func bitField(c *engine.Call, readOnly bool) error {
 	return nil
 }
 
-// result returns what an operation writes in place of a number.
+// result returns the value that op writes to a field that holds was, and whether it fit without overflow.
 func (op *operation) result(was uint64) (v uint64, fits bool) {
 	if op.verb == sets {
 		return op.add(uint64(op.value), 0, op.overflow)

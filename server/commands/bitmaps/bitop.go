@@ -33,21 +33,22 @@ var BitOp = engine.Command{
 	Run: bitOp,
 }
 
-// stretch is how many bytes are combined of all strings before the next: the result stays in the cache meanwhile.
+// stretch is the chunk size in bytes. BITOP combines one chunk of all sources before it moves on, so that the chunk of
+// the result stays in the CPU cache.
 const stretch = 32 << 10
 
 // operator is how BITOP combines its sources.
 type operator uint8
 
-// The operators. Those from opDiff on are of Redis 8.2, and their effect is a SET of the result.
+// The operators. opDiff and those after it come from Redis 8.2, and are replicated as a SET of the result.
 const (
 	opAnd operator = iota
 	opOr
 	opXor
 	opNot
 	opDiff  // bits of the first source that no other has
-	opDiff1 // bits of the other sources that the first lacks
-	opAndOr // bits of the first source that another has
+	opDiff1 // bits of the other sources that the first source lacks
+	opAndOr // bits of the first source that at least one other has
 	opOne   // bits that exactly one source has
 )
 
@@ -110,19 +111,19 @@ func bitOp(c *engine.Call) error {
 
 var wordSet, wordDel = []byte("SET"), []byte("DEL")
 
-// window is a stretch of the result, and where that begins.
+// window is one chunk of BITOP's result. from is the chunk's byte offset in the result.
 type window struct {
 	bytes []byte
 	from  int
 }
 
-// of returns what a source has of the stretch.
+// of returns the part of src that overlaps the window, which is shorter than the window if src ends early.
 func (w window) of(src []byte) []byte {
 	src = src[min(w.from, len(src)):]
 	return src[:min(len(w.bytes), len(src))]
 }
 
-// fold fills the stretch with the first source, and combines the others into it.
+// fold fills the window from the first source, and combines the other sources into it.
 func (w window) fold(sources [][]byte, combine func(dst, src []byte)) {
 	clear(w.bytes[copy(w.bytes, w.of(sources[0])):])
 	for _, src := range sources[1:] {
@@ -130,7 +131,7 @@ func (w window) fold(sources [][]byte, combine func(dst, src []byte)) {
 	}
 }
 
-// combine computes a stretch. opOne needs scratch of twice its length.
+// combine computes the window w of the result. opOne needs scratch to be twice as long as the window.
 func (op operator) combine(w window, sources [][]byte, scratch []byte) {
 	first := w.of(sources[0])
 	switch op {

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestOperatorsBitByBit combines sources of unequal lengths in stretches, and checks each bit by the definition.
+// TestOperatorsBitByBit combines sources of unequal lengths chunk by chunk, and checks each bit of the result against
+// the operator's definition.
 func TestOperatorsBitByBit(t *testing.T) {
 	const length, step = 700, 256
 	r := rand.New(rand.NewPCG(1, 0))

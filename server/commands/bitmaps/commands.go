@@ -1,7 +1,8 @@
-// Package bitmaps holds the commands that see a string as bits; package store/bits has the loops.
+// Package bitmaps holds the commands that treat a string as an array of bits. The inner loops are in package
+// store/bits.
 //
-// Bits are counted from the highest of the first byte on. Start reading at setbit.go; span.go has the ranges that
-// BITCOUNT and BITPOS share, field.go the integers of BITFIELD.
+// Bit 0 is the most significant bit of the first byte. Start reading at setbit.go; span.go has the ranges that BITCOUNT
+// and BITPOS share, and field.go the integers of BITFIELD.
 package bitmaps
 
 import (
@@ -10,10 +11,10 @@ import (
 	"valkey/store"
 )
 
-// Commands is the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{BitCount, BitField, BitFieldRO, BitOp, BitPos, GetBit, SetBit}
 
-// offset reads the place of a bit, which a string that may exist has to have.
+// offset parses a bit offset, which must lie within the largest allowed string.
 func offset(c *engine.Call, arg []byte) (int64, error) {
 	at, ok := integer.Parse(arg)
 	if !ok || at < 0 || at>>3 >= int64(c.StringMax()) {
@@ -22,7 +23,7 @@ func offset(c *engine.Call, arg []byte) (int64, error) {
 	return at, nil
 }
 
-// text returns the bytes of a string that may be missing.
+// text returns the bytes of a string value, or nil if the key does not exist.
 func text(en store.Entry, scratch *[20]byte) []byte {
 	if !en.Exists() {
 		return nil

@@ -9,12 +9,14 @@ import (
 
 // field is an integer of up to 64 bits somewhere in a string.
 type field struct {
-	at     int64 // its first bit
+	// at is the offset of the field's first bit.
+	at     int64
 	width  int
 	signed bool
 }
 
-// parse reads a type, such as i16 or u8, and a place, where # counts fields of that width.
+// parse reads the field's type from kind, such as i16 or u8, and its bit offset from place. An offset written as #n
+// means n times the field's width.
 func (f *field) parse(c *engine.Call, kind, place []byte) error {
 	f.signed = len(kind) > 0 && kind[0] == 'i'
 	if !f.signed && (len(kind) == 0 || kind[0] != 'u') {
@@ -38,16 +40,16 @@ func (f *field) parse(c *engine.Call, kind, place []byte) error {
 	return nil
 }
 
-// end returns how many bytes a string has that the field fits into.
+// end returns the length in bytes that a string needs to contain the field.
 func (f field) end() int { return int((f.at + int64(f.width) + 7) / 8) }
 
-// get returns the field of a string; what lies behind the end of that is zero.
+// get reads the field from the string that w is writing. Bits past the end of the string are zero.
 func (f field) get(w *engine.Write) uint64 {
 	var scratch [20]byte
 	return f.extend(get(text(w.Entry(), &scratch), f.at, f.width))
 }
 
-// extend makes a signed field a number of 64 bits.
+// extend sign-extends v to 64 bits if the field is signed.
 func (f field) extend(v uint64) uint64 {
 	if !f.signed {
 		return v
@@ -64,7 +66,7 @@ func (f field) limits() (lowest, highest uint64) {
 	return 0, 1<<f.width - 1
 }
 
-// overflow is what becomes of a number that does not fit.
+// overflow is BITFIELD's OVERFLOW mode: what happens to a number that does not fit its field.
 type overflow uint8
 
 const (
@@ -73,8 +75,8 @@ const (
 	fails
 )
 
-// add returns the sum of a number and an increment, as far as it fits into the field, and whether it did. The number
-// may be any if the increment is 0.
+// add returns v+by, wrapped or saturated as o says, and whether the sum fit the field. v may be outside the field's
+// range only if by is 0, which is how SET uses add.
 func (f field) add(v uint64, by int64, o overflow) (sum uint64, fits bool) {
 	lowest, highest := f.limits()
 	sum = v + uint64(by)
@@ -98,7 +100,7 @@ func (f field) add(v uint64, by int64, o overflow) (sum uint64, fits bool) {
 	return lowest, false
 }
 
-// get returns some bits of b as a number; those behind its end are zero.
+// get returns width bits of b, starting at bit offset at, as a number. Bits past the end of b are zero.
 func get(b []byte, at int64, width int) (v uint64) {
 	for width > 0 {
 		c := byte(0)
@@ -114,7 +116,7 @@ func get(b []byte, at int64, width int) (v uint64) {
 	return v
 }
 
-// put writes a number into some bits of b.
+// put writes the low width bits of v into b, starting at bit offset at.
 func put(b []byte, at int64, width int, v uint64) {
 	for width > 0 {
 		there := 8 - int(at%8)

@@ -23,7 +23,7 @@ func random(r *rand.Rand, n int) []byte {
 	return b
 }
 
-// TestGetAndPut compares them with bits one by one.
+// TestGetAndPut compares get and put with a model that handles one bit at a time.
 func TestGetAndPut(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 20_000 {
@@ -47,7 +47,7 @@ func TestGetAndPut(t *testing.T) {
 	}
 }
 
-// TestAdd compares it with numbers that have no limits.
+// TestAdd compares field.add with arbitrary-precision arithmetic.
 func TestAdd(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	edges := []int64{0, 1, -1, 127, 128, -128, -129, 1<<62 - 1, 1<<63 - 1, -1 << 63, -1<<63 + 1}
@@ -70,7 +70,7 @@ func TestAdd(t *testing.T) {
 		}
 		v, by := f.extend(uint64(pick())&(1<<f.width-1)), pick()
 		if r.IntN(3) == 0 {
-			v, by = uint64(pick()), 0 // SET
+			v, by = uint64(pick()), 0 // This is how SET calls add.
 		}
 		lowest, highest := f.limits()
 		exact := new(big.Int).Add(toBig(f, v), big.NewInt(by))
@@ -90,7 +90,7 @@ func TestAdd(t *testing.T) {
 	}
 }
 
-// TestSpans compares counting and finding in any range with bits one by one.
+// TestSpans compares ones and find, on random ranges, with a model that handles one bit at a time.
 func TestSpans(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 3))
 	for range 20_000 {

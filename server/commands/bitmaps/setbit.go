@@ -22,7 +22,7 @@ var SetBit = engine.Command{
 	Run: setBit,
 }
 
-// GetBit replies a bit.
+// GetBit returns one bit of a string.
 var GetBit = engine.Command{
 	Spec: command.Spec{
 		Name: "getbit", Group: command.GroupBitmap, Since: "2.2.0",
@@ -57,7 +57,7 @@ func setBit(c *engine.Call) error {
 	switch {
 	case place < n && was == uint64(on):
 		w.Unshare()
-	default: // also if the string only grows
+	default: // Growing the string is a change, even if the bit keeps its value.
 		b := w.Bytes(max(n, place+1), place, place+1)
 		put(b, at%8, 1, uint64(on))
 		w.Done(configs.NotifyString, "setbit")

@@ -8,15 +8,16 @@ import (
 	bitloops "valkey/store/bits"
 )
 
-// span is the part of a string that BITCOUNT or BITPOS looks at: a first and a last byte or bit, both included.
-// Negative ones are counted from the end.
+// span is the range of a string that BITCOUNT or BITPOS examines. first and last are inclusive byte or bit indexes;
+// negative indexes count from the end.
 type span struct {
 	first, last int64
-	ends        bool // the last is given
-	inBits      bool
+	// ends is true if the command gave an end index.
+	ends   bool
+	inBits bool
 }
 
-// parse reads a span from argument i to the end: a start, an end and a unit, of which each needs those before.
+// parse reads the optional arguments [start [end [BYTE|BIT]]], beginning at argument i.
 func (s *span) parse(c *engine.Call, i int) error {
 	s.last = -1
 	n := len(c.Argv) - i
@@ -41,7 +42,7 @@ func (s *span) parse(c *engine.Call, i int) error {
 	return err
 }
 
-// of returns the first bit of the span in a string of n bytes, and the one behind the last.
+// of returns the span as the half-open bit range [from, to) within a string of n bytes.
 func (s *span) of(n int) (from, to int64) {
 	total, unit := int64(n), int64(8)
 	if s.inBits {
@@ -60,7 +61,7 @@ func (s *span) of(n int) (from, to int64) {
 	return first * unit, (last + 1) * unit
 }
 
-// ones counts the bits that are set from one on and before another.
+// ones counts the set bits of b in the bit range [from, to).
 func ones(b []byte, from, to int64) int {
 	if from == to {
 		return 0
@@ -70,7 +71,7 @@ func ones(b []byte, from, to int64) int {
 	return bitloops.Count(b) - bits.OnesCount8(b[0]>>(8-before)) - bits.OnesCount8(b[len(b)-1]<<(8-behind))
 }
 
-// find returns the first bit that is on or off, from one on and before another, or -1.
+// find returns the offset of the first bit in [from, to) whose value is on, or -1 if there is none.
 func find(b []byte, from, to int64, on bool) int64 {
 	for ; from < to && from%8 != 0; from++ {
 		if get(b, from, 1) == 1 == on {
