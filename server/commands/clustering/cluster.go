@@ -33,7 +33,7 @@ var keySlot = engine.Command{
 	},
 }
 
-// views are the handlers of the subcommands that need no bus, by name.
+// views maps the subcommands that do not need the cluster bus to their handlers.
 var views = map[string]func(*engine.Call) error{
 	"countkeysinslot": countKeysInSlot,
 	"flushslot":       flushSlot,
@@ -51,7 +51,7 @@ var views = map[string]func(*engine.Call) error{
 	"getslotmigrations":    getSlotMigrations,
 }
 
-// subcommands joins declarations with their handlers.
+// subcommands pairs each spec with its handler from views or orders.
 func subcommands(specs []command.Spec) (out []engine.Command) {
 	for _, s := range specs {
 		s.Group = command.GroupCluster
@@ -64,7 +64,8 @@ func subcommands(specs []command.Spec) (out []engine.Command) {
 	return out
 }
 
-// inCluster makes a handler refuse outside cluster mode. The records of a shard's data are read there too.
+// inCluster wraps run so that it fails outside cluster mode. Two replayed commands are exempt: the slot map records of
+// a strict shard (SYNCSLOTS MAP), and a FLUSHSLOT from the AOF.
 func inCluster(run func(*engine.Call) error) func(*engine.Call) error {
 	return func(c *engine.Call) error {
 		if c.Client.Replays && c.Cmd.Name == "syncslots" && c.Is(2, "map") {
@@ -92,7 +93,7 @@ var (
 	slotRange = command.Block("range", command.Int("start-slot"), command.Int("end-slot"))
 )
 
-// information is what tells about the cluster.
+// information declares the subcommands that report on the cluster.
 var information = []command.Spec{
 	{
 		Name: "count-failure-reports", Since: "3.0.0", Arity: 3, Flags: command.Admin | command.Stale, Tips: varies,
@@ -180,7 +181,7 @@ var information = []command.Spec{
 	},
 }
 
-// changes is what changes the cluster or this node's place in it.
+// changes declares the subcommands that change the cluster or this node's role in it.
 var changes = []command.Spec{
 	{
 		Name: "addslots", Since: "3.0.0", Arity: -3, Flags: change, Args: slots, Complexity: "O(N) for N slots",

@@ -31,11 +31,11 @@ var ClusterScan = engine.Command{
 	Run: inCluster(clusterScan),
 }
 
-// anySlot is no restriction to one slot.
+// anySlot means that the scan is not restricted to one slot.
 const anySlot = -1
 
-// clusterScan scans the run of slots that this node owns from the cursor's on, and then answers with a cursor that is
-// routed to the owner of the next.
+// clusterScan scans the consecutive slots that this node owns, starting at the cursor's slot. Once they are finished,
+// it returns a cursor that routes to the owner of the next slot.
 func clusterScan(c *engine.Call) error {
 	o := args.Scan{Slot: anySlot, OpaqueType: c.Store.OpaqueTypeNamed}
 	if err := o.Parse(&c.Call, 2, args.OfCluster); err != nil {
@@ -77,7 +77,8 @@ func clusterScan(c *engine.Call) error {
 	return nil
 }
 
-// onlySlot returns the slot that SLOT or the pattern restricts a scan to, and whether they exclude each other.
+// onlySlot returns the single slot to which SLOT or the MATCH pattern restricts the scan, or anySlot. exclusive is true
+// if the two name different slots, so that nothing can match.
 func onlySlot(o *args.Scan) (n int, exclusive bool) {
 	n, ok := args.PatternSlot(o.Pattern)
 	if o.Pattern == nil || !ok {
@@ -86,7 +87,8 @@ func onlySlot(o *args.Scan) (n int, exclusive bool) {
 	return n, o.Slot != anySlot && o.Slot != n
 }
 
-// replyCursor answers without keys: the scan goes on at the start of a slot, or is over.
+// replyCursor replies with no keys. The cursor points to the start of slot n if more is true, and otherwise ends the
+// scan.
 func replyCursor(c *engine.Call, more bool, n int) error {
 	c.Reply.Array(2)
 	if more {

@@ -1,10 +1,11 @@
-// Package clustering holds the commands of a cluster. Those that show the layout of slots and their keys read the
-// engine's topology.View; the others are orders for the bus. The engine itself routes commands by their slots.
+// Package clustering holds the commands of cluster mode. Commands that show the slot layout and its keys read the
+// engine's topology.View; the others pass a topology.Order to the cluster bus. Routing commands by slot is done in the
+// engine, not here.
 //
 // Start reading at cluster.go.
 package clustering
 
 import "valkey/server/engine"
 
-// Commands are all commands of the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{Asking, Cluster, ClusterScan, ReadOnly, ReadWrite, SlotMap}

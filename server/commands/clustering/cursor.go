@@ -10,10 +10,11 @@ import (
 	"valkey/server/engine"
 )
 
-// A cursor of CLUSTERSCAN is fingerprint-{tag}-position. The tag routes it to the owner of a slot. The position is a
-// cursor of SCAN, which means something only under the hash seed that the fingerprint stands for.
+// A CLUSTERSCAN cursor has the form fingerprint-{tag}-position. The hash tag routes the command to the owner of a slot.
+// The position is a SCAN cursor, which is meaningful only under the hash seed that the fingerprint identifies.
 
-// fingerprint is six characters that are the same for stores which scan in the same order.
+// fingerprint returns six characters derived from the store's hash seed. Stores that scan in the same order have the
+// same fingerprint.
 func fingerprint(c *engine.Call) string {
 	hash := c.Store.Hash(nil)
 	var text [6]byte
@@ -23,14 +24,15 @@ func fingerprint(c *engine.Call) string {
 	return string(text[:])
 }
 
-// startOf is the cursor that begins a slot on any node.
+// startOf returns the cursor for the start of slot n, which is valid on any node.
 func startOf(n int) string { return cursorAt("0", n, 0) }
 
 func cursorAt(fingerprint string, n int, position uint64) string {
 	return fmt.Sprintf("%s-{%s}-%d", fingerprint, tags()[n], position)
 }
 
-// parseCursor reads a cursor. One that another node has given out begins its slot again.
+// parseCursor returns the slot n and the position of the cursor in argument 1. A cursor with another node's fingerprint
+// restarts its slot from position 0.
 func parseCursor(c *engine.Call) (n int, position uint64, err error) {
 	parts := bytes.SplitN(c.Argv[1], []byte("-"), 3)
 	if len(parts) != 3 {
@@ -45,7 +47,8 @@ func parseCursor(c *engine.Call) (n int, position uint64, err error) {
 	return slot.Of(parts[1]), position, nil
 }
 
-// tags has for each slot the first of the shortest alphanumeric names that lie in it. Three characters reach all slots.
+// tags returns, for each slot, the first of the shortest alphanumeric hash tags that map to it. Three characters are
+// enough for all slots.
 var tags = sync.OnceValue(func() *[slot.Count]string {
 	const letters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	table := new([slot.Count]string)

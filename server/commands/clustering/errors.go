@@ -28,7 +28,7 @@ const (
 	errImportRuns = resp.Error("ERR Slot import in progress.")
 	errExportRuns = resp.Error("ERR Slot export in progress.")
 
-	// Of our own.
+	// Errors that Valkey does not have.
 	errEstablishInside = resp.Error("ERR CLUSTER SYNCSLOTS ESTABLISH needs a separate connection")
 	errNotStrict       = resp.Error("ERR SLOTMAP needs cluster-enabled yes and min-sync-replicas")
 	errClusterID       = resp.Error("ERR Invalid cluster ID: INFO shows it as shard_cluster on the other shards")

@@ -7,7 +7,7 @@ import (
 	"valkey/server/engine"
 )
 
-// usages are the arguments of the subcommands that take any.
+// usages maps each subcommand that takes arguments to their syntax, for CLUSTER HELP.
 var usages = map[string]string{
 	"addslots":              "<slot> [<slot> ...]",
 	"addslotsrange":         "<start slot> <end slot> [<start slot> <end slot> ...]",

@@ -24,18 +24,20 @@ func myShardID(c *engine.Call) error {
 	return nil
 }
 
-// layout writes the nodes of a cluster as one client is to see them.
+// layout writes the cluster's nodes into a reply, with the addresses that apply to the calling client.
 type layout struct {
 	*resp.Writer
 	view      *topology.View
 	addresses routing.Addresses
-	ownOffset int64 // newer than that of the view
+	// ownOffset is this node's replication offset. On a primary it is fresher than the offset in view.
+	ownOffset int64
 }
 
 func layoutFor(c *engine.Call) layout {
 	c.Caller().KnowsCluster = true
 	l := layout{c.Reply, routing.View(c.Server), routing.AddressesOf(c), c.Server.History.Offset()}
-	if l.view.Myself.Replica { // whether its history is its primary's yet is known to the shell alone
+	// A replica uses the view's offset, because only the cluster shell knows whether it has synced with its primary yet.
+	if l.view.Myself.Replica {
 		l.ownOffset = l.view.Myself.Offset
 	}
 	return l
@@ -80,7 +82,8 @@ func listSlots(c *engine.Call) error {
 	return nil
 }
 
-// replyCached sends a reply that never changes, and copies a long one only for a script or a client that reads none.
+// replyCached sends reply, whose bytes never change. A long reply is shared rather than copied, unless it goes to a
+// script or to a client that is sent no replies.
 func replyCached(c *engine.Call, reply []byte) {
 	w, cl := c.Reply, c.Client
 	sent := w == &cl.W && cl.Link != nil && cl.Reply == session.ReplyOn && !cl.IsReplica() && !cl.Replays
@@ -88,16 +91,17 @@ func replyCached(c *engine.Call, reply []byte) {
 		w.Raw(reply)
 		return
 	}
-	last := len(reply) - 1 // a reply begins and ends in the writer's own buffer
+	last := len(reply) - 1 // A reply's first and last byte must be in w.Buf.
 	w.Raw(reply[:1])
 	w.Shared = append(w.Shared, resp.Shared{At: len(w.Buf), Bytes: reply[1:last], Done: func() {}})
 	w.Raw(reply[last:])
 }
 
-// slotsRepliesMax is how many variants of the reply to CLUSTER SLOTS a view keeps.
+// slotsRepliesMax is how many variants of the CLUSTER SLOTS reply a view caches.
 const slotsRepliesMax = 8
 
-// appendVariant appends all that the reply to CLUSTER SLOTS depends on beside the view.
+// appendVariant builds the cache key of a CLUSTER SLOTS reply: it appends everything that the reply depends on besides
+// the view.
 func (l layout) appendVariant(key []byte) []byte {
 	key = append(key, byte(l.Proto), byte(l.addresses.Preferred))
 	key = strconv.AppendBool(strconv.AppendBool(key, l.addresses.TLS), l.addresses.IPv6)
@@ -123,7 +127,8 @@ func (l layout) slotRange(first, last int, owner *topology.Node) {
 	l.EndArray(mark, count)
 }
 
-// server writes a node of CLUSTER SLOTS: endpoint, port, ID, and the names that the endpoint is not.
+// server writes one node of CLUSTER SLOTS: its preferred endpoint, port and ID, then a map with its other addresses
+// (ip, hostname) and its zone.
 func (l layout) server(n *topology.Node) {
 	a := l.addresses
 	l.Array(4)

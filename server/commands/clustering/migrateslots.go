@@ -20,7 +20,7 @@ func replyOK(c *engine.Call, err error) error {
 }
 
 func migrateSlots(c *engine.Call) error {
-	for i := range c.Argv { // also in a call that fails before its AUTH is read
+	for i := range c.Argv { // Redact first, since the call may fail before AUTH is parsed.
 		if c.Is(i, "auth") {
 			c.Redact(i + 1)
 			c.Redact(i + 2)
@@ -75,7 +75,9 @@ func syncSlots(c *engine.Call) error {
 		return nil
 	case cl.SlotLink == session.SlotImport:
 		if word == slotjob.SnapshotEOF {
-			c.SelectDB(0) // where Valkey 9.1.2 takes its stream to begin, whichever database its snapshot has ended in
+			// Valkey 9.1.2 assumes that the stream after the snapshot starts in database 0, whichever database the snapshot
+			// ended in.
+			c.SelectDB(0)
 		}
 		routing.MoverOf(c.Server).Post(cl, slotjob.Heard{Word: word})
 		return nil
@@ -87,7 +89,9 @@ func syncSlots(c *engine.Call) error {
 		return answerShard(c)
 	case c.Is(2, "finish"):
 		return passOn(c, routing.MoverOf(c.Server).Finish(c.Argv[3:], cl.Replays))
-	case cl.Replays, word == slotjob.Capabilities: // a Valkey target passes all that its source sends to its replicas
+	case cl.Replays, word == slotjob.Capabilities:
+		// A Valkey import target forwards everything from the source to its own replicas, so a replica accepts the other
+		// SYNCSLOTS messages and ignores them.
 		return replyOK(c, nil)
 	case word.Known():
 		return errNotMigrating(word)
@@ -95,7 +99,8 @@ func syncSlots(c *engine.Call) error {
 	return engine.ErrSyntax
 }
 
-// passOn records a command of the primary for this replica's append-only file.
+// passOn finishes a command received from the primary: unless err is set, it records the command for this replica's AOF
+// and replies OK.
 func passOn(c *engine.Call, err error) error {
 	if err == nil {
 		c.EffectIn(effects.AnyDB, c.Argv...)
@@ -103,7 +108,8 @@ func passOn(c *engine.Call, err error) error {
 	return replyOK(c, err)
 }
 
-// establish gives the client its last reply.
+// establish handles CLUSTER SYNCSLOTS ESTABLISH, which turns the connection into a slot import link. Its OK is the last
+// ordinary reply on that connection.
 func establish(c *engine.Call) error {
 	cl := c.Client
 	if !c.MayBlock() || cl.IsReplica() || cl.IsMonitor {

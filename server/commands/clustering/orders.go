@@ -11,7 +11,7 @@ import (
 	"valkey/server/engine"
 )
 
-// orders are the handlers of the subcommands that go to the node's rules, by name. They need cluster mode.
+// orders maps the subcommands that need the cluster bus, and so cluster mode, to their handlers.
 var orders = map[string]func(*engine.Call) error{
 	"meet":                  meet,
 	"addslots":              changeSlots(topology.AddSlots, 1),
@@ -140,7 +140,8 @@ func failover(c *engine.Call) error {
 			o.Verb = topology.Takeover
 		case c.Is(i, "force"):
 			o.Verb = max(o.Verb, topology.ForceFailover)
-		case c.Is(i, "replicaid") && c.Client.Replays && i+1 < len(c.Argv): // a primary that shuts down names its heir
+		case c.Is(i, "replicaid") && c.Client.Replays && i+1 < len(c.Argv):
+			// A primary that is shutting down uses REPLICAID to name the replica that should take over.
 			i++
 			o.ID = string(c.Argv[i])
 		default:

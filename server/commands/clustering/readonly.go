@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Asking lets a connection that follows a redirection reach a slot that is on its way.
+// Asking lets a client that follows an ASK redirection access a slot that this node is still importing.
 var Asking = engine.Command{
 	Spec: command.Spec{
 		Name: "asking", Group: command.GroupCluster, Since: "3.0.0",
@@ -39,7 +39,7 @@ var ReadOnly = engine.Command{
 	},
 }
 
-// ReadWrite takes ReadOnly back.
+// ReadWrite undoes READONLY.
 var ReadWrite = engine.Command{
 	Spec: command.Spec{
 		Name: "readwrite", Group: command.GroupCluster, Since: "3.0.0",

@@ -45,8 +45,9 @@ func router(s *enginetest.Server) *routing.Router {
 	return routing.Attach(s.Engine)
 }
 
-// viewOf reads a topology. Each line is a node, the first one this server: a one-letter name, then any of `0-99`,
-// `replicates=a`, `failed`, `empty` and `announces`. Other lines are `down`, `migrating 5 b` and `importing 5 b`.
+// viewOf parses a topology. A line describes a node, and the first node is this server: a one-letter name, then any of
+// `0-99`, `replicates=a`, `failed`, `empty` and `announces`. The other kinds of line are `down`, `migrating 5 b` and
+// `importing 5 b`.
 func viewOf(text string) *topology.View {
 	v := &topology.View{OK: true, Migrating: map[int]*topology.Node{}, Importing: map[int]*topology.Node{}}
 	node := func(name string) *topology.Node {
@@ -110,7 +111,8 @@ func number(text string) int {
 	return n
 }
 
-// TestScripts knows one more step than enginetest: `topology`, whose input is that of viewOf.
+// TestScripts runs the scripts in testdata. It adds one step to those of enginetest: `topology`, whose input viewOf
+// parses.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		s := newNode(t)

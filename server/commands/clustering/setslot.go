@@ -22,12 +22,14 @@ var slotVerbs = map[string]topology.Verb{
 const (
 	// setSlotWaitMs is the default of TIMEOUT.
 	setSlotWaitMs = 2000
-	// setSlotSince is the first version, as in session.Replica, that takes CLUSTER SETSLOT from its primary.
+	// setSlotSince is the lowest replica version that accepts CLUSTER SETSLOT from its primary, encoded like
+	// session.Replica.Version.
 	setSlotSince = 7<<16 | 3<<8
 )
 
-// setSlot has the replicas apply the order before their primary does, so that no failover loses what the other nodes
-// may have heard. The command runs again once they have. Where it cannot wait, as in EXEC, it only passes the order on.
+// setSlot makes the replicas apply CLUSTER SETSLOT before their primary does, so that a failover cannot lose a change
+// that other nodes may have heard of. The command blocks, and runs again once the replicas have acknowledged. Where it
+// cannot block, as in EXEC, it applies and replicates the change without waiting.
 func setSlot(c *engine.Call) error {
 	cl := c.Client
 	switch exports, imports := routing.MoverOf(c.Server).Jobs().Running(); {
@@ -66,11 +68,12 @@ func setSlot(c *engine.Call) error {
 	return nil
 }
 
-// awaitSave replies once the open slot is in the nodes file, so that no key moves before. A target that restarts
-// without the mark deletes the keys that it has received, and a source without it answers for keys that have left.
+// awaitSave delays the reply until the slot's importing or migrating state is in the nodes file, so that no key moves
+// earlier. A target that restarts without that state deletes the keys it has received, and a source without it answers
+// for keys that have left.
 func awaitSave(c *engine.Call) {
 	saved := routing.BusOf(c.Server).AwaitSave()
-	c.Client.Route.Replicated = false // or the command would run once more
+	c.Client.Route.Replicated = false // Otherwise the command would run again when the wait ends.
 	c.Block(engine.BlockOptions{
 		Kind: session.BlockReplicas, TimedOut: (*resp.Writer).OK,
 		Ready: func(w *resp.Writer) bool {
@@ -87,7 +90,9 @@ func takesSetSlot(cl *session.Client) bool {
 	return cl.Replica.State == session.ReplicaOnline && cl.Replica.Version >= setSlotSince
 }
 
-// awaitReplicas does not wait for a replica that leaves, as one does that follows its shard's last slot.
+// awaitReplicas blocks the client until the replicas have acknowledged its write, for at most waitMs (0 means no
+// limit). It stops waiting for a replica that disconnects, which happens when the shard loses its last slot and the
+// replica follows the new owner.
 func awaitReplicas(c *engine.Call, waitMs int64) {
 	e, cl := c.Server, c.Client
 	var deadline clock.Instant
@@ -106,7 +111,7 @@ func awaitReplicas(c *engine.Call, waitMs int64) {
 	e.Repl.RequestAcks()
 }
 
-// parseSetSlot also returns how many arguments stand before TIMEOUT.
+// parseSetSlot parses CLUSTER SETSLOT. words is the number of arguments before the TIMEOUT option.
 func parseSetSlot(c *engine.Call) (o topology.Order, words int, waitMs int64, err error) {
 	o.Verb = slotVerbs[strings.ToLower(string(c.Argv[3]))]
 	words = 5

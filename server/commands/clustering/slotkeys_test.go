@@ -12,7 +12,7 @@ import (
 
 const filled = 5000
 
-// fillSlot puts keys of the slot of {a} into two databases, and one key into that of {b}.
+// fillSlot stores keys that hash to the slot of {a} in two databases, and one key in the slot of {b}.
 func fillSlot(t *testing.T) (s *enginetest.Server, lost *slot.Set) {
 	t.Helper()
 	s, n := newNode(t), slot.Of([]byte("a"))
@@ -89,7 +89,8 @@ func TestDroppedKeysSpoilWatchesAndCaches(t *testing.T) {
 
 func TestHeldSlotHoldsOnlyItsWriters(t *testing.T) {
 	s, held := fillSlot(t)
-	s.Do("EVAL", "return 1", "0") // which is known to be brief from then on
+	// Run the script once, so that it is cached and known to be brief (unable to run for long).
+	s.Do("EVAL", "return 1", "0")
 	s.Engine.Pauses.PauseSlots(*held, s.Engine.Now()+1000)
 	clients := 1
 	for command, waits := range map[string]bool{

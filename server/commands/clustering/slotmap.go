@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine"
 )
 
-// SlotMap reads and changes the map of a strict cluster's shard. The tasks of valkey-cli use it.
+// SlotMap reads and changes the slot map of a shard in a strict cluster. The fleet tasks of valkey-cli use it.
 var SlotMap = engine.Command{
 	Spec: command.Spec{
 		Name: "slotmap", Group: command.GroupCluster, Since: "9.1.0",
@@ -23,7 +23,7 @@ var SlotMap = engine.Command{
 
 const changesMap = command.Admin | command.NoScript | command.NoMulti | command.MayReplicate | command.NoAsyncLoading
 
-// inShard makes a handler refuse outside a strict cluster.
+// inShard wraps run so that it fails outside a strict cluster.
 func inShard(run func(*engine.Call, routing.Shard) error) func(*engine.Call) error {
 	return func(c *engine.Call) error {
 		shard := routing.ShardOf(c.Server)
@@ -154,7 +154,7 @@ var slotMapHelp = engine.Command{
 	},
 }
 
-// parseRanges reads pairs of slots.
+// parseRanges parses pairs of first and last slot into a set.
 func parseRanges(bounds [][]byte) (*slot.Set, error) {
 	if len(bounds)%2 != 0 || len(bounds) > 2*slot.Count {
 		return nil, engine.ErrSyntax
@@ -193,7 +193,8 @@ func answerShard(c *engine.Call) error {
 	return err
 }
 
-// replayRecord is CLUSTER SYNCSLOTS MAP <record>, which only a primary's stream and the append-only file have.
+// replayRecord handles CLUSTER SYNCSLOTS MAP <record>, a change of the shard's slot map. It occurs only in the
+// replication stream and the AOF.
 func replayRecord(c *engine.Call) error {
 	if len(c.Argv) != 4 || c.Client.SlotLink != session.NoSlotLink {
 		return engine.ErrSyntax

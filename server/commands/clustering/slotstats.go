@@ -11,7 +11,7 @@ import (
 	"valkey/server/engine"
 )
 
-// metric is a figure of CLUSTER SLOT-STATS.
+// metric is one per-slot statistic of CLUSTER SLOT-STATS.
 type metric struct {
 	name string
 	of   func(c *engine.Call, slot int) int64
@@ -70,7 +70,8 @@ func selectRange(c *engine.Call, list []int) ([]int, error) {
 	return slices.DeleteFunc(list, func(n int) bool { return n < first || n > last }), nil
 }
 
-// selectTop orders slots by a metric; of two that are equal, the lower comes first.
+// selectTop sorts the slots in list by the ORDERBY metric and applies LIMIT. On a tie, the lower slot number comes
+// first.
 func selectTop(c *engine.Call, list []int, shown []metric) ([]int, error) {
 	by := slices.IndexFunc(shown, func(m metric) bool { return c.Is(3, m.name) })
 	if by < 0 {
@@ -88,7 +89,7 @@ func selectTop(c *engine.Call, list []int, shown []metric) ([]int, error) {
 	return list[:min(limit, len(list))], nil
 }
 
-// parseOrder reads LIMIT, and ASC or DESC as a sign.
+// parseOrder parses the LIMIT and ASC or DESC options. sign is 1 for ASC and -1 for DESC, the default.
 func parseOrder(c *engine.Call) (limit int, sign int64, err error) {
 	limit, sign = slot.Count, -1
 	limits, directions := 0, 0
