@@ -7,7 +7,8 @@ import (
 	"valkey/server/engine"
 )
 
-// impair makes a subcommand that sets one of the bus's faults to a number. Without a bus there is nothing to impair.
+// impair returns a handler that passes its integer argument to set, to inject a fault into the cluster bus. Without a
+// bus the handler only replies OK.
 func impair(set func(f *routing.Faults, n int64)) func(*engine.Call) error {
 	return func(c *engine.Call) error {
 		n, err := c.Int(2)
@@ -41,7 +42,8 @@ func killLinks(c *engine.Call) error {
 		return errLinkDirection(c.Argv[3])
 	case c.Is(4, "all"):
 		id = ""
-	case !strings.Contains("\n"+bus.Report().Describe("", routing.AddressesOf(c).Client), "\n"+id+" "): // or a handshake
+	case !strings.Contains("\n"+bus.Report().Describe("", routing.AddressesOf(c).Client), "\n"+id+" "):
+		// The id is looked up in the CLUSTER NODES text, which also lists nodes that are still in a handshake.
 		return errLinkNode(c.Argv[4])
 	}
 	bus.KillLinks(id, to, from)

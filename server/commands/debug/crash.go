@@ -16,7 +16,7 @@ func crashByAssertion(*engine.Call) error { panic("BUG: DEBUG ASSERT called") }
 
 func crashByMemory(*engine.Call) error { panic("DEBUG OOM called: out of memory") }
 
-// crashBySignal writes to a page that may only be read: the signal ends the process, as the runtime takes it for a bug.
+// crashBySignal writes to a read-only page. The Go runtime treats the resulting signal as fatal and ends the process.
 func crashBySignal(*engine.Call) error {
 	page, err := syscall.Mmap(-1, 0, syscall.Getpagesize(), syscall.PROT_READ, syscall.MAP_ANON|syscall.MAP_PRIVATE)
 	if err != nil {
@@ -26,7 +26,7 @@ func crashBySignal(*engine.Call) error {
 	return nil
 }
 
-// leak copies the text to pages that the collector does not know.
+// leak copies its argument to mapped pages that the garbage collector does not manage, so they are never freed.
 func leak(c *engine.Call) error {
 	if text := c.Argv[2]; len(text) > 0 {
 		lost, err := syscall.Mmap(-1, 0, len(text), syscall.PROT_READ|syscall.PROT_WRITE,
@@ -40,7 +40,8 @@ func leak(c *engine.Call) error {
 	return nil
 }
 
-// The size of STRINGMATCH-TEST: enough to meet every construct of a pattern in every place of it.
+// The rounds and the maximum string length of STRINGMATCH-TEST: enough to try every glob construct at every position in
+// a pattern.
 const (
 	matchRounds = 100_000
 	matchLenMax = 32

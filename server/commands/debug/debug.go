@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Debug looks into the server and steers it for tests.
+// Debug inspects the server and controls its behavior for tests.
 var Debug = engine.Command{
 	Spec: command.Spec{
 		Name: "debug", Group: command.GroupServer, Since: "1.0.0",
@@ -18,7 +18,8 @@ var Debug = engine.Command{
 		Summary:    "Groups the debugging commands.",
 		Arity:      -2,
 		Flags: command.Admin | command.NoScript | command.Loading | command.Stale |
-			command.Protected | command.DynamicKeys | command.Yields, // to scripts in a file that LOADAOF replays
+			// Yields is needed for slow scripts in an AOF that LOADAOF replays.
+			command.Protected | command.DynamicKeys | command.Yields,
 		DocFlags: command.DocSyscmd,
 	},
 	Run: func(c *engine.Call) error {
@@ -31,7 +32,8 @@ var Debug = engine.Command{
 	},
 }
 
-// subcommand is one of DEBUG's: min and max count the words of the call, DEBUG included; a max of 0 is no limit.
+// subcommand describes one DEBUG subcommand. min and max bound the number of arguments, counting DEBUG itself; a max of
+// 0 means no limit.
 type subcommand struct {
 	name     string
 	min, max int
@@ -124,7 +126,7 @@ func help(c *engine.Call) error {
 	return nil
 }
 
-// toggle is a subcommand that switches something: 0 is off, any other number on.
+// toggle returns the handler of an on/off subcommand: an argument of 0 is off, and any other number is on.
 func toggle(set func(*engine.Parts, bool)) func(*engine.Call) error {
 	return func(c *engine.Call) error {
 		set(c.Server, !isZero(c.Argv[2]))
@@ -143,7 +145,7 @@ func pauseCron(s *engine.Parts, on bool) {
 	s.Debug.PauseSweep(on)
 }
 
-// isZero reads a number as C's atoi does: what is none is 0.
+// isZero reports whether b is 0. As with C's atoi, text that is not a number counts as 0.
 func isZero(b []byte) bool {
 	n, err := strconv.Atoi(string(b))
 	return err != nil || n == 0
@@ -174,7 +176,7 @@ func stopAtCopies(c *engine.Call) error {
 
 func keepStreams(c *engine.Call) error {
 	seconds, err := strconv.Atoi(string(c.Argv[2]))
-	if err != nil { // as C's atoi has it
+	if err != nil { // As with C's atoi, text that is not a number counts as 0.
 		seconds = 0
 	}
 	c.Server.Debug.KeepStreams(time.Duration(min(max(seconds, 0), sleepMax)) * time.Second)

@@ -7,7 +7,7 @@ import (
 	"valkey/store"
 )
 
-// addValue adds a value and whether it expires.
+// addValue adds the entry's value to the digest d, with a marker if the entry has a TTL.
 func addValue(d *store.Digest, en store.Entry) {
 	en.Digest(d)
 	if en.ExpireAt() != store.NoExpire {
@@ -15,7 +15,7 @@ func addValue(d *store.Digest, en store.Entry) {
 	}
 }
 
-// digest sums up all databases.
+// digest replies with one hash over the contents of all databases.
 func digest(c *engine.Call) error {
 	var total store.Digest
 	for db := range c.Store.Each {
@@ -34,7 +34,8 @@ func digest(c *engine.Call) error {
 	return nil
 }
 
-// digestValue sums up the value of each key; that of no key is zero. Expired keys are still looked at.
+// digestValue replies with a hash of each key's value, which is all zeros for a missing key. It includes keys that have
+// expired but are still stored.
 func digestValue(c *engine.Call) error {
 	c.Reply.Array(len(c.Argv) - 2)
 	for i := 2; i < len(c.Argv); i++ {
@@ -47,5 +48,5 @@ func digestValue(c *engine.Call) error {
 	return nil
 }
 
-// raw finds an entry as it is, expired or not, and leaves no trace.
+// raw looks up a key without expiring it and without updating its access time or any statistics.
 func raw(c *engine.Call, name []byte) store.Entry { return c.DB.Find(name, c.Store.Hash(name)) }

@@ -1,9 +1,9 @@
-// Package debug is DEBUG: what tests and debugging need, and nobody else. It is off unless enable-debug-command says
-// otherwise. Unlike other containers DEBUG is one command that reads its subcommands itself, for statistics and access
-// control alike. Start reading at subcommands.
+// Package debug implements DEBUG, which serves only tests and debugging. It is disabled unless enable-debug-command
+// allows it. Unlike other container commands, DEBUG dispatches its subcommands itself, so statistics and ACLs see a
+// single command. Start reading at subcommands.
 package debug
 
 import "valkey/server/engine"
 
-// Commands lists the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{Debug}

@@ -39,8 +39,8 @@ func usesLFU(c *engine.Call) bool {
 	return c.Config.MaxmemoryPolicy == configs.PolicyAllkeysLFU || c.Config.MaxmemoryPolicy == configs.PolicyVolatileLFU
 }
 
-// serializedLen is the length of a value in a snapshot, uncompressed. A string that is a number has as few bytes as it
-// needs, others have a length and their bytes.
+// serializedLen returns the uncompressed length of a value in an RDB file. A string that holds a small integer uses the
+// shortest integer encoding; any other string takes a length prefix and its bytes.
 func serializedLen(en store.Entry) int {
 	if en.Type() != store.String {
 		return rdb.SerializedLen(en)
@@ -67,7 +67,7 @@ func serializedLen(en store.Entry) int {
 	}
 }
 
-// tableStats shows the shape of a database's indexes: of all keys, and of those that expire.
+// tableStats handles DEBUG HTSTATS: it describes a database's two hash tables, for all keys and for keys with a TTL.
 func tableStats(c *engine.Call) error {
 	n, err := c.Int(2)
 	if err != nil {
@@ -99,7 +99,7 @@ func describe(s index.Stats, full bool) string {
 	return b.String()
 }
 
-// valueTableStats shows the same of a value that is a hash table; no value is one yet.
+// valueTableStats handles DEBUG HTSTATS-KEY. No type reports hash table statistics, so it always returns an error.
 func valueTableStats(c *engine.Call) error {
 	if !raw(c, c.Argv[2]).Exists() {
 		return engine.ErrNoKey
@@ -107,7 +107,8 @@ func valueTableStats(c *engine.Call) error {
 	return errNoTable
 }
 
-// populate makes many keys. Nobody is told of it but those who watch them: neither replicas nor the count of changes.
+// populate handles DEBUG POPULATE, which creates many string keys. Clients that watch the keys are notified, but the
+// keys are not replicated and do not add to the count of changes.
 func populate(c *engine.Call) error {
 	count, err := positive(c, 2)
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 const (
 	// shownElements is how many elements of a value are written to the log.
 	shownElements = 128
-	// packedMax is the largest threshold: that of Valkey, whose nodes have 32 bits for their size.
+	// packedMax is the largest allowed threshold. It matches Valkey, whose list nodes store their size in 32 bits.
 	packedMax = 1<<32 - 1<<20
 )
 
-// packedThreshold sets how long an element of a list is that has a node of its own, for tests.
+// packedThreshold sets the size from which a list element gets a node to itself, for tests.
 func packedThreshold(c *engine.Call) error {
 	n, ok := configs.ParseMemory(string(c.Argv[2]))
 	if !ok || n > packedMax {
@@ -35,7 +35,8 @@ func quicklist(c *engine.Call) error {
 	return elements(c, store.Quicklist, errNotQuicklist, "Quicklist")
 }
 
-// elements writes what a value holds to the log, which is where Valkey's standard output is.
+// elements writes the first elements of a value to the log, where Valkey prints them to standard output. It returns the
+// error other if the value's encoding is not enc.
 func elements(c *engine.Call, enc store.Encoding, other resp.Error, name string) error {
 	en := raw(c, c.Argv[2])
 	if !en.Exists() {
@@ -56,7 +57,7 @@ func elements(c *engine.Call, enc store.Encoding, other resp.Error, name string)
 	return nil
 }
 
-// shaped is a kind that has more to tell of how its values are stored.
+// shaped is implemented by a store.Kind that can describe the internal layout of its values, for DEBUG OBJECT.
 type shaped interface {
 	Shape(v store.Value, fast bool) string
 }

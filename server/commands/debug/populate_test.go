@@ -7,7 +7,8 @@ func TestPopulateReusesFlushedMemory(t *testing.T) {
 	s.Do("DEBUG", "POPULATE", "10000", "key", "1000")
 	once := s.Engine.Store.Memory().Resident
 	s.Engine.Lock()
-	s.Engine.Store.DB(0).Flush(true) // with no batch behind it, which would begin to free the keys
+	// Flush the store directly: after a FLUSHDB command, the end of its batch would start to free the keys.
+	s.Engine.Store.DB(0).Flush(true)
 	s.Engine.Unlock()
 	s.Do("DEBUG", "POPULATE", "10000", "key", "1000")
 	if again := s.Engine.Store.Memory().Resident; again > once*5/4 {

@@ -43,7 +43,8 @@ func protocol(c *engine.Call) error {
 			w.BulkString("key:123")
 			w.Int(90)
 		}
-		w.BulkString("Some real reply following the attribute") // an attribute is none by itself
+		// An attribute is not a reply by itself, so a reply must follow.
+		w.BulkString("Some real reply following the attribute")
 	case "push":
 		if w.Proto != 3 {
 			return errNeedsRESP3
@@ -52,8 +53,9 @@ func protocol(c *engine.Call) error {
 		push.Push(2)
 		push.BulkString("server-cpu-usage")
 		push.Int(42)
-		c.Client.Push(push.Buf)                                  // it is sent behind the reply
-		w.BulkString("Some real reply following the push reply") // a push is none by itself
+		c.Client.Push(push.Buf) // The push is sent after the reply.
+		// A push is not a reply, so the command still needs one.
+		w.BulkString("Some real reply following the push reply")
 	case "true":
 		w.Bool(true)
 	case "false":

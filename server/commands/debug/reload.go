@@ -31,7 +31,7 @@ func reload(c *engine.Call) error {
 	return nil
 }
 
-// loadLog loads the append-only file, which must not hear of that.
+// loadLog handles DEBUG LOADAOF. It records no effect, so that the command itself is not appended to the AOF.
 func loadLog(c *engine.Call) error {
 	c.NoEffect()
 	err := c.Server.Debug.LoadLog()
@@ -46,7 +46,7 @@ func loadLog(c *engine.Call) error {
 func slowLog(c *engine.Call) error {
 	us, err := strconv.Atoi(string(c.Argv[2]))
 	if err != nil {
-		us = 0 // as what is no number always is
+		us = 0 // Text that is not a number counts as 0.
 	}
 	c.Server.Debug.SlowLog(min(max(time.Duration(us)*time.Microsecond, 0), sleepMax*time.Second))
 	c.Reply.OK()

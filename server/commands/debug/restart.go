@@ -21,6 +21,6 @@ func restart(c *engine.Call) error {
 	if waiting, err := c.Server.Process.Shutdown(o, " (DEBUG RESTART)"); waiting || err != nil {
 		return errRestart
 	}
-	c.Client.CloseASAP = true // as after SHUTDOWN
+	c.Client.CloseASAP = true // Like SHUTDOWN, close the connection without a reply.
 	return nil
 }
