@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// position reads a longitude and a latitude from argument i on.
+// position parses a longitude at argument i and a latitude at argument i+1.
 func position(c *engine.Call, i int) (p point, err error) {
 	if p.lon, err = double.Parse(c.Argv[i]); err != nil {
 		return p, engine.ErrNotFloat
@@ -19,7 +19,7 @@ func position(c *engine.Call, i int) (p point, err error) {
 	return p, nil
 }
 
-// metres returns how many metres the unit at argument i has.
+// metres returns the length in metres of the unit named by argument i.
 func metres(c *engine.Call, i int) (float64, error) {
 	switch {
 	case c.Is(i, "m"):
@@ -65,7 +65,8 @@ func (s *shape) parseBox(c *engine.Call, i int) (err error) {
 	return err
 }
 
-// parsePolygon reads the number of corners at argument i and the corners, and returns the last argument of them.
+// parsePolygon parses the number of corners at argument i and the corners after it. It returns the index of the last
+// argument consumed.
 func (s *shape) parsePolygon(c *engine.Call, i int) (last int, err error) {
 	n, err := c.Int(i)
 	if err != nil || int64(int32(n)) != n {

@@ -1,6 +1,6 @@
-// Package geo holds the commands on positions, which are members of sorted sets whose scores are geohashes.
+// Package geo holds the geospatial commands. A position is a member of a sorted set whose score is a geohash.
 //
-// Start reading at geohash.go and search.go; cover.go says where a search looks.
+// Start reading at geohash.go and search.go; cover.go chooses the score ranges that a search reads.
 package geo
 
 import (
@@ -10,7 +10,7 @@ import (
 	"valkey/store/zsets"
 )
 
-// Commands is the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{
 	GeoAdd, GeoDist, GeoHash, GeoPos, GeoRadius, GeoRadiusByMember, GeoRadiusByMemberRO, GeoRadiusRO, GeoSearch,
 	GeoSearchStore,
@@ -24,6 +24,6 @@ func read(c *engine.Call, i int) (zsets.Set, error) {
 	return zsets.Of(en), err
 }
 
-// unit is the argument that names one of the units.
+// unit declares the argument that names a unit of length.
 var unit = command.OneOf("unit", command.Token("m", "M"), command.Token("km", "KM"), command.Token("ft", "FT"),
 	command.Token("mi", "MI"))

@@ -5,23 +5,24 @@ import (
 	"slices"
 )
 
-// A search looks into the cell of the grid where the middle of its shape lies, and the eight around it. The step of the
-// grid is the largest at which they cover the shape.
+// A search reads the grid cell that contains the center of its shape, and the eight cells around it. It uses the finest
+// grid (the largest step) at which those nine cells cover the shape.
 
 // mercatorMax is half the width of the map in metres.
 const mercatorMax = 20037726.37
 
-// scores is a range of scores; the second is not in it.
+// scores is the half-open score range [from, to).
 type scores struct{ from, to float64 }
 
-// beyond are the scores of positions at the very end of the map: they lie in a column or row behind the last.
+// beyond is the score range of positions exactly on the east or north edge of the map, which fall in a column or row
+// past the last.
 var beyond = scores{1 << (2 * stepMax), 1 << (2 * (stepMax + 1))}
 
-// cellsMax is how many ranges a search has at most.
+// cellsMax is the most score ranges that a search reads: nine cells, and the range beyond.
 const cellsMax = 10
 
-// cover appends the ranges that a search has to look into, in the order of Valkey, in which it replies what is not
-// sorted.
+// cover appends the score ranges that a search must read. They are in Valkey's order, because that is the order of an
+// unsorted reply.
 func (s *shape) cover(list []scores) []scores {
 	b := s.bounds()
 	step := startStep(s.reach(b), s.center.lat)
@@ -35,7 +36,7 @@ func (s *shape) cover(list []scores) []scores {
 	mid, last := s.home(step), uint32(1)<<step-1
 	for _, d := range around {
 		x, y := (mid.x+uint32(d.x))&last, mid.y+uint32(d.y)
-		if y > last { // below the first, too
+		if y > last { // A row below the first wraps around, so it is skipped too.
 			continue
 		}
 		bits, shift := cell{x, y}.bits(), 2*(stepMax-step)
@@ -68,21 +69,21 @@ func startStep(metres, lat float64) uint {
 	return uint(min(max(step, 1), stepMax))
 }
 
-// home returns the cell of the middle, which may lie beyond the map.
+// home returns the cell that contains the shape's center, or the nearest cell if the center lies off the map.
 func (s *shape) home(step uint) cell {
 	lat := min(max(s.center.lat, -latMax), latMax)
 	c, last := cellOf(point{s.center.lon, lat}, step), uint32(1)<<step-1
 	return cell{min(c.x, last), min(c.y, last)}
 }
 
-// side returns the degrees of a cell.
+// side returns the width and height of a cell at step, in degrees.
 func side(step uint) (lon, lat float64) {
 	n := float64(uint64(1) << step)
 	return 2 * lonMax / n, 2 * latMax / n
 }
 
-// roomy reports whether the cells around the middle reach as far as the shape does, on the map alone: what crosses its
-// edge does not count as reached, so that near it cells are larger.
+// roomy reports whether the nine cells around the center extend at least as far as the bounds b. Any part of b that
+// crosses the edge of the map counts as not reached, so searches near the edge use larger cells.
 func (s *shape) roomy(b bounds, step uint) bool {
 	mid, last := s.home(step), uint32(1)<<step-1
 	wide, high := side(step)
@@ -91,7 +92,7 @@ func (s *shape) roomy(b bounds, step uint) bool {
 		edge(mid.x+1, wide, lonMax)+wide >= b.east && edge(mid.x-1, wide, lonMax) <= b.west
 }
 
-// covered reports whether the cells around the middle are all that the shape touches.
+// covered reports whether the bounds b lie within the nine cells around the center, wrapping around the antimeridian.
 func (s *shape) covered(b bounds, step uint) bool {
 	mid := s.home(step)
 	wide, high := side(step)
@@ -116,14 +117,14 @@ func (s *shape) covered(b bounds, step uint) bool {
 	return true
 }
 
-// touch reports whether a cell has a part of the bounds.
+// touch reports whether the cell at x, y overlaps b.
 func (b bounds) touch(x, y uint32, step uint) bool {
 	wide, high := side(step)
 	south, west := float64(float64(y)*high)-latMax, float64(float64(x)*wide)-lonMax
 	if south > b.north || south+high < b.south {
 		return false
 	}
-	for _, turn := range []float64{0, 2 * lonMax, -2 * lonMax} { // past the antimeridian, too
+	for _, turn := range []float64{0, 2 * lonMax, -2 * lonMax} { // The bounds may extend past the antimeridian.
 		if west+turn <= b.east && west+turn+wide >= b.west {
 			return true
 		}

@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Wire errors of positions.
+// Wire errors of this family.
 const (
 	errUnit        = resp.Error("ERR unsupported unit provided. please use M, KM, FT, MI")
 	errRadius      = resp.Error("ERR need numeric radius")
@@ -30,7 +30,7 @@ func errPosition(p point) error {
 	return engine.Errorf("invalid longitude,latitude pair %s,%s", decimal(p.lon), decimal(p.lat))
 }
 
-// decimal is C's %f.
+// decimal formats f like C's %f.
 func decimal(f float64) string {
 	if math.IsInf(f, 0) {
 		return string(double.Append(nil, f))

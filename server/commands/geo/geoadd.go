@@ -58,7 +58,8 @@ words:
 			return err
 		}
 		bits := cellOf(p, stepMax).bits()
-		scores[k] = float64(bits) // at longitude 180 this rounds, as the ZADD of a replica will
+		// At longitude 180 the geohash exceeds 53 bits and is rounded here, just as by the ZADD that replicas run.
+		scores[k] = float64(bits)
 		member := c.Argv[i+3*k+2]
 		effect = append(effect, strconv.AppendUint(nil, bits, 10), member)
 		longest = max(longest, len(member))

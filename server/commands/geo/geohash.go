@@ -6,15 +6,15 @@ import (
 	"valkey/internal/crmath"
 )
 
-// Positions are members of a sorted set whose score is a geohash of 52 bits: the surface is halved 26 times in each
-// direction, and the bits that say in which half a position lies alternate, longitude first. So near positions often
-// have near scores, and a cell of the grid of any step is one range of scores.
+// A position is a member of a sorted set whose score is a 52-bit geohash. The map is halved 26 times (steps) in each
+// direction, and the bits that select a half are interleaved, longitude first. Nearby positions therefore often have
+// close scores, and a grid cell at any step is one contiguous range of scores.
 
 const (
 	stepMax = 26
 
 	lonMax = 180
-	latMax = 85.05112878 // of the Mercator projection
+	latMax = 85.05112878 // the limit of the Mercator projection
 )
 
 // point is a position in degrees.
@@ -25,7 +25,8 @@ func (p point) valid() bool { return math.Abs(p.lon) <= lonMax && math.Abs(p.lat
 // cell is a cell of the grid that has 2^step columns and rows.
 type cell struct{ x, y uint32 }
 
-// cellOf returns the cell of a position; one at the very end of the range lies behind the last.
+// cellOf returns the cell that contains p. A position exactly at the maximum longitude or latitude falls in a column or
+// row past the last.
 func cellOf(p point, step uint) cell { return cellIn(p, step, latMax) }
 
 func cellIn(p point, step uint, lat float64) cell {
@@ -37,7 +38,7 @@ func cellIn(p point, step uint, lat float64) cell {
 // bits returns the cell's geohash.
 func (c cell) bits() uint64 { return spread(c.x)<<1 | spread(c.y) }
 
-// spread puts a zero between the bits of a number.
+// spread moves bit i of n to bit 2i, leaving zeros in between.
 func spread(n uint32) uint64 {
 	u := uint64(n)
 	u = (u | u<<16) & 0x0000ffff0000ffff
@@ -57,7 +58,8 @@ func gather(u uint64) uint32 {
 	return uint32(u | u>>16)
 }
 
-// pointOf returns the position of a score, the middle of its cell. Any number is one.
+// pointOf returns the position for a score: the center of its cell. Any score yields some position, even if it is not a
+// geohash.
 func pointOf(score float64) point {
 	bits := uint64(1 << 63)
 	if math.Abs(score) < 1<<63 {
@@ -67,8 +69,8 @@ func pointOf(score float64) point {
 	return point{x, y}
 }
 
-// middle returns the middle of a column or row of a range from -limit to limit. The conversions keep the compiler from
-// rounding once where Valkey rounds twice.
+// middle returns the center of column or row n on an axis from -limit to limit. The float64 conversions prevent a fused
+// multiply-add, which would round once where Valkey rounds twice.
 func middle(n uint32, limit float64) float64 {
 	const cells = 1 << stepMax
 	low := -limit + float64(float64(n)/cells*(2*limit))
@@ -78,10 +80,10 @@ func middle(n uint32, limit float64) float64 {
 
 const (
 	alphabet = "0123456789bcdefghjkmnpqrstuvwxyz"
-	textLen  = 11 // of which the last has no bits left and is 0
+	textLen  = 11 // characters; the geohash has too few bits for the last, which is always '0'
 )
 
-// appendText appends the usual text of a geohash, whose latitudes go up to the poles.
+// appendText appends the standard base-32 geohash of p. Unlike a score, that geohash spans latitudes from -90 to 90.
 func appendText(b []byte, p point) []byte {
 	bits := cellIn(p, stepMax, 90).bits()
 	for i := 1; i < textLen; i++ {
@@ -93,8 +95,9 @@ func appendText(b []byte, p point) []byte {
 // earthRadius is the mean radius in metres.
 const earthRadius = 6372797.560856
 
-// radians rounds its product by a conversion, as all of this package does where a product meets a sum: the compiler
-// would fuse the two on some processors, and the last digit of a distance would differ.
+// radians converts degrees to radians. The float64 conversion forces the product to be rounded, as everywhere in this
+// package where a product feeds a sum. Otherwise the compiler would fuse the two on some processors, and the last digit
+// of a distance would differ.
 func radians(degrees float64) float64 { return float64(degrees * (math.Pi / 180)) }
 
 func degrees(radians float64) float64 { return radians / (math.Pi / 180) }
@@ -111,7 +114,7 @@ func originAt(p point) origin { return origin{p, crmath.Cos(radians(p.lat))} }
 func distance(a, b point) float64 { return originAt(a).distance(b) }
 
 func (a origin) distance(b point) float64 {
-	const tiny = 1e-15 // of a sine: some nanometres
+	const tiny = 1e-15 // A sine this small corresponds to a few nanometres.
 	v := crmath.Sin(float64((radians(b.lon) - radians(a.lon)) / 2))
 	if math.Abs(v) <= tiny {
 		return latDistance(a.point, b)
@@ -121,10 +124,11 @@ func (a origin) distance(b point) float64 {
 	return 2 * earthRadius * crmath.Asin(math.Sqrt(float64(u*u)+float64(a.cosLat*crmath.Cos(to)*v*v)))
 }
 
-// haversine brackets sin²(d/2) for the angle d of a distance.
+// haversine holds a lower and an upper bound on sin²(d/2), where d is a distance as an angle. The bounds let distances
+// be compared without trigonometry.
 type haversine struct{ low, high float64 }
 
-// sinAtLeast bounds sin(x) from below, as x does from above.
+// sinAtLeast returns a lower bound on sin(x). x itself is an upper bound.
 func sinAtLeast(x float64) float64 {
 	if s := x - x*x*x*(1./6); s > 0 {
 		return s
@@ -132,7 +136,8 @@ func sinAtLeast(x float64) float64 {
 	return 0
 }
 
-// haversineOf brackets a distance in metres, with a margin for the rounding of every formula here.
+// haversineOf returns the bounds for a distance in metres, widened to allow for the rounding errors of all formulas in
+// this package.
 func haversineOf(metres float64) haversine {
 	const margin, slack = 1e-9, 1e-6
 	low := sinAtLeast(max(metres-slack, 0) * ((1 - margin) / (2 * earthRadius)))
@@ -140,11 +145,12 @@ func haversineOf(metres float64) haversine {
 	return haversine{low * low, high * high}
 }
 
-// below reports whether one distance is certainly shorter than another.
+// below reports whether the distance h is certainly shorter than o.
 func (h haversine) below(o haversine) bool { return h.high < o.low }
 
-// bracket brackets without trigonometry the distance to a position, and that position's distance from the origin's
-// meridian along its own latitude. Most comparisons need no more. It relies on the cosine's slope being at most 1.
+// bracket returns bounds on two distances, without trigonometry: direct is from the origin to b, and across is from the
+// origin's meridian to b, at b's latitude. The bounds settle most comparisons. They rely on the slope of the cosine
+// being at most 1.
 func (a origin) bracket(b point) (direct, across haversine) {
 	north, east := math.Abs(radians(b.lat)-radians(a.lat)), math.Abs(radians(b.lon)-radians(a.lon))
 	u, v := sinAtLeast(north/2), sinAtLeast(east/2)

@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// The older searches, which know circles alone.
+// The older search commands, which support only circles.
 var (
 	GeoRadius = radiusCommand("georadius", "3.2.0", "Returns or stores the members within a circle around a position.",
 		false, true)
@@ -31,7 +31,7 @@ func radiusCommand(name, since, summary string, byMember, stores bool) engine.Co
 		{Version: "6.2.0", Text: "Knows `ANY` behind `COUNT`."}, {Version: "7.0.0", Text: "Takes units in capitals."},
 	}
 	limit := limit
-	first := 6 // argument behind the circle
+	first := 6 // the index of the first argument after the circle's radius and unit
 	if byMember {
 		first--
 		spec.Arity = -first
@@ -63,7 +63,8 @@ func radiusCommand(name, since, summary string, byMember, stores bool) engine.Co
 	}
 }
 
-// findRadiusKeys finds the key and, if it is to be stored, that of the result: the last one that is named counts.
+// findRadiusKeys returns the source key and, with STORE or STOREDIST, the destination key. If several destinations are
+// given, the last wins.
 func findRadiusKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 	dst = append(dst, command.KeyRef{Index: 1, Flags: command.RO | command.Access})
 	at := 0
@@ -91,7 +92,7 @@ func geoRadius(c *engine.Call, first int, byMember, stores bool) error {
 			return err
 		}
 		err = s.parseCircle(c, first-2)
-	case set.Len() > 0: // otherwise the circle is not read
+	case set.Len() > 0: // For an empty set, the member and the radius are not even parsed.
 		if err = s.around(set, c.Argv[2]); err != nil {
 			return err
 		}

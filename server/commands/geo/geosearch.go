@@ -66,7 +66,7 @@ var GeoSearchStore = engine.Command{
 	Run: func(c *engine.Call) error { return geoSearch(c, 2, true) },
 }
 
-// areaOptions is the words of GEOSEARCH that say where.
+// areaOptions records which of the options FROMMEMBER, FROMLONLAT, BYRADIUS, BYBOX and BYPOLYGON have been seen.
 type areaOptions struct{ member, position, radius, box, polygon bool }
 
 func geoSearch(c *engine.Call, key int, store bool) error {
@@ -108,8 +108,8 @@ func geoSearch(c *engine.Call, key int, store bool) error {
 	return nil
 }
 
-// parseArea reads the word at argument i that says where the search is, with what follows it, and returns the last
-// argument that it took.
+// parseArea parses the FROM… or BY… option at argument i, with its values, and returns the index of the last argument
+// consumed.
 func (s *search) parseArea(c *engine.Call, i int, set zsets.Set, w *areaOptions) (last int, err error) {
 	more := len(c.Argv) - i - 1
 	switch {
@@ -133,7 +133,8 @@ func (s *search) parseArea(c *engine.Call, i int, set zsets.Set, w *areaOptions)
 	return i, engine.ErrSyntax
 }
 
-// around sets the middle to where a member is. An empty set has none, and nothing will be found in it.
+// around centers the search on member's position. For an empty set it does nothing, since the search will find nothing
+// anyway.
 func (s *search) around(set zsets.Set, member []byte) error {
 	if set.Len() == 0 {
 		return nil
@@ -146,7 +147,8 @@ func (s *search) around(set zsets.Set, member []byte) error {
 	return nil
 }
 
-// parseWord reads a word that all searches know, and returns the last argument that it took.
+// parseWord parses argument i if it is an option common to all searches, such as WITHDIST or COUNT. It returns the
+// index of the last argument consumed; known is false for any other word.
 func (s *search) parseWord(c *engine.Call, i int) (last int, known bool, err error) {
 	switch {
 	case c.Is(i, "withdist"):

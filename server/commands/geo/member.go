@@ -50,7 +50,7 @@ var GeoHash = engine.Command{
 	},
 }
 
-// eachMember replies an array with something for each member that the command names.
+// eachMember replies with an array, calling reply to write the element for each member that the command names.
 func eachMember(c *engine.Call, reply func(p point, ok bool)) error {
 	set, err := read(c, 1)
 	if err != nil {

@@ -8,24 +8,32 @@ import (
 
 // found is a member that a search has found.
 type found struct {
-	distance float64 // in metres
+	// distance is the distance from the search's center, in metres.
+	distance float64
 	score    float64
-	from, to int // of its name in ranking.names; from+to rises with each member, which orders equal distances
+	// from and to locate the member's name in ranking.names. from+to grows with each member added, so it also breaks ties
+	// between equal distances.
+	from, to int
 }
 
-// ranking collects what a search finds. When only the first few are wanted, it drops the others as it goes.
+// ranking collects the members that a search finds. With a COUNT, it discards those that cannot make the result as it
+// goes.
 type ranking struct {
 	order order
-	count int // how many are wanted
+	// count is the most members that the result may have.
+	count int
 	list  []found
 	names []byte
 
-	full    bool      // some were dropped
-	worst   float64   // then, the distance of the last one that was kept
-	bracket haversine // of worst
+	// full is set once members have been discarded.
+	full bool
+	// worst is the distance of the lowest-ranked member kept at the last discard. It is valid only if full is set.
+	worst float64
+	// bracket holds the haversine bounds of worst.
+	bracket haversine
 }
 
-// rankings keeps the memory of small searches, which would take as long to allocate as they take to run.
+// rankings pools the buffers of small searches, for which allocation would take as long as the search itself.
 var rankings = sync.Pool{New: func() any { return new(ranking) }}
 
 func (r *ranking) release() {
@@ -53,7 +61,7 @@ func (r *ranking) add(distance, score float64, name []byte) {
 	if r.full && !r.before(distance, r.worst) {
 		return
 	}
-	if len(r.list) == cap(r.list) { // double it, where append would add a quarter
+	if len(r.list) == cap(r.list) { // Double the capacity; append would add only a quarter.
 		r.list = slices.Grow(r.list, max(len(r.list), 16))
 	}
 	from := len(r.names)
@@ -66,7 +74,7 @@ func (r *ranking) add(distance, score float64, name []byte) {
 	}
 }
 
-// excludes reports whether a member at a distance is certainly not among the wanted ones.
+// excludes reports whether a member whose distance has the bounds h certainly ranks too low for the result.
 func (r *ranking) excludes(h haversine) bool {
 	if r.order == farthest {
 		return r.full && h.below(r.bracket)
@@ -74,7 +82,7 @@ func (r *ranking) excludes(h haversine) bool {
 	return r.full && r.bracket.below(h)
 }
 
-// before reports whether one distance ranks before another.
+// before reports whether distance a ranks before distance b.
 func (r *ranking) before(a, b float64) bool {
 	if r.order == farthest {
 		return a > b
@@ -82,7 +90,7 @@ func (r *ranking) before(a, b float64) bool {
 	return a < b
 }
 
-// sort puts the list in order and cuts it to the wanted length.
+// sort orders the list and truncates it to count members.
 func (r *ranking) sort() {
 	if r.order != unsorted {
 		slices.SortFunc(r.list, func(a, b found) int {

@@ -9,7 +9,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// replyDistance writes a distance as text with four digits behind its point, in RESP3, too.
+// replyDistance writes a distance as a bulk string with four decimal places, even in RESP3.
 func replyDistance(w *resp.Writer, d float64) {
 	const unit = 10_000
 	n := uint64(math.RoundToEven(d * unit))
@@ -28,7 +28,7 @@ func replyPosition(w *resp.Writer, p point) {
 	replyDegrees(w, p.lat)
 }
 
-// replyDegrees writes a number with up to 17 digits behind its point.
+// replyDegrees writes a number with up to 17 decimal places.
 func replyDegrees(w *resp.Writer, f float64) {
 	var room [32]byte
 	b := appendDegrees(room[:0], f)
@@ -41,7 +41,8 @@ func replyDegrees(w *resp.Writer, f float64) {
 	w.Buf = append(append(w.Buf, b...), "\r\n"...)
 }
 
-// appendDegrees is strconv.AppendFloat with 17 decimals for a number of at most 180, by integer arithmetic.
+// appendDegrees is a faster strconv.AppendFloat with 17 decimal places, in integer arithmetic. The magnitude of f must
+// be at most 180.
 func appendDegrees(b []byte, f float64) []byte {
 	const decimals, unit = 17, uint64(1e17)
 	fraction, exponent := math.Frexp(math.Abs(f))
@@ -51,7 +52,7 @@ func appendDegrees(b []byte, f float64) []byte {
 	}
 	high, low := bits.Mul64(uint64(fraction*(1<<53)), unit)
 	n, rest := high<<(64-shift)|low>>shift, low<<(64-shift)
-	if rest|n&1 > 1<<63 { // halfway rounds to even
+	if rest|n&1 > 1<<63 { // Round to nearest, with ties to even.
 		n++
 	}
 	if math.Signbit(f) {
@@ -59,7 +60,8 @@ func appendDegrees(b []byte, f float64) []byte {
 	}
 	b = strconv.AppendUint(b, n/unit, 10)
 	point := len(b)
-	b = strconv.AppendUint(b, unit+n%unit, 10) // the leading 1 keeps the zeros after it
+	// Adding unit keeps the fraction's leading zeros. Its leading 1 is then overwritten by the decimal point.
+	b = strconv.AppendUint(b, unit+n%unit, 10)
 	b[point] = '.'
 	return b
 }

@@ -9,7 +9,7 @@ import (
 	"valkey/store/zsets"
 )
 
-// order is how what was found is sorted.
+// order is the sort order of a search's result.
 type order uint8
 
 const (
@@ -18,21 +18,24 @@ const (
 	farthest
 )
 
-// search is a search with what becomes of its result.
+// search holds the shape to search and the options for replying with or storing the result.
 type search struct {
 	shape
 	order order
-	count int64 // 0 for all
-	any   bool  // as many as count will do, not the nearest
+	// count is the COUNT option; 0 means no limit.
+	count int64
+	// any is the ANY option: stop at the first count matches instead of finding the nearest.
+	any bool
 
 	withDistance, withHash, withPosition bool
 
-	storeAt       int // the argument that names the key for the result, 0 for none
+	// storeAt is the index of the argument that names the destination key, or 0 if the result is not stored.
+	storeAt       int
 	storeDistance bool
 	event         string
 }
 
-// run searches a sorted set.
+// run adds the members of set that lie within the shape to best.
 func (s *search) run(set zsets.Set, best *ranking) {
 	g := s.gauge()
 	measures := best.order != unsorted || s.withDistance || s.storeDistance
@@ -61,7 +64,7 @@ func (s *search) run(set zsets.Set, best *ranking) {
 	}
 }
 
-// finish replies the result or stores it.
+// finish runs the search, and replies with the result or stores it.
 func (s *search) finish(c *engine.Call, set zsets.Set) {
 	best := newRanking(s)
 	defer best.release()
@@ -87,7 +90,9 @@ func (s *search) finish(c *engine.Call, set zsets.Set) {
 		}
 		g.End(true)
 	}, configs.NotifyZset, s.event)
-	if changes { // the C library's sines can differ in their last bit, and Valkey misses members at the edges of the map
+	// Replicate the result, not the command, since a Valkey replica could compute a different one: the C library's sine
+	// can differ in the last bit, and Valkey misses members at the edges of the map.
+	if changes {
 		w.EffectAsResult()
 	}
 	c.Reply.Int(int64(len(list)))

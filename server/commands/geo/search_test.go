@@ -15,7 +15,7 @@ import (
 // scoreOf returns the score of a position.
 func scoreOf(p point) float64 { return float64(cellOf(p, stepMax).bits()) }
 
-// somewhere returns a position; many are near the edges of the map and at them.
+// somewhere returns a random position, often near or exactly on an edge of the map.
 func somewhere(r *rand.Rand) point {
 	p := point{(r.Float64()*2 - 1) * lonMax, (r.Float64()*2 - 1) * latMax}
 	switch r.IntN(6) {
@@ -52,7 +52,7 @@ func anyShape(r *rand.Rand) shape {
 	return s
 }
 
-// filled makes a set of n members, named by their number.
+// filled makes a sorted set of n members, each named by its index and positioned by place.
 func filled(t testing.TB, n int, place func(*rand.Rand) point) (set zsets.Set, scores []float64) {
 	t.Helper()
 	st, err := store.New(store.Options{Databases: 1, ReserveBytes: 1 << 30, Kinds: []store.Kind{kind}})
@@ -76,7 +76,7 @@ func filled(t testing.TB, n int, place func(*rand.Rand) point) (set zsets.Set, s
 	return zsets.Of(ed.End()), scores
 }
 
-// TestSearchFindsAll compares what the cells have with a look at every member.
+// TestSearchFindsAll compares the search by cells with a brute-force check of every member.
 func TestSearchFindsAll(t *testing.T) {
 	set, scores := filled(t, 3000, somewhere)
 	r := rand.New(rand.NewPCG(38, 39))
@@ -109,7 +109,7 @@ func (s search) names(set zsets.Set) (names []string) {
 	return names
 }
 
-// checkRanking compares a search for a few members with the head of one for all.
+// checkRanking checks that a search limited to count members returns the first members of an unlimited search.
 func checkRanking(t *testing.T, s search, set zsets.Set, o order, count int) {
 	t.Helper()
 	s.order = o
@@ -136,7 +136,7 @@ func TestBracketsHold(t *testing.T) {
 	}
 }
 
-// TestDistanceToTheLastDigit has the scores that Valkey stores.
+// TestDistanceToTheLastDigit checks distances against the exact scores that Valkey stores for them.
 func TestDistanceToTheLastDigit(t *testing.T) {
 	member := pointOf(scoreOf(point{10, 50}))
 	for from, want := range map[point]float64{{10.007, 50}: 500.3150669346736, {10.001, 50.001}: 132.18168267867466} {
@@ -151,7 +151,7 @@ func TestDegreesAreWrittenAsStrconvWritesThem(t *testing.T) {
 	for i := range 20_000 {
 		f := somewhere(r).lon / float64(int(1)<<r.IntN(24))
 		if i%2 == 0 {
-			f = math.Trunc(f*(1<<18)) / (1 << 18) // halfway between two texts, or zero
+			f = math.Trunc(f*(1<<18)) / (1 << 18) // This gives an exact tie between two 17-digit texts, or zero.
 		}
 		if got, want := string(appendDegrees(nil, f)), strconv.FormatFloat(f, 'f', 17, 64); got != want {
 			t.Fatalf("%s, want %s", got, want)
@@ -173,7 +173,7 @@ func BenchmarkNearest(b *testing.B) {
 	}
 }
 
-// TestRoundTrip: a position is no further from its cell than the cell is large.
+// TestRoundTrip checks that converting a position to a score and back moves it by no more than the size of a cell.
 func TestRoundTrip(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 10_000 {

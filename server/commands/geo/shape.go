@@ -6,22 +6,28 @@ import (
 	"valkey/internal/crmath"
 )
 
-// shape is what a search looks within.
+// shape is the area of a search: a circle, a box or a polygon.
 type shape struct {
-	center  point
-	unit    float64 // metres of the client's unit
-	corners []point // of a polygon
+	center point
+	// unit is the length in metres of the unit that the client uses.
+	unit float64
+	// corners are the vertices of a polygon, or nil for another shape.
+	corners []point
 
-	radius        float64 // of a circle, in metres
-	box           bool
-	width, height float64 // of a box, in metres
+	// radius is the radius of a circle, in metres.
+	radius float64
+	box    bool
+	// width and height are the sides of a box, in metres.
+	width, height float64
 }
 
 // gauge tests positions against a shape.
 type gauge struct {
 	*shape
-	origin           // the shape's center
-	limit  haversine // of a circle's radius, or of half a box's width
+	// origin is the shape's center.
+	origin
+	// limit holds the haversine bounds of a circle's radius, or of half a box's width.
+	limit haversine
 }
 
 func (s *shape) gauge() gauge {
@@ -32,7 +38,7 @@ func (s *shape) gauge() gauge {
 	return g
 }
 
-// has reports whether a position is within the shape, given its brackets.
+// has reports whether p is within the shape. direct and across are the bounds that origin.bracket returned for p.
 func (g *gauge) has(p point, direct, across haversine) bool {
 	switch {
 	case g.corners != nil:
@@ -60,7 +66,7 @@ func (s *shape) surrounds(p point) bool {
 	return inside
 }
 
-// middle sets the center of a polygon: that of its corners on the sphere.
+// middle sets a polygon's center to the centroid of its corners on the sphere.
 func (s *shape) middle() {
 	var x, y, z float64
 	for _, p := range s.corners {
@@ -72,7 +78,7 @@ func (s *shape) middle() {
 	s.center = point{degrees(crmath.Atan2(y, x)), degrees(crmath.Atan2(z, hypot(x, y)))}
 }
 
-// bounds are the longitudes and latitudes that a shape reaches. Longitudes may go past the antimeridian.
+// bounds is the bounding box of a shape, in degrees. Its longitudes may extend past the antimeridian.
 type bounds struct{ west, east, south, north float64 }
 
 func (s *shape) bounds() bounds {
@@ -90,11 +96,11 @@ func (s *shape) bounds() bounds {
 	}
 	up := degrees(high / earthRadius)
 	b := bounds{south: s.center.lat - up, north: s.center.lat + up}
-	// The same distance is the most degrees where the shape is nearest to a pole.
+	// A given distance spans the most degrees of longitude where the shape is nearest to a pole.
 	across := lonMax * 1.0
 	if farthest := math.Abs(s.center.lat) + up; farthest < 90 {
 		across = min(across, degrees(wide/earthRadius/crmath.Cos(radians(farthest))))
-		if s.box { // its sides are chords of the circles of latitude
+		if s.box { // A box's width is a great-circle distance, which spans more longitude than an equal arc of a parallel.
 			chord := crmath.Sin(min(wide/earthRadius/2, math.Pi/2)) / crmath.Cos(radians(min(farthest, latMax)))
 			across = max(across, degrees(2*crmath.Asin(min(chord, 1))))
 		}
@@ -103,7 +109,8 @@ func (s *shape) bounds() bounds {
 	return b
 }
 
-// reach returns the metres from the middle to what is farthest of the shape, or of its bounds.
+// reach returns the distance in metres from the center to the farthest point of the shape. For a polygon it measures to
+// the farthest corner of the bounding box b.
 func (s *shape) reach(b bounds) float64 {
 	switch {
 	case s.corners != nil:
