@@ -11,7 +11,8 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// prepared is a server with a small hash, one of numbers and a big one, and a function that runs one call.
+// prepared sets up a server with a small hash, a hash of numbers and a big hash. It returns a function that runs call
+// on that server.
 func prepared(t testing.TB, call []string) (run func()) {
 	t.Helper()
 	s := enginetest.New(t, hashes.Commands)
@@ -47,7 +48,7 @@ var usual = [][]string{
 	{"HRANDFIELD", "numbers", "100", "WITHVALUES"}, {"HRANDFIELD", "numbers", "-100"},
 }
 
-// TestNoAllocations holds the commands that clients send most to allocate nothing.
+// TestNoAllocations checks that the most common commands do not allocate.
 func TestNoAllocations(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("the checks of invariants allocate")

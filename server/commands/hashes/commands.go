@@ -1,12 +1,12 @@
 // Package hashes holds the commands on hashes.
 //
-// Each file is a command or a tight group: its declaration, then its handler. fields.go is what a client sees of a
-// hash: fields whose time has passed are not there for it, though they may still be stored. Start reading at set.go.
+// Each file holds one command or a few related ones: the declaration, then the handler. fields.go has the client's view
+// of a hash, which hides expired fields even if they are still stored. Start reading at set.go.
 package hashes
 
 import "valkey/server/engine"
 
-// Commands is the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{
 	HDel, HExists, HExpire, HExpireAt, HExpireTime, HGet, HGetAll, HGetDel, HGetEx, HIncrBy, HIncrByFloat, HKeys, HLen,
 	HMGet, HMSet, HPersist, HPExpire, HPExpireAt, HPExpireTime, HPTTL, HRandField, HScan, HSet, HSetEx, HSetNX, HStrLen,

@@ -33,7 +33,7 @@ func hDel(c *engine.Call) error {
 	volatile := v.has && v.hash.Volatile()
 	n, gone := 0, [][]byte(nil)
 	for i, name := range c.Argv[2:] {
-		if _, ok := v.find(name); !ok { // the change begins with the first field that is there
+		if _, ok := v.find(name); !ok { // Do not start an edit until one of the fields exists.
 			continue
 		}
 		ed := w.Edit(hashes.Kind{})
@@ -51,7 +51,8 @@ func hDel(c *engine.Call) error {
 	if n > 0 {
 		w.DoneMany(n, configs.NotifyHash, "hdel")
 	}
-	if len(gone) > 0 { // and not those that have expired here: elsewhere they may still be there
+	// Replicate only the fields that were deleted. A field skipped here as expired may still be live on a replica.
+	if len(gone) > 0 {
 		c.Effect(append([][]byte{wordHDel, k.Name}, gone...)...)
 	}
 	c.Reply.Int(int64(n))

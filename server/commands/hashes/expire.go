@@ -8,7 +8,7 @@ import (
 	"valkey/store"
 )
 
-// The commands that give fields a deadline.
+// The commands that set the expiry time of fields.
 var (
 	HExpire = expireCommand("hexpire", "Gives fields of a hash a time to live in seconds.",
 		command.Int("seconds"), args.InSeconds)
@@ -42,13 +42,13 @@ func expireCommand(name, summary string, time command.Arg, l args.Lifetime) engi
 	}
 }
 
-// What the commands reply for each field.
+// The per-field reply codes of the commands on field expiry.
 const (
 	replyMissing = -2
-	replyNone    = -1 // the field has no deadline
-	replyUnmet   = 0  // a condition does not hold
+	replyNone    = -1 // the field has no expiry time
+	replyUnmet   = 0  // the NX, XX, GT or LT condition does not hold
 	replyDone    = 1
-	replyGone    = 2 // the deadline is over already, and the field has gone
+	replyGone    = 2 // the expiry time is in the past, so the field was deleted
 )
 
 func expire(c *engine.Call, l args.Lifetime) error {
@@ -95,7 +95,7 @@ func expire(c *engine.Call, l args.Lifetime) error {
 	return nil
 }
 
-// HPersist takes deadlines away.
+// HPersist removes the expiry times of fields.
 var HPersist = engine.Command{
 	Spec: command.Spec{
 		Name: "hpersist", Group: command.GroupHash, Since: "9.0.0",

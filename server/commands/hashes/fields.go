@@ -10,13 +10,15 @@ import (
 	"valkey/store/hashes"
 )
 
-// view is a hash as a client sees it: good until the next write. The zero view has no fields.
+// view is a hash as a client sees it, without its expired fields. A view is valid until the next write. The zero view
+// has no fields.
 type view struct {
 	hash hashes.Hash
-	now  int64 // fields whose deadline lies before are not there
-	has  bool
+	// now is the current time in Unix milliseconds. Fields that expired before it are hidden.
+	now int64
+	has bool
 
-	// digits holds the value that was found last, if that is stored as a number.
+	// digits is scratch space for the text of the value that find returned last, if that value is stored as a number.
 	digits block.Digits
 }
 
@@ -31,7 +33,7 @@ func viewOf(c *engine.Call, en store.Entry) view {
 	return v
 }
 
-// read is the view of the hash at a key, which may be missing.
+// read returns a view of the hash at k. A missing key yields an empty view.
 func read(c *engine.Call, k engine.KeyName) (view, error) {
 	en, err := c.ReadTyped(k, store.Hash)
 	return viewOf(c, en), err
@@ -45,7 +47,7 @@ func (v *view) find(name []byte) (f hashes.Field, ok bool) {
 	return f, ok && !f.Past(v.now)
 }
 
-// all yields the fields.
+// all yields the fields that have not expired.
 func (v *view) all(yield func(block.Element) bool) {
 	if !v.has {
 		return
@@ -59,13 +61,15 @@ func (v *view) all(yield func(block.Element) bool) {
 
 func (v *view) past(deadline int64) bool { return deadline != hashes.NoDeadline && deadline < v.now }
 
-// change is what has come so far of writing to a hash.
+// change tracks one command's writes to a hash.
 type change struct {
-	w       *engine.Write
-	expired int // fields that were replaced after their time
+	w *engine.Write
+	// expired counts the overwritten fields that had already expired.
+	expired int
 }
 
-// set gives a field a value and a deadline, and reports whether it is a new one for clients.
+// set stores a field's value and expiry time. It reports whether clients see the field as new: it was missing or had
+// expired.
 func (ch *change) set(c *engine.Call, name, value []byte, deadline int64) bool {
 	was := hashes.Set(ch.w.Edit(hashes.Kind{}), name, value, deadline)
 	if was >= 0 && was < c.Wall().Ms() && c.Past(was) {
@@ -75,7 +79,7 @@ func (ch *change) set(c *engine.Call, name, value []byte, deadline int64) bool {
 	return was == hashes.Missing
 }
 
-// done ends the change with its event, before which replaced fields have expired.
+// done ends the write and publishes event. If expired fields were overwritten, it publishes "hexpired" first.
 func (ch *change) done(c *engine.Call, changes int, event string) {
 	if ch.expired > 0 {
 		c.Stats.ExpiredFields += uint64(ch.expired)

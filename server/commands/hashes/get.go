@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// HGet replies the value of a field.
+// HGet returns the value of a field.
 var HGet = engine.Command{
 	Spec: command.Spec{
 		Name: "hget", Group: command.GroupHash, Since: "2.0.0",
@@ -19,7 +19,7 @@ var HGet = engine.Command{
 	Run: hGet,
 }
 
-// HMGet replies the values of several fields.
+// HMGet returns the values of several fields.
 var HMGet = engine.Command{
 	Spec: command.Spec{
 		Name: "hmget", Group: command.GroupHash, Since: "2.0.0",
@@ -33,7 +33,7 @@ var HMGet = engine.Command{
 	Run: hMGet,
 }
 
-// HStrLen replies the length of a field's value.
+// HStrLen returns the length of a field's value.
 var HStrLen = engine.Command{
 	Spec: command.Spec{
 		Name: "hstrlen", Group: command.GroupHash, Since: "3.2.0",
@@ -47,7 +47,7 @@ var HStrLen = engine.Command{
 	Run: hStrLen,
 }
 
-// HExists replies whether there is a field.
+// HExists reports whether a field exists.
 var HExists = engine.Command{
 	Spec: command.Spec{
 		Name: "hexists", Group: command.GroupHash, Since: "2.0.0",
@@ -61,7 +61,7 @@ var HExists = engine.Command{
 	Run: hExists,
 }
 
-// HLen replies how many fields there are.
+// HLen returns the number of fields.
 var HLen = engine.Command{
 	Spec: command.Spec{
 		Name: "hlen", Group: command.GroupHash, Since: "2.0.0",
@@ -133,7 +133,7 @@ func hExists(c *engine.Call) error {
 	return nil
 }
 
-// hLen counts fields whose time has passed as well, as Valkey does: it never looks at them.
+// hLen also counts expired fields that are still stored, as Valkey does, because it never examines the fields.
 func hLen(c *engine.Call) error {
 	v, err := read(c, c.Key(1))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"valkey/store/block"
 )
 
-// HGetAll replies all fields and values.
+// HGetAll returns all fields and values.
 var HGetAll = engine.Command{
 	Spec: command.Spec{
 		Name: "hgetall", Group: command.GroupHash, Since: "2.0.0",
@@ -21,7 +21,7 @@ var HGetAll = engine.Command{
 	Run: func(c *engine.Call) error { return all(c, names|values) },
 }
 
-// HKeys replies all fields.
+// HKeys returns all field names.
 var HKeys = engine.Command{
 	Spec: command.Spec{
 		Name: "hkeys", Group: command.GroupHash, Since: "2.0.0",
@@ -36,7 +36,7 @@ var HKeys = engine.Command{
 	Run: func(c *engine.Call) error { return all(c, names) },
 }
 
-// HVals replies all values.
+// HVals returns all values.
 var HVals = engine.Command{
 	Spec: command.Spec{
 		Name: "hvals", Group: command.GroupHash, Since: "2.0.0",
@@ -51,7 +51,7 @@ var HVals = engine.Command{
 	Run: func(c *engine.Call) error { return all(c, values) },
 }
 
-// parts says what of each field is replied.
+// parts selects whether a reply has the fields' names, their values, or both.
 type parts uint8
 
 const (

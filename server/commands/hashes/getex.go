@@ -8,7 +8,7 @@ import (
 	"valkey/store/hashes"
 )
 
-// HGetEx replies fields and changes their deadlines.
+// HGetEx returns the values of fields and changes their expiry times.
 var HGetEx = engine.Command{
 	Spec: command.Spec{
 		Name: "hgetex", Group: command.GroupHash, Since: "9.0.0",
@@ -31,7 +31,7 @@ var HGetEx = engine.Command{
 	Run: hGetEx,
 }
 
-// HGetDel replies fields and removes them.
+// HGetDel returns the values of fields and removes the fields.
 var HGetDel = engine.Command{
 	Spec: command.Spec{
 		Name: "hgetdel", Group: command.GroupHash, Since: "9.1.0",

@@ -27,7 +27,7 @@ var HIncrBy = engine.Command{
 	Run: hIncrBy,
 }
 
-// HIncrByFloat adds a number with a fraction to a field.
+// HIncrByFloat adds a floating-point number to a field.
 var HIncrByFloat = engine.Command{
 	Spec: command.Spec{
 		Name: "hincrbyfloat", Group: command.GroupHash, Since: "2.6.0",
@@ -93,12 +93,14 @@ func hIncrByFloat(c *engine.Call) error {
 			return err
 		}
 	}
-	storeSum(c, &w, text, f.Deadline, "hincrbyfloat", true) // the sum: another machine might round it otherwise
+	// Always replicate the sum instead of the command, since another machine might round differently.
+	storeSum(c, &w, text, f.Deadline, "hincrbyfloat", true)
 	c.Reply.Bulk(text)
 	return nil
 }
 
-// longSum adds a finite number to the value of a field.
+// longSum is the big.Float path of HINCRBYFLOAT. It adds finite, an increment that the caller has validated, to a
+// field's value.
 func longSum(value, finite []byte) ([]byte, error) {
 	sum, ok := args.ParseDecimal(value)
 	if !ok {
@@ -111,8 +113,9 @@ func longSum(value, finite []byte) ([]byte, error) {
 	return args.AppendDecimal(nil, sum), nil
 }
 
-// storeSum stores the new value of the field that a command names. It goes elsewhere as a value, if asked, and with its
-// deadline, as the field there may have expired or not.
+// storeSum stores value in the field that argument 2 names. If asValue is set, the write is replicated as the new value
+// and its expiry time instead of as an increment, which is needed when a replica may disagree on whether the field has
+// expired.
 func storeSum(c *engine.Call, w *engine.Write, value []byte, deadline int64, event string, asValue bool) {
 	ch := change{w: w}
 	ch.set(c, c.Argv[2], value, deadline)

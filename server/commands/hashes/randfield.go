@@ -9,7 +9,7 @@ import (
 	"valkey/store/sample"
 )
 
-// HRandField replies fields by chance.
+// HRandField returns random fields.
 var HRandField = engine.Command{
 	Spec: command.Spec{
 		Name: "hrandfield", Group: command.GroupHash, Since: "6.2.0",
@@ -28,10 +28,10 @@ var HRandField = engine.Command{
 }
 
 const (
-	// randomTries is how often a field is drawn before all are looked through for one whose time has not passed.
+	// randomTries is how many random draws may hit expired fields before picker scans the whole hash for live ones.
 	randomTries = 100
-	// drawShare is the share of fields, one in so many, up to which distinct ones are drawn, with so many tries for each;
-	// more are sampled on a walk.
+	// Distinct fields are drawn at random if at most 1/drawShare of the hash is wanted, with drawTries attempts per wanted
+	// field. A larger share is sampled in one pass over the hash.
 	drawShare = 3
 	drawTries = 10
 )
@@ -86,8 +86,9 @@ func hRandField(c *engine.Call) error {
 
 // picker draws fields, each with the same probability.
 type picker struct {
-	v    view
-	live []block.Element // collected once, if nearly all fields have expired
+	v view
+	// live lists the unexpired fields. It is built once, and only if random draws keep hitting expired fields.
+	live []block.Element
 	room [2]block.Digits
 }
 
@@ -108,8 +109,8 @@ func (p *picker) next(c *engine.Call) (e block.Element, ok bool) {
 	return p.live[c.Rand.IntN(len(p.live))], true
 }
 
-// sample returns n distinct fields, or all if there are not as many, every choice with the same probability.
-// The hash must be volatile, since the fields of another do not outlast the walk.
+// sample picks n distinct fields uniformly by reservoir sampling, or all fields if there are fewer. The hash must be
+// volatile (have a field with a TTL), since otherwise a field's bytes are valid only during the iteration.
 func (v *view) sample(c *engine.Call, n int) []block.Element {
 	out := make([]block.Element, 0, n)
 	seen := 0
@@ -124,7 +125,7 @@ func (v *view) sample(c *engine.Call, n int) []block.Element {
 	return out
 }
 
-// randomReply writes fields.
+// randomReply writes the fields of an HRANDFIELD reply, and counts them in n.
 type randomReply struct {
 	c          *engine.Call
 	withValues bool
@@ -142,7 +143,8 @@ func (r *randomReply) add(e block.Element) {
 	r.n++
 }
 
-// addNext is add for the field after a cursor. It spells no value that the reply lacks.
+// addNext is like add, for the field that follows the cursor at in block k. It decodes the value only if the reply
+// needs it.
 func (r *randomReply) addNext(k *block.Block, at *block.Cursor) {
 	var room block.Digits
 	if r.withValues && r.c.Reply.Proto > 2 {
@@ -155,7 +157,7 @@ func (r *randomReply) addNext(k *block.Block, at *block.Cursor) {
 	r.n++
 }
 
-// repeatedOf is repeated for a block without deadlines.
+// repeatedOf is the fast path of repeated for a hash that is the single block k and has no field with a TTL.
 func (r *randomReply) repeatedOf(k *block.Block, count int64) {
 	var index block.Index
 	for k.Index(&index, count); count > 0 && !r.c.Overflowing(); count-- {
@@ -164,7 +166,8 @@ func (r *randomReply) repeatedOf(k *block.Block, count int64) {
 	}
 }
 
-// distinctOf is distinct for a block without deadlines, which has at least count fields.
+// distinctOf is the fast path of distinct for a hash that is the single block k and has no field with a TTL. k must
+// have at least count fields.
 func (r *randomReply) distinctOf(k *block.Block, count int) {
 	var at block.Cursor
 	for i := range sample.Ranks(r.c.Rand, count, k.Len()) {
@@ -173,7 +176,7 @@ func (r *randomReply) distinctOf(k *block.Block, count int) {
 	}
 }
 
-// repeated draws fields, the same one perhaps more than once.
+// repeated writes count random fields, which may repeat.
 func (r *randomReply) repeated(v *view, count int64) {
 	p := picker{v: *v}
 	for ; count > 0 && !r.c.Overflowing(); count-- {
@@ -185,7 +188,7 @@ func (r *randomReply) repeated(v *view, count int64) {
 	}
 }
 
-// distinct replies up to count different fields.
+// distinct writes up to count different random fields.
 func (r *randomReply) distinct(v *view, count int) {
 	if count == v.hash.Len() {
 		for e := range v.all {
@@ -196,7 +199,8 @@ func (r *randomReply) distinct(v *view, count int) {
 	list := v.draw(r.c, count)
 	if len(list) < count && !v.hash.Volatile() {
 		left := v.hash.Len()
-		for e := range v.all { // Knuth's algorithm S: each is taken with the chance that it needs
+		// Knuth's algorithm S: take each field with probability count/left.
+		for e := range v.all {
 			if r.c.Rand.IntN(left) < count {
 				r.add(e)
 				count--
@@ -208,7 +212,7 @@ func (r *randomReply) distinct(v *view, count int) {
 		}
 		return
 	}
-	if len(list) < count { // too many to draw, or of too few whose time has not passed
+	if len(list) < count { // Too many fields were wanted for random draws, or too few are unexpired.
 		list = v.sample(r.c, count)
 	}
 	for _, e := range list {
@@ -216,8 +220,8 @@ func (r *randomReply) distinct(v *view, count int) {
 	}
 }
 
-// draw returns n distinct fields, if they are a small share of all and soon found. The hash must not be dense, since
-// the fields that it returns would share the room for their digits.
+// draw picks n distinct fields by repeated random draws. It returns fewer if n is a large share of the hash or the
+// tries run out. The hash must not be a dense block, whose numeric fields would all be formatted into the same buffer.
 func (v *view) draw(c *engine.Call, n int) []block.Element {
 	if n*drawShare > v.hash.Len() {
 		return nil

@@ -38,7 +38,7 @@ func hScan(c *engine.Call) error {
 		return err
 	}
 	var o args.Scan
-	if !v.has { // then the options are not looked at
+	if !v.has { // For a missing key, the options are not even parsed.
 		o.Reply(c.Reply, 0, nil)
 		return nil
 	}

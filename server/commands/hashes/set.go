@@ -8,7 +8,7 @@ import (
 	"valkey/store/hashes"
 )
 
-// HSet gives fields values.
+// HSet sets the values of fields.
 var HSet = engine.Command{
 	Spec: command.Spec{
 		Name: "hset", Group: command.GroupHash, Since: "2.0.0",
@@ -23,7 +23,7 @@ var HSet = engine.Command{
 	Run: hSet,
 }
 
-// HMSet is HSET with another reply.
+// HMSet is HSET, but replies OK.
 var HMSet = engine.Command{
 	Spec: command.Spec{
 		Name: "hmset", Group: command.GroupHash, Since: "2.0.0",
@@ -37,7 +37,7 @@ var HMSet = engine.Command{
 	Run: hMSet,
 }
 
-// HSetNX gives a field a value if there is no such field.
+// HSetNX sets a field unless it already exists.
 var HSetNX = engine.Command{
 	Spec: command.Spec{
 		Name: "hsetnx", Group: command.GroupHash, Since: "2.0.0",
@@ -109,7 +109,7 @@ func hSetNX(c *engine.Call) error {
 	ch := change{w: &w}
 	ch.set(c, c.Argv[2], c.Argv[3], hashes.NoDeadline)
 	ch.done(c, 1, "hset")
-	if volatile { // elsewhere the field may still be there
+	if volatile { // A field that has expired here may still exist on a replica, so replicate as HSET.
 		c.Effect(wordHSet, k.Name, c.Argv[2], c.Argv[3])
 	}
 	c.Reply.Int(1)

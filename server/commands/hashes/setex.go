@@ -12,7 +12,7 @@ import (
 	"valkey/store/hashes"
 )
 
-// HSetEx gives fields values and a deadline.
+// HSetEx sets the values of fields and, optionally, their expiry time.
 var HSetEx = engine.Command{
 	Spec: command.Spec{
 		Name: "hsetex", Group: command.GroupHash, Since: "9.0.0",
@@ -38,11 +38,13 @@ var HSetEx = engine.Command{
 	Run: hSetEx,
 }
 
-// setOptions are the words of HSETEX before FIELDS.
+// setOptions holds the options of HSETEX that precede FIELDS.
 type setOptions struct {
 	args.Expiry
-	nx, xx   bool // the key must be missing, or there
-	fnx, fxx bool // all fields must
+	// nx and xx require the key to be missing or to exist, respectively.
+	nx, xx bool
+	// fnx and fxx require all named fields to be missing or to exist, respectively.
+	fnx, fxx bool
 }
 
 func (o *setOptions) parse(c *engine.Call, from, to int) error {
@@ -69,7 +71,7 @@ func (o *setOptions) parse(c *engine.Call, from, to int) error {
 	return nil
 }
 
-// fieldsMeet reports whether the conditions on fields hold.
+// fieldsMeet reports whether the FNX or FXX condition holds for the fields in pairs.
 func (o *setOptions) fieldsMeet(v *view, pairs [][]byte) bool {
 	if !o.fnx && !o.fxx {
 		return true
@@ -121,10 +123,11 @@ func hSetEx(c *engine.Call) error {
 	return nil
 }
 
-// removePast removes fields, whose new deadline is over already; those that had expired before go as well.
+// removePast handles an HSETEX whose expiry time is already in the past. It deletes the named fields, including those
+// that had expired but were still stored.
 func removePast(c *engine.Call, w *engine.Write, k engine.KeyName, pairs [][]byte) {
 	c.Stats.ExpiredFields += uint64(len(pairs) / 2)
-	if !w.Exists() { // subscribers are told of a hash that came and went
+	if !w.Exists() { // Publish the events of a hash that was created and deleted at once.
 		w.Event(configs.NotifyNew, "new")
 		tellPast(w)
 		w.Event(configs.NotifyGeneric, "del")
@@ -148,18 +151,20 @@ func removePast(c *engine.Call, w *engine.Write, k engine.KeyName, pairs [][]byt
 	c.Effect(gone...)
 }
 
-// tellPast publishes the events of fields that were set and expired at once, and have changed nothing.
+// tellPast publishes the events for fields that were set and expired at once, without changing the hash.
 func tellPast(w *engine.Write) {
 	w.Event(notifyHash, "hset")
 	w.Event(notifyHash, "hexpire")
 	w.Event(notifyHash, "hexpired")
 }
 
-// setTimed gives fields their values and deadlines.
+// setTimed sets the fields in pairs with the expiry time until. With KEEPTTL, live fields keep their expiry times.
 func setTimed(c *engine.Call, w *engine.Write, k engine.KeyName, pairs [][]byte, o *setOptions, until int64) {
 	ch := change{w: w}
 	keep := o.Lifetime == args.KeepTTL
-	expired := [][]byte{wordHDel, k.Name} // fields that are new here and may be old elsewhere
+	// expired becomes an HDEL of the fields that have expired here. A replica may still have them, and would keep their
+	// old TTL.
+	expired := [][]byte{wordHDel, k.Name}
 	for i := 0; i < len(pairs); i += 2 {
 		at := until
 		if keep && w.Exists() {

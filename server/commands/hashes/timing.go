@@ -13,10 +13,11 @@ import (
 	"valkey/store/hashes"
 )
 
-// Commands about deadlines name their fields behind the word FIELDS and a count.
+// fieldsArg declares the arguments FIELDS numfields field…, with which the commands on field expiry name their fields.
 var fieldsArg = command.Block("fields", command.Int("numfields").Spec(0), command.Str("field").Many()).Tok("FIELDS")
 
-// wordFieldsAt finds the word FIELDS, from an argument on; 0 is none. A field is so many arguments.
+// wordFieldsAt returns the index of the word FIELDS, searching from argument from, or 0 if it is missing. width is the
+// number of arguments per field.
 func wordFieldsAt(c *engine.Call, from, width int) int {
 	for i := from; i < len(c.Argv)-1; i++ {
 		if c.Is(i, "fields") {
@@ -26,8 +27,9 @@ func wordFieldsAt(c *engine.Call, from, width int) int {
 	return 0
 }
 
-// optionsFirst moves the options that follow the fields before the word FIELDS at argument i, and returns how many
-// words those are. Redis 8.4 takes them there, and passes them on so; a client gets Valkey's error.
+// optionsFirst moves any options that follow the field list in front of the word FIELDS at argument i, and returns how
+// many arguments it moved. Redis 8.4 accepts and replicates options in that position, so this applies only to replayed
+// commands; a client gets Valkey's error.
 func optionsFirst(c *engine.Call, i, width int) (moved int) {
 	if !c.Client.Replays {
 		return 0
@@ -41,8 +43,8 @@ func optionsFirst(c *engine.Call, i, width int) (moved int) {
 	return len(c.Argv) - end
 }
 
-// fieldsBehind returns the arguments behind the word FIELDS, which stands at argument i, and the count, which must be
-// that of the fields; a field is so many arguments. i is 0 where the word is missing.
+// fieldsBehind returns the arguments after the word FIELDS at argument i and its count, and checks that the count
+// matches. width is the number of arguments per field. An i of 0 means that FIELDS is missing, which is an error.
 func fieldsBehind(c *engine.Call, i, width int) ([][]byte, error) {
 	if i == 0 {
 		return nil, errFieldCount
@@ -58,7 +60,7 @@ func fieldsBehind(c *engine.Call, i, width int) ([][]byte, error) {
 	return list, nil
 }
 
-// fieldsAt2 is fieldsBehind for commands whose word FIELDS has its place.
+// fieldsAt2 is fieldsBehind for commands in which FIELDS must be argument 2.
 func fieldsAt2(c *engine.Call) ([][]byte, error) {
 	if !c.Is(2, "fields") {
 		return nil, session.ErrSyntax
@@ -66,7 +68,7 @@ func fieldsAt2(c *engine.Call) ([][]byte, error) {
 	return fieldsBehind(c, 2, 1)
 }
 
-// deadline reads a time of a kind, as the commands on keys do, but a field may be given the time 0.
+// deadline converts text, the number of the expiry option l, to Unix milliseconds. Unlike args.Deadline, it accepts 0.
 func deadline(c *engine.Call, text []byte, l args.Lifetime) (int64, error) {
 	n, ok := integer.Parse(text)
 	if !ok {
@@ -88,15 +90,19 @@ func deadline(c *engine.Call, text []byte, l args.Lifetime) (int64, error) {
 	return n + base, nil
 }
 
-// fate is what a command does to the deadlines of the fields that it names.
+// fate is the change that a command makes to the expiry times of the fields that it names.
 type fate struct {
-	at      int64    // the new deadline, or hashes.NoDeadline
-	past    bool     // it is over already: the fields go
-	count   int      // of the fields that it has changed
-	changed [][]byte // their names, if effects are wanted
+	// at is the new expiry time in Unix milliseconds, or hashes.NoDeadline to remove the TTL.
+	at int64
+	// past is set if at has already passed, so that the fields are deleted.
+	past bool
+	// count is the number of fields changed so far.
+	count int
+	// changed holds the names of the changed fields. It is filled only if the call wants effects.
+	changed [][]byte
 }
 
-// apply does it to a field that is there.
+// apply makes the change to the existing field name.
 func (f *fate) apply(c *engine.Call, w *engine.Write, name []byte) {
 	ed := w.Edit(hashes.Kind{})
 	if f.past {
@@ -110,8 +116,8 @@ func (f *fate) apply(c *engine.Call, w *engine.Write, name []byte) {
 	}
 }
 
-// done ends the change, with the event of a new deadline or of one taken away, and records it: only the fields that
-// it changed, as one that has expired here may still be there elsewhere.
+// done ends the write, publishes the matching event, and records the effect. The effect names only the changed fields,
+// because a field skipped here as expired may still be live on a replica.
 func (f *fate) done(c *engine.Call, w *engine.Write, k engine.KeyName) {
 	if f.count == 0 {
 		return

@@ -8,7 +8,7 @@ import (
 	"valkey/store"
 )
 
-// The commands that reply the deadlines of fields.
+// The commands that return the TTL or the expiry time of fields.
 var (
 	HTTL = ttlCommand("httl", "Returns how many seconds fields of a hash have to live.",
 		func(c *engine.Call, at int64) int64 { return toSeconds(max(at-c.Wall().Ms(), 0)) })
