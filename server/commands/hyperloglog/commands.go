@@ -1,7 +1,8 @@
-// Package hyperloglog holds the commands on HyperLogLogs, which estimate how many different elements they have seen.
-// They are strings, in Valkey's own two forms; package store/bits reads and writes those.
+// Package hyperloglog holds the commands on HyperLogLogs, which estimate how many distinct elements they have seen. A
+// HyperLogLog is a string in Valkey's sparse or dense encoding; package store/bits reads and writes both.
 //
-// A sparse one is changed in a copy, which then replaces it, a dense one in its place. Start reading at pfadd.go.
+// A sparse value is changed in a copy that then replaces it, and a dense value is changed in place. Start reading at
+// pfadd.go.
 package hyperloglog
 
 import (
@@ -10,10 +11,10 @@ import (
 	"valkey/store/bits"
 )
 
-// Commands is the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{PFAdd, PFCount, PFDebug, PFMerge, PFSelfTest}
 
-// hllOf returns the HyperLogLog of an entry that exists.
+// hllOf returns the HyperLogLog stored in en, which must exist.
 func hllOf(en store.Entry) (bits.HLL, error) {
 	if en.Encoding() == store.Int {
 		return nil, errNoHLL

@@ -22,7 +22,7 @@ var PFAdd = engine.Command{
 	Run: pfAdd,
 }
 
-// sparseRoom is how long a sparse HyperLogLog is at most, by default, with room for a change.
+// sparseRoom is the size of addSparse's stack buffer: the default hll-sparse-max-bytes, plus some space for a change.
 const sparseRoom = 3 << 10
 
 func pfAdd(c *engine.Call) error {
@@ -53,7 +53,8 @@ func pfAdd(c *engine.Call) error {
 	return nil
 }
 
-// addDense writes nothing as long as the elements change nothing, as most do after a while.
+// addDense adds elements to a dense HyperLogLog. It does not start a write unless an element changes a register, which
+// becomes rare as the HyperLogLog fills.
 func addDense(w *engine.Write, b bits.HLL, elements [][]byte) (changes int) {
 	for len(elements) > 0 && b.Has(elements[0]) {
 		elements = elements[1:]
@@ -66,7 +67,8 @@ func addDense(w *engine.Write, b bits.HLL, elements [][]byte) (changes int) {
 	return changes
 }
 
-// addSparse also makes a HyperLogLog where there is none, which is a change too.
+// addSparse adds elements to a copy of the sparse HyperLogLog old, and stores the copy if it changed. If old is nil it
+// creates a HyperLogLog, which also counts as a change.
 func addSparse(w *engine.Write, old bits.HLL, elements [][]byte, sparseMax int) (changes int, err error) {
 	var room [sparseRoom]byte
 	b := bits.HLL(append(room[:0], old...))

@@ -25,7 +25,7 @@ var PFCount = engine.Command{
 	Run: pfCount,
 }
 
-// PFMerge unites several.
+// PFMerge merges several HyperLogLogs into one.
 var PFMerge = engine.Command{
 	Spec: command.Spec{
 		Name: "pfmerge", Group: command.GroupHyperloglog, Since: "2.8.9",
@@ -74,7 +74,8 @@ func pfCount(c *engine.Call) error {
 	return nil
 }
 
-// merge gathers the registers of the HyperLogLogs at all keys, and reports whether one is dense.
+// merge merges the registers of the HyperLogLogs at all of the command's keys into all, and reports whether any of them
+// is dense.
 func merge(c *engine.Call, all *bits.Raw) (dense bool, err error) {
 	simd := !c.Server.Switches.NoSIMD
 	for i := 1; i < len(c.Argv); i++ {
@@ -90,7 +91,7 @@ func merge(c *engine.Call, all *bits.Raw) (dense bool, err error) {
 			return false, err
 		}
 		var ok bool
-		if simd { // no method value: all would be allocated
+		if simd { // Choosing through a method value would move the registers in all to the heap.
 			ok = b.MergeInto(all)
 		} else {
 			ok = b.MergeInGo(all)
@@ -123,7 +124,7 @@ func pfMerge(c *engine.Call) error {
 	if dense {
 		b = all.Dense(b)
 	} else {
-		b = b.SetAll(&all, int(c.Config.HllSparseMaxBytes)) // merge has read all of it
+		b = b.SetAll(&all, int(c.Config.HllSparseMaxBytes)) // b is not corrupt, since merge has already read all of it.
 	}
 	b.Stale()
 	keep(&w, b)

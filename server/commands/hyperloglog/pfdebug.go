@@ -11,7 +11,7 @@ import (
 	"valkey/store/bits"
 )
 
-// PFDebug shows how a HyperLogLog is kept.
+// PFDebug shows the internal representation of a HyperLogLog.
 var PFDebug = engine.Command{
 	Spec: command.Spec{
 		Name: "pfdebug", Group: command.GroupHyperloglog, Since: "2.8.9",
@@ -88,7 +88,8 @@ func pfDebug(c *engine.Call) error {
 	return nil
 }
 
-// pfDebugSIMD chooses how registers are merged. Valkey answers any other word with an error and the state behind it.
+// pfDebugSIMD switches the SIMD merging of registers on or off. For an argument other than ON or OFF, Valkey sends an
+// error followed by the current state; this server sends only the error.
 func pfDebugSIMD(c *engine.Call) error {
 	on := c.Is(2, "on")
 	if !on && !c.Is(2, "off") {
@@ -103,7 +104,8 @@ func pfDebugSIMD(c *engine.Call) error {
 	return nil
 }
 
-// makeDense gives a sparse HyperLogLog the other form, which is a change, and returns how many changes there were.
+// makeDense converts a sparse HyperLogLog to the dense encoding. It returns the number of changes: 1, or 0 if b was
+// already dense.
 func makeDense(w *engine.Write, b bits.HLL) (changes int64, err error) {
 	if b.Dense() {
 		return 0, nil
@@ -117,7 +119,8 @@ func makeDense(w *engine.Write, b bits.HLL) (changes int64, err error) {
 	return 1, nil
 }
 
-// decode writes the runs of a sparse HyperLogLog, zeroes in long form as Z.
+// decode lists the runs of a sparse HyperLogLog for PFDEBUG DECODE: "v" for a run of values, "z" for a short run of
+// zeroes and "Z" for a long one.
 func decode(b bits.HLL) []byte {
 	const shortMax = 64
 	var text []byte
@@ -137,11 +140,12 @@ func decode(b bits.HLL) []byte {
 const (
 	testRounds   = 100
 	testElements = 1_000_000
-	// testError is the relative error that an estimate may have: six times the usual one.
+	// testError is the largest relative error that PFSELFTEST accepts: six times the standard error.
 	testError = 6 * 1.04 / 128
 )
 
-// pfSelfTest writes registers and reads them, and counts powers of ten of elements in both forms.
+// pfSelfTest checks that registers read back as written. It then adds elements to a sparse and a dense HyperLogLog, and
+// checks both estimates at each power of ten.
 func pfSelfTest(c *engine.Call) error {
 	var values, read bits.Raw
 	for range testRounds {
