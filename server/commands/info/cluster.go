@@ -8,7 +8,7 @@ import (
 
 var clusterFields = []field{{"cluster_enabled", func(r *reading) any { return r.Clustered() }}}
 
-// shardFields follow those on a node of a strict cluster.
+// shardFields follow clusterFields on a node of a strict cluster.
 var shardFields = []report.Field[*routing.ShardStatus]{
 	{Name: "shard_state", Value: func(s *routing.ShardStatus) any { return s.State }},
 	{Name: "shard_bus_port", Value: func(s *routing.ShardStatus) any { return s.BusPort }},
@@ -26,7 +26,7 @@ var shardFields = []report.Field[*routing.ShardStatus]{
 	{Name: "shard_superseded_slots", Value: func(s *routing.ShardStatus) any { return s.Superseded }},
 }
 
-// cluster writes the section of that name.
+// cluster appends the rows of the Cluster section.
 func cluster(r *reading, b []byte) []byte {
 	b = report.Rows(b, clusterFields, r)
 	if shard := routing.ShardOf(r.Parts); shard != nil {
@@ -35,7 +35,7 @@ func cluster(r *reading, b []byte) []byte {
 	return b
 }
 
-// clusterInfo writes what CLUSTER INFO replies.
+// clusterInfo appends the Cluster Info section, which has the same text as CLUSTER INFO.
 func clusterInfo(r *reading, b []byte) []byte {
 	if routing.BusOf(r.Parts) == nil {
 		return b

@@ -1,11 +1,12 @@
-// Package info is INFO: tables of fields, one row a field, section by section. A row names the field and says where
-// its value comes from; how it is written follows from the type of the value.
+// Package info implements INFO. Each section is a table with one row per field. A row names the field and says where
+// its value comes from; the value's type decides its format.
 //
-// To add a field, add a row. Names, order and formats are Valkey's: monitoring systems parse them. What does not
-// exist in this server is shown with the value that Valkey shows when it is not in use. Start reading at sections.
+// To add a field, add a row. Names, order and formats are Valkey's, because monitoring systems parse them. A field for
+// a feature that this server lacks has the value that Valkey shows when the feature is not in use. Start reading at
+// sections.
 package info
 
 import "valkey/server/engine"
 
-// Commands lists the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{Info}

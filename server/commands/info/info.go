@@ -24,7 +24,7 @@ var Info = engine.Command{
 	},
 }
 
-// Text is the reply to INFO with some arguments.
+// Text returns the reply that INFO would give with the section names as arguments.
 func Text(e *engine.Parts, names [][]byte) string {
 	w := writers.Get().(*writer)
 	defer w.release()
@@ -32,14 +32,15 @@ func Text(e *engine.Parts, names [][]byte) string {
 	return string(w.write(names))
 }
 
-// writer is a reading with the sections that are bound to it, and room for their text.
+// writer builds an INFO reply. It holds a reading, the sections bound to that reading, and a reusable buffer for the
+// text.
 type writer struct {
 	reading
 	sections []report.Section
 	text     []byte
 }
 
-// writers spares a report the making of all sections, which costs more than writing a short one.
+// writers pools writers, because building the list of sections costs more than writing a short report.
 var writers = sync.Pool{New: func() any { return newWriter() }}
 
 func newWriter() *writer {
@@ -53,7 +54,7 @@ func (w *writer) release() {
 	writers.Put(w)
 }
 
-// write returns the sections of these names. The text is good until the next call.
+// write returns the text of the sections that names selects. The text is valid until the next call.
 func (w *writer) write(names [][]byte) []byte {
 	w.text = report.Append(w.text[:0], w.sections, names)
 	if slices.ContainsFunc(names, w.mayNameModule) {
@@ -101,7 +102,7 @@ func sections(r *reading) []report.Section {
 	}
 }
 
-// after returns a section that first reads what its rows show.
+// after returns s changed to call read before it writes its rows, so that a section's data is gathered only on demand.
 func after(read func(), s report.Section) report.Section {
 	rows := s.Rows
 	s.Rows = func(b []byte) []byte {
@@ -111,8 +112,8 @@ func after(read func(), s report.Section) report.Section {
 	return s
 }
 
-// safe replaces the characters that would tear a line.
+// safe replaces the characters that would break the format of an INFO line.
 var safe = strings.NewReplacer("#", "_", ":", "_", "\n", "_", "\r", "_")
 
-// SafeName returns a name that a field can have.
+// SafeName returns name with the characters that an INFO field name cannot contain replaced by underscores.
 func SafeName(name string) string { return safe.Replace(name) }

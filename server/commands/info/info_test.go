@@ -8,7 +8,7 @@ import (
 	"valkey/frontend/session/report"
 )
 
-// titles gives the headings of a report.
+// titles returns the section headings of an INFO reply.
 func titles(text string) (out []string) {
 	for line := range strings.SplitSeq(text, "\r\n") {
 		if title, ok := strings.CutPrefix(line, "# "); ok {

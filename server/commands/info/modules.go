@@ -8,9 +8,9 @@ import (
 	"valkey/server/engine"
 )
 
-// Libraries is the feature that has the sections of loaded libraries.
+// Libraries is the engine feature that supplies the INFO sections of modules loaded from shared libraries.
 type Libraries interface {
-	// AppendInfo continues a report with those that the arguments of INFO ask for.
+	// AppendInfo appends to b the libraries' sections that names, the arguments of INFO, select.
 	AppendInfo(b []byte, names [][]byte) []byte
 }
 
@@ -23,7 +23,8 @@ func moduleList(r *reading, b []byte) []byte {
 	return b
 }
 
-// moduleSections returns the sections of the modules that are on. A module's name asks for all of its own.
+// moduleSections returns the sections of the enabled built-in modules. A module's name is an alias that selects all of
+// its sections.
 func moduleSections(e *engine.Parts) (all []report.Section) {
 	for _, m := range e.Modules {
 		if m.Info == nil {

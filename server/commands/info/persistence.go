@@ -77,12 +77,12 @@ var persistenceFields = []field{
 	}},
 }
 
-// ofAOF is a field that is there while the append-only file is on.
+// ofAOF returns the value function for a field that is shown only while the AOF is enabled.
 func ofAOF(value func(*engine.AOFState) any) func(*reading) any {
 	return func(r *reading) any { return report.Unless(!r.saving.AOF.Enabled, value(&r.saving.AOF)) }
 }
 
-// ofLoad is a field that is there while data is being loaded.
+// ofLoad returns the value function for a field that is shown only while data is being loaded.
 func ofLoad(value func(*engine.Persistence) any) func(*reading) any {
 	return func(r *reading) any { return report.Unless(!r.saving.Loading, value(&r.saving)) }
 }
@@ -94,7 +94,7 @@ func status(ok bool) string {
 	return "err"
 }
 
-// saveType names the way in which a background save is made, if there is one.
+// saveType returns the INFO name for the type of a background save: "forkless", or "none" if there is no such save.
 func saveType(exists bool) string {
 	if exists {
 		return "forkless"
@@ -102,8 +102,8 @@ func saveType(exists bool) string {
 	return "none"
 }
 
-// saveSecondsLeft expects the remaining keys of a snapshot to go at the pace of those before. It is -1 without a
-// background save, and before its first key.
+// saveSecondsLeft estimates the remaining time of a background save from its pace so far. It returns -1 if no save is
+// running or no key has been saved yet.
 func saveSecondsLeft(p *engine.Persistence) int64 {
 	if !p.SaveRunning || p.SaveProcessed == 0 {
 		return -1
@@ -112,7 +112,7 @@ func saveSecondsLeft(p *engine.Persistence) int64 {
 	return int64(math.Ceil(p.SaveElapsed.Seconds() * left / float64(p.SaveProcessed)))
 }
 
-// part is how much n is of a total, in percent.
+// part returns n as a percentage of total.
 func part(n, total int) float64 {
 	if total == 0 {
 		return 0
@@ -120,7 +120,8 @@ func part(n, total int) float64 {
 	return float64(n) / float64(total) * 100
 }
 
-// loadedPercent takes the memory that the data once took for its size where that is not known.
+// loadedPercent returns the progress of a load. If the total size is unknown, it uses the memory that the data took
+// when it was saved as an estimate.
 func loadedPercent(p *engine.Persistence) float64 {
 	switch {
 	case p.LoadTotal > 0:
@@ -141,7 +142,7 @@ func loadSecondsLeft(p *engine.Persistence) int64 {
 	}
 	elapsed := p.LoadSeconds
 	if elapsed == 0 {
-		return 1 // nothing to judge by yet
+		return 1 // It is too early for an estimate.
 	}
 	return elapsed * left / (p.LoadBytes + 1)
 }

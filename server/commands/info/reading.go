@@ -8,7 +8,8 @@ import (
 	"valkey/server/engine"
 )
 
-// reading is the state that one report is made from. Each section reads its part when it is written.
+// reading is the server state from which one INFO reply is built. Each section fills in its part just before it is
+// written.
 type reading struct {
 	*engine.Parts
 	common  report.Reading
@@ -17,13 +18,14 @@ type reading struct {
 	saving  engine.Persistence
 	repl    engine.Replication
 
-	// formerNames adds role_epoch, which earlier sentinels read. Scripts that run `INFO | grep role` must not see it.
+	// formerNames adds role_epoch, the name under which older sentinels read fencing_epoch. It is normally hidden, because
+	// it would confuse scripts that run `INFO | grep role`.
 	formerNames bool
-	// forSentinel is set if a sentinel asks.
+	// forSentinel is set if the caller is a sentinel.
 	forSentinel bool
 }
 
-// field is one row of it: a report.Field.
+// field is one INFO field, a report.Field whose value comes from a reading.
 type field struct {
 	Name  string
 	Value func(*reading) any
@@ -35,7 +37,7 @@ func (r *reading) readMemory()      { r.memory, r.scripts = r.MemoryReport(), r.
 func (r *reading) readSaving()      { r.saving = r.Storage.Persistence() }
 func (r *reading) readReplication() { r.repl = r.Topology.Replication() }
 
-// readClients adds what only a server with data has to the section about connections.
+// readClients gathers the figures of the Clients section that only a data server has.
 func (r *reading) readClients() {
 	e, x := r.Parts, &r.common.Extra
 	x.Replicas = len(e.Repl.Replicas())
@@ -50,7 +52,7 @@ func (r *reading) readClients() {
 	x.PausedReason, x.PausedActions, x.PausedMs = e.Pauses.Info()
 }
 
-// readStatistics does the same for the section of counters.
+// readStatistics gathers the figures of the Stats section that only a data server has.
 func (r *reading) readStatistics() {
 	e, x := r.Parts, &r.common.Extra
 	x.ReplicationIn, x.ReplicationOut = e.Replicated()
@@ -69,7 +71,7 @@ func (r *reading) readStatistics() {
 	x.ReadKeys, x.Readers = e.Tracking.Counts()
 }
 
-// aboveLimit is how long memory has been above maxmemory until now.
+// aboveLimit returns how long memory use has currently been above maxmemory, or 0 if it is not.
 func aboveLimit(e *engine.Parts) time.Duration {
 	if e.Stats.EvictionSinceNs == 0 {
 		return 0

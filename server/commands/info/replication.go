@@ -19,7 +19,7 @@ var roleFields = []field{{"role", func(r *reading) any {
 	return "master"
 }}}
 
-// copying is a field of a replica only.
+// copying returns a field that is shown only on a replica.
 func copying(name string, value func(*reading) any) field {
 	return field{name, func(r *reading) any {
 		if r.repl.Primary == nil {
@@ -29,7 +29,7 @@ func copying(name string, value func(*reading) any) field {
 	}}
 }
 
-// receiving is a field of a replica while it receives a snapshot.
+// receiving returns a field that is shown only on a replica during a full sync.
 func receiving(name string, value func(*reading) any) field {
 	return copying(name, func(r *reading) any {
 		if !r.repl.Primary.Syncing {
@@ -39,7 +39,7 @@ func receiving(name string, value func(*reading) any) field {
 	})
 }
 
-// missing is a field of a replica on which commands of its primary have failed.
+// missing returns a field that is shown only on a replica that has failed to run commands from its primary.
 func missing(name string, value func(*reading) any) field {
 	return copying(name, func(r *reading) any { return report.Unless(r.History.Missed().Commands == 0, value(r)) })
 }
@@ -93,7 +93,7 @@ var replicaFields = []field{
 	}),
 	copying("slave_priority", func(r *reading) any {
 		if r.History.Incomplete() {
-			return 0 // no sentinel promotes it by itself
+			return 0 // Priority 0 keeps sentinels from promoting a replica with incomplete data automatically.
 		}
 		return r.Config.ReplicaPriority
 	}),
@@ -115,7 +115,7 @@ var followerFields = []field{
 	}},
 }
 
-// strict is a field of strict mode.
+// strict returns a field that is shown only in strict mode.
 func strict(name string, value func(*reading, *engine.StrictStatus) any) field {
 	return field{name, func(r *reading) any {
 		if r.repl.Strict == nil {
@@ -170,7 +170,7 @@ var historyFields = []field{
 	{"repl_backlog_histlen", func(r *reading) any { return r.History.Len() }},
 }
 
-// Forecaster tells sentinels what would go wrong in a failover.
+// Forecaster is the engine feature that tells sentinels, through INFO, what would go wrong in a failover.
 type Forecaster interface {
 	Outlook() outlook.Outlook
 }
@@ -182,10 +182,10 @@ func forecast(r *reading) any {
 	return nil
 }
 
-// Users is replicate-acl, as far as INFO shows it.
+// Users is the part of the replicate-acl feature that INFO needs: a digest of the ACL users.
 type Users interface{ UsersDigest() string }
 
-// usersDigest is shown only where there is another server to compare it with.
+// usersDigest returns the acl_digest field. It is shown only if there is a primary or a replica to compare it with.
 func usersDigest(r *reading) any {
 	if r.repl.Primary == nil && len(r.Repl.Replicas()) == 0 {
 		return nil
@@ -196,7 +196,8 @@ func usersDigest(r *reading) any {
 	return nil
 }
 
-// replication has what follows the role: the fields of a replica, a line for each that copies this server, the stream.
+// replication appends the Replication section: the role, the fields of a replica and of strict mode, a line for each
+// attached replica, and the state of the replication stream.
 func replication(r *reading, b []byte) []byte {
 	b = report.Rows(b, roleFields, r)
 	b = report.Rows(b, replicaFields, r)

@@ -22,7 +22,7 @@ func newServer(t *testing.T) *enginetest.Server {
 		engstrings.Commands, transactions.Commands)
 }
 
-// ask runs INFO and gives its text.
+// ask runs INFO and returns its text.
 func ask(t *testing.T, s *enginetest.Server, sections ...string) string {
 	t.Helper()
 	text, err := strconv.Unquote(s.Do(append([]string{"INFO"}, sections...)...))
@@ -51,7 +51,8 @@ func TestSections(t *testing.T) {
 	}
 }
 
-// A section reads its own figures: it must not depend on another that came before it, or on the last report.
+// TestSectionAloneIsAsInAll checks that each section gathers its own figures, and does not depend on an earlier section
+// or on the previous report.
 func TestSectionAloneIsAsInAll(t *testing.T) {
 	s := newServer(t)
 	s.Do("SET", "k", "v", "EX", "100")
@@ -133,7 +134,7 @@ func TestNumbersAreTrue(t *testing.T) {
 	has("errorstats", "# Errorstats")
 }
 
-// TestAllocatorFigures: each includes the one before, also on an empty server.
+// TestAllocatorFigures checks that Used <= Allocated <= Active <= Held, even on an empty server.
 func TestAllocatorFigures(t *testing.T) {
 	m := newServer(t).Engine.MemoryReport()
 	if m.Used == 0 || m.Allocated < m.Used || m.Active < m.Allocated || m.Held < m.Active {

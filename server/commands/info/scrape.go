@@ -5,8 +5,8 @@ import (
 	"valkey/server/engine"
 )
 
-// Scrape is the text of INFO EVERYTHING for metrics. It leaves out the few fields that take a look at every client, so
-// that its time does not grow with their number.
+// Scrape returns the text of INFO EVERYTHING for the metrics endpoint. It omits the few fields that require a pass over
+// all clients, so its cost does not grow with their number.
 func Scrape(e *engine.Parts) []byte {
 	w := newWriter()
 	w.reading = reading{Parts: e, common: report.Glance(&e.Front), formerNames: true}

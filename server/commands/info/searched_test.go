@@ -7,7 +7,8 @@ import (
 	"valkey/internal/searched"
 )
 
-// TestFieldsHaveNoSearchedWord covers the fields that only a replica, strict mode or a fault shows.
+// TestFieldsHaveNoSearchedWord checks that no field name contains a word that scripts commonly grep INFO for. It
+// includes the fields that appear only on a replica, in strict mode or after a fault.
 func TestFieldsHaveNoSearchedWord(t *testing.T) {
 	for _, f := range slices.Concat(memoryFields, persistenceFields, roleFields, replicaFields, followerFields,
 		strictFields, historyFields, scriptingFields, tlsFields, clusterFields, hotKeysFields) {

@@ -16,7 +16,7 @@ var debugFields = []field{
 	{"io_threaded_writes_pending", constant(0)},
 }
 
-// commandStats has a line for each command that was called.
+// commandStats appends a line for each command that has been called.
 func commandStats(r *reading, b []byte) []byte {
 	for id := range r.Cmds.Len() {
 		s := r.Metrics.Of(id)
@@ -33,7 +33,7 @@ func commandStats(r *reading, b []byte) []byte {
 	return b
 }
 
-// errorStats has a line for each code of an error reply.
+// errorStats appends a line for each error code that has been sent in a reply.
 func errorStats(r *reading, b []byte) []byte {
 	for _, code := range slices.Sorted(maps.Keys(r.Stats.Errors)) {
 		b = fmt.Appendf(b, "errorstat_%s:count=%d\r\n", safe.Replace(code), r.Stats.Errors[code])
@@ -41,7 +41,7 @@ func errorStats(r *reading, b []byte) []byte {
 	return b
 }
 
-// latencyStats has a line of percentiles for each command that was timed.
+// latencyStats appends a line of percentiles for each command that has been timed.
 func latencyStats(r *reading, b []byte) []byte {
 	if !r.Config.LatencyTracking {
 		return b
@@ -66,7 +66,7 @@ func latencyStats(r *reading, b []byte) []byte {
 
 func commandName(r *reading, id int) string { return safe.Replace(r.Cmds.Decl(id).FullName) }
 
-// keyspace has a line for each database with keys.
+// keyspace appends a line for each non-empty database.
 func keyspace(r *reading, b []byte) []byte {
 	for db := range r.Store.Each {
 		if db.Len() > 0 {
