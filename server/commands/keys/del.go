@@ -21,7 +21,7 @@ var Del = engine.Command{
 	Run: del,
 }
 
-// Unlink removes keys whose memory is freed later, as that of DEL is too.
+// Unlink removes keys and frees their memory later. DEL does the same in this server.
 var Unlink = engine.Command{
 	Spec: command.Spec{
 		Name: "unlink", Group: command.GroupGeneric, Since: "4.0.0",

@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Exists counts the keys that exist, one that is named twice twice.
+// Exists counts the given keys that exist. A key that is named twice counts twice.
 var Exists = engine.Command{
 	Spec: command.Spec{
 		Name: "exists", Group: command.GroupGeneric, Since: "1.0.0",
@@ -23,7 +23,7 @@ var Exists = engine.Command{
 	Run: exists,
 }
 
-// Touch is EXISTS that counts as a use of the keys.
+// Touch is like EXISTS, but also updates the keys' access times.
 var Touch = engine.Command{
 	Spec: command.Spec{
 		Name: "touch", Group: command.GroupGeneric, Since: "3.2.1",
@@ -38,7 +38,7 @@ var Touch = engine.Command{
 	Run: touch,
 }
 
-// Type replies the type of a value.
+// Type returns the type of a value.
 var Type = engine.Command{
 	Spec: command.Spec{
 		Name: "type", Group: command.GroupGeneric, Since: "1.0.0",

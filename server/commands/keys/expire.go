@@ -10,7 +10,7 @@ import (
 	"valkey/server/engine"
 )
 
-// deadlineCondition is the argument that ties a new deadline to the one there is.
+// deadlineCondition declares the NX, XX, GT and LT options, which make a new expiry time depend on the current one.
 var deadlineCondition = command.OneOf("condition",
 	command.Token("nx", "NX"),
 	command.Token("xx", "XX"),
@@ -59,7 +59,7 @@ var PExpire = engine.Command{
 	Run: pExpire,
 }
 
-// ExpireAt gives a key a deadline in seconds.
+// ExpireAt sets a key's expiry time in Unix seconds.
 var ExpireAt = engine.Command{
 	Spec: command.Spec{
 		Name: "expireat", Group: command.GroupGeneric, Since: "1.2.0",
@@ -80,7 +80,7 @@ var ExpireAt = engine.Command{
 	Run: expireAt,
 }
 
-// PExpireAt gives a key a deadline in milliseconds.
+// PExpireAt sets a key's expiry time in Unix milliseconds.
 var PExpireAt = engine.Command{
 	Spec: command.Spec{
 		Name: "pexpireat", Group: command.GroupGeneric, Since: "2.6.0",
@@ -111,7 +111,7 @@ func expireAt(c *engine.Call) error { return setDeadline(c, 0, 1000) }
 
 func pExpireAt(c *engine.Call) error { return setDeadline(c, 0, 1) }
 
-// setDeadline gives the key a deadline: the argument times a unit, counted from base.
+// setDeadline sets the key's expiry time to base plus argument 2 times unit. base and unit are in milliseconds.
 func setDeadline(c *engine.Call, base, unit int64) error {
 	var o args.DeadlineConditions
 	if err := o.Parse(&c.Call, 3, len(c.Argv)); err != nil {

@@ -82,8 +82,8 @@ func flushLazily(c *engine.Call) (bool, error) {
 	return false, engine.ErrSyntax
 }
 
-// flushed ends a flush of the databases from first to last. It is recorded even where there was nothing to remove: a
-// replica may have more than its primary.
+// flushed completes a flush of the databases first to last. The flush is replicated even if it removed nothing, because
+// a replica may hold keys that its primary lacks.
 func flushed(c *engine.Call, first, last int) error {
 	c.Effect(c.Argv...)
 	if dictionaries := engine.Feature[engine.Dictionaries](c.Server); dictionaries != nil {

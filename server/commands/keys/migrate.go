@@ -51,7 +51,7 @@ func incomplete(k command.KeySpec) command.KeySpec {
 	return k
 }
 
-// migrateDefaultTimeout stands in for a timeout of 0 or less, milliseconds.
+// migrateDefaultTimeout, in milliseconds, replaces a timeout of 0 or less.
 const migrateDefaultTimeout = 1000
 
 func migrate(c *engine.Call) error {
@@ -102,7 +102,7 @@ func parseMigrate(c *engine.Call, m *engine.Migration) ([][]byte, error) {
 			}
 			return c.Argv[i+1:], nil
 		default:
-			for ; i < len(c.Argv); i++ { // a password may be among what was not understood
+			for ; i < len(c.Argv); i++ { // The unparsed arguments may include a password.
 				c.Redact(i)
 			}
 			return nil, engine.ErrSyntax
@@ -111,7 +111,7 @@ func parseMigrate(c *engine.Call, m *engine.Migration) ([][]byte, error) {
 	return c.Argv[3:4], nil
 }
 
-// credentials makes an AUTH of n arguments from i on, which no log is to show.
+// credentials builds an AUTH command from the n arguments that start at index i, and redacts them from the logs.
 func credentials(c *engine.Call, i, n int) [][]byte {
 	auth := [][]byte{[]byte("AUTH")}
 	for ; n > 0; i, n = i+1, n-1 {
@@ -121,7 +121,7 @@ func credentials(c *engine.Call, i, n int) [][]byte {
 	return auth
 }
 
-// migrateKeys finds the keys of a call: the one at its place, or those behind KEYS.
+// migrateKeys returns the keys of a MIGRATE call: argument 3, or the arguments after KEYS.
 func migrateKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 	first, last := 3, 3
 	for i := 6; i < len(argv); i++ {
@@ -144,7 +144,7 @@ func migrateKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) 
 	return dst, nil
 }
 
-// address joins a host and a port, which may be of IPv6.
+// address joins host and port, with brackets around an IPv6 host.
 func address(host, port []byte) string {
 	if bytes.IndexByte(host, ':') >= 0 {
 		return "[" + string(host) + "]:" + string(port)

@@ -52,7 +52,7 @@ func move(c *engine.Call) error {
 	source.MoveTo(&target)
 	source.Done(configs.NotifyGeneric, "move_from")
 	target.Also(configs.NotifyGeneric, "move_to")
-	if occupied { // Valkey 9.1 has no REPLACE
+	if occupied { // Valkey 9.1 has no MOVE REPLACE, so replicate it as a deletion and a plain MOVE.
 		c.EffectIn(to, effects.Deletion(c.Config.LazyfreeLazyServerDel), k.Name)
 	}
 	if replace {
@@ -62,7 +62,7 @@ func move(c *engine.Call) error {
 	return nil
 }
 
-// database reads the number of a database.
+// database parses and validates the database number at argument i.
 func database(c *engine.Call, i int) (int, error) {
 	n, err := c.Int(i)
 	switch {

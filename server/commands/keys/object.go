@@ -6,7 +6,7 @@ import (
 	"valkey/store"
 )
 
-// Object groups the commands that look into stored values without using them.
+// Object groups the commands that inspect stored values without updating their access times.
 var Object = engine.Command{
 	Spec: command.Spec{
 		Name: "object", Group: command.GroupGeneric, Since: "2.2.3",
@@ -89,7 +89,7 @@ func objectEncoding(c *engine.Call) error {
 
 func objectRefCount(c *engine.Call) error {
 	if _, ok := inspect(c); ok {
-		c.Reply.Int(1) // values are never shared here
+		c.Reply.Int(1) // This server never shares values between keys.
 	}
 	return nil
 }
@@ -133,8 +133,8 @@ func objectHelp(c *engine.Call) error {
 	return nil
 }
 
-// inspect finds the key of an OBJECT subcommand. That counts as a hit or a miss, but it is no use of the key and no
-// event. Where there is none it writes the reply.
+// inspect looks up the key of an OBJECT subcommand. The lookup counts as a keyspace hit or miss, but does not update
+// the access time or publish an event. For a missing key, inspect writes the null reply and returns false.
 func inspect(c *engine.Call) (store.Entry, bool) {
 	en := c.Peek(c.Key(2))
 	if !en.Exists() {

@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// RandomKey replies the name of some key.
+// RandomKey returns the name of a random key.
 var RandomKey = engine.Command{
 	Spec: command.Spec{
 		Name: "randomkey", Group: command.GroupGeneric, Since: "1.0.0",
@@ -18,7 +18,8 @@ var RandomKey = engine.Command{
 	Run: randomKey,
 }
 
-// randomTries bounds the search for a live key where expired ones stay; an expired one is good enough then.
+// randomTries limits the search for a live key when every key has a TTL and expiry is suspended, so that expired keys
+// stay. After the last try, an expired key is returned.
 const randomTries = 100
 
 func randomKey(c *engine.Call) error {

@@ -23,7 +23,7 @@ var Rename = engine.Command{
 	Run: rename,
 }
 
-// RenameNX is RENAME to a name that is free.
+// RenameNX is like RENAME, but only if the new name is not in use.
 var RenameNX = engine.Command{
 	Spec: command.Spec{
 		Name: "renamenx", Group: command.GroupGeneric, Since: "1.0.0",
@@ -64,8 +64,8 @@ func renameNX(c *engine.Call) error {
 	return nil
 }
 
-// renameKey moves a value to another key. It reports whether it did: not if the keys are one, or if there is
-// something at the other and it may not be replaced.
+// renameKey moves the value to the new key and reports whether it did. It does nothing if both names are the same, or
+// if the target exists and replace is false.
 func renameKey(c *engine.Call, replace bool) (bool, error) {
 	from, to := c.Key(1), c.Key(2)
 	source := c.WriteAny(from)

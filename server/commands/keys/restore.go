@@ -30,7 +30,7 @@ var Dump = engine.Command{
 	Run: dump,
 }
 
-// Restore makes a key of what DUMP returned.
+// Restore creates a key from a DUMP payload.
 var Restore = engine.Command{
 	Spec: command.Spec{
 		Name: "restore", Group: command.GroupGeneric, Since: "2.6.0",
@@ -58,7 +58,7 @@ var Restore = engine.Command{
 	Run: restore,
 }
 
-// RestoreAsking is RESTORE between the nodes of a cluster, for a slot that is on its way.
+// RestoreAsking is the RESTORE that one cluster node sends to another while a slot migrates. It implies ASKING.
 var RestoreAsking = engine.Command{Spec: askingSpec(Restore.Spec), Run: restore}
 
 func askingSpec(s command.Spec) command.Spec {
@@ -127,7 +127,8 @@ func restore(c *engine.Call) error {
 	return nil
 }
 
-// restoreEffect records the RESTORE with an absolute deadline, and with a payload that Valkey 9.1 reads.
+// restoreEffect records the RESTORE with an absolute expiry time and with a payload that Valkey 9.1 can read. If the
+// command already has both, it is replicated unchanged.
 func restoreEffect(c *engine.Call, en store.Entry, at int64, relative bool) {
 	native := rdb.PayloadVersion(c.Argv[3]).Native()
 	if native && !relative {
@@ -145,7 +146,7 @@ func restoreEffect(c *engine.Call, en store.Entry, at int64, relative bool) {
 	c.Effect(argv...)
 }
 
-// restoreOptions are those of RESTORE; idle and freq are -1 where they are not given.
+// restoreOptions holds the options of RESTORE. idle and freq are -1 if not given.
 type restoreOptions struct {
 	replace, absolute bool
 	idle, freq        int64
@@ -183,7 +184,7 @@ func (o *restoreOptions) parse(c *engine.Call) (err error) {
 	return nil
 }
 
-// open looks the key up. One that is to be replaced is taken as it is, even if its time has passed.
+// open starts the write to key k. With REPLACE the key is taken as it is, without first deleting it if it has expired.
 func (o *restoreOptions) open(c *engine.Call, k engine.KeyName) engine.Write {
 	if o.replace {
 		return c.WriteAsIs(k)
@@ -191,7 +192,7 @@ func (o *restoreOptions) open(c *engine.Call, k engine.KeyName) engine.Write {
 	return c.WriteAny(k)
 }
 
-// store makes the key, with a deadline unless that is 0.
+// store creates the key with the expiry time at, in Unix milliseconds; 0 means no expiry.
 func (o *restoreOptions) store(c *engine.Call, w *engine.Write, value *rdb.Value, at int64) error {
 	if at == 0 {
 		at = store.NoExpire
@@ -209,7 +210,7 @@ func (o *restoreOptions) store(c *engine.Call, w *engine.Write, value *rdb.Value
 	return nil
 }
 
-// refused logs what is wrong with a value, which the reply does not tell.
+// refused returns the error for a payload that failed to load. It logs the cause, which the reply does not give.
 func refused(c *engine.Call, err error) error {
 	if errors.Is(err, store.ErrNoMemory) {
 		return c.Starved()
@@ -218,7 +219,8 @@ func refused(c *engine.Call, err error) error {
 	return errPayloadData
 }
 
-// payload reads what DUMP returned. It returns false if a task has to do that first.
+// payload decodes the DUMP payload in argument 3. ready is false if the decoding was handed to a background task, after
+// which the command runs again.
 func payload(c *engine.Call) (v rdb.Value, ready bool, err error) {
 	p := c.Argv[3]
 	version := rdb.PayloadVersion(p)

@@ -29,8 +29,8 @@ var Scan = engine.Command{
 	Run: scan,
 }
 
-// scan looks at about as many keys as COUNT says, goes over at most ten times as many buckets, and replies what is
-// selected of that: perhaps nothing. Every key that exists from the first call to the last is replied at least once.
+// scan examines about COUNT keys, in at most ten times as many buckets, and replies with those that match, possibly
+// none. Every key that exists from the first call to the last is returned at least once.
 func scan(c *engine.Call) error {
 	cursor, ok := args.ParseCursor(c.Argv[1])
 	if !ok {
@@ -54,7 +54,8 @@ func scan(c *engine.Call) error {
 	return nil
 }
 
-// patternSlot returns the only slot in which a node of a cluster can have keys that match a pattern, if there is one.
+// patternSlot returns, in cluster mode, the single slot of all keys that pattern can match. ok is false if there is no
+// such slot.
 func patternSlot(c *engine.Call, pattern []byte) (n int, ok bool) {
 	if !c.Config.ClusterEnabled || pattern == nil {
 		return 0, false

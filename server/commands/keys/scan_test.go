@@ -18,8 +18,8 @@ const (
 	scanSeeds = 5
 )
 
-// TestScanGuarantee walks a database that grows and shrinks meanwhile: every key that is there all the time is
-// replied.
+// TestScanGuarantee scans a database while it grows and shrinks, and checks that every key that exists throughout is
+// returned.
 func TestScanGuarantee(t *testing.T) {
 	for seed := range uint64(scanSeeds) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -55,8 +55,8 @@ func TestScanGuarantee(t *testing.T) {
 	}
 }
 
-// TestScanIsBounded holds a call to its share of work: however few keys there are left in how large a table, and
-// however many are asked for.
+// TestScanIsBounded checks that one call does a bounded amount of work, even with few keys left in a large table or
+// with a huge COUNT.
 func TestScanIsBounded(t *testing.T) {
 	s := enginetest.New(t, keys.Commands, stringsfamily.Commands)
 	for i := range scanKeys {
@@ -74,7 +74,7 @@ func TestScanIsBounded(t *testing.T) {
 	}
 }
 
-// TestScanExpires removes what has expired on its way, in the buckets it visits and no others.
+// TestScanExpires checks that SCAN deletes the expired keys in the buckets that it visits, and no others.
 func TestScanExpires(t *testing.T) {
 	s := enginetest.New(t, keys.Commands, stringsfamily.Commands)
 	s.Engine.Expirer.SetActive(false)

@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine"
 )
 
-// SwapDB lets two databases change places.
+// SwapDB swaps the contents of two databases.
 var SwapDB = engine.Command{
 	Spec: command.Spec{
 		Name: "swapdb", Group: command.GroupServer, Since: "4.0.0",
@@ -25,7 +25,7 @@ var SwapDB = engine.Command{
 }
 
 func swapDB(c *engine.Call) error {
-	if !c.FromAOF() && routing.Unavailable(c) { // the file may be from before the server became a node
+	if !c.FromAOF() && routing.Unavailable(c) { // The AOF may predate the switch to cluster mode.
 		return errSwapInCluster
 	}
 	a, ok := parseInt32(c.Argv[1])

@@ -7,7 +7,7 @@ import (
 	"valkey/store"
 )
 
-// TTL replies the seconds that a key has left.
+// TTL returns the seconds that a key has left.
 var TTL = engine.Command{
 	Spec: command.Spec{
 		Name: "ttl", Group: command.GroupGeneric, Since: "1.0.0",
@@ -25,7 +25,7 @@ var TTL = engine.Command{
 	Run: ttl,
 }
 
-// PTTL replies the milliseconds that a key has left.
+// PTTL returns the milliseconds that a key has left.
 var PTTL = engine.Command{
 	Spec: command.Spec{
 		Name: "pttl", Group: command.GroupGeneric, Since: "2.6.0",
@@ -43,7 +43,7 @@ var PTTL = engine.Command{
 	Run: pTTL,
 }
 
-// ExpireTime replies the deadline of a key in seconds.
+// ExpireTime returns a key's expiry time in Unix seconds.
 var ExpireTime = engine.Command{
 	Spec: command.Spec{
 		Name: "expiretime", Group: command.GroupGeneric, Since: "7.0.0",
@@ -57,7 +57,7 @@ var ExpireTime = engine.Command{
 	Run: expireTime,
 }
 
-// PExpireTime replies the deadline of a key in milliseconds.
+// PExpireTime returns a key's expiry time in Unix milliseconds.
 var PExpireTime = engine.Command{
 	Spec: command.Spec{
 		Name: "pexpiretime", Group: command.GroupGeneric, Since: "7.0.0",
@@ -71,7 +71,7 @@ var PExpireTime = engine.Command{
 	Run: pExpireTime,
 }
 
-// Persist takes the deadline of a key away.
+// Persist removes a key's expiry time.
 var Persist = engine.Command{
 	Spec: command.Spec{
 		Name: "persist", Group: command.GroupGeneric, Since: "2.2.0",
@@ -93,8 +93,8 @@ func expireTime(c *engine.Call) error { return replyTime(c, 0, 1000) }
 
 func pExpireTime(c *engine.Call) error { return replyTime(c, 0, 1) }
 
-// replyTime writes the deadline of a key, counted from base and rounded to a unit; -1 for none, -2 where there is no
-// key.
+// replyTime replies with the key's expiry time minus base, rounded to units of unit milliseconds. It replies -1 if the
+// key has no TTL, and -2 if the key does not exist.
 func replyTime(c *engine.Call, base, unit int64) error {
 	n := int64(-2)
 	if en := c.Look(c.Key(1)); en.Exists() {
