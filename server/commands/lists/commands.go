@@ -1,13 +1,13 @@
 // Package lists holds the commands on lists.
 //
-// Each file is a command or a tight group: its declarations, then its handlers. What several share, which end of a list
-// a word means and how elements are taken from one, is in ends.go; start reading there. Package valkey/store/lists has
-// the lists themselves.
+// Each file holds one command or a few related ones: the declarations, then the handlers. Start reading at ends.go,
+// which has the shared code for parsing LEFT and RIGHT and for popping from either end. The data structure is in
+// package valkey/store/lists.
 package lists
 
 import "valkey/server/engine"
 
-// Commands is the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{
 	BLMove, BLMPop, BLPop, BRPop, BRPopLPush, LIndex, LInsert, LLen, LMove, LMoveM, LMPop, LPop, LPos, LPush, LPushX,
 	LRange, LRem, LSet, LTrim, RPop, RPopLPush, RPush, RPushX,

@@ -69,7 +69,7 @@ var LInsert = engine.Command{
 	Run: linsert,
 }
 
-// LRem removes elements by their text.
+// LRem removes elements that equal a given value.
 var LRem = engine.Command{
 	Spec: command.Spec{
 		Name: "lrem", Group: command.GroupList, Since: "1.0.0",
@@ -96,7 +96,8 @@ func llen(c *engine.Call) error {
 	return nil
 }
 
-// place turns an index, which counts from the end if it is negative, into a place, and reports whether there is one.
+// place converts index i, which counts from the end if negative, to a position in a list of n elements. It also reports
+// whether the position is in range.
 func place(i int64, n int) (int, bool) {
 	if i < 0 {
 		i += int64(n)

@@ -32,7 +32,7 @@ func endOf(c *engine.Call, i int) (end, error) {
 	return left, engine.ErrSyntax
 }
 
-// whichEnd is the argument that endOf reads.
+// whichEnd declares the LEFT or RIGHT argument that endOf parses.
 func whichEnd(name string) command.Arg {
 	return command.OneOf(name, command.Token("left", "LEFT"), command.Token("right", "RIGHT"))
 }
@@ -53,7 +53,7 @@ func (e end) popped() string {
 
 var wordLPop, wordRPop = []byte("LPOP"), []byte("RPOP")
 
-// pop is the command that takes elements from this end and never waits.
+// pop returns the name of the non-blocking command that pops from this end.
 func (e end) pop() []byte {
 	if e == right {
 		return wordRPop
@@ -79,8 +79,8 @@ func remove(ed *store.Edit, at end, n int) {
 	lists.Delete(ed, from, n)
 }
 
-// take replies up to n elements from an end, as an array, and removes them, which ends the change. It returns how many
-// there were.
+// take pops up to n elements from the end at, replies with them as an array, and ends the write. It returns how many it
+// popped.
 func take(c *engine.Call, w *engine.Write, at end, n int64) int {
 	l := lists.Of(w.Entry().Value())
 	count := int(min(n, int64(l.Len())))
@@ -94,7 +94,7 @@ func take(c *engine.Call, w *engine.Write, at end, n int64) int {
 	return count
 }
 
-// takeOne replies the element at an end and removes it.
+// takeOne pops one element from the end at, replies with it, and ends the write.
 func takeOne(c *engine.Call, w *engine.Write, at end) {
 	lists.Pop(w.Edit(lists.Kind{}), at == right, func(e packed.Element) { reply(c.Reply, e) })
 	w.DoneMany(1, configs.NotifyList, at.popped())
@@ -131,7 +131,7 @@ func replyEach(c *engine.Call) func(packed.Element) bool {
 	}
 }
 
-// long reads an argument that may be any number but the least.
+// long parses argument i as any int64 except math.MinInt64, which cannot be negated.
 func long(c *engine.Call, i int) (int64, error) {
 	n, err := c.Int(i)
 	if err == nil && n == math.MinInt64 {
@@ -140,7 +140,8 @@ func long(c *engine.Call, i int) (int64, error) {
 	return n, err
 }
 
-// atLeast reads an argument that has one error, whatever is wrong with it.
+// atLeast parses argument i as an integer. It returns the error wrong both for a non-integer and for a value below
+// least.
 func atLeast(c *engine.Call, i int, least int64, wrong resp.Error) (int64, error) {
 	n, ok := integer.Parse(c.Argv[i])
 	if !ok || n < least {

@@ -14,7 +14,7 @@ import (
 	"valkey/store/packed"
 )
 
-// moveKeys are those of all commands that move an element.
+// moveKeys declares the source and destination keys of all commands that move elements.
 var moveKeys = []command.KeySpec{
 	command.KeyAt(1, command.RW, command.Access|command.Delete),
 	command.KeyAt(2, command.RW, command.Insert),
@@ -22,12 +22,12 @@ var moveKeys = []command.KeySpec{
 
 var moveArgs = []command.Arg{command.KeyArg("source", 0), command.KeyArg("destination", 1)}
 
-// moveArgsWith are moveArgs and others.
+// moveArgsWith returns moveArgs followed by more.
 func moveArgsWith(more ...command.Arg) []command.Arg {
 	return append(slices.Clip(moveArgs), more...)
 }
 
-// doubleTimeout is what became of the timeout of the older blocking commands.
+// doubleTimeout is the history entry of the older blocking commands, whose timeout was an integer before version 6.0.
 var doubleTimeout = []command.Change{{Version: "6.0.0", Text: "`timeout` may have a fraction."}}
 
 // LMove moves an element from an end of a list to an end of another, or of the same.
@@ -148,8 +148,8 @@ func moveOrWait(c *engine.Call, from, to end, deadline clock.Instant) (moved boo
 	return false, nil
 }
 
-// move takes an element from an end of the first key's list to an end of the second's, and replies it, or nil where
-// there is none.
+// move pops an element from the first key's list, pushes it onto the second key's list, and replies with it. If the
+// first list does not exist, it replies nil.
 func move(c *engine.Call, from, to end) (moved bool, err error) {
 	source, err := c.Write(c.Key(1), store.List)
 	if err != nil {
@@ -164,7 +164,7 @@ func move(c *engine.Call, from, to end) (moved bool, err error) {
 		return false, err
 	}
 	l := lists.Of(source.Entry().Value())
-	// The element's own memory goes with it: what is pushed is the reply's copy.
+	// Removing the element frees its memory, so the copy in the reply buffer is what gets pushed.
 	var digits [packed.IntTextMax]byte
 	text := c.Reply.BulkKept(first(&l, from).Bytes(&digits))
 	if string(c.Argv[1]) == string(c.Argv[2]) {
@@ -181,7 +181,8 @@ func move(c *engine.Call, from, to end) (moved bool, err error) {
 	lists.Grow(ed, len(text), 1)
 	push(ed, to, text)
 	target.Also(configs.NotifyList, to.pushed())
-	if source, err = c.Write(c.Key(1), store.List); err == nil { // what was found is good until the next write
+	// Look the source up again, since writing to the target has invalidated its entry.
+	if source, err = c.Write(c.Key(1), store.List); err == nil {
 		taken(&source, from, 1)
 	}
 	return true, err

@@ -12,7 +12,7 @@ import (
 	"valkey/store/packed"
 )
 
-// LMoveM is Redis's LMOVE of many elements. Its effect is a pop and a push, which Valkey knows.
+// LMoveM is Redis's LMOVE for several elements. It is replicated as a pop and a push, which Valkey understands.
 var LMoveM = engine.Command{
 	Spec: command.Spec{
 		Name: "lmovem", Group: command.GroupList, Since: "8.10.0",
@@ -28,12 +28,14 @@ var LMoveM = engine.Command{
 	Run: moveMany,
 }
 
-// manyOptions are those of LMOVEM.
+// manyOptions holds the options of LMOVEM.
 type manyOptions struct {
 	from, to end
 	count    int64
-	exactly  bool // fewer elements are not moved
-	bulk     bool // the elements keep their order; else each is pushed as it is popped
+	// exactly means that nothing is moved unless the source has at least count elements.
+	exactly bool
+	// bulk keeps the elements in their order. Otherwise each is pushed as soon as it is popped.
+	bulk bool
 }
 
 func (o *manyOptions) parse(c *engine.Call) (err error) {
@@ -96,13 +98,14 @@ func moveMany(c *engine.Call) error {
 		target.Event(configs.NotifyList, o.from.popped())
 	} else {
 		target.Also(configs.NotifyList, o.to.pushed())
-		if source, err = c.Write(c.Key(1), store.List); err != nil { // what was found is good until the next write
+		// Look the source up again, since writing to the target has invalidated its entry.
+		if source, err = c.Write(c.Key(1), store.List); err != nil {
 			return err
 		}
 		taken(&source, o.from, len(moved))
 	}
 	if o.to == left {
-		slices.Reverse(moved) // the reply has them as they stand now
+		slices.Reverse(moved) // The reply lists the elements in their new order in the list.
 	}
 	c.Reply.Array(len(moved))
 	for _, e := range moved {
@@ -136,8 +139,8 @@ func (o *manyOptions) elements(l *lists.List, n int) [][]byte {
 
 var wordLPush, wordRPush = []byte("LPUSH"), []byte("RPUSH")
 
-// tell records the effects. If a whole list moves within itself, a pop would remove the key with its deadline: the
-// elements then go behind the old ones first.
+// tell records the move as a pop and a push. If a whole list moves within itself, popping first would delete the key
+// and lose its TTL. In that case the push comes first, and the old elements are then popped from the opposite end.
 func (o *manyOptions) tell(c *engine.Call, moved [][]byte, wholeList bool) {
 	word, n := wordLPush, strconv.AppendInt(nil, int64(len(moved)), 10)
 	if o.to == right {

@@ -11,7 +11,7 @@ import (
 	"valkey/store"
 )
 
-// LMPop takes elements from the first of several lists that there is.
+// LMPop pops elements from the first non-empty list among its keys.
 var LMPop = engine.Command{
 	Spec: command.Spec{
 		Name: "lmpop", Group: command.GroupList, Since: "7.0.0",
@@ -97,14 +97,16 @@ func blmpop(c *engine.Call) error {
 	return p.orWait(c, deadline)
 }
 
-// popFrom says which keys elements are taken from, at which end and how many: the first list that there is gives them.
+// popFrom describes a pop from the first non-empty list among several keys.
 type popFrom struct {
-	first, keys int // arguments
+	// first is the index of the first key argument, and keys is the number of keys.
+	first, keys int
 	at          end
-	count       int64 // 0: one, which is replied without an array of its own
+	// count is how many elements to pop. 0 pops one element and replies without a nested array, as BLPOP does.
+	count int64
 }
 
-// parse reads the number of keys at an argument and what follows.
+// parse reads numkeys at argument i, then the keys, LEFT or RIGHT, and an optional COUNT.
 func (p *popFrom) parse(c *engine.Call, i int) error {
 	n, err := atLeast(c, i, 1, errKeys)
 	if err != nil {

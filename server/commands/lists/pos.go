@@ -7,7 +7,7 @@ import (
 	"valkey/store/lists"
 )
 
-// LPos finds elements by their text.
+// LPos returns the indexes of elements that equal a given value.
 var LPos = engine.Command{
 	Spec: command.Spec{
 		Name: "lpos", Group: command.GroupList, Since: "6.0.6",
@@ -27,12 +27,12 @@ var LPos = engine.Command{
 	Run: lpos,
 }
 
-// search are the options of LPOS.
+// search holds the options of LPOS.
 type search struct {
-	rank   int64 // of the first match that counts; negative from the end
-	many   bool  // COUNT was given
-	count  int64 // 0 is all
-	maxLen int64 // 0 is all
+	rank   int64 // RANK: which match to return first; negative searches from the tail
+	many   bool  // COUNT was given, so the reply is an array
+	count  int64 // COUNT; 0 means all matches
+	maxLen int64 // MAXLEN; 0 means the whole list
 }
 
 func (s *search) parse(c *engine.Call) (err error) {

@@ -8,7 +8,7 @@ import (
 	"valkey/store/lists"
 )
 
-// The commands that add elements at an end: to any list, or to one that exists.
+// The commands that push elements onto an end of a list. The X variants do so only if the list exists.
 var (
 	LPush  = pushing("lpush", "Adds elements in front of a list, one after the other.", "1.0.0", "2.4.0", left, false)
 	RPush  = pushing("rpush", "Adds elements behind a list.", "1.0.0", "2.4.0", right, false)

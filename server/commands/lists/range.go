@@ -9,7 +9,7 @@ import (
 	"valkey/store/lists"
 )
 
-// LRange returns elements by their places.
+// LRange returns the elements in a range of indexes.
 var LRange = engine.Command{
 	Spec: command.Spec{
 		Name: "lrange", Group: command.GroupList, Since: "1.0.0",
@@ -23,7 +23,7 @@ var LRange = engine.Command{
 	Run: lrange,
 }
 
-// LTrim keeps elements by their places.
+// LTrim keeps only the elements in a range of indexes.
 var LTrim = engine.Command{
 	Spec: command.Spec{
 		Name: "ltrim", Group: command.GroupList, Since: "1.0.0",
@@ -37,7 +37,7 @@ var LTrim = engine.Command{
 	Run: ltrim,
 }
 
-// places reads the two places of a range.
+// places parses the start and stop indexes, arguments 2 and 3.
 func places(c *engine.Call) (first, last int64, err error) {
 	if first, err = c.Int(2); err == nil {
 		last, err = c.Int(3)
