@@ -1,3 +1,3 @@
 // Package persistence holds the commands that save the data set, such as BGSAVE, and LOADRDB, which replaces it. The
-// shell does the work.
+// handlers only parse arguments and reply; package server/persist does the work.
 package persistence

@@ -19,10 +19,11 @@ func ErrUploadFailed(cause error) error {
 	return engine.Errorf("loading the file has failed: %s", cause)
 }
 
-// ErrUploadModule refuses an upload for the sake of a library.
+// ErrUploadModule refuses LOADRDB BEGIN because the named module would lose track of its values if the file were loaded
+// beside the live data.
 func ErrUploadModule(name string) resp.Error {
 	return resp.Error("ERR LOADRDB is not safe with the module " + name + ": restore in place, with STAGE")
 }
 
-// errSetAside is the answer of SETASIDE to a name that is unknown, or a disk that fails.
+// errSetAside wraps a failure of SETASIDE, such as an unknown name or a disk error.
 func errSetAside(cause error) error { return engine.Errorf("%s", cause) }

@@ -35,24 +35,26 @@ var LoadRDB = engine.Command{
 // Uploads is the part of the server that does what LOADRDB asks. An upload belongs to the client that began it, and
 // ends with that client's connection.
 type Uploads interface {
-	// Begin expects a file of so many bytes, and loads it beside the data.
+	// Begin starts the upload of a file of size bytes, which is loaded into a second set of databases beside the live
+	// data.
 	Begin(cl *session.Client, size int64) error
-	// Stage is Begin for a file that waits on the disk, and is loaded when the commit has dropped the data.
+	// Stage is like Begin, but stores the file on disk. It is loaded only after Commit has dropped the live data.
 	Stage(cl *session.Client, size int64) error
-	// Fits reports whether Begin would do for a file whose keys take so many bytes of memory.
+	// Fits reports whether Begin can be used for a file whose keys need the given number of bytes of memory.
 	Fits(bytes int64) bool
-	// DiskRoom is how many bytes the disk has free for the new data. limited is false if the server would write none of
-	// it, or cannot tell. A replica answers too.
+	// DiskRoom returns the free disk space available to the new data. limited is false if the server is not configured to
+	// write the data to disk, or cannot measure the space. It also works on a replica.
 	DiskRoom() (bytes int64, limited bool)
-	// DiskSpace is DiskRoom whatever the server is set to write. known is false if it cannot tell.
+	// DiskSpace is like DiskRoom, but ignores whether the server would write to disk. known is false if the space cannot
+	// be measured.
 	DiskSpace() (bytes int64, known bool)
-	// Append takes the next part of the file, or reports that the client has to send it again later.
+	// Append adds the next part of the file. If taken is false, the client must send the part again later.
 	Append(cl *session.Client, part []byte) (taken bool, err error)
-	// Status tells how far the upload is, or why it has failed.
+	// Status returns the progress of the upload, or why it has failed.
 	Status(cl *session.Client) (UploadStatus, error)
 	// HoldWrites refuses all writes until the upload ends.
 	HoldWrites(cl *session.Client) error
-	// Commit has the loaded file replace the data soon.
+	// Commit schedules the replacement of the live data by the uploaded file.
 	Commit(cl *session.Client) error
 	// End drops a file that was not committed, and allows writes again.
 	End(cl *session.Client)
@@ -60,11 +62,15 @@ type Uploads interface {
 
 // UploadStatus is the reply to LOADRDB STATUS.
 type UploadStatus struct {
-	State   string // It is loading, loaded, replacing (only after STAGE) or committed.
-	Keys    int64
-	Expired int64  // keys of the file that were left out
-	Warning string // about what else was
-	History string // the replication id that began with the commit
+	// State is "loading", "loaded", "replacing" (only after STAGE) or "committed".
+	State string
+	Keys  int64
+	// Expired counts the keys in the file that were skipped because they had expired.
+	Expired int64
+	// Warning describes any other problem with the file, such as search indexes that were left out. It may be empty.
+	Warning string
+	// History is the new replication id that the commit started.
+	History string
 }
 
 func loadRDB(c *engine.Call) error {

@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// BGRewriteAOF replaces the append-only file by one that says the same in fewer words.
+// BGRewriteAOF rewrites the append-only file into a compact form, in the background.
 var BGRewriteAOF = engine.Command{
 	Spec: command.Spec{
 		Name: "bgrewriteaof", Group: command.GroupServer, Since: "1.0.0",

@@ -5,10 +5,10 @@ import (
 	"valkey/server/engine"
 )
 
-// Commands are the commands of this family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{BGRewriteAOF, BGSave, LastSave, LoadRDB, Save, SetAside}
 
-// Save saves the data set while everybody waits.
+// Save saves the data set synchronously, blocking all other clients.
 var Save = engine.Command{
 	Spec: command.Spec{
 		Name: "save", Group: command.GroupServer, Since: "1.0.0",
@@ -64,7 +64,7 @@ var BGSave = engine.Command{
 	},
 }
 
-// LastSave tells when the data set was saved last.
+// LastSave returns the time of the last successful save.
 var LastSave = engine.Command{
 	Spec: command.Spec{
 		Name: "lastsave", Group: command.GroupServer, Since: "1.0.0",

@@ -10,9 +10,10 @@ import (
 	"valkey/server/setaside"
 )
 
-// Kept is the part of the server that has set data aside.
+// Kept is the part of the server that manages set-aside data: copies on disk of data that a full sync or a restart
+// would otherwise have destroyed.
 type Kept interface {
-	// KeptFolder needs the engine lock.
+	// KeptFolder returns the folder that holds the set-aside data. The caller must hold the engine lock.
 	KeptFolder() setaside.Folder
 	// ListKept rereads the folder for INFO. It takes the engine lock itself.
 	ListKept() ([]setaside.Item, error)
@@ -139,7 +140,8 @@ var setAsideHelp = engine.Command{
 	},
 }
 
-// diskTask is a subcommand's work on the disk, for which other clients do not wait: a waiting.Task.
+// diskTask is a waiting.Task that holds the result of a subcommand's disk work, which runs on another goroutine so that
+// other clients need not wait.
 type diskTask struct {
 	reply func(*resp.Writer)
 	err   error
@@ -156,7 +158,8 @@ func (t *diskTask) answer(c *engine.Call) error {
 	return nil
 }
 
-// onDisk has a goroutine do the work, and answers when the command runs again.
+// onDisk runs work on a goroutine, and replies when the engine runs the command again afterwards. If the command cannot
+// be deferred, work runs at once.
 func onDisk(c *engine.Call, work func(setaside.Folder) (reply func(*resp.Writer), err error)) error {
 	if t, done := c.Deferred().(*diskTask); done {
 		return t.answer(c)
@@ -173,7 +176,9 @@ func onDisk(c *engine.Call, work func(setaside.Folder) (reply func(*resp.Writer)
 	finish, workers := c.DeferOutside(t), c.Server.Workers
 	workers.Go(func(context.Context) {
 		t.reply, t.err = work(folder)
-		_, _ = kept.ListKept() // INFO then agrees with the reply, which has any error.
+		// Refresh the list so that INFO agrees with the reply. The error is ignored, since the reply reports any failure of
+		// the work.
+		_, _ = kept.ListKept()
 		workers.Locked(finish)
 	})
 	return nil
