@@ -2,7 +2,7 @@ package replication
 
 import "valkey/server/engine"
 
-// Commands are all commands of the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{
 	Failover, PSync, ReplConf, ReplicaOf, ReplicaOfOld, Role, Sync, Wait, WaitAOF,
 }

@@ -1,3 +1,4 @@
-// Package replication holds the commands by which servers copy one another, and by which clients wait for that: PSYNC
-// and what goes before it, ROLE, WAIT, FAILOVER. What they start is done by the shell, behind engine.Host.
+// Package replication holds the commands that set up and control replication, and those that wait for it: PSYNC and its
+// handshake, ROLE, WAIT and FAILOVER. The server's shell does the actual work, behind engine.Topology and
+// engine.Replicas.
 package replication

@@ -70,7 +70,8 @@ func failoverOptions(c *engine.Call) (o engine.FailoverOptions, err error) {
 	return o, nil
 }
 
-// standaloneOnly makes a handler refuse in a cluster, whose nodes decide their roles among themselves.
+// standaloneOnly wraps run so that it fails with refusal in a cluster without sentinels, whose nodes decide their roles
+// among themselves.
 func standaloneOnly(run func(*engine.Call) error, refusal error) func(*engine.Call) error {
 	return func(c *engine.Call) error {
 		if c.Config.ElectingCluster() {

@@ -7,7 +7,7 @@ import (
 	"valkey/server/engine"
 )
 
-// PSync begins to copy the server, from where the client's history ends if possible.
+// PSync starts replication to the client, as a partial resync from the client's offset if possible.
 var PSync = engine.Command{
 	Spec: command.Spec{
 		Name: "psync", Group: command.GroupServer, Since: "2.8.0",
@@ -20,7 +20,7 @@ var PSync = engine.Command{
 	Run: psync,
 }
 
-// Sync is the way of old replicas, and of tools that want a snapshot.
+// Sync always starts a full sync. Old replicas use it, and so do tools that want a snapshot.
 var Sync = engine.Command{
 	Spec: command.Spec{
 		Name: "sync", Group: command.GroupServer, Since: "1.0.0",
@@ -36,13 +36,15 @@ func psync(c *engine.Call) error {
 	s := engine.Sync{ID: string(c.Argv[1])}
 	s.Failover = len(c.Argv) > 3 && c.Is(3, "failover")
 	if s.Failover && len(c.Argv) > 4 {
-		s.Ended, _ = syncset.ParseNumber(string(c.Argv[4])) // else the lease is waited out
+		// A bad in-sync set number is ignored. This server then waits for the former primary's lease to expire.
+		s.Ended, _ = syncset.ParseNumber(string(c.Argv[4]))
 	}
 	s.Offset, s.WrongOffset = c.Int(2)
 	return synchronize(c, s)
 }
 
-// synchronize leaves the answer to the shell, which sends it on the link ahead of what follows.
+// synchronize makes the client a replica. It writes no reply, because the shell sends that on the replication link,
+// ahead of the snapshot or the stream.
 func synchronize(c *engine.Call, s engine.Sync) error {
 	cl := c.Client
 	if cl.IsReplica() || cl.IsMonitor {

@@ -12,21 +12,24 @@ import (
 	"valkey/server/peer"
 )
 
-// rehearsalsMax is how many orders a server works on at once. Each sentinel has one at a time.
+// rehearsalsMax is how many rehearsals a server runs at once. Each sentinel has only one at a time.
 const rehearsalsMax = 32
 
-// Rehearsals are the sentinels' orders to try the links that this server would need as a replica, oldest first. Package
-// outlook describes the messages. The engine lock guards the list.
+// Rehearsals holds the rehearsals in progress, oldest first. In a rehearsal, a sentinel orders this server to test the
+// connections that it would need as a replica after a failover. Package outlook describes the messages. The engine lock
+// guards the list.
 type Rehearsals struct{ open []*rehearsal }
 
-// rehearsal is an order whose results have not all been fetched.
+// rehearsal is one sentinel's order, kept until all of its results have been fetched.
 type rehearsal struct {
-	word    string
-	results []atomic.Pointer[string] // There is one for each address, which is nil while its probe runs.
+	word string
+	// results has one entry per address, which is nil while that probe is running.
+	results []atomic.Pointer[string]
 	stop    context.CancelFunc
 }
 
-// rehearse answers an order with the results so far. It never waits, since the sentinel's PINGs share the connection.
+// rehearse starts the rehearsal that word describes, unless it is running, and replies with the results so far. It
+// never blocks, since the sentinel's PINGs share the connection.
 func rehearse(c *engine.Call, word string) error {
 	addresses, err := outlook.ParseOrder(word)
 	if err != nil {
@@ -55,7 +58,7 @@ func (all *Rehearsals) end(i int) {
 	all.open = slices.Delete(all.open, i, i+1)
 }
 
-// beginRehearsal starts a probe of each address, with the settings that a replica's link has.
+// beginRehearsal starts a probe of each address, with the settings that this server would use to connect to a primary.
 func beginRehearsal(c *engine.Call, word string, addresses []string) *rehearsal {
 	access := peer.Access{Source: c.Config.BindSourceAddr, User: c.Config.Primaryuser, Password: c.Config.Primaryauth}
 	if c.Config.TlsReplication {
@@ -78,7 +81,7 @@ func beginRehearsal(c *engine.Call, word string, addresses []string) *rehearsal 
 	return r
 }
 
-// reply writes the results, and reports whether that was all of them.
+// reply writes the results so far, and reports whether all probes have finished.
 func (r *rehearsal) reply(c *engine.Call) (complete bool) {
 	complete = true
 	c.Reply.Array(len(r.results))
@@ -93,10 +96,11 @@ func (r *rehearsal) reply(c *engine.Call) (complete bool) {
 	return complete
 }
 
-// psyncWords are a PSYNC as far as permissions go.
+// psyncWords is a sample PSYNC command, with which answerProbe looks up PSYNC for a permission check.
 var psyncWords = [][]byte{[]byte("psync"), []byte("?"), []byte("-1")}
 
-// answerProbe is the other end of a rehearsal: it refuses as PSYNC would refuse this client, or names the process.
+// answerProbe answers another server's rehearsal probe. It returns the error that PSYNC would give this client, or else
+// this server's run id.
 func answerProbe(c *engine.Call) (string, error) {
 	psync, known := c.Server.Cmds.Lookup(psyncWords)
 	if !known {

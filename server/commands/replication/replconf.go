@@ -16,7 +16,7 @@ import (
 	"valkey/server/repl/link"
 )
 
-// ReplConf is how a replica tells about itself before PSYNC, and how far it is after that.
+// ReplConf lets a replica describe itself before PSYNC, and acknowledge its offset afterwards.
 var ReplConf = engine.Command{
 	Spec: command.Spec{
 		Name: "replconf", Group: command.GroupServer, Since: "3.0.0",
@@ -62,7 +62,8 @@ func replconf(c *engine.Call) error {
 			if len(value) > addressMax {
 				return errAddressLength(len(value))
 			}
-			if len(value) > 0 && !hosts.IsHost(string(value), true) { // INFO shows it to those who decide by INFO
+			// Validate the address, because INFO shows it to sentinels and other tools that act on it.
+			if len(value) > 0 && !hosts.IsHost(string(value), true) {
 				return errAddress
 			}
 			r.Address = string(value)
@@ -78,7 +79,7 @@ func replconf(c *engine.Call) error {
 			acknowledge(c, r, i)
 			return nil
 		case c.Is(i, "getack"):
-			if c.Client.Replays { // what comes from others means nothing
+			if c.Client.Replays { // Only the primary's GETACK is obeyed.
 				c.Server.Topology.SendAck()
 				expectSessions(c, value)
 			}
@@ -109,10 +110,11 @@ func replconf(c *engine.Call) error {
 	return nil
 }
 
-// Beats is strict mode, as far as a replica's second connection needs it.
+// Beats is the part of strict mode that serves a replica's second connection, whose heartbeats renew the primary's
+// lease.
 type Beats interface {
-	// SendBeats takes a client's connection over after its reply, to renew the lease with the process of a run id. It
-	// reports false for a client without a connection.
+	// SendBeats takes over the connection of cl once its reply is sent, and uses it to renew the lease with the replica
+	// whose run id is run. It returns false if cl has no connection.
 	SendBeats(cl *session.Client, run string) bool
 }
 
@@ -126,13 +128,13 @@ func sendBeats(c *engine.Call, run, history string) error {
 	return nil
 }
 
-// Users is replicate-acl, as far as the handshake needs it.
+// Users is the part of the replicate-acl feature that the handshake needs.
 type Users interface {
 	Offer() (key string, shares bool)
 }
 
-// offerUsers answers a replica that understands replicate-acl: with the key of the digest in INFO, and with the word
-// "users" if those will come at the start of the stream.
+// offerUsers returns the reply to a replica that supports replicate-acl. The reply has the key used for acl_digest in
+// INFO, followed by the word "users" if the ACL users will be sent at the start of the stream.
 func offerUsers(c *engine.Call, r *session.Replica) string {
 	source := engine.Feature[Users](c.Server)
 	if source == nil {
@@ -146,8 +148,8 @@ func offerUsers(c *engine.Call, r *session.Replica) string {
 	return "OK " + key
 }
 
-// nodeID notes which node of the cluster a replica is, even one that gossip has yet to introduce: it is not
-// told again.
+// nodeID records the replica's cluster node id. It does so even if gossip has not introduced that node yet, because the
+// replica sends its id only once.
 func nodeID(c *engine.Call, r *session.Replica, id string) error {
 	if !c.Server.Clustered() {
 		return routing.ErrNoCluster
@@ -161,7 +163,7 @@ func nodeID(c *engine.Call, r *session.Replica, id string) error {
 	return nil
 }
 
-// capability notes what a replica can; what is not known is left alone.
+// capability records a capability that the replica announces. Unknown capabilities are ignored.
 func capability(c *engine.Call, r *session.Replica, word []byte) {
 	switch strings.ToLower(string(word)) {
 	case "eof":
@@ -197,7 +199,7 @@ func capability(c *engine.Call, r *session.Replica, word []byte) {
 	}
 }
 
-// acknowledge notes how far a replica is. It has no reply, whatever it says.
+// acknowledge handles REPLCONF ACK, which reports a replica's offset. It never replies, not even to bad arguments.
 func acknowledge(c *engine.Call, r *session.Replica, i int) {
 	if !c.Client.IsReplica() {
 		return
@@ -223,7 +225,8 @@ func acknowledge(c *engine.Call, r *session.Replica, i int) {
 	c.Server.Replicas.Acknowledged(c.Client)
 }
 
-// grantedLease reads the optional LEASE <ms> of an acknowledgement. One that cannot be read grants nothing.
+// grantedLease returns the lease that an acknowledgement grants the primary: the LEASE <ms> option at argument i, or
+// the default without that option. An invalid value grants no lease.
 func grantedLease(c *engine.Call, i int) time.Duration {
 	if i+1 >= len(c.Argv) || !c.Is(i, "lease") {
 		return syncset.Lease
@@ -247,7 +250,7 @@ func flag(value []byte) (bool, error) {
 	return n == 1, nil
 }
 
-// filter reads which parts of a snapshot are wanted: none but those that are named.
+// filter handles rdb-filter-only: the snapshot will contain only the parts that value names.
 func filter(r *session.Replica, value []byte) error {
 	r.NoData, r.NoFunctions = true, true
 	for word := range bytes.FieldsSeq(value) {
@@ -259,7 +262,7 @@ func filter(r *session.Replica, value []byte) error {
 	return nil
 }
 
-// parseVersion reads major.minor.patch, each a byte; it gives the old value if it is not that.
+// parseVersion packs major.minor.patch into one byte each. If text has another form, it returns old and false.
 func parseVersion(text []byte, old int) (int, bool) {
 	parts := bytes.Split(text, []byte("."))
 	if len(parts) != 3 {
@@ -282,7 +285,8 @@ func parseVersion(text []byte, old int) (int, bool) {
 	return v, true
 }
 
-// rdbClient joins the connection of a replica with the other one that its snapshot comes over.
+// rdbClient links the main connection of a dual-channel replica to its snapshot connection, whose client id is argument
+// i.
 func rdbClient(c *engine.Call, r *session.Replica, i int) error {
 	id, err := c.Int(i)
 	if err != nil {

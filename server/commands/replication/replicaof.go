@@ -28,7 +28,7 @@ var ReplicaOf = engine.Command{
 	Run: standaloneOnly(replicaOf, errReplicaOfInCluster),
 }
 
-// ReplicaOfOld is the same under its old name.
+// ReplicaOfOld is REPLICAOF under its old name.
 var ReplicaOfOld = engine.Command{
 	Spec: command.Spec{
 		Name: "slaveof", Group: command.GroupServer, Since: "1.0.0",
@@ -47,8 +47,9 @@ var newPrimary = []command.Arg{command.OneOf("args",
 	command.Block("no-one", command.Token("no", "NO"), command.Token("one", "ONE")),
 )}
 
-// replicaOf changes the role. The last word may carry an epoch, as in "NO ONE/7": see docs/adr/0012. One that is lower
-// than an earlier one's is refused, so that a sentinel that was paused cannot undo what another one did since.
+// replicaOf changes the server's role. The last argument may carry a failover epoch, as in "NO ONE/7" (see
+// docs/adr/0012). An epoch lower than an earlier one is refused, so that a sentinel that was paused cannot undo what
+// another has done since.
 func replicaOf(c *engine.Call) error {
 	if word := string(c.Argv[2]); syncset.IsOrder(string(c.Argv[1]), word) {
 		return obey(c, word)
@@ -68,7 +69,7 @@ func replicaOf(c *engine.Call) error {
 	return nil
 }
 
-// obey answers a sentinel's order: a rehearsal, or one of strict mode.
+// obey handles a sentinel's order that travels as a REPLICAOF: either a rehearsal or an order of strict mode.
 func obey(c *engine.Call, word string) error {
 	if outlook.IsOrder(word) {
 		return rehearse(c, word)
@@ -81,7 +82,7 @@ func obey(c *engine.Call, word string) error {
 	return nil
 }
 
-// changeRole takes the words of REPLICAOF, the last one without its epoch.
+// changeRole carries out REPLICAOF. last is the command's last argument with the epoch removed.
 func changeRole(c *engine.Call, last []byte, epoch uint64) error {
 	now := c.Server.Topology.Replication()
 	if now.Failover != "no-failover" {
@@ -119,7 +120,7 @@ func changeRole(c *engine.Call, last []byte, epoch uint64) error {
 	return nil
 }
 
-// cause says for the log who has asked for a change of role. An epoch of 0 is none.
+// cause describes for the log who asked for a change of role. An epoch of 0 means that none was given.
 func cause(c *engine.Call, verb string, epoch uint64) string {
 	id := c.Client.SentinelID()
 	if id == "" {

@@ -5,7 +5,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Role tells which part the server plays in replication.
+// Role reports whether the server is a primary or a replica, and the state of replication.
 var Role = engine.Command{
 	Spec: session.RoleSpec,
 	Run:  role,

@@ -12,7 +12,8 @@ import (
 	"valkey/server/engine/state"
 )
 
-// TestRoleChangeEndsWaits: whoever waits for replicas of a primary is told that it is none any more, and closed.
+// TestRoleChangeEndsWaits checks that when a primary becomes a replica, a client blocked in WAIT gets an error and is
+// closed.
 func TestRoleChangeEndsWaits(t *testing.T) {
 	s := enginetest.New(t, connection.Commands, replication.Commands, strings.Commands)
 	s.Do("SET", "k", "v")
@@ -31,7 +32,7 @@ func TestRoleChangeEndsWaits(t *testing.T) {
 	}
 }
 
-// TestHelloTellsTheRole: clients that look for a primary ask for it.
+// TestHelloTellsTheRole checks that HELLO reports the current role, which clients use to find a primary.
 func TestHelloTellsTheRole(t *testing.T) {
 	s := enginetest.New(t, connection.Commands, replication.Commands)
 	for _, replica := range []bool{true, false} {
@@ -46,8 +47,8 @@ func TestHelloTellsTheRole(t *testing.T) {
 	}
 }
 
-// TestReplay: what the primary sends is run as it comes: on a replica that refuses writes, on expired keys, beyond the
-// limits of clients; and a failure is counted.
+// TestReplay checks that commands from the primary run even on a read-only replica, on expired keys and beyond the
+// limits for clients, and that a failed command is counted.
 func TestReplay(t *testing.T) {
 	s := enginetest.New(t, connection.Commands, replication.Commands, strings.Commands)
 	s.Engine.SetState(state.Replica, true)
@@ -66,7 +67,7 @@ func TestReplay(t *testing.T) {
 		primary.W.Buf = primary.W.Buf[:0]
 		return reply
 	}
-	if got := run("SET", "k", "v", "PXAT", "1"); got != "+OK\r\n" { // in the past: the primary will delete it
+	if got := run("SET", "k", "v", "PXAT", "1"); got != "+OK\r\n" { // Already expired, but only the primary may delete it.
 		t.Fatal(got)
 	}
 	if got := s.Do("GET", "k"); got != "(nil)" {

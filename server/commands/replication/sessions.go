@@ -5,24 +5,27 @@ import (
 	"valkey/server/engine"
 )
 
-// Sessions is the keeper of the sessions of front ports, as far as the stream reaches it.
+// Sessions is the part of the server that takes over the front ports' client sessions in a failover, as far as the
+// replication stream needs it.
 type Sessions interface {
-	// Expect is told that the primary may hand its sessions to this replica, and which scripts they know.
+	// Expect is called when the primary announces that it may hand its sessions to this replica. scripts is the primary's
+	// script cache, which those sessions may use.
 	Expect(scripts [][]byte)
 }
 
 const wordSessions = "SESSIONS"
 
-// AnnounceSessions returns the command that makes replicas Expect. It is a GETACK, whose argument Valkey and our
-// earlier releases ignore. That argument is a request in wire form.
+// AnnounceSessions returns the command that makes replicas call Sessions.Expect. It is a REPLCONF GETACK, whose
+// argument Valkey and our earlier releases ignore. Here the argument is a SESSIONS command encoded as RESP.
 func AnnounceSessions(scripts [][]byte) [][]byte {
 	news := resp.AppendCommand(nil, append([][]byte{[]byte(wordSessions)}, scripts...)...)
 	return [][]byte{[]byte("REPLCONF"), []byte("GETACK"), news}
 }
 
-// expectSessions reads the argument of the primary's GETACK.
+// expectSessions calls Sessions.Expect if news, the argument of the primary's GETACK, comes from AnnounceSessions.
 func expectSessions(c *engine.Call, news []byte) {
-	words, n, _ := new(resp.Parser).Next(news, nil, &resp.Limits{}) // The usual argument is no request.
+	// The error is ignored: an ordinary GETACK's argument is not a RESP command.
+	words, n, _ := new(resp.Parser).Next(news, nil, &resp.Limits{})
 	if n == 0 || len(words) == 0 || string(words[0]) != wordSessions {
 		return
 	}

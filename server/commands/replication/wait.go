@@ -77,8 +77,9 @@ func wait(c *engine.Call) error {
 	return nil
 }
 
-// syncGraceMs is how long WAITAOF waits for a local sync that it has started and was not asked to wait for. With
-// appendfsync everysec Valkey 9.1.2 counts the local file before the sync. Here the reply is the same, and true.
+// syncGraceMs is how long WAITAOF waits for a local fsync that it has started, even if numlocal is 0. With appendfsync
+// everysec, Valkey 9.1.2 counts the local file before the fsync. The short wait gives the same reply here, but
+// truthfully.
 const syncGraceMs = 100
 
 func waitAOF(c *engine.Call) error {
@@ -128,7 +129,7 @@ func waitAOF(c *engine.Call) error {
 	c.Block(engine.BlockOptions{
 		Kind: session.BlockReplicas, Deadline: deadline, TimedOut: reply,
 		Ready: func(w *resp.Writer) bool {
-			if local > 0 && !e.Config.Appendonly { // it was switched off meanwhile
+			if local > 0 && !e.Config.Appendonly { // The AOF was turned off during the wait.
 				w.Error(engine.ErrWaitAOFWithoutFile.Error())
 				return true
 			}
@@ -145,7 +146,7 @@ func waitAOF(c *engine.Call) error {
 	return nil
 }
 
-// inFile is 1 when this server's own file holds the stream up to an offset for good.
+// inFile returns 1 if the local AOF has been fsynced up to the replication offset given, and otherwise 0.
 func inFile(e *engine.Parts, offset int64) int64 {
 	if e.Topology.Replication().FileOffset >= offset {
 		return 1
@@ -153,7 +154,7 @@ func inFile(e *engine.Parts, offset int64) int64 {
 	return 0
 }
 
-// timeout reads argument i, milliseconds from now, as a deadline; 0 is none.
+// timeout parses argument i, a timeout in milliseconds, and returns the deadline; 0 means no deadline.
 func timeout(c *engine.Call, i int) (deadline clock.Instant, err error) {
 	ms, ok := integer.Parse(c.Argv[i])
 	switch {

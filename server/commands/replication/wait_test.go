@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// synced is a topology whose append-only file holds the stream up to an offset.
+// synced is a fake Topology whose AOF has been fsynced up to offset.
 type synced struct {
 	engine.Topology
 	offset int64
@@ -17,8 +17,8 @@ type synced struct {
 
 func (s *synced) Replication() engine.Replication { return engine.Replication{FileOffset: s.offset} }
 
-// TestWaitAOFAwaitsItsSync: a WAITAOF that asks for nothing waits briefly for the sync that it starts, and never counts
-// the file before that. It asks replicas for nothing.
+// TestWaitAOFAwaitsItsSync checks that WAITAOF 0 0 waits briefly for the fsync that it starts, never counts the local
+// file before that fsync, and requests no acknowledgements from replicas.
 func TestWaitAOFAwaitsItsSync(t *testing.T) {
 	for _, c := range []struct {
 		name   string
