@@ -11,8 +11,8 @@ import (
 	"valkey/server/lua"
 )
 
-// newState makes a state with all that scripts, or functions, find in it. Nothing of it can be changed by them: a
-// script leaves no trace for the next one.
+// newState creates the Lua state for EVAL scripts or, if forEval is false, for functions. All of its globals are
+// read-only, so one script leaves no trace for the next.
 func (s *Scripts) newState(forEval bool) *lua.State {
 	began := time.Now()
 	state := lua.New(lua.Options{
@@ -73,7 +73,8 @@ func (s *Scripts) newAPI(state *lua.State) *lua.Table {
 	return t
 }
 
-// addFacts adds what a library finds while it is loaded, too: the log, and who the server is.
+// addFacts adds the part of the server API that is also available while a library loads: logging, and the server's name
+// and version.
 func (s *Scripts) addFacts(state *lua.State, t *lua.Table) {
 	state.Register(t, "log", s.log)
 	for level, name := range []string{"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"} {
@@ -87,14 +88,14 @@ func (s *Scripts) addFacts(state *lua.State, t *lua.Table) {
 	t.SetText("SERVER_NAME", state.NewString("valkey"))
 }
 
-// versionNumber has a byte for each part of a version.
+// versionNumber packs major.minor.patch into one byte each.
 func versionNumber(text string) lua.Value {
 	var major, minor, patch int
-	_, _ = fmt.Sscanf(text, "%d.%d.%d", &major, &minor, &patch) // what is missing is 0
+	_, _ = fmt.Sscanf(text, "%d.%d.%d", &major, &minor, &patch) // A missing part stays 0.
 	return lua.Int(major<<16 | minor<<8 | patch)
 }
 
-// refuseMissing makes it an error to read what a table does not have: a global that is misspelt would be nil.
+// refuseMissing makes reading a missing key of t an error, so that a misspelt global is not silently nil.
 func refuseMissing(state *lua.State, t *lua.Table) {
 	m := state.NewTable(0, 1)
 	state.Register(m, "__index", func(state *lua.State) int {
@@ -111,7 +112,7 @@ func refuseMissing(state *lua.State, t *lua.Table) {
 	t.SetMetatable(m)
 }
 
-// lock keeps scripts from changing a table and all that can be reached from it.
+// lock makes t and every table reachable from it read-only.
 func lock(t *lua.Table) {
 	if t == nil || t.ReadOnly() {
 		return
@@ -123,7 +124,8 @@ func lock(t *lua.Table) {
 	lock(t.Metatable())
 }
 
-// errorHandler is what scripts find as the handler of their errors: it puts an error into a table.
+// errorHandler is the Lua function __server__err__handler. It wraps an error in a table, with the source and line where
+// it occurred.
 func errorHandler(state *lua.State) int {
 	v := state.Arg(1)
 	if v.Table() == nil {
@@ -180,7 +182,7 @@ func errorReply(state *lua.State) int {
 	if !ok {
 		code, message = "ERR", text
 	}
-	state.Reserve(2 * len(text)) // joined, and copied
+	state.Reserve(2 * len(text)) // The text is copied twice: by the concatenation, and into the Lua state.
 	state.Push(errorTable(state, code+" "+strings.Trim(message, "\r\n")))
 	return 1
 }
@@ -196,7 +198,8 @@ func statusReply(state *lua.State) int {
 	return 1
 }
 
-// setSinks chooses who hears of what the script changes from now on.
+// setSinks is server.set_repl. It chooses whether the script's further writes go to the AOF, the replicas, both or
+// neither.
 func (s *Scripts) setSinks(state *lua.State) int {
 	s.inScript(state)
 	if state.Args() != 1 {
@@ -210,7 +213,7 @@ func (s *Scripts) setSinks(state *lua.State) int {
 	return 0
 }
 
-// checkCommand tells whether the script's user may run a command.
+// checkCommand is server.acl_check_cmd. It reports whether the script's user may run a command.
 func (s *Scripts) checkCommand(state *lua.State) int {
 	s.inScript(state)
 	if why := s.readArguments(state); why != "" {
@@ -233,7 +236,8 @@ func (s *Scripts) checkCommand(state *lua.State) int {
 	return 1
 }
 
-// lineBytesMax is where the text of an error or of server.log is cut: both are copied several times on their way.
+// lineBytesMax is the length at which an error message or a server.log line is truncated, because both are copied
+// several times.
 const lineBytesMax = 16 << 20
 
 func (s *Scripts) log(state *lua.State) int {

@@ -17,7 +17,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// newBusyServer has a command LATER, after which a script has run for longer than the server waits.
+// newBusyServer returns a server with a command LATER, which advances the clock so that the calling script exceeds
+// busy-reply-threshold.
 func newBusyServer(t *testing.T) *enginetest.Server {
 	var s *enginetest.Server
 	later := engine.Command{
@@ -38,7 +39,7 @@ func newBusyServer(t *testing.T) *enginetest.Server {
 
 const loop = `"redis.call('later') while true do end"`
 
-// steps runs lines and compares what each shows.
+// steps runs the command of each line, and compares its output with the line's second string.
 func steps(t *testing.T, s *enginetest.Server, lines [][2]string) {
 	t.Helper()
 	for _, line := range lines {
@@ -63,10 +64,10 @@ func TestBusyScript(t *testing.T) {
 		{"c2: FUNCTION STATS", busyScript},
 		{"c2: SCRIPT KILL", "OK\nc1 <- " + killed},
 		{"c2: SCRIPT KILL", "(error) NOTBUSY No scripts in execution right now."},
-		// No pcall saves it.
+		// A script cannot use pcall to survive SCRIPT KILL.
 		{`EVAL "redis.call('later') while true do pcall(function() while true do end end) end" 0`, ""},
 		{"c2: SCRIPT KILL", "OK\nc1 <- " + killed},
-		// In a transaction it takes the others with it.
+		// A slow script suspends the whole transaction around it. Killing it does not undo the SET before it.
 		{"MULTI", "OK"},
 		{"SET k v", "QUEUED"},
 		{"EVAL " + loop + " 0", "QUEUED"},
@@ -77,7 +78,8 @@ func TestBusyScript(t *testing.T) {
 	})
 }
 
-// TestBusyHidden: loops that the script's text does not show, and that of a pattern, end as others do.
+// TestBusyHidden checks that SCRIPT KILL also ends a loop that is not in the script's text, such as one in loaded code
+// or in a pattern match.
 func TestBusyHidden(t *testing.T) {
 	s := newBusyServer(t)
 	for _, endless := range []string{
@@ -105,7 +107,7 @@ func TestBusyFunction(t *testing.T) {
 	})
 }
 
-// TestBusyWriter: what has written cannot be undone.
+// TestBusyWriter checks that a script that has written cannot be killed, since its writes cannot be undone.
 func TestBusyWriter(t *testing.T) {
 	s := newBusyServer(t)
 	steps(t, s, [][2]string{
@@ -116,11 +118,11 @@ func TestBusyWriter(t *testing.T) {
 	for s.Engine.Busy() {
 		s.Advance(0)
 	}
-	// The first reply is the script's.
+	// The first reply is the script's result, which arrives before that of GET.
 	steps(t, s, [][2]string{{"GET b", "(nil)\n" + `"2"`}})
 }
 
-// TestStop: the end of the server ends a script that has changed nothing, and no other.
+// TestStop checks that Scripts.Stop, which a shutdown uses, ends a script only if it has not written.
 func TestStop(t *testing.T) {
 	s := newBusyServer(t)
 	steps(t, s, [][2]string{{"EVAL " + loop + " 0", ""}})
@@ -136,7 +138,8 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// TestBusyClientGone: the script of a client that hangs up goes on, and leaves nothing behind.
+// TestBusyClientGone checks that a script keeps running after its client disconnects, and leaves no state behind when
+// it ends.
 func TestBusyClientGone(t *testing.T) {
 	s := newBusyServer(t)
 	steps(t, s, [][2]string{{"c2: EVAL " + loop + " 0", ""}})
@@ -144,7 +147,7 @@ func TestBusyClientGone(t *testing.T) {
 	steps(t, s, [][2]string{{"GET a", busyScript}, {"SCRIPT KILL", "OK\nc2 <- " + killed}, {"GET a", "(nil)"}})
 }
 
-// TestEndlessLibrary has clients bring code that does not end: both ways of loading it give up.
+// TestEndlessLibrary checks that FUNCTION LOAD and FUNCTION RESTORE both time out on a library with an endless loop.
 func TestEndlessLibrary(t *testing.T) {
 	const code = "#!lua name=l\nwhile true do end"
 	s := newBusyServer(t)
@@ -161,7 +164,8 @@ func TestEndlessLibrary(t *testing.T) {
 	}
 }
 
-// TestEndlessLibraryOfAPrimary: a library that never ends does not hold a replica for good.
+// TestEndlessLibraryOfAPrimary checks that a library with an endless loop, sent by the primary, does not block a
+// replica forever.
 func TestEndlessLibraryOfAPrimary(t *testing.T) {
 	const code = "#!lua name=endless\nwhile true do end"
 	scripting.SetReplayLoadTime(t, time.Millisecond)
@@ -177,7 +181,7 @@ func TestEndlessLibraryOfAPrimary(t *testing.T) {
 	}
 }
 
-// TestBusyScriptSeesTimePass: TIME moves once a script has run for too long. Its keys still do not expire.
+// TestBusyScriptSeesTimePass checks that TIME advances inside a slow script, while keys still do not expire for it.
 func TestBusyScriptSeesTimePass(t *testing.T) {
 	s := newBusyServer(t)
 	const script = `"redis.call('set', 'k', 'v', 'px', 1) local was = redis.call('time')[1] redis.call('later') ` +

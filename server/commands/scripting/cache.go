@@ -8,37 +8,42 @@ import (
 	"valkey/server/lua"
 )
 
-// script is a script of EVAL.
+// script is a compiled EVAL script in the cache.
 type script struct {
 	sha   string
 	body  string
 	main  *lua.Function
 	flags flags
-	place *list.Element // among those that may be evicted; nil for one that SCRIPT LOAD has brought
+	// place is the script's element in cache.recent. It is nil for a script from SCRIPT LOAD, which is never evicted.
+	place *list.Element
 
-	isImported bool // Another server has given the script, and no client of this one has sent it.
+	// isImported is set if the script came from another server (see Import), and no client of this server has sent it.
+	isImported bool
 }
 
-// cache has the scripts by the SHA-1 of their text. Those that came with EVAL are forgotten when they are too many or
-// too large, the one that ran longest ago first: who sends ever new texts must not fill the memory. Clients rely on the
-// others.
+// cache holds scripts by the SHA-1 of their text. Scripts that came with EVAL are evicted, least recently run first,
+// when there are too many or they take too much memory, so that a client that keeps sending new scripts cannot fill the
+// memory. Scripts from SCRIPT LOAD stay, because clients rely on that.
 type cache struct {
-	bySHA       map[string]*script
-	recent      list.List // of *script, the latest last
-	latest      *script   // that was looked up: mostly the next one, too
-	bytes       int
-	recentBytes int // the share of recent
+	bySHA map[string]*script
+	// recent lists the evictable scripts as *script, the most recently run last.
+	recent list.List
+	// latest is the script found by the last lookup. The next lookup is usually for the same script.
+	latest *script
+	bytes  int
+	// recentBytes is the part of bytes that the scripts in recent take.
+	recentBytes int
 }
 
-// recentMax is how many scripts of EVAL are kept.
+// recentMax is how many evictable scripts the cache keeps.
 const recentMax = 500
 
-// scriptBytes is what a script costs beside its text and its name.
+// scriptBytes is the memory overhead of a cached script, besides its text and its SHA-1.
 const scriptBytes = 160
 
 func (s *script) bytes() int { return scriptBytes + len(s.sha) + len(s.body) }
 
-// find finds a script by its name in lower case.
+// find looks up a script by its SHA-1 in lower-case hex.
 func (k *cache) find(sha []byte) *script {
 	s := k.bySHA[string(sha)]
 	if s != nil {
@@ -47,7 +52,7 @@ func (k *cache) find(sha []byte) *script {
 	return s
 }
 
-// findFold finds a script by its name in any case.
+// findFold is like find, but ignores case.
 func (k *cache) findFold(sha []byte) *script {
 	var lower [shaLen]byte
 	if len(sha) != shaLen {
@@ -65,7 +70,7 @@ func (k *cache) findFold(sha []byte) *script {
 	return k.find(lower[:])
 }
 
-// findText finds a script by its text, or gives the name that it would have.
+// findText looks up a script by its text. If the script is not cached, sc is nil and name is the text's SHA-1.
 func (k *cache) findText(text []byte) (sc *script, name [shaLen]byte) {
 	if s := k.latest; s != nil && s.body == string(text) {
 		return s, name
@@ -76,7 +81,7 @@ func (k *cache) findText(text []byte) (sc *script, name [shaLen]byte) {
 
 const shaLen = 2 * sha1.Size
 
-// nameOf is the name of a text.
+// nameOf returns a script's name: the SHA-1 of its text in hex.
 func nameOf(text []byte) (name [shaLen]byte) {
 	sum := sha1.Sum(text) //nolint:gosec // likewise
 	hex.Encode(name[:], sum[:])
@@ -120,8 +125,8 @@ func (k *cache) used(s *script) {
 	}
 }
 
-// trim holds the scripts of EVAL to maxmemory-scripts. The one that ran last stays whatever its size, so that an
-// EVALSHA can follow its EVAL.
+// trim evicts scripts until the evictable ones fit in maxmemory-scripts. The script that ran last stays whatever its
+// size, so that an EVALSHA can follow its EVAL.
 func (s *Scripts) trim() {
 	k, limit := &s.cache, s.server.Config.BytesOf(s.server.Config.MaxmemoryScripts)
 	for limit > 0 && k.recentBytes > limit && k.recent.Len() > 1 {
@@ -131,7 +136,7 @@ func (s *Scripts) trim() {
 	}
 }
 
-// compile makes a script of a text and adds it to the cache.
+// compile compiles text and adds the script to the cache under name.
 func (s *Scripts) compile(text []byte, name [shaLen]byte, evictable bool) (*script, error) {
 	body := string(text)
 	f, code, err := readShebang(body)

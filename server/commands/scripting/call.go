@@ -10,13 +10,14 @@ import (
 	"valkey/server/lua"
 )
 
-// lineEnds are what no line of a reply may have.
+// lineEnds replaces CR and LF, which a simple string or an error reply cannot contain, with spaces.
 var lineEnds = strings.NewReplacer("\r", " ", "\n", " ")
 
-// callSteps is what a command counts for in the steps of a script, beside what it does itself.
+// callSteps is how many interpreter steps a script is charged for each command that it calls, to bring its next time
+// check closer.
 const callSteps = 100
 
-// redisCall is server.call: an error of the command ends the script.
+// redisCall is server.call, which raises a command's error as a Lua error.
 func (s *Scripts) redisCall(state *lua.State) int {
 	v, failed := s.do(state)
 	if failed {
@@ -26,14 +27,14 @@ func (s *Scripts) redisCall(state *lua.State) int {
 	return 1
 }
 
-// redisPcall is server.pcall: an error is a result.
+// redisPcall is server.pcall, which returns a command's error as a value.
 func (s *Scripts) redisPcall(state *lua.State) int {
 	v, _ := s.do(state)
 	state.Push(v)
 	return 1
 }
 
-// do runs the command that a script's arguments are.
+// do runs the command given by the Lua arguments of server.call or server.pcall, and converts its reply to a Lua value.
 func (s *Scripts) do(state *lua.State) (v lua.Value, failed bool) {
 	if why := s.readArguments(state); why != "" {
 		return errorTable(state, "ERR "+why), true
@@ -45,7 +46,7 @@ func (s *Scripts) do(state *lua.State) (v lua.Value, failed bool) {
 		d.command(s.argv)
 	}
 	reply, err := s.run.Do(s.argv, s.run.resp)
-	clear(s.argv) // or it would keep the strings alive
+	clear(s.argv) // Otherwise argv would keep the Lua strings alive.
 	if err != nil {
 		if d.talks() {
 			d.log("<error> %s", err)
@@ -63,7 +64,8 @@ func (s *Scripts) do(state *lua.State) (v lua.Value, failed bool) {
 	return r.value(), failed
 }
 
-// readArguments makes a command of a script's arguments, or says what is wrong with them. Strings are not copied.
+// readArguments converts the Lua arguments into a command in s.argv, without copying strings. why is empty on success,
+// and otherwise says what is wrong.
 func (s *Scripts) readArguments(state *lua.State) (why string) {
 	n := state.Args()
 	if n == 0 {
@@ -84,7 +86,8 @@ func (s *Scripts) readArguments(state *lua.State) (why string) {
 			why = whyArgumentType
 		}
 	}
-	// One string may stand there many times. The data and the replication stream may each get a copy.
+	// The same string can be passed many times, so the total may far exceed the script's memory. The data set and the
+	// replication stream may each make a copy.
 	if why == "" && (size > memoryMax || size > measureFrom && !s.server.Memory.CanAllocate(2*size)) {
 		why = whyNoMemory
 	}
@@ -94,11 +97,11 @@ func (s *Scripts) readArguments(state *lua.State) (why string) {
 	return why
 }
 
-// bytesOf gives the bytes of a string, which must not be written to.
+// bytesOf returns the bytes of text without copying. They must not be modified.
 func bytesOf(text string) []byte { return unsafe.Slice(unsafe.StringData(text), len(text)) }
 
-// appendNumber writes a number as an argument: one that is an integer never has an exponent, as many commands would not
-// read it.
+// appendNumber formats a Lua number as a command argument. An integer never gets an exponent, which many commands would
+// reject.
 func appendNumber(b []byte, f float64) []byte {
 	n, ok := double.Integer(f)
 	switch {
@@ -110,22 +113,23 @@ func appendNumber(b []byte, f float64) []byte {
 	return double.Shortest(b, f)
 }
 
-// inScript raises an error in functions that are called while there is nobody to call them for: a library that is being
-// loaded may have kept them.
+// inScript raises a Lua error unless a script is running for a client. Otherwise a library could call an API function,
+// through a reference that it has kept, while it is being loaded.
 func (s *Scripts) inScript(state *lua.State) {
 	if s.run.call == nil {
 		state.Raise(errorTable(state, errNotRunning))
 	}
 }
 
-// errorTable is an error as scripts see it.
+// errorTable returns an error in the form that scripts see: a table with the field err.
 func errorTable(state *lua.State, text string) lua.Value {
 	t := state.NewTable(0, 0)
 	t.SetText("err", state.NewString(text))
 	return t.Value()
 }
 
-// callError is an error of a command, which was counted when that failed.
+// callError is errorTable for the error of a called command. It is marked so that the error statistics, which counted
+// it when the command failed, do not count it again.
 func callError(state *lua.State, text string) lua.Value {
 	v := errorTable(state, text)
 	v.Table().SetText("ignore_error_stats_update", lua.Bool(true))

@@ -12,33 +12,41 @@ import (
 	"valkey/server/lua"
 )
 
-// debugger lets a client look into a script of EVAL while it runs. After SCRIPT DEBUG the client's next EVAL stops
-// before its first line. From then on the client's commands are the debugger's, and others are told that the server is
-// busy; with Valkey's they wait.
+// debugger lets a client step through an EVAL script. After SCRIPT DEBUG, the client's next EVAL stops before its first
+// line, and the client's further requests are debugger commands. Meanwhile other clients get BUSY, whereas in Valkey
+// they wait.
 type debugger struct {
 	scripts *Scripts
-	client  *session.Client // who has asked for it; one at a time
-	forks   bool            // it is to run on a copy of the data, which there is not
+	// client is the client that sent SCRIPT DEBUG, or nil. Only one can debug at a time.
+	client *session.Client
+	// forks is set by SCRIPT DEBUG YES, which asks for a forked copy of the data. That is unsupported, so the EVAL fails.
+	forks bool
 
-	on     bool // a script is being debugged
+	// on is set while a script is being debugged.
+	on     bool
 	source []string
 	line   int
-	breaks []int // lines
-	step   bool  // stop at the next line
-	asked  bool  // likewise, since the script wants it
-	logs   []string
-	max    int  // length from which values are cut, 0: never
-	hinted bool // the client knows of that
+	// breaks holds the line numbers of the breakpoints.
+	breaks []int
+	// step makes the script stop at the next line.
+	step bool
+	// asked also makes the script stop at the next line, because it has called server.breakpoint.
+	asked bool
+	logs  []string
+	// max is the length at which displayed values are truncated; 0 means never.
+	max int
+	// hinted is set once the client knows about truncation, so the hint is not repeated.
+	hinted bool
 }
 
 const (
 	breaksMax   = 64
-	shownMax    = 256 // until the client says otherwise
+	shownMax    = 256 // the default of debugger.max, until the maxlen command changes it
 	shownMin    = 60
 	contextLine = 5
 )
 
-// enable has the client's next EVAL debugged.
+// enable turns on debugging for the next EVAL of cl.
 func (d *debugger) enable(cl *session.Client, forks bool) {
 	*d = debugger{scripts: d.scripts, client: cl, forks: forks, step: true, max: shownMax}
 }
@@ -48,7 +56,7 @@ func (d *debugger) disable() { d.client, d.on = nil, false }
 // wants reports whether the client's next script is to be debugged.
 func (d *debugger) wants(cl *session.Client) bool { return d.client != nil && d.client == cl }
 
-// run is EVAL for a client that debugs.
+// run handles EVAL for a client that has turned on debugging.
 func (d *debugger) run(c *engine.Call, readOnly bool) error {
 	s := d.scripts
 	if d.forks {
@@ -84,7 +92,8 @@ func (d *debugger) session(c *engine.Call, keys int, readOnly bool) error {
 	return s.runProgram(c, s.program(main, string(name[:]), f), keys, readOnly)
 }
 
-// reach is called before a line runs.
+// reach is the line hook, called before each line runs. If the script should stop there, it serves debugger commands
+// until one resumes the script.
 func (d *debugger) reach(line int) {
 	if !d.on {
 		return
@@ -105,7 +114,7 @@ func (d *debugger) reach(line int) {
 	s := d.scripts
 	for {
 		words := s.run.call.Converse(d.flush(), true, errBusy(s.product(), "SCRIPT"))
-		if words == nil { // nobody is there: the script runs to its end
+		if words == nil { // The client is gone, so let the script run to its end.
 			d.breaks = nil
 			return
 		}
@@ -119,7 +128,7 @@ func (d *debugger) log(format string, args ...any) {
 	d.logs = append(d.logs, fmt.Sprintf(format, args...))
 }
 
-// logValue is log for what may be long.
+// logValue is like log, but truncates text to d.max bytes.
 func (d *debugger) logValue(text string) {
 	if d.max == 0 || len(text) <= d.max {
 		d.logs = append(d.logs, text)
@@ -132,7 +141,7 @@ func (d *debugger) logValue(text string) {
 	}
 }
 
-// flush gives what was logged as a reply.
+// flush empties the log and returns its lines as a RESP array.
 func (d *debugger) flush() []byte {
 	var w resp.Writer
 	w.Array(len(d.logs))
@@ -143,7 +152,7 @@ func (d *debugger) flush() []byte {
 	return w.Buf
 }
 
-// logLine logs a line of the source with marks for the present line and for a breakpoint.
+// logLine logs a line of the source, marked if it is the current line or has a breakpoint.
 func (d *debugger) logLine(line int) {
 	mark := []byte("   ")
 	if line == d.line {
@@ -165,7 +174,7 @@ func (d *debugger) logLines(around, context int) {
 	}
 }
 
-// talks reports whether commands and their replies are to be shown.
+// talks reports whether the script's commands and their replies are shown, which they are while stepping.
 func (d *debugger) talks() bool { return d.on && d.step }
 
 func (d *debugger) command(argv [][]byte) {
@@ -176,7 +185,7 @@ func (d *debugger) command(argv [][]byte) {
 	d.log("<command> %s%s", bytes.Join(shown, []byte(" ")), more)
 }
 
-// breakpoint is server.breakpoint: it stops at the next line, if somebody is there to see it.
+// breakpoint is server.breakpoint. It stops the script at the next line if it is being debugged.
 func (d *debugger) breakpoint(state *lua.State) int {
 	d.asked = d.on
 	state.Push(lua.Bool(d.on))

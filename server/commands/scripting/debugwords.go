@@ -13,12 +13,16 @@ import (
 
 // debugWord is a command of the debugger.
 type debugWord struct {
-	name   string
-	short  string // the beginning that is enough
-	min    int    // words that must follow
-	max    int    // and may; -1: any number
-	do     func(d *debugger, words []string) (goOn bool)
-	usage  string // empty: another name of one that the help shows
+	name string
+	// short is the abbreviation that is also accepted.
+	short string
+	// min is the least number of arguments.
+	min int
+	// max is the greatest number of arguments, or -1 for no limit.
+	max int
+	do  func(d *debugger, words []string) (goOn bool)
+	// usage is empty for an alias, which the help omits.
+	usage  string
 	whatIs string
 }
 
@@ -45,7 +49,7 @@ func debugWords() []debugWord {
 	}
 }
 
-// stay is a command after which the script stands where it was.
+// stay adapts do into a debugger command that leaves the script stopped.
 func stay(do func(*debugger, []string)) func(*debugger, []string) bool {
 	return func(d *debugger, words []string) bool {
 		do(d, words)
@@ -64,7 +68,7 @@ func abortScript(d *debugger, _ []string) bool {
 	return true
 }
 
-// obey does what the client says, and reports whether the script goes on.
+// obey runs one debugger command, and reports whether the script should resume.
 func (d *debugger) obey(argv [][]byte) (goOn bool) {
 	words := make([]string, len(argv))
 	for i, word := range argv {
@@ -239,7 +243,7 @@ func (d *debugger) eval(words []string) {
 	}
 }
 
-// callServer runs a command as the script would, which shows it with its reply.
+// callServer runs a command through server.call, with stepping on so that the command and its reply are shown.
 func (d *debugger) callServer(words []string) {
 	state := d.scripts.eval
 	args := make([]lua.Value, len(words))
@@ -247,14 +251,15 @@ func (d *debugger) callServer(words []string) {
 		args[i] = state.NewString(word)
 	}
 	d.step = true
-	_, _ = state.Try(state.Globals().GetText("server").Table().GetText("call"), args...) // an error was shown
+	// The error is ignored, since stepping has already shown it.
+	_, _ = state.Try(state.Globals().GetText("server").Table().GetText("call"), args...)
 	d.step = false
 }
 
 // showDepth is how deep tables are shown.
 const showDepth = 10
 
-// showValue writes a value for a reader.
+// showValue formats a Lua value for display in the debugger.
 func showValue(state *lua.State, v lua.Value, depth int) string {
 	switch v.Kind() {
 	case lua.KindTable:
@@ -285,11 +290,11 @@ func showValue(state *lua.State, v lua.Value, depth int) string {
 	return "{" + pairs.String() + "}"
 }
 
-// showReply writes a reply for a reader.
+// showReply formats a RESP reply for display in the debugger.
 func showReply(reply []byte) string {
 	v, err := resp.NewReader(bytes.NewReader(reply)).Read()
 	if err != nil {
-		return "" // too deep for anybody to read
+		return "" // The reply is nested too deeply to parse.
 	}
 	return showElement(v, reply[0] == '_')
 }

@@ -1,12 +1,13 @@
-// Package scripting runs Lua scripts and functions: EVAL, FCALL and their kin, SCRIPT and FUNCTION, and what scripts
-// see of the server. The language is server/lua, commands inside scripts are engine.Script's.
+// Package scripting runs Lua scripts and functions. It has EVAL, FCALL and their variants, SCRIPT and FUNCTION, and the
+// API that scripts use to reach the server. The interpreter is server/lua, and engine.Script runs the commands that a
+// script calls.
 //
-// Scripts holds everything that outlives a call: a state of the language for EVAL with the cache of its scripts, and
-// another one for functions with their libraries. run.go has the life of a script, api.go what it can call. Start
+// Scripts holds everything that outlives a call: one Lua state for EVAL with its script cache, and another for
+// functions with their libraries. run.go follows a script from start to end, and api.go has what it can call. Start
 // reading at Scripts.runProgram; DESIGN.md has the rules.
 package scripting
 
 import "valkey/server/engine"
 
-// Commands lists the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{Eval, EvalRO, EvalSHA, EvalSHARO, FCall, FCallRO, Function, Script}

@@ -63,7 +63,7 @@ const (
 	errLoadTime       = resp.Error("ERR FUNCTION LOAD timeout")
 )
 
-// Errors that a script meets as Lua values, and its client if the script does not catch them.
+// Errors that are raised as Lua values. They reach the client only if the script does not catch them.
 const (
 	errNotRunning       = "ERR server commands can only be called from a script that runs"
 	errAborted          = "ERR script aborted for user request"
@@ -81,7 +81,7 @@ const (
 	errStackLimit       = "ERR reached lua stack limit"
 )
 
-// Why the arguments of server.call or server.register_function are refused: such errors without their code.
+// Reasons for refusing the arguments of server.call or server.register_function. The caller adds the "ERR " prefix.
 const (
 	whyNoCommand       = "Please specify at least one argument for this call"
 	whyNoMemory        = "not enough memory"
@@ -103,13 +103,15 @@ const (
 		"table (representing named arguments)."
 )
 
-// errBusy is what others are told while a script, or a function, runs.
+// errBusy returns the error that other clients get while a slow script or function runs. container is SCRIPT or
+// FUNCTION.
 func errBusy(product, container string) resp.Error {
 	return resp.Error("BUSY " + product + " is busy running a script. You can only call " + container +
 		" KILL or SHUTDOWN NOSAVE.")
 }
 
-// errDisk refuses a script that may write while nothing can be made durable; reason is why writes are refused.
+// errDisk returns the error for a script that may write while a disk error blocks writes. reason is the text of that
+// disk error.
 func errDisk(product, reason string) resp.Error {
 	const refused = "Writable scripts are blocked. Use 'no-writes' flag for read only scripts."
 	if _, why, ok := strings.Cut(reason, "AOF file: "); ok {

@@ -6,7 +6,7 @@ import (
 	"valkey/server/lua"
 )
 
-// The commands that run a script, by its text or by the name that it got from that.
+// The commands that run a script, given its text or its SHA-1.
 var (
 	Eval    = evaluating("eval", "2.6.0", "Runs a script.", "script", false, evalText(false))
 	EvalRO  = evaluating("eval_ro", "7.0.0", "Runs a script that changes nothing.", "script", true, evalText(true))
@@ -39,7 +39,7 @@ func evaluating(name, since, summary, what string, readOnly bool, run engine.Han
 		s.Flags = s.Flags&^command.MayReplicate | command.Readonly
 		s.Keys = []command.KeySpec{command.KeyNum(2, command.RO, command.Access)}
 	}
-	if what != "sha1" { // Valkey's COMMAND INFO has no remark there
+	if what != "sha1" { // Valkey's COMMAND INFO has no key note for EVALSHA.
 		s.Keys[0] = s.Keys[0].Note("These are the widest flags: a script may do anything with its keys.")
 	}
 	return engine.Command{Spec: s, Run: run}
@@ -97,8 +97,8 @@ func (s *Scripts) runScript(c *engine.Call, sc *script, keys int, readOnly bool)
 	return err
 }
 
-// program is a script of EVAL that is to run. Its arguments are in global tables, made anew for each: nothing that it
-// could put them into lasts.
+// program prepares an EVAL script to run. All scripts share the global KEYS and ARGV tables, which are refilled for
+// each run. That is safe because a script cannot store a reference anywhere that outlives it.
 func (s *Scripts) program(main *lua.Function, name string, f flags) program {
 	return program{state: s.eval, main: main, name: name, flags: f, keys: s.keys, values: s.values}
 }

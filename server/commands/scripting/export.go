@@ -2,11 +2,12 @@ package scripting
 
 import "slices"
 
-// The words before each script of Export, which say how it came into the cache.
+// The word that precedes each script in Export's result and in reports to the watcher: LOADED for SCRIPT LOAD,
+// EVALUATED for EVAL. FLUSHED reports a SCRIPT FLUSH.
 const wordLoaded, wordEvaluated, wordFlushed = "LOADED", "EVALUATED", "FLUSHED"
 
-// Export returns the cached scripts for another server, each as a word and its text. Those of SCRIPT LOAD come first,
-// and those that exceed a total of bytesMax are left out.
+// Export returns the cached scripts for another server, as pairs of wordLoaded or wordEvaluated and the script's text.
+// Scripts from SCRIPT LOAD come first, and scripts that would take the total over bytesMax are left out.
 func (s *Scripts) Export(bytesMax int) (words [][]byte) {
 	add := func(how string, sc *script) {
 		if sc.bytes() <= bytesMax {
@@ -25,7 +26,7 @@ func (s *Scripts) Export(bytesMax int) (words [][]byte) {
 	return words
 }
 
-// Import adds what another server's Export has returned, or its Watch has reported.
+// Import updates the cache from words, which come from another server's Export or Watch.
 func (s *Scripts) Import(words [][]byte) {
 	for pair := range slices.Chunk(words, 2) {
 		if string(pair[0]) == wordFlushed {
@@ -34,7 +35,8 @@ func (s *Scripts) Import(words [][]byte) {
 		}
 		evictable, text := string(pair[0]) != wordLoaded, pair[len(pair)-1]
 		if sc, name := s.cache.findText(text); sc == nil {
-			if sc, err := s.compile(text, name, evictable); err == nil { // Otherwise its clients get NOSCRIPT.
+			// A script that fails to compile is skipped, and clients that call it get NOSCRIPT.
+			if sc, err := s.compile(text, name, evictable); err == nil {
 				sc.isImported = true
 			}
 		} else if !evictable {
@@ -44,7 +46,8 @@ func (s *Scripts) Import(words [][]byte) {
 	s.trim()
 }
 
-// dropImported follows the other server's SCRIPT FLUSH. The scripts of this server's own clients stay.
+// dropImported removes the imported scripts after a SCRIPT FLUSH on the other server. Scripts that this server's
+// clients have sent stay.
 func (s *Scripts) dropImported() {
 	for _, sc := range s.cache.bySHA {
 		if sc.isImported {
@@ -57,7 +60,7 @@ func (s *Scripts) dropImported() {
 // Watch implements engine.Scripts.
 func (s *Scripts) Watch(report func(words [][]byte, isLoad bool)) { s.watcher = report }
 
-// report shows the watcher a client's change to the cache.
+// report passes a client's change of the cache to the watcher, if there is one.
 func (s *Scripts) report(how string, text []byte) {
 	if s.watcher != nil {
 		s.watcher([][]byte{[]byte(how), text}, how == wordLoaded)

@@ -13,7 +13,7 @@ func SetReplayLoadTime(t *testing.T, d time.Duration) {
 	t.Cleanup(func() { replayLoadTime = was })
 }
 
-// SetMemoryMax changes the cap of the states that are made until the test ends.
+// SetMemoryMax sets memoryMax, the memory limit of new Lua states, until the test ends.
 func SetMemoryMax(t *testing.T, n int) {
 	t.Helper()
 	was := memoryMax

@@ -42,7 +42,7 @@ func callFunction(readOnly bool) engine.Handler {
 	}
 }
 
-// Function has what there is to do with functions.
+// Function groups the subcommands that manage functions and their libraries.
 var Function = engine.Command{
 	Spec: command.Spec{
 		Name: "function", Group: command.GroupScripting, Since: "7.0.0",
@@ -61,7 +61,7 @@ var (
 	oneShard   = []string{"request_policy:all_shards", "response_policy:one_succeeded"}
 )
 
-// replicated counts a change of the libraries, which replicas and the log get as the command that it was.
+// replicated counts one change to the libraries, and propagates the current command to the replicas and the AOF.
 func replicated(c *engine.Call) {
 	c.Server.Keyspace.AddDirty(1)
 	c.EffectTo(effects.ToAll)
@@ -211,7 +211,7 @@ func restoreFunctions(c *engine.Call) error {
 			return err
 		}
 	}
-	if !version.Native() { // replicas and files get a payload that Valkey 9.1 reads
+	if !version.Native() { // Give replicas and the AOF a payload that Valkey 9.1 can read.
 		defer func(payload []byte) { c.Argv[2] = payload }(c.Argv[2])
 		c.Argv[2] = rdb.DumpFunctions(codes)
 	}

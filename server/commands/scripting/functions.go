@@ -11,32 +11,41 @@ import (
 	"valkey/server/lua"
 )
 
-// functions are the functions that clients call by name, and the state that they live in.
+// functions holds the loaded function libraries and the Lua state in which they run.
 type functions struct {
 	Libraries
 	state *lua.State
-	scope *lua.Table // metatable of the globals: its __index is what code finds
-	calls lua.Value  // that is for functions
-	loads lua.Value  // and that for a library that is being loaded
+	// scope is the metatable of the globals. Its __index is either calls or loads, and decides which globals code sees.
+	scope *lua.Table
+	// calls is the table of globals that a running function sees.
+	calls lua.Value
+	// loads is the table of globals that a library sees while it is being loaded.
+	loads lua.Value
 
-	keys, values *lua.Table // arguments of functions that cannot keep them, made anew for each
+	// keys and values are reused as the argument tables of brief functions, which cannot keep a reference to them.
+	keys, values *lua.Table
 
-	loading  *library   // takes what is registered; nil when no library is being loaded
-	target   *Libraries // the set that it is loaded into
-	deadline time.Time  // of the load; zero: none
+	// loading is the library being loaded, to which server.register_function adds. It is nil at other times.
+	loading *library
+	// target is the set of libraries that loading will join.
+	target *Libraries
+	// deadline is when the current load times out. It is zero outside a load.
+	deadline time.Time
 }
 
 // Libraries is a set of libraries whose functions all have different names.
 type Libraries struct {
 	libraries map[string]*library
-	byName    map[string]*function // in lower case: case does not matter
-	bytes     int
+	// byName is keyed by the lower-case function name, since lookups ignore case.
+	byName map[string]*function
+	bytes  int
 }
 
 type library struct {
 	name, code string
 	functions  []*function
-	bytes      int // of what its functions say of themselves
+	// bytes estimates the memory of the functions registered so far, with their names and descriptions.
+	bytes int
 }
 
 type function struct {
@@ -46,7 +55,7 @@ type function struct {
 	flags             flags
 }
 
-// libraryBytes and functionBytes are what each costs beside its text.
+// libraryBytes and functionBytes are the memory overhead of a library and of a function, besides their text.
 const (
 	libraryBytes  = 200
 	functionBytes = 300
@@ -55,8 +64,8 @@ const (
 // loadTime is how long a library may take to register its functions.
 const loadTime = 500 * time.Millisecond
 
-// replayLoadTime is that time for a library from a primary or a file. It was quick enough once, so only one that never
-// ends is to be stopped, however slow this machine is. Tests shorten it.
+// replayLoadTime replaces loadTime for a library from a primary or a file. Such a library has loaded in time before, so
+// the limit should stop only one that never ends, however slow this machine is. Tests shorten it.
 var replayLoadTime = 20 * loadTime
 
 func newLibraries() Libraries {
@@ -79,7 +88,7 @@ func (l *Libraries) find(name []byte) *function {
 	return l.byName[strings.ToLower(string(name))]
 }
 
-// add adds a library, unless one of its functions has the name of another one's; then it returns that.
+// add adds lib and returns "". If one of its function names is already taken, it adds nothing and returns that name.
 func (l *Libraries) add(lib *library) (taken string) {
 	for _, f := range lib.functions {
 		if l.byName[strings.ToLower(f.name)] != nil {
@@ -104,8 +113,8 @@ func (l *Libraries) remove(lib *library) {
 	}
 }
 
-// join adds the libraries of another set: all of them, or none and the reason. With replace one of the same name makes
-// room.
+// join adds all libraries of o, or none if it returns an error. With replace, a library replaces an existing one of the
+// same name.
 func (l *Libraries) join(o *Libraries, replace bool) error {
 	next := Libraries{libraries: maps.Clone(l.libraries), byName: maps.Clone(l.byName), bytes: l.bytes}
 	list := o.sorted()
@@ -127,7 +136,7 @@ func (l *Libraries) join(o *Libraries, replace bool) error {
 	return nil
 }
 
-// flushFunctions forgets all libraries, and all that they have left in their state.
+// flushFunctions drops all libraries and replaces their Lua state with a new one.
 func (s *Scripts) flushFunctions() {
 	f := &s.functions
 	f.Libraries = newLibraries()
@@ -135,7 +144,7 @@ func (s *Scripts) flushFunctions() {
 	real := f.state.Globals()
 	f.calls = real.Value()
 	f.loads = s.newLoadScope(f.state).Value()
-	// Code sees a table of its own without a field, whose metatable leads to either scope.
+	// Code gets an empty table as its globals. The metatable's __index can then be switched between f.calls and f.loads.
 	globals := f.state.NewTable(0, 0)
 	f.scope = f.state.NewTable(0, 1)
 	f.scope.SetText("__index", f.calls)
@@ -148,7 +157,7 @@ func (s *Scripts) flushFunctions() {
 	s.librariesChanged()
 }
 
-// roots names the values that are kept here rather than in the state.
+// roots passes to keep the Lua values that only Go code references, so that the Lua state counts them as live.
 func (f *functions) roots(keep func(lua.Value)) {
 	for _, v := range []lua.Value{f.calls, f.loads, f.keys.Value(), f.values.Value()} {
 		keep(v)
@@ -167,8 +176,8 @@ func (f *functions) roots(keep func(lua.Value)) {
 	}
 }
 
-// newLoadScope makes what a library finds while it is being loaded: it can register functions, and look at nothing that
-// may be different when they run.
+// newLoadScope builds the globals that a library sees while it is being loaded. It can register functions, but cannot
+// read anything that might differ by the time they run.
 func (s *Scripts) newLoadScope(state *lua.State) *lua.Table {
 	api := state.NewTable(0, 0)
 	state.Register(api, "register_function", s.registerFunction)
@@ -182,7 +191,8 @@ func (s *Scripts) newLoadScope(state *lua.State) *lua.Table {
 	return scope
 }
 
-// loadLibrary makes a library of its code and adds it to a set. A client's has to be quick.
+// loadLibrary compiles a library and adds it to the set to. quick applies the short time limit, loadTime, which is for
+// libraries from clients.
 func (s *Scripts) loadLibrary(to *Libraries, code string, replace, quick bool) (*library, error) {
 	name, body, err := readLibraryShebang(code)
 	if err != nil {
@@ -298,7 +308,8 @@ func isName(s string) bool {
 	return s != ""
 }
 
-// Read compiles libraries, beside those that are in use. Those of a client have to be quick.
+// Read compiles libraries into a new set, leaving the current ones in use. quick applies the short time limit,
+// loadTime, which is for libraries from clients.
 func (s *Scripts) Read(codes [][]byte, quick bool) (*Libraries, error) {
 	l := newLibraries()
 	for _, code := range codes {
@@ -309,7 +320,7 @@ func (s *Scripts) Read(codes [][]byte, quick bool) (*Libraries, error) {
 	return &l, nil
 }
 
-// Replace puts libraries in the place of those that there are; nil is none.
+// Replace replaces all current libraries with l. A nil l removes them all.
 func (s *Scripts) Replace(l *Libraries) {
 	if l == nil {
 		none := newLibraries()
@@ -319,14 +330,14 @@ func (s *Scripts) Replace(l *Libraries) {
 	s.librariesChanged()
 }
 
-// Join adds libraries to those that there are. With replace one of the same name makes room, else it is an error, and
-// none is added.
+// Join adds l to the current libraries. A library whose name is taken replaces the old one if replace is set. Otherwise
+// Join returns an error and adds nothing.
 func (s *Scripts) Join(l *Libraries, replace bool) error {
 	defer s.librariesChanged()
 	return s.functions.join(l, replace)
 }
 
-// Codes gives the code of every library.
+// Codes returns the source code of every library.
 func (s *Scripts) Codes() (codes [][]byte) {
 	for _, lib := range s.functions.sorted() {
 		codes = append(codes, []byte(lib.code))

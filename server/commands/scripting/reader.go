@@ -8,13 +8,13 @@ import (
 	"valkey/server/lua"
 )
 
-// reader makes Lua values of replies.
+// reader converts RESP replies to Lua values.
 type reader struct {
 	state *lua.State
 	rest  []byte
 }
 
-// line takes the rest of a line.
+// line consumes the rest of the current line, and returns it without the CRLF.
 func (r *reader) line() []byte {
 	end := bytes.IndexByte(r.rest, '\r')
 	line := r.rest[:end]
@@ -22,7 +22,7 @@ func (r *reader) line() []byte {
 	return line
 }
 
-// value takes the first reply, which is a whole one, as the server itself has written it.
+// value consumes one reply and converts it. The server itself wrote the reply, so it is complete and valid.
 func (r *reader) value() lua.Value {
 	kind := r.rest[0]
 	r.rest = r.rest[1:]
@@ -37,12 +37,12 @@ func (r *reader) value() lua.Value {
 	case '#':
 		return lua.Bool(line[0] == 't')
 	case ',':
-		f, _ := strconv.ParseFloat(string(line), 64) // the server wrote it
+		f, _ := strconv.ParseFloat(string(line), 64) // The server wrote the number, so it is valid.
 		return r.field("double", lua.Number(f))
 	case '(':
 		return r.field("big_number", r.state.NewBytes(line))
 	}
-	n, _ := integer.Parse(line) // likewise
+	n, _ := integer.Parse(line) // The server wrote the number, so it is valid.
 	switch {
 	case kind == ':':
 		return lua.Number(float64(n))
@@ -82,7 +82,7 @@ func (r *reader) aggregate(kind byte, n int) lua.Value {
 				t.Set(k, lua.Bool(true))
 			}
 		}))
-	case '|': // of the reply that follows: scripts do not see it
+	case '|': // Skip an attribute, which scripts do not see, and return the reply after it.
 		for range 2 * n {
 			r.value()
 		}
@@ -95,7 +95,8 @@ func (r *reader) aggregate(kind byte, n int) lua.Value {
 	})
 }
 
-// table reads elements or fields into a new table. That is on the stack meanwhile, where its memory is counted.
+// table reads elements or fields into a new table. The table stays on the Lua stack meanwhile, so that its memory is
+// counted.
 func (r *reader) table(elements, fields int, read func(t *lua.Table, i int)) lua.Value {
 	t := r.state.NewTable(elements, fields)
 	r.state.Push(t.Value())
@@ -106,7 +107,7 @@ func (r *reader) table(elements, fields int, read func(t *lua.Table, i int)) lua
 	return t.Value()
 }
 
-// field is a table with one field, which says what the value is.
+// field returns the table {name = v}, which is how scripts see typed replies such as a status or a double.
 func (r *reader) field(name string, v lua.Value) lua.Value {
 	t := r.state.NewTable(0, 1)
 	t.SetText(name, v)

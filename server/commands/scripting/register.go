@@ -6,8 +6,7 @@ import (
 	"valkey/server/lua"
 )
 
-// registerFunction is server.register_function: with a name and a function, or with a table that names all there is to
-// say.
+// registerFunction is server.register_function. It takes either a name and a function, or one table of named arguments.
 func (s *Scripts) registerFunction(state *lua.State) int {
 	f, why := &function{}, ""
 	switch lib := s.functions.loading; {

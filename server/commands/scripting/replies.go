@@ -9,32 +9,40 @@ import (
 	"valkey/server/lua"
 )
 
-// writer replies Lua values to a client.
+// writer converts Lua values to a reply for the client.
 //
-// A value that names a table or a string many times, or itself, can stand for a reply of any size. So a reply that
-// grows past measureFrom is measured before it continues, by a second writer that keeps nothing.
+// A value that refers to the same table or string many times, or to itself, can expand to a reply of any size. So once
+// a reply grows past measureFrom, a second writer, which discards its output, measures the whole reply first.
 type writer struct {
 	*resp.Writer
-	c     *engine.Call // nil in the writer that measures
-	bools bool         // the script speaks RESP3, which has truth values
+	// c is nil in the measuring writer.
+	c *engine.Call
+	// bools is set if the script has chosen RESP3, so that Lua booleans are sent as booleans.
+	bools bool
 
-	root     lua.Value // the whole reply
-	start    int       // where it begins in Buf
-	elements int       // of the aggregates that were begun
-	dropped  int       // bytes that were measured and not kept
-	checkAt  int       // the size at which to call check
+	// root is the value of the whole reply.
+	root lua.Value
+	// start is the offset in Buf where the reply begins.
+	start int
+	// elements is the total declared length of the arrays, maps and sets started so far.
+	elements int
+	// dropped counts the bytes that the measuring writer has discarded.
+	dropped int
+	// checkAt is the reply size at which check is next called.
+	checkAt  int
 	tooLarge bool
 }
 
 const (
 	measureFrom = 4 << 20
 
-	// elementBytes is what an element counts for at least, as it does in a table. That bounds the time of a reply too.
+	// elementBytes is the minimum size charged per element, the same as in a Lua table. It also bounds the time spent on a
+	// reply.
 	elementBytes = 16
 )
 
-// reply writes the result of a script, or nothing if it is larger than the memory of scripts or than what
-// the process has left.
+// reply writes a script's result v. If the reply would exceed memoryMax or the memory that the process has left, it
+// writes nothing and returns an error.
 func reply(c *engine.Call, v lua.Value, proto int) error {
 	w := writer{Writer: c.Reply, c: c, bools: proto == 3, root: v, start: len(c.Reply.Buf), checkAt: measureFrom}
 	w.value(v, 0)
@@ -64,10 +72,10 @@ func (w *writer) check() {
 	}
 }
 
-// slotsMax is how deep a value may be, counted as Valkey counts it: in slots of its C stack.
+// slotsMax limits how deeply a reply may nest. Depth is counted as Valkey counts it, in slots of the Lua C API's stack.
 const slotsMax = 7_990
 
-// value replies a value. slots are those that the tables around it take.
+// value writes v. slots is the nesting depth of the enclosing tables, in the units of slotsMax.
 func (w *writer) value(v lua.Value, slots int) {
 	long := v.Kind() == lua.KindString && len(v.Text()) > measureFrom
 	if long && w.c == nil {
@@ -117,8 +125,8 @@ func (w *writer) error(text string, counted bool) {
 	w.Writer.Error(text)
 }
 
-// table replies a table: one with a field of a certain name is what the name says, any other an array up to its first
-// nil.
+// table writes a Lua table. A table with a special field, such as err, ok or map, becomes the reply type of that name.
+// Any other table becomes an array, up to its first nil.
 func (w *writer) table(v lua.Value, slots int) {
 	t := v.Table()
 	if t.GetText("err").IsString() {
@@ -169,7 +177,7 @@ func (w *writer) table(v lua.Value, slots int) {
 	}
 }
 
-// pairs counts the pairs of a table that is to be written.
+// pairs returns the number of key-value pairs in t, and adds it to w.elements.
 func (w *writer) pairs(t *lua.Table) (n int) {
 	for k, _, at := t.Walk(0); !k.IsNil(); k, _, at = t.Walk(at) {
 		n++
@@ -178,5 +186,5 @@ func (w *writer) pairs(t *lua.Table) (n int) {
 	return n
 }
 
-// oneLine makes blanks of line ends.
+// oneLine replaces line breaks with spaces.
 func oneLine(text string) string { return lineEnds.Replace(text) }

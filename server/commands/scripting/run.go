@@ -13,33 +13,40 @@ import (
 	"valkey/server/lua"
 )
 
-// run is a script that runs.
+// run is the state of the running script or function.
 type run struct {
 	engine.Script
 	program
 	scripts *Scripts
-	call    *engine.Call // nil: nothing runs
-	resp    int          // the protocol version of replies to the script
-	slow    bool         // others are let in
-	killed  bool
+	// call is the EVAL or FCALL being served, or nil if no script is running.
+	call *engine.Call
+	// resp is the RESP version in which the script gets replies.
+	resp int
+	// slow is set once the script has exceeded busy-reply-threshold. From then on it yields to other clients.
+	slow   bool
+	killed bool
 }
 
-// program is what is to run: a script of EVAL, or a function.
+// program is an EVAL script or a function, ready to run.
 type program struct {
-	state    *lua.State
-	main     *lua.Function
-	name     string // of the script or function
+	state *lua.State
+	main  *lua.Function
+	// name is the script's SHA-1 or the function's name.
+	name     string
 	function bool
 	flags    flags
 
-	keys, values *lua.Table // take its arguments; nil for a function that may keep them
+	// keys and values are reusable tables for the arguments. They are nil for a function that might keep a reference to
+	// them, which gets new tables.
+	keys, values *lua.Table
 }
 
-// tickSteps is after how many steps of a script the time is looked at, and others are let in: some 300 µs.
+// tickSteps is the number of interpreter steps, about 300 µs, between two calls of tick, which checks the time and
+// yields to other clients.
 const tickSteps = 20_000
 
-// run runs a program with the first arguments behind the third as keys and replies its result. With readOnly the
-// command permits no writes.
+// runProgram runs p and replies with its result. Of the arguments after numkeys, the first keys are key names and the
+// others are values. readOnly forbids writes.
 func (s *Scripts) runProgram(c *engine.Call, p program, keys int, readOnly bool) error {
 	if err := s.admit(c, p.flags, readOnly); err != nil {
 		return err
@@ -81,7 +88,7 @@ func (p *program) run(keys, values [][]byte) (lua.Value, error) {
 	return results[0], nil
 }
 
-// fill renews a table, or makes one in place of nil, with words as its elements.
+// fill resets t to an array of words and returns it. If t is nil, it makes a new table.
 func fill(state *lua.State, t *lua.Table, words [][]byte) *lua.Table {
 	if t == nil {
 		t = state.NewTable(len(words), 0)
@@ -94,8 +101,9 @@ func fill(state *lua.State, t *lua.Table, words [][]byte) *lua.Table {
 	return t
 }
 
-// admit refuses a script whose flags do not fit the state of the server, or the command. Most of it only happens inside
-// EXEC: otherwise the flags were the command's when that was admitted.
+// admit refuses a script whose flags conflict with the server's state or with a read-only command. Most of these cases
+// arise only inside EXEC, because otherwise the engine has already checked the script's flags when it admitted the
+// command.
 func (s *Scripts) admit(c *engine.Call, f flags, readOnly bool) error {
 	stale := c.Server.States.Any(state.Stale) && !c.Config.ReplicaServeStaleData
 	replayed := c.Client.Replays
@@ -131,7 +139,8 @@ func (s *Scripts) product() string {
 	return "Valkey"
 }
 
-// tick is called now and then while a script runs. One that takes long lets others be served.
+// tick is called every tickSteps steps. It times out a library that is loading, and makes a slow script yield to other
+// clients. An error ends the script.
 func (r *run) tick() error {
 	s := r.scripts
 	if !s.functions.deadline.IsZero() && time.Now().After(s.functions.deadline) {
@@ -161,7 +170,7 @@ func (r *run) tick() error {
 	return errKilledScript
 }
 
-// container is the command whose KILL ends the script.
+// container returns the command whose KILL subcommand can end the running script.
 func (r *run) container() string {
 	if r.function {
 		return "FUNCTION"
@@ -182,7 +191,8 @@ func (r *run) kill(c *engine.Call, functions bool) error {
 	return nil
 }
 
-// unkillable is why no script may be ended now: its changes would stay by half.
+// unkillable returns the reason why no script can be killed now, or nil. A script that has written cannot be killed,
+// because its changes would be left half done.
 func (r *run) unkillable() error {
 	switch {
 	case r.call == nil:
@@ -195,7 +205,7 @@ func (r *run) unkillable() error {
 	return nil
 }
 
-// stop has the script end at its next tick.
+// stop makes the script end at its next tick.
 func (r *run) stop() {
 	r.killed = true
 	r.call.StopListening()
@@ -210,7 +220,7 @@ func (s *Scripts) Stop() error {
 	return nil
 }
 
-// fail replies the error that has ended a script, and where that was.
+// fail replies with the error that ended a script, and the source line where it occurred.
 func fail(c *engine.Call, err error) error {
 	var e *lua.Error
 	if !errors.As(err, &e) {
@@ -229,8 +239,8 @@ func fail(c *engine.Call, err error) error {
 	return nil
 }
 
-// errorOf gives the text of an error value, and whether the error is still to be counted: those of commands are counted
-// when they fail.
+// errorOf returns the text of a Lua error value. counted is true if the error still has to be added to the error
+// statistics; the error of a called command was added when that command failed.
 func errorOf(v lua.Value) (text string, counted bool) {
 	t := v.Table()
 	if t == nil {
@@ -244,13 +254,14 @@ func errorOf(v lua.Value) (text string, counted bool) {
 	return text, !(ignored.Kind() == lua.KindBool && ignored.Truthy())
 }
 
-// cText is cString for an error value of any kind. It allocates nothing in the state, which may be full.
+// cText is like cString, for an error value of any type. It allocates nothing in the Lua state, which may be out of
+// memory.
 func cText(v lua.Value) string {
 	text, _, _ := strings.Cut(v.String(), "\x00")
 	return text[:min(len(text), lineBytesMax)]
 }
 
-// cString is a string as C sees it: up to its first zero byte.
+// cString returns the string v up to its first zero byte, as C code would see it.
 func cString(v lua.Value) string {
 	text, _, _ := strings.Cut(v.Text(), "\x00")
 	return text

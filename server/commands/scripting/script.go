@@ -7,7 +7,7 @@ import (
 	"valkey/server/engine"
 )
 
-// Script has what there is to do with the scripts that the server knows.
+// Script groups the subcommands that manage the script cache and the running script.
 var Script = engine.Command{
 	Spec: command.Spec{
 		Name: "script", Group: command.GroupScripting, Since: "2.6.0",
@@ -90,10 +90,11 @@ var scriptShow = engine.Command{
 	},
 }
 
-// flushType are the words of a flush. Both do the same: what is forgotten is the collector's.
+// flushType declares the ASYNC and SYNC options of a flush. They behave alike, since the garbage collector frees what
+// is dropped.
 var flushType = command.OneOf("flush-type", command.Token("async", "ASYNC"), command.Token("sync", "SYNC")).Opt()
 
-// flushable reports whether the words of a flush are right.
+// flushable reports whether the arguments of a FLUSH subcommand are valid.
 func flushable(c *engine.Call) bool {
 	return len(c.Argv) == 2 || len(c.Argv) == 3 && (c.Is(2, "async") || c.Is(2, "sync"))
 }

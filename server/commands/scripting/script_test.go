@@ -36,7 +36,8 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// TestNestedReply: a reply that is too deep has an error in its middle, and the connection goes on.
+// TestNestedReply checks that a reply that nests too deeply contains an error at the depth limit, and that the
+// connection stays usable.
 func TestNestedReply(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("the checks of invariants do not read so deep a reply")

@@ -6,28 +6,36 @@ import (
 	"valkey/server/lua"
 )
 
-// Scripts is all that scripts and functions leave between two calls.
+// Scripts holds all scripting state that lasts from one call to the next.
 type Scripts struct {
-	server  *engine.Parts
-	watcher func(words [][]byte, isLoad bool) // See Watch.
-	random  lua.Random                        // Both Lua states draw from it.
+	server *engine.Parts
+	// watcher is the callback set by Watch, or nil.
+	watcher func(words [][]byte, isLoad bool)
+	// random is the random number generator that both Lua states share.
+	random lua.Random
 
-	eval      *lua.State
-	keys      *lua.Table // KEYS of eval, made anew for each script
-	values    *lua.Table // and ARGV
+	eval *lua.State
+	// keys is the KEYS table of the eval state, refilled for each script.
+	keys *lua.Table
+	// values is the ARGV table of the eval state, refilled for each script.
+	values    *lua.Table
 	cache     cache
 	functions functions
-	run       run // the script that runs, or the latest one
-	debugger  debugger
+	// run is the running script, or the last one that ran.
+	run      run
+	debugger debugger
 
-	argv [][]byte // of commands that scripts call, kept for reuse
-	text []byte   // of numbers among them
+	// argv is a reusable buffer for the arguments of the commands that scripts call.
+	argv [][]byte
+	// text is a reusable buffer for the text of the numeric arguments in argv.
+	text []byte
 }
 
-// memoryMax caps each state, and each command or reply that passes between it and the server. Tests lower it.
+// memoryMax caps the memory of each Lua state, and the size of each command or reply that passes between a script and
+// the server. Tests lower it.
 var memoryMax = lua.MemoryMaxDefault
 
-// Open lets an engine run scripts.
+// Open sets up scripting for an engine.
 func Open(e *engine.Parts) *Scripts {
 	s := &Scripts{server: e}
 	s.run.scripts, s.debugger.scripts = s, s
@@ -40,7 +48,7 @@ func Open(e *engine.Parts) *Scripts {
 	return s
 }
 
-// of gives the scripts of a call's engine.
+// of returns the Scripts of the call's engine, opening it on first use.
 func of(c *engine.Call) *Scripts {
 	if s, ok := c.Server.Scripts().(*Scripts); ok {
 		return s
@@ -48,7 +56,7 @@ func of(c *engine.Call) *Scripts {
 	return Open(c.Server)
 }
 
-// flushScripts forgets all scripts, and all that they have left in their state.
+// flushScripts drops all cached scripts and replaces their Lua state with a new one.
 func (s *Scripts) flushScripts() {
 	s.eval = s.newState(true)
 	s.keys, s.values = s.eval.NewTable(0, 0), s.eval.NewTable(0, 0)
@@ -63,10 +71,11 @@ func (s *Scripts) flushScripts() {
 	s.account()
 }
 
-// account tells the engine what the texts take.
+// account reports the memory of the cached scripts and the libraries to the engine.
 func (s *Scripts) account() { s.server.Memory.SetScriptBytes(s.cache.bytes + s.functions.bytes) }
 
-// librariesChanged is account after libraries have come or gone, and with them what they keep.
+// librariesChanged updates the memory accounting after libraries were added or removed, including the Lua values that
+// they hold.
 func (s *Scripts) librariesChanged() {
 	s.functions.state.RootsDropped()
 	s.account()

@@ -8,7 +8,7 @@ import (
 	"valkey/server/lua"
 )
 
-// flags are what a script or function says of itself.
+// flags are the flags that a script or function declares, plus the two derived flags silent and brief.
 type flags uint8
 
 const (
@@ -19,8 +19,9 @@ const (
 	allowCrossSlot
 	flagsEnd
 
-	silent = flagsEnd      // it has no shebang: its commands are judged one by one
-	brief  = flagsEnd << 1 // it ends soon by itself: nobody has to be let in meanwhile
+	// silent marks a script without a shebang, which declares no flags. Its commands are checked one by one.
+	silent = flagsEnd
+	brief  = flagsEnd << 1 // brief marks code that cannot run for long, and so never has to yield to other clients.
 )
 
 var flagNames = [...]string{"no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"}
@@ -46,7 +47,7 @@ func flagNamed(name string) (flags, bool) {
 	return 0, false
 }
 
-// of adds what the compiled code tells.
+// of returns f, with brief added if the compiled code main cannot run for long.
 func (f flags) of(main *lua.Function) flags {
 	if main.Brief() {
 		f |= brief
@@ -54,7 +55,8 @@ func (f flags) of(main *lua.Function) flags {
 	return f
 }
 
-// command gives the flags that a command has for a script that says this of itself.
+// command returns the flags that EVAL or FCALL has when it runs a script with the flags f. The parameter of holds the
+// command's declared flags.
 func (f flags) command(of command.Flag) command.Flag {
 	if f.has(brief) {
 		of &^= command.Yields
@@ -75,8 +77,8 @@ func (f flags) command(of command.Flag) command.Flag {
 	return of
 }
 
-// cutShebang takes a first line that begins with #! off a source. The rest begins with the end of that line, so that
-// the numbers of lines stay right.
+// cutShebang splits the first line of source, the #! line, into words. rest starts with that line's newline, so that
+// line numbers stay correct.
 func cutShebang(source string) (words []string, rest string, ok bool) {
 	end := strings.IndexByte(source, '\n')
 	if end < 0 {
@@ -123,5 +125,5 @@ func readShebang(source string) (f flags, code string, err error) {
 	return f, code, nil
 }
 
-// engineName is the name of the only language there is, as it is shown.
+// engineName is the name that replies show for Lua, the only scripting engine.
 const engineName = "LUA"
