@@ -50,7 +50,8 @@ func sAdd(c *engine.Call) error {
 		known++
 	}
 	if known == len(members) && known > 1 {
-		w.Reform(func(ed *store.Edit) { sets.Expect(ed, members[0], known) }) // as in Valkey, which does so before it looks
+		// Nothing is added, but the encoding may still change: Valkey converts a set before it checks for existing members.
+		w.Reform(func(ed *store.Edit) { sets.Expect(ed, members[0], known) })
 	} else if known < len(members) {
 		ed := w.Edit(kind)
 		sets.Expect(ed, members[0], len(members))

@@ -13,11 +13,12 @@ import (
 	"valkey/store/sets"
 )
 
-// operation makes one set of several.
+// operation combines several sets into one: an intersection, a union or a difference.
 type operation struct {
-	// members yields the members one by one, or is nil where making the set first costs less.
+	// members returns an iterator over the result. It returns nil if the result has to be built with fill, or is cheaper
+	// that way.
 	members func(all []sets.Set) iter.Seq[packed.Element]
-	// fill makes the set.
+	// fill builds the result as a new set in ed.
 	fill func(ed *store.Edit, all []sets.Set)
 }
 
@@ -27,7 +28,7 @@ var (
 	difference   = operation{members: firstAlone, fill: fillFirstAlone}
 )
 
-// The commands that reply or store what they make of several sets.
+// The commands that return or store the intersection, union or difference of several sets.
 var (
 	SInter = combine("sinter", "O(N*M) for M sets of which the smallest has N members",
 		"Returns the members that several sets have in common.", &intersection)
@@ -99,7 +100,7 @@ func combineStore(name, complexity, summary string, op *operation) engine.Comman
 	}
 }
 
-// readAll returns the sets at the keys from argument i to before end; one that is missing is empty.
+// readAll returns the sets at the keys in c.Argv[i:end]. A missing key yields an empty set.
 func readAll(c *engine.Call, i, end int) ([]sets.Set, error) {
 	all := make([]sets.Set, 0, end-i)
 	for ; i < end; i++ {
@@ -114,13 +115,15 @@ func readAll(c *engine.Call, i, end int) ([]sets.Set, error) {
 
 func smaller(a, b sets.Set) int { return cmp.Compare(a.Len(), b.Len()) }
 
-// common goes over the smallest set and looks into the others. It brings the smallest to the front.
+// common iterates over the intersection, by looking up each member of the smallest set in the others. It sorts all by
+// size.
 func common(all []sets.Set) iter.Seq[packed.Element] {
 	slices.SortStableFunc(all, smaller)
 	return all[0].Sift(all[1:], true)
 }
 
-// fillCommon has numbers that were members of a set with texts become one of numbers alone at the end, as in Valkey.
+// fillCommon builds the intersection. As in Valkey, a result with only integers ends up as an intset, even if the
+// source sets were not.
 func fillCommon(ed *store.Edit, all []sets.Set) {
 	slices.SortStableFunc(all, smaller)
 	sets.Begin(ed, all[0].Ints())
@@ -128,10 +131,11 @@ func fillCommon(ed *store.Edit, all []sets.Set) {
 	sets.Compact(ed)
 }
 
-// lookMax is in how many sets a member is looked for to find out whether it was there before.
+// lookMax is the most sets for which a union is computed by looking each member up in the earlier sets.
 const lookMax = 4
 
-// anywhere leaves out what an earlier set had. Of numbers alone it is nil: they are to come in rising order.
+// anywhere iterates over the union, skipping the members that an earlier set has. It returns nil for more than lookMax
+// sets, and if all sets are intsets, whose union must come in ascending order.
 func anywhere(all []sets.Set) iter.Seq[packed.Element] {
 	if len(all) > lookMax || !slices.ContainsFunc(all, func(s sets.Set) bool { return !s.Ints() }) {
 		return nil
@@ -147,8 +151,8 @@ func anywhere(all []sets.Set) iter.Seq[packed.Element] {
 	}
 }
 
-// firstAlone looks for the members of the first set in the others; where those are many and small it is nil, as taking
-// theirs away costs less.
+// firstAlone iterates over the difference, by looking up each member of the first set in the others. It returns nil if
+// the others are many and small, since removing their members from a copy of the first is then cheaper.
 func firstAlone(all []sets.Set) iter.Seq[packed.Element] {
 	looked, taken := 0, 0
 	for _, s := range all {

@@ -8,7 +8,8 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestUnionOfLarge: the largest set is copied whole, wherever it stands, and the copy is a set of its own.
+// TestUnionOfLarge checks the union that starts from a copy of the largest set: it works wherever that set is among the
+// keys, and the result is independent of it.
 func TestUnionOfLarge(t *testing.T) {
 	s := enginetest.New(t, sets.Commands)
 	for i := range 2000 {

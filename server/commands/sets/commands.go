@@ -1,7 +1,7 @@
-// Package sets holds the commands on sets; package store/sets is what they work on.
+// Package sets holds the commands on sets. The data structure is in package store/sets.
 //
-// Each file is a command or a tight group: its declaration, then its handler. Start reading at add.go; combine.go has
-// what intersections, unions and differences share.
+// Each file holds one command or a few related ones: the declaration, then the handler. Start reading at add.go;
+// combine.go has the code that intersections, unions and differences share.
 package sets
 
 import (
@@ -11,13 +11,13 @@ import (
 	"valkey/store/sets"
 )
 
-// Commands is the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{
 	SAdd, SCard, SDiff, SDiffStore, SInter, SInterCard, SInterStore, SIsMember, SMembers, SMIsMember, SMove, SPop,
 	SRandMember, SRem, SScan, SUnion, SUnionStore,
 }
 
-// kind is the kind of what these commands make.
+// kind is the store.Kind of sets, for creating and editing them.
 var kind sets.Kind
 
 // reply writes a member.

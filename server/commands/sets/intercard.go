@@ -40,7 +40,7 @@ func sInterCard(c *engine.Call) error {
 		if limit, ok = integer.Parse(c.Argv[i+1]); !ok || limit < 0 {
 			return errLimit
 		}
-		if limit == 0 { // there is none
+		if limit == 0 { // LIMIT 0 means no limit.
 			limit = math.MaxInt64
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"valkey/store/sets"
 )
 
-// SMembers replies all members.
+// SMembers returns all members.
 var SMembers = engine.Command{
 	Spec: command.Spec{
 		Name: "smembers", Group: command.GroupSet, Since: "1.0.0",
@@ -68,7 +68,7 @@ var SMIsMember = engine.Command{
 	Run: sMIsMember,
 }
 
-// read returns the set at a key, which may be missing.
+// read returns the set at k. A missing key yields an empty set.
 func read(c *engine.Call, k engine.KeyName) (sets.Set, error) {
 	en, err := c.ReadTyped(k, store.Set)
 	return sets.Of(en), err

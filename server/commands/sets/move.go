@@ -33,7 +33,7 @@ func sMove(c *engine.Call) error {
 	case err != nil:
 		return err
 	case !from.Exists():
-		c.Reply.Int(0) // whatever the other is
+		c.Reply.Int(0) // Even if the destination has the wrong type.
 	case errTo != nil:
 		return errTo
 	case bytes.Equal(c.Argv[1], c.Argv[2]), !sets.Of(from.Entry()).Has(member):

@@ -28,10 +28,10 @@ var SPop = engine.Command{
 }
 
 const (
-	// sremBatch is how many members one SREM of the effects removes.
+	// sremBatch is the most members per SREM when an SPOP is replicated.
 	sremBatch = 1024
-	// popRest is how many times as many members must go as stay for the set to be made anew of those that stay, in the
-	// form that suits them: as in Valkey, where OBJECT ENCODING shows it.
+	// popRest decides when SPOP rebuilds a set: if it removes at least popRest times as many members as remain. The new
+	// set gets the encoding that suits the remaining members, which OBJECT ENCODING shows, as in Valkey.
 	popRest = 5
 )
 
@@ -107,7 +107,7 @@ func popMany(c *engine.Call) error {
 	return nil
 }
 
-// popMost draws the members that stay, and makes the set of them alone.
+// popMost picks stay random members to keep, passes all others to gone, and rebuilds the set from the kept members.
 func popMost(ed *store.Edit, stay int, gone *removals) {
 	ints := sets.Of(ed.Entry()).Ints()
 	stayed := make([][]byte, stay)
@@ -124,15 +124,17 @@ func popMost(ed *store.Edit, stay int, gone *removals) {
 	}
 }
 
-// removals replies members that are gone, and records the effects: SREM of a batch at a time.
+// removals writes popped members to the reply, and records them as SREM effects of up to sremBatch members each.
 type removals struct {
-	c    *engine.Call
-	key  []byte
-	text []byte   // of the members that no effect has yet
-	argv [][]byte // the next effect
+	c   *engine.Call
+	key []byte
+	// text holds the bytes of the popped members that are not yet in a recorded effect.
+	text []byte
+	// argv is the SREM being built. Its members point into text.
+	argv [][]byte
 }
 
-// take takes the text with one more member at its end.
+// take adds one popped member. text must be r.text with that member appended.
 func (r *removals) take(text []byte) {
 	member := text[len(r.text):]
 	r.c.Reply.Bulk(member)

@@ -6,7 +6,7 @@ import (
 	"valkey/store/sets"
 )
 
-// SRandMember replies random members.
+// SRandMember returns random members.
 var SRandMember = engine.Command{
 	Spec: command.Spec{
 		Name: "srandmember", Group: command.GroupSet, Since: "1.0.0",
@@ -55,8 +55,8 @@ func sRandMember(c *engine.Call) error {
 	return nil
 }
 
-// repeated replies n members, each drawn from all. There may be more than fit into any memory: a client whose output
-// exceeds its limit is closed, and gets no more.
+// repeated replies with n random members, which may repeat. n may be too large for any memory, so the loop stops when
+// the client exceeds its output limit, for which it is closed.
 func repeated(c *engine.Call, s sets.Set, n int64) {
 	c.Reply.Array(int(n))
 	for m := range s.Draws(n, c.Rand) {

@@ -36,7 +36,7 @@ func sScan(c *engine.Call) error {
 		return err
 	}
 	var o args.Scan
-	if s.Len() == 0 { // whatever the options are
+	if s.Len() == 0 { // For a missing key, the options are not even parsed.
 		o.Reply(c.Reply, 0, nil)
 		return nil
 	}

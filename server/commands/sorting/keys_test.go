@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestADestinationIsNoOption wants the key that ACLs check to be the one that is written: the last destination.
+// TestADestinationIsNoOption checks that a STORE destination named like an option is not mistaken for one, so that ACLs
+// check the key that is written: the last destination.
 func TestADestinationIsNoOption(t *testing.T) {
 	for call, want := range map[string]string{
 		"SORT k STORE get STORE last":         "last",

@@ -8,17 +8,23 @@ import (
 	"valkey/server/engine"
 )
 
-// options is what the words after the key say.
+// options holds the options of SORT.
 type options struct {
-	total    bool    // elements of equal weight are sorted too, as their own order differs between servers
-	by       pattern // empty: the elements themselves
-	get      []pattern
-	unsorted bool // BY a name without a place for the element
+	// total breaks ties between equal weights by the elements themselves, because a set's order differs between servers.
+	total bool
+	// by is the BY pattern. If it is empty, the elements are their own weights.
+	by  pattern
+	get []pattern
+	// unsorted is set by a BY pattern without a *, which turns sorting off.
+	unsorted bool
 	alpha    bool
 	desc     bool
-	first    int64 // LIMIT
-	count    int64 // of LIMIT, negative for all
-	store    int   // argument of the destination, or 0
+	// first is the offset of LIMIT.
+	first int64
+	// count is the count of LIMIT; a negative count means all.
+	count int64
+	// store is the index of the argument that names the STORE destination, or 0.
+	store int
 }
 
 func (o *options) parse(c *engine.Call, readOnly bool) (err error) {
@@ -69,7 +75,7 @@ func (o *options) parse(c *engine.Call, readOnly bool) (err error) {
 	return nil
 }
 
-// leavesSlot reports whether, in a cluster, a pattern may name keys of another slot than that of the sorted key.
+// leavesSlot reports whether, in a cluster, pattern may name keys outside the slot of the key being sorted.
 func leavesSlot(c *engine.Call, pattern []byte) bool {
 	if !c.Config.ClusterEnabled {
 		return false
@@ -78,7 +84,7 @@ func leavesSlot(c *engine.Call, pattern []byte) bool {
 	return (!ok || n != slot.Of(c.Argv[1])) && routing.Unavailable(c)
 }
 
-// window returns which of n elements LIMIT selects.
+// window returns the range [from, to) that LIMIT selects from n elements.
 func (o *options) window(n int) (from, to int) {
 	from = int(min(max(o.first, 0), int64(n)))
 	if o.count < 0 {
@@ -87,7 +93,7 @@ func (o *options) window(n int) (from, to int) {
 	return from, from + int(min(o.count, int64(n-from)))
 }
 
-// sortKeys finds the key and the destination, of which the last one counts.
+// sortKeys returns the source key and the STORE destination. If STORE is repeated, the last destination wins.
 func sortKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 	dst = append(dst, command.KeyRef{Index: 1, Flags: command.RO | command.Access})
 	to := 0
@@ -98,7 +104,7 @@ func sortKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 		case command.IsToken(argv[i], "GET"), command.IsToken(argv[i], "BY"):
 			i++
 		case command.IsToken(argv[i], "STORE") && i+1 < len(argv):
-			i++ // the destination may be named like an option
+			i++ // Skip the destination, whose name may look like an option.
 			to = i
 		}
 	}

@@ -15,16 +15,19 @@ import (
 	"valkey/store/tree"
 )
 
-// elements is what is sorted: without a pointer per element, as there may be millions.
+// elements holds the elements being sorted. It uses offsets instead of a pointer per element, as there may be millions.
 type elements struct {
-	text  []byte // of all elements, and of what they are sorted by
+	// text holds the bytes of all elements and of their BY weights.
+	text  []byte
 	items []item
-	spare []item // for sortRanks
-	near  []byte // for each
-	room  scratch
+	// spare is the second buffer of the radix sort in sortRanks.
+	spare []item
+	// near is the buffer into which the method each gathers a batch of elements.
+	near []byte
+	room scratch
 }
 
-// pool keeps the memory of small sorts, which would take as long to allocate as they take to run.
+// pool reuses the buffers of small sorts, for which allocation would take as long as the sort itself.
 var pool = sync.Pool{New: func() any { return new(elements) }}
 
 func (l *elements) release() {
@@ -36,9 +39,14 @@ func (l *elements) release() {
 }
 
 type item struct {
-	rank       uint64 // as far as it differs, the order: the score, or the first bytes that may differ
-	at, by     int    // in text
-	len, byLen int32  // byLen is missing where there is nothing to sort by
+	// rank is a sort key that decides the order of items whose ranks differ. It encodes the score or, with ALPHA, the
+	// first eight bytes after the prefix that all elements share.
+	rank uint64
+	// at and by are the offsets of the element and of its weight in elements.text.
+	at, by int
+	// len and byLen are the lengths of the element and of its weight. byLen is missing (-1) if the BY lookup found
+	// nothing.
+	len, byLen int32
 }
 
 const missing = -1
@@ -47,17 +55,17 @@ func (l *elements) element(it *item) []byte { return l.text[it.at : it.at+int(it
 
 func (l *elements) weight(it *item) []byte { return l.text[it.by : it.by+int(it.byLen)] }
 
-// walkStep is how many elements are asked for at a time.
+// walkStep is how many elements one call of Kind.Walk reads.
 const walkStep = 1000
 
-// load reads the elements, brings them into their order and leaves those that LIMIT selects.
+// load reads the elements of en, sorts them, and keeps only those that LIMIT selects.
 func (l *elements) load(c *engine.Call, en store.Entry, o *options) error {
 	if !en.Exists() {
 		return nil
 	}
 	n := en.Elements()
 	from, to := o.window(n)
-	native := o.unsorted && en.Type() != store.Set // the order of a set has no other end
+	native := o.unsorted && en.Type() != store.Set // A set has no inherent order for DESC to reverse.
 	enough := n
 	if native && !o.desc {
 		enough = to
@@ -65,7 +73,7 @@ func (l *elements) load(c *engine.Call, en store.Entry, o *options) error {
 	l.items = withRoom(l.items, enough)
 	k, v := en.Kind(), en.Value()
 	if enough == n {
-		l.text = withRoom(l.text, len(v.Body)+k.Outside(v)) // about enough
+		l.text = withRoom(l.text, len(v.Body)+k.Outside(v)) // An estimate of the elements' total size.
 	}
 	for at, more := uint64(0), true; more && len(l.items) < enough; more = at != 0 {
 		at = k.Walk(v, at, walkStep, func(e store.Element) {
@@ -86,7 +94,7 @@ func (l *elements) load(c *engine.Call, en store.Entry, o *options) error {
 	return nil
 }
 
-// withRoom returns an empty slice with room for n: s, if it has that.
+// withRoom returns an empty slice with a capacity of at least n, reusing s if it is large enough.
 func withRoom[T byte | item](s []T, n int) []T {
 	if cap(s) < n {
 		return make([]T, 0, n)
@@ -94,9 +102,9 @@ func withRoom[T byte | item](s []T, n int) []T {
 	return s[:0]
 }
 
-// sharedPrefix returns how many bytes all elements begin with alike.
+// sharedPrefix returns the length of the prefix that all elements have in common.
 func (l *elements) sharedPrefix() int {
-	const most = 64 // bounds the work
+	const most = 64 // Longer prefixes are cut off, to bound the work.
 	first := l.element(&l.items[0])
 	first = first[:min(len(first), most)]
 	for i := range l.items {
@@ -107,7 +115,7 @@ func (l *elements) sharedPrefix() int {
 	return len(first)
 }
 
-// weigh finds what each element is sorted by.
+// weigh finds each element's weight, the value that it is sorted by, and sets its rank.
 func (l *elements) weigh(c *engine.Call, o *options) error {
 	sound, shared := true, 0
 	if o.alpha && !o.by.varies {
@@ -150,16 +158,18 @@ func (l *elements) weigh(c *engine.Call, o *options) error {
 }
 
 func number(text []byte) (f float64, ok bool) {
-	if n, ok := integer.Parse(bytes.TrimLeft(text, "0")); ok && (n > 0 || text[0] == '-') { // zeros may pad it
+	// A fast path for integers, which may be padded with leading zeros.
+	if n, ok := integer.Parse(bytes.TrimLeft(text, "0")); ok && (n > 0 || text[0] == '-') {
 		return float64(n), true
 	}
 	f, err := double.Parse(text)
 	return f, err == nil && !math.IsNaN(f)
 }
 
-// sort brings at least so many items into their final places, from the first on.
+// sort orders the items. Only l.items[:first] is guaranteed to be correct afterwards.
 func (l *elements) sort(o *options, first int) {
-	order := func(a, b item) int { return bytes.Compare(l.element(&a), l.element(&b)) } // the same on every machine
+	// Compare bytes rather than by locale, so that the order is the same on every machine.
+	order := func(a, b item) int { return bytes.Compare(l.element(&a), l.element(&b)) }
 	sort := slices.SortFunc[[]item]
 	if o.alpha && o.by.varies {
 		byElement := order
@@ -169,7 +179,7 @@ func (l *elements) sort(o *options, first int) {
 			}
 			return bytes.Compare(l.weight(&a), l.weight(&b))
 		}
-		sort = slices.SortStableFunc[[]item] // equal weights are no equal elements
+		sort = slices.SortStableFunc[[]item] // Different elements can have equal weights.
 		byWeight := order
 		if o.total {
 			order = func(a, b item) int { return cmp.Or(byWeight(a, b), byElement(a, b)) }
@@ -204,7 +214,7 @@ func (l *elements) sort(o *options, first int) {
 	}
 }
 
-// fewItems is up to how many items are selected by insertion.
+// fewItems is the most wanted items for which selectFirst is used instead of a full sort.
 const fewItems = 16
 
 // selectFirst puts the n least items in front, in a stable order. It overwrites the others.
@@ -218,10 +228,10 @@ func selectFirst(items []item, n int, order func(a, b item) int) {
 	}
 }
 
-// manyItems is from how many items on sortRanks costs less than comparing them.
+// manyItems is the number of items from which the radix sort, sortRanks, is faster than a comparison sort.
 const manyItems = 256
 
-// sortRanks sorts by rank, byte by byte from the lowest (a radix sort). Bytes that are the same in all are left out.
+// sortRanks sorts the items by rank with a radix sort, lowest byte first. It skips the bytes in which all ranks agree.
 func (l *elements) sortRanks() {
 	var counts [8][256]int
 	for i := range l.items {
@@ -251,7 +261,8 @@ func (l *elements) sortRanks() {
 	l.spare = to
 }
 
-// each emits what is to be replied or stored: the elements, or what GET asks for, which may be missing.
+// each calls emit for each value of the result: every element, or the GET lookups for every element. ok is false if a
+// lookup found nothing.
 func (l *elements) each(c *engine.Call, o *options, emit func(text []byte, ok bool)) {
 	for some := range slices.Chunk(l.items, gatherItems) {
 		l.near = l.near[:0]
@@ -272,5 +283,6 @@ func (l *elements) each(c *engine.Call, o *options, emit func(text []byte, ok bo
 	}
 }
 
-// gatherItems is how many sorted elements are copied together before they are used, so that their cache misses overlap.
+// gatherItems is how many sorted elements are copied into one buffer before they are used, so that their cache misses
+// overlap.
 const gatherItems = 64

@@ -21,9 +21,9 @@ func TestSort(t *testing.T) {
 				text := strconv.Itoa(rng.IntN(n) - n/2)
 				switch rng.IntN(4) {
 				case 0:
-					text += ".0" // equal to another, but as a text
+					text += ".0" // The same number as another element, but different text.
 				case 1:
-					text = fmt.Sprintf("%.9f", rng.NormFloat64()) // more digits than a rank takes
+					text = fmt.Sprintf("%.9f", rng.NormFloat64()) // Longer than the eight bytes that a rank holds.
 				}
 				l.items = append(l.items, item{at: len(l.text), len: int32(len(text))})
 				l.text = append(l.text, text...)

@@ -8,13 +8,18 @@ import (
 	"valkey/store/hashes"
 )
 
-// pattern names a key, or a field of a hash, with an element in place of its first star. # is the element itself.
+// pattern is a BY or GET pattern. It names a key or a hash field once an element is substituted for its first *. The
+// pattern # stands for the element itself.
 type pattern struct {
-	before, behind []byte // the star, in the name of the key
-	field          []byte // nil for a string
-	varies         bool   // there is a star
-	self           bool
-	hid            bool // a lookup has met a field that has expired and is not yet deleted
+	// before and behind are the parts of the key name before and after the *.
+	before, behind []byte
+	// field is the hash field after "->", or nil if the pattern names a string key.
+	field []byte
+	// varies is set if the pattern has a *.
+	varies bool
+	self   bool
+	// hid is set once a lookup has skipped a hash field that has expired but is still stored.
+	hid bool
 }
 
 func parsePattern(p []byte) pattern {
@@ -29,7 +34,8 @@ func parsePattern(p []byte) pattern {
 	return out
 }
 
-// lookup returns what the pattern names for an element. scratch is room for the name and for a number.
+// lookup returns the value that the pattern names for element. scratch supplies the buffers for the key name and for
+// formatting a number.
 func (p *pattern) lookup(c *engine.Call, element []byte, scratch *scratch) (text []byte, ok bool) {
 	if p.self {
 		return element, true

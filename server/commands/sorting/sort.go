@@ -1,6 +1,6 @@
-// Package sorting holds SORT and SORT_RO, which know lists, sets and sorted sets alike, by what every kind of values
-// can do. options.go reads the arguments, order.go has the elements and their order, pattern.go the keys and fields
-// that BY and GET name.
+// Package sorting holds SORT and SORT_RO, which handle lists, sets and sorted sets alike through the store.Kind
+// interface. options.go parses the arguments, order.go loads and sorts the elements, and pattern.go looks up the keys
+// and fields that BY and GET name.
 package sorting
 
 import (
@@ -12,7 +12,7 @@ import (
 	"valkey/store"
 )
 
-// Commands is the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{Sort, SortRO}
 
 const (
@@ -51,7 +51,7 @@ var Sort = engine.Command{
 	Run: func(c *engine.Call) error { return sort(c, false) },
 }
 
-// SortRO sorts.
+// SortRO is SORT without the STORE option.
 var SortRO = engine.Command{
 	Spec: command.Spec{
 		Name: "sort_ro", Group: command.GroupGeneric, Since: "7.0.0", Complexity: complexity,
@@ -77,7 +77,8 @@ func sort(c *engine.Call, readOnly bool) error {
 	if en.Exists() && en.Type() != store.List && en.Type() != store.Set && en.Type() != store.ZSet {
 		return engine.ErrWrongType
 	}
-	fixed := o.store > 0 || c.Script() != nil // what replicas store, or a script makes of it, must not depend on chance
+	// The order must be deterministic if replicas will store the result too, or if a script uses it.
+	fixed := o.store > 0 || c.Script() != nil
 	o.total = fixed && en.Exists() && en.Type() == store.Set
 	if o.total && o.unsorted {
 		o.unsorted = false
@@ -104,7 +105,7 @@ func sort(c *engine.Call, readOnly bool) error {
 		})
 	}, configs.NotifyList, "sortstore")
 	if n > 0 && (o.by.hid || slices.ContainsFunc(o.get, func(p pattern) bool { return p.hid })) {
-		w.EffectAsResult() // replicas would still see the expired fields
+		w.EffectAsResult() // Replicas would still see the expired fields, so replicate the result.
 	}
 	c.Reply.Int(int64(n))
 	return nil
