@@ -7,14 +7,15 @@ import (
 	"valkey/store/streams"
 )
 
-// teller records what a command did to a group, in commands that do the same wherever they run.
+// teller records a command's changes to a consumer group as effects: deterministic commands for the replicas and the
+// AOF.
 type teller struct {
 	c   *engine.Call
 	key []byte
 	g   streams.Group
 }
 
-// Words of effects.
+// Command names and options for building effects.
 var (
 	wordZero           = []byte("0")
 	wordXAck           = []byte("XACK")
@@ -35,8 +36,8 @@ var (
 	wordCreateConsumer = []byte("CREATECONSUMER")
 )
 
-// tellClaim says that an entry is pending for a consumer, or, if the entry is deleted, that it is so no more. id is its
-// ID as the client wrote it, or nil.
+// tellClaim records an XCLAIM that makes entry p pending for consumer. If the entry has been deleted, the same XCLAIM
+// removes it from the pending list. id is the entry's ID as the client wrote it, or nil to format p.ID.
 func (t *teller) tellClaim(id []byte, p streams.Pending, consumer streams.Consumer) {
 	if !t.c.WantsEffects() {
 		return
@@ -59,16 +60,18 @@ func (t *teller) tellClaim(id []byte, p streams.Pending, consumer streams.Consum
 		wordForce, wordJustID, wordLastID, b[from:])
 }
 
-// tellLastID says up to where the group was delivered entries.
+// tellLastID records an XGROUP SETID with the group's last delivered ID and its count of entries read.
 func (t *teller) tellLastID() {
 	if t.c.WantsEffects() {
-		read := max(t.g.Read(), streams.ReadUnknown) // a count that has overflowed would be refused
+		// A count that has overflowed is negative, and XGROUP SETID would refuse it.
+		read := max(t.g.Read(), streams.ReadUnknown)
 		t.c.Effect(wordXGroup, wordSetID, t.key, t.g.Name(), t.g.LastID().Append(nil), wordEntriesRead,
 			strconv.AppendInt(nil, read, 10))
 	}
 }
 
-// tellUnclaimed creates a new consumer that has no pending entry, which no XCLAIM of tellClaim has therefore named.
+// tellUnclaimed records the creation of a new consumer that has no pending entry. With a pending entry, the XCLAIM from
+// tellClaim has already created the consumer.
 func (t *teller) tellUnclaimed(consumer streams.Consumer) {
 	if consumer.Pending() == 0 {
 		t.tellConsumer(consumer.Name())

@@ -78,7 +78,7 @@ func errOptionRange(name string, most int64, unit string) resp.Error {
 	return engine.Errorf("%s must be between 1 and %d %s", name, most, unit)
 }
 
-// errMeaningless refuses the IDs $ and +, which stand for what a group has not been delivered.
+// errMeaningless refuses the IDs $ and + in XREADGROUP, where they make no sense.
 func errMeaningless(id byte) resp.Error {
 	return engine.Errorf("The %c ID is meaningless in the context of XREADGROUP: you want to read the history of this "+
 		"consumer by specifying a proper ID, or use the > ID to get new messages. The %c ID would just return an empty "+

@@ -8,18 +8,18 @@ import (
 	"valkey/store/streams"
 )
 
-// idTextMax is how long the text of an ID may be, with whatever zeros it has in front.
+// idTextMax is the longest accepted text of an ID, including leading zeros.
 const idTextMax = 127
 
-// parseID reads an ID in its forms: a time alone, whose number within it is then missing, or both. whole is false for
-// a time with * in place of the number.
+// parseID parses an ID of the form ms-seq, ms or ms-*. For ms alone, the parameter missing is used as the sequence
+// number. whole is false for ms-*.
 func parseID(b []byte, missing uint64) (id streams.ID, whole bool, err error) {
 	if len(b) > idTextMax {
 		return id, false, errID
 	}
 	ms, seq, both := bytes.Cut(b, []byte{'-'})
 	var ok bool
-	if id.Ms, ok = args.ParseCursor(ms); !ok { // numbers of both sorts are read in the same way
+	if id.Ms, ok = args.ParseCursor(ms); !ok { // Each half of an ID is parsed like a SCAN cursor.
 		return id, false, errID
 	}
 	if !both {
@@ -35,7 +35,7 @@ func parseID(b []byte, missing uint64) (id streams.ID, whole bool, err error) {
 	return id, true, nil
 }
 
-// exactID reads an ID of one entry.
+// exactID parses the ID of a single entry: ms-seq, or ms with sequence number 0.
 func exactID(b []byte) (streams.ID, error) {
 	id, whole, err := parseID(b, 0)
 	if err == nil && !whole {
@@ -44,10 +44,11 @@ func exactID(b []byte) (streams.ID, error) {
 	return id, err
 }
 
-// ParseID reads an ID for a module: looseID, with 0 for a missing sequence number.
+// ParseID parses an ID for the module API. It accepts - and +, and takes a missing sequence number as 0.
 func ParseID(b []byte) (streams.ID, error) { return looseID(b, 0) }
 
-// looseID reads an ID, or - for the lowest and + for the highest.
+// looseID parses an ID, or - for the lowest and + for the highest. The parameter missing is the sequence number for an
+// ID that has none.
 func looseID(b []byte, missing uint64) (id streams.ID, err error) {
 	switch string(b) {
 	case "-":
@@ -62,7 +63,7 @@ func looseID(b []byte, missing uint64) (id streams.ID, err error) {
 	return id, err
 }
 
-// startID reads the beginning of an interval, which ( excludes.
+// startID parses the start of an interval as an inclusive ID. A leading "(" excludes the given ID.
 func startID(b []byte) (streams.ID, error) {
 	if len(b) < 2 || b[0] != '(' {
 		return looseID(b, 0)
@@ -78,7 +79,7 @@ func startID(b []byte) (streams.ID, error) {
 	return id, nil
 }
 
-// endID reads the end of an interval.
+// endID parses the end of an interval as an inclusive ID. A leading "(" excludes the given ID.
 func endID(b []byte) (streams.ID, error) {
 	if len(b) < 2 || b[0] != '(' {
 		return looseID(b, math.MaxUint64)
@@ -94,7 +95,7 @@ func endID(b []byte) (streams.ID, error) {
 	return id, nil
 }
 
-// exactIDs reads an ID from each word.
+// exactIDs parses each word as an ID and appends it to room.
 func exactIDs(words [][]byte, room []streams.ID) ([]streams.ID, error) {
 	for _, b := range words {
 		id, err := exactID(b)
@@ -106,5 +107,5 @@ func exactIDs(words [][]byte, room []streams.ID) ([]streams.ID, error) {
 	return room, nil
 }
 
-// usualIDs is how many IDs fit on the stack.
+// usualIDs is the size of the stack buffers for a command's IDs. More IDs cause an allocation.
 const usualIDs = 8

@@ -14,20 +14,23 @@ import (
 	"valkey/store/streams"
 )
 
-// The idempotent producers of Redis 8.6. Replicas and files get what a stream remembers of them as notes, which
-// mean nothing to Valkey.
+// producerArg declares XADD's options for the idempotent producers of Redis 8.6. What a stream remembers about
+// producers reaches replicas and the AOF as notes: XACK commands for a special group name, which have no effect in
+// Valkey.
 
 var producerArg = command.OneOf("idmp",
 	command.Str("pid").Tok("IDMPAUTO"),
 	command.Block("idmp-with-iid", command.Str("pid"), command.Str("iid")).Tok("IDMP")).Opt().From("8.6.0")
 
-// origin says who sends an entry, and which message of theirs it is.
+// origin identifies the producer and the message of an idempotent XADD, so that a repeat can be recognized.
 type origin struct {
-	producer []byte // nil if XADD names none
-	message  []byte // nil for IDMPAUTO: the content tells
+	// producer is the producer's ID, or nil if the XADD is not idempotent.
+	producer []byte
+	// message is the message's ID. For IDMPAUTO it is nil until it is computed from the entry's content.
+	message []byte
 }
 
-// parse reads IDMP or IDMPAUTO at argument i, and returns the last argument that it took.
+// parse reads IDMP or IDMPAUTO at argument i, and returns the index of the last argument consumed.
 func (o *origin) parse(c *engine.Call, i int, auto bool) (last int, err error) {
 	switch {
 	case o.producer != nil:
@@ -46,8 +49,8 @@ func (o *origin) parse(c *engine.Call, i int, auto bool) (last int, err error) {
 	return i + 2, nil
 }
 
-// contentName names a message by its fields and values, whatever their order. It is the name that Redis computes, so
-// that a message is recognized across a migration.
+// contentName computes the message ID for IDMPAUTO: a hash of the fields and values that ignores their order. It is the
+// same hash as in Redis, so that a repeated message is still recognized after a migration.
 func contentName(pairs [][]byte) []byte {
 	var sum, xor xxh3.Uint128
 	var pair []byte
@@ -111,7 +114,7 @@ func setWindow(c *engine.Call) error {
 	return noted(c, &w, streams.WindowNote(c.Argv[1], s.Window()))
 }
 
-// windowOption reads the number behind argument i.
+// windowOption parses the number after the option at argument i into to. The number must be from 1 to most.
 func windowOption(c *engine.Call, i int, to *int64, most int64, unit string) (err error) {
 	name := strings.ToUpper(string(c.Argv[i]))
 	if *to != 0 {
@@ -123,7 +126,7 @@ func windowOption(c *engine.Call, i int, to *int64, most int64, unit string) (er
 	return err
 }
 
-// XIdmpRecord is how Redis writes what a stream remembers into an append-only file.
+// XIdmpRecord records that an entry is a producer's message. Redis writes this command into its append-only files.
 var XIdmpRecord = engine.Command{
 	Spec: command.Spec{
 		Name: "xidmprecord", Group: command.GroupStream, Since: "8.6.2",
@@ -154,7 +157,9 @@ func recordMessage(c *engine.Call) error {
 	}
 	s := streams.Of(w.Entry().Value())
 	switch known, ok := s.Recall(producer, message, c.Wall().Ms()); {
-	case c.Client.Replays: // its entry may be deleted by now, and the window here need not be the primary's
+	case c.Client.Replays:
+		// Skip the checks for a replayed command: its entry may have been deleted since, and this server's window may differ
+		// from the primary's.
 	case !s.Has(id):
 		return errRecordEntry
 	case ok && known != id:
@@ -173,7 +178,7 @@ func openExisting(c *engine.Call) (engine.Write, error) {
 	return w, err
 }
 
-// noted ends a change that files and replicas get as a note.
+// noted ends a write, replicates it as note (see producerArg), and replies OK.
 func noted(c *engine.Call, w *engine.Write, note [][]byte) error {
 	c.Effect(note...)
 	w.Noted(1)
@@ -181,14 +186,16 @@ func noted(c *engine.Call, w *engine.Write, note [][]byte) error {
 	return nil
 }
 
-// replayNote applies an XACK without a group, if it is a note from a primary or a file.
+// replayNote handles an XACK for a group that does not exist. If it comes from the primary or the AOF and is a note
+// (see producerArg), the note is applied.
 func replayNote(c *engine.Call, w *engine.Write) {
 	if !c.Client.Replays || !w.Exists() {
 		return
 	}
 	id, err := exactID(c.Argv[3])
 	if e, ok := streams.ReadNote(c.Argv[2], id); ok && err == nil {
-		_ = streams.Kind{}.Add(w.Edit(streams.Kind{}), e) // These elements contradict no other.
+		// The error is ignored: Add fails only for an element that contradicts earlier ones, which a note never does.
+		_ = streams.Kind{}.Add(w.Edit(streams.Kind{}), e)
 		w.Noted(1)
 	}
 }

@@ -16,9 +16,10 @@ import (
 	"valkey/store/rdb"
 )
 
-// TestRebuiltByCommands: the commands of a slot move, or of an append-only file, make the same stream.
+// TestRebuiltByCommands checks that the commands which a slot move or an AOF rewrite generates recreate the same
+// stream.
 func TestRebuiltByCommands(t *testing.T) {
-	var huge strings.Builder // more than a spool keeps in memory
+	var huge strings.Builder // a stream too large for the rebuild's spool to keep in memory
 	for i := 1; i <= 140; i++ {
 		fmt.Fprintf(&huge, "XADD s %d-1 f %s\n", i, strings.Repeat("v", 9000))
 	}
@@ -44,7 +45,8 @@ func TestRebuiltByCommands(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			to.Sleep(1e9) // a consumer that a command makes would be seen later
+			// Advance the clocks, so that a consumer that a replayed command creates would show a later seen-time.
+			to.Sleep(1e9)
 			from.Sleep(1e9)
 			c, in := to.Client("c1"), resp.NewReader(&commands)
 			for v, err := in.Read(); err == nil; v, err = in.Read() {

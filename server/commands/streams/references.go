@@ -8,21 +8,22 @@ import (
 	"valkey/store/streams"
 )
 
-// references says how the deletion of an entry treats the groups that refer to it, by the options of Redis 8.2.
+// references is the option of Redis 8.2 that says how deleting an entry affects the consumer groups that refer to it.
 type references uint8
 
 const (
-	unstated   references = iota // as keepRefs
-	keepRefs                     // KEEPREF: it stays pending where it is
-	deleteRefs                   // DELREF: it is pending nowhere afterwards
-	onlyAcked                    // ACKED: it stays unless all groups have read and acknowledged it
+	unstated   references = iota // no option was given, which acts like keepRefs
+	keepRefs                     // KEEPREF: the entry stays in the groups' pending lists
+	deleteRefs                   // DELREF: the entry is also removed from all pending lists
+	onlyAcked                    // ACKED: the entry is deleted only if all groups have read and acknowledged it
 )
 
 var referencesArg = command.OneOf("condition",
 	command.Token("keepref", "KEEPREF"), command.Token("delref", "DELREF"), command.Token("acked", "ACKED")).
 	Opt().From("8.2.0")
 
-// take reads argument i if it is the first of these words.
+// take sets r from argument i, and reports whether it did. It does so if the argument is KEEPREF, DELREF or ACKED, and
+// none of them came before.
 func (r *references) take(c *engine.Call, i int) bool {
 	switch {
 	case *r != unstated:
@@ -37,7 +38,8 @@ func (r *references) take(c *engine.Call, i int) bool {
 	return *r != unstated
 }
 
-// release acknowledges entries in all groups, and reports how often one was pending.
+// release acknowledges ids in all groups of s and records the XACK effects. It returns the number of pending entries
+// removed.
 func release(c *engine.Call, s streams.Stream, ids []streams.ID) (n int) {
 	var acked []streams.ID
 	for g := range s.EachGroup {
@@ -56,7 +58,8 @@ func release(c *engine.Call, s streams.Stream, ids []streams.ID) (n int) {
 // idsPerEffect is how many IDs one effect names at most.
 const idsPerEffect = 1024
 
-// tellIDs records commands of some words and IDs, none if there are no IDs.
+// tellIDs records effects that consist of words followed by ids, split into batches of idsPerEffect. With no ids it
+// records nothing.
 func tellIDs(c *engine.Call, ids []streams.ID, words ...[]byte) {
 	if !c.WantsEffects() {
 		return

@@ -12,7 +12,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// follower executes a primary's effects, as a replica or the load of an append-only file does.
+// follower executes a primary's effects, as a replica or an AOF replay does.
 type follower struct{ *enginetest.Server }
 
 // Append implements effects.Sink.
@@ -35,7 +35,8 @@ var groupCommands = []string{
 	"XGROUP DELCONSUMER s g %[1]s",
 }
 
-// consumerTimes matches when a consumer was last seen and active. Replicating that would make every poll a write.
+// consumerTimes matches a consumer's seen-time and active-time. They are not replicated, because that would make every
+// poll a write.
 var consumerTimes = regexp.MustCompile(`(seen|active)-time", \(integer\) -?\d+`)
 
 func TestEffectsRebuildAGroup(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"valkey/store/streams"
 )
 
-// idRoom is for an ID as text.
+// idRoom is the buffer size for an ID as text: two 20-digit numbers and a dash.
 const idRoom = 2*20 + 1
 
 func writeID(w *resp.Writer, id streams.ID) {
@@ -22,13 +22,13 @@ func writeElement(w *resp.Writer, e packed.Element) {
 	w.Bulk(e.Text)
 }
 
-// writeEntry writes the entry that a range has come to: its ID, and its fields with their values.
+// writeEntry writes the current entry of r: its ID, then its fields and values.
 func writeEntry(w *resp.Writer, r *streams.Range) {
 	w.Array(2)
 	writeContent(w, r)
 }
 
-// writeClaimed is writeEntry with how long the entry was pending, and how often it was delivered before.
+// writeClaimed is like writeEntry, but adds the entry's idle time and its previous delivery count.
 func writeClaimed(w *resp.Writer, r *streams.Range, idleMs, count int64) {
 	w.Array(4)
 	writeContent(w, r)
@@ -46,7 +46,7 @@ func writeContent(w *resp.Writer, r *streams.Range) {
 	}
 }
 
-// writeEntries writes up to count entries of a range as an array, or all for 0.
+// writeEntries writes up to count entries of r as an array. A count of 0 means all.
 func writeEntries(w *resp.Writer, r *streams.Range, count int64) {
 	mark, n := w.Later(), int64(0)
 	for (count == 0 || n < count) && r.Next() {

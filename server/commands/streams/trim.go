@@ -12,7 +12,7 @@ import (
 	"valkey/store/streams"
 )
 
-// trimArg is what XADD and XTRIM say of the entries that are to go.
+// trimArg declares the trimming options of XADD and XTRIM.
 var trimArg = command.Block("trim",
 	command.OneOf("strategy", command.Token("maxlen", "MAXLEN"), command.Token("minid", "MINID").From("6.2.0")),
 	command.OneOf("operator", command.Token("equal", "="), command.Token("approximately", "~")).Opt(),
@@ -67,7 +67,7 @@ func trim(c *engine.Call) error {
 	return nil
 }
 
-// idForm is how much of its ID a new entry was given.
+// idForm says how much of the new entry's ID an XADD gave: nothing (*), only the time (ms-*), or all of it.
 type idForm uint8
 
 const (
@@ -76,27 +76,30 @@ const (
 	wholeID
 )
 
-// options are those of XADD and XTRIM.
+// options holds the options of XADD and XTRIM.
 type options struct {
 	noCreate bool
 	given    idForm
 	id       streams.ID
 
-	trims     bool
-	trim      streams.Trim
-	threshold int // the argument that says how far
+	trims bool
+	trim  streams.Trim
+	// threshold is the index of the argument that holds the MAXLEN or MINID value.
+	threshold int
 	refs      references
 	origin
 }
 
-// What is trimmed at once without a LIMIT, where whole nodes go: so many nodes, within bounds.
+// The default LIMIT of approximate (~) trimming is nodesAtOnce times stream-node-max-entries, but at most
+// entriesAtOnceMax entries.
 const (
 	nodesAtOnce      = 100
-	entriesAtOnce    = 10_000 // of nodes without a limit
+	entriesAtOnce    = 10_000 // the default LIMIT if stream-node-max-entries is 0 (unlimited)
 	entriesAtOnceMax = 1_000_000
 )
 
-// parse reads the options from argument 2 on. For XADD it ends at the ID and returns which argument that is.
+// parse reads the options from argument 2 on. For XADD (adds is true) it stops at the ID and returns that argument's
+// index.
 func (o *options) parse(c *engine.Call, adds bool) (i int, err error) {
 	limited := false
 	for i = 2; i < len(c.Argv); i++ {
@@ -139,7 +142,7 @@ func (o *options) parse(c *engine.Call, adds bool) (i int, err error) {
 	return i, o.check(c, adds, limited)
 }
 
-// parseTrim reads MAXLEN or MINID with what belongs to it, and returns the last argument that it took.
+// parseTrim reads MAXLEN or MINID with its operator and threshold, and returns the index of the last argument consumed.
 func (o *options) parseTrim(c *engine.Call, i int) (last int, err error) {
 	if o.trims {
 		return i, errTwoTrims
@@ -161,7 +164,7 @@ func (o *options) parseTrim(c *engine.Call, i int) (last int, err error) {
 	return i, err
 }
 
-// check holds the options against each other, and sets how much may be trimmed at once.
+// check validates the combination of options, and sets the limit on how many entries one call may trim.
 func (o *options) check(c *engine.Call, adds, limited bool) error {
 	switch {
 	case o.producer != nil && o.given != noID && !c.Client.Replays:
@@ -171,7 +174,7 @@ func (o *options) check(c *engine.Call, adds, limited bool) error {
 	case !adds && !o.trims:
 		return errNoTrim
 	case c.Client.Replays:
-		o.trim.AtMost = 0 // the threshold is what the primary came to
+		o.trim.AtMost = 0 // No limit: the primary has rewritten the threshold to what it actually trimmed.
 	case limited && !o.trim.Whole:
 		return errLimitExact
 	case !limited && o.trim.Whole:
@@ -184,7 +187,7 @@ func (o *options) check(c *engine.Call, adds, limited bool) error {
 	return nil
 }
 
-// run trims, and returns how many entries went. With DELREF or ACKED it lists them, too.
+// run trims s and returns the number of entries removed. With DELREF or ACKED it also returns their IDs.
 func (o *options) run(s streams.Stream) (n int64, gone []streams.ID) {
 	switch {
 	case !o.trims:
@@ -195,7 +198,8 @@ func (o *options) run(s streams.Stream) (n int64, gone []streams.ID) {
 	return s.Trim(o.trim), nil
 }
 
-// runListing is apart from run, as its list escapes to the heap.
+// runListing is run for DELREF and ACKED. It is a separate function because gone escapes to the heap, which would
+// otherwise cost every trim an allocation.
 func (o *options) runListing(s streams.Stream) (n int64, gone []streams.ID) {
 	t := o.trim
 	t.Acked, t.Gone = o.refs == onlyAcked, func(id streams.ID) { gone = append(gone, id) }
@@ -203,11 +207,11 @@ func (o *options) runListing(s streams.Stream) (n int64, gone []streams.ID) {
 	return n, gone
 }
 
-// finishTrim follows a trimming with an option of Redis: it releases the entries for DELREF, and records what was done
-// in commands that Valkey knows.
+// finishTrim completes a trim that used one of Redis's options. For DELREF it removes the trimmed entries from all
+// pending lists. It then records the trim as commands that Valkey knows.
 //
-// ACKED may leave holes, which only XDEL makes there. That raises the highest deleted ID, as trimming does not, so
-// XSETID sets it back: to 0-1 in place of 0-0, which it cannot set.
+// ACKED may remove entries from the middle of the stream, which in Valkey takes XDEL. Unlike trimming, XDEL raises the
+// max-deleted ID, so an XSETID restores it. XSETID cannot set 0-0, so 0-1 is used instead.
 func (o *options) finishTrim(c *engine.Call, s streams.Stream, n int64, gone []streams.ID) {
 	if o.refs == deleteRefs {
 		release(c, s, gone)
@@ -230,7 +234,8 @@ func (o *options) finishTrim(c *engine.Call, s streams.Stream, n int64, gone []s
 	}
 }
 
-// effectTrim records the command with the length or lowest ID that its trimming has come to, to be kept to exactly.
+// effectTrim records an approximate (~) trim as an exact (=) one, with the length or the lowest ID that actually
+// resulted.
 func (o *options) effectTrim(c *engine.Call, s streams.Stream) {
 	op, threshold := c.Argv[o.threshold-1], c.Argv[o.threshold]
 	c.Argv[o.threshold-1] = []byte{'='}

@@ -43,7 +43,7 @@ func ack(c *engine.Call) error {
 	for _, id := range ids {
 		if n == 0 {
 			if _, found := g.Get(id); !found {
-				continue // nothing is changed yet
+				continue // Do not start an edit until an entry is actually pending.
 			}
 			g = g.In(w.Edit(streams.Kind{}))
 		}
@@ -58,7 +58,7 @@ func ack(c *engine.Call) error {
 	return nil
 }
 
-// groupAt returns a group of the stream that a handle has open.
+// groupAt returns the named group of the stream that w has open. ok is false if the stream or the group does not exist.
 func groupAt(w *engine.Write, name []byte) (g streams.Group, ok bool) {
 	if !w.Exists() {
 		return g, false

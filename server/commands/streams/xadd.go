@@ -100,8 +100,9 @@ func add(c *engine.Call) error {
 	return nil
 }
 
-// recall returns the entry that a producer's message was added as before. A primary of Redis has judged that by its
-// own clock: it sends a new message with its ID, and a repeated one with *.
+// recall reports whether an idempotent XADD repeats an earlier message, and returns the ID of that message's entry. A
+// replayed command is not looked up, because a Redis primary has already decided by its own clock: it sends a new
+// message with its ID, and a repeated one with *.
 func (o *options) recall(c *engine.Call, w *engine.Write, pairs [][]byte) (id streams.ID, repeated bool) {
 	if o.producer == nil {
 		return id, false
@@ -135,7 +136,8 @@ func (o *options) next(last streams.ID, now int64) (id streams.ID, err error) {
 	return id, nil
 }
 
-// effect records the XADD with the ID that it made, and as much trimming as it did.
+// effect records the XADD with the generated ID and with exact trimming. An XADD that needs neither is replicated
+// unchanged.
 func (o *options) effect(c *engine.Call, s streams.Stream, at int, id streams.ID) {
 	if o.given == wholeID && !o.trim.Whole {
 		return

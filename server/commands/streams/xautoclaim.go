@@ -13,7 +13,7 @@ import (
 	"valkey/store/streams"
 )
 
-// XAutoClaim makes entries that have been pending for long those of another consumer.
+// XAutoClaim transfers entries that have been pending for too long to another consumer.
 var XAutoClaim = engine.Command{
 	Spec: command.Spec{
 		Name: "xautoclaim", Group: command.GroupStream, Since: "6.2.0",
@@ -34,13 +34,13 @@ var XAutoClaim = engine.Command{
 }
 
 const (
-	autoClaimCount = 100 // by default
-	// autoClaimLooks is how many pending entries are looked at for each that may be claimed.
+	autoClaimCount = 100 // the default of COUNT
+	// autoClaimLooks limits a call to examining COUNT times this many pending entries.
 	autoClaimLooks = 10
 	autoClaimMax   = math.MaxInt64 / 16
 )
 
-// autoClaimOptions are those of XAUTOCLAIM.
+// autoClaimOptions holds the options of XAUTOCLAIM.
 type autoClaimOptions struct {
 	idle   int64
 	from   streams.ID
@@ -75,7 +75,8 @@ func (o *autoClaimOptions) parse(c *engine.Call) (err error) {
 
 func autoClaim(c *engine.Call) error {
 	var o autoClaimOptions
-	w, wrongType := c.ReadWrite(c.Key(1), store.Stream) // a hit or a miss, whatever the options are
+	// Look the key up first, so that it counts as a hit or a miss even if the options are invalid.
+	w, wrongType := c.ReadWrite(c.Key(1), store.Stream)
 	if err := cmp.Or(o.parse(c), wrongType); err != nil {
 		return err
 	}
@@ -83,7 +84,7 @@ func autoClaim(c *engine.Call) error {
 	if !ok {
 		return errNoGroup(c.Argv[1], c.Argv[2])
 	}
-	c.NoEffect() // of itself: it is told entry by entry
+	c.NoEffect() // The command itself is not replicated; each claimed entry gets an XCLAIM effect.
 	g = g.In(w.Edit(streams.Kind{}))
 	consumer, created := findConsumer(c, g, c.Argv[3])
 	t := teller{c, c.Argv[1], g}
@@ -99,7 +100,8 @@ func autoClaim(c *engine.Call) error {
 	return nil
 }
 
-// claim writes the reply: where to go on, what was claimed, what is no longer pending as it was deleted.
+// claim transfers the entries and writes the reply: the cursor for the next call, the claimed entries, and the IDs that
+// were dropped from the pending list because their entries had been deleted.
 func (o *autoClaimOptions) claim(t *teller, consumer streams.Consumer) (changes int64) {
 	c, entries := t.c, t.g.Stream().Finder()
 	c.Reply.Array(3)

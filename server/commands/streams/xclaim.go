@@ -10,7 +10,7 @@ import (
 	"valkey/store/streams"
 )
 
-// XClaim makes pending entries those of another consumer.
+// XClaim transfers pending entries to another consumer.
 var XClaim = engine.Command{
 	Spec: command.Spec{
 		Name: "xclaim", Group: command.GroupStream, Since: "5.0.0",
@@ -34,11 +34,14 @@ var XClaim = engine.Command{
 	Run: claim,
 }
 
-// claimOptions are those of XCLAIM.
+// claimOptions holds the options of XCLAIM.
 type claimOptions struct {
-	idle   int64 // how long an entry must have been pending since it was delivered
-	at     int64 // when it counts as delivered now
-	retry  int64 // how often it was delivered, or -1
+	// idle is how many milliseconds must have passed since an entry's last delivery.
+	idle int64
+	// at is the delivery time that the claimed entries get, in Unix milliseconds.
+	at int64
+	// retry is the delivery count that the claimed entries get, or -1 without RETRYCOUNT.
+	retry  int64
 	force  bool
 	justID bool
 	last   streams.ID
@@ -54,7 +57,7 @@ func (o *claimOptions) parse(c *engine.Call) (err error) {
 	for ; i < len(c.Argv); i++ {
 		id, err := exactID(c.Argv[i])
 		if err != nil {
-			break // an option
+			break // The first argument that is not an ID starts the options.
 		}
 		o.ids = append(o.ids, id)
 	}
@@ -84,7 +87,7 @@ func (o *claimOptions) parse(c *engine.Call) (err error) {
 		}
 	}
 	if o.at < 0 || o.at > c.Wall().Ms() {
-		o.at = c.Wall().Ms() // a client's clock may be ahead
+		o.at = c.Wall().Ms() // A time in the future is no error, since a client's clock may be ahead.
 	}
 	return err
 }
@@ -111,7 +114,7 @@ func claim(c *engine.Call) error {
 	if err := o.parse(c); err != nil {
 		return err
 	}
-	c.NoEffect() // of itself: it is told entry by entry
+	c.NoEffect() // The command itself is not replicated; each claimed entry gets an XCLAIM effect.
 	g = g.In(w.Edit(streams.Kind{}))
 	entries := g.Stream().Finder()
 	t := teller{c, c.Argv[1], g}
@@ -133,7 +136,7 @@ func claim(c *engine.Call) error {
 			if found {
 				t.tellClaim(c.Argv[5+i], p, g.Owner(p))
 				g.Ack(id)
-				tellLast = false // as it was told with the entry
+				tellLast = false // The XCLAIM effect already carries LASTID.
 				changes++
 			}
 			continue
@@ -169,7 +172,7 @@ func claim(c *engine.Call) error {
 	return nil
 }
 
-// claimed makes the entry that was found pending for a consumer, and writes it.
+// claimed makes p pending for consumer, and writes the entry to the reply. found must be positioned at that entry.
 func claimed(c *engine.Call, found *streams.Finder, p streams.Pending, consumer streams.Consumer, justID bool) {
 	consumer.Deliver(p)
 	consumer.SetActive(c.Wall().Ms())

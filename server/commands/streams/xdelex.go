@@ -11,7 +11,8 @@ import (
 
 var idsArg = command.Block("ids", command.Int("numids"), command.Str("id").Many()).Tok("IDS")
 
-// XDelEx deletes entries with regard to groups. It is a command of Redis; its effects are XDEL and XACK.
+// XDelEx deletes entries, with a choice of what happens to the groups that refer to them. It is a Redis command, and is
+// replicated as XDEL and XACK.
 var XDelEx = engine.Command{
 	Spec: command.Spec{
 		Name: "xdelex", Group: command.GroupStream, Since: "8.2.0",
@@ -25,7 +26,7 @@ var XDelEx = engine.Command{
 	Run: delEx,
 }
 
-// XAckDel is XDelEx for entries that it acknowledges first.
+// XAckDel acknowledges entries in a group, and then deletes them like XDelEx.
 var XAckDel = engine.Command{
 	Spec: command.Spec{
 		Name: "xackdel", Group: command.GroupStream, Since: "8.2.0",
@@ -39,17 +40,18 @@ var XAckDel = engine.Command{
 	Run: ackDel,
 }
 
-// What both reply for each ID.
+// The per-ID reply codes of XDELEX and XACKDEL.
 const (
 	replyMissing    = -1
 	replyDeleted    = 1
 	replyReferenced = 2
 )
 
-// deletion is a call of either.
+// deletion is the state of one XDELEX or XACKDEL call.
 type deletion struct {
-	refs    references
-	words   [][]byte // the IDs
+	refs references
+	// words holds the ID arguments, not yet parsed.
+	words   [][]byte
 	deleted []streams.ID
 }
 
@@ -85,7 +87,7 @@ func (d *deletion) replyAllMissing(c *engine.Call) error {
 	return nil
 }
 
-// delete deletes an entry, unless groups are to keep it, and returns the reply.
+// delete deletes the entry id, unless ACKED was given and a group still needs it. It returns the reply code.
 func (d *deletion) delete(s streams.Stream, id streams.ID) int64 {
 	switch {
 	case d.refs == onlyAcked && s.Referenced(id):
@@ -97,7 +99,8 @@ func (d *deletion) delete(s streams.Stream, id streams.ID) int64 {
 	return replyDeleted
 }
 
-// end releases the entries that were asked for, if that is wanted, and ends the change.
+// end finishes the write and records its effects. With DELREF, it first removes the IDs in asked from all pending
+// lists. acks is the number of acknowledgements that the command has made so far.
 func (d *deletion) end(c *engine.Call, w *engine.Write, s streams.Stream, asked []streams.ID, acks int) {
 	c.NoEffect()
 	if d.refs == deleteRefs {
@@ -162,7 +165,7 @@ func ackDel(c *engine.Call) error {
 		reply := int64(replyMissing)
 		if g.Ack(id) {
 			acked = append(acked, id)
-			reply = max(d.delete(g.Stream(), id), replyDeleted) // also for one that was deleted before
+			reply = max(d.delete(g.Stream(), id), replyDeleted) // An entry that was already deleted also counts as deleted.
 		}
 		c.Reply.Int(reply)
 	}

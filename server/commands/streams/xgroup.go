@@ -119,10 +119,10 @@ var groupHelp = engine.Command{
 	},
 }
 
-// groupOptions are those of CREATE and SETID.
+// groupOptions holds the options of XGROUP CREATE and XGROUP SETID.
 type groupOptions struct {
-	makes bool  // the stream
-	read  int64 // or ReadUnknown
+	makes bool  // MKSTREAM: create the stream if it is missing
+	read  int64 // ENTRIESREAD, or streams.ReadUnknown
 }
 
 func (o *groupOptions) parse(c *engine.Call, creates bool) (err error) {
@@ -146,7 +146,8 @@ func (o *groupOptions) parse(c *engine.Call, creates bool) (err error) {
 	return nil
 }
 
-// openGroup opens the stream of a subcommand, which must exist, and finds its group, which may have to.
+// openGroup opens a subcommand's stream, which must exist, and looks up its group. A missing group is an error only if
+// must is set.
 func openGroup(c *engine.Call, must bool) (w engine.Write, g streams.Group, ok bool, err error) {
 	w, err = c.Write(c.Key(2), store.Stream)
 	switch {
@@ -229,7 +230,7 @@ func destroyGroup(c *engine.Call) error {
 		return nil
 	}
 	g.Destroy(w.Edit(streams.Kind{}))
-	w.Wake() // those who wait as consumers of the group learn that it has gone
+	w.Wake() // Clients that are blocked on the group must learn that it is gone.
 	w.Noted(1)
 	w.Event(configs.NotifyStream, "xgroup-destroy")
 	c.Reply.Int(1)

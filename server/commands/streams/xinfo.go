@@ -8,7 +8,7 @@ import (
 	"valkey/store/streams"
 )
 
-// XInfo shows streams from inside.
+// XInfo groups the subcommands that describe a stream, its groups and their consumers.
 var XInfo = engine.Command{
 	Spec: command.Spec{
 		Name: "xinfo", Group: command.GroupStream, Since: "5.0.0",
@@ -92,7 +92,7 @@ var infoStream = engine.Command{
 	Run: writeStream,
 }
 
-// shown returns the stream that a subcommand shows.
+// shown returns the stream that an XINFO subcommand names, which must exist.
 func shown(c *engine.Call) (s streams.Stream, err error) {
 	en, err := c.ReadTyped(c.Key(2), store.Stream)
 	switch {
@@ -140,7 +140,7 @@ func id(w *resp.Writer, name string, id streams.ID) {
 	writeID(w, id)
 }
 
-// writeProgress writes how far a group has come.
+// writeProgress writes the entries-read and lag fields of a group.
 func writeProgress(w *resp.Writer, g streams.Group) {
 	w.BulkString("entries-read")
 	if n := g.Read(); n != streams.ReadUnknown {
@@ -175,11 +175,11 @@ func writeGroups(c *engine.Call) error {
 	return nil
 }
 
-// shownAtOnce is how much of each list XINFO STREAM FULL shows by default.
+// shownAtOnce is the default COUNT of XINFO STREAM FULL, which limits each list in the reply.
 const shownAtOnce = 10
 
 func writeStream(c *engine.Call) error {
-	s, err := shown(c) // before the options, as Valkey does
+	s, err := shown(c) // Look the key up before parsing the options, as Valkey does.
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,8 @@ func writeStream(c *engine.Call) error {
 	}
 	number(w, "length", int64(s.Len()))
 	number(w, "radix-tree-keys", int64(s.Nodes()))
-	number(w, "radix-tree-nodes", int64(s.Nodes())+1) // there is no such tree: its keys and a root
+	// This server has no radix tree, so report one node per radix-tree key, plus a root.
+	number(w, "radix-tree-nodes", int64(s.Nodes())+1)
 	id(w, "last-generated-id", s.LastID())
 	id(w, "max-deleted-entry-id", s.MaxDeletedID())
 	number(w, "entries-added", s.Added())
@@ -233,7 +234,8 @@ func writeEdge(w *resp.Writer, name string, s streams.Stream, last bool) {
 	}
 }
 
-// writeFull writes entries, groups and consumers, up to count of each list, or all for 0.
+// writeFull writes the entries, groups and consumers for XINFO STREAM FULL. It shows up to count entries in each list
+// of entries; 0 means all.
 func writeFull(w *resp.Writer, s streams.Stream, count int64) {
 	w.BulkString("entries")
 	r := s.Range(streams.ID{}, streams.MaxID, false)
@@ -269,7 +271,8 @@ func writeFull(w *resp.Writer, s streams.Stream, count int64) {
 	}
 }
 
-// writePending lists pending entries: what begin writes of each, when it was delivered, and how often.
+// writePending writes up to count pending entries. For each, begin writes the first elements, and writePending adds the
+// delivery time and the delivery count.
 func writePending(w *resp.Writer, count int64, each func(streams.ID, func(streams.Pending) bool),
 	begin func(streams.Pending),
 ) {

@@ -10,8 +10,8 @@ import (
 	"valkey/store/streams"
 )
 
-// XNack is Redis's way to give pending entries back. They go to the consumer streams.ReleasedName and count as
-// delivered in 1970, so that any claim takes them. The effects are claims, which Valkey knows.
+// XNack is Redis's command to release pending entries. They go to the consumer streams.ReleasedName with a delivery
+// time of 0, so that any claim takes them. It is replicated as XCLAIM, which Valkey knows.
 var XNack = engine.Command{
 	Spec: command.Spec{
 		Name: "xnack", Group: command.GroupStream, Since: "8.8.0",
@@ -39,12 +39,15 @@ const (
 		"In Redis it stays pending, and the next XAUTOCLAIM lists it as deleted"
 )
 
-// releaseOptions are those of XNACK.
+// releaseOptions holds the options of XNACK.
 type releaseOptions struct {
-	silent bool  // the last delivery does not count
-	count  int64 // how often the entries count as delivered from now on, or -1
-	force  bool  // an entry that is not pending becomes so
-	ids    []streams.ID
+	// silent is set by SILENT, which takes the last delivery off the delivery count.
+	silent bool
+	// count is the new delivery count, from RETRYCOUNT or FATAL, or -1 if neither sets it.
+	count int64
+	// force makes an entry pending even if it was not.
+	force bool
+	ids   []streams.ID
 }
 
 func (o *releaseOptions) parse(c *engine.Call) (err error) {
@@ -80,7 +83,7 @@ func (o *releaseOptions) parse(c *engine.Call) (err error) {
 	return err
 }
 
-// parseIDs reads the number at argument i, and so many IDs.
+// parseIDs reads the count at argument i, and the IDs that follow it.
 func (o *releaseOptions) parseIDs(c *engine.Call, i int) (err error) {
 	n, ok := integer.Parse(c.Argv[i])
 	switch {
@@ -111,7 +114,7 @@ func giveBack(c *engine.Call) error {
 	if err := o.parse(c); err != nil {
 		return err
 	}
-	c.NoEffect() // of itself: it is told entry by entry
+	c.NoEffect() // The command itself is not replicated; each released entry gets an XCLAIM effect.
 	g = g.In(w.Edit(streams.Kind{}))
 	t, released := teller{c, c.Argv[1], g}, int64(0)
 	for _, id := range o.ids {
@@ -133,7 +136,9 @@ func giveBack(c *engine.Call) error {
 			holder.Deliver(p)
 			c.Warn(releasedHaveOwner)
 		} else {
-			g.Ack(id) // as the claim does with a deleted entry wherever it runs, and as the next one would here
+			// The entry was deleted, so the XCLAIM effect drops it from the pending list on replicas. Do the same here, as the
+			// next claim would anyway.
+			g.Ack(id)
 			c.Warn(deletedIsAcknowledged)
 		}
 	}
@@ -142,7 +147,7 @@ func giveBack(c *engine.Call) error {
 	return nil
 }
 
-// deliveries is how often an entry counts as delivered after its release.
+// deliveries returns an entry's delivery count after its release.
 func (o *releaseOptions) deliveries(before int64) int64 {
 	switch {
 	case o.count >= 0:

@@ -28,13 +28,14 @@ var XPending = engine.Command{
 	Run: pending,
 }
 
-// pendingOptions say which pending entries are listed.
+// pendingOptions holds the filters of XPENDING. lists is false for the summary form, which has none.
 type pendingOptions struct {
 	lists    bool
 	idle     int64
 	from, to streams.ID
 	count    int64
-	consumer []byte // nil is all
+	// consumer restricts the list to one consumer; nil means all.
+	consumer []byte
 }
 
 func (o *pendingOptions) parse(c *engine.Call) (err error) {

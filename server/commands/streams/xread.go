@@ -12,7 +12,7 @@ import (
 	"valkey/store/streams"
 )
 
-// XRead lists what has come to several streams, and can wait for it.
+// XRead returns the new entries of one or more streams, and can block until there are some.
 var XRead = engine.Command{
 	Spec: command.Spec{
 		Name: "xread", Group: command.GroupStream, Since: "5.0.0",
@@ -31,8 +31,9 @@ var XRead = engine.Command{
 var streamsArg = command.Block("streams", command.KeyArg("key", 0).Many(), command.Str("id").Many()).
 	Tok("STREAMS")
 
-// findReadKeys steps over the options, because a group or a consumer may be called STREAMS. A call with an unknown
-// option or unpaired IDs has no keys, so that a node of a cluster answers with the syntax error.
+// findReadKeys finds the keys of XREAD and XREADGROUP. It parses the options instead of searching for STREAMS, because
+// a group or a consumer may have that name. A call with an unknown option or unpaired IDs has no keys, so that a
+// cluster node replies with the syntax error rather than a redirection.
 func findReadKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 	for i := 1; i < len(argv); i++ {
 		switch word := argv[i]; {
@@ -95,22 +96,27 @@ func readStreams(c *engine.Call, group bool) error {
 	return nil
 }
 
-// newEntries stands for >: what the group has not been delivered.
+// newEntries represents the ID ">", which asks for the entries not yet delivered to the group.
 var newEntries = streams.MaxID
 
-// readOptions are those of XREAD and XREADGROUP.
+// readOptions holds the options of XREAD and XREADGROUP.
 type readOptions struct {
-	group    bool // it is XREADGROUP
+	// group is set for XREADGROUP.
+	group    bool
 	name     []byte
 	consumer []byte
 	noAck    bool
 	claims   bool
-	idle     int64 // of CLAIM: ms for which an entry must have been pending
-	retryAt  int64 // when the next entry will have been, Unix ms; 0 without CLAIM
+	// idle is the argument of CLAIM: how many milliseconds an entry must have been pending.
+	idle int64
+	// retryAt is the Unix time in milliseconds at which the next entry becomes claimable, when a blocked call must run
+	// again. It is 0 without CLAIM.
+	retryAt  int64
 	blocks   bool
 	deadline clock.Instant
 	count    int64
-	keys     int // the first key
+	// keys is the index of the first key argument.
+	keys int
 }
 
 func (o *readOptions) parse(c *engine.Call) (err error) {
@@ -145,12 +151,12 @@ func (o *readOptions) parse(c *engine.Call) (err error) {
 		}
 	}
 	if err == nil {
-		err = engine.ErrSyntax // no STREAMS
+		err = engine.ErrSyntax // The STREAMS keyword is missing.
 	}
 	return err
 }
 
-// check ends the parsing, the first key being found.
+// check finishes the parsing and validates the rest of the call. keys is the index of the first key argument.
 func (o *readOptions) check(c *engine.Call, keys int) error {
 	o.keys = keys
 	switch {
@@ -164,7 +170,7 @@ func (o *readOptions) check(c *engine.Call, keys int) error {
 	return errUnbalanced(c, '$')
 }
 
-// timeout reads argument i, milliseconds from now, as a deadline; 0 is none.
+// timeout parses argument i, a timeout in milliseconds, and returns the deadline; 0 means no deadline.
 func timeout(c *engine.Call, i int) (deadline clock.Instant, err error) {
 	ms, ok := integer.Parse(c.Argv[i])
 	switch {
@@ -180,7 +186,7 @@ func timeout(c *engine.Call, i int) (deadline clock.Instant, err error) {
 	return c.Front.Clocks().After(ms), nil
 }
 
-// parseIDs reads the ID of each stream, which with a group must all be there.
+// parseIDs parses the ID given for each stream. For XREADGROUP, every stream must exist and have the group.
 func (o *readOptions) parseIDs(c *engine.Call, ids []streams.ID) ([]streams.ID, error) {
 	n := (len(c.Argv) - o.keys) / 2
 	for i := o.keys; i < o.keys+n; i++ {
@@ -233,7 +239,8 @@ func (o *readOptions) parseID(b []byte, s streams.Stream, exists bool) (id strea
 	return exactID(b)
 }
 
-// read writes the entries of a stream above an ID, and reports whether there are any.
+// read writes the entries with IDs greater than above, from the stream at argument key. It reports whether there were
+// any.
 func (o *readOptions) read(c *engine.Call, key int, above streams.ID) (bool, error) {
 	en := c.Read(c.Key(key))
 	if !en.Exists() || c.Overflowing() {
@@ -250,7 +257,7 @@ func (o *readOptions) read(c *engine.Call, key int, above streams.ID) (bool, err
 	return true, nil
 }
 
-// begin writes what stands before the entries of a stream.
+// begin writes the start of one stream's part of the reply: the key name, which precedes the entries.
 func (o *readOptions) begin(c *engine.Call, key int) {
 	if c.Reply.Proto != 3 {
 		c.Reply.Array(2)
@@ -258,7 +265,8 @@ func (o *readOptions) begin(c *engine.Call, key int) {
 	c.Reply.Bulk(c.Argv[key])
 }
 
-// wait makes the client wait for any of the streams. What is now the last ID is that when the command runs again.
+// wait blocks the client on all of the streams. It first replaces each $ with the stream's current last ID, so that the
+// command sees the new entries when it runs again.
 func (o *readOptions) wait(c *engine.Call, ids []streams.ID) {
 	n := len(ids)
 	for i, id := range ids {

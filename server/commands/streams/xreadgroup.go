@@ -11,7 +11,8 @@ import (
 	"valkey/store/streams"
 )
 
-// XReadGroup lists what has come to several streams and nobody else of a group has been given.
+// XReadGroup delivers to a consumer the entries that its group has not been given yet, or lists the consumer's pending
+// entries.
 var XReadGroup = engine.Command{
 	Spec: command.Spec{
 		Name: "xreadgroup", Group: command.GroupStream, Since: "5.0.0",
@@ -30,13 +31,13 @@ var XReadGroup = engine.Command{
 		},
 	},
 	Run: func(c *engine.Call) error {
-		c.NoEffect() // of itself: what it did is told entry by entry
+		c.NoEffect() // The command itself is not replicated; its changes are recorded entry by entry.
 		return readStreams(c, true)
 	},
 }
 
-// readGroup delivers new entries to the consumer, or lists its pending ones from an ID on. It reports whether it has
-// written something.
+// readGroup serves the stream at argument key. If above is newEntries it delivers new entries to the consumer;
+// otherwise it lists the consumer's pending entries after that ID. served reports whether it wrote to the reply.
 func (o *readOptions) readGroup(c *engine.Call, key int, above streams.ID) (served bool, err error) {
 	w, err := c.ReadWrite(c.Key(key), store.Stream)
 	if err != nil {
@@ -89,10 +90,10 @@ func (o *readOptions) readGroup(c *engine.Call, key int, above streams.ID) (serv
 	return served, nil
 }
 
-// noEvent is the class of a change that WATCH and tracking see, and subscribers do not.
+// noEvent is the event class for a change that WATCH and client tracking see, but that publishes no keyspace event.
 const noEvent configs.NotifyFlags = 0
 
-// findConsumer returns a consumer, which is made if there is none, and notes that it has been seen.
+// findConsumer returns the named consumer, creating it if needed, and updates its seen-time.
 func findConsumer(c *engine.Call, g streams.Group, name []byte) (consumer streams.Consumer, created bool) {
 	consumer, ok := g.Consumer(name)
 	if !ok {
@@ -102,8 +103,8 @@ func findConsumer(c *engine.Call, g streams.Group, name []byte) (consumer stream
 	return consumer, created
 }
 
-// deliver writes what the group has not been delivered yet, and makes it pending for the consumer. It
-// counts on from n entries.
+// deliver writes the entries not yet delivered to the group, and makes them pending for consumer unless NOACK is given.
+// n is the number of entries already in the reply, which count toward COUNT; deliver returns the new total.
 func (o *readOptions) deliver(t *teller, consumer streams.Consumer, n int64) int64 {
 	c, advanced := t.c, false
 	from, more := t.g.LastID().Next()
@@ -130,7 +131,7 @@ func (o *readOptions) deliver(t *teller, consumer streams.Consumer, n int64) int
 	return n
 }
 
-// parseClaim reads the time of CLAIM, an option of Redis 8.4.
+// parseClaim parses argument i as the min-idle-time of CLAIM, an option of Redis 8.4.
 func (o *readOptions) parseClaim(c *engine.Call, i int) (err error) {
 	o.claims = true
 	if !o.group {
@@ -142,10 +143,12 @@ func (o *readOptions) parseClaim(c *engine.Call, i int) (err error) {
 	return err
 }
 
-// findStale returns the entries that have been pending for long enough, and notes when the next one will have been.
+// findStale returns the pending entries that have been idle long enough for CLAIM. It also lowers o.retryAt to the time
+// when the next entry will qualify.
 func (o *readOptions) findStale(c *engine.Call, g streams.Group) (stale []streams.Pending) {
 	now, entries := c.Wall().Ms(), g.Stream().Finder()
-	next := now // what is delivered from now on
+	// next is the delivery time of the next entry to become claimable. If none is waiting, that is an entry delivered now.
+	next := now
 	for p := range g.Stalest {
 		if now-p.At < o.idle {
 			next = min(next, p.At)
@@ -164,7 +167,7 @@ func (o *readOptions) findStale(c *engine.Call, g streams.Group) (stale []stream
 	return stale
 }
 
-// claimStale writes those entries, and makes them pending for the consumer.
+// claimStale writes the stale entries to the reply, and makes them pending for consumer.
 func claimStale(t *teller, consumer streams.Consumer, stale []streams.Pending) {
 	now, entries := t.c.Wall().Ms(), t.g.Stream().Finder()
 	for _, p := range stale {
@@ -178,8 +181,8 @@ func claimStale(t *teller, consumer streams.Consumer, stale []streams.Pending) {
 	}
 }
 
-// listPending writes what is pending for a consumer, each entry as delivered once more; one that is deleted has no
-// fields.
+// listPending writes the consumer's pending entries from the ID from on, and counts another delivery for each. A
+// deleted entry is written with null instead of its fields.
 func (o *readOptions) listPending(t *teller, consumer streams.Consumer, from streams.ID) int64 {
 	c := t.c
 	mark := c.Reply.Later()

@@ -7,7 +7,7 @@ import (
 	"valkey/store/streams"
 )
 
-// XSetID sets what a stream knows beside its entries.
+// XSetID sets a stream's metadata: its last ID, the count of entries ever added, and the highest deleted ID.
 var XSetID = engine.Command{
 	Spec: command.Spec{
 		Name: "xsetid", Group: command.GroupStream, Since: "5.0.0",
