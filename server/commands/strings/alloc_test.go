@@ -11,7 +11,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestNoAllocations holds the commands that clients send most to allocate nothing, the engine around them included.
+// TestNoAllocations checks that the most common commands do not allocate, including the engine's work around them.
 func TestNoAllocations(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("the checks of invariants allocate")
@@ -70,10 +70,10 @@ func BenchmarkExecute(b *testing.B) {
 	}
 }
 
-// BenchmarkHotKeys is the engine's part of a GET with HOTKEYS off and on, at the default sampling. The keys are used in
-// turn, so every sample takes over a counter, which is the dearest case.
+// BenchmarkHotKeys measures the engine's cost of a GET with HOTKEYS off and on, at the default sampling rate. The keys
+// are used round-robin, so every sample replaces a tracked key, which is the most expensive case.
 func BenchmarkHotKeys(b *testing.B) {
-	const keys = 4099 // more than are tracked
+	const keys = 4099 // more keys than HOTKEYS tracks
 	for _, topK := range []string{"0", "16", "1000"} {
 		b.Run("top-k="+topK, func(b *testing.B) {
 			s := enginetest.New(b, strings.Commands)

@@ -42,9 +42,9 @@ func appendTo(c *engine.Call) error {
 	return nil
 }
 
-// grown is the length of a string of which so many bytes stay and so many are added, if a string may be that long.
+// grown returns stay+added, the new length of a string, or an error if that exceeds the maximum string size.
 func grown(c *engine.Call, stay, added int) (int, error) {
-	if stay > c.StringMax()-added { // not their sum, which may overflow
+	if stay > c.StringMax()-added { // Subtract, because the sum could overflow.
 		return 0, engine.ErrTooBigString
 	}
 	return stay + added, nil

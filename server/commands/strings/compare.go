@@ -13,7 +13,8 @@ import (
 	"valkey/store"
 )
 
-// comparisonAt returns the condition that argument i names, if that compares the present string; else always.
+// comparisonAt returns the comparison that argument i names: IFEQ, IFNE, IFDEQ or IFDNE. For any other word it returns
+// always.
 func comparisonAt(c *engine.Call, i int) condition {
 	switch {
 	case c.Is(i, "ifeq"):
@@ -28,14 +29,14 @@ func comparisonAt(c *engine.Call, i int) condition {
 	return always
 }
 
-// redisComparisons are those that Redis 8.4 has beside IFEQ.
+// redisComparisons declares the comparisons that Redis 8.4 has besides IFEQ.
 var redisComparisons = []command.Arg{
 	command.Str("ifne-value").Tok("IFNE").From("8.4.0"),
 	command.Str("ifdeq-digest").Tok("IFDEQ").From("8.4.0"),
 	command.Str("ifdne-digest").Tok("IFDNE").From("8.4.0"),
 }
 
-// compare reports whether a comparison holds between a string that exists and the operand.
+// compare reports whether the comparison cond holds between the string found, which must exist, and operand.
 func (cond condition) compare(found store.Entry, operand []byte) (bool, error) {
 	var scratch [20]byte
 	if cond == ifEqual || cond == ifUnequal {
@@ -59,7 +60,7 @@ func digestOf(en store.Entry) (digits [digestLen]byte) {
 	return digits
 }
 
-// Digest returns what IFDEQ and IFDNE compare with. It is a command of Redis.
+// Digest returns the hash of a string, which IFDEQ and IFDNE compare against. It is a Redis command.
 var Digest = engine.Command{
 	Spec: command.Spec{
 		Name: "digest", Group: command.GroupString, Since: "8.4.0",
@@ -85,7 +86,7 @@ var Digest = engine.Command{
 	},
 }
 
-// DelEx removes a key, under a condition if wanted. It is a command of Redis; its effect is DEL.
+// DelEx removes a key, optionally under a condition. It is a Redis command, and is replicated as DEL.
 var DelEx = engine.Command{
 	Spec: command.Spec{
 		Name: "delex", Group: command.GroupString, Since: "8.4.0",

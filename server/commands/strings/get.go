@@ -6,7 +6,7 @@ import (
 	"valkey/store"
 )
 
-// Get replies the string at a key.
+// Get returns the string at a key.
 var Get = engine.Command{
 	Spec: command.Spec{
 		Name: "get", Group: command.GroupString, Since: "1.0.0",
@@ -20,7 +20,7 @@ var Get = engine.Command{
 	Run: get,
 }
 
-// StrLen replies the length of the string at a key.
+// StrLen returns the length of the string at a key.
 var StrLen = engine.Command{
 	Spec: command.Spec{
 		Name: "strlen", Group: command.GroupString, Since: "2.2.0",
@@ -34,7 +34,7 @@ var StrLen = engine.Command{
 	Run: strLen,
 }
 
-// MGet replies the strings at several keys, null for any other type.
+// MGet returns the strings at several keys, with null for a key that is missing or has another type.
 var MGet = engine.Command{
 	Spec: command.Spec{
 		Name: "mget", Group: command.GroupString, Since: "1.0.0",

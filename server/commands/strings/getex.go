@@ -10,7 +10,7 @@ import (
 	"valkey/store"
 )
 
-// GetEx replies a string and changes its deadline.
+// GetEx returns a string and changes its expiry time.
 var GetEx = engine.Command{
 	Spec: command.Spec{
 		Name: "getex", Group: command.GroupString, Since: "6.2.0",

@@ -7,7 +7,7 @@ import (
 	"valkey/store"
 )
 
-// GetRange replies a part of a string.
+// GetRange returns a part of a string.
 var GetRange = engine.Command{
 	Spec: command.Spec{
 		Name: "getrange", Group: command.GroupString, Since: "2.4.0",
@@ -48,7 +48,8 @@ func getRange(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if !en.Exists() || start < 0 && end < 0 && start > end { // even where both lie before the beginning
+	// A reversed range is empty even if both indexes lie before the start, where clamping would make them equal.
+	if !en.Exists() || start < 0 && end < 0 && start > end {
 		c.Reply.Bulk(nil)
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"valkey/store"
 )
 
-// GetSet stores a string and replies the one before.
+// GetSet stores a string and returns the previous one.
 var GetSet = engine.Command{
 	Spec: command.Spec{
 		Name: "getset", Group: command.GroupString, Since: "1.0.0",
@@ -20,7 +20,7 @@ var GetSet = engine.Command{
 	Run: getSet,
 }
 
-// GetDel replies a string and removes it.
+// GetDel returns a string and removes its key.
 var GetDel = engine.Command{
 	Spec: command.Spec{
 		Name: "getdel", Group: command.GroupString, Since: "6.2.0",

@@ -10,7 +10,7 @@ import (
 	"valkey/store"
 )
 
-// IncrByFloat adds a number with a fraction.
+// IncrByFloat adds a floating-point number.
 var IncrByFloat = engine.Command{
 	Spec: command.Spec{
 		Name: "incrbyfloat", Group: command.GroupString, Since: "2.6.0",
@@ -45,7 +45,8 @@ func incrByFloat(c *engine.Call) error {
 	w.SetText(out)
 	w.Done(configs.NotifyString, "incrbyfloat")
 	c.Reply.Bulk(out)
-	c.Effect(wordSet, k.Name, out, wordKeepTTL) // the sum: another machine might round it otherwise
+	// Replicate the sum instead of the command, since another machine might round differently.
+	c.Effect(wordSet, k.Name, out, wordKeepTTL)
 	return nil
 }
 

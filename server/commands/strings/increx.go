@@ -13,7 +13,7 @@ import (
 	"valkey/store"
 )
 
-// IncrEx adds a number within bounds, and may change the deadline.
+// IncrEx adds a number within bounds, and may change the key's expiry time.
 var IncrEx = engine.Command{
 	Spec: command.Spec{
 		Name: "increx", Group: command.GroupString, Since: "9.2.0",
@@ -43,15 +43,18 @@ var IncrEx = engine.Command{
 	Run: incrEx,
 }
 
-// increment is a call of INCREX.
+// increment holds the parsed options of INCREX.
 type increment struct {
 	condition condition
-	// The arguments that hold these numbers, or 0.
+	// byInt, byFloat, lower and upper are the indexes of the arguments that hold the values of BYINT, BYFLOAT, LBOUND and
+	// UBOUND, or 0 if the option is absent.
 	byInt, byFloat, lower, upper int
 	saturate                     bool
-	onlyFirstDeadline            bool // ENX
+	// onlyFirstDeadline is the ENX option: set the expiry time only if the key has none.
+	onlyFirstDeadline bool
 	args.Expiry
-	at int64 // what Expiry names
+	// at is the expiry time that Expiry gives, in Unix milliseconds, or store.NoExpire.
+	at int64
 }
 
 func incrEx(c *engine.Call) error {
@@ -95,7 +98,8 @@ func (o *increment) parse(c *engine.Call) (err error) {
 	return err
 }
 
-// numberAt returns the field for the number that argument i announces, or nil.
+// numberAt returns a pointer to the field of o for the option at argument i, if that is BYINT, BYFLOAT, LBOUND or
+// UBOUND. Otherwise it returns nil.
 func (o *increment) numberAt(c *engine.Call, i int) *int {
 	switch {
 	case c.Is(i, "byint"):
@@ -110,12 +114,12 @@ func (o *increment) numberAt(c *engine.Call, i int) *int {
 	return nil
 }
 
-// permits reports whether NX or XX holds.
+// permits reports whether the NX or XX condition, if any, holds.
 func (o *increment) permits(w *engine.Write) bool {
 	return o.condition == always || w.Exists() == (o.condition == ifExists)
 }
 
-// intAt reads the integer at an argument, or gives a default for argument 0.
+// intAt parses the integer at argument i. If i is 0, the option was not given, and it returns absent.
 func intAt(c *engine.Call, i int, absent int64) (n int64, ok bool) {
 	if i == 0 {
 		return absent, true
@@ -167,7 +171,7 @@ func (o *increment) addInt(c *engine.Call) error {
 	return nil
 }
 
-// saturatingAdd returns a sum, or the nearest integer if it does not fit.
+// saturatingAdd returns a+b, clamped to the range of int64, and whether the sum fit without clamping.
 func saturatingAdd(a, b int64) (sum int64, fits bool) {
 	switch {
 	case b > 0 && a > math.MaxInt64-b:
@@ -268,12 +272,13 @@ func storedFloat(w *engine.Write) (*big.Float, error) {
 
 func hasDeadline(w *engine.Write) bool { return w.Exists() && w.Entry().ExpireAt() != store.NoExpire }
 
-// setsDeadline reports whether the key gets the deadline that the call names.
+// setsDeadline reports whether the call sets the key's expiry time: it gives one, and ENX does not prevent it.
 func (o *increment) setsDeadline(w *engine.Write) bool {
 	return o.Timed() && !(o.onlyFirstDeadline && hasDeadline(w))
 }
 
-// deletesInstead reports whether the key would get a deadline that is over, and then deletes it.
+// deletesInstead reports whether the call would set an expiry time that is already in the past. If so, it deletes the
+// key.
 func (o *increment) deletesInstead(c *engine.Call, w *engine.Write) bool {
 	over := o.setsDeadline(w) && c.Past(o.at)
 	if over && w.Exists() {
@@ -282,8 +287,8 @@ func (o *increment) deletesInstead(c *engine.Call, w *engine.Write) bool {
 	return over
 }
 
-// done sets the deadline of a key whose number has been stored, and ends the change. The effect is a SET of the result,
-// which servers without INCREX know.
+// done updates the key's expiry time after number has been stored, and ends the write. It is replicated as a SET of the
+// result, which servers without INCREX understand.
 func (o *increment) done(c *engine.Call, w *engine.Write, event string, number []byte) {
 	timed, persists := o.setsDeadline(w), o.Lifetime == args.Persist && hasDeadline(w)
 	if timed || persists {

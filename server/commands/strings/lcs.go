@@ -31,10 +31,11 @@ var LCS = engine.Command{
 	Run: lcs,
 }
 
-// lcsOptions are the words after LCS's keys.
+// lcsOptions holds the options of LCS.
 type lcsOptions struct {
 	length, matches, matchLengths bool
-	shortest                      int64 // matches below this length are left out
+	// shortest is MINMATCHLEN: shorter matches are left out.
+	shortest int64
 }
 
 func (o *lcsOptions) parse(c *engine.Call) error {
@@ -74,7 +75,8 @@ func lcs(c *engine.Call) error {
 		return err
 	}
 	if enA.Exists() {
-		enA = c.Peek(c.Key(1)) // reading the second key may have removed it, and with that moved the first
+		// Look the first key up again: reading the second key may have deleted it as expired, which can move the first.
+		enA = c.Peek(c.Key(1))
 	}
 	var scratchA, scratchB [20]byte
 	a, b := bytesOf(enA, &scratchA), bytesOf(enB, &scratchB)
@@ -104,10 +106,14 @@ func bytesOf(en store.Entry, scratch *[20]byte) []byte {
 // Crochemore et al., "A fast and practical bit-vector algorithm for the longest common subsequence problem", 2001. It
 // keeps one bit for each pair of prefixes, which is all that the walk back from the whole strings needs.
 type lcsTable struct {
-	a, b  []byte
-	size  int      // length of the longest common subsequence
-	words int      // of a row
-	level []uint64 // bit j of row i: a[:i] has no more in common with b[:j+1] than with b[:j]
+	a, b []byte
+	// size is the length of the longest common subsequence.
+	size int
+	// words is the number of uint64s in one row of level.
+	words int
+	// level has a row of bits for each prefix of a. Bit j of row i is set if the LCS of a[:i] and b[:j+1] is no longer
+	// than the LCS of a[:i] and b[:j].
+	level []uint64
 }
 
 func newLCSTable(a, b []byte) lcsTable {
@@ -135,9 +141,10 @@ func newLCSTable(a, b []byte) lcsTable {
 	return t
 }
 
-// matches returns a row for each different byte of a, with its places in b, and notes which row that is.
+// matches returns a bitmap row for each distinct byte of a, marking where that byte occurs in b. It stores each byte's
+// row number in rowOf.
 func (t *lcsTable) matches(rowOf *[1 << 8]uint16) []uint64 {
-	rows := uint16(1) // row 0 takes the other bytes
+	rows := uint16(1) // Row 0 is for the bytes that do not occur in a.
 	for _, c := range t.a {
 		if rowOf[c] == 0 {
 			rowOf[c], rows = rows, rows+1
@@ -150,10 +157,11 @@ func (t *lcsTable) matches(rowOf *[1 << 8]uint16) []uint64 {
 	return matches
 }
 
-// goesUp reports whether the last byte of b[:j] is needed, where that of a[:i] is another.
+// goesUp reports whether the LCS of a[:i] and b[:j] needs the last byte of b[:j], given that the last bytes of the two
+// differ. If so, the walk drops a byte of a instead.
 func (t *lcsTable) goesUp(i, j int) bool { return t.level[i*t.words+(j-1)/64]>>((j-1)%64)&1 == 0 }
 
-// walk goes back along the subsequence and yields the place of each of its bytes in a and b, the last one first.
+// walk traces the subsequence backwards, and yields the indexes in a and b of each of its bytes, the last byte first.
 func (t *lcsTable) walk(yield func(i, j int) bool) {
 	for i, j := len(t.a), len(t.b); i > 0 && j > 0; {
 		switch {
@@ -185,7 +193,7 @@ func (t *lcsTable) replyMatches(w *resp.Writer, o *lcsOptions) {
 	w.Map(2)
 	w.BulkString("matches")
 	mark, n := w.Later(), 0
-	var i, j, size int // the run that is growing towards the front
+	var i, j, size int // The current run starts at a[i] and b[j], and grows towards the front.
 	end := func() {
 		if size > 0 && int64(size) >= o.shortest {
 			writeMatch(w, i, j, size, o.matchLengths)

@@ -9,7 +9,7 @@ import (
 	"valkey/server/engine/enginetest"
 )
 
-// TestLCSMemory holds the garbage of a call to what the walk back needs, not to a number for each pair of prefixes.
+// TestLCSMemory checks that LCS allocates only about one bit for each pair of prefixes, not a whole integer.
 func TestLCSMemory(t *testing.T) {
 	s := enginetest.New(t, strings.Commands)
 	const size = 2000

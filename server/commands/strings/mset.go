@@ -58,7 +58,7 @@ func mSetNX(c *engine.Call) error {
 	return nil
 }
 
-// putPairs stores keys with their values; a key may stand there twice.
+// putPairs stores the key-value pairs with the expiry time at. A key may occur more than once.
 func putPairs(c *engine.Call, pairs [][]byte, at int64) {
 	for ; len(pairs) > 0; pairs = pairs[2:] {
 		w := c.WriteAny(c.KeyOf(pairs[0]))
@@ -66,7 +66,7 @@ func putPairs(c *engine.Call, pairs [][]byte, at int64) {
 	}
 }
 
-// pairsMeet reports whether all of the keys exist, or none.
+// pairsMeet reports whether the keys in pairs all exist, if want is ifExists, or are all missing otherwise.
 func pairsMeet(c *engine.Call, pairs [][]byte, want condition) bool {
 	for ; len(pairs) > 0; pairs = pairs[2:] {
 		if w := c.WriteAny(c.KeyOf(pairs[0])); w.Exists() != (want == ifExists) {

@@ -11,7 +11,7 @@ import (
 	"valkey/server/engine"
 )
 
-// MSetEx is MSET under a condition and with a deadline for all keys.
+// MSetEx is MSET with an optional condition, and an optional expiry time for all keys.
 var MSetEx = engine.Command{
 	Spec: command.Spec{
 		Name: "msetex", Group: command.GroupString, Since: "9.1.0",
@@ -37,7 +37,7 @@ var MSetEx = engine.Command{
 	Run: mSetEx,
 }
 
-// parseMSetEx returns where the pairs of a call end, and reads the options behind them.
+// parseMSetEx parses the options of MSETEX into o. end is the index of the first argument after the key-value pairs.
 func parseMSetEx(c *engine.Call, o *options) (end int, err error) {
 	n, ok := integer.Parse(c.Argv[1])
 	if !ok || n < 1 || n > math.MaxInt32 {
@@ -50,7 +50,8 @@ func parseMSetEx(c *engine.Call, o *options) (end int, err error) {
 	return end, o.parse(c, end, takesConditions)
 }
 
-// findMSetExKeys finds no keys in a malformed call, so that a node of a cluster answers with what is wrong in it.
+// findMSetExKeys returns the keys of MSETEX. A malformed call has none, so that a cluster node replies with the actual
+// error rather than a redirection.
 func findMSetExKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 	var c engine.Call
 	var o options

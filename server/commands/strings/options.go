@@ -5,11 +5,12 @@ import (
 	"valkey/server/engine"
 )
 
-// options are the words after the fixed arguments of SET, MSETEX and GETEX.
+// options holds the options of SET, MSETEX and GETEX.
 type options struct {
 	condition condition
-	operand   []byte // of a comparison
-	get       bool
+	// operand is the value or digest that a comparison such as IFEQ checks against.
+	operand []byte
+	get     bool
 	args.Expiry
 }
 
@@ -20,22 +21,22 @@ const (
 	always condition = iota
 	ifMissing
 	ifExists
-	ifEqual // the first of the comparisons
+	ifEqual // This and all later conditions compare the current value.
 	ifUnequal
 	ifDigestEqual
 	ifDigestUnequal
 )
 
-// takes says which words a command knows beside the four that name a time.
+// takes is the set of options that a command accepts besides EX, PX, EXAT and PXAT.
 type takes uint8
 
 const (
 	takesConditions takes = 1 << iota // NX, XX, KEEPTTL
-	takesEqual                        // comparisons, GET
+	takesEqual                        // IFEQ and the other comparisons, GET
 	takesPersist
 )
 
-// parse reads the options from argument i on. Words of one kind exclude each other, repeating one is harmless.
+// parse reads the options from argument i on. Options of the same kind exclude each other, but one may be repeated.
 func (o *options) parse(c *engine.Call, i int, t takes) error {
 	for ; i < len(c.Argv); i++ {
 		switch {
@@ -56,7 +57,7 @@ func (o *options) parse(c *engine.Call, i int, t takes) error {
 	return nil
 }
 
-// allowed are the words about deadlines.
+// allowed returns the extra expiry options, KEEPTTL and PERSIST, that t accepts.
 func (t takes) allowed() (a args.Allowed) {
 	if t&takesConditions != 0 {
 		a |= args.AllowKeepTTL
@@ -67,8 +68,8 @@ func (t takes) allowed() (a args.Allowed) {
 	return a
 }
 
-// needs sets the condition unless another one stands. Redis lets NX or XX follow a comparison, and passes the command
-// on if both held.
+// needs sets the condition to want, NX or XX, and reports false if another condition is already set. A replayed command
+// may have NX or XX after a comparison: Redis accepts that, and replicates the command if both held.
 func (o *options) needs(c *engine.Call, want condition) bool {
 	if o.condition != always && o.condition != want {
 		return o.condition >= ifEqual && c.Client.Replays
@@ -77,9 +78,11 @@ func (o *options) needs(c *engine.Call, want condition) bool {
 	return true
 }
 
-// compares sets the comparison that argument i names, if no condition stands. Redis lets one be repeated.
+// compares sets the comparison that argument i names. It reports false if the argument is no comparison, or a condition
+// is already set. A replayed command may repeat a comparison, because Redis accepts that.
 func (o *options) compares(c *engine.Call, i int) bool {
-	if len(c.Argv[i]) < len("ifeq") || c.Argv[i][0]|0x20 != 'i' { // spares the usual options the comparisons
+	// A fast path for the common options, none of which starts with "i".
+	if len(c.Argv[i]) < len("ifeq") || c.Argv[i][0]|0x20 != 'i' {
 		return false
 	}
 	named := comparisonAt(c, i)

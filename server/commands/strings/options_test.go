@@ -13,8 +13,8 @@ import (
 	"valkey/store"
 )
 
-// FuzzOptions holds the options of SET, GETEX and MSETEX to what the grammar promises: whatever is accepted has at
-// most one condition and one lifetime, and its deadline can be.
+// FuzzOptions checks the option parser of SET, GETEX and MSETEX: any accepted input has at most one condition and one
+// expiry option, and yields a valid expiry time.
 func FuzzOptions(f *testing.F) {
 	for _, seed := range []string{
 		"EX 10 NX", "px 5 get xx", "IFEQ a GET", "KEEPTTL", "exat 1 exat 2", "NX NX", "persist",

@@ -11,7 +11,7 @@ import (
 	"valkey/store"
 )
 
-// Set stores a string, under conditions and with a deadline if wanted.
+// Set stores a string, with optional conditions and an optional expiry time.
 var Set = engine.Command{
 	Spec: command.Spec{
 		Name: "set", Group: command.GroupString, Since: "1.0.0",
@@ -27,7 +27,8 @@ var Set = engine.Command{
 		Args: []command.Arg{
 			command.KeyArg("key", 0),
 			command.Str("value"),
-			// IFNE, IFDEQ and IFDNE of Redis 8.4 are accepted but not declared: SET's hints must stay Valkey's.
+			// IFNE, IFDEQ and IFDNE of Redis 8.4 are accepted but not declared, so that SET's syntax hints stay the same as
+			// Valkey's.
 			command.OneOf("condition",
 				command.Token("nx", "NX").From("2.6.12"),
 				command.Token("xx", "XX").From("2.6.12"),
@@ -52,7 +53,7 @@ var Set = engine.Command{
 	Run: set,
 }
 
-// findSetKeys tells SET's key with what GET, an option, makes of it.
+// findSetKeys returns SET's key, flagged as also being read if the call has the GET option.
 func findSetKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) {
 	flags := command.OW | command.Update
 	for _, a := range argv[3:] {
@@ -65,7 +66,7 @@ func findSetKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, error) 
 }
 
 func set(c *engine.Call) error {
-	if len(c.Argv) == 3 { // nearly all calls
+	if len(c.Argv) == 3 { // The fast path: nearly all calls have no options.
 		w := c.WriteAny(c.Key(1))
 		put(&w, c.Argv[2], store.NoExpire)
 		c.Reply.OK()
@@ -82,7 +83,8 @@ func set(c *engine.Call) error {
 	return o.set(c, at)
 }
 
-// set stores the value if the condition holds. With GET the reply is what was there before, whether or not it does.
+// set stores the value if the condition holds. With GET it replies with the old value, whether or not the condition
+// holds.
 func (o *options) set(c *engine.Call, at int64) error {
 	w, err := o.open(c)
 	if err != nil {
@@ -111,7 +113,8 @@ func (o *options) set(c *engine.Call, at int64) error {
 	return nil
 }
 
-// open looks the present value up. Only SET without GET or a comparison goes over a value of another type.
+// open starts the write to SET's key. With GET or a comparison, an existing value must be a string; otherwise SET
+// overwrites any type.
 func (o *options) open(c *engine.Call) (engine.Write, error) {
 	switch k := c.Key(1); {
 	case o.get:
@@ -136,7 +139,7 @@ func (o *options) holds(found store.Entry) (bool, error) {
 	}
 }
 
-// put stores a string as the whole of a change.
+// put stores value with the expiry time at, ends the write, and publishes the keyspace events.
 func put(w *engine.Write, value []byte, at int64) {
 	w.SetString(value, at)
 	w.Done(configs.NotifyString, "set")
@@ -154,7 +157,7 @@ func replyValue(c *engine.Call, en store.Entry) {
 	c.ReplyString(en)
 }
 
-// Words of effects.
+// Command names and options for building effects.
 var (
 	wordKeepTTL   = []byte("KEEPTTL")
 	wordPersist   = []byte("PERSIST")
@@ -163,14 +166,15 @@ var (
 	wordSet       = []byte("SET")
 )
 
-// effect records the SET with an absolute deadline and without GET. Conditions hold elsewhere as they did here;
-// those that Valkey lacks are left out.
+// effect records the SET with an absolute expiry time and without GET. A condition can stay, since it will hold on a
+// replica as it did here, but conditions that Valkey lacks are dropped.
 func (o *options) effect(c *engine.Call, at int64) {
 	switch {
 	case !c.WantsEffects():
 	case o.condition > ifEqual || o.get && session.EqualFold(o.operand, "get"):
 		o.effectPlain(c, at)
-	case o.Timed() && o.Lifetime != args.AtMillis && len(c.Argv) == 5: // by the name it came with: see rename-command
+	case o.Timed() && o.Lifetime != args.AtMillis && len(c.Argv) == 5:
+		// Keep the command name that the client used, which rename-command may have changed.
 		c.Effect(c.Argv[0], c.Argv[1], c.Argv[2], wordPXAT, strconv.AppendInt(nil, at, 10))
 	case o.Timed() && o.Lifetime != args.AtMillis:
 		effectSetAt(c, c.Argv[2], at)
@@ -197,7 +201,7 @@ func (o *options) effectPlain(c *engine.Call, at int64) {
 	}
 }
 
-// effectSetAt records a SET of the first key with a deadline.
+// effectSetAt records a SET of the command's first key to value, with PXAT at.
 func effectSetAt(c *engine.Call, value []byte, at int64) {
 	if c.WantsEffects() {
 		c.Effect(wordSet, c.Argv[1], value, wordPXAT, strconv.AppendInt(nil, at, 10))

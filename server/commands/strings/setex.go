@@ -7,7 +7,7 @@ import (
 	"valkey/store"
 )
 
-// SetEx stores a string that lives for some seconds.
+// SetEx stores a string with a TTL in seconds.
 var SetEx = engine.Command{
 	Spec: command.Spec{
 		Name: "setex", Group: command.GroupString, Since: "2.0.0",
@@ -35,7 +35,7 @@ var PSetEx = engine.Command{
 	Run: pSetEx,
 }
 
-// SetNX stores a string where there is nothing yet.
+// SetNX stores a string only if the key does not exist.
 var SetNX = engine.Command{
 	Spec: command.Spec{
 		Name: "setnx", Group: command.GroupString, Since: "1.0.0",
