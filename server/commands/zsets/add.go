@@ -11,7 +11,7 @@ import (
 	"valkey/store/zsets"
 )
 
-// ZAdd gives members scores.
+// ZAdd adds members or updates their scores.
 var ZAdd = engine.Command{
 	Spec: command.Spec{
 		Name: "zadd", Group: command.GroupSortedSet, Since: "1.2.0",
@@ -51,7 +51,7 @@ var ZIncrBy = engine.Command{
 	Run: func(c *engine.Call) error { return addScores(c, 2, &addOptions{incr: true}) },
 }
 
-// addOptions are the words before ZADD's scores.
+// addOptions holds the options of ZADD. countAll is CH.
 type addOptions struct{ nx, xx, gt, lt, incr, countAll bool }
 
 func (o *addOptions) parse(c *engine.Call) (next int) {
@@ -92,7 +92,7 @@ func zAdd(c *engine.Call) error {
 	return addScores(c, i, &o)
 }
 
-// pairsUsual is how many scores a command has for which no memory is asked.
+// pairsUsual is how many score-member pairs a command can have without allocating.
 const pairsUsual = 16
 
 // addScores adds the scores and members from argument i on. All scores are read before anything changes.
@@ -112,7 +112,7 @@ func addScores(c *engine.Call, i int, o *addOptions) error {
 		return err
 	}
 	added, updated := 0, 0
-	var result float64 // of INCR
+	var result float64 // the new score, which INCR replies with
 	var last outcome
 	for p, score := range scores {
 		member := pairs[2*p+1]
@@ -154,16 +154,16 @@ func addScores(c *engine.Call, i int, o *addOptions) error {
 	return nil
 }
 
-// outcome is what becomes of a score that a member was to get.
+// outcome is the result of trying to give a member a score.
 type outcome uint8
 
 const (
-	refused outcome = iota // by NX, XX, GT or LT
-	same                   // the member has it already
+	refused outcome = iota // NX, XX, GT or LT prevents the change
+	same                   // the member already has that score
 	changed
 )
 
-// decide returns the score that a member gets.
+// decide applies the options to the member that at has looked up, and returns its new score and the outcome.
 func (o *addOptions) decide(at *zsets.Lookup, score float64) (float64, outcome, error) {
 	if !at.Found {
 		if o.xx {

@@ -11,7 +11,7 @@ import (
 	"valkey/store/zsets"
 )
 
-// scoreBound reads a score, with "(" before it if it is not in the range. What follows a zero byte does not count.
+// scoreBound parses one end of a score range. A leading "(" makes it exclusive. Anything after a zero byte is ignored.
 func scoreBound(arg []byte, upper bool) (tree.Bound, error) {
 	arg, without := bytes.CutPrefix(arg, []byte("("))
 	if text, _, _ := bytes.Cut(arg, []byte{0}); len(text) > 0 {
@@ -32,14 +32,15 @@ func memberBound(arg []byte, upper bool) (tree.Bound, error) {
 	return bound, nil
 }
 
-// span is a range by score or by member.
+// span is a range by score or, if lex is set, a lexicographic range by member.
 type span struct {
 	zsets.Range
 	lex bool
-	all bool // from "-" to "+"
+	// all is set for the lexicographic range from "-" to "+", which has every member.
+	all bool
 }
 
-// parse reads the ends of the range from arguments min and max.
+// parse reads the minimum and the maximum of the range from the arguments at the indexes least and most.
 func (sp *span) parse(c *engine.Call, least, most int, b by) (err error) {
 	parse := scoreBound
 	if sp.lex = b == byMember; sp.lex {
@@ -52,7 +53,7 @@ func (sp *span) parse(c *engine.Call, least, most int, b by) (err error) {
 	return err
 }
 
-// ranks returns a page of the range as ranks, of which the second is not in it.
+// ranks returns the part of the range that p (the LIMIT) selects, as the half-open rank range [from, to).
 func (sp *span) ranks(s zsets.Set, p zsets.Page) (from, to int) {
 	if sp.lex {
 		return s.LexRanks(&sp.Range, p)
@@ -69,7 +70,7 @@ func (sp *span) count(s zsets.Set) int {
 	return to - from
 }
 
-// ranksToRemove returns the ranks that the removal of the range takes.
+// ranksToRemove returns the half-open rank range [from, to) that a ZREMRANGE command removes for this range.
 func (sp *span) ranksToRemove(s zsets.Set) (from, to int) {
 	if sp.lex {
 		return s.LexRanksToRemove(&sp.Range)
@@ -77,14 +78,15 @@ func (sp *span) ranksToRemove(s zsets.Set) (from, to int) {
 	return s.Ranks(&sp.Range, zsets.All)
 }
 
-// ambiguous reports whether another server might find other members in the range. A range of texts over mixed scores
-// depends on the set's encoding, and in Valkey on chance, so a write by such a range is propagated by rank.
+// ambiguous reports whether another server might find different members in the range. A lexicographic range over
+// members with different scores depends on the set's encoding, and in Valkey on chance, so a write that uses such a
+// range is replicated by rank.
 func (sp *span) ambiguous(s zsets.Set) bool { return sp.lex && !sp.all && s.MixedScores() }
 
-// rankWords returns the ranks from up to to as the arguments start and stop.
+// rankWords formats the half-open rank range [from, to) as the inclusive start and stop arguments of a command.
 func rankWords(from, to int) (start, stop []byte) {
 	if from == to {
-		from, to = 1, 1 // a stop of -1 would mean the last member
+		from, to = 1, 1 // Encode an empty range as 1 0, since a stop of -1 would mean the last member.
 	}
 	return strconv.AppendInt(nil, int64(from), 10), strconv.AppendInt(nil, int64(to-1), 10)
 }

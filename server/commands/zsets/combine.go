@@ -14,10 +14,10 @@ import (
 	"valkey/store/zsets"
 )
 
-// operation makes one sorted set of several.
+// operation combines several sorted sets into one: a union, an intersection or a difference.
 type operation struct {
 	fill func(ed *store.Edit, o *combineOptions)
-	// weighted says that there may be weights, and a way to combine scores.
+	// weighted is set if the operation accepts WEIGHTS and AGGREGATE.
 	weighted bool
 }
 
@@ -32,7 +32,7 @@ const (
 	intersectionCosts = "O(N*K)+O(M*log(M)) for K sets of which the smallest has N members, and M in the result"
 )
 
-// The commands that reply or store what they make of several sorted sets.
+// The commands that return or store the union, intersection or difference of several sorted sets.
 var (
 	ZUnion = combine("zunion", linearCosts, "Returns the members that any of several sorted sets has.", &union)
 	ZInter = combine("zinter", intersectionCosts, "Returns the members that several sorted sets have in common.",
@@ -115,7 +115,7 @@ func combineStore(name, since, complexity, summary string, op *operation) engine
 			w := c.WriteAny(c.Key(1))
 			n := w.Result(kind, func(ed *store.Edit) { op.fill(ed, &o) }, configs.NotifyZset, name)
 			if o.namesCount {
-				w.EffectAsResult() // Valkey does not know the word
+				w.EffectAsResult() // Valkey does not know AGGREGATE COUNT, so replicate the result.
 			}
 			c.Reply.Int(int64(n))
 			return nil
@@ -123,7 +123,7 @@ func combineStore(name, since, complexity, summary string, op *operation) engine
 	}
 }
 
-// use is what a command does with the result, which decides its words.
+// use is what a command does with the result, which decides the options that it accepts.
 type use uint8
 
 const (
@@ -132,17 +132,20 @@ const (
 	asCount
 )
 
-// combineOptions are the sorted sets that a command names, and the words behind them.
+// combineOptions holds the source sets and the options of a command such as ZUNION.
 type combineOptions struct {
-	stored     bool // the result goes to a key
-	sources    []source
-	aggregate  func(a, b float64) float64
-	namesCount bool // AGGREGATE COUNT of Redis is among the words
+	// stored is set if the result is stored at a key.
+	stored    bool
+	sources   []source
+	aggregate func(a, b float64) float64
+	// namesCount is set if the options include Redis's AGGREGATE COUNT.
+	namesCount bool
 	withScores bool
-	limit      int64 // 0 for none
+	// limit is the LIMIT of ZINTERCARD; 0 means no limit.
+	limit int64
 }
 
-// parse reads the number of keys at argument i and all behind it.
+// parse reads numkeys at argument i, then the keys and the options.
 func (o *combineOptions) parse(c *engine.Call, i int, weighted bool, u use) error {
 	n, err := c.Int(i)
 	switch {
@@ -207,10 +210,10 @@ func aggregateOf(c *engine.Call, i int) func(a, b float64) float64 {
 	return nil
 }
 
-// sum adds scores. Of opposite infinities it makes 0.
+// sum adds two scores. Opposite infinities give 0 rather than NaN.
 func sum(a, b float64) float64 { return number(a + b) }
 
-// least and greatest keep a when b is no number.
+// least and greatest return a if b is NaN.
 func least(a, b float64) float64 {
 	if b < a {
 		return b
@@ -225,7 +228,7 @@ func greatest(a, b float64) float64 {
 	return a
 }
 
-// number makes 0 of what is none: infinity times 0, say.
+// number replaces NaN, such as the product of infinity and 0, with 0.
 func number(f float64) float64 {
 	if math.IsNaN(f) {
 		return 0
@@ -297,11 +300,11 @@ func fillDifference(ed *store.Edit, o *combineOptions) {
 	g.End(o.stored)
 }
 
-// mergeCost is how many lookups it costs, roughly, to copy a member into a map.
+// mergeCost is the approximate cost of copying one member into a map, measured in lookups.
 const mergeCost = 8
 
-// inAny returns a test for membership in any of the sources, which will be called so many times. Many small sources
-// are merged first, as searching each would take quadratic time.
+// inAny returns a function that tests whether a member is in any of the sources. calls is how often it will be called.
+// Many small sources are first merged into a map, since searching each of them would take quadratic time.
 func inAny(sources []source, calls int) func(member []byte) bool {
 	members := 0
 	for i := range sources {

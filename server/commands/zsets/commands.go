@@ -1,7 +1,7 @@
 // Package zsets holds the commands on sorted sets.
 //
-// Every range, by rank, score or member, becomes two ranks first (range.go): what commands do with it is the same from
-// there on. Start reading at add.go and range.go.
+// Every range, whether by rank, score or member, is first converted to a pair of ranks (range.go), so that commands
+// handle all three alike from there on. Start reading at add.go and range.go.
 package zsets
 
 import (
@@ -10,7 +10,7 @@ import (
 	"valkey/store/zsets"
 )
 
-// Commands is the family.
+// Commands lists the commands of this package.
 var Commands = []engine.Command{
 	BZMPop, BZPopMax, BZPopMin, ZAdd, ZCard, ZCount, ZDiff, ZDiffStore, ZIncrBy, ZInter, ZInterCard, ZInterStore,
 	ZLexCount, ZMove, ZMoveMember, ZMPop, ZMScore, ZPopMax, ZPopMin, ZRandMember, ZRange, ZRangeByLex, ZRangeByScore,

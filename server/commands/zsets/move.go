@@ -13,14 +13,15 @@ import (
 	"valkey/store/zsets"
 )
 
-// Redis's commands that move members to another sorted set. Their effects are ZADD and ZREM, which Valkey knows.
+// moveKeys declares the keys of ZMOVE and ZMOVEMEMBER, Redis's commands that move members to another sorted set. They
+// are replicated as ZREM and ZADD, which Valkey knows.
 
 var moveKeys = []command.KeySpec{
 	command.KeyAt(1, command.RW, command.Access|command.Delete),
 	command.KeyAt(2, command.RW, command.Update),
 }
 
-// ZMove moves the members at an end, or within a range of scores.
+// ZMove moves the lowest or the highest members, or the members within a range of scores.
 var ZMove = engine.Command{
 	Spec: command.Spec{
 		Name: "zmove", Group: command.GroupSortedSet, Since: "8.12.0",
@@ -57,7 +58,7 @@ var ZMoveMember = engine.Command{
 	Run: zMoveMember,
 }
 
-// scored is a member that moves. Its bytes are not the store's.
+// scored is a member being moved, with its score. member does not point into the store, so it survives the removal.
 type scored struct {
 	member []byte
 	score  float64
@@ -152,8 +153,8 @@ func zMoveMember(c *engine.Call) error {
 	})
 }
 
-// move moves the members that a function chooses from the first key to the second, and replies them. event is that of
-// the first key.
+// move moves the members that choose selects from the first key to the second, and replies with them. event is the
+// keyspace event for the first key.
 func move(c *engine.Call, event string, choose func(source, target zsets.Set) []scored) error {
 	source, err := c.Write(c.Key(1), store.ZSet)
 	if err != nil {
@@ -178,7 +179,8 @@ func move(c *engine.Call, event string, choose func(source, target zsets.Set) []
 	if err := c.Afford(int64(size)); err != nil {
 		return err
 	}
-	if source, err = c.Write(c.Key(1), store.ZSet); err != nil { // what was found is good until the next write
+	// Look the source up again, since opening the target for writing may have invalidated its entry.
+	if source, err = c.Write(c.Key(1), store.ZSet); err != nil {
 		return err
 	}
 	for _, m := range moved {
@@ -203,7 +205,7 @@ func move(c *engine.Call, event string, choose func(source, target zsets.Set) []
 	return nil
 }
 
-// arrive gives members their scores. A sorted set that has them all already does not change.
+// arrive adds the moved members to the target. If it already has them all with the same scores, nothing is changed.
 func arrive(w *engine.Write, moved []scored) {
 	changes := false
 	for _, m := range moved {

@@ -17,7 +17,8 @@ import (
 type end struct {
 	high  bool
 	event string
-	word  []byte // the command that takes them, which stands for all others in the log and the stream
+	// word is the non-blocking command that pops from this end. The blocking and multi-key pops are replicated as it.
+	word []byte
 }
 
 var (
@@ -25,7 +26,7 @@ var (
 	highest = end{high: true, event: "zpopmax", word: []byte("ZPOPMAX")}
 )
 
-// The commands that take members from the ends of sorted sets, some of which wait for one.
+// The commands that pop the lowest or highest members of a sorted set. The B variants block while there are none.
 var (
 	ZPopMin  = popCommand("zpopmin", "Removes and returns the members with the lowest scores.", &lowest)
 	ZPopMax  = popCommand("zpopmax", "Removes and returns the members with the highest scores.", &highest)
@@ -185,7 +186,8 @@ func bzPop(c *engine.Call, from *end) error {
 	return nil
 }
 
-// take removes n members, of which there are as many, and replies each with its score, perhaps as a pair.
+// take pops n members, which the set must have, and replies with each member and its score. If pairs is set, each
+// member and score form a nested array.
 func (from *end) take(c *engine.Call, w *engine.Write, n int, pairs bool) {
 	zsets.Pop(w.Edit(kind), n, from.high, func(member []byte, score float64) {
 		if pairs {
@@ -197,14 +199,15 @@ func (from *end) take(c *engine.Call, w *engine.Write, n int, pairs bool) {
 	w.DoneMany(n, configs.NotifyZset, from.event)
 }
 
-// multiPop is what ZMPOP and BZMPOP are told.
+// multiPop holds the arguments of ZMPOP and BZMPOP.
 type multiPop struct {
-	first, last int // arguments: the keys, of which the second is none
+	// first and last delimit the key arguments, which are c.Argv[first:last].
+	first, last int
 	from        *end
 	count       int64
 }
 
-// parse reads the number of keys at argument i and all behind it.
+// parse reads numkeys at argument i, then the keys, MIN or MAX, and an optional COUNT.
 func (o *multiPop) parse(c *engine.Call, i int) error {
 	n, ok := integer.Parse(c.Argv[i])
 	if !ok || n < 1 {
@@ -239,7 +242,7 @@ func (o *multiPop) parse(c *engine.Call, i int) error {
 	return nil
 }
 
-// pop takes members from the first key that has some, and reports whether one has.
+// pop pops from the first non-empty sorted set among the keys, and reports whether there was one.
 func (o *multiPop) pop(c *engine.Call) (bool, error) {
 	for i := o.first; i < o.last; i++ {
 		w, err := c.Write(c.Key(i), store.ZSet)

@@ -61,8 +61,8 @@ func zRandMember(c *engine.Call) error {
 	return nil
 }
 
-// drawMany replies n members, each drawn from all. There may be more than fit into any memory: a client whose output
-// exceeds its limit is closed, and gets no more.
+// drawMany replies with n random members, which may repeat. n may be too large for any memory, so the loop stops when
+// the client exceeds its output limit, for which it is closed.
 func drawMany(c *engine.Call, s zsets.Set, n int64, withScores bool) {
 	startMembers(c.Reply, int(n), withScores)
 	var cur zsets.Cursor
@@ -74,15 +74,16 @@ func drawMany(c *engine.Call, s zsets.Set, n int64, withScores bool) {
 	}
 }
 
-// walkShare is how many members a walk passes in the time in which one is looked up by its rank.
+// walkShare is about how many members a sequential walk visits in the time of one lookup by rank.
 const walkShare = 32
 
-// drawOnce replies n different members, any n with the same probability, in order.
+// drawOnce replies with n distinct members, chosen uniformly at random, in rank order.
 func drawOnce(c *engine.Call, s zsets.Set, n int, withScores bool) {
 	startMembers(c.Reply, n, withScores)
 	var cur zsets.Cursor
 	if left := s.Len(); n > left/walkShare {
-		for cur.Seek(s, 0, false); n > 0 && cur.Next(); left-- { // Knuth's algorithm S: each has the chance that it needs
+		// Knuth's algorithm S: take each member with probability n/left.
+		for cur.Seek(s, 0, false); n > 0 && cur.Next(); left-- {
 			if c.Rand.IntN(left) < n {
 				replyOne(c, &cur, withScores)
 				n--
@@ -90,7 +91,8 @@ func drawOnce(c *engine.Call, s zsets.Set, n int, withScores bool) {
 		}
 		return
 	}
-	for rank := range sample.Ranks(c.Rand, n, s.Len()) { // Neighbours share their way through the tree.
+	// The ranks come in ascending order, so consecutive lookups share most of their path through the tree.
+	for rank := range sample.Ranks(c.Rand, n, s.Len()) {
 		cur.Seek(s, rank, false)
 		cur.Next()
 		replyOne(c, &cur, withScores)

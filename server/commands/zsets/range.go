@@ -12,14 +12,14 @@ import (
 	"valkey/store/zsets"
 )
 
-// by says what a range is a range of.
+// by is the kind of a range: by rank, by score, or lexicographically by member.
 type by uint8
 
 const (
 	byRank by = iota
 	byScore
 	byMember
-	byWord // of the arguments, as ZRANGE has them
+	byWord // chosen by the BYSCORE or BYLEX option, as in ZRANGE
 )
 
 var (
@@ -34,7 +34,7 @@ var (
 
 const rangeComplexity = "O(log(N)+M) for M members of a sorted set of N"
 
-// ZRange returns members by rank, score or text.
+// ZRange returns the members in a range by rank, by score, or in lexicographic order.
 var ZRange = engine.Command{
 	Spec: command.Spec{
 		Name: "zrange", Group: command.GroupSortedSet, Since: "1.2.0",
@@ -45,7 +45,7 @@ var ZRange = engine.Command{
 		Keys:       []command.KeySpec{command.KeyAt(1, command.RO, command.Access)},
 		Args: []command.Arg{
 			command.KeyArg("key", 0), command.Str("start"), command.Str("stop"),
-			// XX of Valkey 9.2 is accepted but not declared: ZRANGE's hints must stay those of 9.1.
+			// XX of Valkey 9.2 is accepted but not declared, so that ZRANGE's syntax hints stay the same as in 9.1.
 			sortBy.From("6.2.0"), rev.From("6.2.0"), limit.From("6.2.0"), scores,
 		},
 		History: []command.Change{{Version: "6.2.0", Text: "Knows `REV`, `BYSCORE`, `BYLEX` and `LIMIT`."}},
@@ -112,20 +112,23 @@ var ZRangeStore = engine.Command{
 	Run: zRangeStore,
 }
 
-// rangeOptions are a range and the words behind it.
+// rangeOptions holds a range and the options that follow it.
 type rangeOptions struct {
-	by          by
-	down        bool
-	withScores  bool
-	mustExist   bool
-	limited     bool
-	offset      int64
-	count       int64 // negative for all
-	first, last int64 // of byRank
-	span        span  // of the others
+	by         by
+	down       bool
+	withScores bool
+	mustExist  bool
+	limited    bool
+	offset     int64
+	// count is the count of LIMIT; a negative count means all.
+	count int64
+	// first and last are the inclusive ends of a range by rank.
+	first, last int64
+	// span is the range if it is by score or by member.
+	span span
 }
 
-// parse reads the arguments from the lower end on, at argument i.
+// parse reads the two ends of the range at arguments i and i+1, and the options after them.
 func (o *rangeOptions) parse(c *engine.Call, i int, store bool) error {
 	if err := o.parseWords(c, i+2, store); err != nil {
 		return err
@@ -151,7 +154,7 @@ func (o *rangeOptions) parse(c *engine.Call, i int, store bool) error {
 }
 
 func (o *rangeOptions) parseWords(c *engine.Call, i int, store bool) (err error) {
-	words := o.by == byWord // the command has no other way to say what it is a range of
+	words := o.by == byWord // Only ZRANGE and ZRANGESTORE accept BYSCORE, BYLEX and REV.
 	o.count = -1
 	if words {
 		o.by = byRank
@@ -185,7 +188,7 @@ func (o *rangeOptions) parseWords(c *engine.Call, i int, store bool) (err error)
 	return nil
 }
 
-// ranks returns the range as ranks, counted from the lowest score, of which the second is not in it.
+// ranks returns the range as the half-open rank range [from, to), counted from the lowest score.
 func (o *rangeOptions) ranks(s zsets.Set) (from, to int) {
 	n := s.Len()
 	if o.by == byRank {
@@ -223,7 +226,7 @@ func zRange(c *engine.Call, b by, down bool) error {
 	return nil
 }
 
-// replyRange replies the members from one rank up to another, or from there down.
+// replyRange replies with the members of the ranks [from, to), in descending order if down is set.
 func replyRange(w *resp.Writer, s zsets.Set, from, to int, down, withScores bool) {
 	startMembers(w, to-from, withScores)
 	var cur zsets.Cursor
@@ -268,7 +271,8 @@ func zRangeStore(c *engine.Call) error {
 	}
 	from, to := o.ranks(s)
 	w := c.WriteAny(c.Key(1))
-	// In a big set Valkey counts a negative offset from the other end.
+	// For a large set, Valkey counts a negative LIMIT offset from the other end, so such a call is also replicated by
+	// rank.
 	propagateByRank := (o.span.ambiguous(s) || o.offset < 0) && (from < to || w.Exists())
 	n := w.Result(kind, func(ed *store.Edit) {
 		zsets.Expect(ed, to-from, 0)

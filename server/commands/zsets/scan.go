@@ -44,7 +44,7 @@ func zScan(c *engine.Call) error {
 		return err
 	}
 	var o args.Scan
-	if s.Len() == 0 { // whatever the options are
+	if s.Len() == 0 { // For a missing key, the options are not even parsed.
 		o.Reply(c.Reply, 0, nil)
 		return nil
 	}
@@ -65,7 +65,7 @@ func zScan(c *engine.Call) error {
 			return
 		}
 		o.Sent++
-		if s.Encoding == store.Skiplist { // scores are texts in RESP3, too
+		if s.Encoding == store.Skiplist { // Scores are bulk strings here, even in RESP3.
 			c.Reply.Bulk(appendLong(text[:0], cur.Score()))
 		} else {
 			c.Reply.Bulk(cur.StoredScore())
@@ -75,7 +75,7 @@ func zScan(c *engine.Call) error {
 	return nil
 }
 
-// appendLong appends a score with up to 17 digits, as Valkey does only in the scan of a skiplist.
+// appendLong appends a score with up to 17 significant digits, a format that Valkey uses only in ZSCAN of a skiplist.
 func appendLong(b []byte, score float64) []byte {
 	if math.IsInf(score, 0) {
 		return double.Append(b, score)

@@ -81,7 +81,7 @@ var ZMScore = engine.Command{
 	},
 }
 
-// The commands that return a member's place.
+// The commands that return a member's rank.
 var (
 	ZRank    = rank("zrank", "Returns the rank of a member, the one with the lowest score having rank 0.", false)
 	ZRevRank = rank("zrevrank", "Returns the rank of a member, the one with the highest score having rank 0.", true)

@@ -8,13 +8,16 @@ import (
 	"valkey/store/zsets"
 )
 
-// source is a sorted set that others are combined with, or a set, whose members all have the score 1.
+// source is one input of a union, intersection or difference: a sorted set, or a plain set whose members all have the
+// score 1.
 type source struct {
-	zset    zsets.Set
-	set     sets.Set
-	plain   bool // it is a set
-	weight  float64
-	counted bool // every member has the score 1
+	zset zsets.Set
+	set  sets.Set
+	// plain is set if the source is a plain set, held in the field set.
+	plain  bool
+	weight float64
+	// counted is set by AGGREGATE COUNT, which treats every score as 1.
+	counted bool
 }
 
 // open reads the key at argument i, which may be missing.
@@ -69,8 +72,8 @@ func (s *source) find(member []byte) (score float64, ok bool) {
 	return s.zset.Score(member)
 }
 
-// weighted multiplies a score by the source's weight. The conversion rounds the product, which the compiler could
-// otherwise fuse with a sum on some processors.
+// weighted multiplies a score by the source's weight. The float64 conversion forces the product to be rounded;
+// otherwise the compiler could fuse it with a sum on some processors.
 func (s *source) weighted(score float64) float64 {
 	if s.counted {
 		return s.weight
