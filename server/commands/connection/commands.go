@@ -5,5 +5,5 @@ import (
 	"valkey/server/engine"
 )
 
-// Commands are the commands of the family, and those about connections that every server has.
+// Commands lists the commands of this package and the shared connection commands of package clients.
 var Commands = append([]engine.Command{Reset, Select}, engine.Lift(clients.Commands)...)

@@ -1,5 +1,5 @@
-// Package connection holds what a connection to the data has beside the commands about connections that every server
-// has, which are in frontend/session/clients: the database that it uses, and its way back to the state of a new one.
+// Package connection holds the connection commands that only a data server has: SELECT and RESET. The connection
+// commands that the server shares with the sentinel are in frontend/session/clients.
 //
 // Start reading at Commands.
 package connection

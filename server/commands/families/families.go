@@ -1,4 +1,4 @@
-// Package families has the one list of all that the data server can do: who adds a family adds its line here.
+// Package families lists all command families and built-in modules of the data server. A new family needs a line here.
 package families
 
 import (
@@ -27,7 +27,7 @@ import (
 	"valkey/server/engine"
 )
 
-// All are the lists of all commands, a family each.
+// All returns the server's commands, one slice per family.
 func All() [][]engine.Command {
 	return [][]engine.Command{
 		admin.Commands,

@@ -13,7 +13,7 @@ import (
 	"valkey/store/kinds"
 )
 
-// Modules are some of the built-in modules.
+// Modules is a selection of the built-in modules.
 type Modules []*engine.Module
 
 // AllModules returns the registrations of all modules, one per line.
@@ -25,7 +25,7 @@ func AllModules() Modules {
 	}
 }
 
-// Loaded returns the modules that a configuration switches on, in its order.
+// Loaded returns the built-in modules that c enables, in the order of its loadmodule lines.
 func Loaded(c *configs.Config) (on Modules, err error) {
 	all := AllModules()
 	for _, line := range c.Loadmodule {
@@ -45,7 +45,7 @@ func Loaded(c *configs.Config) (on Modules, err error) {
 	return on, nil
 }
 
-// Commands returns the commands of a server with these modules, a family each.
+// Commands returns the commands of a server with these modules, one slice per family.
 func (ms Modules) Commands() [][]engine.Command {
 	all := All()
 	for _, m := range ms {
@@ -54,7 +54,7 @@ func (ms Modules) Commands() [][]engine.Command {
 	return all
 }
 
-// Kinds returns the kinds of values of a server with these modules.
+// Kinds returns the value types of a server with these modules: the core types and those that the modules define.
 func (ms Modules) Kinds() []store.Kind {
 	return slices.DeleteFunc(kinds.All(), func(k store.Kind) bool {
 		owns := func(m *engine.Module) bool { return slices.Contains(m.Types, k.Type()) }

@@ -16,7 +16,7 @@ import (
 	"valkey/store/rdb"
 )
 
-// withLibrary is a server with the type of a library.
+// withLibrary is a test server with a data type registered by a fake module library.
 type withLibrary struct {
 	*enginetest.Server
 	t       *testing.T
@@ -32,7 +32,7 @@ func newWithLibrary(t *testing.T) withLibrary {
 	return withLibrary{s, t, l}
 }
 
-// payload returns what DUMP would of a text.
+// payload returns the DUMP payload of a value of the module type typeName that holds text.
 func payload(t *testing.T, typeName, text string) string {
 	s := enginetest.New(t)
 	l, err := kindtest.NewLibrary(s.Store, typeName)
@@ -42,8 +42,8 @@ func payload(t *testing.T, typeName, text string) string {
 	return string(rdb.DumpPayload(s.Store.DB(0).InsertOpaque(nil, s.Store.Hash(nil), l.Value(text), store.NoExpire), true))
 }
 
-// want runs a command, in which @text stands for a payload, and checks a part of its reply, the calls that the library
-// has had, and how many values it has.
+// want runs command, in which a word @text stands for the payload of text. It checks a substring of the reply, the
+// callbacks that the library received, and how many values the library holds.
 func (s withLibrary) want(command, reply, calls string, values int) {
 	s.t.Helper()
 	words := strings.Fields(command)
@@ -100,7 +100,7 @@ func TestOpaqueValueIsAKeyLikeAnyOther(t *testing.T) {
 func TestEvictionCountsWhatALibraryFrees(t *testing.T) {
 	const valueBytes, keys = 1 << 20, 50
 	s := newWithLibrary(t)
-	s.library.Effort = 0 // so that Reclaim frees the values
+	s.library.Effort = 0 // An effort of 0 makes the values be freed lazily, by Reclaim.
 	s.Engine.Observers.Add(observe.Observer{When: state.Always, Memory: func() observe.Memory {
 		return observe.Memory{Dataset: uint64(len(s.library.Texts)) * valueBytes}
 	}})

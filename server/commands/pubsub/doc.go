@@ -1,8 +1,8 @@
-// Package pubsub holds the commands that publish messages. Those that subscribe are in frontend/session/channels: every
-// server has them.
+// Package pubsub holds the commands that publish messages. The commands that subscribe are in
+// frontend/session/channels, because the sentinel has them too.
 //
-// Who listens to what, and how a message reaches them, is session.PubSub. A message is delivered at most once, to those
-// who are subscribed when it is published, and in the order of publishing to each of them.
+// session.PubSub tracks the subscriptions and delivers the messages. A message is delivered at most once, to the
+// clients that are subscribed when it is published, and each client gets messages in the order of publishing.
 //
 // Start reading at Commands.
 package pubsub
@@ -12,5 +12,5 @@ import (
 	"valkey/server/engine"
 )
 
-// Commands are the commands of the family, and those that subscribe.
+// Commands lists the commands of this package and the subscribe commands of package channels.
 var Commands = append([]engine.Command{Publish, SPublish}, engine.Lift(channels.Commands)...)

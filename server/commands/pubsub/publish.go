@@ -15,8 +15,9 @@ var Publish = engine.Command{
 	Run:  func(c *engine.Call) error { return publish(c, false) },
 }
 
-// publish replies how many subscribers of this server got the message. It reaches the replicas by their stream,
-// and the other nodes of a cluster over the bus. A cluster without sentinels uses only the bus.
+// publish delivers a message and replies with the number of subscribers on this server that got it. Replicas get the
+// message through the replication stream, and other cluster nodes over the bus. A cluster without sentinels uses only
+// the bus.
 func publish(c *engine.Call, shard bool) error {
 	c.Reply.Int(int64(routing.Deliver(c.Server, c.Argv[1], c.Argv[2], shard)))
 	switch bus := routing.BusOf(c.Server); {
@@ -24,7 +25,9 @@ func publish(c *engine.Call, shard bool) error {
 	case !c.Config.StrictCluster():
 		bus.Publish(c.Argv[1], c.Argv[2], shard)
 		return nil
-	case c.Replayed(), string(c.Argv[1]) == session.HelloChannel: // Sentinels greet each other about one shard.
+	case c.Replayed(), string(c.Argv[1]) == session.HelloChannel:
+		// Keep these off the bus: forwarding a replayed message is the primary's job, and a sentinel's hello concerns only
+		// this shard.
 	case c.Server.States.Any(state.Replica):
 		bus.Publish(c.Argv[1], c.Argv[2], shard)
 	case !shard:

@@ -30,13 +30,14 @@ var Exec = engine.Command{
 	Run: func(c *engine.Call) error { return c.Exec(conditionsHold) },
 }
 
-// The number of words in a condition.
+// The number of arguments in one condition of EXEC: NX or XX with a key, and IFEQ or IFNE with a key and a value.
 const (
 	existenceWords  = 2
 	comparisonWords = 3
 )
 
-// conditionWords counts the words of the condition that argv begins with; it is 0 for anything else.
+// conditionWords returns the number of arguments in the condition at the start of argv, or 0 if there is no complete
+// condition.
 func conditionWords(argv [][]byte) (n int) {
 	switch {
 	case command.IsToken(argv[0], "IFEQ"), command.IsToken(argv[0], "IFNE"):
@@ -60,8 +61,8 @@ func findConditionKeys(argv [][]byte, dst []command.KeyRef) ([]command.KeyRef, e
 	return dst, nil
 }
 
-// conditionsHold looks at no key before all conditions have been read: access control and routing see no key in a
-// call that is malformed.
+// conditionsHold reports whether all of EXEC's conditions hold. It parses them all before it reads any key, because ACL
+// checks and cluster routing see no keys in a malformed call.
 func conditionsHold(c *engine.Call) (bool, error) {
 	var space [4]command.KeyRef
 	keys, err := findConditionKeys(c.Argv, space[:0])

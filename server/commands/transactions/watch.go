@@ -21,7 +21,7 @@ var Watch = engine.Command{
 }
 
 func watch(c *engine.Call) error {
-	if !c.Client.DirtyCAS { // else EXEC fails whatever happens to these keys
+	if !c.Client.DirtyCAS { // If a watched key has already changed, EXEC will fail anyway.
 		for i := 1; i < len(c.Argv); i++ {
 			c.Server.Watches.Watch(c.Client, c.Argv[i])
 		}
