@@ -9,10 +9,10 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// The operator reads CKQUORUM, and does what it says. The words of the reply choose the step, not its code, so advice
-// that leads nowhere shows.
+// The simulated operator reads CKQUORUM and follows its advice. The step is chosen by the reply's wording, not by its
+// warning code, so that misleading advice makes a check fail.
 
-// checkQuorum is the text of a sentinel's CKQUORUM, and whether that is OK.
+// checkQuorum returns the text of the sentinel's CKQUORUM reply, and whether the reply is OK.
 func (n *node) checkQuorum() (text string, ok bool) {
 	u, watched := n.mon.Usable(name(0))
 	return u.Why + " " + u.Warnings, watched && isOK(u)
@@ -20,7 +20,7 @@ func (n *node) checkQuorum() (text string, ok bool) {
 
 func isOK(u monitor.Quorum) bool { return u.Quorum && u.Majority && u.Group }
 
-// followAdvice takes one of the steps that a sentinel's CKQUORUM names.
+// followAdvice asks a random sentinel for CKQUORUM, and takes one of the steps that the reply suggests.
 func (f *Fleet) followAdvice(t target) {
 	n := f.consulted()
 	if n == nil {
@@ -51,14 +51,14 @@ func (f *Fleet) followAdvice(t target) {
 }
 
 const (
-	// adviceEvery is how long the operator lets a mended fleet try by itself before the next step.
+	// adviceEvery is how long the operator lets a mended fleet try to recover by itself before taking the next step.
 	adviceEvery = 25 * time.Second
-	// wayBackMax is how long the way back may take.
+	// wayBackMax limits how long leadBack may take to get all servers in sync.
 	wayBackMax = 8 * adviceEvery
 )
 
-// leadBack holds that a mended fleet gets all its servers in sync by the steps of the manual: every machine is started,
-// strict mode is switched on as durability.md says, and FORCE is used only when CKQUORUM names it.
+// leadBack checks way-back: the manual's steps must bring all servers of a mended fleet in sync. Every machine is
+// started, strict mode is switched on as durability.md says, and FORCE is used only when CKQUORUM suggests it.
 func (f *Fleet) leadBack() {
 	for limit := f.Now + wayBackMax; f.check.failed == "" && f.Now < limit; {
 		f.reattach()
@@ -83,7 +83,7 @@ func (f *Fleet) leadBack() {
 		"not all servers are in sync, and CKQUORUM says: %s", text)
 }
 
-// forceIfAdvised uses FORCE if the leader's CKQUORUM names it.
+// forceIfAdvised sends FAILOVER FORCE if the Raft leader's CKQUORUM reply suggests it.
 func (f *Fleet) forceIfAdvised() {
 	n := f.leader()
 	if n == nil {
@@ -99,7 +99,7 @@ func (f *Fleet) forceIfAdvised() {
 	}
 }
 
-// allInSync reports whether writes are acknowledged under a set that has every server.
+// allInSync reports whether writes are being acknowledged under an in-sync set that includes every server.
 func (f *Fleet) allInSync() bool {
 	p := f.check.promises.writer
 	if p == nil || f.Now-f.check.promises.writtenAt > lookEvery {
@@ -113,13 +113,14 @@ func (f *Fleet) allInSync() bool {
 // that a claim waits for absent servers, a failover and a full sync.
 const outageNoticed = 25 * time.Second
 
-// outages holds that no sentinel's CKQUORUM stays OK while a strict fleet serves nothing.
+// outages checks that no sentinel's CKQUORUM stays OK while an operated strict fleet acknowledges no writes.
 func (c *checker) outages() {
 	f := c.f
 	if !f.Shape.Operated || f.Now%time.Second >= lookEvery {
 		return
 	}
-	tilted := f.anyNode((*node).tilted) // Such a sentinel finds no server down, and the quorum may need it.
+	// A sentinel in TILT mode marks no server down, and the quorum may need its report.
+	tilted := f.anyNode((*node).tilted)
 	for _, n := range f.Nodes {
 		if !n.Alive() || tilted || f.Now-c.promises.servedAt < time.Second {
 			n.alarmedAt = f.Now

@@ -10,38 +10,42 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// act is a promotion that nobody asked for, from the moment on when a group or a stock sentinel set out to it.
+// act records an automatic promotion by one party, which is a group or a stock sentinel. began is when the party
+// started the failover, and at is when it ordered the promotion.
 type act struct {
 	name     string
 	from, to string
-	party    string // whose it is: a group, or a stock sentinel
-	by       string // the sentinel that acted
-	ours     *node  // the same, nil for a stock one
-	epoch    ledger.Epoch
-	began    time.Duration
-	at       time.Duration
+	// party identifies who decided the promotion: a group, or a stock sentinel.
+	party string
+	// by is the address of the sentinel that sent the order.
+	by string
+	// ours is the node of that sentinel, or nil if it is a stock sentinel.
+	ours  *node
+	epoch ledger.Epoch
+	began time.Duration
+	at    time.Duration
 }
 
-// contactTime is how long two sentinels see each other before they know what the other is up to.
+// contactTime is how long two sentinels must be in contact before each is expected to know of the other's failover.
 const contactTime = 2 * time.Second
 
-// roundTripMax is the time from a question to another sentinel to the entry that rests on its answer.
+// roundTripMax is the longest time from querying another sentinel to the log entry that is based on its reply.
 const roundTripMax = 100 * time.Millisecond
 
-// acted holds that there is one authority: two promotions in place of one primary never come from parties that were in
-// contact before the later of them began.
+// acted records promotion a and checks one-authority: two parties must not promote different servers in place of one
+// primary if they were in contact before the later failover began.
 func (c *checker) acted(a act) {
 	a.at = c.f.Now
 	list := c.acts[a.name]
 	for _, b := range slices.Backward(list) {
 		if b.party == a.party && b.epoch == a.epoch {
-			return // the same again
+			return // a repeats an order that is already recorded.
 		}
 		if b.to == a.from || a.began-b.began > c.f.Shape.Timeout {
-			break // the one before has done its part
+			break // b is over: its server is the primary that a replaces, or failover-timeout has passed.
 		}
 		if b.party == a.party || b.from != a.from || b.to == a.to {
-			continue // to name the one again that has been made the primary is no second opinion
+			continue // No conflict. In particular, two parties may promote the same server.
 		}
 		if since, ok := c.contact[pair(a.by, b.by)]; ok && a.began-since >= contactTime {
 			c.failUnless(oneAuthority, c.mayOverrule(a, b),
@@ -52,26 +56,27 @@ func (c *checker) acted(a act) {
 	c.acts[a.name] = append(list, a)
 }
 
-// A stock sentinel that has begun a failover is noticed within noticeMax, and then has promoteMin to finish it. Those
-// that begin later than rivalsFirst after the primary is found down may be passed over.
+// When a stock sentinel begins a failover, ours must notice within noticeMax, and must leave it promoteMin from its
+// start to finish. A stock failover that begins later than rivalsFirst after the primary is found down may be ignored.
 const (
 	noticeMax   = 250 * time.Millisecond
 	promoteMin  = 1200 * time.Millisecond
 	rivalsFirst = 3 * time.Second
 )
 
-// defers holds that a group begins no automatic failover while a stock sentinel in contact has just begun one, even if
+// defers checks that a group begins no automatic failover while a stock sentinel in contact has just begun one, even if
 // both would pick the same replica.
 func (c *checker) defers(p *ledger.Primary) {
 	f := c.f
 	driver := f.sentinel(p.Failover.Driver)
 	primary, _ := f.Net.endpoints[p.Addr.String()].(*server)
 	if driver == nil || primary == nil || driver.unseen(primary) > f.Shape.DownAfter+rivalsFirst ||
-		driver.unseen(primary) < f.Shape.DownAfter/2 { // found down for something else, at a time that is not known here
+		// The primary is down for a reason other than silence, since an unknown time.
+		driver.unseen(primary) < f.Shape.DownAfter/2 {
 		return
 	}
 	if f.anyNode(func(n *node) bool { return !f.fit(n) }) {
-		return // on a slow disk the entry may be much older than the decision
+		return // With a slow disk, the entry may be applied long after the decision was made.
 	}
 	for _, o := range f.Nodes {
 		since, met := c.contact[pair(driver.addr(), o.addr())]
@@ -88,7 +93,8 @@ func (c *checker) defers(p *ledger.Primary) {
 	}
 }
 
-// mayOverrule is the exemption for a promotion that disregards an earlier one of another party.
+// mayOverrule returns the exemption, if any, that allows the later promotion to disregard the first, which another
+// party made.
 func (c *checker) mayOverrule(later, first act) exemption {
 	pick, _ := c.f.Net.endpoints[first.to].(*server)
 	lost := pick == nil || !pick.up || pick.frozen || !c.f.Net.both(later.by, first.to)
@@ -99,14 +105,15 @@ func (c *checker) mayOverrule(later, first act) exemption {
 		firstPickDown.when(lost))
 }
 
-// reinstated notes that a server is the primary again: its next replacement is a new matter.
+// reinstated forgets the promotions that replaced addr. That server is the primary again, so its next failover does not
+// conflict with them.
 func (c *checker) reinstated(name, addr string) {
 	c.acts[name] = slices.DeleteFunc(c.acts[name], func(a act) bool { return a.from == addr })
 }
 
-// stuck tells whether an act is of a group that has lost its majority before it agreed on the outcome, as stock
-// sentinels took the places of ours, or of a stock one whose place one of ours has taken, or that has restarted before
-// it saved the outcome: it tells nobody of a new primary.
+// stuck reports whether the party behind promotion a can never announce the new primary. A group cannot if it lost its
+// majority, as when stock sentinels replaced ours, before it agreed on the outcome. A stock sentinel cannot if one of
+// ours has replaced it, or if it restarted before it saved the outcome.
 func (c *checker) stuck(a act) bool {
 	if a.ours == nil {
 		k, there := c.f.Net.endpoints[a.by].(*stock)
@@ -118,10 +125,10 @@ func (c *checker) stuck(a act) bool {
 	return p != nil && p.Failover != nil && p.Failover.Epoch == a.epoch && !c.f.served(a.ours)
 }
 
-// pair names two places, in whichever order.
+// pair returns a map key for two addresses that does not depend on their order.
 func pair(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
 
-// meet keeps since when any two sentinels have been in contact: both are there, and reach each other.
+// meet updates c.contact. Two sentinels are in contact while both run and reach each other.
 func (c *checker) meet() {
 	for i, x := range c.f.Nodes {
 		for _, y := range c.f.Nodes[:i] {
@@ -135,5 +142,5 @@ func (c *checker) meet() {
 	}
 }
 
-// party is the name of a group among those who act.
+// party returns the value of act.party for group g.
 func party(g core.GroupID) string { return fmt.Sprint("group ", g) }

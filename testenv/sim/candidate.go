@@ -8,11 +8,11 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// refusalMemory is how long a replica that has refused an order is passed over.
+// refusalMemory is how long a replica that has refused an order may be passed over as a candidate.
 const refusalMemory = time.Minute
 
-// best holds that the candidate has the primary's data, and that the driver could see no better one. It reads the
-// servers, and ignores the evidence in the entry.
+// best checks that the chosen candidate has the primary's data, and that the driver could see no better one. It
+// inspects the simulated servers, and ignores the evidence in the ledger entry.
 func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 	chosen, _ := c.f.Net.endpoints[r.Addr.String()].(*server)
 	if chosen == nil {
@@ -21,25 +21,28 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 	}
 	began := c.intents[of][p.Failover.Epoch]
 	if chosen.runID != r.RunID {
-		return // the process that was chosen has ended
+		return // The chosen process has since restarted.
 	}
 	if !c.data[p.Name][chosen.origin] {
-		plausible := chosen.primary == p.Failover.From.String() || chosen.primary == "" // or an operator's pick
+		// or an operator has promoted it already
+		plausible := chosen.primary == p.Failover.From.String() || chosen.primary == ""
 		forced := slices.Contains(c.promises.forced, p.Sync.Set.Number)
 		c.failUnless(bestCandidate, cmp.Or(neverHeard.when(len(c.heard[of]) == 0 && plausible), voidedByForce.when(forced)),
 			"%s was chosen for %s, and has never had its data", r.Addr, p.Name)
 	}
 	if chosen.changedAt >= began.at-reconnectMax {
-		return // the driver may have seen it as it was before
+		return // The server changed so recently that the driver may have seen its earlier state.
 	}
-	if chosen.priority == 0 && chosen.primary != "" { // a primary shows none
+	if chosen.priority == 0 && chosen.primary != "" { // A primary's INFO shows no priority.
 		c.fail(bestCandidate, "%s was chosen for %s, and has priority 0", r.Addr, p.Name)
 	}
 	if old, _ := c.f.Net.endpoints[p.Failover.From.String()].(*server); old != nil && old.bornAt > chosen.linkedAt {
-		return // it may hold data that the primary has lost in a restart, which no size of the others outweighs
+		// The chosen replica may hold data that the primary lost in a restart. No amount of data on the others outweighs
+		// that.
+		return
 	}
 	if p.Failover.Target != (ledger.Addr{}) {
-		return // on-target holds it to the operator's choice
+		return // The operator named the target; the on-target check covers this case.
 	}
 	for _, s := range c.eligible(p, began) {
 		if s != chosen && outranks(s, began.sizes[s], chosen, r.Way) {
@@ -50,14 +53,14 @@ func (c *checker) best(of era, p *ledger.Primary, r *ledger.Candidate) {
 	}
 }
 
-// none holds that a failover ends for want of a candidate only when there is none.
+// none checks that a failover is aborted for lack of a candidate only when no replica is eligible.
 func (c *checker) none(of era, p *ledger.Primary) {
 	for _, s := range c.eligible(p, c.intents[of][p.Failover.Epoch]) {
 		c.failUnless(bestCandidate, c.passedOver(p, s, nil), "no candidate was found for %s, and %s is one", p.Name, s.addr())
 	}
 }
 
-// passedOver is the exemption for not choosing an eligible replica.
+// passedOver returns the exemption, if any, for not choosing the eligible replica s. chosen is nil if none was chosen.
 func (c *checker) passedOver(p *ledger.Primary, s, chosen *server) exemption {
 	return cmp.Or(
 		operatorsPick.when(chosen != nil && chosen.primary == ""),
@@ -65,18 +68,18 @@ func (c *checker) passedOver(p *ledger.Primary, s, chosen *server) exemption {
 		c.unpromotable(c.f.sentinel(p.Failover.Driver), p.Name, []*server{s}))
 }
 
-// eligible are the replicas that a driver must have considered: they have the latest history of the primary, and were
-// in its steady view from before the failover began.
+// eligible returns the replicas that the driver must have considered: those that have the primary's latest history, and
+// were in the driver's steady view (see steadySince) from before the failover began.
 func (c *checker) eligible(p *ledger.Primary, began intent) (out []*server) {
 	driver := c.f.sentinel(p.Failover.Driver)
 	primary, _ := c.f.Net.endpoints[p.Failover.From.String()].(*server)
-	if driver == nil || primary == nil || driver.tilted() { // in TILT mode a replica that was down still counts as down
+	if driver == nil || primary == nil || driver.tilted() { // In TILT mode, a replica that was down still counts as down.
 		return nil
 	}
 	for _, s := range c.f.Servers {
 		copies := s.primary == primary.addr() && s.history.ID() == primary.history.ID()
 		seen := driver.steadySince(s) < began.at-reconnectMax && began.listed[listing{driver, s}]
-		if s.strict != nil { // the driver must have had the time for a report of its record
+		if s.strict != nil { // The driver must have had time to get a report of the replica's latest in-sync set record.
 			seen = seen && s.strict.recordAt < began.at-infoAge
 		}
 		if copies && seen && c.f.promotable(driver, s, primary) {
@@ -86,9 +89,9 @@ func (c *checker) eligible(p *ledger.Primary, began intent) (out []*server) {
 	return out
 }
 
-// outranks reports whether an eligible replica, which had size bytes before the failover began, is better than the
-// chosen one: it has the better priority, or the same and more data. A strict primary that does not hand over is
-// replaced by the member with the most data, so that no other needs a full sync.
+// outranks reports whether the eligible replica s, which had size bytes before the failover began, is better than
+// chosen: it has the better priority, or the same priority and more data. When a strict primary is replaced without a
+// hand-over, data ranks before priority, so that no other member needs a full sync.
 func outranks(s *server, size uint64, chosen *server, way ledger.Way) bool {
 	if s.strict != nil && s.last.place().Promised() && way == ledger.Promote {
 		return size > chosen.size || size == chosen.size && s.priority < chosen.priority
@@ -96,13 +99,14 @@ func outranks(s *server, size uint64, chosen *server, way ledger.Way) bool {
 	return s.priority < chosen.priority || s.priority == chosen.priority && size > chosen.size
 }
 
-// listing is a replica in the file of a sentinel.
+// listing is a map key for one sentinel's knowledge of one server, such as whether its config file lists that replica.
 type listing struct {
 	by *node
 	s  *server
 }
 
-// intent is how things stood when a failover began.
+// intent records the state at the start of a failover: how much data each server had, and which replicas each sentinel
+// listed.
 type intent struct {
 	at        time.Duration
 	automatic bool
@@ -124,7 +128,8 @@ func (c *checker) newIntent(name string, automatic bool) intent {
 	return i
 }
 
-// hears notes what a group has had the time to learn of a primary: its history, and the replicas that copy it.
+// hears records in c.heard and c.copies what n's group has had time to learn about primary p: its replication id, and
+// the replicas that follow it.
 func (c *checker) hears(n *node, p int) {
 	s := c.f.primaryOf(target{n: n, p: p})
 	if s == nil || s.primary != "" {
@@ -141,9 +146,9 @@ func (c *checker) hears(n *node, p int) {
 	}
 }
 
-// proven reports whether a sentinel's group has the means to tell that a replica holds the primary's data: the replica
-// names a history that the group could learn, or was seen to copy the primary that it still names. What the ledger
-// has counts as well, so it can only add to what is owed.
+// proven reports whether n's group has the means to tell that replica s holds the primary's data: s reports a
+// replication id that the group could have learned, or s was seen to replicate from the primary that it still names.
+// Evidence in the ledger also counts, so trusting the ledger here can only make the checks stricter.
 func (c *checker) proven(n *node, name string, s *server) bool {
 	of, agreed := era{n.group(), name}, n.book.Primary(name)
 	second, _ := s.history.Second()

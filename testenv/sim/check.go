@@ -13,63 +13,104 @@ import (
 	"valkey/testenv/virtual"
 )
 
-// checker holds what must be true at each step. It keeps the first thing that was not.
+// checker verifies the rules at each step of a run, and keeps the first violation in failed.
 type checker struct {
-	f        *Fleet
-	only     rule      // if set, no other fails the run
-	denied   exemption // if set, it excuses nothing
-	failed   string
-	exempted map[exemption]bool // that kept this run from failing
+	f *Fleet
+	// only, if set, is the one rule that can fail the run.
+	only rule
+	// denied, if set, is an exemption that excuses nothing in this run.
+	denied exemption
+	failed string
+	// exempted holds the exemptions that have kept this run from failing.
+	exempted map[exemption]bool
 
-	fewFounders bool // a group was formed by half of the sentinels or fewer
+	// fewFounders is set once half of the sentinels or fewer have formed a group.
+	fewFounders bool
 
-	proposals map[string]bool                      // that were applied, each once
-	hashes    map[spot]string                      // of the ledger
-	chosen    map[era]map[ledger.Epoch]ledger.Addr // whom each epoch promotes, as orders were sent
-	agreedTo  map[era]map[ledger.Epoch]ledger.Addr // and as it was agreed
-	obeyed    map[era]map[ledger.Epoch]ledger.Addr // and as servers obeyed
-	newest    map[core.GroupID]ledger.Epoch
-	addresses map[string]map[ledger.Addr]ledger.Epoch // that a name has had, each with its highest epoch
-	now       map[string]ledger.Addr                  // the last of them
-	data      map[string]map[string]bool              // that a primary of a name has had, by the name of its beginning
-	epochs    map[string]ledger.Epoch                 // of each sentinel
-	config    map[string]ledger.Epoch                 // of each sentinel, incarnation and name
-	groups    map[core.GroupID]bool                   // of the fleet, that there have been
-	foreign   map[core.GroupID]bool                   // that were formed with guests
-	dissolved map[core.GroupID]bool                   // or given way: another may form in the place of each
-	successor map[core.GroupID]core.GroupID           // what was put in the place of each
-	forcing   *node                                   // was told last to make a new group
-	founder   *node                                   // has made one by itself, and has yet to let the others in
-	founded   time.Duration                           // then
-	forced    []core.GroupID                          // that were put in the place of others, in order
-	regrouped bool                                    // FORCE has formed a new group; the old one may return.
-	stranded  bool                                    // the majority is lost, and a survivor may replace the group
+	// proposals holds every applied proposal, to detect one that is applied twice.
+	proposals map[string]bool
+	// hashes holds the ledger's hash at each index of each group's log.
+	hashes map[spot]string
+	// chosen is the server that each epoch promotes, according to the orders that sentinels sent.
+	chosen map[era]map[ledger.Epoch]ledger.Addr
+	// agreedTo is the same according to the ledger.
+	agreedTo map[era]map[ledger.Epoch]ledger.Addr
+	// obeyed is the same according to the orders that servers obeyed.
+	obeyed map[era]map[ledger.Epoch]ledger.Addr
+	newest map[core.GroupID]ledger.Epoch
+	// addresses holds, by primary name, every address that the primary has had, each with its highest epoch.
+	addresses map[string]map[ledger.Addr]ledger.Epoch
+	// now is the latest address of each primary, by name.
+	now map[string]ledger.Addr
+	// data holds, by primary name, the origin (see data.origin) of each data set that the primary has had.
+	data map[string]map[string]bool
+	// epochs is the current epoch that each sentinel saved last, by myid.
+	epochs map[string]ledger.Epoch
+	// config is the config epoch that was saved last, by sentinel and incarnation of a primary.
+	config map[string]ledger.Epoch
+	// groups holds every group that the fleet's sentinels have formed.
+	groups map[core.GroupID]bool
+	// foreign holds the groups that were formed with guests.
+	foreign map[core.GroupID]bool
+	// dissolved holds the groups that have dissolved or yielded to another. A new group may form in place of each.
+	dissolved map[core.GroupID]bool
+	// successor maps each replaced group to the group that replaced it.
+	successor map[core.GroupID]core.GroupID
+	// forcing is the sentinel that was last told to force a new group.
+	forcing *node
+	// founder is a survivor that has formed a new group by itself, and has yet to admit the others.
+	founder *node
+	// founded is when founder formed its group.
+	founded time.Duration
+	// forced lists the groups that replaced others, in order.
+	forced []core.GroupID
+	// regrouped is set once FORCE has formed a new group; the old group may return.
+	regrouped bool
+	// stranded is set while the majority is lost, so that a survivor may replace the group.
+	stranded bool
 
-	intents map[era]map[ledger.Epoch]intent // failovers, as they began
-	running map[era]*ledger.Primary         // as it was last seen with a failover
-	acts    map[string][]act                // by name
-	contact map[[2]string]time.Duration     // since when two sentinels have been in contact
+	// intents holds the state at the start of each failover.
+	intents map[era]map[ledger.Epoch]intent
+	// running is each primary's ledger record as it was last seen with a failover in progress.
+	running map[era]*ledger.Primary
+	// acts lists the automatic promotions, by primary name.
+	acts map[string][]act
+	// contact holds, for each pair of sentinels in contact, when the contact began.
+	contact map[[2]string]time.Duration
 	stalls  map[stalling]*stall
-	copies  map[era]map[*server]*server // replicas in a group's steady view, and their primaries
-	heard   map[era]map[string]bool     // histories in a group's steady view
-	deposed map[string]*deposed         // by address
-	refused map[[2]string]time.Duration // since when a server has refused what a sentinel asks
-	behind  map[stalling]time.Duration  // since when a sentinel could have learned of another address
-	missed  map[stalling]time.Duration  // likewise, from any sentinel
-	highest map[core.GroupID]uint64     // entry that anybody has applied
+	// copies maps each replica that a group has had in steady view to the primary that it followed.
+	copies map[era]map[*server]*server
+	// heard holds the replication ids that each group has had in steady view.
+	heard map[era]map[string]bool
+	// deposed holds the former primaries that have not become replicas yet, by address.
+	deposed map[string]*deposed
+	// refused holds, by sentinel and server address, when the server began to refuse the sentinel's commands.
+	refused map[[2]string]time.Duration
+	// behind holds since when a sentinel could have learned a newer address from a member of its group.
+	behind map[stalling]time.Duration
+	// missed is like behind, but for an address that any sentinel in contact knows.
+	missed map[stalling]time.Duration
+	// highest is the highest log index that any member of each group has applied.
+	highest map[core.GroupID]uint64
 
-	promises promises // of strict mode
+	// promises checks strict mode's guarantees to clients.
+	promises promises
 	service  service
 	control  control
 
-	able       int            // times that stock's rules would have had a sentinel fail over
-	faults     map[string]int // that happened
+	// able counts the times that a stock sentinel in the place of ours would have begun a failover.
+	able int
+	// faults counts the faults that have happened, by name.
+	faults     map[string]int
 	entries    int
 	last       core.Entry
 	promotions int
-	seized     int   // promotions by stock sentinels
-	late       int   // orders that were sent by one that had stopped after its fence was confirmed
-	lost       int64 // bytes that a primary took and the one after it does not have
+	// seized counts the promotions by stock sentinels.
+	seized int
+	// late counts the orders that a sentinel sent after being suspended between confirming its fence and sending.
+	late int
+	// lost counts the bytes that a primary accepted and its successor lacks.
+	lost int64
 }
 
 // spot is an index in a group's log.
@@ -78,7 +119,8 @@ type spot struct {
 	index uint64
 }
 
-// era is a name in a group. What a group has agreed binds no other that an operator puts in its place.
+// era identifies a primary name within one group. What a group has agreed does not bind a group that an operator puts
+// in its place.
 type era struct {
 	group core.GroupID
 	name  string
@@ -105,7 +147,8 @@ func newChecker(f *Fleet) *checker {
 	return c
 }
 
-// once holds that an epoch has one address.
+// once records in m that epoch e promotes a, and fails the run if e has promoted another address. It reports whether e
+// is new in m.
 func (c *checker) once(m map[era]map[ledger.Epoch]ledger.Addr, of era, e ledger.Epoch, a ledger.Addr) bool {
 	if m[of] == nil {
 		m[of] = map[ledger.Epoch]ledger.Addr{}
@@ -118,7 +161,7 @@ func (c *checker) once(m map[era]map[ledger.Epoch]ledger.Addr, of era, e ledger.
 	return !ok
 }
 
-// note keeps a value under two keys.
+// note sets m[a][b] to v, creating the inner map if needed.
 func note[A, B comparable, V any](m map[A]map[B]V, a A, b B, v V) {
 	if m[a] == nil {
 		m[a] = map[B]V{}
@@ -126,8 +169,8 @@ func note[A, B comparable, V any](m map[A]map[B]V, a A, b B, v V) {
 	m[a][b] = v
 }
 
-// member holds that the fleet's sentinels form one group, and another only in the place of one that is no more. Groups
-// that were formed with guests are not the fleet's, though its sentinels may join them.
+// member checks that the fleet's sentinels form one group, and form another only to replace a group that has ended.
+// Groups that were formed with guests do not count as the fleet's, though its sentinels may join them.
 func (c *checker) member(n *node, st core.Status) {
 	if n == c.founder && st.Voters+st.Learners > 1 && slices.Contains(c.forced, st.Group) && c.f.whole() {
 		c.founder = nil
@@ -145,8 +188,9 @@ func (c *checker) member(n *node, st core.Status) {
 		c.failUnless(oneGroup, guestGroup, "%s belongs to a group with guests, %s", n.addr(), st.Group)
 		return
 	}
-	// Newcomers begin anew where no survivor lets them in for ten seconds, of which three may have passed when it makes
-	// its group. A sentinel that was told to make a new group may be killed before it says that it has.
+	// New sentinels form a group of their own if no survivor admits them for ten seconds, three of which may have passed
+	// before the survivor forms its group. Also, a sentinel that was told to force a new group may be killed before it
+	// reports having done so.
 	unadmitted := c.stranded || c.founder != nil && c.f.Now-c.founded > 7*time.Second
 	if unadmitted || n == c.forcing && st.Voters == 1 && len(n.Node.Announcement().Replaces) > 0 {
 		if unadmitted {
@@ -167,9 +211,9 @@ func (c *checker) member(n *node, st core.Status) {
 	}
 }
 
-// bootedApart reports whether a sentinel may have formed its group without knowing of another one: its settings let a
-// minority form a group, and no member of the other has been in contact with it for long enough to be discovered.
-// Sentinels that have not met do so on the primary, which also leads them to its replicas.
+// bootedApart reports whether n may have formed its group without knowing of the group other: its settings let a
+// minority form a group, and no member of other has been in contact with it long enough to be discovered. Sentinels
+// discover each other through the primary, which also leads them to its replicas.
 func (c *checker) bootedApart(n *node, other core.GroupID) bool {
 	minority := 2*fewest(n.wanted(n.saved.Primaries)) <= c.f.Shape.Sentinels+c.f.lost
 	listens := slices.ContainsFunc(c.f.Servers, func(s *server) bool {
@@ -181,8 +225,8 @@ func (c *checker) bootedApart(n *node, other core.GroupID) bool {
 	})
 }
 
-// tied reports whether groups that booted apart have promoted different servers in the same epoch, or one of them a
-// server that never was in the other's strict sets.
+// tied reports whether groups that formed unaware of each other have promoted different servers in the same epoch, or
+// one of them has promoted a server that was never in the other's in-sync sets.
 func (c *checker) tied() bool {
 	inSet := func(s *server) bool { return s.strict != nil && len(s.last.place().Last.Members) > 0 }
 	primary, _ := c.f.Net.endpoints[c.now[name(0)].String()].(*server)
@@ -201,7 +245,8 @@ func (c *checker) tied() bool {
 	return false
 }
 
-// pledged holds that a sentinel pledges itself ten times per second at most: each time is a write to its disk.
+// pledged checks that a sentinel pledges itself to a forming group at most ten times per second, since each pledge is a
+// disk write.
 func (c *checker) pledged(n *node) {
 	n.pledges = append(slices.DeleteFunc(n.pledges, func(at time.Duration) bool { return c.f.Now-at > 2*time.Second }),
 		c.f.Now)
@@ -210,7 +255,8 @@ func (c *checker) pledged(n *node) {
 	}
 }
 
-// recovered holds that a survivor replaces only a group that can decide nothing more, and that nobody has replaced yet.
+// recovered checks that the survivor n replaces only a group that can make no more decisions, and that has not been
+// replaced yet.
 func (c *checker) recovered(n *node) {
 	if !c.stranded && c.f.lost == 0 && !c.beyondRepair(n) {
 		c.fail(oneGroup, "%s replaces a group whose majority is not lost, or that was replaced already", n.addr())
@@ -220,7 +266,7 @@ func (c *checker) recovered(n *node) {
 	c.founded = c.f.Now
 }
 
-// beyondRepair reports whether a survivor may replace the group in which it has no leader.
+// beyondRepair reports whether the survivor n may replace the group in which it has no leader.
 func (c *checker) beyondRepair(n *node) bool {
 	_, beyond := n.Survivors(func(id string) *virtual.Member {
 		if o := c.f.sentinel(id); o != nil {
@@ -231,7 +277,7 @@ func (c *checker) beyondRepair(n *node) bool {
 	return beyond && c.successor[n.Stall.Group] == 0
 }
 
-// replacedBy notes that a group has taken the place of all that the fleet had before.
+// replacedBy records that the group next has replaced all of the fleet's earlier groups.
 func (c *checker) replacedBy(next core.GroupID) {
 	for g := range c.groups {
 		c.successor[g] = next
@@ -240,7 +286,8 @@ func (c *checker) replacedBy(next core.GroupID) {
 	delete(c.successor, next)
 }
 
-// equal holds that a ledger is the same at an index as that of everybody else, and tells whether it is there first.
+// equal checks that n's ledger has the same hash at its current index as every other member's had. It reports whether n
+// is the first to reach that index.
 func (c *checker) equal(n *node) bool {
 	at, hash := spot{n.group(), n.book.Index()}, n.book.Hash()
 	old, ok := c.hashes[at]
@@ -251,7 +298,7 @@ func (c *checker) equal(n *node) bool {
 	return !ok
 }
 
-// appliedEntry checks what one sentinel's ledger made of an entry.
+// appliedEntry checks the result of applying entry e to n's ledger.
 func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 	if !c.equal(n) {
 		return
@@ -325,7 +372,7 @@ func (c *checker) appliedEntry(n *node, e core.Entry, r ledger.Result) {
 	}
 }
 
-// fenced holds that a failover is moved on by its driver only, under the fence that it holds.
+// fenced checks that only a failover's driver advances it, and only under its current fence.
 func (c *checker) fenced(ch ledger.Change, fence uint64) {
 	if f := ch.Primary.Failover; f.Driver != ch.By || f.Fence != fence {
 		c.fail(fencedSteps,
@@ -333,15 +380,16 @@ func (c *checker) fenced(ch ledger.Change, fence uint64) {
 	}
 }
 
-// told holds that a server which knows epochs learns of the one in which an operator's failover made it the primary,
-// unless it ends, hangs or is cut off before the order that is under way gets there.
+// told checks that a server which supports epochs learns the epoch in which an operator's failover promoted it, unless
+// it dies, hangs or is cut off before the order in flight arrives.
 func (c *checker) told(of era, a ledger.Addr, e ledger.Epoch, driver *node) {
 	s, _ := c.f.Net.endpoints[a.String()].(*server)
 	began := c.intents[of][e].at
 	if s == nil || !s.aware || !s.up || s.bornAt > began {
 		return
 	}
-	if driver != nil && driver.sightOf(s).since > began { // the order is sent once, and may have gone with its connection
+	// The order is sent only once, and may have been lost with its connection.
+	if driver != nil && driver.sightOf(s).since > began {
 		return
 	}
 	runID := s.runID
@@ -353,27 +401,29 @@ func (c *checker) told(of era, a ledger.Addr, e ledger.Epoch, driver *node) {
 	})
 }
 
-// orderMax is how long an order is under way.
+// orderMax is the longest time that an order takes to reach a server.
 const orderMax = 100 * time.Millisecond
 
-// address notes an address that answers for a name.
+// address records that a is the primary of name, as of epoch e.
 func (c *checker) address(name string, a ledger.Addr, e ledger.Epoch) {
 	note(c.addresses, name, a, max(e, c.addresses[name][a]))
 	c.now[name] = a
 }
 
-// moment notes whose data the primaries have.
+// moment runs once per replication tick. It records the origin of each primary's data, and which deposed servers are
+// reachable.
 func (c *checker) moment() {
 	for name, a := range c.now {
-		if s, _ := c.f.Net.endpoints[a.String()].(*server); s != nil && s.up { // also where a late order had it copy another
+		// even if a late order has made it replicate from another server
+		if s, _ := c.f.Net.endpoints[a.String()].(*server); s != nil && s.up {
 			note(c.data, name, s.origin, true)
 		}
 	}
 	c.reach()
 }
 
-// answers holds that a sentinel answers what it has applied: the last of it, unless its file knows better after a start
-// or of another group.
+// answers checks that n answers only agreed addresses, and among them the one that it applied last, unless its config
+// file has a newer address from before its start or from another group.
 func (c *checker) answers(n *node) {
 	for i := range c.f.Shape.Primaries {
 		got, ok := n.address(i)
@@ -398,7 +448,7 @@ func (c *checker) answers(n *node) {
 	}
 }
 
-// stepped checks what a sentinel saves, and what it is about to send.
+// stepped checks a sentinel after each step of its monitor: its answers, what it saves, and what it is about to send.
 func (c *checker) stepped(n *node, actions []monitor.Action) {
 	if c.f.Shape.Primaries < 10 {
 		c.answers(n)
@@ -418,7 +468,7 @@ func (c *checker) stepped(n *node, actions []monitor.Action) {
 	}
 }
 
-// saving holds that the epochs that a sentinel saves only grow.
+// saving checks that the epochs that a sentinel saves never decrease.
 func (c *checker) saving(n *node) {
 	state := n.mon.State()
 	if state.CurrentEpoch < c.epochs[n.id] {
@@ -438,7 +488,7 @@ func (c *checker) saving(n *node) {
 	}
 }
 
-// sending holds that a promotion is ordered only by the driver, of the agreed candidate.
+// sending checks that only the driver orders a promotion, and only of the agreed candidate.
 func (c *checker) sending(n *node, s monitor.Send) {
 	for _, cmd := range s.Commands {
 		if cmd[0] != "SLAVEOF" || cmd[1] != "NO" {
@@ -452,14 +502,15 @@ func (c *checker) sending(n *node, s monitor.Send) {
 		found := false
 		for _, p := range n.book.Primaries() {
 			f := p.Failover
-			if f == nil && p.Addr == to { // which a late order has made a replica
+			if f == nil && p.Addr == to { // The agreed primary is promoted again, since a late order has made it a replica.
 				found = true
 			}
 			if f == nil || f.Driver != n.id || f.Candidate != to {
 				continue
 			}
 			switch {
-			case f.State == ledger.Following && f.Way == ledger.Switchover: // it is told the epoch of what it has done
+			case f.State == ledger.Following && f.Way == ledger.Switchover:
+				// After a hand-over, the order only tells the new primary its epoch.
 				found = true
 			case f.State == ledger.Promoting:
 				found = true
@@ -479,7 +530,7 @@ func (c *checker) sending(n *node, s monitor.Send) {
 	}
 }
 
-// promoted notes a promotion that happened, and holds that servers which know epochs obey one order in each.
+// promoted logs that s was promoted, and checks that servers which support epochs obey only one promotion per epoch.
 func (c *checker) promoted(s *server, by endpoint, e ledger.Epoch) {
 	c.f.Logf("%s is a primary, as %s ordered", s.addr(), by.addr())
 	if n, ok := by.(*node); ok && s.aware && e != 0 {

@@ -7,28 +7,34 @@ import (
 	"valkey/sentinel/admission"
 )
 
-// Clients ask the sentinels for addresses, through the admission controller.
+// Simulated clients ask the sentinels for primary addresses, through the admission controller.
 
 // query is a client with one command.
 type query struct {
 	kind func() admission.Kind
-	run  func() // if it passes; may be nil
+	// run is called if the command is admitted; it may be nil.
+	run func()
 
-	group   core.GroupID
-	applied uint64        // the highest entry of the group that anybody had applied when it was sent
-	taken   time.Duration // the sentinel read it; 0: not yet
-	stalled bool          // it was sent to a member that had been stopped for long
+	group core.GroupID
+	// applied is the highest log index that any member of group had applied when the command was sent.
+	applied uint64
+	// taken is when the sentinel read the command, or 0 if it has not yet.
+	taken time.Duration
+	// stalled is set if the command was sent to a member that had been suspended for longer than noticedStall.
+	stalled bool
 }
 
-// What clients are promised. These are not the admission controller's constants, which they check.
+// The time limits that clients are promised. They deliberately do not reuse the admission controller's constants, since
+// they are there to check those.
 const (
-	noticedStall = 300 * time.Millisecond  // a stop of this length is noticed
-	catchUpMin   = 500 * time.Millisecond  // and addresses are then held back this long, unless the group confirms them
-	addressMax   = time.Second             // an address is given or refused within this
-	commandMax   = 1500 * time.Millisecond // and any other command runs within this
+	noticedStall = 300 * time.Millisecond  // A sentinel notices that it was suspended for this long.
+	catchUpMin   = 500 * time.Millisecond  // After that it withholds unconfirmed addresses for this long.
+	addressMax   = time.Second             // A request for an address is answered or refused within this time.
+	commandMax   = 1500 * time.Millisecond // Any other command runs within this time.
 )
 
-// query has a client ask each sentinel for an address about once a second, and more often while it is stopped.
+// query makes a client ask each sentinel for an address about once a second, and more often while the sentinel is
+// suspended.
 func (f *Fleet) query() {
 	kind := admission.Address
 	if f.Shape.Consistent {
@@ -41,7 +47,7 @@ func (f *Fleet) query() {
 	}
 }
 
-// send sends a sentinel a command.
+// send delivers the command q to the sentinel.
 func (n *node) send(q *query) {
 	q.group = n.group()
 	q.applied = n.check.highest[q.group]
@@ -52,7 +58,7 @@ func (n *node) send(q *query) {
 	})
 }
 
-// admit is a round of the event loop with one command.
+// admit simulates one round of the event loop, in which q is offered to the admission controller.
 func (n *node) admit(q *query) {
 	now, kind := n.World.Now, q.kind()
 	n.admitter.Running(now)
@@ -64,7 +70,7 @@ func (n *node) admit(q *query) {
 	n.Do(n.stepAdmission)
 }
 
-// startAdmission begins the admission controller of a process, and the ticks of its event loop.
+// startAdmission starts the admission controller of a new process, and the periodic ticks of its event loop.
 func (n *node) startAdmission() {
 	n.admitter, n.admitterWakeAt = admission.Controller[*query]{}, 0
 	n.admitter.Started(n.World.Now, n.status().Formed)
@@ -76,7 +82,7 @@ func (n *node) startAdmission() {
 	n.stepAdmission()
 }
 
-// stepAdmission carries out what the admission controller wants done.
+// stepAdmission steps the admission controller and carries out its effects.
 func (n *node) stepAdmission() {
 	e := n.admitter.Step(n.World.Now)
 	for _, q := range e.Release {
@@ -94,8 +100,8 @@ func (n *node) stepAdmission() {
 	}
 }
 
-// admitted holds that the admission controller lets no old address through where it promises not to, and keeps no
-// client waiting for long.
+// admitted checks that the admission controller lets no stale address through where it promises not to, and keeps no
+// client waiting too long.
 func (c *checker) admitted(n *node, q *query, kind admission.Kind, verdict admission.Verdict) {
 	if verdict == admission.Hold {
 		return

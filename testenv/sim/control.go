@@ -11,18 +11,22 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// control is what the operator of a controlled fleet has asked for and been answered. The checks hold the sentinels to
-// that, and never read a pause, a count or a target from a ledger.
+// control records what the operator of a controlled fleet has requested, and the replies. The checks judge the
+// sentinels by these records, and never read a pause, a failover count or a target from a ledger.
 type control struct {
 	check   *checker
 	awaited map[awaited]func(err error)
-	holds   map[string]*hold                     // by name
-	targets map[era]map[ledger.Epoch]ledger.Addr // of the failovers that were answered with OK
-	steady  map[listing]time.Duration            // when a sentinel last had a view of a server that was long undisturbed
-	jumped  bool                                 // a wall clock has
+	// holds is keyed by primary name.
+	holds map[string]*hold
+	// targets holds the target of each FAILOVER TO that was answered with OK.
+	targets map[era]map[ledger.Epoch]ledger.Addr
+	// steady is when each sentinel last had a view of each server that had been undisturbed for reconnectMax.
+	steady map[listing]time.Duration
+	// jumped is set once any sentinel's wall clock has jumped.
+	jumped bool
 }
 
-// awaited is a command without its answer.
+// awaited identifies an operator's command that has not been answered yet.
 type awaited struct {
 	n   *node
 	req uint64
@@ -35,23 +39,32 @@ func newControl(c *checker) control {
 	}
 }
 
-// incarnation is a name in a group, until all have removed it. Pauses and budgets bind no other.
+// incarnation identifies a primary name within a group, until all members have removed it. Pauses and budgets apply
+// only to their own incarnation.
 type incarnation struct {
 	group core.GroupID
 	ref   ledger.Ref
 }
 
-// hold is what keeps one primary from being failed over.
+// hold tracks the pauses and the spent failover budget that may keep one primary from being failed over.
 type hold struct {
-	open       int           // PAUSE and RESUME commands whose entries may still come
-	overlapped bool          // the last one was sent while another was open
-	pauses     int           // that were answered with OK
-	binds      incarnation   // by the last of them
-	lasts      time.Duration // it does until then at least
-	mayLast    time.Duration // and some pause may until then
+	// open counts the PAUSE and RESUME commands whose log entries may still be applied.
+	open int
+	// overlapped is set if the latest such command was sent while another was open.
+	overlapped bool
+	// pauses counts the PAUSE commands that were answered with OK.
+	pauses int
+	// binds is the incarnation that the latest pause applies to.
+	binds incarnation
+	// lasts is the time until which that pause is certainly in force.
+	lasts time.Duration
+	// mayLast is the time until which some pause may be in force.
+	mayLast time.Duration
 
-	spent    []spending      // automatic failovers since the last RESUME
-	promoted []time.Duration // the promotions of all automatic failovers
+	// spent lists the automatic failovers since the last RESUME.
+	spent []spending
+	// promoted lists when each automatic failover promoted its candidate.
+	promoted []time.Duration
 }
 
 // spending is an automatic failover that has promoted its candidate.
@@ -69,28 +82,28 @@ func (c *control) hold(name string) *hold {
 	return c.holds[name]
 }
 
-// begin notes a command that may end a pause at any moment from now on.
+// begin records that a PAUSE or RESUME was sent. From now on it may end the current pause at any moment.
 func (h *hold) begin() {
 	h.overlapped = h.open > 0
 	h.open++
 	h.lasts = 0
 }
 
-// paused notes an OK for a pause that was asked for at a time.
+// paused records the OK for a PAUSE of length span that was sent at the time asked. A span of 0 means until RESUME.
 func (h *hold) paused(n *node, name string, asked, span time.Duration) {
 	h.pauses++
 	lasts, mayLast := asked+span, n.World.Now+span
 	if span == 0 {
 		lasts, mayLast = forever, forever
 	}
-	// Of two commands that overlap, either may be the later entry.
+	// If two commands overlap, either may come later in the log.
 	h.mayLast = max(h.mayLast, mayLast)
 	if h.open == 0 && !h.overlapped {
 		h.binds, h.lasts = incarnation{n.group(), n.book.Primary(name).Ref}, lasts
 	}
 }
 
-// answered passes an answer on to the operator.
+// answered passes a sentinel's reply to the callback that Fleet.request registered.
 func (c *control) answered(n *node, a monitor.Answer) {
 	if then := c.awaited[awaited{n, a.Req}]; then != nil {
 		delete(c.awaited, awaited{n, a.Req})
@@ -98,7 +111,7 @@ func (c *control) answered(n *node, a monitor.Answer) {
 	}
 }
 
-// began holds that an automatic failover begins in no pause, and within the budget.
+// began checks that an automatic failover begins outside any pause, and within the failover budget.
 func (c *control) began(group core.GroupID, ch ledger.Change) {
 	f, p := c.check.f, ch.Primary
 	h := c.hold(p.Name)
@@ -111,15 +124,15 @@ func (c *control) began(group core.GroupID, ch ledger.Change) {
 	counted := slices.DeleteFunc(slices.Clone(h.spent), func(s spending) bool {
 		return s.of != of || f.Now-s.began >= budget.Window
 	})
-	hasBudget := slices.ContainsFunc(f.Nodes, func(n *node) bool { return n.id == ch.By }) // guests have none
+	hasBudget := slices.ContainsFunc(f.Nodes, func(n *node) bool { return n.id == ch.By }) // Guests have no budget.
 	if f.Shape.controlled() && hasBudget && h.open == 0 && len(counted) >= budget.Failovers {
 		c.check.failUnless(budgetHolds, clockJumped.when(c.jumped), "%s is failed over after %d times since %.3f, with %+v",
 			p.Name, len(counted), counted[0].began.Seconds(), budget)
 	}
 }
 
-// promoted holds that the operator's target is the new primary, and counts an automatic failover. A budget counts from
-// when all members have shown that they know it.
+// promoted checks that the new primary is the operator's target, if one was named, and counts an automatic failover.
+// Failovers count against the budget only once all members have shown that they support budgets.
 func (c *control) promoted(n *node, p *ledger.Primary) {
 	of, h := era{n.group(), p.Name}, c.hold(p.Name)
 	if to, named := c.targets[of][p.ConfigEpoch]; named && to != p.Addr {
@@ -133,8 +146,8 @@ func (c *control) promoted(n *node, p *ledger.Primary) {
 	}
 }
 
-// excuse is the exemption from no-stall while a pause or the budget may hold a failover back. A group that was formed
-// from an older log may have a pause without its end.
+// excuse returns the exemption from no-stall that applies while a pause or the budget may be holding a failover back. A
+// group that was formed from an older log may have the entry of a pause but not that of its end.
 func (c *control) excuse(name string) exemption {
 	f, h := c.check.f, c.hold(name)
 	if !f.Shape.controlled() {
@@ -151,7 +164,7 @@ func (c *control) excuse(name string) exemption {
 	}
 }
 
-// look notes which servers each sentinel sees well.
+// look updates c.steady and c.jumped.
 func (c *control) look() {
 	f := c.check.f
 	if !f.Shape.controlled() {
@@ -167,14 +180,16 @@ func (c *control) look() {
 	}
 }
 
-// mayLackData reports whether a restarted primary may be found down for having less than a replica: one has not copied
-// it since, or so lately that a sentinel's INFO may be older.
+// mayLackData reports whether the restarted primary s may be marked down for having less data than a replica. That is
+// so if a replica has not synced with it since the restart, or did so too recently for a sentinel's last INFO to show
+// it.
 func (f *Fleet) mayLackData(s *server) bool {
 	uncopied := func(r *server) bool { return r.primary == s.addr() && r.linkedAt < s.bornAt }
 	return s.bornAt > 0 && (f.Now-s.bornAt < discoverMax || slices.ContainsFunc(f.Servers, uncopied))
 }
 
-// foundDown holds that a primary whose process lives has all of down-after: hung, cut off or rejected.
+// foundDown checks that a primary whose process is alive gets the full down-after before +sdown, whether it hangs, is
+// cut off, or a firewall rejects its connections.
 func (c *control) foundDown(n *node, e monitor.Emit) {
 	f, words := c.check.f, strings.Fields(e.Payload)
 	if !f.Shape.controlled() || f.Shape.MinSync > 0 || e.Name != "+sdown" || words[0] != "master" {

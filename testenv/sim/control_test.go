@@ -9,8 +9,9 @@ import (
 	"valkey/testenv/virtual"
 )
 
-// withControl makes two fleets in seven controlled ones, or all where flags ask for their faults. Stock sentinels have
-// none of it. Their down-after is long, so that crash evidence can be told from it.
+// withControl makes two fleets in seven controlled (see Shape.controlled), or every fleet if the flags ask for control
+// faults. Such a fleet has no stock sentinels, which lack these features. Its down-after is lengthened, so that
+// detection by crash evidence can be told from it.
 func withControl(s Shape) Shape {
 	asked := slices.ContainsFunc(s.Faults, func(name string) bool { return slices.Contains(controlFaults, name) })
 	if !asked && (s.Seed%7 > 1 || s.Mixed || *only != "" || *named != "") {
@@ -25,9 +26,11 @@ func withControl(s Shape) Shape {
 	return s
 }
 
-// TestCrashIsFailedOverAfterCrashAfter also has every sentinel end the failover, without waiting for the dead server.
+// TestCrashIsFailedOverAfterCrashAfter checks that a crashed primary is replaced after crash-after rather than
+// down-after, and that the failover ends without waiting for the dead server.
 func TestCrashIsFailedOverAfterCrashAfter(t *testing.T) {
-	const crashAfter, entries = 200 * time.Millisecond, 150 * time.Millisecond // some messages take 50 ms
+	// entries allows for the failover's log entries; some messages take 50 ms.
+	const crashAfter, entries = 200 * time.Millisecond, 150 * time.Millisecond
 	for seed := range uint64(10) {
 		f := begin(t, Shape{
 			Seed: seed, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 2, DownAfter: 30 * time.Second,

@@ -7,14 +7,14 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// controlFaults happen to controlled fleets alone.
+// controlFaults names the faults that happen only to controlled fleets.
 var controlFaults = []string{"paused", "targeted-failover", "flapping", "firewall-rejects"}
 
-// controlled reports whether the sentinels have crash evidence and a failover budget, and the operator pauses them and
-// names targets.
+// controlled reports whether the fleet uses the failover controls: the sentinels have crash-after-milliseconds and a
+// failover budget, and the operator pauses failovers and names their targets.
 func (s Shape) controlled() bool { return s.CrashAfter != 0 }
 
-// controlOptions are those settings, as SENTINEL SET takes them.
+// controlOptions returns the crash-after and budget settings as options for SENTINEL SET.
 func (s Shape) controlOptions() []monitor.Option {
 	return []monitor.Option{
 		{Name: "crash-after-milliseconds", Value: itoa(int(s.CrashAfter.Milliseconds()))},
@@ -22,16 +22,17 @@ func (s Shape) controlOptions() []monitor.Option {
 	}
 }
 
-// request gives a sentinel an operator's command. then gets the answer, if one ever comes.
+// request sends an operator's command to n. The callback gets the result, if one ever comes.
 func (f *Fleet) request(n *node, command func(req uint64) monitor.Event, then func(err error)) {
 	f.check.control.awaited[awaited{n, n.req + 1}] = then
 	n.ask(command)
 }
 
-// isConclusive reports whether an answer leaves no doubt about whether its entry is in the log.
+// isConclusive reports whether the result err leaves no doubt about whether the command's entry is in the log.
 func isConclusive(err error) bool { return !errors.Is(err, monitor.ErrUnknownOutcome) }
 
-// pauseFailover has an operator pause a primary for maintenance, which often means that it ends. Sentinels restart too.
+// pauseFailover makes the operator pause a primary's failovers for maintenance. Often the primary is then killed, and
+// sometimes a sentinel restarts too.
 func (f *Fleet) pauseFailover(t target) {
 	if !t.n.Alive() {
 		return
@@ -66,7 +67,7 @@ func (f *Fleet) pauseFailover(t target) {
 	}
 }
 
-// resume has the operator send RESUME to a sentinel.
+// resume makes the operator send RESUME for primary p to n.
 func (f *Fleet) resume(n *node, p int, then func(err error)) {
 	h := f.check.control.hold(name(p))
 	f.Logf("%s is asked to resume %s", n.addr(), name(p))
@@ -81,7 +82,7 @@ func (f *Fleet) resume(n *node, p int, then func(err error)) {
 	})
 }
 
-// resumeEverywhere asks one sentinel after the other, until one says OK.
+// resumeEverywhere sends RESUME to a random sentinel every second, until one replies OK.
 func (f *Fleet) resumeEverywhere(p int) {
 	h := f.check.control.hold(name(p))
 	n := f.Nodes[f.Rand.IntN(len(f.Nodes))]
@@ -101,7 +102,7 @@ func (f *Fleet) resumeEverywhere(p int) {
 	})
 }
 
-// keepResumed is the operator of a mended fleet, who ends every pause that a sentinel shows.
+// keepResumed runs every second in a mended fleet, and ends any pause that a sentinel shows.
 func (f *Fleet) keepResumed() {
 	for _, n := range f.Nodes {
 		for p := range f.Shape.Primaries {
@@ -116,7 +117,7 @@ func (f *Fleet) keepResumed() {
 	f.After(time.Second, f.keepResumed)
 }
 
-// orderTargeted has an operator name the next primary: any server, fit or not.
+// orderTargeted makes the operator send FAILOVER TO with a random server, suitable or not.
 func (f *Fleet) orderTargeted(t target) {
 	n := t.n
 	coordinated := f.Chance(2)
@@ -134,7 +135,7 @@ func (f *Fleet) orderTargeted(t target) {
 			note(f.check.control.targets, era{n.group(), name(t.p)}, epoch, to)
 		}
 	})
-	if f.Chance(3) { // the driver or the target is lost on the way
+	if f.Chance(3) { // The driver or the target dies during the failover.
 		f.After(f.Between(0, 10*time.Millisecond), func() {
 			if s, _ := f.Net.endpoints[to.String()].(*server); s != nil && s.up && f.Chance(2) {
 				f.killServer(s, t.away, withAll)
@@ -157,7 +158,7 @@ func (f *Fleet) flap(t target) {
 	}
 }
 
-// reject has a firewall answer for a primary that lives: to some sentinels or to all, its port looks closed.
+// reject simulates a firewall in front of a live primary: to some sentinels or to all, its port looks closed.
 func (f *Fleet) reject(t target) {
 	p, all := f.primaryOf(t), f.Chance(2)
 	if p == nil {

@@ -17,9 +17,9 @@ import (
 	strict "valkey/server/strict/core"
 )
 
-// What goes wrong inside a strict fleet's servers and on their links.
+// Faults inside a strict fleet's servers and on their replication links.
 
-// tearFiles is a power cut in the middle of a write to the append-only files, which was not synced yet.
+// tearFiles simulates a power cut in the middle of an unsynced write to the append-only files.
 func (f *Fleet) tearFiles(t target) {
 	synced := resp.AppendCommand(nil, "SET", "key", "synced")
 	unsynced := resp.AppendCommand(nil, "SET", "key", "unsynced")
@@ -29,15 +29,15 @@ func (f *Fleet) tearFiles(t target) {
 		}
 		written := f.Rand.IntN(len(unsynced))
 		s.logEnd = append(bytes.Clone(synced), unsynced[:written]...)
-		if !f.Chance(3) { // the file has its new length, and lacks the data
+		if !f.Chance(3) { // The file has grown to its new length, but the missing data reads as zeros.
 			s.logEnd = append(s.logEnd, make([]byte, len(unsynced)-written)...)
 		}
 		f.killServer(s, f.Between(0, t.away/4), withAll)
 	}
 }
 
-// loadsLog has the server's own reader judge the end of the append-only file. A torn end is cut off; with any other
-// error the server does not start.
+// loadsLog runs the real AOF reader over s.logEnd, and reports whether the server can start. A torn end is cut off; any
+// other error prevents the start and fails the run.
 func (s *server) loadsLog() bool {
 	in, err := aof.NewPartReader(bytes.NewReader(s.logEnd), 0, int64(len(s.logEnd)))
 	var b aof.Batch
@@ -51,7 +51,7 @@ func (s *server) loadsLog() bool {
 	return true
 }
 
-// failCommand has a command of the stream fail on one replica, or on all.
+// failCommand makes a replicated command fail on one replica, or on all.
 func (f *Fleet) failCommand(t target) {
 	all := f.Chance(2)
 	for _, s := range f.Servers {
@@ -62,10 +62,10 @@ func (f *Fleet) failCommand(t target) {
 	}
 }
 
-// halt stops a replica before a command that it cannot run. Its data and position stay, and it asks for a full copy.
+// halt stops a replica before a command that it cannot run. It keeps its data and position, and asks for a full sync.
 func (s *server) halt() { s.leave(replica.Lost{Followed: true, Corrupt: true}) }
 
-// damageFile is a power cut after which one server finds that its append-only file fails its checksums.
+// damageFile simulates a power cut after which one server finds that its append-only file fails its checksums.
 func (f *Fleet) damageFile(t target) {
 	for _, s := range f.Servers {
 		how := withAll
@@ -78,8 +78,8 @@ func (f *Fleet) damageFile(t target) {
 	}
 }
 
-// acceptDamage has the operator use FORCE if CKQUORUM asks for that. It must ask only if no good copy is left. A copy
-// that has missed the group's last set is not good, as it may lack writes that a damaged file has.
+// acceptDamage makes the operator use FORCE if CKQUORUM reports damaged data, which it may do only if no good copy is
+// left. A copy that has missed the group's last in-sync set is not good, as it may lack writes that a damaged file has.
 func (f *Fleet) acceptDamage() {
 	n := f.leader()
 	if f.Shape.MinSync == 0 || n == nil || f.Now-f.tidied < forkNoticed {
@@ -97,7 +97,7 @@ func (f *Fleet) acceptDamage() {
 	n.forceFailover()
 }
 
-// void is a load that fails halfway. It leaves a replica without data and with new ids.
+// void simulates a load that fails halfway, which leaves the replica with no data and with new ids.
 func (s *server) void() {
 	s.halt()
 	s.dropReplicas()
@@ -110,7 +110,7 @@ func (s *server) void() {
 	s.sync()
 }
 
-// failLoad has that happen to a replica.
+// failLoad makes a load fail on the target server, if it is a connected replica.
 func (f *Fleet) failLoad(t target) {
 	if s := t.s; s.up && !s.frozen && s.linkUp && !s.lent {
 		f.Logf("a load fails on %s", s.addr())
@@ -118,7 +118,8 @@ func (f *Fleet) failLoad(t target) {
 	}
 }
 
-// writeWithoutSet restarts the primary from an older file, and has it write for a while although it leads no set.
+// writeWithoutSet restarts the primary from an older file, and makes it write for a while although it leads no in-sync
+// set.
 func (f *Fleet) writeWithoutSet(t target) {
 	if p := f.primaryOf(t); p != nil {
 		f.Logf("%s will write without a set", p.addr())
@@ -127,7 +128,8 @@ func (f *Fleet) writeWithoutSet(t target) {
 	}
 }
 
-// stray adds such a write. The server's own history says what that means for the ancestry.
+// stray appends a write that is made without leading an in-sync set. The real repl.History computes the resulting
+// ancestry.
 func (s *server) stray() {
 	h := repl.New(s.history.ID(), 0)
 	h.AppendRaw(make([]byte, s.last.end), repl.AnyDB)
@@ -137,7 +139,7 @@ func (s *server) stray() {
 	s.emit(s.last.set, s.w.Rand.IntN(keys)).ancestry = h.Ancestry()
 }
 
-// The bandwidth of a slow link: the time for one command of the stream, and for a full copy.
+// The bandwidth of a slow link: the time to transfer one command of the stream, and the time for a full sync.
 const (
 	slowCommand = 40 * time.Millisecond
 	slowCopy    = 10 * time.Second
@@ -154,14 +156,14 @@ func (s *server) slow() bool { return s.w.Now < s.slowTill }
 // slowSync is how long the fsync of a slow disk takes.
 const slowSync = 200 * time.Millisecond
 
-// slowFsync gives a server such a disk.
+// slowFsync makes the target server's fsyncs take slowSync for a while.
 func (f *Fleet) slowFsync(t target) {
 	f.Logf("the disk of %s is slow", t.s.addr())
 	t.s.slowDiskTill = f.Now + t.away
 }
 
-// favourSlowReplica gives the best priority to a replica on a slow link, and waits until it is behind the others. A
-// full copy takes long for every server.
+// favourSlowReplica puts the replica slow on a slow link, gives it the best priority, and waits until it lags behind
+// the others. It also makes full syncs slow for every server.
 func (f *Fleet) favourSlowReplica(slow, primary *server) {
 	f.Logf("the link of %s is slow, and it has the best priority", slow.addr())
 	for _, s := range f.Servers {

@@ -8,28 +8,35 @@ import (
 	strict "valkey/server/strict/core"
 )
 
-// A strict server's disk: what it has set aside, and what its next process will find.
+// A strict server's disk: the data that the server has set aside, and what its next process will find.
 
-// disk is the part of a server's machine that outlasts its processes, beside the data files.
+// disk is the state of a server's machine that outlasts its processes, apart from the data files.
 type disk struct {
-	minSync int          // The configuration file has this min-sync-replicas.
-	finds   restart      // A start with all data finds this instead, since something has happened to the files.
-	cramped bool         // There is room for one copy of the data, and no more.
-	tooFull bool         // The last copy was refused, since the data could not be set aside.
-	mark    *strict.Mark // The last process has left it, as it stopped in good order.
-	aside   []asideItem  // These were set aside, the oldest first.
+	// minSync is min-sync-replicas in the configuration file.
+	minSync int
+	// finds is what the next start finds instead of withAll, if something has happened to the files.
+	finds restart
+	// cramped means that the disk has space for only one copy of the data.
+	cramped bool
+	// tooFull means that the last full sync was refused, since the old data could not be set aside.
+	tooFull bool
+	// mark is what the last process wrote on a clean shutdown, or nil.
+	mark *strict.Mark
+	// aside lists the data that was set aside, oldest first.
+	aside []asideItem
 }
 
-// asideItem is data that was set aside: all of it, or the end of its stream.
+// asideItem is data that was set aside: the whole data set, or only the tail of its replication stream.
 type asideItem struct {
 	data
-	tailFrom int64 // The item has only the stream behind this offset, unless that is 0.
+	// tailFrom is 0 for the whole data set. Otherwise the item holds only the stream after this offset.
+	tailFrom int64
 }
 
-// A copy of any data takes copyBytes, a disk holds diskCopies of them, and set-aside-max-items is itemsMax.
+// Every copy of the data takes copyBytes, a disk holds diskCopies copies, and set-aside-max-items is itemsMax.
 const copyBytes, diskCopies, itemsMax = 8 << 20, 100, 16
 
-// room is what the server's rule for the limits is told.
+// room describes the disk's usage and limits to the real set-aside rules.
 func (d *disk) room() setaside.Room {
 	items := int64(len(d.aside))
 	r := setaside.Room{
@@ -43,13 +50,14 @@ func (d *disk) room() setaside.Room {
 	return r
 }
 
-// salvage is data that a server has loaded without its position, as from a damaged file. The writes are still there.
+// salvage is data that a server has loaded without its replication position, as from a damaged file. It still contains
+// the writes.
 type salvage struct {
 	last  *effect
 	older *salvage
 }
 
-// withoutPosition is the same data for a server that cannot tell which history it belongs to.
+// withoutPosition returns d as held by a server that cannot tell which history the data belongs to.
 func (d data) withoutPosition() data {
 	if d.last != nil {
 		d.last, d.salvaged = nil, &salvage{d.last, d.salvaged}
@@ -57,7 +65,7 @@ func (d data) withoutPosition() data {
 	return d
 }
 
-// tips are the last effects of the histories that make up the data.
+// tips returns the last effect of each history that the data contains, including salvaged ones.
 func (d data) tips() []*effect {
 	tips := []*effect{d.last}
 	for s := d.salvaged; s != nil; s = s.older {
@@ -66,7 +74,7 @@ func (d data) tips() []*effect {
 	return tips
 }
 
-// beyond lists the acknowledged writes of the data that other data lacks.
+// beyond returns the acknowledged writes that d has and other lacks.
 func (d data) beyond(other data) (writes []*effect) {
 	for _, e := range d.tips() {
 		shared := -1
@@ -82,7 +90,7 @@ func (d data) beyond(other data) (writes []*effect) {
 	return writes
 }
 
-// sharedDepth is the depth of the last effect that two histories share, or -1.
+// sharedDepth returns the depth of the last effect that the histories ending in a and b share, or -1 if there is none.
 func sharedDepth(a, b *effect) int {
 	for a != b && a != nil && b != nil {
 		if a.depth < b.depth {
@@ -104,7 +112,7 @@ func (i asideItem) holds(write *effect) bool {
 	return slices.ContainsFunc(i.tips(), func(e *effect) bool { return e.has(write) })
 }
 
-// provenance is what the server's rule for setting data aside is told of a snapshot.
+// provenance describes the snapshot's history to the real rule that decides what to set aside.
 func (c snapshot) provenance() setaside.Data {
 	place := c.last.place()
 	d := setaside.Data{Offset: c.at.Offset, Last: place.Last, Ancestry: place.Ancestry}
@@ -117,11 +125,12 @@ func (c snapshot) provenance() setaside.Data {
 	return d
 }
 
-// setAside keeps what the server's own rule wants kept before a copy replaces the data. It reports false if the disk
-// has no room for that.
+// setAside saves what the real set-aside rule wants kept before a full sync replaces the data with the snapshot next.
+// It reports false if the disk lacks the space.
 func (s *server) setAside(next snapshot) bool {
 	own, held := s.snapshot().provenance(), s.holdings()
-	own.Offset = s.history.Offset() // The offset also grows without a backlog.
+	// A snapshot has no offset without a backlog, but the server's offset grows regardless.
+	own.Offset = s.history.Offset()
 	own.Idle = held.Idle
 	own.Empty, own.Damaged = held.Empty, held.Damaged
 	verdict := setaside.Judge(own, next.provenance())
@@ -143,8 +152,8 @@ func (s *server) setAside(next snapshot) bool {
 	return true
 }
 
-// replaced holds that every acknowledged write of a server's former data is in its present data, or in an item on its
-// disk. It does not count on other servers, whose disks may be the next to go. Nothing excuses a violation.
+// replaced checks that every acknowledged write in former, the data that s had before, is in its current data or set
+// aside on its disk. Copies on other servers do not count, since their disks may fail next. No exemption applies.
 func (c *checker) replaced(s *server, former data) {
 	for _, write := range former.beyond(s.data) {
 		if !slices.ContainsFunc(s.disk.aside, func(i asideItem) bool { return i.holds(write) }) {
@@ -154,7 +163,7 @@ func (c *checker) replaced(s *server, former data) {
 	}
 }
 
-// losePower ends a server together with all that it has not synced. It stays off.
+// losePower kills the server, which loses all that it has not fsynced. It stays off.
 func (s *server) losePower() {
 	if s.up && !s.logs {
 		s.disk.finds = withOld
@@ -162,11 +171,11 @@ func (s *server) losePower() {
 	s.kill()
 }
 
-// shutdownWait is how long a primary that stops in good order waits for its replicas.
+// shutdownWait is how long a primary waits for its replicas during a clean shutdown.
 const shutdownWait = 200 * time.Millisecond
 
-// shutDown stops a server in good order, and then does something else: a primary gives its replicas the time to catch
-// up, and every server writes its files. One that hangs has to be killed.
+// shutDown stops the server cleanly, and runs the callback afterwards. A primary gives its replicas time to catch up,
+// and every server writes its files. A server that hangs is killed instead.
 func (s *server) shutDown(then func()) {
 	process := s.strict
 	s.pausedUntil = s.w.Now + shutdownWait + moment

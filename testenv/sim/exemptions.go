@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// exemption is a situation in which a check lets pass what it would otherwise fail. The simulator establishes each from
-// its own servers, disks and network. The table in doc.go gives the reasons.
+// exemption names a situation in which a check tolerates a violation. The simulator establishes each from its own
+// servers, disks and network. The table in doc.go gives the reasons.
 type exemption string
 
 const (
@@ -69,7 +69,8 @@ var exemptions = []exemption{
 	placeLost, falseWitness, noReceipts, pointLacking, lineBroken, pastLimit, receiptsExpired, twoCrashes,
 }
 
-// failUnless fails the run unless there is an exemption, whose use it notes.
+// failUnless fails the run with a violation of r, unless e is an exemption that is not denied. In that case it records
+// that e was used.
 func (c *checker) failUnless(r rule, e exemption, format string, args ...any) {
 	if e == noExemption || e == c.denied {
 		c.fail(r, format, args...)
@@ -78,7 +79,7 @@ func (c *checker) failUnless(r rule, e exemption, format string, args ...any) {
 	c.exempted[e] = true
 }
 
-// when is the exemption if its condition holds.
+// when returns e if holds is true, and noExemption otherwise.
 func (e exemption) when(holds bool) exemption {
 	if holds {
 		return e
@@ -86,13 +87,15 @@ func (e exemption) when(holds bool) exemption {
 	return noExemption
 }
 
-// These checks take for granted that a replaced group stays away, and that all servers of a strict fleet are strict.
+// The rules in needOneGroup assume that a replaced group never returns. Those in needAllStrict assume that all servers
+// of a strict fleet are in strict mode.
 var (
 	needOneGroup  = []rule{oneGroup, oneAuthority, epochsGrow}
 	needAllStrict = []rule{keepsServing}
 )
 
-// voidedByOperator reports whether an operator has taken away what a check rests on.
+// voidedByOperator reports whether an operator's action has removed an assumption that rule r depends on. If so, it
+// records the exemption.
 func (c *checker) voidedByOperator(r rule) bool {
 	e := cmp.Or(
 		regrouped.when(c.regrouped && slices.Contains(needOneGroup, r)),

@@ -5,23 +5,27 @@ import (
 	"time"
 )
 
-// target is what a fault may happen to, as far as it concerns one of them, and for how long.
+// target holds the randomly drawn parameters of a fault: a sentinel, a server, a primary, and the duration (away). Each
+// fault uses only those that it needs.
 type target struct {
-	n    *node
-	s    *server
-	p    int // a primary's number
+	n *node
+	s *server
+	// p is the index of a primary.
+	p    int
 	away time.Duration
 }
 
-// fault is one kind of thing that goes wrong, by the name that the table in doc.go and -faults know it by.
+// fault is one kind of thing that goes wrong. The table in doc.go and the -faults flag refer to it by name.
 type fault struct {
-	name   string
-	weight int  // in the mix that is drawn
-	early  bool // also before the sentinels have met
+	name string
+	// weight is the fault's relative frequency in the random draw.
+	weight int
+	// early means that the fault may also happen before the sentinels have met.
+	early  bool
 	happen func(f *Fleet, t target)
 }
 
-// faults are all that there are.
+// faults lists every fault.
 var faults = []fault{
 	{"server-stopped", 4, false, (*Fleet).stopServer},
 	{"server-disconnected", 4, false, (*Fleet).disconnectServer},
@@ -108,7 +112,7 @@ var faults = []fault{
 	{"firewall-rejects", 8, false, (*Fleet).reject},
 }
 
-// faultNamed is the fault of a name, nil for none.
+// faultNamed returns the fault with the given name, or nil.
 func faultNamed(name string) *fault {
 	if i := slices.IndexFunc(faults, func(x fault) bool { return x.name == name }); i >= 0 {
 		return &faults[i]
@@ -116,8 +120,9 @@ func faultNamed(name string) *fault {
 	return nil
 }
 
-// draw is a fault by its weight; early ones alone before the sentinels have met. Three of four are among those that the
-// fleet's shape asks for, if it does. In an operated fleet, four of five are the operator's steps.
+// draw picks a random fault by weight, or returns nil if none applies. If early is set, the sentinels have not met yet,
+// and only early faults qualify. If Shape.Faults is set, three draws in four come from it. In an operated fleet, four
+// in five are operator steps.
 func (f *Fleet) draw(early bool) *fault {
 	operates := f.Shape.Operated && !early && !f.Chance(5)
 	ofThatKind := func(name string) bool { return isStep(name) == operates }
@@ -156,16 +161,16 @@ func (f *Fleet) draw(early bool) *fault {
 	return nil
 }
 
-// Break has a fault happen, some of which mend themselves after a while.
+// Break injects one random fault. Some faults mend themselves after a while.
 func (f *Fleet) Break(early bool) {
 	if f.check.failed != "" {
-		return // The story ends with the failure.
+		return // Inject nothing more, so that the run's log ends with the failure.
 	}
 	t := target{
 		s: f.Servers[f.Rand.IntN(len(f.Servers))], n: f.Nodes[f.Rand.IntN(len(f.Nodes))],
 		p: f.Rand.IntN(f.Shape.Primaries), away: f.Between(100*time.Millisecond, 15*time.Second),
 	}
-	if f.Chance(3) { // the primary is what matters
+	if f.Chance(3) { // Favour the primary, where faults matter most.
 		if s, ok := f.Net.endpoints[f.answer(t.n, t.p)].(*server); ok {
 			t.s = s
 		}

@@ -25,69 +25,98 @@ func atoi(s string) int {
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// moment is how often replication advances.
+// moment is the replication tick: how often servers write, replicate and save.
 const moment = 5 * time.Millisecond
 
-// Shape is how a fleet is built.
+// Shape is the configuration of a simulated fleet.
 type Shape struct {
-	Seed       uint64
-	Sentinels  int
-	Primaries  int // each with Replicas
-	Replicas   int
-	Quorum     int
-	DownAfter  time.Duration
-	Timeout    time.Duration // failover-timeout
-	Expect     int           // bootstrap-expect; 0: its default
-	Forget     time.Duration // quorum-forget-after
-	Stagger    time.Duration // sentinels start within
-	Loss       float64       // of messages between sentinels, and how many come twice
-	Double     float64
-	Consistent bool     // consistent-reads
-	Secret     bool     // the sentinels have a password
-	Neighbour  bool     // there is a second fleet
-	Mixed      bool     // stock sentinels and ours take each other's places
-	Stock      int      // so many are stock ones in the beginning
-	MinSync    int      // min-sync-replicas of the servers; above 0 they are in strict mode
-	Operated   bool     // An operator works on this strict fleet: see operator.go.
-	Kept       bool     // This strict fleet, which has no neighbour, has kept sessions: see sessions.go.
-	Faults     []string // three of four that happen are among these; none: as they are drawn
-	Spared     []string // These happen only if Faults asks for them.
+	Seed      uint64
+	Sentinels int
+	// Primaries is the number of primaries, each of which has Replicas replicas.
+	Primaries int
+	Replicas  int
+	Quorum    int
+	DownAfter time.Duration
+	// Timeout is failover-timeout.
+	Timeout time.Duration
+	// Expect is bootstrap-expect; 0 selects its default.
+	Expect int
+	// Forget is quorum-forget-after.
+	Forget time.Duration
+	// Stagger is the period within which the sentinels start, each at a random time.
+	Stagger time.Duration
+	// Loss is the probability that a message between sentinels is lost, and Double that it is duplicated.
+	Loss   float64
+	Double float64
+	// Consistent is consistent-reads.
+	Consistent bool
+	// Secret means that the sentinels have a password.
+	Secret bool
+	// Neighbour adds a second fleet on the same network: see neighbour.go.
+	Neighbour bool
+	// Mixed lets stock sentinels and ours replace each other during the run.
+	Mixed bool
+	// Stock is how many sentinels start as stock ones.
+	Stock int
+	// MinSync is the servers' min-sync-replicas; above 0 they are in strict mode.
+	MinSync int
+	// Operated means that a simulated operator works on this strict fleet: see operator.go.
+	Operated bool
+	// Kept gives this strict fleet kept sessions: see sessions.go. Such a fleet has no neighbour.
+	Kept bool
+	// Faults, if set, names the faults from which three draws in four are made.
+	Faults []string
+	// Spared names faults that happen only if Faults asks for them.
+	Spared []string
 
-	// OlderServers has a third of the strict servers' processes know only leases of full length.
+	// OlderServers makes a third of the strict server processes act as an older release that knows only full-length
+	// leases.
 	OlderServers bool
 
-	CrashAfter time.Duration // above 0 the fleet is controlled: see controlfaults.go
+	// CrashAfter is crash-after-milliseconds. Above 0 the fleet is controlled: see controlfaults.go.
+	CrashAfter time.Duration
 	Budget     monitor.Budget
 }
 
-// Fleet is a fleet in a world.
+// Fleet is a simulated fleet: its sentinels, servers, network and checks, in one virtual world.
 type Fleet struct {
 	*virtual.World
-	Shape    Shape
-	Net      *network
-	Nodes    []*node
-	Servers  []*server
-	guests   []*node // sentinels that come and go
-	site     int     // 0, or 1 for a neighbour: part of its addresses
-	other    *Fleet  // its neighbour, or whose neighbour it is
-	check    *checker
-	kept     *keptSessions
-	timings  monitor.Timings
-	weather  virtual.Weather
-	born     int             // sentinels that there ever were
-	lost     int             // disks that were lost before there was a group
-	busy     bool            // the operator is, with more than one of them
-	visitors map[string]bool // the myids of all guests that there have been
-	tidied   time.Duration   // when the operator last had the sentinels forget those that are gone
-	unforked time.Duration   // when the operator last saw no replica that keeps another history
+	Shape   Shape
+	Net     *network
+	Nodes   []*node
+	Servers []*server
+	// guests are the sentinels that are currently visiting: see guests.go.
+	guests []*node
+	// site is 0, or 1 for the neighbour fleet. It is part of the fleet's addresses.
+	site int
+	// other is the other of the two fleets, or nil if there is no neighbour.
+	other   *Fleet
+	check   *checker
+	kept    *keptSessions
+	timings monitor.Timings
+	weather virtual.Weather
+	// born counts the sentinels that were ever installed.
+	born int
+	// lost counts the sentinel disks that were lost before any group formed.
+	lost int
+	// busy is set while the operator is in a procedure that involves several sentinels.
+	busy bool
+	// visitors holds the myids of all guests so far.
+	visitors map[string]bool
+	// tidied is when the fleet was mended, or the operator last made the sentinels forget what they knew.
+	tidied time.Duration
+	// unforked is when the operator last saw no replica that keeps a diverged history.
+	unforked time.Duration
 	ghosts   int
-	replaced bool // a sentinel has lost its log or was removed, or a guest has come: votes may be with those that are gone
+	// replaced is set once a sentinel has lost its log or was removed, or a guest has come. From then on, sentinels that
+	// are gone may hold votes.
+	replaced bool
 }
 
-// name is the name of the i-th primary.
+// name returns the name of the i-th primary.
 func name(i int) string { return names[i] }
 
-// names are made once, as the checks ask for them at every step.
+// names holds the primary names, precomputed because the checks need them at every step.
 var names = func() (all [200]string) {
 	for i := range all {
 		all[i] = fmt.Sprintf("m%03d", i)
@@ -113,7 +142,7 @@ func New(s Shape) *Fleet {
 	return f
 }
 
-// newFleet makes a fleet whose servers run, and whose sentinels are installed.
+// newFleet makes a fleet whose servers are running, and whose sentinels are configured but not started.
 func newFleet(w *virtual.World, net *network, s Shape, site int) *Fleet {
 	f := &Fleet{World: w, Shape: s, Net: net, site: site, timings: monitor.DefaultTimings(), visitors: map[string]bool{}}
 	f.check = newChecker(f)
@@ -157,10 +186,10 @@ func (f *Fleet) begin() {
 	f.look()
 }
 
-// otherHost is where a server is that only strangers watch.
+// otherHost is the host of a server outside the fleet, which only strangers (see Fleet.guest) monitor.
 const otherHost = "10.77.0.1"
 
-// newServer makes a server, a primary without data, and starts it.
+// newServer makes and starts an empty primary on host. of is the primary name that the server belongs to.
 func (f *Fleet) newServer(of, host string) *server {
 	x := &server{
 		w: f.World, n: f.Net, check: f.check, of: of, host: host, port: 6379, at: host + ":6379", priority: 100,
@@ -187,10 +216,11 @@ func (f *Fleet) newNode(i int) *node {
 	return n
 }
 
-// diskTime is how long a disk takes when nothing is wrong.
+// diskTime is how long a sentinel's disk write takes when nothing is wrong.
 const diskTime = time.Millisecond
 
-// install makes a sentinel a new one, with a configuration that an operator wrote and nothing else.
+// install resets n to a fresh installation: a new myid, an empty log, and a configuration file as an operator would
+// write it.
 func (f *Fleet) install(n *node) {
 	f.born++
 	f.replaced = f.replaced || f.born > f.Shape.Sentinels
@@ -209,8 +239,7 @@ func (f *Fleet) install(n *node) {
 	}
 }
 
-// told is the address of a primary that an operator is told who asks the sentinels, and what he knows where none
-// answers.
+// told returns the address of primary p that an operator gets by asking the sentinels, or known if none answers.
 func (f *Fleet) told(p int, known ledger.Addr) ledger.Addr {
 	for _, n := range f.Nodes {
 		if a, ok := n.address(p); ok {
@@ -220,7 +249,7 @@ func (f *Fleet) told(p int, known ledger.Addr) ledger.Addr {
 	return known
 }
 
-// address is what a sentinel answers for a primary.
+// address returns the address that the sentinel answers for primary p, and false if it has none.
 func (n *node) address(p int) (ledger.Addr, bool) {
 	if n.mon == nil {
 		return ledger.Addr{}, false
@@ -228,7 +257,7 @@ func (n *node) address(p int) (ledger.Addr, bool) {
 	return n.mon.Address(name(p))
 }
 
-// pulse is what goes on all the time.
+// pulse advances replication, the kept sessions and the per-tick checks, and reschedules itself every moment.
 func (f *Fleet) pulse() {
 	for _, s := range f.Servers {
 		s.replicate()
@@ -238,24 +267,25 @@ func (f *Fleet) pulse() {
 	f.After(moment, f.pulse)
 }
 
-// lookEvery is how often the checks look at how things stand, beside what happens.
+// lookEvery is how often the checks poll the fleet's state, in addition to checking events as they happen.
 const lookEvery = 100 * time.Millisecond
 
-// look has the checks look at how things stand.
+// look runs the periodic checks and the clients' queries, and reschedules itself every lookEvery.
 func (f *Fleet) look() {
 	f.check.look()
 	f.query()
 	f.After(lookEvery, f.look)
 }
 
-// Run lets time pass; it stops early when something is wrong.
+// Run advances virtual time by d. It stops early if a check fails.
 func (f *Fleet) Run(d time.Duration) {
 	limit := f.Now + d
 	for f.check.failed == "" && f.Step(limit) {
 	}
 }
 
-// Until lets time pass until something is so, and tells whether it came to be.
+// Until advances virtual time until the condition so holds, for at most d. It reports whether the condition was met and
+// no check failed.
 func (f *Fleet) Until(d time.Duration, so func() bool) bool {
 	for limit := f.Now + d; f.check.failed == "" && f.Now < limit; {
 		if so() {
@@ -266,7 +296,7 @@ func (f *Fleet) Until(d time.Duration, so func() bool) bool {
 	return f.check.failed == "" && so()
 }
 
-// everyone are the fleet's sentinels and its guests.
+// everyone returns the fleet's sentinels and its guests.
 func (f *Fleet) everyone() []*node {
 	if len(f.guests) == 0 {
 		return f.Nodes
@@ -274,7 +304,7 @@ func (f *Fleet) everyone() []*node {
 	return slices.Concat(f.Nodes, f.guests)
 }
 
-// leader is the sentinel that leads the log, nil for none.
+// leader returns the sentinel that is the Raft leader, or nil.
 func (f *Fleet) leader() *node {
 	for _, n := range f.everyone() {
 		if st := n.status(); st.Leading && st.InContact && n.book.Primary(name(0)) != nil {
@@ -284,7 +314,7 @@ func (f *Fleet) leader() *node {
 	return nil
 }
 
-// status is what a sentinel that is there knows of its group.
+// status returns the sentinel's view of its group, or the zero Status if it is down or suspended.
 func (n *node) status() core.Status {
 	if !n.Alive() {
 		return core.Status{}
@@ -292,7 +322,8 @@ func (n *node) status() core.Status {
 	return n.Node.Status(n.World.Now)
 }
 
-// whole tells whether all sentinels are there, and are the voters of one group.
+// whole reports whether all sentinels run and are members of one group with one leader. Learners are accepted only if
+// the number of voters is odd.
 func (f *Fleet) whole() bool {
 	l := f.leader()
 	if l == nil {
@@ -307,7 +338,7 @@ func (f *Fleet) whole() bool {
 	return want.Voters+want.Learners == len(f.Nodes) && (want.Learners == 0 || want.Voters%2 == 1)
 }
 
-// places says where each sentinel stands in its group.
+// places describes each sentinel's group, leader and vote, for a failure message.
 func (f *Fleet) places() string {
 	var out []string
 	for _, n := range f.Nodes {
@@ -318,7 +349,7 @@ func (f *Fleet) places() string {
 	return strings.Join(out, "; ")
 }
 
-// sentinel is the one of a name, nil for one that is gone.
+// sentinel returns the sentinel with the given myid, from either fleet, or nil if it is gone.
 func (f *Fleet) sentinel(id string) *node {
 	lists := [][]*node{f.Nodes, f.guests, nil}
 	if f.other != nil {
@@ -332,13 +363,13 @@ func (f *Fleet) sentinel(id string) *node {
 	return nil
 }
 
-// of are the servers of a primary.
+// of returns the servers that belong to primary p: the initial primary, then its replicas.
 func (f *Fleet) of(p int) []*server {
 	n := 1 + f.Shape.Replicas
 	return f.Servers[p*n : (p+1)*n]
 }
 
-// answer is the address that a sentinel gives for a primary.
+// answer returns the address that n, or the stock sentinel in its place, answers for primary p.
 func (f *Fleet) answer(n *node, p int) string {
 	if n.stock != nil {
 		return n.stock.answer(name(p))
@@ -347,14 +378,14 @@ func (f *Fleet) answer(n *node, p int) string {
 	return a.String()
 }
 
-// known tells whether some sentinel knows a server as a replica of a primary. One that was never seen beside its
-// primary, or was forgotten by an operator's RESET while it followed another one, is nobody's: as with stock Sentinel.
+// known reports whether any sentinel lists addr as a replica of primary p. As with stock Sentinel, no sentinel manages
+// a server that was never seen with its primary, or that an operator's RESET removed while it followed another server.
 func (f *Fleet) known(p int, addr string) bool {
 	return slices.ContainsFunc(f.Nodes, func(n *node) bool { return n.mon != nil && n.knows(name(p), addr) })
 }
 
-// Settled tells whether all sentinels agree on one address of a primary, which is a primary that all its other servers
-// follow and copy, and no failover is going on. The text says what is missing.
+// Settled reports whether all sentinels agree on the address of primary p, that server is a primary, its other servers
+// follow it and are in sync, and no failover is running. If not, the string says what is missing.
 func (f *Fleet) Settled(p int) (bool, string) {
 	at := ""
 	for _, n := range f.Nodes {

@@ -7,15 +7,16 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// What happens to the folders of a strict fleet's servers: they are copied, restored from snapshots, or replaced.
+// Faults that copy, restore or replace the data folders of a strict fleet's servers.
 
 // folder is a copy of a server's files.
 type folder struct {
-	file   snapshot
-	dataID string // empty unless it has an append-only file that is always synced
+	file snapshot
+	// dataID is the server's data id. It is empty unless the server has an append-only file that is always fsynced.
+	dataID string
 }
 
-// copyFolder is a snapshot of the server's disk; nil if it holds no data of this fleet.
+// copyFolder returns a copy of the server's files, or nil if it holds no data of this fleet.
 func (s *server) copyFolder() *folder {
 	switch {
 	case s.lent || s.last == nil:
@@ -26,7 +27,7 @@ func (s *server) copyFolder() *folder {
 	return &folder{file: s.saved}
 }
 
-// restore ends a server, which comes back with a folder after a while.
+// restore kills s, and restarts it after away with the files in from.
 func (f *Fleet) restore(s *server, from *folder, away time.Duration) {
 	if from == nil || s.lent {
 		return
@@ -41,7 +42,7 @@ func (f *Fleet) restore(s *server, from *folder, away time.Duration) {
 	})
 }
 
-// inStorm does something later, unless the faults have ended by then.
+// inStorm runs the function do after the given delay, unless the fault phase of the run has ended by then.
 func (f *Fleet) inStorm(after time.Duration, do func()) {
 	f.After(after, func() {
 		if f.check.promises.storm {
@@ -66,7 +67,7 @@ func (f *Fleet) seedReplicas(t target) {
 	f.inStorm(f.Between(0, 8*time.Second), func() { f.returnStale(t, nil) })
 }
 
-// restoreDisks takes snapshots of some disks, which return in place of the disks after a power cut.
+// restoreDisks takes snapshots of some disks, and restores them after a later power cut.
 func (f *Fleet) restoreDisks(t target) {
 	snapshots := map[*server]*folder{}
 	for _, s := range f.Servers {
@@ -77,7 +78,8 @@ func (f *Fleet) restoreDisks(t target) {
 	f.inStorm(f.Between(0, 8*time.Second), func() { f.returnStale(t, snapshots) })
 }
 
-// returnStale ends one server, and some seconds later all. Those with old data return long before the others.
+// returnStale kills the target server, and some seconds later all others. Servers with old data (the target, and those
+// restored from snapshots) return long before the others.
 func (f *Fleet) returnStale(t target, snapshots map[*server]*folder) {
 	const lag = 3 * syncset.Lease
 	f.killServer(t.s, lag+syncset.Lease, withAll)
@@ -93,10 +95,12 @@ func (f *Fleet) returnStale(t target, snapshots map[*server]*folder) {
 	})
 }
 
-// beginAnew recreates all machines but one replica's from their first configuration, while that one is cut off.
+// beginAnew cuts one replica off, and meanwhile recreates all other servers and all sentinels from their initial
+// configuration.
 func (f *Fleet) beginAnew(t target) {
 	first, keeper := f.Servers[0], f.Servers[1+f.Rand.IntN(len(f.Servers)-1)]
-	// New sentinels cannot tell whose an empty server is, if the neighbour's sentinels still watch its address.
+	// New sentinels cannot tell which fleet an empty server belongs to, if the neighbour's sentinels still monitor its
+	// address.
 	shared := slices.ContainsFunc(f.Servers, func(s *server) bool { return s.reused })
 	if f.busy || !f.whole() || len(f.guests) > 0 || shared {
 		return
@@ -115,7 +119,7 @@ func (f *Fleet) beginAnew(t target) {
 		s.start(withNone)
 	}
 	f.dissolve()
-	clear(f.check.acts) // no sentinel is left that could know of an earlier promotion
+	clear(f.check.acts) // No sentinel is left that could know of an earlier promotion.
 	for _, n := range f.Nodes {
 		f.install(n)
 		n.saved.Primaries[0].Addr = hostPort(first.addr())

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// trio is a strict fleet whose servers always sync their logs, once all three are in the set.
+// trio returns a strict fleet and its three servers, once all are in the in-sync set. They always fsync their
+// append-only files.
 func trio(t *testing.T) (f *Fleet, a, b, c *server) {
 	t.Helper()
 	f = smallStrict(t, false)
@@ -15,7 +16,8 @@ func trio(t *testing.T) (f *Fleet, a, b, c *server) {
 	return f, f.Servers[0], f.Servers[1], f.Servers[2]
 }
 
-// mustServe holds that all servers come to copy one primary, which acknowledges writes, and that no check was excused.
+// mustServe checks that all servers end up following one primary, which acknowledges writes, and that the forked
+// exemption was not needed.
 func (f *Fleet) mustServe(t *testing.T) {
 	t.Helper()
 	settled := f.Until(time.Minute, f.allCopy)
@@ -25,7 +27,8 @@ func (f *Fleet) mustServe(t *testing.T) {
 	}
 }
 
-// TestCopiedFolderDoesNotAnswerForTheOriginal while that is away, even to a new group.
+// TestCopiedFolderDoesNotAnswerForTheOriginal checks that a server with a copy of another's folder does not pass for
+// that server while it is away, even to a new group.
 func TestCopiedFolderDoesNotAnswerForTheOriginal(t *testing.T) {
 	f, a, b, c := trio(t)
 	c.priority = 0
@@ -46,7 +49,8 @@ func TestCopiedFolderDoesNotAnswerForTheOriginal(t *testing.T) {
 	}
 }
 
-// TestRestoredMember shows an old set, all of whose members answer. The ledger knows a later one.
+// TestRestoredMember restores a member's folder so that it shows an old in-sync set, all of whose members answer. The
+// ledger knows a later set, so the history must not fork.
 func TestRestoredMember(t *testing.T) {
 	f, a, b, c := trio(t)
 	f.killServer(c, 5*time.Second, withAll)
@@ -56,14 +60,15 @@ func TestRestoredMember(t *testing.T) {
 	f.Run(14 * time.Second)
 	f.killServer(c, 30*time.Second, withAll)
 	f.restore(a, old, time.Second)
-	for _, n := range f.Nodes { // so that they forget what the servers have reported
+	for _, n := range f.Nodes { // A restart makes them forget what the servers have reported.
 		f.killSentinel(target{n: n, away: time.Second})
 	}
 	f.Run(35 * time.Second)
 	f.mustServe(t)
 }
 
-// TestRestoredMembers serve under a new group, which cannot know better. The server that returns keeps its data.
+// TestRestoredMembers restores two members from old folders. They serve under a new group, which cannot know better.
+// The third server must keep its newer data when it returns.
 func TestRestoredMembers(t *testing.T) {
 	f, a, b, c := trio(t)
 	f.killServer(c, 5*time.Second, withAll)
@@ -87,7 +92,8 @@ func TestRestoredMembers(t *testing.T) {
 	}
 }
 
-// TestRepairedServerLeadsANewGroup, although its sets name it by another run id than INFO shows.
+// TestRepairedServerLeadsANewGroup checks that a server which got new ids after a failed load can be the primary under
+// a new group, although in-sync sets name it by a different run id than INFO shows.
 func TestRepairedServerLeadsANewGroup(t *testing.T) {
 	f, a, b, c := trio(t)
 	b.void()

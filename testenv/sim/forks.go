@@ -12,10 +12,12 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// A history forks when a group serves without values that only servers beyond its knowledge still have. No protocol can
-// prevent that. The checks hold that it happens only then, that neither side is destroyed, and that it is told.
+// A history forks when a group serves without values that survive only on servers that it does not know of. No protocol
+// can prevent that. The checks verify that it happens only then, that neither side's data is destroyed, and that the
+// fork is reported.
 
-// noteMissed marks the effects whose keepers a claim could not be expected to wait for. last is the group's last set.
+// noteMissed runs when the sentinel by makes a claim. It marks an effect as missed if the claim could not be expected
+// to wait for any server that holds the effect. last has the group's last in-sync set.
 func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 	if by == nil || by.mon == nil {
 		return
@@ -25,11 +27,13 @@ func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 	anyData := slices.ContainsFunc(f.Servers, hasSet)
 	knowsMembers := anyData && last.InForce() && last.Set.Number.Group == uint64(by.group())
 	members := ledger.Addresses(last.Set)
-	// A member whose synced file has the last set stands in for those that are away, unless that file was restored.
+	// A member whose fsynced file has the last in-sync set stands in for absent members, unless that file was restored.
 	witnessed := knowsMembers && slices.ContainsFunc(f.Servers, func(s *server) bool {
 		return s.logs && hasSet(s) && s.last.set.Number == last.Set.Number && slices.Contains(members, s.addr())
 	})
-	var certain, known []*server // have to be asked whatever was restored; if members show that they lost data
+	// The claim must ask the servers in certain in any case. It must ask those in known unless a restored disk hides that
+	// the effect was lost.
+	var certain, known []*server
 	for _, s := range f.Servers {
 		watched := by.watches(name(0), s.addr())
 		inView := watched && by.steadySince(s) < f.Now-reconnectMax
@@ -47,7 +51,8 @@ func (p *promises) noteMissed(by *node, last *ledger.Sync) {
 	}
 }
 
-// apart reports whether a claim has missed an effect that only one of two histories has.
+// apart reports whether the histories ending in a and b differ in an effect that a claim has missed (see
+// effect.missed).
 func apart(a, b *effect) bool {
 	for a != b {
 		if a == nil || b != nil && b.depth > a.depth {
@@ -61,7 +66,8 @@ func apart(a, b *effect) bool {
 	return false
 }
 
-// givesUp holds that a server replaces its data by a copy only if that has the values which clients were told of.
+// givesUp checks that a full sync replaces the data of s only if the new data, which ends in copied, has the values
+// that clients were told of.
 func (p *promises) givesUp(s *server, copied *effect) {
 	common := copied
 	for e := s.last; e != nil; e = e.prev {
@@ -82,9 +88,9 @@ func (p *promises) givesUp(s *server, copied *effect) {
 	}
 }
 
-// elected holds that a set gets a new primary only if no server in the sentinel's steady view has all of that one's
-// acknowledged writes and more. It makes no difference whether the mode was on for them, or whether that server's file
-// is damaged.
+// elected checks best-survivor when the sentinel by issues in-sync set x with a new primary: no server in that
+// sentinel's steady view may have all of the new primary's acknowledged writes and more. It makes no difference whether
+// strict mode was on for those writes, or whether that server's file is damaged.
 func (p *promises) elected(x syncset.Set, by *node) {
 	f, former := p.check.f, p.leader
 	p.leader = x.Primary().Run
@@ -110,7 +116,8 @@ func (p *promises) elected(x syncset.Set, by *node) {
 	}
 }
 
-// keepsOtherHistory reports whether a replica has a write of another claim, which its primary lacks.
+// keepsOtherHistory reports whether s is a disconnected replica that has diverged: its data is under a different claim
+// than its primary's, and has a write that the primary lacks.
 func (s *server) keepsOtherHistory() bool {
 	p, _ := s.n.endpoints[s.primary].(*server)
 	if s.strict == nil || !s.up || s.linkUp || s.last == nil || p == nil || !p.up || p.last == nil {
@@ -120,10 +127,10 @@ func (s *server) keepsOtherHistory() bool {
 	return s.last.set.Number.Claim() != p.last.set.Number.Claim() && slices.ContainsFunc(s.last.values[:], lacks)
 }
 
-// forkNoticed is how long a sentinel that knows a replica may take to tell that it keeps another history.
+// forkNoticed is how long a sentinel that knows a replica may take to report that the replica has diverged.
 const forkNoticed = 20 * time.Second
 
-// chooseHistory has the operator end a fork that has lasted, in favour of either side.
+// chooseHistory makes the operator end a fork that has lasted for forkNoticed, by FORCE in favour of either side.
 func (f *Fleet) chooseHistory() {
 	i, n := slices.IndexFunc(f.Servers, (*server).keepsOtherHistory), f.leader()
 	if i < 0 || n == nil || n.tilted() || !n.watches(name(0), f.Servers[i].addr()) {
@@ -136,7 +143,7 @@ func (f *Fleet) chooseHistory() {
 	s := f.Servers[i]
 	if u, _ := n.mon.Usable(name(0)); !strings.Contains(u.Warnings, warning.SyncDiverged.Code) {
 		if primary, _ := f.Net.endpoints[s.primary].(*server); s.last.has(primary.last) {
-			return // the primary is merely behind in the same history, and a failover has to replace it
+			return // The primary is merely behind in the same history, and a failover has to replace it.
 		}
 		f.check.fail(lossesTold, "%s keeps writes that its primary lacks, and CKQUORUM is silent", s.addr())
 	}

@@ -8,11 +8,11 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// Sentinels that do not belong to the fleet: guests that come and go, strangers that have a group of their own, and
-// ghosts that can be heard and not be asked.
+// Sentinels that do not belong to the fleet: guests, which come and go; strangers, which are guests with a group of
+// their own; and ghosts, which send hellos but cannot be queried.
 
-// recreate has an operator give every sentinel an empty folder, one after the other, the leader among them. Of two that
-// would be the loss of a majority.
+// recreate reinstalls every sentinel with an empty folder, one after the other, including the leader. It needs three
+// voters, since with two the loss of one would be the loss of the majority.
 func (f *Fleet) recreate(t target) {
 	if f.busy || !f.whole() || f.leader().status().Voters < 3 {
 		return
@@ -27,7 +27,8 @@ func (f *Fleet) recreate(t target) {
 		case len(list) == 0:
 			f.busy = false
 			return
-		case n != nil && !f.bearsLoss(): // what makes an update roll asks CKQUORUM first, and waits for a dead vote's end
+		case n != nil && !f.bearsLoss():
+			// Like a rolling update, ask CKQUORUM first, and wait until the lost vote is removed.
 			f.After(time.Second, next)
 			return
 		}
@@ -44,8 +45,8 @@ func (f *Fleet) recreate(t target) {
 	next()
 }
 
-// recreateMost gives half of the sentinels or more, but not all, an empty folder within a second or two. No operator
-// helps: those that are left make the new group.
+// recreateMost reinstalls at least half of the sentinels, but not all, with empty folders within a second or two. No
+// operator helps: the survivors must form the new group.
 func (f *Fleet) recreateMost(target) {
 	if f.busy || !f.whole() || len(f.Nodes) < 2 || !f.leader().status().Steady {
 		return
@@ -70,8 +71,8 @@ func (f *Fleet) recreateMost(target) {
 	watch()
 }
 
-// bearsLoss tells whether there are three voters at least, and CKQUORUM on the leader says nothing against the loss of
-// one.
+// bearsLoss reports whether the group can lose a voter: it has at least three, and CKQUORUM on the leader does not
+// object.
 func (f *Fleet) bearsLoss() bool {
 	l := f.leader()
 	if l == nil || l.status().Voters < 3 {
@@ -81,11 +82,11 @@ func (f *Fleet) bearsLoss() bool {
 	return ok && u.Group && u.Steady
 }
 
-// guestsMax is how many guests a fleet sees in its life.
+// guestsMax limits the number of guests in one run.
 const guestsMax = 4
 
-// guest has a sentinel come that watches what the others watch, and go for good after a while. A stranger has a group
-// of its own before, for a primary that nobody else watches.
+// guest starts a sentinel that monitors the fleet's primaries, and leaves for good after a while. If stranger is set,
+// it first forms a group of its own, for a primary that no other sentinel monitors.
 func (f *Fleet) guest(t target, stranger bool) {
 	if len(f.visitors) >= guestsMax || f.busy || !f.whole() {
 		return
@@ -113,10 +114,11 @@ func (f *Fleet) guest(t target, stranger bool) {
 	})
 }
 
-// ghost is what is said to be a sentinel: it is not there, or refuses whoever asks.
+// ghost is a sentinel that is announced in hellos, but is either absent or answers every command with an error.
 type ghost struct {
-	at   string
-	says string // "": it is not there
+	at string
+	// says is the reply to every command; "" means that the ghost refuses connections.
+	says string
 }
 
 func (g *ghost) addr() string                     { return g.at }
@@ -125,8 +127,8 @@ func (g *ghost) stopped() bool                    { return false }
 func (g *ghost) serve(endpoint, [][]string) reply { return reply{text: g.says} }
 func (g *ghost) accept(*conn)                     {}
 
-// haunt has a sentinel be heard again and again that cannot be asked. As it counts among those that were seen, a group
-// forms in spite of it only while there are few of its kind.
+// haunt publishes a ghost's hellos for a while. A ghost counts among the sentinels that were seen, of which a majority
+// is needed to form a group, so only a few ghosts are allowed before the first group forms.
 func (f *Fleet) haunt(t target, says string) {
 	if len(f.check.groups) == 0 && f.ghosts+f.lost+1 >= f.Shape.Sentinels/2 {
 		return

@@ -9,7 +9,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// same holds that a replica which has all of its primary's stream has its data, too.
+// same checks that replica r, once it has all of the stream of its primary p, also has the same data.
 func (c *checker) same(r, p *server) {
 	at := r.history.Offset()
 	if at == p.history.Offset() && (r.data != p.data || r.history.ID() != p.history.ID()) {
@@ -17,7 +17,7 @@ func (c *checker) same(r, p *server) {
 	}
 }
 
-// complete holds that a replica is promoted only after it has read all that its primary had sent before it ended.
+// complete checks that a replica is promoted only after it has read all that its primary sent before dying.
 func (c *checker) complete(p *ledger.Primary) {
 	if s, _ := c.f.Net.endpoints[p.Addr.String()].(*server); s != nil && s.cut > 0 {
 		c.fail(nothingUnread,
@@ -25,11 +25,11 @@ func (c *checker) complete(p *ledger.Primary) {
 	}
 }
 
-// tellMax is how long ago a server may have refused a sentinel something before that is told: what has lasted for five
-// seconds is, and each new connection begins that time again.
+// tellMax is how long a server may refuse a sentinel's commands before the sentinel must report it. A refusal is
+// reported after five seconds, but each new connection restarts that time.
 const tellMax = 20 * time.Second
 
-// refuses notes since when a server has refused a sentinel what it asks all the time.
+// refuses records when s began to refuse a command that the sentinel by sends periodically. MULTI is not periodic.
 func (c *checker) refuses(s *server, by endpoint) {
 	k := [2]string{by.addr(), s.addr()}
 	if _, ok := c.refused[k]; !ok && s.refusedWord != "MULTI" {
@@ -37,7 +37,7 @@ func (c *checker) refuses(s *server, by endpoint) {
 	}
 }
 
-// refusals holds that a sentinel tells of a server that refuses what it asks, in the log and in the history.
+// refusals checks that a sentinel reports a server that keeps refusing its commands, in its log and its history.
 func (c *checker) refusals() {
 	for _, n := range c.f.Nodes {
 		for i, s := range c.f.Servers {
@@ -57,13 +57,13 @@ func (c *checker) refusals() {
 	}
 }
 
-// watches tells whether a sentinel knows a server as the primary of a name, or as a replica.
+// watches reports whether the sentinel knows addr as the primary called name, or as one of its replicas.
 func (n *node) watches(name, addr string) bool {
 	a, ok := n.mon.Address(name)
 	return ok && (a.String() == addr || n.knows(name, addr))
 }
 
-// tells tells whether a sentinel has said that a server refuses something.
+// tells reports whether the sentinel has reported that the server at addr refuses a command.
 func (n *node) tells(name, addr string) bool {
 	said, _ := n.mon.Remarks(name)
 	host, _, _ := strings.Cut(addr, ":")
@@ -72,7 +72,8 @@ func (n *node) tells(name, addr string) bool {
 	})
 }
 
-// clients holds that whoever tells clients of a new primary by a script has it run at each change, and at once.
+// clients checks that a sentinel with a client-reconfig-script runs it at once whenever the address that it answers
+// changes.
 func (c *checker) clients(n *node, actions []monitor.Action) {
 	for name, was := range n.shown {
 		now, watched := n.mon.Address(name)

@@ -9,25 +9,30 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// deposed is a server that a group has put another in place of.
+// deposed is a former primary that a group's failover has replaced.
 type deposed struct {
-	name    string
-	group   core.GroupID
-	ref     ledger.Ref // changes when all members have removed the primary, and one monitors it again
-	epoch   ledger.Epoch
-	since   time.Duration
-	history string                  // that the new primary went on from
-	contact map[*node]time.Duration // since when a sentinel that could order it has reached it, and the leader
+	name  string
+	group core.GroupID
+	// ref identifies the primary's incarnation. It changes when all members have removed the primary and one monitors it
+	// again.
+	ref   ledger.Ref
+	epoch ledger.Epoch
+	since time.Duration
+	// history is the replication id that the new primary continued from.
+	history string
+	// contact holds, for each sentinel that may reconfigure the server, since when it has reached both the server and the
+	// Raft leader.
+	contact map[*node]time.Duration
 }
 
-// correctMax is how long a deposed server that is reached may take writes: 100 ms, and as much for each message that is
-// lost on the way to the group's word, of which there may be two.
+// correctMax is how long a deposed server may accept writes once it is reachable: 100 ms, plus 100 ms for each of up to
+// two messages that are lost while the group confirms the order.
 const correctMax = 350 * time.Millisecond
 
 // promoteAgain is how long a sentinel waits before it repeats an order.
 const promoteAgain = time.Second
 
-// depose notes that an entry has put another server in the place of one.
+// depose records that a failover has replaced the former primary of p.
 func (c *checker) depose(of era, p *ledger.Primary) {
 	history := ""
 	if s, _ := c.f.Net.endpoints[p.Addr.String()].(*server); s != nil {
@@ -39,12 +44,13 @@ func (c *checker) depose(of era, p *ledger.Primary) {
 	}
 }
 
-// reach notes since when each deposed server has been in reach of a sentinel that may order it.
+// reach updates deposed.contact: since when each deposed server has been reachable by a sentinel that may reconfigure
+// it.
 func (c *checker) reach() {
 	for at, d := range c.deposed {
 		s, _ := c.f.Net.endpoints[at].(*server)
 		if s == nil || c.now[d.name].String() == at || s.primary != "" {
-			delete(c.deposed, at) // it is the primary again, or has learned that it is not
+			delete(c.deposed, at) // The server is the primary again, or has become a replica.
 			continue
 		}
 		answers := s.up && !s.frozen && c.f.Now >= s.refusedTill+promoteAgain
@@ -58,14 +64,15 @@ func (c *checker) reach() {
 	}
 }
 
-// mayOrder reports whether a sentinel has applied the entry that deposed a server, and could have the group confirm it.
+// mayOrder reports whether the sentinel has applied the entry that deposed d, and could get the group to confirm an
+// order.
 func (n *node) mayOrder(d *deposed) bool {
 	p := n.book.Primary(d.name)
 	applied := p != nil && n.caught && n.group() == d.group && p.ConfigEpoch >= d.epoch
 	return applied && p.Watches(n.id) && n.fleet.served(n)
 }
 
-// mayWait is the exemption for a sentinel that does not correct a deposed server at once.
+// mayWait returns the exemption, if any, for a sentinel that does not reconfigure the deposed server s at once.
 func (n *node) mayWait(d *deposed, s *server) exemption {
 	if len(n.fleet.stocks()) > 0 {
 		return besideStock
@@ -77,8 +84,8 @@ func (n *node) mayWait(d *deposed, s *server) exemption {
 	return forgotten.when(!sameHistory && (removed || unknown(s) || slices.ContainsFunc(s.replicas, unknown)))
 }
 
-// served tells whether a sentinel reaches a leader, by way of one other at most, that makes progress and reaches a
-// majority. While votes change hands a majority of the old ones is needed, too.
+// served reports whether n reaches, directly or through one other member, a leader that makes progress and reaches a
+// majority. It reports false during a change of voters, which also needs a majority of the old ones.
 func (f *Fleet) served(n *node) bool {
 	l := f.sentinel(n.status().Leader)
 	if l == nil || !f.fit(n) || !f.fit(l) || !n.status().InContact || !l.status().Leading || l.status().Changing {
@@ -86,7 +93,8 @@ func (f *Fleet) served(n *node) bool {
 	}
 	near, members := 0, l.Node.Members(f.Now)
 	for _, o := range f.Nodes {
-		member := func(m core.Member) bool { return m.ID == o.id } // one that was removed may not know that yet
+		// A removed member may not know that yet, so the leader's list decides.
+		member := func(m core.Member) bool { return m.ID == o.id }
 		if f.fit(o) && o.status().Voter && slices.ContainsFunc(members, member) &&
 			o.group() == l.group() && f.Net.both(l.addr(), o.addr()) {
 			near++
@@ -95,13 +103,14 @@ func (f *Fleet) served(n *node) bool {
 	return near > l.status().Voters/2 && f.within(n, l)
 }
 
-// heeded tells whether a sentinel reaches the leader itself. By way of another it does so once it has missed it.
+// heeded reports whether n is the leader or reaches it directly. A sentinel relays through another member only after it
+// has noticed that the leader is unreachable.
 func (f *Fleet) heeded(n *node) bool {
 	l := f.sentinel(n.status().Leader)
 	return l == n || l != nil && f.Net.both(n.addr(), l.addr())
 }
 
-// within tells whether a sentinel of ours reaches another, by way of one other at most.
+// within reports whether n reaches o, directly or through one other member of its group.
 func (f *Fleet) within(n, o *node) bool {
 	return n == o || f.Net.both(n.addr(), o.addr()) || f.anyNode(func(via *node) bool {
 		return via != n && via != o && via.group() == n.group() &&
@@ -109,7 +118,7 @@ func (f *Fleet) within(n, o *node) bool {
 	})
 }
 
-// wrote holds that a deposed server takes no write once it has been in reach for a moment.
+// wrote checks, for each write, that a deposed server accepts none once it has been reachable for correctMax.
 func (c *checker) wrote(s *server) {
 	d := c.deposed[s.addr()]
 	if d == nil {
@@ -124,7 +133,7 @@ func (c *checker) wrote(s *server) {
 	}
 }
 
-// anyNode tells whether it is so for one of our sentinels that is there.
+// anyNode reports whether the predicate so holds for any of our sentinels that is running and not suspended.
 func (f *Fleet) anyNode(so func(n *node) bool) bool {
 	for _, n := range f.Nodes {
 		if n.Alive() && so(n) {
@@ -134,7 +143,8 @@ func (f *Fleet) anyNode(so func(n *node) bool) bool {
 	return false
 }
 
-// confirmed holds that a sentinel whose question the group has confirmed has applied what anybody had, when it asked.
+// confirmed checks fresh-reads once the group has confirmed a read by n. before is the highest index that any member
+// had applied when n asked, and n must have applied it too.
 func (c *checker) confirmed(n *node, group core.GroupID, before uint64) {
 	if n.group() == group && n.book.Index() < before {
 		c.fail(freshReads, "%s has applied entry %d of %s, and another had %d when the group was asked",
@@ -142,11 +152,11 @@ func (c *checker) confirmed(n *node, group core.GroupID, before uint64) {
 	}
 }
 
-// staleMax is how old an answer may be of a sentinel that could have learned better.
+// staleMax is how long a sentinel may answer an old address that it could have corrected from its group.
 const staleMax = time.Second
 
-// stale holds that no sentinel answers an old address for long, where a path of two steps leads to one that knows
-// better.
+// stale checks that no sentinel answers an old address for longer than staleMax while a member at most two hops away
+// knows a newer one.
 func (c *checker) stale() {
 	for _, n := range c.f.Nodes {
 		for p := range c.f.Shape.Primaries {
@@ -168,8 +178,8 @@ func (c *checker) stale() {
 	}
 }
 
-// couldLearn tells whether a sentinel knows less about a primary than a member of its group that it reaches by way of
-// one other at most.
+// couldLearn reports whether a member of n's group has a higher config epoch for the primary, and n reaches that member
+// directly or through one other.
 func (f *Fleet) couldLearn(n *node, name string) bool {
 	mine := n.book.Primary(name)
 	return mine != nil && f.anyNode(func(o *node) bool {
@@ -181,12 +191,12 @@ func (f *Fleet) couldLearn(n *node, name string) bool {
 	})
 }
 
-// outdatedMax is how long any sentinel may miss a failover. Stock ones learn of it by the next hello; ours may first
-// have to join the group.
+// outdatedMax is how long any sentinel may remain unaware of a failover. Stock sentinels learn of it from the next
+// hello; ours may first have to join the group.
 const outdatedMax = 15 * time.Second
 
-// outdated holds that a sentinel, member or not, follows to a live primary that it reaches, and that a sentinel in
-// contact with it answers with a higher epoch.
+// outdated checks that n, whether a member or not, switches to a live primary that it reaches, if a sentinel in contact
+// with n answers that primary with a higher epoch.
 func (c *checker) outdated(n *node, p int) {
 	f, k := c.f, stalling{n.addr(), name(p)}
 	own, watches := n.address(p)

@@ -1,7 +1,7 @@
 package sim
 
-// Fleets of both kinds of sentinels: an operator replaces ours by stock ones, or those by ours, with the files that the
-// one before left.
+// Fleets with both kinds of sentinels: an operator replaces ours with stock ones or the reverse, and the replacement
+// starts from the files that its predecessor left.
 
 // swap puts a stock sentinel in the place of ours, or the other way round.
 func (f *Fleet) swap(n *node) {
@@ -36,7 +36,7 @@ func (f *Fleet) toOurs(n *node) {
 	n.start()
 }
 
-// stocks are the stock sentinels that are there.
+// stocks returns the stock sentinels that currently stand in for ours.
 func (f *Fleet) stocks() (out []*stock) {
 	for _, n := range f.Nodes {
 		if n.stock != nil {

@@ -11,8 +11,8 @@ import (
 // A neighbour is a second fleet on the same network, whose primary has the same name. No fault is aimed at it. It meets
 // the first fleet only through addresses that are reused, and runs all checks as well.
 
-// addNeighbour starts one. Its config epoch may be above or below the first fleet's, and its files may list a dead
-// sentinel whose address one of the first fleet has now.
+// addNeighbour starts the neighbour fleet. Its config epoch may be above or below the first fleet's, and its config
+// files may list a dead sentinel whose address now belongs to a sentinel of the first fleet.
 func (f *Fleet) addNeighbour() {
 	s := f.Shape
 	s.Sentinels = 3
@@ -37,8 +37,8 @@ func (f *Fleet) addNeighbour() {
 	o.begin()
 }
 
-// lendAddress deletes a server that nobody takes for the primary, and gives its address to a new replica of the
-// neighbour. Later the address goes back in the same way.
+// lendAddress deletes a server that no sentinel or replica takes for the primary, and gives its address to a new
+// replica of the neighbour. Later the address returns to this fleet in the same way.
 func (f *Fleet) lendAddress(t target) {
 	s := t.s
 	inUse := slices.ContainsFunc(f.everyone(), func(n *node) bool {
@@ -77,8 +77,8 @@ func (f *Fleet) failingOver(name string) bool {
 	})
 }
 
-// apart holds that two fleets do not mix: no sentinel names the other's primary or shares a group with its sentinels,
-// and no server is turned to the other's data.
+// apart checks that the two fleets do not mix: no sentinel names the other fleet's primary or shares a group with its
+// sentinels, and no server is overwritten with the other fleet's data.
 func (c *checker) apart() {
 	f, o := c.f, c.f.other
 	if o == nil {
@@ -101,7 +101,8 @@ func (c *checker) apart() {
 	}
 }
 
-// reclaim has the neighbour forget an address that its sentinels have taken back, and starts an empty server there.
+// reclaim recovers the address of s after the neighbour's sentinels have taken the server over. It resets those
+// sentinels, and starts an empty server there.
 func (f *Fleet) reclaim(s *server) {
 	f.check.failUnless(fleetsApart, reusedAddress, "%s is lost to the other fleet", s.addr())
 	s.kill()

@@ -10,27 +10,31 @@ import (
 // endpoint is anything with an address: a server or a sentinel.
 type endpoint interface {
 	addr() string
-	running() bool // its process is there
-	stopped() bool // suspended, as by SIGSTOP
-	// serve executes a command, or a transaction, that comes from another place.
+	// running reports whether the process exists.
+	running() bool
+	// stopped reports whether the process is suspended, as by SIGSTOP.
+	stopped() bool
+	// serve executes a command, or a transaction, sent by the endpoint by.
 	serve(by endpoint, commands [][]string) reply
-	// accept keeps a connection to it that is made.
+	// accept registers a new incoming connection.
 	accept(c *conn)
 }
 
-// reply is what comes back: a text, or the parts of an array or of a transaction.
+// reply is the answer to a command: a single text, or the items of an array or of a transaction's result.
 type reply struct {
 	text  string
 	items []string
 }
 
-// network says who reaches whom. Cuts are one-way.
+// network is the simulated network, which decides which addresses reach each other. Each cut blocks one direction.
 type network struct {
 	w         *virtual.World
 	endpoints map[string]endpoint
 	cuts      map[[2]string]bool
-	rejects   map[[2]string]time.Duration // until when a cut from a sentinel to a server refuses connections
-	stock     []*stock                    // that listen for hellos
+	// rejects holds until when a cut from a sentinel to a server refuses connections instead of dropping packets.
+	rejects map[[2]string]time.Duration
+	// stock lists the stock sentinels, which listen for hellos without a connection.
+	stock []*stock
 }
 
 func (n *network) reaches(from, to string) bool { return !n.cuts[[2]string{from, to}] }
@@ -44,7 +48,7 @@ func (n *network) rejected(from, to string) bool {
 func (n *network) cut(from, to string)  { n.cuts[[2]string{from, to}] = true }
 func (n *network) mend(from, to string) { delete(n.cuts, [2]string{from, to}) }
 
-// latency is the time that a message takes.
+// latency returns a random delay for one message.
 func (n *network) latency() time.Duration {
 	d := n.w.Between(50*time.Microsecond, 400*time.Microsecond)
 	if n.w.Chance(200) {
@@ -53,8 +57,8 @@ func (n *network) latency() time.Duration {
 	return d
 }
 
-// conn is one connection of a sentinel to a place: ordered both ways, as TCP is; lost messages are sent again until the
-// connection is given up.
+// conn is a connection from one of our sentinels (the near end) to an endpoint (the far end). As with TCP, it is
+// ordered in both directions, and lost messages are retransmitted until the connection ends.
 type conn struct {
 	n     *network
 	from  *node
@@ -63,18 +67,21 @@ type conn struct {
 	to    endpoint
 	open  bool
 	ended bool
-	stale bool          // the far end has closed it, unknown to the near end
-	there time.Duration // no earlier arrival at the far end
-	back  time.Duration // no earlier arrival at the near end
+	// stale means that the far end has closed the connection and the near end does not know yet.
+	stale bool
+	// there is the earliest time at which the next message may reach the far end, to keep messages in order.
+	there time.Duration
+	// back is the same for the near end.
+	back time.Duration
 }
 
-// stallRetry is how often a message tries again to get through.
+// stallRetry is how often a blocked message is retried.
 const stallRetry = 20 * time.Millisecond
 
-// connectTimeout is when a connection that nobody answers is given up.
+// connectTimeout is how long an unanswered connection attempt lasts.
 const connectTimeout = time.Second
 
-// dial makes a connection.
+// dial starts to connect to addr. The sentinel from learns the outcome later, through connected or disconnected.
 func (n *network) dial(from *node, link monitor.LinkID, kind monitor.Conn, addr string) *conn {
 	c := &conn{n: n, from: from, link: link, kind: kind, to: n.endpoints[addr]}
 	asked := n.w.Now
@@ -106,7 +113,7 @@ func (c *conn) end(reason string) {
 	c.from.disconnected(c, reason)
 }
 
-// send takes commands to the far end, in order.
+// send delivers commands to the far end, in order, and the reply back to the sentinel.
 func (c *conn) send(seq uint64, commands [][]string) {
 	c.there = max(c.there, c.n.w.Now+c.n.latency())
 	var arrive func()
@@ -128,7 +135,7 @@ func (c *conn) send(seq uint64, commands [][]string) {
 	c.n.w.After(c.there-c.n.w.Now, arrive)
 }
 
-// deliver has something happen at the near end when it can.
+// deliver runs f at the near end, in order, as soon as the network lets a message through.
 func (c *conn) deliver(f func()) {
 	c.back = max(c.back, c.n.w.Now+c.n.latency())
 	var arrive func()
@@ -145,8 +152,8 @@ func (c *conn) deliver(f func()) {
 	c.n.w.After(c.back-c.n.w.Now, arrive)
 }
 
-// call takes a command from a place that keeps no connections to another, and gives what comes back. Nothing does from
-// a place that is not there, or does not answer in time.
+// call sends commands without a connection, as the stock sentinels do, and passes the reply to the callback. The
+// callback never runs if the receiver is down or does not answer in time.
 func (n *network) call(from endpoint, to string, then func(reply), commands ...[]string) {
 	asked := n.w.Now
 	var arrive func()
@@ -164,7 +171,7 @@ func (n *network) call(from endpoint, to string, then func(reply), commands ...[
 	n.w.After(n.latency(), arrive)
 }
 
-// hear gives a hello that was published on a server to the stock sentinels that listen there.
+// hear delivers a hello that was published on s to the stock sentinels that listen there.
 func (n *network) hear(s *server, hello string) {
 	for _, o := range n.stock {
 		if o.Up && n.both(s.addr(), o.addr()) && o.watches(s.addr()) {

@@ -2,9 +2,9 @@ package sim
 
 import "time"
 
-// What happens to the network.
+// Faults of the network.
 
-// sever cuts one place off from another for a while, one way or both.
+// sever cuts address a off from b for the duration away, in one direction or both.
 func (f *Fleet) sever(a, b string, oneWay bool, away time.Duration) {
 	f.Net.cut(a, b)
 	f.After(away, func() { f.Net.mend(a, b) })
@@ -13,7 +13,7 @@ func (f *Fleet) sever(a, b string, oneWay bool, away time.Duration) {
 	}
 }
 
-// isolate cuts a place off from all others.
+// isolate cuts address a off from all others for the duration away.
 func (f *Fleet) isolate(a string, away time.Duration) {
 	for _, b := range sortedKeys(f.Net.endpoints) {
 		if a != b {
@@ -22,7 +22,7 @@ func (f *Fleet) isolate(a string, away time.Duration) {
 	}
 }
 
-// partition cuts some places off from the others, one way or both.
+// partition cuts a random subset of the sentinels and servers off from the others, in one direction or both.
 func (f *Fleet) partition(away time.Duration) {
 	var all []string
 	for _, n := range f.Nodes {
@@ -46,7 +46,7 @@ func (f *Fleet) partition(away time.Duration) {
 	f.Logf("cut off: %v, one way: %t", side, oneWay)
 }
 
-// cutFromLeader cuts a sentinel off from the group's leader alone.
+// cutFromLeader cuts a sentinel off from the group's leader, and from nothing else.
 func (f *Fleet) cutFromLeader(t target) {
 	if l := f.leader(); l != nil && l != t.n {
 		f.Logf("%s is cut off from %s, which leads", t.n.addr(), l.addr())
@@ -54,7 +54,7 @@ func (f *Fleet) cutFromLeader(t target) {
 	}
 }
 
-// star has all sentinels reach one of them, and no other.
+// star cuts all links between sentinels except those to and from the target sentinel.
 func (f *Fleet) star(t target) {
 	f.Logf("all sentinels reach %s only", t.n.addr())
 	for i, a := range f.Nodes {
@@ -81,7 +81,8 @@ func (f *Fleet) oneWay(t target) {
 	}
 }
 
-// halves has two parts of the sentinels not reach each other: with the servers that both see, or each with its own.
+// halves splits the sentinels into two halves that cannot reach each other. Either both halves see all servers, or the
+// servers are split as well.
 func (f *Fleet) halves(t target) {
 	side, apart := map[string]bool{}, f.Chance(3)
 	all := []string{}

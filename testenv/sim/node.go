@@ -16,62 +16,95 @@ import (
 	"valkey/testenv/virtual"
 )
 
-// node is a sentinel: the pure parts, and as much of a shell as they need.
+// node is one of our sentinels: the real pure packages (Raft, ledger, monitor, admission), inside a minimal simulated
+// shell.
 type node struct {
-	alarmedAt time.Duration // Its CKQUORUM last failed then, or had no outage to report.
+	// alarmedAt is when CKQUORUM last failed, or there last was no outage for it to report.
+	alarmedAt time.Duration
 
 	virtual.Member
 	n     *network
 	fleet *Fleet
 	check *checker
 
-	id     string
-	at     string // host:port
-	host   string
-	port   int
-	skew   time.Duration // of its wall clock
-	healed time.Duration // its disk is as quick as others from then on
-	hold   bool          // it stops just before it sends its next order
+	id string
+	// at is the address, as host:port.
+	at   string
+	host string
+	port int
+	// skew is the error of the wall clock.
+	skew time.Duration
+	// healed is when the last write that began on a slow disk will have finished.
+	healed time.Duration
+	// hold makes the process suspend itself just before it sends its next order (the late-order fault).
+	hold bool
 
-	disk   virtual.Disk  // of its log
-	saved  monitor.State // sentinel.conf
-	packed bool          // it is not to be started yet
-	stock  *stock        // what runs in its place, if something does
+	// disk holds the Raft log.
+	disk virtual.Disk
+	// saved is the content of sentinel.conf.
+	saved monitor.State
+	// packed keeps revive from starting the sentinel.
+	packed bool
+	// stock is the stock sentinel that runs in this one's place, or nil.
+	stock *stock
 
-	mon       *monitor.Monitor
-	book      *ledger.Ledger
-	conns     map[monitor.LinkID]*[2]*conn
-	in        []*conn         // connections to it
-	linked    map[string]bool // the sentinels to which it has a connection for the log
-	met       map[string]bool // the sentinels that the log was told of
-	reached   bool            // a server that it watches has answered
+	mon   *monitor.Monitor
+	book  *ledger.Ledger
+	conns map[monitor.LinkID]*[2]*conn
+	// in lists the incoming connections.
+	in []*conn
+	// linked holds the myids of the sentinels to which this one has a Raft connection.
+	linked map[string]bool
+	// met holds the myids of the discovered sentinels that the Raft node was told of.
+	met map[string]bool
+	// reached is set once a monitored server has answered.
+	reached   bool
 	tickAt    time.Duration
 	startedAt time.Duration
-	caught    bool         // it has all that was agreed before its process began: from here on entries are news
-	catching  bool         // the group is asked whether it has
-	place     core.Status  // as the monitor was told
-	first     core.GroupID // that its disk was of when the process began
-	req       uint64
-	pledges   []time.Duration // when it has pledged itself lately
+	// caught is set once the process has applied all that was agreed before it started. Only later entries reach the
+	// monitor as new events.
+	caught bool
+	// catching is set while the group is being asked to confirm that the process has caught up.
+	catching bool
+	// place is the group status that the monitor was last given.
+	place core.Status
+	// first is the group that the disk belonged to when the process started.
+	first core.GroupID
+	req   uint64
+	// pledges holds the times of its recent pledges to a forming group.
+	pledges []time.Duration
 
-	// What the checks have seen of it.
-	sights    map[*server]*sight
-	ranAt     time.Duration // it was last seen not to be stopped
-	stoppedAt time.Duration // and to be stopped
-	tiltEnds  time.Duration // for a stock sentinel in its place
-	resetAt   time.Duration // an operator last had it forget servers and sentinels
-	movedAt   time.Duration // an address in its file last changed
-	ledAt     time.Duration // it last had a leader, or a reason to have none
-	unledAt   time.Duration // it last had no leader
+	// The checks' observations of this sentinel.
+	sights map[*server]*sight
+	// ranAt is when the process was last seen not suspended.
+	ranAt time.Duration
+	// stoppedAt is when it was last seen suspended.
+	stoppedAt time.Duration
+	// tiltEnds is when a stock sentinel in this one's place would leave TILT mode.
+	tiltEnds time.Duration
+	// resetAt is when an operator last made it forget its servers and sentinels.
+	resetAt time.Duration
+	// movedAt is when a primary's address in its config file last changed.
+	movedAt time.Duration
+	// ledAt is when it last had a leader, or a valid reason to have none.
+	ledAt time.Duration
+	// unledAt is when it last had no leader.
+	unledAt time.Duration
 
-	admitter       admission.Controller[*query]
-	admitterWakeAt time.Duration // its timer is set to
+	admitter admission.Controller[*query]
+	// admitterWakeAt is the time for which admitter's timer is set.
+	admitterWakeAt time.Duration
 
-	scripts   *scripts.Queue
-	pagerBack time.Duration // its notification script hangs until then
+	scripts *scripts.Queue
+	// pagerBack is the time until which the notification script hangs.
+	pagerBack time.Duration
 
-	shown   map[string]ledger.Addr // what the script for clients was told last; not for names without one
-	left    map[string]bool        // names that it was told to remove and has not left yet
+	// shown is the address that the client-reconfig-script was last given, by primary name. Primaries without such a
+	// script have no entry.
+	shown map[string]ledger.Addr
+	// left holds the primary names that the sentinel was told to remove, while the ledger may still list it as their
+	// watcher.
+	left    map[string]bool
 	answers map[uint64]monitor.Answer
 }
 
@@ -80,10 +113,10 @@ func (n *node) running() bool   { return n.Up }
 func (n *node) stopped() bool   { return n.Stopped }
 func (n *node) wall() time.Time { return wallStart.Add(n.World.Now + n.skew) }
 
-// wallStart is what a correct wall clock shows at first.
+// wallStart is what a correct wall clock shows at virtual time zero.
 var wallStart = time.Unix(1_700_000_000, 0)
 
-// start begins the process from its file and its log.
+// start starts the process from its config file and its Raft log.
 func (n *node) start() {
 	c := monitor.Config{
 		ID: n.id, CurrentEpoch: n.saved.CurrentEpoch, Level: ledger.LevelMax, Global: n.saved.Global,
@@ -131,10 +164,10 @@ func (n *node) start() {
 	n.Every(redial, n.relink)
 }
 
-// redial is how often a member is dialled that is out of reach, as the log's links do.
+// redial is how often an unreachable member is dialled, as the real Raft links do.
 const redial = 250 * time.Millisecond
 
-// relink has connections to those whom the log wants to reach come up.
+// relink brings up a link to each reachable peer that the Raft node wants one to.
 func (n *node) relink() {
 	for _, p := range n.Node.Links() {
 		o := n.fleet.sentinel(p.ID)
@@ -145,7 +178,7 @@ func (n *node) relink() {
 	}
 }
 
-// unlink breaks the connections between it and the other sentinels.
+// unlink breaks the Raft links between n and the other sentinels.
 func (n *node) unlink() {
 	clear(n.linked)
 	for _, o := range n.fleet.Nodes {
@@ -174,17 +207,18 @@ func (n *node) kill() {
 	n.unlink()
 }
 
-// thaw lets a stopped process go on with everything that came in.
+// thaw resumes a suspended process, which first handles all that arrived meanwhile.
 func (n *node) thaw() {
 	if n.Stopped {
 		n.Resume()
 	}
 }
 
-// machine is the ledger as the log drives it.
+// machine adapts the sentinel's ledger to the state machine interface of the Raft core.
 type machine struct{ n *node }
 
-// Apply applies an entry.
+// Apply applies an entry to the ledger and checks the result. Once the sentinel has caught up, it also informs the
+// monitor.
 func (m machine) Apply(e core.Entry) any {
 	n := m.n
 	r := n.book.Apply(e.Index, e.At, e.By, e.Data)
@@ -195,10 +229,10 @@ func (m machine) Apply(e core.Entry) any {
 	return nil
 }
 
-// Snapshot gives the ledger as bytes.
+// Snapshot encodes the ledger.
 func (m machine) Snapshot() []byte { return m.n.book.Snapshot() }
 
-// Restore replaces the ledger.
+// Restore replaces the ledger with the snapshot in data, or with an empty ledger if data is nil.
 func (m machine) Restore(data []byte) error {
 	n := m.n
 	n.book = ledger.New()
@@ -215,7 +249,7 @@ func (m machine) Restore(data []byte) error {
 	return nil
 }
 
-// Show gives what another group may know.
+// Show encodes the primaries that this group claims, for another group's Yields.
 func (m machine) Show() []byte {
 	quorums := map[string]int{}
 	for _, p := range m.n.mon.State().Primaries {
@@ -229,7 +263,7 @@ func (m machine) Show() []byte {
 // Yields reports whether this group gives way to another one.
 func (m machine) Yields(claims []byte, first bool) bool { return m.n.book.Yields(claims, first) }
 
-// group is the one whose entries it applies.
+// group returns the group whose entries the sentinel applies.
 func (n *node) group() core.GroupID {
 	if n.Node == nil {
 		return n.first
@@ -237,12 +271,12 @@ func (n *node) group() core.GroupID {
 	return n.Node.Group()
 }
 
-// restore has the monitor see the ledger as it is, without news.
+// restore gives the monitor the ledger's whole current state, rather than a list of changes.
 func (n *node) restore() {
 	n.step(monitor.Restored{Epoch: n.book.Epoch(), Level: n.book.Level(), Primaries: n.book.Primaries(), At: n.wall()})
 }
 
-// effects does what the log's rules want done.
+// effects carries out the effects that the Raft core asks for.
 func (n *node) effects(e core.Effects) {
 	f := n.fleet
 	for _, s := range e.Sends {
@@ -279,7 +313,8 @@ func (n *node) effects(e core.Effects) {
 	}
 }
 
-// stand tells the monitor of the place in the group.
+// stand tells the monitor and the admission controller the sentinel's standing in its group, and starts catching up
+// once there is a leader.
 func (n *node) stand() {
 	st := n.Node.Status(n.World.Now)
 	n.place = st
@@ -306,7 +341,7 @@ func (n *node) stand() {
 	n.step(s)
 }
 
-// acquaint tells the log whom this sentinel has met.
+// acquaint tells the Raft node which sentinels the monitor has discovered or forgotten.
 func (n *node) acquaint() {
 	state := n.mon.State()
 	var peers []core.Peer
@@ -334,7 +369,8 @@ func (n *node) acquaint() {
 	})
 }
 
-// expected is how many sentinels make a group, as a sentinel says that has reached a server, and 0 before.
+// expected returns how many sentinels are needed to form a group. Until a monitored server has answered, only an
+// explicit bootstrap-expect counts, so the default is 0.
 func (n *node) expected(watched []monitor.Settings) core.Expect {
 	for i := range watched {
 		infos, _ := n.mon.InfoCache(watched[i].Name)
@@ -346,7 +382,8 @@ func (n *node) expected(watched []monitor.Settings) core.Expect {
 	return n.wanted(watched)
 }
 
-// wanted is how many sentinels make a group.
+// wanted returns how many sentinels are needed to form a group: bootstrap-expect, or a default derived from the highest
+// quorum.
 func (n *node) wanted(watched []monitor.Settings) (e core.Expect) {
 	if n.fleet.Shape.Expect != 0 {
 		return core.Expect{Sentinels: n.fleet.Shape.Expect}
@@ -358,12 +395,12 @@ func (n *node) wanted(watched []monitor.Settings) (e core.Expect) {
 	return e
 }
 
-// fewest is how many sentinels a group has at least.
+// fewest returns the smallest number of sentinels that may form a group under e.
 func fewest(e core.Expect) int { return cmp.Or(e.Least, e.Sentinels) }
 
 // step gives the monitor an event and carries its actions out.
 func (n *node) step(ev monitor.Event) {
-	if n.Stopped { // in the middle of something
+	if n.Stopped { // The process was suspended in the middle of handling something else.
 		n.Do(func() { n.step(ev) })
 		return
 	}
@@ -384,7 +421,7 @@ func (n *node) step(ev monitor.Event) {
 func (n *node) carry(actions []monitor.Action) {
 	for i, a := range actions {
 		if s, ok := a.(monitor.Send); ok && n.hold && isOrder(s) {
-			// The process stops between what it decided and the sending of it.
+			// Suspend the process between deciding on an order and sending it.
 			n.hold = false
 			n.World.Logf("%s stops before it sends %v", n.addr(), s.Commands)
 			n.Stop()
@@ -409,10 +446,10 @@ func isOrder(s monitor.Send) bool {
 	})
 }
 
-// handing is the time between one goroutine of a shell and another, at most.
+// handing is the longest delay for passing a message between two goroutines of the real shell.
 const handing = 200 * time.Microsecond
 
-// request puts a request of the monitor's to the log.
+// request submits a request of the monitor to the Raft node, and passes the result to the callback.
 func (n *node) request(in func(token any) core.Input, then func(error)) {
 	n.After(n.World.Between(0, handing), func() {
 		n.Ask(in, func(a core.Answer) {
@@ -425,7 +462,8 @@ func (n *node) request(in func(token any) core.Input, then func(error)) {
 	})
 }
 
-// confirm asks the group whether all that is agreed is applied here.
+// confirm asks the group to confirm that this sentinel has applied all that is agreed, and passes the result to the
+// callback.
 func (n *node) confirm(then func(error)) {
 	var group core.GroupID
 	var before uint64
@@ -491,7 +529,7 @@ func (n *node) act(a monitor.Action) {
 	}
 }
 
-// save writes its configuration file.
+// save writes the sentinel's config file.
 func (n *node) save() {
 	next := n.mon.State()
 	if !slices.EqualFunc(n.saved.Primaries, next.Primaries, func(a, b monitor.Settings) bool { return a.Addr == b.Addr }) {
@@ -500,7 +538,8 @@ func (n *node) save() {
 	n.saved = next
 }
 
-// ask gives the monitor an operator's wish and returns the number of the answer.
+// ask gives the monitor the operator's command that f builds. It returns the request number, under which the reply
+// appears in n.answers.
 func (n *node) ask(f func(req uint64) monitor.Event) uint64 {
 	n.req++
 	req := n.req
@@ -542,7 +581,7 @@ func (n *node) heard(c *conn, payload string) {
 	})
 }
 
-// accept keeps a connection to it.
+// accept registers an incoming connection.
 func (n *node) accept(c *conn) { n.in = append(n.in, c) }
 
 // serve answers another sentinel.
@@ -552,7 +591,7 @@ func (n *node) serve(_ endpoint, commands [][]string) reply {
 		return reply{text: "PONG"}
 	case "SENTINEL MYID":
 		return reply{text: n.id}
-	case "SENTINEL QUORUM": // whose it is
+	case "SENTINEL QUORUM": // Peers ask this to learn the sentinel's group.
 		contact := map[bool]string{true: "yes", false: "no"}[n.status().InContact]
 		return reply{items: []string{
 			"group-id", n.group().String(), "in-contact", contact, "ledger-level", itoa(ledger.LevelMax),
@@ -578,7 +617,7 @@ func (n *node) vote(cmd []string) reply {
 	return reply{items: []string{map[bool]string{true: "1", false: "0"}[v.Down], v.Leader, itoa(int(v.Epoch))}}
 }
 
-// record is how it sees a primary.
+// record is the reply to "SENTINEL MASTER" for the primary called name.
 func (n *node) record(name string) (r reply) {
 	fields, ok := n.mon.Record(name)
 	if !ok {

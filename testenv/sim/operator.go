@@ -12,25 +12,26 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// The steps of an operator who looks after a strict fleet. Each is something that the manual or CKQUORUM advises in
-// some situation. They are drawn like faults, in any situation, and most of them last until another step ends them.
-// Machine i has server i and sentinel i, as far as those exist.
+// The steps of a simulated operator who looks after a strict fleet. Each is something that the manual or CKQUORUM
+// advises in some situation. They are drawn like faults, in any situation, and most of them last until another step
+// undoes them. Machine i hosts server i and sentinel i, where those exist.
 
-// operatorFaults happen to operated fleets alone.
+// operatorFaults names the operator's steps, which happen only in operated fleets.
 var operatorFaults = []string{
 	"machines-fail", "machine-started", "advice-followed", "sync-lowered", "sync-raised", "forced", "all-reset",
 	"backup-restored", "file-edited", "file-truncated", "disk-replaced", "disk-cramped", "maintenance",
 	"server-restarted", "fleet-stopped",
 }
 
-// isStep reports whether a fault is one of those.
+// isStep reports whether the named fault is one of the operator's steps.
 func isStep(name string) bool { return slices.Contains(operatorFaults, name) }
 
-// everyOperator is how many of those, from the first on, happen in every such fleet. Each fleet is spared half of the
-// others, which makes any given sequence of a few steps more likely in some fleets.
+// everyOperator is how many of the first entries of operatorFaults happen in every operated fleet. Each fleet is spared
+// half of the remaining entries, which makes any given sequence of a few steps more likely in some fleets.
 const everyOperator = 3
 
-// operate has more steps happen. An operator takes longer than a fault does, and sometimes two things happen at once.
+// operate injects a further series of steps and faults. The pauses are longer than between ordinary faults, as an
+// operator is slow, but sometimes two things happen at once.
 func (f *Fleet) operate() {
 	for range 4 + f.Rand.IntN(10) {
 		f.Break(false)
@@ -42,7 +43,7 @@ func (f *Fleet) operate() {
 	}
 }
 
-// machines is how many the fleet has.
+// machines returns the number of machines in the fleet.
 func (f *Fleet) machines() int { return max(len(f.Servers), len(f.Nodes)) }
 
 // failMachines cuts the power of some machines or all. They stay off.
@@ -79,7 +80,7 @@ func (f *Fleet) startMachines(t target) {
 	}
 }
 
-// setMinSync is CONFIG SET min-sync-replicas on a server, if it answers.
+// setMinSync runs CONFIG SET min-sync-replicas on s if it is responsive, followed by CONFIG REWRITE if rewrite is set.
 func (f *Fleet) setMinSync(s *server, n int, rewrite bool) {
 	if !s.up || s.frozen {
 		return
@@ -106,7 +107,8 @@ func (f *Fleet) lowerSync(t target) {
 	}
 }
 
-// raiseSync gives the servers that run the fleet's min-sync-replicas again: first the replicas, and later the primary.
+// raiseSync restores the fleet's min-sync-replicas on the running servers: first on the replicas, and later on the
+// primary.
 func (f *Fleet) raiseSync(t target) {
 	rewrite := !f.Chance(3)
 	for _, s := range f.Servers {
@@ -118,7 +120,7 @@ func (f *Fleet) raiseSync(t target) {
 	}
 }
 
-// consulted is a sentinel that answers, or nil.
+// consulted returns a random running sentinel that monitors the primary, or nil.
 func (f *Fleet) consulted() *node {
 	for _, i := range f.Rand.Perm(len(f.Nodes)) {
 		if n := f.Nodes[i]; n.Alive() && n.filed(name(0)) != nil {
@@ -128,7 +130,7 @@ func (f *Fleet) consulted() *node {
 	return nil
 }
 
-// forceAny is FAILOVER FORCE, now and then with a target.
+// forceAny sends FAILOVER FORCE to a random sentinel, sometimes with a target.
 func (f *Fleet) forceAny(t target) {
 	var to ledger.Addr
 	if f.Chance(3) {
@@ -139,13 +141,14 @@ func (f *Fleet) forceAny(t target) {
 	}
 }
 
-// The times of the sentinel's shell, which forms a new group for a FORCE that lacks nothing but a majority.
+// These delays mirror the real sentinel's shell, which forms a new group when FORCE fails only for lack of a majority.
+// It does so after forcePatience, and retries the FORCE within forceSettle.
 const (
 	forcePatience = 2 * time.Second
 	forceSettle   = 3 * time.Second
 )
 
-// force is FAILOVER FORCE as the sentinel's shell carries it out. to may be zero.
+// force runs FAILOVER FORCE as the real sentinel's shell does. to is the target, or zero for none.
 func (n *node) force(to ledger.Addr) {
 	f, process := n.fleet, n.mon
 	wish := func(req uint64) monitor.Event {
@@ -157,7 +160,7 @@ func (n *node) force(to ledger.Addr) {
 		if !n.Alive() || n.mon != process || !errors.Is(n.answers[req].Err, monitor.ErrNoQuorum) {
 			return
 		}
-		// The manual rules FORCE out on a sentinel that has had no group yet, since two groups would remain.
+		// The manual forbids FORCE on a sentinel that has not been in a group yet, since two groups would remain.
 		if st := n.status(); !st.InContact && !st.Removed && st.Formed {
 			f.Logf("%s forms a new group for that", n.addr())
 			f.check.forcing, f.check.regrouped = n, true
@@ -171,14 +174,14 @@ func (n *node) force(to ledger.Addr) {
 	})
 }
 
-// resetAll is SENTINEL RESET on one sentinel after the other.
+// resetAll sends SENTINEL RESET to one sentinel after the other.
 func (f *Fleet) resetAll(t target) {
 	for i, n := range f.Nodes {
 		f.inStorm(time.Duration(i)*t.away/4, func() { f.forgetAll(target{n: n}) })
 	}
 }
 
-// restoreBackup is the task restore, if the primary serves.
+// restoreBackup simulates the restore task, if the primary is serving.
 func (f *Fleet) restoreBackup(t target) {
 	if s := f.primaryOf(t); s != nil && s.up && !s.frozen && s.primary == "" && s.admits() {
 		f.Logf("%s loads a backup", s.addr())
@@ -186,7 +189,7 @@ func (f *Fleet) restoreBackup(t target) {
 	}
 }
 
-// onFiles has something happen to the files of a server. One that runs is stopped for that, and started again.
+// onFiles applies change to the target server's files. A running server is shut down first, and restarted afterwards.
 func (f *Fleet) onFiles(t target, change func(s *server)) {
 	s := t.s
 	if !s.up {
@@ -201,7 +204,7 @@ func (f *Fleet) onFiles(t target, change func(s *server)) {
 	})
 }
 
-// editFile changes a value in an append-only file, which then fails its checksums. So does a flipped bit.
+// editFile simulates an edited value or a flipped bit in an append-only file, which then fails its checksums.
 func (f *Fleet) editFile(t target) {
 	f.onFiles(t, func(s *server) {
 		if s.logs && s.disk.finds == withAll {
@@ -232,19 +235,19 @@ func (f *Fleet) replaceDisk(t target) {
 	})
 }
 
-// crampDisk leaves a server's disk room for one copy of the data.
+// crampDisk leaves a server's disk with space for only one copy of the data.
 func (f *Fleet) crampDisk(t target) {
 	f.Logf("the disk of %s has room for one copy", t.s.addr())
 	t.s.disk.cramped = true
 }
 
-// stopForMaintenance stops a server in good order. It stays off.
+// stopForMaintenance shuts a server down cleanly. It stays off.
 func (f *Fleet) stopForMaintenance(t target) { t.s.shutDown(func() {}) }
 
-// restartServer stops a server in good order, and starts it again.
+// restartServer shuts a server down cleanly, and starts it again.
 func (f *Fleet) restartServer(t target) { f.onFiles(t, func(*server) {}) }
 
-// stopFleet stops all servers and sentinels in good order, in any sequence. Later most machines are started.
+// stopFleet shuts all servers and sentinels down cleanly, in random order. Later most machines are started.
 func (f *Fleet) stopFleet(t target) {
 	within := f.Between(0, 2*syncset.Lease)
 	for _, s := range f.Servers {
@@ -256,7 +259,7 @@ func (f *Fleet) stopFleet(t target) {
 	f.After(within+syncset.Lease, func() { f.startMachines(t) })
 }
 
-// named lists the servers whose addresses are in a text.
+// named returns the servers whose addresses appear in text.
 func (f *Fleet) named(text string) []*server {
 	return slices.DeleteFunc(slices.Clone(f.Servers), func(s *server) bool { return !strings.Contains(text, s.addr()) })
 }

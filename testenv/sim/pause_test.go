@@ -7,9 +7,10 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// TestStrictPauseIsLittleMoreThanDetection also when the primary's machine has the leader of the sentinels.
+// TestStrictPauseIsLittleMoreThanDetection checks that writes pause for little longer than failure detection takes,
+// even when the sentinels' leader fails together with the primary.
 func TestStrictPauseIsLittleMoreThanDetection(t *testing.T) {
-	const above = 150 * time.Millisecond // Some messages take 50 ms, and servers act only in their moments.
+	const above = 150 * time.Millisecond // Some messages take 50 ms, and servers act only once per tick.
 	kill := func(_ *Fleet, s *server, n *node) {
 		s.kill()
 		n.kill()

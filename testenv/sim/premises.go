@@ -7,14 +7,15 @@ import (
 	"valkey/quorum/core"
 )
 
-// Other checks take two things from a sentinel: whom its file lists, and whether it has a leader. A sentinel that knew
-// nobody and never had a leader would owe nothing, so both are held to the simulated network here.
+// Other checks trust a sentinel for two things: which servers and sentinels its config file lists, and whether it has a
+// leader. A sentinel that discovered nothing and never had a leader would pass them all, so this file checks both
+// against the simulated network.
 
-// discoverMax is Valkey's INFO period, and the time to connect.
+// discoverMax is how long discovery may take: Valkey's INFO period plus the time to connect.
 const discoverMax = 10*time.Second + reconnectMax
 
-// discovered holds that a sentinel with a steady view of a primary lists its replicas, and the sentinels that have the
-// same view. In TILT mode a replica that was down still counts as down, and may be left out.
+// discovered checks that a sentinel with a steady view of a primary lists its replicas, and the other sentinels that
+// have such a view. In TILT mode a replica that was down still counts as down, and may be left out.
 func (c *checker) discovered(n *node, p int) {
 	f, primary := c.f, c.f.primaryOf(target{n: n, p: p})
 	steady := func(o *node) bool {
@@ -39,7 +40,8 @@ func (c *checker) discovered(n *node, p int) {
 // electMax is how long a connected majority may be without a leader.
 const electMax = 5 * time.Second
 
-// led holds that a member has a leader while it and a majority of the voters are fit and all reach one another.
+// led checks that a member has a leader while it and a majority of the voters are healthy (see fit) and all reach one
+// another.
 func (c *checker) led(n *node) {
 	st := n.status()
 	if !st.InContact || !n.caught {
@@ -53,7 +55,8 @@ func (c *checker) led(n *node) {
 	}
 }
 
-// hasMajority reports whether a member and a majority of its group's voters are fit and all reach one another.
+// hasMajority reports whether a majority of the voters of n's group are healthy (see fit), and reach both n and one
+// another.
 func (f *Fleet) hasMajority(n *node) bool {
 	if !n.status().Formed {
 		return false
@@ -81,7 +84,7 @@ func (f *Fleet) hasMajority(n *node) bool {
 	return present > voters/2
 }
 
-// holdsVote reports whether a sentinel still has the identity under which a group gave it a vote.
+// holdsVote reports whether the sentinel is still in group g with the Raft id under which it was made a voter.
 func (n *node) holdsVote(g core.GroupID, raft uint64) bool {
 	return n.group() == g && n.Node.Announcement().Raft == raft
 }

@@ -8,48 +8,64 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// promises holds a strict fleet to what its clients were told. It knows the servers' data and crashes, and when an
-// operator has voided the promise. It knows nothing of members, pledges or leases.
+// promises checks a strict fleet against what its clients were told. It knows the servers' data and crashes, and when
+// an operator has voided the guarantee. It knows nothing of members, pledges or leases.
 type promises struct {
-	check   *checker
-	storm   bool // faults are going on
+	check *checker
+	// storm is set during the fault phase of a strict fleet's run.
+	storm   bool
 	effects []*effect
 
-	leastMin int // No server has had a lower min-sync-replicas, other than 0.
+	// leastMin is the lowest min-sync-replicas, other than 0, that any server has had.
+	leastMin int
 
-	made map[string]*[keys][]*promise // See madeBy.
+	// made holds the promises by shard and key; see madeBy.
+	made map[string]*[keys][]*promise
 
-	forced []syncset.Number // claims that an operator has forced
-	voided syncset.Number   // the highest set that was opened under one: what happens under a lower one binds nobody
+	// forced holds the number of the first in-sync set of each claim that an operator has forced.
+	forced []syncset.Number
+	// voided is the highest of those sets that was issued. What clients were told under a lower set is not guaranteed.
+	voided syncset.Number
 
-	forcedAt time.Duration // The last of those claims was agreed then.
-	leader   string        // The last set that was issued has this process as its primary.
+	// forcedAt is when the last forced claim was agreed.
+	forcedAt time.Duration
+	// leader is the run id of the primary of the last in-sync set that was issued.
+	leader string
 
-	acknowledged int           // writes
-	writtenAt    time.Duration // the last of them
-	writer       *server       // It acknowledged that one.
-	servedAt     time.Duration // A write was last acknowledged then, with the mode on or off.
-	offAt        time.Duration // A server last had the mode off then.
-	doubtedAt    time.Duration // HISTORY last said that writes may be lost
+	// acknowledged counts the writes that were acknowledged in strict mode.
+	acknowledged int
+	// writtenAt is when the last such write was acknowledged.
+	writtenAt time.Duration
+	// writer is the server that acknowledged it.
+	writer *server
+	// servedAt is when a write was last acknowledged, with strict mode on or off.
+	servedAt time.Duration
+	// offAt is when a server last had strict mode off.
+	offAt time.Duration
+	// doubtedAt is when HISTORY last warned that writes may be lost.
+	doubtedAt time.Duration
 }
 
-// promise is a value that a client has written or read.
+// promise records that a client has written or read a value, which later replies must therefore respect.
 type promise struct {
 	value *effect
-	// proof is the value, or the later record under which it was told. A file that has the value and lacks that record
-	// may lose to one with a newer set.
+	// proof is value itself, or the later in-sync set record under which the client got it. A file that has the value but
+	// lacks that record may lose to a file with a newer set.
 	proof *effect
 	at    time.Duration
-	void  bool // it is lost, and excused
+	// void is set once the value is lost and an exemption has excused that.
+	void bool
 }
 
-// heldReply is the reply to a command that was executed.
+// heldReply is the reply to an executed command, held until its offset is committed.
 type heldReply struct {
 	key   int
 	write bool
 	value *effect
-	saw   *effect   // all data, at the execution
-	owed  [keys]int // how many promises had been made by then
+	// saw is the server's data when the command ran.
+	saw *effect
+	// owed is, for each key, how many promises had been made when the command ran. The reply must respect those.
+	owed [keys]int
 }
 
 // madeBy returns the promises about the keys of a server's shard, the oldest first. In a fleet of one primary, every
@@ -68,7 +84,7 @@ func (p *promises) madeBy(s *server) *[keys][]*promise {
 	return p.made[shard]
 }
 
-// claimed notes a claim that was agreed, and the sentinel that made it.
+// claimed records a claim that the sentinel by has made and the group has agreed.
 func (p *promises) claimed(agreed *ledger.Sync, by *node) {
 	if c := agreed.Claim; c.Forced {
 		p.forced = append(p.forced, c.Number.Next())
@@ -77,17 +93,19 @@ func (p *promises) claimed(agreed *ledger.Sync, by *node) {
 	p.noteMissed(by, agreed)
 }
 
-// issued notes a set that was agreed.
+// issued records an in-sync set that the group has agreed.
 func (p *promises) issued(x syncset.Set) {
 	if slices.Contains(p.forced, x.Number) && x.Number.Above(p.voided) {
 		p.voided = x.Number
 	}
 }
 
-// binds reports whether FORCE has left what was told under the set of an effect in force.
+// binds reports whether what clients were told under the in-sync set of e is still guaranteed, that is, no FORCE has
+// voided it.
 func (p *promises) binds(e *effect) bool { return !p.voided.Above(e.set.Number) }
 
-// executed notes what a command has to respect, if its reply ever leaves.
+// executed returns the held reply of a command that has just run, with the promises that it must respect if it is ever
+// sent.
 func (p *promises) executed(s *server, key int, write bool) heldReply {
 	r := heldReply{key: key, write: write, value: s.last.values[key], saw: s.last}
 	for k := range keys {
@@ -98,8 +116,8 @@ func (p *promises) executed(s *server, key int, write bool) heldReply {
 	return r
 }
 
-// answered holds that a read has seen the last value that any client was told of before, and that a write builds on
-// those of all keys.
+// answered checks a reply as it is sent, and records the promise that it makes. A read must have seen the last value of
+// its key that any client was told of before, and a write must build on those of all keys.
 func (p *promises) answered(s *server, r heldReply) {
 	for k := range keys {
 		p.honoured(s, r, p.madeBy(s)[k][:r.owed[k]])
@@ -124,7 +142,7 @@ func (p *promises) answered(s *server, r heldReply) {
 	p.madeBy(s)[r.key] = append(list, next)
 }
 
-// honoured holds a reply to the latest promise about one key that still stands.
+// honoured checks reply r against the latest promise in made that still stands. All of made concern one key.
 func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 	for _, m := range slices.Backward(made) {
 		switch {
@@ -139,7 +157,7 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 			p.check.failUnless(nothingLost, strictOff, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
 			m.void = true
 			continue
-		case apart(m.proof, r.saw): // the promise stands for the servers that have the value
+		case apart(m.proof, r.saw): // The promise still stands for the servers that have the value.
 			p.check.failUnless(freshValues, forked, "%s lacks the value of %.3f", s.addr(), m.at.Seconds())
 		case !m.proof.excused && !r.write:
 			p.check.fail(freshValues, "%s answers a read without the value of %.3f", s.addr(), m.at.Seconds())
@@ -158,7 +176,8 @@ func (p *promises) honoured(s *server, r heldReply, made []*promise) {
 	}
 }
 
-// restarted notes what a server has lost with its process.
+// restarted records which effects s has lost in a restart. hidesLoss means that its data id does not reveal the loss,
+// as with a restored folder.
 func (p *promises) restarted(s *server, hidesLoss bool) {
 	kept := map[*effect]bool{}
 	for e := s.last; e != nil; e = e.prev {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestSurvivorWaitsForASilentVoter replaces one of three sentinels while another is cut off. The third makes a new
-// group, but not before the silent one has had its time, and the check knows the difference.
+// TestSurvivorWaitsForASilentVoter reinstalls one of three sentinels while another is cut off. The third must form a
+// new group, but only after waiting for the silent one, and the checker's beyondRepair must agree.
 func TestSurvivorWaitsForASilentVoter(t *testing.T) {
 	f := small(t, 1)
 	emptied := f.Nodes[0]

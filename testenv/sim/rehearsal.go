@@ -10,8 +10,8 @@ import (
 // rehearsalTakes is how long a rehearsal's connection lasts if the server answers.
 const rehearsalTakes = 2 * time.Millisecond
 
-// rehearse answers the connection of a rehearsal. The simulated servers try no links among themselves, as stock ones do
-// not, so only the network and the refusals of a server make it fail.
+// rehearse simulates the test connection that a sentinel makes to a server in a failover rehearsal. Like stock servers,
+// the simulated ones do not test links among themselves, so only the network or a server's refusal can make it fail.
 func (n *node) rehearse(a monitor.Rehearse) {
 	outcome, takes := monitor.Rehearsed{ID: a.ID}, rehearsalTakes
 	s, isServer := n.n.endpoints[a.Addr.String()].(*server)

@@ -12,17 +12,22 @@ import (
 	replica "valkey/server/replica/core"
 )
 
-// How servers copy one another. The data server's own code decides: repl.History, and the cores of a primary and of a
-// replica. What they want done is done here, to data of which no more is known than whether two servers have the same.
+// Replication between the simulated servers. The decisions come from the real code: repl.History, and the cores of a
+// primary and of a replica. This file carries out their actions, on data that is only a size and a checksum.
 
-// data is what a server holds.
+// data stands for a server's data set. It has just enough to tell whether two servers hold the same data.
 type data struct {
-	origin string  // names the empty beginning, as no server could
-	size   uint64  // bytes that were written since
-	sum    uint64  // of them
-	last   *effect // in strict mode: the last of them
+	// origin is a random id of the empty data set that this data grew from. A real server has no such id.
+	origin string
+	// size counts the bytes written since the origin.
+	size uint64
+	// sum is a checksum of those bytes.
+	sum uint64
+	// last is the last effect in the data; it is used only in strict fleets.
+	last *effect
 
-	salvaged *salvage // The effects before those, if they were loaded without their position.
+	// salvaged holds earlier effects that were loaded without their replication position.
+	salvaged *salvage
 }
 
 func (d *data) add(b []byte) {
@@ -32,17 +37,20 @@ func (d *data) add(b []byte) {
 	}
 }
 
-// snapshot is data with its place in a history: a file, and what replicas are sent.
+// snapshot is data with its replication position: the content of a saved file, or of a full sync.
 type snapshot struct {
 	data
-	at     replica.Position // without an id it has none
+	// at is the replication position. Its ID is empty if the snapshot has none.
+	at     replica.Position
 	head   replica.Opened
 	source repl.Source
-	made   int64 // see server.unix
+	// made is when the snapshot was taken, as returned by server.unix.
+	made int64
 }
 
 const (
-	// backlogBytes are what a primary writes in some seconds: who is away for longer needs a copy.
+	// backlogBytes is the backlog size, some seconds' worth of writes. A replica that is away for longer needs a full
+	// sync.
 	backlogBytes = 32 << 10
 	// keepFor is replica-keep-data-seconds.
 	keepFor = time.Minute
@@ -64,7 +72,7 @@ func (s *server) snapshot() snapshot {
 	return c
 }
 
-// replicate is what replication does in a moment: writes go into a primary, and replicas in reach catch up.
+// replicate runs one tick of the server: a primary takes writes, and a replica catches up if it reaches its primary.
 func (s *server) replicate() {
 	if !s.up || s.frozen {
 		return
@@ -96,7 +104,7 @@ func (s *server) replicate() {
 	s.handOver()
 }
 
-// feed has the rules of a primary decide, and does what they say.
+// feed passes ev to the real primary core, and carries out the resulting actions.
 func (s *server) feed(ev primary.Event) {
 	h := s.history
 	w := primary.World{
@@ -108,7 +116,7 @@ func (s *server) feed(ev primary.Event) {
 	case s.minSync > 0, !s.last.place().Last.Number.IsZero():
 		w.BacklogTTL = 0
 	case s.strict != nil:
-		w.BacklogTTL = 5 // so that it ends while a survivor works alone
+		w.BacklogTTL = 5 // Short, so that the backlog is freed while a lone survivor takes writes.
 	}
 	of := func(f *primary.Follower) *server {
 		return s.replicas[slices.IndexFunc(s.replicas, func(r *server) bool { return r.follower == f })]
@@ -139,11 +147,11 @@ func (s *server) feed(ev primary.Event) {
 	}
 }
 
-// synchronize is PSYNC.
+// synchronize handles PSYNC from the replica r.
 func (s *server) synchronize(r *server) {
 	h := s.history
 	r.step(replica.Met{})
-	if s.primary != "" && !s.linkUp { // a replica that has no link itself serves nobody
+	if s.primary != "" && !s.linkUp { // A replica whose own link is down serves no replicas.
 		r.hangUp()
 		return
 	}
@@ -170,7 +178,8 @@ func (s *server) synchronize(r *server) {
 	s.feed(primary.Asked{F: r.follower})
 }
 
-// own is what the rules of a replica are told of the server. Valkey's keep no data from a primary.
+// own describes the server to the real replica core. Keep is 0 for a stock server, which never protects its data from
+// its primary.
 func (s *server) own() replica.Own {
 	h := s.history
 	second, _ := h.Second()
@@ -181,7 +190,7 @@ func (s *server) own() replica.Own {
 	}
 }
 
-// step has the rules of a replica decide, and does what they say.
+// step passes ev to the real replica core, and carries out the resulting actions.
 func (s *server) step(ev replica.Event) {
 	for _, a := range s.replica.Step(ev, s.own(), s.w.Now) {
 		switch a := a.(type) {
@@ -202,7 +211,7 @@ func (s *server) step(ev replica.Event) {
 	}
 }
 
-// keepUp is what a replica does in a moment.
+// keepUp runs one tick of a replica: it connects, loads a full sync, or reads the stream.
 func (s *server) keepUp() {
 	p, _ := s.n.endpoints[s.primary].(*server)
 	there := p != nil && p.up && !p.frozen && s.n.both(s.addr(), p.addr())
@@ -219,7 +228,7 @@ func (s *server) keepUp() {
 			s.hangUp()
 		}
 	case s.linkUp && s.orphaned():
-		if s.slow() || !s.read() { // what a slow link has not carried ends with the primary
+		if s.slow() || !s.read() { // What a slow link has not yet carried is lost with the primary.
 			s.hangUp()
 		}
 	case !there || p.history != s.from:
@@ -234,13 +243,14 @@ func (s *server) keepUp() {
 	}
 }
 
-// orphaned tells whether the process that a replica follows has ended. What it had sent can still be read.
+// orphaned reports whether the process that this replica is connected to has ended. What that process sent can still be
+// read.
 func (s *server) orphaned() bool {
 	p := s.n.endpoints[s.primary].(*server)
 	return !p.up || p.history != s.from
 }
 
-// load puts a copy in the place of the data, unless that is refused.
+// load replaces the data with the full sync received from p, unless the replica refuses it.
 func (s *server) load(p *server) {
 	s.copied = false
 	s.step(s.copy.head)
@@ -277,7 +287,7 @@ func (s *server) load(p *server) {
 	p.feed(primary.Acked{F: s.follower})
 }
 
-// stream begins to follow.
+// stream marks the replica's link as up, and starts following the replication stream.
 func (s *server) stream() {
 	s.step(replica.Streams{})
 	s.step(replica.CaughtUp{})
@@ -295,7 +305,7 @@ func (s *server) noteSource() {
 	s.history.SetSource(repl.Source{Primary: repl.Fingerprint(s.primary), Heard: s.unix()})
 }
 
-// unix is what its clock says, in seconds; never 0.
+// unix returns the server's wall clock in Unix seconds; it is never 0.
 func (s *server) unix() int64 { return s.clocks().Wall().Seconds() }
 
 // clocks reads the clocks of the server's machine.
@@ -303,7 +313,7 @@ func (s *server) clocks() clock.Reading {
 	return clock.At(clock.Start.Add(s.w.Now), clock.Wall(wallStart.Add(s.w.Now+s.skew).UnixMilli()))
 }
 
-// read takes in some of what its primary has sent, and tells whether there was anything.
+// read applies a random part of what the primary has sent, and reports whether there was anything to read.
 func (s *server) read() bool {
 	if s.strict != nil {
 		return s.readStrictly()
@@ -313,7 +323,7 @@ func (s *server) read() bool {
 	return left > 0
 }
 
-// take takes in so many bytes of the stream.
+// take applies the next n bytes of the replication stream.
 func (s *server) take(n int) {
 	for n > 0 {
 		b := s.reader.Next(n)
@@ -326,7 +336,7 @@ func (s *server) take(n int) {
 	}
 }
 
-// hangUp ends the connection to the primary, or the try to make one.
+// hangUp ends the connection to the primary, or the attempt to connect.
 func (s *server) hangUp() { s.leave(replica.Lost{Followed: s.linkUp}) }
 
 func (s *server) leave(lost replica.Lost) {
@@ -356,7 +366,7 @@ func (s *server) dropReplicas() {
 	}
 }
 
-// handOver ends a FAILOVER once the target has everything, or gives it up.
+// handOver advances a FAILOVER in progress: it completes once the target has caught up, or is abandoned.
 func (s *server) handOver() {
 	f, at := &s.failover, s.history.Offset()
 	if f.State() == primary.NoFailover {
@@ -385,12 +395,13 @@ func (s *server) handOver() {
 	}
 }
 
-// promote makes it a primary that continues its history under a new name. What has come and is not read is lost.
+// promote makes the server a primary that continues its history under a new replication id. Stream data that it has
+// received but not read is lost.
 func (s *server) promote() {
 	if s.primary == "" {
 		return
 	}
-	// An order that comes within a millisecond of the primary's end was sent before it.
+	// An order that arrives within a millisecond of the primary's death was sent before it, so unread bytes do not count.
 	s.cut = 0
 	if s.linkUp && s.orphaned() && s.w.Now-s.n.endpoints[s.primary].(*server).endedAt > time.Millisecond {
 		s.cut, _ = s.reader.Behind()

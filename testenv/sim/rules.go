@@ -2,7 +2,7 @@ package sim
 
 import "fmt"
 
-// rule is the name of a check. The table in doc.go says what each holds.
+// rule is the name of a check. The table in doc.go says what each one verifies.
 type rule string
 
 const (
@@ -49,7 +49,8 @@ const (
 	staysOpen     rule = "stays-open"
 )
 
-// fail keeps the first violation of a rule.
+// fail records a violation of r, unless the run has failed already or r does not apply. A violation in the neighbour
+// fails the main fleet's run.
 func (c *checker) fail(r rule, format string, args ...any) {
 	switch {
 	case c.f.site != 0:

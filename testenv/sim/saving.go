@@ -8,39 +8,47 @@ import (
 	primary "valkey/server/primary/core"
 )
 
-// How servers save. The data server's own core decides when; a server that comes back with an older file has the one
-// that was saved last. Every server has the same save point, and goes on taking writes after a save that failed.
+// RDB saves of the simulated servers. The real persistence core decides when to save, and a server that restarts
+// withOld gets the last saved file. Every server has the same save point, and keeps accepting writes after a failed
+// save.
 
-// saving is a server's file, and the one snapshot that it makes at a time.
+// saving holds a server's RDB file and the snapshot in progress, of which there is at most one.
 type saving struct {
 	schedule persist.Schedule
-	changes  int64    // that no save has seen
-	saved    snapshot // the file
+	// changes counts the changes since the last successful save.
+	changes int64
+	// saved is the content of the RDB file.
+	saved snapshot
 
-	making  snapshot
-	busy    bool          // with that
-	ends    time.Duration // then
-	copying *primary.Copy // that it is for; nil if it is for the file alone
+	making snapshot
+	// busy is set while the snapshot in making is in progress.
+	busy bool
+	// ends is when that snapshot will be complete.
+	ends time.Duration
+	// copying is the full sync that the snapshot is for, or nil for a plain save.
+	copying *primary.Copy
 
-	unsaved time.Duration // for how long it could have begun to save what the file lacks
-	failed  bool          // the latest save has
+	// unsaved is how long the server has had unsaved changes while it was free to start a save.
+	unsaved time.Duration
+	// failed is set if the latest save failed.
+	failed bool
 }
 
 var savePoints = []configs.SavePoint{{Seconds: 1, Changes: 1}}
 
 const (
-	// saveTick is how often the core looks for a save that is due.
+	// saveTick is how often the core checks whether a save is due.
 	saveTick = persist.TickMs * time.Millisecond
-	// snapshotMax is how long a snapshot takes.
+	// snapshotMax is the longest time that a snapshot takes.
 	snapshotMax = 50 * time.Millisecond
-	// saveFailsOneIn is how many saves of a save point there are for one that fails.
+	// saveFailsOneIn makes one in this many save-point saves fail.
 	saveFailsOneIn = 20
 )
 
-// toFile tells whether the snapshot that is being made becomes the file.
+// toFile reports whether a snapshot is in progress that will become the RDB file.
 func (v *saving) toFile() bool { return v.busy && (v.copying == nil || v.copying.ByFile) }
 
-// save is what saving does in a moment.
+// save runs one tick of saving: it completes a snapshot that is due, and lets the core start the next.
 func (s *server) save() {
 	if s.busy && s.w.Now >= s.ends {
 		s.endSnapshot()
@@ -51,7 +59,7 @@ func (s *server) save() {
 	}
 }
 
-// decide has the rules of saving decide, and does what they say.
+// decide passes ev to the real persistence core, and carries out the resulting actions.
 func (s *server) decide(ev persist.Event) {
 	w := persist.World{Changes: s.changes, Busy: s.busy, Saving: s.busy, SavePoints: savePoints}
 	for _, a := range s.schedule.Step(ev, w, s.clocks()) {
@@ -94,8 +102,8 @@ func (s *server) endSnapshot() {
 	s.feed(primary.Idle{})
 }
 
-// saves holds that a server begins to save what its file lacks: when the second of its save point is over, or five
-// after a save that failed. The rules count whole seconds, which may cost one more.
+// saves checks that a server starts to save its changes in time: after the one second of its save point, or five
+// seconds after a failed save. The core counts whole seconds, which may add one more.
 func (c *checker) saves(s *server) {
 	if s.busy || s.data == s.saved.data {
 		return

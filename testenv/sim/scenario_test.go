@@ -12,14 +12,14 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// begin starts a fleet whose randomness all comes from its seed, raft's with it.
+// begin starts a fleet whose randomness, including Raft's, all comes from its seed.
 func begin(t *testing.T, s Shape) *Fleet {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, s.Seed)
 	return New(s)
 }
 
-// small is a fleet of one primary, two replicas and three sentinels with a down-after of a second, settled.
+// small returns a settled fleet of one primary, two replicas and three sentinels, with a down-after of one second.
 func small(t *testing.T, seed uint64) *Fleet {
 	t.Helper()
 	f := begin(t, Shape{
@@ -42,7 +42,7 @@ func (f *Fleet) mustSettle(t *testing.T) {
 	}
 }
 
-// primary is the server that answers for the name, as the first sentinel that is there has it.
+// primary returns the server that the first running sentinel names as the primary.
 func (f *Fleet) primary() *server {
 	for _, n := range f.Nodes {
 		if n.Alive() {
@@ -52,7 +52,7 @@ func (f *Fleet) primary() *server {
 	return nil
 }
 
-// moved waits until the first and the last of the sentinels answer another address, and returns when they did.
+// moved waits until all sentinels answer an address other than from, and returns how long the first and the last took.
 func (f *Fleet) moved(t *testing.T, from string) (first, last time.Duration) {
 	t.Helper()
 	start := f.Now
@@ -88,7 +88,7 @@ func median(d []time.Duration) time.Duration {
 	return d[len(d)/2]
 }
 
-// TestDeadPrimaryIsReplacedAtOnce measures the time above down-after in which the sentinels answer the new address.
+// TestDeadPrimaryIsReplacedAtOnce measures how long after down-after the sentinels answer the new address.
 func TestDeadPrimaryIsReplacedAtOnce(t *testing.T) {
 	var first, last []time.Duration
 	for seed := range uint64(40) {
@@ -108,7 +108,7 @@ func TestDeadPrimaryIsReplacedAtOnce(t *testing.T) {
 	}
 }
 
-// TestPrimaryAndLeaderDieTogether adds the time in which the log finds another leader.
+// TestPrimaryAndLeaderDieTogether measures the failover time when it includes the election of a new Raft leader.
 func TestPrimaryAndLeaderDieTogether(t *testing.T) {
 	var last []time.Duration
 	for seed := range uint64(40) {
@@ -127,7 +127,7 @@ func TestPrimaryAndLeaderDieTogether(t *testing.T) {
 	}
 }
 
-// TestOperatorsFailoverLosesNothing asks for a failover while writes go in, either way.
+// TestOperatorsFailoverLosesNothing requests a failover, coordinated or not, while writes are coming in.
 func TestOperatorsFailoverLosesNothing(t *testing.T) {
 	for seed := range uint64(20) {
 		for _, coordinated := range []bool{false, true} {
@@ -151,7 +151,8 @@ func TestOperatorsFailoverLosesNothing(t *testing.T) {
 	}
 }
 
-// TestDriverDiesAtEachStep kills the driver right after each entry of a failover: another goes on from there.
+// TestDriverDiesAtEachStep kills the driver right after each entry of a failover. Another sentinel must continue from
+// there.
 func TestDriverDiesAtEachStep(t *testing.T) {
 	steps := map[string]func(f *ledger.Failover) bool{
 		"chosen as driver":  func(f *ledger.Failover) bool { return f.State == ledger.Choosing },
@@ -164,7 +165,8 @@ func TestDriverDiesAtEachStep(t *testing.T) {
 			old := f.primary()
 			old.kill()
 			var driver *node
-			for limit := f.Now + 20*time.Second; driver == nil && f.Step(limit); { // a step may last for a single event
+			// Go event by event, since a failover state may last for only one.
+			for limit := f.Now + 20*time.Second; driver == nil && f.Step(limit); {
 				for _, n := range f.Nodes {
 					if p := n.book.Primary(name(0)); p.Failover != nil && steps[step](p.Failover) {
 						driver = f.sentinel(p.Failover.Driver)
@@ -191,7 +193,8 @@ func TestDriverDiesAtEachStep(t *testing.T) {
 	}
 }
 
-// TestMinorityDecidesNothing cuts one sentinel off with the primary: it goes on answering, and moves nothing.
+// TestMinorityDecidesNothing cuts one sentinel off from the others and kills the primary. That sentinel must keep
+// answering the old address, and must not fail over.
 func TestMinorityDecidesNothing(t *testing.T) {
 	f := small(t, 3)
 	old := f.primary()
@@ -206,7 +209,7 @@ func TestMinorityDecidesNothing(t *testing.T) {
 		f.Net.cut(s.addr(), f.Nodes[1].addr())
 		f.Net.cut(s.addr(), f.Nodes[2].addr())
 	}
-	// The two others see no server at all, so that they find no candidate; the one alone sees all and may not choose.
+	// The other two see no server, so they find no candidate. The isolated sentinel sees all servers, but may not decide.
 	f.Run(20 * time.Second)
 	for _, n := range f.Nodes {
 		if a := f.answer(n, 0); a != old.addr() {
@@ -225,8 +228,8 @@ func TestMinorityDecidesNothing(t *testing.T) {
 	f.mustSettle(t)
 }
 
-// TestTwoGroupsOneActs has a sentinel that sees nobody make a group by itself, as it is told to expect one, beside that
-// of the others. When they have met and the primary dies, one of the groups fails it over and the other one follows.
+// TestTwoGroupsOneActs lets an isolated sentinel with bootstrap-expect 1 form a group by itself, beside the group of
+// the others. When they have met and the primary dies, one group must fail it over and the other must follow.
 func TestTwoGroupsOneActs(t *testing.T) {
 	f := begin(t, Shape{
 		Seed: 6, Sentinels: 3, Primaries: 1, Replicas: 2, Quorum: 1, DownAfter: time.Second, Timeout: 10 * time.Second,
@@ -259,13 +262,13 @@ func TestTwoGroupsOneActs(t *testing.T) {
 	f.mustSettle(t)
 }
 
-// TestForgedHelloChangesNoAddress sends messages that would have moved a stock sentinel.
+// TestForgedHelloChangesNoAddress sends hellos that would make a stock sentinel switch to another primary.
 func TestForgedHelloChangesNoAddress(t *testing.T) {
 	f := small(t, 4)
 	old := f.primary()
 	for _, n := range f.Nodes {
 		id := strings.Repeat("f", 40)
-		for _, primary := range []string{old.host, "10.6.6.7"} { // the first introduces the sender
+		for _, primary := range []string{old.host, "10.6.6.7"} { // The first hello only introduces the sender.
 			n.step(monitor.HelloHeard{Payload: "10.6.6.6,26379," + id + ",9999," + name(0) + "," + primary + ",6379,9999"})
 		}
 	}
@@ -298,8 +301,8 @@ func TestForeignNodeIsNeverPromoted(t *testing.T) {
 	}
 }
 
-// TestRebornPrimaryCostsNoData has a primary come back without its data before anybody finds it down. Its replicas keep
-// theirs, and one of them takes over.
+// TestRebornPrimaryCostsNoData restarts a primary without its data before any sentinel finds it down. Its replicas must
+// keep their data, and one of them must take over.
 func TestRebornPrimaryCostsNoData(t *testing.T) {
 	for seed := range uint64(10) {
 		f := small(t, 2*seed)
@@ -316,7 +319,7 @@ func TestRebornPrimaryCostsNoData(t *testing.T) {
 	}
 }
 
-// TestClocksMayJump moves every wall clock by hours: nothing happens, and the servers go on saving.
+// TestClocksMayJump moves every wall clock by hours. The sentinels must not react, and the servers must keep saving.
 func TestClocksMayJump(t *testing.T) {
 	f := small(t, 5)
 	entries := f.check.entries
@@ -366,7 +369,8 @@ func TestStorm(t *testing.T) {
 	}
 }
 
-// TestSurvivorOfASwitchoverIsFound: a sentinel whose group has lost its majority in mid-failover still sends hellos.
+// TestSurvivorOfASwitchoverIsFound checks that a sentinel still sends hellos after its group has lost its majority in
+// mid-failover.
 func TestSurvivorOfASwitchoverIsFound(t *testing.T) {
 	f := small(t, 1)
 	survivor, newcomer := f.Nodes[0], f.Nodes[1]

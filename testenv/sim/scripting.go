@@ -10,7 +10,8 @@ import (
 // scriptTime is how long a script takes at most, unless it hangs.
 const scriptTime = 20 * time.Millisecond
 
-// hangScripts has a sentinel's notification script hang for a minute, while an operator's SETs fill its places.
+// hangScripts makes a sentinel's notification script hang for a minute, and triggers it with SENTINEL SET until all
+// slots for running scripts are taken.
 func (f *Fleet) hangScripts(t target) {
 	f.Logf("the notification script of %s hangs", t.n.addr())
 	t.n.pagerBack = f.Now + time.Minute
@@ -22,7 +23,7 @@ func (f *Fleet) hangScripts(t target) {
 	}
 }
 
-// queueScript queues a script, and checks that a reconfiguration waits only for other reconfigurations.
+// queueScript queues a script, and checks that a client-reconfig-script waits only for others of its kind.
 func (n *node) queueScript(s monitor.Script) {
 	n.scripts.Add(s, n.World.Now)
 	n.startScripts()
@@ -44,7 +45,7 @@ func (n *node) queueScript(s monitor.Script) {
 	}
 }
 
-// startScripts starts all that are due. Each succeeds in the end.
+// startScripts starts all scripts that are due. Each eventually succeeds.
 func (n *node) startScripts() {
 	w := n.World
 	for j := n.scripts.Next(w.Now); j != nil; j = n.scripts.Next(w.Now) {

@@ -9,7 +9,7 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// What happens to sentinels, to the network between places, and what somebody tells a sentinel.
+// Faults of sentinels, and commands and messages that operators or attackers send them.
 
 func (f *Fleet) killSentinel(t target) {
 	if k := t.n.stock; k != nil {
@@ -55,12 +55,12 @@ func (f *Fleet) slowDisk(t target) {
 	t.n.Slow = f.Between(diskTime, 2*time.Second)
 	f.Logf("the disk of %s takes %v", t.n.addr(), t.n.Slow)
 	f.After(t.away, func() {
-		t.n.healed = f.Now + 2*t.n.Slow // when a write that has begun is over
+		t.n.healed = f.Now + 2*t.n.Slow // A write that has begun may take until then.
 		t.n.Slow = diskTime
 	})
 }
 
-// revive starts a sentinel again.
+// revive starts a sentinel that is down, unless n.packed forbids it.
 func (f *Fleet) revive(n *node) {
 	if !n.Up && !n.packed {
 		f.Logf("%s starts", n.addr())
@@ -68,7 +68,7 @@ func (f *Fleet) revive(n *node) {
 	}
 }
 
-// orderFailover has an operator ask for a failover, in either way.
+// orderFailover makes the operator send SENTINEL FAILOVER, coordinated or not.
 func (f *Fleet) orderFailover(t target) {
 	coordinated, primary := f.Chance(2), name(t.p)
 	f.Logf("%s is asked to fail %s over, coordinated: %t", t.n.addr(), primary, coordinated)
@@ -88,7 +88,7 @@ func (f *Fleet) orderFailover(t target) {
 	})
 }
 
-// forgetAll is SENTINEL RESET.
+// forgetAll sends SENTINEL RESET for the target primary to the target sentinel.
 func (f *Fleet) forgetAll(t target) {
 	f.Logf("%s forgets what it found out about %s", t.n.addr(), name(t.p))
 	t.n.reset(name(t.p))
@@ -103,7 +103,7 @@ func (n *node) reset(names ...string) {
 	}
 }
 
-// removeForAWhile is SENTINEL REMOVE, and MONITOR after a while.
+// removeForAWhile sends SENTINEL REMOVE, and SENTINEL MONITOR after a while.
 func (f *Fleet) removeForAWhile(t target) {
 	n, primary := t.n, name(t.p)
 	if !n.Up {
@@ -119,12 +119,12 @@ func (f *Fleet) removeForAWhile(t target) {
 	f.After(t.away, func() { f.watchAgain(n, t.p, a) })
 }
 
-// watchAgain has a sentinel watch a primary that it was told to remove, at the address that the others answer, or that
-// it last answered itself.
+// watchAgain makes n monitor primary p, retrying until it does. It uses the address that the other sentinels answer, or
+// last if none answers.
 func (f *Fleet) watchAgain(n *node, p int, last ledger.Addr) {
 	f.After(time.Second, func() {
 		if _, ok := n.address(p); !ok || !n.Alive() {
-			f.watchAgain(n, p, last) // it was not there to be told, or died of something else before it saved it
+			f.watchAgain(n, p, last) // The sentinel was down, or died before it saved the change.
 		}
 	})
 	if !n.Alive() {
@@ -142,7 +142,8 @@ func (f *Fleet) watchAgain(n *node, p int, last ledger.Addr) {
 	})
 }
 
-// forgeHello is a hello of somebody who is up to no good.
+// forgeHello gives a sentinel a malicious hello, which names the target server as the primary with the highest possible
+// epochs.
 func (f *Fleet) forgeHello(t target) {
 	n, s := t.n, t.s
 	f.Logf("a forged hello makes %s the primary of %s", s.addr(), name(t.p))

@@ -19,73 +19,111 @@ import (
 
 // server is a fake data server: a role, a history with an offset, and the commands that sentinels send.
 type server struct {
-	w    *virtual.World
-	n    *network
-	of   string // the name that it was set up for
-	at   string // host:port
+	w *virtual.World
+	n *network
+	// of is the primary name that the server was set up for.
+	of string
+	// at is the address, as host:port.
+	at   string
 	host string
 	port int
 
-	up        bool
-	bornAt    time.Duration // its process began
-	endedAt   time.Duration // its last process did
-	changedAt time.Duration // it last started, lost its connections, or got another role or priority
+	up bool
+	// bornAt is when the current process started.
+	bornAt time.Duration
+	// endedAt is when a process of this server last ended.
+	endedAt time.Duration
+	// changedAt is when the server last started, lost its connections, or got another role or priority.
+	changedAt time.Duration
 	frozen    bool
-	skew      time.Duration // of its wall clock
-	runID     string
+	// skew is the error of the wall clock.
+	skew  time.Duration
+	runID string
 
 	data
 	saving
-	history  *repl.History
-	reborn   bool      // it began without data, and has copied none
-	unplaced int64     // when the file was saved that it began with, if that has no history and it has copied none
-	sizes    [2]uint64 // of its data at the last two multiples of infoAge, the older first
-	loaded   uint64    // what it began with
+	history *repl.History
+	// reborn is set if the process started without data, and has had no full sync since.
+	reborn bool
+	// unplaced is the Unix time at which the file loaded at startup was saved, if that file had no replication id and
+	// there has been no full sync since. Otherwise it is 0.
+	unplaced int64
+	// sizes holds the data size at the last two multiples of infoAge, the older first.
+	sizes [2]uint64
+	// loaded is the data size at startup.
+	loaded uint64
 
-	primary   string // the address it follows, "" for a primary
-	replica   *replica.Replica
-	linkUp    bool
-	linkSince time.Duration // it is down
-	linked    bool          // to a primary, since it began
-	linkedAt  time.Duration // it last came up
-	retryAt   time.Duration
-	cut       int // bytes that an ended primary had sent, and that a promotion has thrown away
-	priority  int
+	// primary is the address that the server replicates from, or "" if it is a primary.
+	primary string
+	replica *replica.Replica
+	linkUp  bool
+	// linkSince is when the link to the primary went down.
+	linkSince time.Duration
+	// linked is set once the process has had a link to any primary.
+	linked bool
+	// linkedAt is when the link last came up.
+	linkedAt time.Duration
+	retryAt  time.Duration
+	// cut counts the bytes from a dead primary that were still unread when a promotion discarded them.
+	cut      int
+	priority int
 
-	follower *primary.Follower // what it is to its primary, of this connection
-	from     *repl.History     // of the process at the other end; nil without a connection
-	reader   *repl.Reader      // the stream, from the moment of the copy on
-	copy     snapshot
-	copied   bool // all of that has come
+	// follower is the primary's record of this replica, for the current connection.
+	follower *primary.Follower
+	// from is the history of the primary process at the other end of the connection, or nil without a connection.
+	from *repl.History
+	// reader reads the primary's stream, from the offset of the full sync or partial resync.
+	reader *repl.Reader
+	copy   snapshot
+	// copied is set once all of the full sync in copy has arrived.
+	copied bool
 
-	feeds    primary.Primary
-	replicas []*server // that are connected
+	feeds primary.Primary
+	// replicas lists the connected replicas.
+	replicas []*server
 	failover primary.Failover
 
-	refusal     string // what it answers to sentinels until refusedTill: to one command, or to all for ""
+	// refusal is the error that sentinels get until refusedTill, for the command refusedWord, or for every command if that
+	// is "".
+	refusal     string
 	refusedWord string
 	refusedTill time.Duration
 
-	lent      bool   // its address was given to the neighbour
-	reused    bool   // or has been
-	logs      bool   // it has an append-only file
-	aware     bool   // it refuses orders of an older epoch, as our servers do
-	roleEpoch uint64 // the highest that it obeyed
+	// lent is set while a replica of the neighbour fleet has this address.
+	lent bool
+	// reused is set if the address has ever been lent.
+	reused bool
+	// logs means that the server has an append-only file.
+	logs bool
+	// aware means that the server acts like ours rather than a stock one; in particular, it refuses orders of an older
+	// epoch.
+	aware bool
+	// roleEpoch is the highest epoch of any order that the server has obeyed.
+	roleEpoch uint64
 
 	pausedUntil time.Duration
 
-	minSync int            // min-sync-replicas
-	strict  *strictProcess // nil if that has always been 0
-	disk    disk
-	folder  *folder // for withFolder
-	logEnd  []byte  // how a power cut has left the append-only file; nil if it is whole
+	// minSync is min-sync-replicas.
+	minSync int
+	// strict is the process's strict mode state, or nil if minSync has always been 0.
+	strict *strictProcess
+	disk   disk
+	// folder is what a restart withFolder loads.
+	folder *folder
+	// logEnd is the end of the append-only file as a power cut has torn it, or nil if the file is intact.
+	logEnd []byte
 
-	slowDiskTill time.Duration // Until then each of its acknowledgements waits for a slow fsync.
-	straysTill   time.Duration // Until then it writes as a primary without a set.
+	// slowDiskTill is the time until which each acknowledgement waits for a slow fsync.
+	slowDiskTill time.Duration
+	// straysTill is the time until which the server, as a primary, writes without an in-sync set.
+	straysTill time.Duration
 
-	slowTill time.Duration // its link to a primary has little bandwidth until then
-	large    bool          // a full copy takes as long as over such a link
-	arrives  time.Duration // when the copy or the next command has come over that
+	// slowTill is the time until which the link to a primary has little bandwidth.
+	slowTill time.Duration
+	// large makes every full sync take as long as over a slow link.
+	large bool
+	// arrives is when the full sync, or the next command, will have crossed a slow link.
+	arrives time.Duration
 
 	conns []*conn
 	check *checker
@@ -95,21 +133,21 @@ func (s *server) addr() string  { return s.at }
 func (s *server) running() bool { return s.up }
 func (s *server) stopped() bool { return s.frozen }
 
-// hex makes an id of 40 characters.
+// hex returns a random id of 40 hex digits.
 func hex(w *virtual.World) string {
 	return fmt.Sprintf("%016x%016x%08x", w.Rand.Uint64(), w.Rand.Uint64(), w.Rand.Uint32())
 }
 
-// restart is what a process finds when it begins.
+// restart says what data a server process finds when it starts.
 type restart uint8
 
 const (
-	withAll    restart = iota // what it had when it ended
-	withNone                  // nothing
-	withOld                   // the file that it saved last
-	withoutID                 // what it had, without its place in a history: stock's append-only file
-	withFolder                // a copy of its own or another server's files
-	withDamage                // a file that fails its checksums
+	withAll    restart = iota // All the data that it had when it ended.
+	withNone                  // No data.
+	withOld                   // The RDB file that it saved last.
+	withoutID                 // All its data, but no replication id or offset, as from a stock append-only file.
+	withFolder                // A copy of its own or another server's files.
+	withDamage                // A file that fails its checksums.
 )
 
 func (r restart) String() string {
@@ -119,7 +157,8 @@ func (r restart) String() string {
 	}[r]
 }
 
-// start begins the process. A primary begins a new history, which goes on from the old one where that is known.
+// start starts the process with the data that how selects. A primary gets a new replication id, which continues the old
+// history if the file names one.
 func (s *server) start(how restart) {
 	if how == withAll || s.disk.finds == withNone {
 		how = s.disk.finds
@@ -189,11 +228,11 @@ func (s *server) start(how restart) {
 	}
 }
 
-// kill ends the process; whoever is connected and in reach learns of it. What it had acknowledged was sent to its
-// replicas before, and their machines have it.
+// kill ends the process. Connected peers that are reachable notice. All that it had acknowledged was already sent to
+// its replicas, and their machines have it.
 func (s *server) kill() {
 	for _, r := range slices.Clone(s.replicas) {
-		if r.frozen { // as it wakes up, it executes what has come before it obeys: server/handover_test.go
+		if r.frozen { // A real replica executes buffered commands on waking, before any order: server/handover_test.go.
 			r.hangUp()
 		}
 	}
@@ -218,7 +257,7 @@ func (s *server) breakConns() {
 	}
 }
 
-// accept keeps a sentinel's connection.
+// accept registers a sentinel's connection.
 func (s *server) accept(c *conn) { s.conns = append(s.conns, c) }
 
 // serve executes the commands of a sentinel.
@@ -293,7 +332,7 @@ func (s *server) execute(by endpoint, cmd []string) string {
 	return "OK"
 }
 
-// publish gives a hello to the sentinels that listen.
+// publish delivers a hello to the subscribed sentinels.
 func (s *server) publish(hello string) {
 	for _, o := range s.conns {
 		if o.kind == monitor.PubSub && o.open && !o.ended {
@@ -303,7 +342,7 @@ func (s *server) publish(hello string) {
 	s.n.hear(s, hello)
 }
 
-// beginFailover is FAILOVER TO.
+// beginFailover handles FAILOVER TO, and returns the reply.
 func (s *server) beginFailover(cmd []string) string {
 	to := cmd[2] + ":" + cmd[3]
 	switch {
@@ -319,7 +358,8 @@ func (s *server) beginFailover(cmd []string) string {
 	return "OK"
 }
 
-// offset is how far a replica says that it is.
+// offset returns the replication offset that the server reports in INFO. It is 1 for a disconnected replica that cannot
+// resume.
 func (s *server) offset() int64 {
 	if s.primary == "" || s.linkUp || s.replica.Resumes() {
 		return s.history.Offset()

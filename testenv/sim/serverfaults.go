@@ -7,11 +7,11 @@ import (
 	"valkey/server/repl"
 )
 
-// What happens to data servers.
+// Faults of data servers.
 
 func (f *Fleet) stopServer(t target) { f.freeze(t.s, t.away) }
 
-// freeze stops a server for a while.
+// freeze suspends s for the duration away.
 func (f *Fleet) freeze(s *server, away time.Duration) {
 	f.Logf("%s is stopped", s.addr())
 	s.frozen = true
@@ -24,7 +24,7 @@ func (f *Fleet) disconnectServer(t target) {
 	t.s.dropReplicas()
 }
 
-// killServer kills a server, which comes back in some way after a while.
+// killServer kills s, and restarts it after away with the data that how selects.
 func (f *Fleet) killServer(s *server, away time.Duration, how restart) {
 	if how == withAll && !s.aware && s.logs {
 		how = withoutID
@@ -39,7 +39,8 @@ func (f *Fleet) killServer(s *server, away time.Duration, how restart) {
 	})
 }
 
-// refuse has a server refuse all that sentinels ask of it, as its password is another one, or one command.
+// refuse makes a server refuse the sentinels for a while: either every command, as with a wrong password, or one
+// command, as with a missing permission.
 func (f *Fleet) refuse(t target) {
 	s := t.s
 	s.refusedWord = [...]string{"", "INFO", "PUBLISH", "MULTI"}[f.Rand.IntN(4)]
@@ -51,20 +52,22 @@ func (f *Fleet) refuse(t target) {
 	f.Logf("%s refuses sentinels %q: %s", s.addr(), s.refusedWord, s.refusal)
 }
 
-// rebirth is a primary that a supervisor starts again before anybody finds it down, and that has lost something.
+// rebirth kills the primary and, like a supervisor, restarts it before down-after has passed. how says which data it
+// has lost.
 func (f *Fleet) rebirth(t target, how restart) {
 	if s := f.primaryOf(t); s != nil {
 		f.killServer(s, f.Between(0, f.Shape.DownAfter/2), how)
 	}
 }
 
-// primaryOf is the server that answers for a primary, as a sentinel has it.
+// primaryOf returns the server that the target sentinel names as the target primary, or nil.
 func (f *Fleet) primaryOf(t target) *server {
 	s, _ := f.Net.endpoints[f.answer(t.n, t.p)].(*server)
 	return s
 }
 
-// cutPower ends everything but the primary's machine, which never had the power that comes back: it stays away.
+// cutPower kills all sentinels and the target primary's servers. All restart within seconds, except the primary, which
+// stays off for longer than down-after.
 func (f *Fleet) cutPower(t target) {
 	p := f.primaryOf(t)
 	if p == nil {
@@ -82,7 +85,8 @@ func (f *Fleet) cutPower(t target) {
 	}
 }
 
-// reuse puts a replica of another fleet at a replica's address, for a while. It has the largest offset.
+// reuse puts a replica of another fleet, with the largest offset, at a replica's address. In half of the cases it also
+// kills the primary.
 func (f *Fleet) reuse(t target) {
 	s, p := t.s, f.primaryOf(t)
 	if s == p || s.primary == "" {
@@ -95,10 +99,10 @@ func (f *Fleet) reuse(t target) {
 	}
 }
 
-// foreignPrimary is the address of that fleet's primary.
+// foreignPrimary is the address of the primary that a server follows after estrange.
 const foreignPrimary = "10.44.0.1:6379"
 
-// estrange makes it a replica of another fleet, with the largest offset.
+// estrange turns s into a replica of another fleet, with the largest offset.
 func (s *server) estrange() {
 	s.kill()
 	s.start(withNone)
@@ -107,14 +111,14 @@ func (s *server) estrange() {
 	s.size, s.changes = 1<<40, 1
 }
 
-// promoteByHand has an operator turn a replica into a primary.
+// promoteByHand makes the operator promote a replica with REPLICAOF NO ONE.
 func (f *Fleet) promoteByHand(t target) {
 	if t.s.up && f.Chance(2) {
 		f.detach(t.s)
 	}
 }
 
-// promoteWhileDown has an operator turn a replica into a primary while the primary is down.
+// promoteWhileDown kills the primary, and makes the operator promote a replica while it is down.
 func (f *Fleet) promoteWhileDown(t target) {
 	p := f.primaryOf(t)
 	if p == nil {
@@ -128,7 +132,8 @@ func (f *Fleet) promoteWhileDown(t target) {
 	})
 }
 
-// awayAndBack has a primary be deposed: it hangs, ends or is cut off from all but its clients, and comes back.
+// awayAndBack takes the primary away for long enough to be deposed: it hangs, dies, or is cut off from all but its
+// clients. Then it returns.
 func (f *Fleet) awayAndBack(t target) {
 	p, away := f.primaryOf(t), f.Shape.DownAfter+f.Between(time.Second, 8*time.Second)
 	if p == nil {
@@ -145,7 +150,7 @@ func (f *Fleet) awayAndBack(t target) {
 	}
 }
 
-// hangReplica has a replica hang in the moment in which it is to follow a new primary.
+// hangReplica kills the primary, and suspends a replica just when it should start to follow the new one.
 func (f *Fleet) hangReplica(t target) {
 	p := f.primaryOf(t)
 	if p == nil || p == t.s {
@@ -155,7 +160,8 @@ func (f *Fleet) hangReplica(t target) {
 	var wait func()
 	wait = func() {
 		switch now := f.primaryOf(t); {
-		case f.Shape.MinSync > 0 && !f.check.promises.storm: // the last fault of a strict fleet comes alone
+		case f.Shape.MinSync > 0 && !f.check.promises.storm:
+			// Give up, so that this fault does not overlap with the strict fleet's lastFault.
 		case now == p:
 			f.After(moment, wait)
 		case now != t.s:
@@ -165,7 +171,7 @@ func (f *Fleet) hangReplica(t target) {
 	f.After(f.Shape.DownAfter/2, wait)
 }
 
-// excludeAll has no replica be one that may be promoted while the primary is dead, for long.
+// excludeAll kills the primary, and gives all its replicas priority 0 for a long time, so that none may be promoted.
 func (f *Fleet) excludeAll(t target) {
 	p := f.primaryOf(t)
 	if p == nil {
@@ -184,7 +190,7 @@ func (f *Fleet) excludeAll(t target) {
 	f.killServer(p, f.Shape.DownAfter+4*t.away, withAll)
 }
 
-// detach is an operator's REPLICAOF NO ONE. What that cuts off the stream is not held against the sentinels.
+// detach is an operator's REPLICAOF NO ONE. Stream bytes that it discards are not blamed on the sentinels.
 func (f *Fleet) detach(s *server) {
 	f.Logf("%s follows nobody, says an operator", s.addr())
 	s.promote()

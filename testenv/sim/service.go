@@ -9,14 +9,15 @@ import (
 // time to reconnect, a failover, and the delay before a full sync.
 const serviceMax = 8 * time.Second
 
-// service is a time in which the same servers could have made a set, under the same sentinels.
+// service is a period during which the same servers, under the same sentinels, could have formed an in-sync set.
 type service struct {
 	servers   []*server
 	sentinels []*node
 	since     time.Duration
 }
 
-// serves holds that a strict fleet acknowledges writes while faults last, if what is left of it is enough.
+// serves checks that a strict fleet acknowledges writes even during faults, as long as enough servers and sentinels are
+// left.
 func (c *checker) serves() {
 	f, was := c.f, &c.service
 	if f.Shape.MinSync == 0 || f.Now-c.promises.writtenAt < lookEvery {
@@ -37,7 +38,8 @@ func (c *checker) serves() {
 	}
 }
 
-// ableSentinels are the sentinels that run, if they are a quorum of one group that can decide.
+// ableSentinels returns the running sentinels if they make up a quorum and all belong to one group that can decide.
+// Otherwise it returns nil.
 func (f *Fleet) ableSentinels() []*node {
 	running := slices.DeleteFunc(slices.Clone(f.everyone()), func(n *node) bool { return !n.runs() })
 	unable := func(n *node) bool {
@@ -50,8 +52,9 @@ func (f *Fleet) ableSentinels() []*node {
 	return running
 }
 
-// ableServers are the servers that could make a set: all sentinels know and reach them, they reach each other, and one
-// is in sync. Any other server is out of every sentinel's reach, or is the last primary and reaches none of them.
+// ableServers returns the servers that could form an in-sync set, or nil. All sentinels must know and reach them, they
+// must reach each other, and one must be in sync. Every other server must be out of all sentinels' reach, or be the
+// last primary and reach none of them.
 func (f *Fleet) ableServers(sentinels []*node) (able []*server) {
 	for _, s := range f.Servers {
 		reaches := func(n *node) bool { return f.reaches(n, s) }
@@ -62,7 +65,7 @@ func (f *Fleet) ableServers(sentinels []*node) (able []*server) {
 		case !slices.ContainsFunc(sentinels, reaches):
 		case slices.ContainsFunc(sentinels, misses), foreign, s.priority == 0, f.Now < max(s.refusedTill, s.arrives):
 			return nil
-		case s.disk.cramped && s.disk.tooFull && !s.linkUp: // It waits for an operator to make room.
+		case s.disk.cramped && s.disk.tooFull && !s.linkUp: // The server is waiting for an operator to free disk space.
 			return nil
 		case s != f.check.promises.writer || slices.ContainsFunc(f.Servers, linked):
 			able = append(able, s)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// members counts the servers in the last set of a server's data.
+// members returns the size of the last in-sync set in the server's data.
 func (s *server) members() int { return len(s.last.set.Members) }
 
 func (f *Fleet) must(t *testing.T, holds bool, failure string) {
@@ -15,7 +15,8 @@ func (f *Fleet) must(t *testing.T, holds bool, failure string) {
 	}
 }
 
-// TestRolesDoNotCircle while no two servers reach each other, and the fleet finds a pair that does so later.
+// TestRolesDoNotCircle checks that the sentinels try only one failover while no two servers reach each other. Once two
+// servers do, one more failover must end the outage.
 func TestRolesDoNotCircle(t *testing.T) {
 	f, _, _, _ := trio(t)
 	for _, s := range f.Servers {
@@ -29,7 +30,8 @@ func TestRolesDoNotCircle(t *testing.T) {
 	f.must(t, f.check.promotions == 2, "the second trial has not ended the outage")
 }
 
-// TestPrimaryKeepsItsRoleDuringFullSyncs, although it has no lease until one of them has ended.
+// TestPrimaryKeepsItsRoleDuringFullSyncs checks that a primary is not replaced while both replicas take a full sync,
+// although it has no lease until one has finished.
 func TestPrimaryKeepsItsRoleDuringFullSyncs(t *testing.T) {
 	f, a, b, c := trio(t)
 	b.large, c.large = true, true
@@ -60,7 +62,7 @@ func TestReplicaThatMissedAFailoverJoins(t *testing.T) {
 	c.kill()
 	f.Run(3 * time.Second)
 	f.killServer(a, time.Second, withAll)
-	f.Run(f.Shape.Timeout / 2) // After failover-timeout any replica is corrected.
+	f.Run(f.Shape.Timeout / 2) // Stay below failover-timeout, after which any replica is reconfigured anyway.
 	c.start(withAll)
 	f.must(t, f.Until(3*time.Second, func() bool { return c.primary == b.addr() }), "it follows the former primary")
 	f.must(t, f.Until(7*time.Second, func() bool { return b.members() == 3 }), "it stays outside")
@@ -75,14 +77,15 @@ func TestTwoOfThreeServeAfterAPowerCut(t *testing.T) {
 	}
 }
 
-// TestDriverFindsItsNewPrimaryDown, which has restarted before the failover has ended.
+// TestDriverFindsItsNewPrimaryDown checks that a new primary which restarts empty before its failover has ended is
+// replaced in turn.
 func TestDriverFindsItsNewPrimaryDown(t *testing.T) {
 	f := begin(t, Shape{
 		Seed: 1, Sentinels: 3, Primaries: 1, Replicas: 3, Quorum: 3, DownAfter: time.Second, Timeout: time.Minute, MinSync: 1,
 	})
 	f.Run(15 * time.Second)
 	old, late := f.primary(), f.Servers[3]
-	late.slowTill = f.Now + time.Hour // Its full sync keeps the failover from ending.
+	late.slowTill = f.Now + time.Hour // The slow full sync keeps the failover from ending.
 	late.void()
 	old.kill()
 	next := f.writesFlow("the first failover", 5*time.Second)

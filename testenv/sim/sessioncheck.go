@@ -10,37 +10,42 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// The clients of kept sessions, and their checks. They know what each server has executed on which data, and nothing of
-// receipts. A request is a line with a verb and its index, and a reply is a line with the number of a run.
+// The clients of kept sessions, and their checks. The checks know what each server has executed on which data, and
+// nothing of receipts. A request is a line with a verb and its index. A reply is a line with the number of the run (the
+// execution) that produced it.
 
-// verb is the first byte of a request.
+// verb is the first byte of a request, which says what kind of command it is.
 type verb byte
 
 const (
 	verbRead   verb = 'r'
 	verbWrite  verb = 'w'
-	verbQuiet  verb = 'q' // This write has no reply.
-	verbSelect verb = 's' // The request's index becomes the session's setting.
+	verbQuiet  verb = 'q' // A write without a reply.
+	verbSelect verb = 's' // Like SELECT: the request's index becomes the session's setting.
 	verbPush   verb = 'u'
-	verbPop    verb = 'p' // It blocks while the list is empty.
+	verbPop    verb = 'p' // Blocks while the list is empty.
 )
 
 func (v verb) writes() bool { return v != verbRead && v != verbSelect }
 
 // run is one execution of a request, on any server.
 type run struct {
-	number  int // It grows along every history.
-	client  int
-	index   int
-	setting int  // The session had this one.
-	before  *run // This was the last write of any kept session in the data.
+	// number is the index in keptSessions.runs, and so grows along every history.
+	number int
+	client int
+	index  int
+	// setting is the session's setting (see verbSelect) at the time of the run.
+	setting int
+	// before is the last write of any kept session in the data that the request ran on.
+	before *run
 
-	// Only a write has these.
+	// effect and listed matter only for a write.
 	effect *effect
-	listed int // So many elements are in the list after it.
+	// listed is the length of the list after the write.
+	listed int
 }
 
-// lastRun is the last write of a kept session in the data up to e.
+// lastRun returns the last write of a kept session in the data up to e, or nil.
 func (e *effect) lastRun() *run {
 	if e == nil {
 		return nil
@@ -48,7 +53,7 @@ func (e *effect) lastRun() *run {
 	return e.run
 }
 
-// follows reports whether the history that ends with the write r includes another. nil is the empty history.
+// follows reports whether the history that ends with the write r includes the write other. nil is the empty history.
 func (r *run) follows(other *run) bool {
 	for other != nil && r != nil && r.number > other.number {
 		r = r.before
@@ -56,33 +61,40 @@ func (r *run) follows(other *run) bool {
 	return other == nil || r == other
 }
 
-// request is one that a client has sent.
+// request is a command that a client has sent and that is not answered yet.
 type request struct {
-	verb    verb
-	index   int
-	setting int // It has to run with this one.
-	crashes int // So many processes have ended under the session since it was sent.
+	verb  verb
+	index int
+	// setting is the session setting that the request must run with.
+	setting int
+	// crashes counts the server processes that have died while holding the session since the request was sent.
+	crashes int
 }
 
 // keptClient is an application's connection.
 type keptClient struct {
-	k        *keptSessions
-	id       int
-	firstRun int // The client's own runs have at least this number.
+	k  *keptSessions
+	id int
+	// firstRun is a lower bound for the numbers of this client's runs.
+	firstRun int
 	sent     int
 	setting  int
 	pending  []request
-	partial  []byte // This is the beginning of the next reply.
+	// partial is the part of the next reply that has arrived.
+	partial []byte
 
-	wrote      *run // The replies so far show this as its last write,
-	saw        *run // and this as the last of anybody.
+	// wrote is the client's last write, according to the replies so far.
+	wrote *run
+	// saw is the last write by any client that those replies have shown.
+	saw        *run
 	answeredAt time.Duration
 }
 
-// pipelineMax is how many requests a client sends at once. It may send more before the last few are answered.
+// pipelineMax is the most requests that a client sends at once. It may send more before the last few are answered.
 const pipelineMax = 6
 
-// send now and then returns a pipeline. Its last request has a reply.
+// send returns a new random pipeline now and then, and nil otherwise. The last request of a pipeline always has a
+// reply. pops selects a mix with blocking pops.
 func (c *keptClient) send(pops bool) (input []byte) {
 	f := c.k.f
 	if c.k.resting || len(c.pending) > pipelineMax/2 || !f.Chance(6) {
@@ -123,9 +135,9 @@ func (c *keptClient) receive(output []byte) {
 	}
 }
 
-// judge says what is wrong with the next reply. It must be that of a run of the next request, on data that has each of
-// the client's earlier writes once and none of its later ones. An answered write counts only as the very run that was
-// answered, so each reply also proves that the earlier ones have survived.
+// judge returns what is wrong with the next reply, which names the run number, or "" if nothing is. The run must be of
+// the next request, on data that has each of the client's earlier writes once and none of its later ones. An answered
+// write counts only as the very run that was answered, so each reply also proves that the earlier writes have survived.
 func (c *keptClient) judge(number int) (why string) {
 	quiet := slices.IndexFunc(c.pending, func(r request) bool { return r.verb != verbQuiet })
 	if quiet < 0 || number >= len(c.k.runs) {
@@ -173,44 +185,50 @@ func (c *keptClient) ownWrite(r *run) *run {
 	return nil
 }
 
-// crashed notes that the process which had the session has ended.
+// crashed records that the server process that held the session has died.
 func (c *keptClient) crashed() {
 	for i := range c.pending {
 		c.pending[i].crashes++
 	}
 }
 
-// closed holds that the front port has a reason to close the connection.
+// closed checks stays-open when the front port closes the client's connection: only an exemption can allow that.
 func (c *keptClient) closed(excuse exemption) {
 	c.k.f.Logf("client %d is closed: %s", c.id, excuse)
 	c.k.seen[sessionClosed]++
 	c.k.f.check.failUnless(staysOpen, excuse, "client %d is closed", c.id)
 }
 
-// footing is what was true when a server made a checkpoint. It travels with that, but no shell decides by it.
+// footing records the true state when a server sent a checkpoint: its tenure, and the last committed effect. It travels
+// with the checkpoint for the checker's use; the modelled product does not base decisions on it.
 type footing struct {
 	tenure    uint64
 	committed *effect
-	limited   bool // The session's trail keeps hardly any output.
+	// limited means that the session's trail keeps only limitedOutput bytes of output.
+	limited bool
 }
 
-// lineage is what a process has been told, by the events of the simulation and not by its table.
+// lineage is the checker's record of which receipts a process should have. It is derived from the simulation's events,
+// not from the process's receipt table.
 type lineage struct {
-	tenures   []followed // It has followed these since its last break.
+	// tenures lists the primaries' tenures that the process has followed without a break, oldest first.
+	tenures   []followed
 	committed *effect
-	expired   int64 // The last expired receipt of those tenures ends here.
+	// expired is the offset at which the write of the last expired receipt of those tenures ends.
+	expired int64
 }
 
-// followed is one primary's tenure, as far as a process has got its messages.
+// followed identifies a primary's tenure, and the offset until which a process has received its receipt messages.
 type followed struct {
 	id    uint64
 	until int64
 }
 
-// outlasted is how many primaries a session is promised to outlast. It is not the table's constant, which it checks.
+// outlasted is how many primaries a session is promised to outlast. It deliberately does not reuse the receipt table's
+// constant, since it is there to check that.
 const outlasted = 16
 
-// excuse is why a primary need not know what a session has done behind a checkpoint.
+// excuse returns the exemption, if any, for a primary that cannot tell what a session did after the given checkpoint.
 func (h *host) excuse(at footing) exemption {
 	tenures := h.line.tenures
 	i := slices.IndexFunc(tenures, func(t followed) bool { return t.id == at.tenure })
@@ -229,7 +247,8 @@ func (h *host) excuse(at footing) exemption {
 	return noExemption
 }
 
-// classify says which kinds of recovery a finding is, if it reaches the client.
+// classify returns the kinds of recovery that found represents, to be counted if it reaches the client. inPlace means
+// that this server still had the session.
 func (h *host) classify(conn *keptConn, found receipts.Finding, inPlace bool) (kinds []sessionEvent) {
 	g, tenures := &conn.greeting, h.line.tenures
 	note := func(kind sessionEvent, applies bool) {

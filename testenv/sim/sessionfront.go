@@ -16,29 +16,37 @@ type frontPort struct {
 	pops     bool
 	named    *server
 
-	cutTill  time.Duration // It reaches no server until then.
-	slowTill time.Duration // It reads only a few bytes in a moment until then.
+	// cutTill is the time until which the port reaches no server.
+	cutTill time.Duration
+	// slowTill is the time until which the port reads only a few bytes per tick.
+	slowTill time.Duration
 
 	frontSession
 }
 
-// frontSession is what a front port has of its client.
+// frontSession is a front port's state for its current client.
 type frontSession struct {
 	client *keptClient
-	conn   *keptConn // It is nil while there is no server.
-	input  []byte    // These requests lie behind the last checkpoint.
+	// conn is the connection to a server, or nil while there is none.
+	conn *keptConn
+	// input holds the requests after the last checkpoint, which may have to be sent again.
+	input []byte
 
-	// These are of the last checkpoint of a former connection.
-	state    []byte
-	recovery *keep.Recovery // It is nil unless that was an anchor.
+	// The next four fields come from the last checkpoint of an earlier connection.
+	state []byte
+	// recovery is nil unless that checkpoint was an anchor.
+	recovery *keep.Recovery
 	ticket   keep.Ticket
 	footing  footing
-	answers  int // Servers have answered the recovery so often.
+	// answers counts how often servers have answered the recovery request.
+	answers int
 
-	once, twice int // So many bytes of the input were outstanding in one crash, and in two.
+	// once is how many bytes of input have been outstanding during one crash, and twice how many during two.
+	once, twice int
 }
 
-// keptConn is a session's stream between a front port and one process, with what is on its way.
+// keptConn is a session's connection between a front port and one server process, with the bytes in flight in both
+// directions.
 type keptConn struct {
 	port *frontPort
 	host *host
@@ -47,20 +55,27 @@ type keptConn struct {
 	up        []byte
 	confirmed uint32
 	released  keep.Ticket
-	abandoned bool // The front port has left. What it had sent may still arrive.
+	// abandoned is set once the front port has left the connection. What it sent before may still arrive.
+	abandoned bool
 
-	outcome  keep.Outcome
-	refusal  error
-	excuse   exemption // This is the checker's opinion of the refusal.
-	events   []sessionEvent
-	down     []byte
-	footings []footing // Each anchor has one. A hand-over has the last.
-	closed   bool      // The server has closed it.
+	outcome keep.Outcome
+	refusal error
+	// excuse is the exemption, if any, that the checker grants for refusal.
+	excuse exemption
+	events []sessionEvent
+	down   []byte
+	// footings has one entry for each anchor, and a last one for a hand-over.
+	footings []footing
+	// closed is set once the server has closed the connection.
+	closed bool
 
 	decoder keep.Decoder
-	held    []byte // This output has not been passed on.
-	taken   uint64 // The input begins at this byte of the stream,
-	sent    int    // and so many of its bytes have been sent.
+	// held is the output that has not been passed on to the client yet.
+	held []byte
+	// taken is the position in this connection's request stream at which the port's input begins.
+	taken uint64
+	// sent is how many bytes of that input have been sent.
+	sent int
 }
 
 // accept gives the port a new client.
@@ -75,7 +90,7 @@ func (p *frontPort) accept() {
 	}
 }
 
-// sessionState describes a session.
+// sessionState encodes a session's state: the client's id and its setting.
 func sessionState(client, setting int) []byte { return fmt.Appendf(nil, "%d %d", client, setting) }
 
 func (p *frontPort) reaches(s *server) bool {
@@ -110,7 +125,7 @@ func (p *frontPort) moment() {
 	}
 }
 
-// suffer now and then has a fault hit the port. A link is most fragile while it is new.
+// suffer occasionally injects a fault into the port. A connection is most likely to break while it is new.
 func (p *frontPort) suffer() {
 	f := p.k.f
 	switch n := f.Rand.IntN(4000); {
@@ -126,7 +141,7 @@ func (p *frontPort) suffer() {
 	}
 }
 
-// read takes what has arrived.
+// read processes what has arrived from the server, and handles the end of the connection.
 func (p *frontPort) read() {
 	c := p.conn
 	n := p.k.some(len(c.down))
@@ -162,8 +177,8 @@ func (p *frontPort) read() {
 	}
 }
 
-// decode passes on the output before the last anchor, and drops the input before it. Until a connection's first
-// checkpoint, the session stands on its former one.
+// decode passes the output before the last anchor on to the client, and drops the input before that anchor. Until a
+// connection's first checkpoint arrives, the previous connection's checkpoint stays in force.
 func (p *frontPort) decode(piece []byte) {
 	c := p.conn
 	d, isFirst := &c.decoder, !c.decoder.HasCheckpoint
@@ -197,7 +212,7 @@ func (p *frontPort) decode(piece []byte) {
 	}
 }
 
-// drop forgets input that has run.
+// drop discards the first n bytes of input, which have run.
 func (p *frontPort) drop(n int) {
 	p.input = p.input[n:]
 	p.once, p.twice = max(p.once-n, 0), max(p.twice-n, 0)

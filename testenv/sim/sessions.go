@@ -6,42 +6,52 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// Kept sessions in a strict fleet (docs/adr/0025-receipts.md). Trails, tables, messages and decoders are the product's.
-// The shells around them are modelled: the front port in sessionfront.go, the primary in sessionserver.go, and the way
-// to the replicas in sessiontable.go. sessioncheck.go has the clients, which judge what they get.
+// Kept sessions in a strict fleet (docs/adr/0025-receipts.md; package server/sessions defines the terms). Trails,
+// receipt tables, messages and decoders are the real code. The shells around them are modelled: the front port in
+// sessionfront.go, the primary in sessionserver.go, and the delivery of receipts to replicas in sessiontable.go.
+// sessioncheck.go has the clients, which check their replies.
 
-// keptSessions is the part of a fleet that has Shape.Kept. In any other it is nil, and its hooks do nothing.
+// keptSessions simulates the front ports and kept sessions of a fleet with Shape.Kept. In other fleets the pointer is
+// nil, and its hook methods do nothing.
 type keptSessions struct {
 	f     *Fleet
 	ports []*frontPort
 	hosts map[*strictProcess]*host
 
-	clients int                    // So many have connected.
-	runs    []*run                 // A reply is an index into these.
-	written map[receipts.Key]int64 // The last write under each ticket ends there.
+	// clients counts the clients that have connected.
+	clients int
+	// runs lists every execution of a request. A reply is an index into it.
+	runs []*run
+	// written is the offset at which the last write under each ticket ends.
+	written map[receipts.Key]int64
 
-	mixed bool  // Some processes are of a release without receipts.
-	haste int64 // The tables' clocks run so many times too fast, so that receipts expire within a story.
-	calm  bool  // Front ports meet no faults of their own.
+	// mixed means that some processes act as an older release without receipts.
+	mixed bool
+	// haste is the factor by which the receipt tables' clocks run fast, so that receipts expire within a run.
+	haste int64
+	// calm stops the front ports' own faults.
+	calm bool
 
-	resting   bool // Clients send nothing.
-	unlimited bool // No trail is meant to pass its limit.
+	// resting stops the clients from sending.
+	resting bool
+	// unlimited keeps any session from getting the tiny output limit limitedOutput.
+	unlimited bool
 
 	seen map[sessionEvent]int
 }
 
-// sessionEvent is something that a story has to contain now and then, or else the checks are blind.
+// sessionEvent is a situation that runs are counted for. If one never occurred, the checks would not be testing it.
 type sessionEvent string
 
 const (
-	recoveredUnrun    sessionEvent = "recovered-unrun"    // Nothing of the outstanding input had run.
-	recoveredPartly   sessionEvent = "recovered-partly"   // A part of it had.
-	recoveredWholly   sessionEvent = "recovered-wholly"   // All of it had.
+	recoveredUnrun    sessionEvent = "recovered-unrun"    // None of the outstanding input had run.
+	recoveredPartly   sessionEvent = "recovered-partly"   // Part of the outstanding input had run.
+	recoveredWholly   sessionEvent = "recovered-wholly"   // All of the outstanding input had run.
 	recoveredBlocked  sessionEvent = "recovered-blocked"  // A blocked pop still had to wait.
 	recoveredPopped   sessionEvent = "recovered-popped"   // A blocked pop had got its element.
 	recoveredInPlace  sessionEvent = "recovered-in-place" // The same primary still had the session.
-	recoveredLater    sessionEvent = "recovered-later"    // Receipts came from before the last primary but one.
-	recoveredAgain    sessionEvent = "recovered-again"    // An earlier answer to the same question was lost.
+	recoveredLater    sessionEvent = "recovered-later"    // The receipts had passed through two or more promotions.
+	recoveredAgain    sessionEvent = "recovered-again"    // An earlier answer to the same recovery was lost.
 	sessionHandedOver sessionEvent = "handed-over"
 	sessionGivenUp    sessionEvent = "given-up"
 	sessionClosed     sessionEvent = "closed"
@@ -49,7 +59,8 @@ const (
 	replyChecked      sessionEvent = "replies"
 )
 
-// frontPorts is how many a fleet has, each with one client at a time. The last one's client pops.
+// frontPorts is the number of front ports in a fleet, each with one client at a time. Only the last port's client sends
+// blocking pops.
 const frontPorts = 4
 
 func newKeptSessions(f *Fleet) *keptSessions {
@@ -68,7 +79,7 @@ func newKeptSessions(f *Fleet) *keptSessions {
 	return k
 }
 
-// host returns the shell of a server's present process.
+// host returns the session shell of the current process of s, creating it if needed.
 func (k *keptSessions) host(s *server) *host {
 	h := k.hosts[s.strict]
 	if h == nil {
@@ -78,10 +89,10 @@ func (k *keptSessions) host(s *server) *host {
 	return h
 }
 
-// nowMs is the time that tables are told.
+// nowMs returns the time for the receipt tables, sped up by haste.
 func (k *keptSessions) nowMs() int64 { return k.f.Now.Milliseconds() * k.haste }
 
-// moment gives each server a batch, and each front port a turn.
+// moment runs one tick: a batch on each responsive server, and a turn of each front port.
 func (k *keptSessions) moment() {
 	if k == nil {
 		return
@@ -96,7 +107,7 @@ func (k *keptSessions) moment() {
 	}
 }
 
-// some is how many of n bytes or messages arrive in a moment: mostly all.
+// some returns how many of n bytes or messages arrive in one tick: usually all, sometimes a random part.
 func (k *keptSessions) some(n int) int {
 	if n > 0 && k.f.Chance(3) {
 		return k.f.Rand.IntN(n)
@@ -104,14 +115,14 @@ func (k *keptSessions) some(n int) int {
 	return n
 }
 
-// rest has the clients send nothing more. A fleet's last fault has deadlines that allow for one writer on a slow link.
+// rest stops the clients from sending, because the deadlines in lastFault allow for only one writer on a slow link.
 func (k *keptSessions) rest() {
 	if k != nil {
 		k.resting = true
 	}
 }
 
-// mustFlow holds that every client gets a reply once the fleet takes writes again.
+// mustFlow checks that every client gets a reply once the fleet accepts writes again.
 func (k *keptSessions) mustFlow() {
 	const within = 30 * time.Second
 	if k == nil {
@@ -127,7 +138,7 @@ func (k *keptSessions) mustFlow() {
 	}
 }
 
-// countInto adds how often each event was seen.
+// countInto adds the count of each sessionEvent to happened.
 func (k *keptSessions) countInto(happened map[string]int) {
 	if k == nil {
 		return

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestKeptSessions has a few fleets with kept sessions live through all faults. TestSeeds with -kept runs any number.
+// TestKeptSessions runs a few fleets with kept sessions through all faults. TestSeeds with -kept runs any number.
 func TestKeptSessions(t *testing.T) {
 	replies := 0
 	for seed := range uint64(3) {
@@ -21,9 +21,9 @@ func TestKeptSessions(t *testing.T) {
 	}
 }
 
-// deposePrimary has a primary be replaced in one of the ways that must close no session, and waits for its successor.
+// deposePrimary gets the primary replaced in one of the ways that must close no session, and waits for its successor.
 func (f *Fleet) deposePrimary() {
-	const away = 4 * time.Second // It returns as a replica.
+	const away = 4 * time.Second // After this time the old primary returns as a replica.
 	old := f.primary()
 	switch f.Rand.IntN(5) {
 	case 0:
@@ -40,8 +40,8 @@ func (f *Fleet) deposePrimary() {
 	f.Until(away, func() bool { return f.primary() != old })
 }
 
-// TestFailoversAreOnlyPauses for kept sessions: nothing excuses a closed one but two crashes. Some front ports miss a
-// whole primary, and all kinds of recovery have to occur.
+// TestFailoversAreOnlyPauses checks that failovers close no kept session; only two-crashes is exempt. Some front ports
+// miss a primary's whole tenure, and every kind of recovery has to occur.
 func TestFailoversAreOnlyPauses(t *testing.T) {
 	f := begin(t, Shape{
 		Seed: *first, Sentinels: 3, Primaries: 1, Replicas: 3, Quorum: 2, DownAfter: 300 * time.Millisecond,

@@ -13,50 +13,55 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// host is the shell around one process's trails and table.
+// host models one server process's handling of kept sessions: the shell around its trails and its receipt table.
 type host struct {
 	k       *keptSessions
 	s       *server
 	process *strictProcess
-	older   bool // Its release has no receipts.
+	// older means that the process acts as a release without receipts.
+	older bool
 
-	table     receipts.Table
-	line      lineage
-	message   receipts.Message
-	published int64 // The stream ended here when the message began.
+	table   receipts.Table
+	line    lineage
+	message receipts.Message
+	// published is the replication offset at which message was begun.
+	published int64
 	feed      feed
 
 	arrivals []*keptConn
 	sessions []*covered
 }
 
-// covered is a session on a primary.
+// covered is a kept session on a primary, each of whose writes gets a receipt.
 type covered struct {
-	conn    *keptConn
-	ticket  keep.Ticket
-	trail   receipts.Trail
-	limit   uint64 // The trail keeps so much unconfirmed output.
+	conn   *keptConn
+	ticket keep.Ticket
+	trail  receipts.Trail
+	// limit is how many bytes of unconfirmed output the trail keeps.
+	limit   uint64
 	client  int
 	setting int
 
 	state, sentState *receipts.State
 
-	input   []byte
-	taken   uint64
-	blocked []byte // This request is taken, and waits for an element.
-	moved   bool   // It has come further since its last cut.
+	input []byte
+	taken uint64
+	// blocked is a pop that has been taken from input and is waiting for an element, or nil.
+	blocked []byte
+	// moved is set if the session has made progress since its last cut.
+	moved bool
 
 	unsent resp.Writer
 	holds  []barred
 }
 
-// barred is the barrier's note that the next bytes of output wait until an offset is committed.
+// barred models strict mode's reply barrier: the next bytes of output wait until offset is committed.
 type barred struct {
 	bytes  int
 	offset int64
 }
 
-// limitedOutput is the limit of the few trails that are meant to pass theirs.
+// limitedOutput is the output limit, in bytes, of the few trails that are meant to exceed their limit.
 const limitedOutput = 8
 
 func (h *host) hasEnded() bool { return !h.s.up || h.s.strict != h.process }
@@ -86,7 +91,8 @@ func (h *host) moment() {
 	}
 }
 
-// refuseArrivals is what a server does that covers no session. A primary then ends those that need a proof.
+// refuseArrivals turns away new connections on a server that makes no receipts. A primary refuses a recovery as
+// unproven, which closes that session.
 func (h *host) refuseArrivals() {
 	for _, c := range h.arrivals {
 		c.refusal = keep.ErrNotPrimary
@@ -97,7 +103,8 @@ func (h *host) refuseArrivals() {
 	h.arrivals = nil
 }
 
-// leaveStrictMode ends the table. Requests that have arrived still run, without receipts, and then the links break.
+// leaveStrictMode deactivates the receipt table. Requests that have arrived still run, without receipts, and then the
+// connections close.
 func (h *host) leaveStrictMode() {
 	if !h.table.Active() {
 		return
@@ -119,7 +126,7 @@ func (h *host) endSessions() {
 	h.sessions = nil
 }
 
-// batch is one round of a strict primary.
+// batch runs one event loop round of a strict primary: receive, execute, publish receipts, and release replies.
 func (h *host) batch() {
 	f := h.k.f
 	for _, c := range h.sessions {
@@ -174,7 +181,8 @@ func (h *host) receive(c *covered) {
 	}
 }
 
-// admit answers a greeting, and reports false if that has to wait.
+// admit answers the greeting of a new connection by accepting or refusing its session. It reports false if the
+// connection has to wait.
 func (h *host) admit(conn *keptConn) bool {
 	if !h.table.Active() {
 		h.activate()
@@ -214,7 +222,8 @@ func (h *host) admit(conn *keptConn) bool {
 	return true
 }
 
-// recover ends a session's former life on this server, and finds what it has done. That may be in the present batch.
+// recover ends the session's earlier instance on this server, if any, and looks up what it has run. It publishes
+// pending receipts first, since the session may have run in the current batch.
 func (h *host) recover(conn *keptConn) (found receipts.Finding, proven bool) {
 	q, before := conn.greeting.recovery, len(h.sessions)
 	h.sessions = slices.DeleteFunc(h.sessions, func(c *covered) bool { return c.ticket == q.Ticket })
@@ -224,19 +233,19 @@ func (h *host) recover(conn *keptConn) (found receipts.Finding, proven bool) {
 	return found, proven
 }
 
-// choose gives the session a setting.
+// choose changes the session's setting, and with it the state that is handed to the next primary.
 func (c *covered) choose(setting int) {
 	script := sessionState(c.client, setting)
 	c.setting, c.state = setting, &receipts.State{Script: script, Sealed: script}
 }
 
-// reply adds output that waits until an offset is committed.
+// reply queues output, to be released once offset is committed.
 func (c *covered) reply(output []byte, offset int64) {
 	c.unsent.Raw(output)
 	c.holds = append(c.holds, barred{len(output), offset})
 }
 
-// execute runs a session's whole requests until one has to wait.
+// execute runs a session's complete requests until one has to wait.
 func (h *host) execute(c *covered) {
 	s := h.s
 	writable := s.w.Now >= s.pausedUntil && s.failover.State() == primary.NoFailover
@@ -319,7 +328,8 @@ func (h *host) release(c *covered) {
 	}
 }
 
-// checkpoint sends one, with the state and the blocked request of a cut.
+// checkpoint sends a checkpoint to the front port, preceded by the cut's session state if that has changed, and by its
+// blocked request if it has one.
 func (h *host) checkpoint(c *covered, checkpoint keep.Checkpoint, cut receipts.Cut) {
 	conn := c.conn
 	if cut.State != c.sentState {
@@ -336,7 +346,8 @@ func (h *host) checkpoint(c *covered, checkpoint keep.Checkpoint, cut receipts.C
 	})
 }
 
-// demoted precedes the end of a primary's set. It hands the sessions over of which all is committed.
+// demoted is called just before s becomes a replica. It hands over the sessions that have nothing uncommitted, and
+// reports the others as lost.
 func (k *keptSessions) demoted(s *server) {
 	if k == nil {
 		return

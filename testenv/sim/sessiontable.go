@@ -9,28 +9,33 @@ import (
 	"valkey/server/sessions/receipts"
 )
 
-// How a process's table of receipts follows its role, its data and its primary.
+// How a process's receipt table follows changes of its role, its data and its primary.
 
-// feed is the part of a replica's link that lies beside the stream.
+// feed is the side channel of a replica's link, which carries receipt messages beside the replication stream.
 type feed struct {
-	reader  *repl.Reader // The link lasts while the replica has this one.
-	queue   []letter
-	copied  bool // It has brought a copy.
-	foreign bool // It has brought a part of the stream before any copy.
+	// reader identifies the link: the feed is valid while the replica still has this reader.
+	reader *repl.Reader
+	queue  []letter
+	// copied is set once the feed has delivered a copy of the primary's receipt table.
+	copied bool
+	// foreign is set if part of the stream has arrived before any such copy.
+	foreign bool
 }
 
-// letter is a message on its way to a replica.
+// letter is a receipt message on its way to a replica.
 type letter struct {
-	bytes  []byte
-	before int64 // It arrives before the stream passes this offset, and maybe much earlier.
+	bytes []byte
+	// before is the offset that the replica's stream must not pass until the message has arrived. It may arrive much
+	// earlier.
+	before int64
 	isCopy bool
 	line   lineage
 }
 
-// reset makes the table inactive.
+// reset deactivates the receipt table, and forgets the lineage.
 func (h *host) reset() { h.table, h.line = receipts.Table{}, lineage{} }
 
-// lead begins a tenure at the end of the data.
+// lead begins this server's tenure in the receipt table, at its current offset.
 func (h *host) lead() {
 	if !h.s.last.has(h.line.committed) {
 		h.line = lineage{}
@@ -40,14 +45,15 @@ func (h *host) lead() {
 	h.line.tenures = append(slices.Clip(h.line.tenures), followed{id, math.MaxInt64})
 }
 
-// activate has a primary begin to make receipts.
+// activate makes a primary start producing receipts, and sends its replicas a copy of the table.
 func (h *host) activate() {
 	h.lead()
 	h.table.Copy(&h.message)
 	h.publish(true)
 }
 
-// publish ends a message. It precedes all that the stream has got since the last one.
+// publish completes the current receipt message, applies it, and queues it for the replicas. They get it before
+// anything that was added to the stream since the previous message.
 func (h *host) publish(isCopy bool) {
 	if committed := h.committed(); h.table.Active() && committed > 0 {
 		h.message.Commit(committed)
@@ -64,7 +70,7 @@ func (h *host) publish(isCopy bool) {
 	h.published = h.s.history.Offset()
 }
 
-// upTo is the last effect that ends within an offset.
+// upTo returns the last effect in e's history that ends at or before offset, or nil.
 func (e *effect) upTo(offset int64) *effect {
 	for e != nil && e.end > offset {
 		e = e.prev
@@ -80,7 +86,7 @@ func (h *host) apply(message []byte) {
 
 func (h *host) isFed() bool { return h.s.linkUp && h.feed.reader == h.s.reader }
 
-// deliver applies the next n messages of the link.
+// deliver applies the next n receipt messages of the feed.
 func (h *host) deliver(n int) {
 	for _, l := range h.feed.queue[:n] {
 		h.apply(l.bytes)
@@ -90,7 +96,8 @@ func (h *host) deliver(n int) {
 	h.feed.queue = h.feed.queue[n:]
 }
 
-// linked follows the beginning of a replica's stream. Only a primary sends a copy, as a replica passes no message on.
+// linked is called when the replication stream to s begins. Only a primary sends a copy of its receipt table, since
+// replicas do not forward receipt messages.
 func (k *keptSessions) linked(s *server) {
 	if k == nil {
 		return
@@ -104,7 +111,8 @@ func (k *keptSessions) linked(s *server) {
 	}
 }
 
-// reads precedes a replica's step to the data up to next.
+// reads is called before replica s applies the stream up to the effect next. It delivers the receipt messages that must
+// come first.
 func (k *keptSessions) reads(s *server, next *effect) {
 	if k == nil {
 		return
@@ -117,7 +125,7 @@ func (k *keptSessions) reads(s *server, next *effect) {
 	case h.feed.copied || !h.table.Active():
 	case next.written > s.history.Offset():
 		h.reset()
-	case !h.feed.foreign: // Probes and records must not pass for the effects whose receipts have come early.
+	case !h.feed.foreign: // Probes and set records must not be mistaken for writes whose receipts came early.
 		h.feed.foreign = true
 		h.line.tenures = slices.Clone(h.line.tenures)
 		last := &h.line.tenures[len(h.line.tenures)-1]
@@ -126,7 +134,8 @@ func (k *keptSessions) reads(s *server, next *effect) {
 	}
 }
 
-// replaced follows a full sync, a failed load and a restore.
+// replaced is called when a full sync, a failed load or a restore replaces the data of s. Its sessions and receipts are
+// dropped.
 func (k *keptSessions) replaced(s *server) {
 	if k != nil {
 		h := k.host(s)
@@ -135,7 +144,7 @@ func (k *keptSessions) replaced(s *server) {
 	}
 }
 
-// promoted follows a replica's promotion.
+// promoted is called after replica s has been promoted.
 func (k *keptSessions) promoted(s *server) {
 	if k != nil && k.host(s).table.Active() {
 		k.host(s).lead()

@@ -7,15 +7,18 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// What a sentinel can know, by the simulated network and processes alone. The checks reason from this.
+// What a sentinel can know, judged from the simulated network and processes alone. The checks rely on this rather than
+// on the sentinel's own state.
 
-// sight is what the network has let a sentinel see of a server.
+// sight records what the network has allowed a sentinel to see of one server.
 type sight struct {
-	last  time.Duration // when the server was last in reach, or the sentinel was not running
-	since time.Duration // from when it has answered everything, without a break or a change of role
+	// last is when the server was last reachable, or the sentinel was last not running.
+	last time.Duration
+	// since is the time from which the server has been reachable and has refused nothing.
+	since time.Duration
 }
 
-// Valkey's TILT mode: a sentinel that stood still for tiltTrigger judges nothing for tiltPeriod.
+// Valkey's TILT mode: a sentinel that was suspended for tiltTrigger takes no decisions for tiltPeriod.
 const (
 	tiltTrigger = 2 * time.Second
 	tiltPeriod  = 30 * time.Second
@@ -77,7 +80,9 @@ func (f *Fleet) reaches(n *node, s *server) bool {
 // unseen is how long a sentinel has been running without reaching a server.
 func (n *node) unseen(s *server) time.Duration { return n.World.Now - n.sightOf(s).last }
 
-// steadySince is from when a sentinel has had an undisturbed view of a server. It is in the future if there is none.
+// steadySince returns when the sentinel's steady view of s began: since then it has reached s, s has refused nothing
+// and has not changed (see server.changedAt), and the sentinel has not restarted or been reset. The result is in the
+// future if there is no such view.
 func (n *node) steadySince(s *server) time.Duration {
 	if !n.runs() || !n.fleet.reaches(n, s) || n.World.Now < s.refusedTill {
 		return n.World.Now + lookEvery
@@ -96,7 +101,7 @@ func (f *Fleet) fit(n *node) bool {
 	return n.Alive() && n.Slow == diskTime && f.Now >= n.healed || n.stock != nil && n.stock.Alive()
 }
 
-// filed is what a sentinel's configuration file says about a primary, nil for nothing.
+// filed returns the named primary's settings in the sentinel's config file, or nil.
 func (n *node) filed(name string) *monitor.Settings {
 	if i := slices.IndexFunc(n.saved.Primaries, func(s monitor.Settings) bool { return s.Name == name }); i >= 0 {
 		return &n.saved.Primaries[i]
@@ -110,8 +115,8 @@ func (n *node) knows(name, addr string) bool {
 	return p != nil && slices.Contains(p.Replicas, hostPort(addr))
 }
 
-// hearsHellos reports whether the hellos of another sentinel have a way to this one: directly, if either knows the
-// other, or by a server that this one knows and reaches, and that takes them.
+// hearsHellos reports whether the hellos of o can reach n: directly, if either knows the other, or through a server
+// that n knows and reaches, and that accepts PUBLISH.
 func (n *node) hearsHellos(p int, o *node) bool {
 	carries := func(s *server) bool {
 		known := n.knows(name(p), s.addr()) || n.fleet.answer(n, p) == s.addr()

@@ -28,8 +28,8 @@ var (
 	allKept   = flag.Bool("kept", false, "all fleets are strict and have kept sessions; else none")
 )
 
-// shapeOf makes a fleet's shape from its seed. Where the quorum is a minority, half of the operators set
-// bootstrap-expect to a majority, as the manual advises; the others leave the default.
+// shapeOf derives a fleet's shape from its seed. If the quorum is a minority, half of the fleets set bootstrap-expect
+// to a majority, as the manual advises; the others leave the default.
 func shapeOf(seed uint64) Shape { return shapeWith(seed, *allKept) }
 
 // shapeWith is shapeOf, with kept sessions or without.
@@ -62,7 +62,8 @@ func shapeWith(seed uint64, kept bool) Shape {
 		s.Expect = 0
 	}
 	s.Consistent = w.Chance(4)
-	s.Neighbour = !s.Mixed && (w.Chance(8) || slices.Contains(s.Faults, "address-reused")) // stock sentinels mix fleets
+	// Stock sentinels would merge the two fleets.
+	s.Neighbour = !s.Mixed && (w.Chance(8) || slices.Contains(s.Faults, "address-reused"))
 	unchosen := *only == "" && *named == ""
 	isStrict := *allStrict || kept || seed%5 == 0 && unchosen
 	s.Operated = *operated || isStrict && unchosen && virtual.NewWorld(seed<<32).Chance(4) ||
@@ -84,8 +85,8 @@ func shapeWith(seed uint64, kept bool) Shape {
 	return withControl(s)
 }
 
-// live lets a fleet live through faults, in half of the seeds from its first moment on, and through the time after them
-// in which it has to come to one answer.
+// live runs a fleet through random faults, which in half of the seeds begin at boot. It then mends the fleet and waits
+// for it to settle. It returns the first violation.
 func (f *Fleet) live() error {
 	f.check.promises.storm = f.Shape.MinSync > 0
 	if f.Chance(2) {
@@ -137,10 +138,10 @@ func (f *Fleet) live() error {
 	return nil
 }
 
-// TestSeeds breaks fleets, a seed each, and holds every step to the rules of check.go. In the end, when everything is
-// mended, the fleet has to come to one answer.
+// TestSeeds runs one fleet per seed through faults, and checks every step. In the end, when everything is mended, the
+// sentinels must agree on one primary.
 func TestSeeds(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // a fleet keeps little, and makes much garbage
+	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // A fleet has little live data, but makes much garbage.
 	if *deny != "" && !slices.Contains(exemptions, exemption(*deny)) {
 		t.Fatalf("no exemption has the name %s", *deny)
 	}
@@ -185,7 +186,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// docTable is the first column of the table under a heading of doc.go, sorted.
+// docTable returns the first column of the table under a heading of doc.go, sorted.
 func docTable(t *testing.T, heading string) (names []string) {
 	t.Helper()
 	_, section, _ := strings.Cut(read(t, "doc.go"), "// # "+heading+"\n")
@@ -208,7 +209,7 @@ func read(t *testing.T, file string) string {
 	return string(text)
 }
 
-// declared are the values of the string constants in a file, sorted.
+// declared returns the values of the string constants in a file, sorted.
 func declared(t *testing.T, file string) (values []string) {
 	t.Helper()
 	for _, m := range regexp.MustCompile(`(?m)^\t\w+ +\w+ = "(.+)"$`).FindAllStringSubmatch(read(t, file), -1) {
@@ -218,7 +219,8 @@ func declared(t *testing.T, file string) (values []string) {
 	return values
 }
 
-// TestTableNamesEveryExemption holds the table in doc.go, and the list that a run prints, to the declared exemptions.
+// TestTableNamesEveryExemption checks that the table in doc.go, and the list that a run prints, match the declared
+// exemptions.
 func TestTableNamesEveryExemption(t *testing.T) {
 	have := declared(t, "exemptions.go")
 	if told := docTable(t, "Exemptions"); !slices.Equal(told, have) {
@@ -231,7 +233,7 @@ func TestTableNamesEveryExemption(t *testing.T) {
 	}
 }
 
-// TestNoExemptionBypassesDeny holds that only failUnless notes the use of one.
+// TestNoExemptionBypassesDeny checks that only exemptions.go, which honours -deny, records the use of an exemption.
 func TestNoExemptionBypassesDeny(t *testing.T) {
 	files, _ := filepath.Glob("*.go") // the pattern is valid
 	assigns := regexp.MustCompile(`(?m)^\t+[^\t\n=(]*\.exempted\[.*= `)
@@ -242,7 +244,7 @@ func TestNoExemptionBypassesDeny(t *testing.T) {
 	}
 }
 
-// TestEveryCheckHasARowAndAMutant holds the table in doc.go and the list of mutants to the declared checks.
+// TestEveryCheckHasARowAndAMutant checks that every declared rule has a row in doc.go, and a mutant that it detects.
 func TestEveryCheckHasARowAndAMutant(t *testing.T) {
 	have, mutants := declared(t, "rules.go"), read(t, "../mutants/mutants.txt")
 	if told := docTable(t, "Checks"); !slices.Equal(told, have) {
@@ -255,7 +257,7 @@ func TestEveryCheckHasARowAndAMutant(t *testing.T) {
 	}
 }
 
-// TestTableNamesEveryFault holds the table in doc.go to the faults that there are.
+// TestTableNamesEveryFault checks that the tables in doc.go match the declared faults.
 func TestTableNamesEveryFault(t *testing.T) {
 	var have []string
 	for _, x := range faults {

@@ -9,7 +9,7 @@ import (
 	"valkey/quorum/core"
 )
 
-// firstSite is how many of five machines are at the site that is lost.
+// firstSite is how many of the five machines are at the site that is lost.
 const firstSite = 3
 
 // loseFirstSite returns a fleet whose second site serves after FORCE, while the first is off and out of reach.
@@ -19,7 +19,7 @@ func loseFirstSite(t *testing.T, seed uint64) *Fleet {
 		Seed: seed, Sentinels: 5, Primaries: 1, Replicas: 4, Quorum: 3, DownAfter: time.Second, Timeout: 10 * time.Second,
 		MinSync: 1,
 	})
-	f.check.only = writesResume // The other checks hold that a group which was replaced does not return.
+	f.check.only = writesResume // The other checks assume that a replaced group never returns.
 	for _, s := range f.Servers[firstSite:] {
 		s.priority = 0
 	}
@@ -43,7 +43,8 @@ func loseFirstSite(t *testing.T, seed uint64) *Fleet {
 	return f
 }
 
-// TestReturningSiteDoesNotUndoForce although it boots alone, and its claim is the later one.
+// TestReturningSiteDoesNotUndoForce checks that the primary chosen by FORCE stays when the lost site returns, although
+// that site boots in isolation and makes the later claim.
 func TestReturningSiteDoesNotUndoForce(t *testing.T) {
 	for seed := range uint64(3) {
 		files := [][firstSite]restart{

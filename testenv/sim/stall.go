@@ -8,24 +8,27 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// stalling is a primary, as one of our sentinels has it.
+// stalling is a map key for one sentinel's view of one primary: the sentinel's address and the primary's name.
 type stalling struct{ by, name string }
 
-// stall is a time in which stock's rules would have had a sentinel fail a primary over.
+// stall is a period during which a stock sentinel in the place of ours would have failed a primary over.
 type stall struct {
 	primary *server
 	since   time.Duration
-	owed    time.Duration // the part of it without an exemption
-	excuse  exemption     // the last one that applied
+	// owed is how much of the period no exemption has covered.
+	owed time.Duration
+	// excuse is the last exemption that applied.
+	excuse exemption
 }
 
-// ableFor is how long all that stock's rules ask for must have been there, and stallMax how long ours may then take.
+// ableFor is how long all of stock Sentinel's conditions for a failover must have held, and stallMax is how much longer
+// ours may then take.
 const (
 	ableFor  = 2 * time.Second
 	stallMax = 5 * time.Second
 )
 
-// look runs the checks that are about how long something lasts.
+// look runs the periodic checks, which concern how long a condition lasts.
 func (c *checker) look() {
 	c.meet()
 	c.observe()
@@ -49,7 +52,7 @@ func (c *checker) look() {
 	}
 }
 
-// stalled holds that ours make every failover that stock's rules would have made.
+// stalled checks that our sentinels make every failover that stock Sentinel would have made.
 func (c *checker) stalled(n *node, p int) {
 	k, primary := stalling{n.addr(), name(p)}, c.f.primaryOf(target{n: n, p: p})
 	candidates := c.f.stockCandidates(n, p, primary)
@@ -78,7 +81,7 @@ func (c *checker) stalled(n *node, p int) {
 	}
 }
 
-// unpromotable is the exemption where ours must promote none of stock's candidates.
+// unpromotable returns the exemption that applies if our sentinels must not promote any of stock Sentinel's candidates.
 func (c *checker) unpromotable(n *node, name string, candidates []*server) exemption {
 	e := dataGone
 	for _, s := range candidates {
@@ -97,10 +100,11 @@ func (c *checker) unpromotable(n *node, name string, candidates []*server) exemp
 	return e
 }
 
-// formingMax is how long sentinels that are fewer than expected wait for more before they form a group.
+// formingMax is how long sentinels wait for more peers before they form a group with fewer members than expected.
 const formingMax = 6 * time.Second
 
-// undecidable is the exemption where the sentinels that would elect a stock one cannot make a decision of ours.
+// undecidable returns the exemption that applies if the sentinels in n's reach could elect a stock leader, but cannot
+// make a group decision.
 func (c *checker) undecidable(n *node, s *stall) exemption {
 	f, reached := c.f, []*node{}
 	for _, o := range f.Nodes {
@@ -126,7 +130,8 @@ func (c *checker) undecidable(n *node, s *stall) exemption {
 	}
 }
 
-// acquainted is how many of these sentinels n, and each that it has met, has met at least. Each counts itself.
+// acquainted returns the smallest number of the sentinels in among that are known to n, or to any sentinel that n
+// knows. Each sentinel counts itself.
 func (n *node) acquainted(among []*node) int {
 	metBy := func(o *node) []*node {
 		return slices.DeleteFunc(slices.Clone(among), func(x *node) bool {
@@ -141,8 +146,8 @@ func (n *node) acquainted(among []*node) int {
 	return least
 }
 
-// stockCandidates are the replicas of which a stock sentinel would promote one, in the place and with the file of one
-// of ours. There are none unless it would be elected.
+// stockCandidates returns the replicas that a stock sentinel could promote if it ran in n's place with n's config file.
+// There are none unless it would be elected.
 func (f *Fleet) stockCandidates(n *node, p int, primary *server) (out []*server) {
 	if primary == nil || !f.wouldBeElected(n, p, primary) {
 		return nil
@@ -155,8 +160,8 @@ func (f *Fleet) stockCandidates(n *node, p int, primary *server) (out []*server)
 	return out
 }
 
-// wouldBeElected reports whether a sentinel finds the primary down, and reaches a quorum that does too and a majority
-// of all that it knows.
+// wouldBeElected reports whether n would win a stock election: it finds the primary down, reaches a quorum that does
+// too, and reaches a majority of all the sentinels that it knows.
 func (f *Fleet) wouldBeElected(n *node, p int, primary *server) bool {
 	findsDown := func(o *node) bool { return o.unseen(primary) > f.Shape.DownAfter+time.Second && !o.tilted() }
 	if !findsDown(n) || !f.fit(n) {
@@ -177,8 +182,8 @@ func (f *Fleet) wouldBeElected(n *node, p int, primary *server) bool {
 	return votes >= max(f.Shape.Quorum, known/2+1) && reports >= f.Shape.Quorum
 }
 
-// promotable reports whether a stock sentinel would promote a server. Its link may have been down for ten times
-// down-after before the primary was found down.
+// promotable reports whether a stock sentinel would accept s as a candidate. The replica's link may have been down for
+// up to ten times down-after before the primary was found down.
 func (f *Fleet) promotable(n *node, s, primary *server) bool {
 	downFor := min(n.unseen(primary)-f.Shape.DownAfter-time.Second, f.Now-n.tiltEnds, f.Now-n.startedAt-f.Shape.DownAfter)
 	linked := s.linkUp || f.Now-s.linkSince < downFor+10*f.Shape.DownAfter

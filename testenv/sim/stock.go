@@ -13,9 +13,8 @@ import (
 	"valkey/testenv/virtual"
 )
 
-// stock is a sentinel as Valkey's are, as far as anybody can see from outside: it says hello, asks whether a primary is
-// down, votes once an epoch, and who is elected promotes a replica. It keeps no connections: a message either gets
-// through or does not.
+// stock models a Valkey sentinel as seen from outside: it sends hellos, asks whether a primary is down, votes once per
+// epoch, and promotes a replica when elected. It keeps no connections: a message either gets through or does not.
 type stock struct {
 	virtual.Process
 	n     *network
@@ -30,28 +29,34 @@ type stock struct {
 	started   time.Duration
 	epoch     ledger.Epoch
 	primaries []*stockPrimary
-	in        []*conn // connections of our sentinels to it
+	// in lists the connections from our sentinels.
+	in []*conn
 }
 
-// stockPrimary is a primary with what a stock sentinel knows about it.
+// stockPrimary is what a stock sentinel knows about one monitored primary.
 type stockPrimary struct {
 	name   string
 	addr   string
 	config ledger.Epoch
 	quorum int
 
-	servers []*stockServer // the primary too
+	// servers lists the primary and its replicas.
+	servers []*stockServer
 	peers   []*stockPeer
 
-	leader      string // who was voted for
+	// leader is the myid that this sentinel voted for in leaderEpoch.
+	leader      string
 	leaderEpoch ledger.Epoch
-	triedAt     time.Duration // an own failover, or somebody else's whom this one voted for, began
-	step        stockStep
-	stepAt      time.Duration
-	began       time.Duration
-	electing    ledger.Epoch // of the failover
-	candidate   string
-	downSince   time.Duration // the primary; 0: not
+	// triedAt is when this sentinel last began a failover or voted for another's, plus a random delay.
+	triedAt time.Duration
+	step    stockStep
+	stepAt  time.Duration
+	began   time.Duration
+	// electing is the epoch of this sentinel's failover.
+	electing  ledger.Epoch
+	candidate string
+	// downSince is when the primary was found down, or 0 while it is up.
+	downSince time.Duration
 }
 
 type stockStep uint8
@@ -63,30 +68,38 @@ const (
 	stockPromoting
 )
 
-// stockServer is a server as it was last seen.
+// stockServer is a stock sentinel's last view of a server.
 type stockServer struct {
-	addr      string
-	pingSince time.Duration // the oldest PING without an answer; 0: none
+	addr string
+	// pingSince is when the oldest unanswered PING was sent, or 0 if there is none.
+	pingSince time.Duration
 	pingAt    time.Duration
 	pongAt    time.Duration
-	infoAt    time.Duration // asked for
-	seenAt    time.Duration // answered
-	helloAt   time.Duration
-	roleSince time.Duration // the role that it has
-	upSince   time.Duration // the primary that it names
-	seen      server        // a copy
-	offset    int64         // that it said
+	// infoAt is when INFO was last requested.
+	infoAt time.Duration
+	// seenAt is when INFO was last answered.
+	seenAt  time.Duration
+	helloAt time.Duration
+	// roleSince is since when the server has had its current role.
+	roleSince time.Duration
+	// upSince is since when the server has named its current primary.
+	upSince time.Duration
+	// seen is a copy of the server's state at the last INFO.
+	seen server
+	// offset is the replication offset in the last INFO.
+	offset int64
 }
 
 // stockPeer is another sentinel, of either kind.
 type stockPeer struct {
-	id, addr    string
-	pongAt      time.Duration
-	pingAt      time.Duration
-	helloAt     time.Duration
-	askedAt     time.Duration
-	down        bool
-	downAt      time.Duration // it said so
+	id, addr string
+	pongAt   time.Duration
+	pingAt   time.Duration
+	helloAt  time.Duration
+	askedAt  time.Duration
+	down     bool
+	// downAt is when the peer last answered whether the primary is down.
+	downAt      time.Duration
 	leader      string
 	leaderEpoch ledger.Epoch
 }
@@ -96,7 +109,7 @@ func (k *stock) running() bool  { return k.Up }
 func (k *stock) stopped() bool  { return k.Stopped }
 func (k *stock) accept(c *conn) { k.in = append(k.in, c) }
 
-// start begins the process with what a file has.
+// start starts the process from state, the content of its config file.
 func (k *stock) start(id string, state monitor.State) {
 	k.id = id
 	k.epoch = state.CurrentEpoch
@@ -127,7 +140,7 @@ func (k *stock) kill() {
 	}
 }
 
-// state is what its file has.
+// state returns the content of the sentinel's config file.
 func (k *stock) state() monitor.State {
 	s := monitor.State{ID: k.id, CurrentEpoch: k.epoch, Global: monitor.Global{Port: k.port}}
 	for _, p := range k.primaries {
@@ -148,7 +161,7 @@ func (k *stock) state() monitor.State {
 	return s
 }
 
-// meet adds a server that is not known yet.
+// meet adds the server at addr to p, unless it is known already.
 func (k *stock) meet(p *stockPrimary, addr string) {
 	if p.server(addr) != nil {
 		return
@@ -165,7 +178,7 @@ func (p *stockPrimary) server(addr string) *stockServer {
 	return nil
 }
 
-// answer is the address that it gives for a primary, "" for none.
+// answer returns the address that the sentinel reports for the named primary, or "" if it has none.
 func (k *stock) answer(name string) string {
 	if i := slices.IndexFunc(k.primaries, func(p *stockPrimary) bool { return p.name == name }); i >= 0 {
 		return k.primaries[i].addr
@@ -177,7 +190,7 @@ func (k *stock) watches(addr string) bool {
 	return slices.ContainsFunc(k.primaries, func(p *stockPrimary) bool { return p.server(addr) != nil })
 }
 
-// tick is what it does ten times a second.
+// tick is the sentinel's timer, which runs ten times a second.
 func (k *stock) tick() {
 	for _, p := range k.primaries {
 		for _, v := range p.servers {
@@ -192,12 +205,12 @@ func (k *stock) tick() {
 	}
 }
 
-// call sends a command and takes the answer in.
+// call sends commands to an address, and runs the callback then with the reply inside this process.
 func (k *stock) call(to string, then func(reply), commands ...[]string) {
 	k.n.call(k, to, func(r reply) { k.Do(func() { then(r) }) }, commands...)
 }
 
-// watch asks a server what is due.
+// watch sends a server the PING, INFO and hello that are due.
 func (k *stock) watch(p *stockPrimary, v *stockServer) {
 	now := k.World.Now
 	if now-v.pingAt >= min(time.Second, k.fleet.Shape.DownAfter) {
@@ -225,7 +238,7 @@ func (k *stock) watch(p *stockPrimary, v *stockServer) {
 	}
 }
 
-// look is INFO: what a server says of itself, as it is when the question gets there.
+// look sends INFO to a server, and copies the server's state when the reply arrives.
 func (k *stock) look(p *stockPrimary, v *stockServer) {
 	s, ok := k.n.endpoints[v.addr].(*server)
 	if !ok {
@@ -255,7 +268,7 @@ func (k *stock) hello(p *stockPrimary) string {
 	return fmt.Sprintf("%s,%d,%s,%d,%s,%s,%d,%d", k.host, k.port, k.id, k.epoch, p.name, a.Host, a.Port, p.config)
 }
 
-// heard takes a hello in, and believes a newer configuration.
+// heard processes a hello, and adopts its primary address if the config epoch is higher.
 func (k *stock) heard(hello string) {
 	w := strings.Split(hello, ",")
 	i := slices.IndexFunc(k.primaries, func(p *stockPrimary) bool { return p.name == w[4] })
@@ -297,7 +310,7 @@ func (k *stock) switchTo(p *stockPrimary, to string) {
 	}
 }
 
-// mind asks another sentinel what is due.
+// mind sends another sentinel the PING, hello and down query that are due.
 func (k *stock) mind(p *stockPrimary, o *stockPeer) {
 	now := k.World.Now
 	if now-o.pingAt >= time.Second {
@@ -331,7 +344,7 @@ func (k *stock) mind(p *stockPrimary, o *stockPeer) {
 	}, []string{"SENTINEL", "IS-MASTER-DOWN-BY-ADDR", a.Host, itoa(a.Port), itoa(int(k.epoch)), who})
 }
 
-// judge finds the primary down, or up again.
+// judge marks the primary sdown, or up again.
 func (k *stock) judge(p *stockPrimary) {
 	v := p.server(p.addr)
 	now := k.World.Now
@@ -357,7 +370,7 @@ func (k *stock) agreedDown(p *stockPrimary) bool {
 	return p.downSince != 0 && n+1 >= p.quorum
 }
 
-// failover begins one, and moves it on.
+// failover starts a failover if one is due, or advances the one in progress.
 func (k *stock) failover(p *stockPrimary) {
 	now, timeout := k.World.Now, k.fleet.Shape.Timeout
 	switch p.step {
@@ -399,7 +412,7 @@ func (k *stock) failover(p *stockPrimary) {
 
 func (k *stock) enter(p *stockPrimary, step stockStep) { p.step, p.stepAt = step, k.World.Now }
 
-// promote waits until the candidate is a primary, and has the others follow it.
+// promote waits until the candidate is a primary, and then tells the other replicas to follow it.
 func (k *stock) promote(p *stockPrimary) {
 	v := p.server(p.candidate)
 	switch {
@@ -418,14 +431,14 @@ func (k *stock) promote(p *stockPrimary) {
 	}
 }
 
-// follow has a server follow the primary.
+// follow tells the server v to replicate from the primary.
 func (k *stock) follow(p *stockPrimary, v *stockServer) {
 	a := hostPort(p.addr)
 	k.call(v.addr, func(reply) {}, []string{"SLAVEOF", a.Host, itoa(a.Port)})
 	v.roleSince, v.upSince = k.World.Now, k.World.Now
 }
 
-// elected counts the votes.
+// elected reports whether this sentinel has won the election. It votes for itself unless it has voted in this epoch.
 func (k *stock) elected(p *stockPrimary) bool {
 	if p.leaderEpoch < p.electing {
 		p.leader, p.leaderEpoch = k.id, p.electing
@@ -442,7 +455,7 @@ func (k *stock) elected(p *stockPrimary) bool {
 	return votes >= max(p.quorum, (len(p.peers)+1)/2+1)
 }
 
-// choose is the best replica.
+// choose returns the best replica to promote, or nil.
 func (k *stock) choose(p *stockPrimary) *stockServer {
 	now, after := k.World.Now, k.fleet.Shape.DownAfter
 	var good []*stockServer
@@ -468,7 +481,7 @@ func (k *stock) choose(p *stockPrimary) *stockServer {
 	})
 }
 
-// correct brings replicas back that follow nobody, or another one, for too long.
+// correct reconfigures replicas that have acted as a primary, or followed the wrong primary, for too long.
 func (k *stock) correct(p *stockPrimary) {
 	now, m := k.World.Now, p.server(p.addr)
 	if p.step != stockIdle || p.downSince != 0 || m.seenAt == 0 || m.seen.primary != "" || now-m.seenAt > 20*time.Second {
@@ -505,7 +518,7 @@ func (k *stock) serve(_ endpoint, commands [][]string) reply {
 	return reply{text: "OK"}
 }
 
-// record is how it sees a primary.
+// record is the reply to "SENTINEL MASTER" for the primary called name.
 func (k *stock) record(name string) reply {
 	i := slices.IndexFunc(k.primaries, func(p *stockPrimary) bool { return p.name == name })
 	if i < 0 {

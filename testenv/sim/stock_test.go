@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// TestStockSentinelsFailOver has a fleet of stock sentinels alone do what Valkey's do.
+// TestStockSentinelsFailOver checks the model of stock sentinels: a fleet with only those must fail over as Valkey's
+// does.
 func TestStockSentinelsFailOver(t *testing.T) {
 	var took []time.Duration
 	for seed := range uint64(20) {

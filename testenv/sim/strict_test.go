@@ -11,7 +11,7 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// smallStrict is small in strict mode, once all three servers are in the set.
+// smallStrict is like small, but in strict mode. It returns once all three servers are in the in-sync set.
 func smallStrict(t *testing.T, neighbour bool) *Fleet {
 	t.Helper()
 	f := begin(t, Shape{
@@ -23,7 +23,8 @@ func smallStrict(t *testing.T, neighbour bool) *Fleet {
 	return f
 }
 
-// TestFormerPrimaryKnowsWhileItIsNamed by a sentinel that only clients reach, and is a replica like any other after it.
+// TestFormerPrimaryKnowsWhileItIsNamed checks that a deposed primary refuses reads as long as an isolated sentinel may
+// still name it to clients, and acts as an ordinary replica afterwards.
 func TestFormerPrimaryKnowsWhileItIsNamed(t *testing.T) {
 	const cutFor = 40 * time.Second
 	f := smallStrict(t, false)
@@ -44,12 +45,14 @@ func TestFormerPrimaryKnowsWhileItIsNamed(t *testing.T) {
 	}
 }
 
-// TestNeighboursSetIsNotClaimed when its member turns up at a known address, and is told to follow this fleet.
+// TestNeighboursSetIsNotClaimed checks that the group does not claim the neighbour's in-sync set when one of its
+// members turns up at a known address and is told to follow this fleet.
 func TestNeighboursSetIsNotClaimed(t *testing.T) {
 	f := smallStrict(t, true)
 	s, theirs := f.Servers[2], f.other.Servers[0]
-	theirs.strict.rules.Pledge(syncset.Number{Round: 1 << 50}, theirs.last.place()) // so that its sets are the newer ones
-	// Without hellos on it, nothing shows that other sentinels watch the server.
+	// This makes the neighbour's sets the newer ones.
+	theirs.strict.rules.Pledge(syncset.Number{Round: 1 << 50}, theirs.last.place())
+	// With PUBLISH refused, no hello shows that other sentinels watch the server.
 	s.refusedWord = "PUBLISH"
 	s.refusal = "-NOPERM this user has no permissions"
 	s.refusedTill = f.Now + time.Hour
@@ -58,7 +61,7 @@ func TestNeighboursSetIsNotClaimed(t *testing.T) {
 		t.Fatalf("%s\n%s has not joined the neighbour's set", f.Story(), s.addr())
 	}
 	for _, n := range f.other.Nodes {
-		n.kill() // or they take the server back before this fleet's sentinels have seen it
+		n.kill() // Otherwise they take the server back before this fleet's sentinels have seen it.
 	}
 	before, own := theirs.last.set.Number.Claim(), f.primary().last.set.Number.Claim()
 	s.follow(f.primary().addr())
@@ -70,7 +73,8 @@ func TestNeighboursSetIsNotClaimed(t *testing.T) {
 	f.must(t, f.primary().last.set.Number.Claim() == own, "the neighbour's set has outbid the group")
 }
 
-// TestMemberThatLeadsIsThePrimary, even if it refuses the transaction that was to promote it.
+// TestMemberThatLeadsIsThePrimary checks that the member which leads the new in-sync set is announced as the primary,
+// even if it refuses the transaction that was to promote it.
 func TestMemberThatLeadsIsThePrimary(t *testing.T) {
 	f := smallStrict(t, false)
 	old := f.primary()
@@ -85,7 +89,7 @@ func TestMemberThatLeadsIsThePrimary(t *testing.T) {
 	}
 }
 
-// logSets ends the story of a strict fleet with what each server and sentinel says about its set.
+// logSets appends to a strict fleet's log what each server and the Raft leader say about the in-sync set.
 func (f *Fleet) logSets() {
 	if f.Shape.MinSync == 0 {
 		return
@@ -102,14 +106,15 @@ func (f *Fleet) logSets() {
 	}
 }
 
-// TestNeighboursReplicaIsNotTakenForTheMember whose address it has got, and whose last report the sentinels still have.
+// TestNeighboursReplicaIsNotTakenForTheMember gives a member's address to a replica of the neighbour. The sentinels
+// must not mistake it for that member, whose last report they still have.
 func TestNeighboursReplicaIsNotTakenForTheMember(t *testing.T) {
 	f := smallStrict(t, true)
-	f.Servers[1].kill() // The other member then cannot leave the set.
+	f.Servers[1].kill() // The other replica then cannot leave the in-sync set.
 	f.Run(3 * time.Second)
 	s := f.Servers[2]
 	f.lendAddress(target{s: s, away: time.Minute})
-	s.refusedWord, s.refusedTill = "SLAVEOF", f.Now+time.Hour // So its INFO comes before any report.
+	s.refusedWord, s.refusedTill = "SLAVEOF", f.Now+time.Hour // The sentinels get its INFO, but no strict mode report.
 	s.refusal = "-NOPERM this user has no permissions"
 	f.Run(3 * time.Second)
 	f.must(t, !strings.Contains(f.Story(), "+sync-follow slave "+s.addr()), "the neighbour's replica was told to follow")

@@ -10,19 +10,19 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// strictFaults happen to strict fleets alone.
+// strictFaults names the faults that happen only to strict fleets.
 var strictFaults = []string{
 	"blackout", "stray-order", "primary-unseen", "forced-failover", "folder-copied", "disk-restored", "begun-anew",
 	"torn-file", "command-fails", "load-fails", "damaged-file", "stray-writes", "slow-link", "slow-fsync",
 	"primary-stranded", "machine-stays-off",
 }
 
-// anyFile is what a restart may find.
+// anyFile picks at random what a restart finds: all data, an older file, or nothing.
 func (f *Fleet) anyFile() restart {
 	return [...]restart{withAll, withAll, withOld, withNone}[f.Rand.IntN(4)]
 }
 
-// blackout ends some servers or all at once.
+// blackout kills some or all servers at once.
 func (f *Fleet) blackout(t target) {
 	all := f.Chance(2)
 	for _, s := range f.of(t.p) {
@@ -32,11 +32,11 @@ func (f *Fleet) blackout(t target) {
 	}
 }
 
-// strayOrder has somebody point a server at another, or have it hand over.
+// strayOrder makes an operator send REPLICAOF or FAILOVER TO directly to a server, naming a random other one.
 func (f *Fleet) strayOrder(t target) {
 	s, to := t.s, f.Servers[f.Rand.IntN(len(f.Servers))]
 	switch {
-	case s == to || to.lent || !s.up || s.frozen: // an operator who names another fleet's server gets its data
+	case s == to || to.lent || !s.up || s.frozen: // Naming a lent address would copy the other fleet's data.
 	case f.Chance(2):
 		f.Logf("%s follows %s, says an operator", s.addr(), to.addr())
 		s.follow(to.addr())
@@ -46,7 +46,7 @@ func (f *Fleet) strayOrder(t target) {
 	}
 }
 
-// hidePrimary cuts a primary off from the sentinels alone, so that it is replaced while it holds its lease.
+// hidePrimary cuts a primary off from the sentinels only, so that it is replaced while it holds its lease.
 func (f *Fleet) hidePrimary(t target) {
 	if p := f.primaryOf(t); p != nil {
 		f.Logf("no sentinel reaches %s", p.addr())
@@ -56,7 +56,7 @@ func (f *Fleet) hidePrimary(t target) {
 	}
 }
 
-// strand cuts a server off from the other servers alone.
+// strand cuts p off from the other servers, but not from the sentinels.
 func (f *Fleet) strand(p *server, away time.Duration) {
 	if p == nil {
 		return
@@ -69,7 +69,7 @@ func (f *Fleet) strand(p *server, away time.Duration) {
 	}
 }
 
-// loseMachine is a power cut after which one server stays off until the others have gone on without it.
+// loseMachine simulates a power cut after which one server stays off until the others have resumed without it.
 func (f *Fleet) loseMachine(t target) {
 	for _, s := range f.Servers {
 		away := f.Between(0, syncset.Lease)
@@ -80,8 +80,8 @@ func (f *Fleet) loseMachine(t target) {
 	}
 }
 
-// forceFailover is SENTINEL FAILOVER FORCE. Mostly it comes when it is needed: all servers have ended, and one stays
-// away.
+// forceFailover sends SENTINEL FAILOVER FORCE. Usually it first creates the need for it: all servers are killed, and
+// one stays away.
 func (f *Fleet) forceFailover(t target) {
 	if !f.Chance(3) {
 		for _, s := range f.of(t.p) {
@@ -94,13 +94,13 @@ func (f *Fleet) forceFailover(t target) {
 	f.After(f.Between(0, 5*syncset.Lease), t.n.forceFailover)
 }
 
-// forceFailover sends a sentinel that command.
+// forceFailover sends the sentinel SENTINEL FAILOVER FORCE.
 func (n *node) forceFailover() {
 	n.World.Logf("%s is asked to fail %s over by force", n.addr(), name(0))
 	n.ask(func(req uint64) monitor.Event { return monitor.StartFailover{Req: req, Name: name(0), Force: true} })
 }
 
-// spite now and then has a fault hit a server just after a step of the protocol.
+// spite occasionally injects a fault into s just after a step of the protocol, such as a pledge or a new in-sync set.
 func (f *Fleet) spite(s *server) {
 	if !f.check.promises.storm || !f.Chance(5) {
 		return
@@ -120,7 +120,8 @@ func (f *Fleet) spite(s *server) {
 	})
 }
 
-// writesFlow holds that writes are acknowledged again within a time, and returns the server that takes them.
+// writesFlow checks that a write is acknowledged within the given time, and returns the server that holds the lease.
+// The string after names the preceding event, for the failure message.
 func (f *Fleet) writesFlow(after string, within time.Duration) *server {
 	p := &f.check.promises
 	since := f.Now + lookEvery
@@ -131,8 +132,8 @@ func (f *Fleet) writesFlow(after string, within time.Duration) *server {
 	return f.Servers[max(0, slices.IndexFunc(f.Servers, serves))]
 }
 
-// reattach has the operator point the servers that no sentinel knows at the primary, so that the fleet has all of its
-// replicas again.
+// reattach makes the operator point every server that no sentinel knows at the primary, so that the fleet has all of
+// its replicas again.
 func (f *Fleet) reattach() {
 	at := f.check.now[name(0)].String()
 	for _, s := range f.Servers {
@@ -146,8 +147,8 @@ func (f *Fleet) reattach() {
 	}
 }
 
-// recallMember has the operator take back a server of another fleet, if it is at the address of a member that a new
-// group waits for. The sentinels give no orders to a server that they have never seen in their fleet.
+// recallMember makes the operator take back another fleet's server, if it is at the address of an in-sync set member
+// that a new group is waiting for. The sentinels give no orders to a server that they have never seen in their fleet.
 func (f *Fleet) recallMember() {
 	if f.Shape.MinSync == 0 || f.Now-max(f.tidied, f.check.promises.writtenAt) < patience {
 		return
@@ -161,14 +162,16 @@ func (f *Fleet) recallMember() {
 	}
 }
 
-// allCopy reports whether all servers are linked to one primary, which the sentinels name.
+// allCopy calls reattach, and reports whether all servers are linked to the primary that the sentinels name, and the
+// sentinels form one group.
 func (f *Fleet) allCopy() bool {
 	f.reattach()
 	settled, _ := f.Settled(0)
 	return settled && f.whole()
 }
 
-// cutAllPower ends all servers and sentinels for a moment. One server stays off, unless that is nil.
+// cutAllPower kills all servers and sentinels, and restarts them shortly afterwards. The server off, unless nil, stays
+// off.
 func (f *Fleet) cutAllPower(off *server) {
 	f.Logf("everything loses power")
 	for _, s := range f.Servers {
@@ -183,10 +186,12 @@ func (f *Fleet) cutAllPower(off *server) {
 	}
 }
 
-// lastFault has one of the faults that need no operator happen to a strict fleet at peace.
+// lastFault waits until a strict fleet has settled, injects one fault that must need no operator, and checks that
+// writes resume in time.
 func (f *Fleet) lastFault() {
-	const calm, regroup = 12 * time.Second, 30 * time.Second        // calm is enough for every server to join the set
-	f.Until(time.Minute, func() bool { return len(f.guests) == 0 }) // two groups at once may stall a failover
+	// calm is enough for every server to join the in-sync set.
+	const calm, regroup = 12 * time.Second, 30 * time.Second
+	f.Until(time.Minute, func() bool { return len(f.guests) == 0 }) // Two groups at once may stall a failover.
 	if !f.Until(3*time.Minute, f.allCopy) {
 		_, why := f.Settled(0)
 		f.check.fail(oneAnswer, "no peace three minutes after all servers were pointed at the primary: %s", why)
@@ -245,7 +250,7 @@ func (f *Fleet) lastFault() {
 	}
 }
 
-// reform has all sentinels lose their logs, so that they form a new group.
+// reform restarts all sentinels without their Raft logs, so that they form a new group.
 func (f *Fleet) reform() {
 	f.Logf("all sentinels lose their logs")
 	f.dissolve()
@@ -254,7 +259,7 @@ func (f *Fleet) reform() {
 	}
 }
 
-// dissolve ends all sentinels, and takes their logs.
+// dissolve kills all sentinels, and deletes their Raft logs.
 func (f *Fleet) dissolve() {
 	for g := range f.check.groups {
 		f.check.dissolved[g] = true

@@ -10,34 +10,45 @@ import (
 	strict "valkey/server/strict/core"
 )
 
-// A server in strict mode. The data server's own rules decide (server/strict/core); what they want done is done here.
+// A server in strict mode. The decisions come from the real code (server/strict/core), and this file carries them out.
 
-// keys is how many the clients of a strict fleet use.
+// keys is the number of keys that a strict fleet's clients use.
 const keys = 4
 
-// effect is one command of a stream: a client's write, a set's record or a probe. It stands for all data up to there,
-// and a write is its own value.
+// effect is one command of a replication stream: a client's write, an in-sync set record, or a probe. Through prev it
+// also stands for all data up to that command. A write serves as its own value.
 type effect struct {
-	prev     *effect
-	depth    int
-	end      int64 // of the stream
+	prev  *effect
+	depth int
+	// end is the stream offset at which the command ends.
+	end      int64
 	set      *syncset.Set
 	ancestry syncset.Ancestry
-	written  int64 // the end of the last write
-	values   [keys]*effect
-	run      *run // This is the last write of a kept session.
+	// written is the stream offset at which the last write up to here ends.
+	written int64
+	values  [keys]*effect
+	// run is the last write of a kept session up to here.
+	run *run
 
-	// For the checks.
-	toldAt time.Duration // A client first got the reply to this write, or its value, then; 0 if none has.
+	// The remaining fields are for the checks.
+	// toldAt is when a client first got the reply to this write, or read its value; 0 if none has.
+	toldAt time.Duration
 
-	keepers []*server // have held it, and have not lost it in a crash
-	losses  int       // crashes that took it from a keeper
-	excused bool      // crashes took every copy, and more than min-sync-replicas of them
+	// keepers lists the servers that have held the effect, and have not lost it in a crash.
+	keepers []*server
+	// losses counts the crashes in which a server lost the effect.
+	losses int
+	// excused is set if crashes destroyed every copy, and there were more than min-sync-replicas such losses.
+	excused bool
 	proves  []*promise
 
-	restored  bool // a server has lost it to a copied or restored folder, with a data id that hides the loss
-	traceless bool // a group has claimed the set while neither it nor any server in its reach knew of an earlier one
-	missed    bool // a group has claimed the set, and could not be expected to wait for any keeper
+	// restored is set if a server lost the effect to a copied or restored folder, whose data id hides the loss.
+	restored bool
+	// traceless is set if a group made a claim while neither it nor any server in its reach knew of an earlier in-sync
+	// set.
+	traceless bool
+	// missed is set if a group made a claim, and could not be expected to wait for any of the keepers.
+	missed bool
 }
 
 // has reports whether the data up to e includes f. nil is the data of an empty server.
@@ -48,7 +59,7 @@ func (e *effect) has(f *effect) bool {
 	return f == nil || e == f
 }
 
-// place is how new the data up to e is.
+// place describes the data up to e to the strict core: its last in-sync set, offset and ancestry.
 func (e *effect) place() strict.Data {
 	if e == nil {
 		return strict.Data{}
@@ -58,42 +69,56 @@ func (e *effect) place() strict.Data {
 	}
 }
 
-// strictProcess is one life of a server in strict mode.
+// strictProcess is the strict mode state of one server process, from its start to its end.
 type strictProcess struct {
-	rules  *strict.Server
-	rate   time.Duration // of its clock, in percent
-	last   *effect       // the server's data, also after this process has ended
+	rules *strict.Server
+	// rate is the speed of the process's clock, in percent of true time.
+	rate time.Duration
+	// last is the server's data. It stays readable after this process has ended.
+	last   *effect
 	source *strictProcess
-	record *effect // of the set that it leads
+	// record is the stream record of the in-sync set that the process leads.
+	record *effect
 	held   []heldReply
-	file   snapshot // what is synced of an append-only file, also after this process has ended
+	// file is the fsynced part of the append-only file. It stays readable after this process has ended.
+	file   snapshot
 	naming strict.Naming
 
-	damaged bool             // It began with a file that failed its checksums.
-	noted   syncset.Position // That file has put its last write there.
-	keepsID bool             // Its append-only file notes the data id.
+	// damaged is set if the process started from a file that failed its checksums.
+	damaged bool
+	// noted is the position of the last write according to that damaged file, or zero if the file does not say.
+	noted syncset.Position
+	// keepsID means that the append-only file records the data id.
+	keepsID bool
 
-	restored string // A restore has begun the history with this id.
+	// restored is the replication id that a restore from a backup began.
+	restored string
 
-	older bool // Its release knows only leases of full length.
-	beat  beat // This is the last one that it has answered.
+	// older means that the process acts as a release that knows only full-length leases.
+	older bool
+	// beat is the last heartbeat that this replica has answered.
+	beat beat
 
-	recordAt time.Duration // when it got the last record in its data
+	// recordAt is when the process got the last in-sync set record in its data.
+	recordAt time.Duration
 
-	silentUnder syncset.Number // the last set in which it was silent or slow, or led silent members
-	dismissed   syncset.Number // the last set that has left it out with a cause
+	// silentUnder is the last in-sync set in which the process was reported silent or slow, or led silent members.
+	silentUnder syncset.Number
+	// dismissed is the last in-sync set that left the process out for a valid reason.
+	dismissed syncset.Number
 }
 
-// beat is a primary's request for a lease.
+// beat is a primary's heartbeat, which asks a replica for a lease.
 type beat struct {
-	from       *strictProcess
-	at, length time.Duration // at is by the replica's clock.
+	from *strictProcess
+	// at is when the replica answered, by its own clock, and length is the lease that it granted.
+	at, length time.Duration
 }
 
-// run is how sets name the process.
+// run returns the run id by which in-sync sets name the process.
 func (s *server) run() string { return s.strict.rules.Identity().Run }
 
-// holdings is what the rules are told of the server's data.
+// holdings describes the server's data to the strict core, including whether it is empty or damaged.
 func (s *server) holdings() strict.Data {
 	d := s.last.place()
 	d.Empty = s.salvaged == nil && (s.last == nil || d.Empty)
@@ -104,11 +129,11 @@ func (s *server) holdings() strict.Data {
 	return d
 }
 
-// clock is the server's own time.
+// clock returns the time on the process's own clock, which runs 1% fast or slow.
 func (s *server) clock() time.Duration { return s.w.Now * s.strict.rate / 100 }
 
-// startStrict begins the process's part in strict mode. A data id outlasts a restart only in a strict server's
-// append-only file that is always synced, or in the mark of an orderly stop.
+// startStrict sets up strict mode for a new process. A data id survives a restart only in a strict server's append-only
+// file that is always fsynced, or in the mark of a clean shutdown.
 func (s *server) startStrict(how restart) {
 	id := strict.Identity{Run: s.runID, Data: s.runID}
 	if s.strict != nil && how == withAll && s.strict.keepsID && s.minSync > 0 {
@@ -122,7 +147,8 @@ func (s *server) startStrict(how restart) {
 	var noted syncset.Position
 	if stillDamaged {
 		noted = s.strict.noted
-	} else if how == withDamage && s.w.Chance(2) { // An edit that moves the notes leaves none.
+	} else if how == withDamage && s.w.Chance(2) {
+		// In the other half of the cases, the edit has also destroyed the file's position notes.
 		last := s.strict.file.last.place()
 		noted = syncset.Position{Set: last.Last.Number, Offset: last.Offset - last.Idle}
 	}
@@ -145,11 +171,11 @@ func (s *server) startStrict(how restart) {
 	s.check.promises.restarted(s, hidesLoss)
 }
 
-// sync is the fsync of appendfsync always. It precedes a record, a report, an acknowledgement and a reply, but a
-// primary's writes may reach its replicas first.
+// sync simulates the fsync of appendfsync always. It comes before a set record, a report, an acknowledgement or a reply
+// is sent, but a primary's writes may reach its replicas first.
 func (s *server) sync() { s.strict.file, s.strict.keepsID = s.snapshot(), s.logs && s.minSync > 0 }
 
-// hold makes the data up to e the server's.
+// hold sets the server's data to the history that ends in e, and adds s to the keepers of its effects.
 func (s *server) hold(e *effect) {
 	if old := s.strict.last; old == nil || e == nil || old.set != e.set {
 		s.strict.recordAt = s.w.Now
@@ -184,7 +210,7 @@ func (s *server) emit(set *syncset.Set, key int) *effect {
 	return e
 }
 
-// obey is "SLAVEOF SYNC".
+// obey handles "SLAVEOF SYNC", a sentinel's strict mode order, and returns the server's report.
 func (s *server) obey(word string) string {
 	o, err := syncset.ParseOrder(word)
 	if err != nil {
@@ -221,7 +247,7 @@ func (s *server) obey(word string) string {
 	return r.String()
 }
 
-// lead begins the set that the server has taken, if that is due.
+// lead starts to lead the in-sync set that the server has accepted, once its waiting time is over.
 func (s *server) lead() {
 	p := s.strict
 	if x, wait, ok := p.rules.Due(s.clock()); ok && wait == 0 {
@@ -238,7 +264,7 @@ func (s *server) lead() {
 	}
 }
 
-// serveStrictly is what a primary does in a moment. One client writes, and waits for each reply. Others read.
+// serveStrictly runs one tick of a strict primary. One client writes, and waits for each reply. Others read.
 func (s *server) serveStrictly(writable bool) {
 	p := s.strict
 	if slow := s.check.promises.storm && !s.w.Chance(4); s.logs && !slow {
@@ -271,7 +297,7 @@ func (s *server) serveStrictly(writable bool) {
 	s.release()
 }
 
-// release lets the replies go that wait for nothing more.
+// release sends the held replies whose values are committed.
 func (s *server) release() {
 	p := s.strict
 	committed := p.rules.Committed()
@@ -287,7 +313,7 @@ func (s *server) release() {
 	})
 }
 
-// readStrictly is read for whole effects, which it acknowledges. Now and then that takes long to arrive.
+// readStrictly is read for a strict fleet: it applies whole effects and acknowledges them.
 func (s *server) readStrictly() bool {
 	source, next := s.strict.source, s.strict.source.last
 	if next == s.last {
@@ -306,7 +332,8 @@ func (s *server) readStrictly() bool {
 	return true
 }
 
-// refuseCopy ends the link over which a copy has come that strict mode does not take.
+// refuseCopy ends the link after strict mode has refused a full sync, at once or after the delay that the core asks
+// for.
 func (s *server) refuseCopy() {
 	stay, link := s.strict.rules.StaysListed(s.copy.last.place(), s.last.place()), s.follower
 	if stay == 0 {
@@ -320,7 +347,8 @@ func (s *server) refuseCopy() {
 	})
 }
 
-// acknowledge tells the process that a replica follows how far that is.
+// acknowledge sends this replica's offset, and a lease, to its primary's process. During faults the message is
+// sometimes long delayed.
 func (s *server) acknowledge(to *strictProcess) {
 	s.sync()
 	if s.minSync == 0 {
@@ -354,7 +382,8 @@ func (s *server) acknowledge(to *strictProcess) {
 	})
 }
 
-// answerBeat renews a primary's lease beside the stream, however slow that is. sent is by the primary's clock.
+// answerBeat answers a primary's heartbeat, which renews the lease however slow the replication stream is. sent is by
+// the primary's clock.
 func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
 	last := s.strict.beat
 	if to.rules.State() != syncset.Leading || last.from == to && s.clock()-last.at < strict.BeatPeriod(last.length) {
@@ -372,9 +401,9 @@ func (s *server) answerBeat(to *strictProcess, sent time.Duration) {
 	to.rules.Answered(s.run(), sent, length)
 }
 
-// inSync reports whether a sentinel's group can tell that a server has every acknowledged write: the newest record on
-// any server is of this group and names the very process, which has the record of its joining and has given no cause to
-// be left out since; and no server has pledged to a later claim.
+// inSync reports whether n's group can tell that s has every acknowledged write. The newest in-sync set record on any
+// server must be this group's and must name the current process of s. That process must have the record of its joining,
+// and must have given no cause to be left out since. No server may have pledged to a later claim.
 func (c *checker) inSync(n *node, s *server) bool {
 	var x syncset.Set
 	var pledge syncset.Number
@@ -396,7 +425,8 @@ func (c *checker) inSync(n *node, s *server) bool {
 // causeLasts is how long after a disturbance a sentinel may still act on it.
 const causeLasts = reconnectMax + syncset.Lease
 
-// noteDismissals marks the servers that a set leaves out with a cause. Its primary may end before any server has it.
+// noteDismissals marks the servers that in-sync set x leaves out for a valid reason. This is noted when x is issued,
+// since its primary may die before any server has the record.
 func (c *checker) noteDismissals(x syncset.Set, by *node) {
 	for _, s := range c.f.Servers {
 		if s.strict == nil || x.Index(s.run()) >= 0 {

@@ -8,11 +8,11 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// What the operator of a fleet does about its sentinels: some of it breaks things, all of it is as the documents say.
+// What a fleet's operator does to its sentinels. Some of it breaks things, but all of it follows the documentation.
 
-// mayLose tells whether a sentinel may lose its disk. Afterwards there is a vote that nobody can cast, so it happens
-// to one at a time. Before there is a group a pledge may be lost and given again: it happens as long as all pledges,
-// the lost ones with them, do not suffice for two groups.
+// mayLose reports whether a sentinel may lose its disk now. The loss leaves a vote that no sentinel can cast, so only
+// one disk is lost at a time. Before a group has formed, a lost pledge may be given again, so a loss is allowed only
+// while all pledges, including lost ones, are too few for two groups.
 func (f *Fleet) mayLose() bool {
 	if f.busy {
 		return false
@@ -21,10 +21,10 @@ func (f *Fleet) mayLose() bool {
 		n := f.Nodes[0]
 		return 2*fewest(n.wanted(n.saved.Primaries)) > f.Shape.Sentinels+f.lost+1
 	}
-	return f.whole() && f.bearsLoss() // one of two is no majority
+	return f.whole() && f.bearsLoss() // With two voters, the one that is left is no majority.
 }
 
-// wipe loses a sentinel's disk: the log alone, or everything, so that a new sentinel comes in its place.
+// wipe destroys a sentinel's disk: either only the Raft log, or everything, so that a new sentinel takes its place.
 func (f *Fleet) wipe(n *node, away time.Duration) {
 	if !f.mayLose() {
 		return
@@ -45,13 +45,14 @@ func (f *Fleet) wipe(n *node, away time.Duration) {
 	f.install(n)
 	f.After(away, func() {
 		f.revive(n)
-		if f.Shape.Forget == 0 { // else the group forgets it by itself
+		if f.Shape.Forget == 0 { // Otherwise the group removes the old member by itself.
 			f.remove(old)
 		}
 	})
 }
 
-// remove has each group remove a sentinel that is gone for ever.
+// remove tells each group to remove the sentinel id, which is gone for ever, and retries every second until none lists
+// it.
 func (f *Fleet) remove(id string) {
 	done := true
 	for _, n := range f.everyone() {
@@ -72,7 +73,7 @@ func (n *node) remove(id string) {
 	n.Ask(func(token any) core.Input { return core.Remove{Token: token, At: n.wall(), ID: id} }, func(core.Answer) {})
 }
 
-// dismiss has the group remove one that is there, which stays out until it is started anew.
+// dismiss makes the group remove the live sentinel n, which stays out until it is restarted.
 func (f *Fleet) dismiss(n *node, away time.Duration) {
 	if f.busy || !f.whole() {
 		return
@@ -83,7 +84,7 @@ func (f *Fleet) dismiss(n *node, away time.Duration) {
 	f.After(away, func() { f.readmit(n) })
 }
 
-// readmit starts a sentinel anew that was removed.
+// readmit restarts n if it was removed from its group, so that it joins again.
 func (f *Fleet) readmit(n *node) {
 	if n.status().Removed {
 		n.kill()
@@ -91,8 +92,8 @@ func (f *Fleet) readmit(n *node) {
 	}
 }
 
-// disaster takes a majority of the sentinels for ever. The operator makes a new group of one that is left, and puts
-// new sentinels in the places of the others, one after the other.
+// disaster destroys a majority of the sentinels for ever. The operator forces a new group on one survivor, and replaces
+// the lost sentinels one after the other.
 func (f *Fleet) disaster() {
 	if f.busy || !f.whole() {
 		return
@@ -112,7 +113,7 @@ func (f *Fleet) disaster() {
 	f.After(f.Between(0, 5*time.Second), func() { f.force(f.Nodes[order[0]], gone) })
 }
 
-// force has a sentinel make a new group, as often as it takes.
+// force tells n to force a new group, retrying until it succeeds, and then starts the replacements in gone.
 func (f *Fleet) force(n *node, gone []*node) {
 	done := false
 	if n.Alive() {
@@ -131,7 +132,7 @@ func (f *Fleet) force(n *node, gone []*node) {
 	})
 }
 
-// replace starts new sentinels, the next when the last is a member.
+// replace starts the sentinels in gone one at a time, each once the previous one is a member.
 func (f *Fleet) replace(gone []*node) {
 	if len(gone) == 0 {
 		f.busy = false
@@ -146,7 +147,8 @@ func (f *Fleet) replace(gone []*node) {
 	f.After(time.Second, func() { f.replace(gone) })
 }
 
-// bound is a sentinel that is bound to a group that another drew, as the operator finds it in the log.
+// bound returns a sentinel that is bound to a group which another sentinel founded, as an operator would learn from its
+// log. If there is none, it returns the first sentinel.
 func (f *Fleet) bound() *node {
 	for _, n := range f.Nodes {
 		if c := n.Node.Announcement(); c.Group != 0 && !c.IsFounder {
@@ -156,10 +158,11 @@ func (f *Fleet) bound() *node {
 	return f.Nodes[0]
 }
 
-// patience is how long the operator waits for a group that does not form before he makes one.
+// patience is how long the operator waits for the fleet to recover by itself before stepping in, as by forcing a new
+// group.
 const patience = 40 * time.Second
 
-// Mend makes everything whole, and keeps it so.
+// Mend ends all faults and restarts everything that is down. From then on the operator keeps tending the fleet.
 func (f *Fleet) Mend() {
 	f.Logf("everything is mended")
 	clear(f.Net.cuts)
@@ -187,8 +190,8 @@ func (f *Fleet) Mend() {
 	}
 }
 
-// outnumbered tells whether the fleet is no majority of all that its sentinels have seen. Stock ones then elect no
-// leader before RESET, either.
+// outnumbered reports whether the fleet's sentinels are not a majority of all the sentinels that they have seen. Stock
+// sentinels, too, elect no leader in that state until SENTINEL RESET.
 func (f *Fleet) outnumbered() bool {
 	seen := map[string]bool{}
 	for _, n := range f.Nodes {
@@ -203,7 +206,8 @@ func (f *Fleet) outnumbered() bool {
 	return len(f.Nodes) <= len(seen)/2
 }
 
-// deserted tells whether guests have left for good with half of a group's votes, and with more than one.
+// deserted reports whether guests that have left for good hold more than one of a group's votes, and at least half of
+// them.
 func (f *Fleet) deserted() bool {
 	return len(f.visitors) > 0 && slices.ContainsFunc(f.Nodes, func(n *node) bool {
 		gone := 0
@@ -216,8 +220,9 @@ func (f *Fleet) deserted() bool {
 	})
 }
 
-// pointAtPrimary gives the sentinels the address of a primary that none of them knows, as all were given a replica.
-// Stock ones do not find it by themselves, either.
+// pointAtPrimary gives the sentinels the real primary's address if they all monitor a replica and none knows its
+// primary. Stock sentinels do not find it by themselves either. It also breaks a cycle of two servers that follow each
+// other.
 func (f *Fleet) pointAtPrimary(p int) {
 	s, _ := f.Net.endpoints[f.answer(f.Nodes[0], p)].(*server)
 	if s == nil || s.primary == "" {
@@ -245,8 +250,9 @@ func (f *Fleet) pointAtPrimary(p int) {
 	}
 }
 
-// tend looks after the sentinels. A disk that was lost before there was a group may be the one of whom drew its id, so
-// that nobody else can form it, or one that a group of two was formed with: then the operator has to make one.
+// tend runs every second in a mended fleet, and does what an operator must. led is when the group last had a leader.
+// The operator has to force a new group if a disk that was lost before any group formed belonged to the founder, so
+// that no other sentinel can form that group, or to one of the two members that a group was formed with.
 func (f *Fleet) tend(led time.Duration) {
 	for _, n := range f.Nodes {
 		f.readmit(n)
@@ -263,7 +269,7 @@ func (f *Fleet) tend(led time.Duration) {
 			f.pointAtPrimary(p)
 		}
 	}
-	if !f.Shape.Operated { // leadBack does both, when CKQUORUM asks for it
+	if !f.Shape.Operated { // In an operated fleet, leadBack does both when CKQUORUM asks for it.
 		f.chooseHistory()
 		f.acceptDamage()
 	}

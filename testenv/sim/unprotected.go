@@ -7,9 +7,9 @@ import (
 	strict "valkey/server/strict/core"
 )
 
-// What a server of a strict fleet does when an operator switches the mode off, or restores a backup.
+// What a strict fleet's server does when an operator switches strict mode off, or restores a backup.
 
-// setMinSync follows the directive.
+// setMinSync applies a new value of min-sync-replicas.
 func (s *server) setMinSync(n int) {
 	s.minSync = n
 	s.changedAt = s.w.Now
@@ -27,8 +27,8 @@ func (s *server) admits() bool {
 	return s.minSync == 0 || s.strict.rules.Admit(s.clock()) == strict.Serve
 }
 
-// currentSet is the record under which a primary's next effect stands. With the mode off, the primary first writes a
-// record without members.
+// currentSet returns the in-sync set under which a primary's next effect is written. If strict mode has been switched
+// off, the primary first writes a set record without members.
 func (s *server) currentSet() *syncset.Set {
 	switch place := s.last.place(); {
 	case s.last == nil:
@@ -43,7 +43,7 @@ func (s *server) currentSet() *syncset.Set {
 	return s.last.set
 }
 
-// serveUnprotected is what a primary does in a moment while the mode is off: it acknowledges a write at once.
+// serveUnprotected runs one tick of a primary with strict mode off, which acknowledges each write at once.
 func (s *server) serveUnprotected(writable bool) {
 	set, f := s.currentSet(), s.check.f
 	if !writable || !s.w.Chance(4) {
@@ -56,8 +56,8 @@ func (s *server) serveUnprotected(writable bool) {
 	}
 }
 
-// loadBackup is the commit of LOADRDB: one write to all keys, with which the server begins a history that continues no
-// other. The task has saved the data that this replaces.
+// loadBackup simulates the commit of LOADRDB: one write to all keys, which begins a history that continues no other.
+// The restore task has saved the data that this replaces.
 func (s *server) loadBackup() {
 	set := s.currentSet()
 	s.dropReplicas()
@@ -76,7 +76,7 @@ func (s *server) loadBackup() {
 	s.strict.held = append(s.strict.held, s.check.promises.executed(s, 0, true))
 }
 
-// noteOff notes that a server has the mode off, or will have when it starts.
+// noteOff updates offAt if a server has strict mode off, or will have at its next start.
 func (p *promises) noteOff() {
 	f := p.check.f
 	off := func(s *server) bool { return s.minSync == 0 || s.disk.minSync == 0 }
