@@ -1,9 +1,9 @@
-// Package virtual is virtual time and what lives in it: processes that are killed, stopped and started, and the members
-// of a replicated log as such processes. The simulations of quorum and of testenv/sim are built of it.
+// Package virtual provides virtual time, processes that can be killed, suspended and restarted in it, and Raft members
+// that run as such processes. The simulations in quorum and testenv/sim are built on it.
 //
 // A [World] is a heap of events and one source of randomness, so that a run of a seed is always the same. A [Process]
-// drops what belongs to an earlier life, and keeps what comes while it is stopped. A [Member] is a core.Node in one:
-// its writes take their time, and what was not written when it crashes is lost.
+// drops events that were scheduled before its last restart, and queues those that arrive while it is suspended. A
+// [Member] is a core.Node in a Process: its disk writes take time, and what was not written when it crashes is lost.
 //
-// Raft draws its patience from crypto/rand: testing/cryptotest makes that repeat itself.
+// Raft draws its election timeouts from crypto/rand, so tests use testing/cryptotest to make those repeatable.
 package virtual

@@ -8,24 +8,30 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// Member is one member of a replicated log: the rules as they are, in a process of its own. It is its owner who knows
-// the disk and the other members.
+// Member is one member of a replicated log: the real core.Node in a simulated process. Its owner connects it to a disk
+// and to the other members, through Store and Act.
 type Member struct {
 	Process
-	Node  *core.Node
-	Slow  time.Duration                // a write takes this long, and up to twice as long
-	Store func(b []wire.Batch)         // makes a write durable
-	Act   func(e core.Effects)         // does what is wanted beside writes and answers
-	asked map[uint64]func(core.Answer) // by token
+	Node *core.Node
+	// Slow is the least time that a disk write takes; it may take up to twice as long.
+	Slow time.Duration
+	// Store makes a write durable.
+	Store func(b []wire.Batch)
+	// Act carries out the node's effects other than writes and answers.
+	Act func(e core.Effects)
+	// asked holds the callbacks of pending requests, by token.
+	asked map[uint64]func(core.Answer)
 	token uint64
 
-	writing []wire.Batch // the write under way
+	// writing is the disk write in progress, or nil.
+	writing []wire.Batch
 
-	Stall     Stall
-	reachedAt map[string]time.Duration // by myid: when a member last sent this one a message over a link that was not cut
+	Stall Stall
+	// reachedAt holds, by myid, when each member last sent this one a message over a link that was not cut.
+	reachedAt map[string]time.Duration
 }
 
-// Start begins a life with what the disk holds.
+// Start starts the process, with a new node built from the state on disk.
 func (m *Member) Start(c core.Config, disk wire.State) error {
 	m.Begin()
 	m.writing, m.asked = nil, map[uint64]func(core.Answer){}
@@ -38,7 +44,7 @@ func (m *Member) Start(c core.Config, disk wire.State) error {
 	return nil
 }
 
-// Crash takes the power from the process: a write that was under way is lost, or is there and nobody was told.
+// Crash simulates a power cut. A write in progress is either lost, or durable without the node having been told.
 func (m *Member) Crash() {
 	if m.writing != nil && m.World.Chance(2) {
 		m.Store(m.writing)
@@ -47,19 +53,19 @@ func (m *Member) Crash() {
 	m.End()
 }
 
-// Step gives the node an input and does what it wants done. The process must not be stopped.
+// Step gives the node an input and carries out its effects. The process must not be suspended.
 func (m *Member) Step(in core.Input) {
 	life := m.life
 	m.Node.Step(m.World.Now, in)
-	if m.life == life { // an applied entry may have ended it
-		m.Do(m.act) // or stopped it
+	if m.life == life { // Applying an entry may have killed the process.
+		m.Do(m.act) // Do waits if applying an entry has suspended the process.
 	}
 }
 
-// Arrive gives the node an input in a while.
+// Arrive delivers an input to the node after the delay d.
 func (m *Member) Arrive(d time.Duration, in core.Input) { m.After(d, func() { m.Step(in) }) }
 
-// Ask puts a request to the node; done gets the answer, unless this life ends first.
+// Ask submits a request to the node. done gets the answer, unless the process ends first.
 func (m *Member) Ask(in func(token any) core.Input, done func(core.Answer)) {
 	m.token++
 	m.asked[m.token] = done
@@ -87,7 +93,7 @@ func (m *Member) write(b []wire.Batch) {
 	}
 	m.writing = b
 	life := m.life
-	m.World.After(m.World.Between(m.Slow, 2*m.Slow), func() { // also while the process is stopped: its disk is not
+	m.World.After(m.World.Between(m.Slow, 2*m.Slow), func() { // The disk keeps working while the process is suspended.
 		if m.life == life {
 			m.Store(m.writing)
 			m.writing = nil
@@ -96,13 +102,16 @@ func (m *Member) write(b []wire.Batch) {
 	})
 }
 
-// Weather is what a network does to messages.
+// Weather describes how a network loses, duplicates and delays messages.
 type Weather struct {
-	Loss, Double float64              // how likely it is
-	Delay        func() time.Duration // of a message; different ones make another order
+	// Loss and Double are the probabilities that a message is lost, and that it is duplicated.
+	Loss, Double float64
+	// Delay returns the delay of one message. Varying delays reorder messages.
+	Delay func() time.Duration
 }
 
-// Carry takes a message from one member to another, as bytes as on the wire. Cut says that nothing gets through.
+// Carry delivers a message from one member to another, encoded as on the wire and subject to weather. If cut is set,
+// the message is lost.
 func (w *World) Carry(from, to *Member, fromID string, s core.Send, cut bool, weather Weather) {
 	b, err := s.Message.Encode()
 	if err != nil {
@@ -132,7 +141,7 @@ func (w *World) Carry(from, to *Member, fromID string, s core.Send, cut bool, we
 	}
 }
 
-// Disk holds what a member has written, as bytes, so that nothing survives a crash that is not in them.
+// Disk holds what a member has written, in encoded form, so that only what the encoding preserves survives a crash.
 type Disk struct {
 	frames []byte
 }
@@ -147,10 +156,11 @@ func (d *Disk) Write(b []wire.Batch) {
 	}
 }
 
-// Lose loses everything.
+// Lose erases the disk.
 func (d *Disk) Lose() { d.frames = nil }
 
-// Open reads it, for a member of that name, and counts the start as quorum does.
+// Open returns the state on the disk for the member with the myid id, and increments its boot counter as package quorum
+// does.
 func (d *Disk) Open(id string) (wire.State, error) {
 	s := wire.State{Meta: wire.Meta{MyID: id}}
 	for rest := d.frames; len(rest) > 0; {
@@ -163,7 +173,7 @@ func (d *Disk) Open(id string) (wire.State, error) {
 			return s, err
 		}
 	}
-	if s.Meta.MyID != id { // another sentinel in the place of this one
+	if s.Meta.MyID != id { // The disk is from the sentinel that this one has replaced.
 		s = wire.State{Meta: wire.Meta{MyID: id}}
 	}
 	s.Meta.Boot++

@@ -2,26 +2,30 @@ package virtual
 
 import "time"
 
-// Process is something that can be killed and started again, and stopped for a while.
+// Process is a simulated process, which can be killed, restarted and suspended.
 type Process struct {
-	World   *World
-	Up      bool // it is there
-	Stopped bool // suspended, as by SIGSTOP
+	World *World
+	// Up is set while the process exists.
+	Up bool
+	// Stopped is set while the process is suspended, as by SIGSTOP.
+	Stopped bool
 
-	life    int      // counts starts and ends: what belongs to an earlier one is dropped
-	waiting []func() // what comes while it is stopped
+	// life counts starts and ends. An event that was scheduled under an earlier value is dropped.
+	life int
+	// waiting queues the events that arrive while the process is suspended.
+	waiting []func()
 }
 
 // Alive tells whether the process exists and is not suspended.
 func (p *Process) Alive() bool { return p.Up && !p.Stopped }
 
-// Begin begins a life.
+// Begin starts the process, ending it first if it is running.
 func (p *Process) Begin() {
 	p.End()
 	p.Up = true
 }
 
-// End ends it, and all that was to happen in it.
+// End kills the process, and drops all of its pending events.
 func (p *Process) End() {
 	p.Up = false
 	p.Stopped = false
@@ -29,10 +33,11 @@ func (p *Process) End() {
 	p.life++
 }
 
-// Stop stops the process as SIGSTOP does.
+// Stop suspends the process, as SIGSTOP does.
 func (p *Process) Stop() { p.Stopped = p.Up }
 
-// Resume lets it go on, first with all that came in meanwhile. It may be stopped anew by that.
+// Resume continues a suspended process, and runs the events that were queued meanwhile. One of them may suspend it
+// again.
 func (p *Process) Resume() {
 	p.Stopped = false
 	for len(p.waiting) > 0 && p.Alive() {
@@ -42,7 +47,7 @@ func (p *Process) Resume() {
 	}
 }
 
-// Do has something happen in the process: now, or when it goes on, or never when this life ends first.
+// Do runs f in the process: now, or on Resume if it is suspended. f is dropped if the process is down or ends first.
 func (p *Process) Do(f func()) {
 	switch {
 	case !p.Up:
@@ -53,10 +58,10 @@ func (p *Process) Do(f func()) {
 	}
 }
 
-// First has something be the first that happens when a stopped process goes on.
+// First schedules f to run before anything else when the suspended process resumes.
 func (p *Process) First(f func()) { p.waiting = append([]func(){f}, p.waiting...) }
 
-// After has something happen in this life of the process, in a while.
+// After schedules f to run in the process after d, unless the process ends first.
 func (p *Process) After(d time.Duration, f func()) {
 	life := p.life
 	p.World.After(d, func() {
@@ -66,8 +71,8 @@ func (p *Process) After(d time.Duration, f func()) {
 	})
 }
 
-// Every repeats something for as long as this life lasts, from a random moment on. A stopped process does it once,
-// late.
+// Every runs f every d until the process ends, starting after a random part of d. A suspended process makes up for all
+// missed runs with a single late one.
 func (p *Process) Every(d time.Duration, f func()) {
 	var again func()
 	again = func() {

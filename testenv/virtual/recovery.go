@@ -6,26 +6,27 @@ import (
 	"valkey/quorum/core"
 )
 
-// silenceMin is how long a member has to be out of a survivor's reach before it is given up. The survivor waits 15 s
-// from the last announcement that it got. Those come once a second, and some are lost.
+// silenceMin is how long a member must be out of a survivor's reach before the survivor may give it up. The survivor
+// waits 15 s from the last announcement that it received, but those come only once a second, and some are lost.
 const silenceMin = 11 * time.Second
 
-// Stall is the last group in which a member was without a leader.
+// Stall records the last group in which a member was without a leader, and that group's members.
 type Stall struct {
 	Group   core.GroupID
 	members []core.Member
 }
 
-// NoteStall remembers the member's group while that has no leader. Status is the member's own, of this moment.
+// NoteStall updates m.Stall if the member's group has no leader. status must be the member's current status.
 func (m *Member) NoteStall(status core.Status) {
 	if status.Formed && !status.InContact {
 		m.Stall = Stall{status.Group, m.Node.Members(m.World.Now)}
 	}
 }
 
-// Survivors judges the group of m.Stall by the simulated processes and network. It lists the members that still have
-// their logs and were lately in m's reach. The group is beyond repair if some voters are destroyed, and the rest are no
-// majority without a minority that has long been out of reach. Find gives the process of a myid, nil if it is gone.
+// Survivors assesses the group of m.Stall from the simulated processes and network. It returns the members that still
+// have their logs and were recently in m's reach. The group is beyond repair if some voters are destroyed, and the
+// others have no majority without a minority that has long been out of reach. find returns the process of a myid, or
+// nil if it is gone.
 func (m *Member) Survivors(find func(id string) *Member) (survivors []*Member, beyondRepair bool) {
 	voters := 0
 	destroyed := 0

@@ -13,24 +13,26 @@ type World struct {
 	Rand   *rand.Rand
 	events eventHeap
 	order  uint64
-	log    []string // the last lines of what happened, for a failure's text
+	// log holds the most recent Logf lines, for failure messages.
+	log []string
 }
 
-// logLines is how much of what happened a failure shows.
+// logLines is how many log lines a failure shows.
 const logLines = 400
 
-// NewWorld begins a world from a seed.
+// NewWorld returns a world whose randomness comes from seed.
 func NewWorld(seed uint64) *World {
 	return &World{Now: time.Second, Rand: rand.New(rand.NewPCG(seed, 0x5eed))}
 }
 
-// After has something happen in a while. Events of one moment happen in the order in which they were asked for.
+// After schedules f to run after d. Events that are due at the same time run in the order in which they were scheduled.
 func (w *World) After(d time.Duration, f func()) {
 	w.order++
 	w.events.push(event{at: w.Now + max(0, d), order: w.order, run: f})
 }
 
-// Step lets the next event happen, unless it is after the limit.
+// Step runs the next event and reports true. If no event is due by the time limit, it advances Now to limit and reports
+// false.
 func (w *World) Step(limit time.Duration) bool {
 	if len(w.events) == 0 || w.events[0].at > limit {
 		w.Now = max(w.Now, limit)
@@ -42,15 +44,15 @@ func (w *World) Step(limit time.Duration) bool {
 	return true
 }
 
-// Between is a random duration.
+// Between returns a random duration from a to b, inclusive.
 func (w *World) Between(a, b time.Duration) time.Duration {
 	return a + time.Duration(w.Rand.Int64N(int64(b-a)+1))
 }
 
-// Chance is true once in n times.
+// Chance returns true with a probability of 1/n.
 func (w *World) Chance(n int) bool { return w.Rand.IntN(n) == 0 }
 
-// Logf notes what happened.
+// Logf adds a line to the log, stamped with the virtual time.
 func (w *World) Logf(format string, args ...any) {
 	if len(w.log) >= 2*logLines {
 		w.log = append(w.log[:0], w.log[logLines:]...)
@@ -58,7 +60,7 @@ func (w *World) Logf(format string, args ...any) {
 	w.log = append(w.log, fmt.Sprintf("%9.3f ", w.Now.Seconds())+fmt.Sprintf(format, args...))
 }
 
-// Story is the last of what happened.
+// Story returns the last logLines lines of the log.
 func (w *World) Story() string {
 	return strings.Join(w.log[max(0, len(w.log)-logLines):], "\n")
 }
