@@ -7,8 +7,8 @@ import (
 	"valkey/testenv"
 )
 
-// measureBloom takes the CPU time of BF.ADD and BF.EXISTS beside that of SADD and SISMEMBER in the same server, and
-// counts the false positives of a filter at its capacity. Only our server has the module.
+// measureBloom measures the CPU time of BF.ADD and BF.EXISTS against SADD and SISMEMBER in the same server, and counts
+// the false positives of a filter at its capacity. Only our server has the module.
 func measureBloom(o options, s *side) error {
 	if s.name != "ours" {
 		return nil
@@ -33,7 +33,7 @@ func measureBloom(o options, s *side) error {
 	}, "--loadmodule", "bf")
 }
 
-// countFalsePositives asks for a million items that were never added.
+// countFalsePositives queries a million items that were never added, and returns how many the filter claims to have.
 func countFalsePositives(srv *testenv.Server) (wrong int64, err error) {
 	c, err := testenv.Dial(srv.Addr)
 	if err != nil {

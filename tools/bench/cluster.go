@@ -8,7 +8,7 @@ import (
 	"valkey/testenv"
 )
 
-// measureCluster takes memory and CPU time of a node that has all slots.
+// measureCluster measures the memory per key and the CPU time per command of a cluster node that owns all slots.
 func measureCluster(o options, s *side) error {
 	bus, err := testenv.FreePort()
 	if err != nil {
@@ -37,7 +37,7 @@ func measureCluster(o options, s *side) error {
 	}, "--cluster-enabled", "yes", "--cluster-port", bus)
 }
 
-// takeAllSlots returns when the node serves.
+// takeAllSlots makes srv a cluster of one node, and waits until it serves.
 func takeAllSlots(srv *testenv.Server) error {
 	c, err := testenv.Dial(srv.Addr)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"valkey/testenv"
 )
 
-// times is a command that is sent many times over one connection. A # in it stands for a number of twelve digits: each
-// from first on comes once, in a scattered order.
+// times is a command that is sent n times over one connection. A # in it stands for a twelve-digit number, which takes
+// each value from first to first+n-1 once, in a scattered order.
 type times struct {
 	command  string
 	first, n int
@@ -19,13 +19,13 @@ const (
 	million = 1_000_000
 	some    = 200_000
 	few     = 3000
-	stride  = 611_953 // prime, so that steps of it meet every number
+	stride  = 611_953 // A prime, so that i*stride%n visits every number below n.
 
 	fillPipeline, commandPipeline = 1000, 16
 )
 
-// commandGroups are commands that the sweep leaves out, or has only on smaller values: first what they need, then
-// themselves. A group has a server of its own.
+// commandGroups lists commands that the sweep (sweep.go) leaves out, or runs only on smaller values. In each group,
+// fill creates the data and measure is timed. Each group gets a fresh server.
 var commandGroups = []struct{ fill, measure []times }{
 	{
 		fill:    []times{{"SADD a element:#", 0, million}, {"SADD b element:#", million / 2, million}},
@@ -47,7 +47,7 @@ var commandGroups = []struct{ fill, measure []times }{
 	},
 }
 
-// measureCommands takes the server's CPU time of each command that match finds.
+// measureCommands measures the server's CPU time for each command of commandGroups that -match selects.
 func measureCommands(o options, s *side) error {
 	for _, g := range commandGroups {
 		var rows []times
@@ -91,7 +91,7 @@ func send(srv *testenv.Server, all ...times) error {
 
 func (t *times) name() string { return t.command[:min(len(t.command), 30)] }
 
-// cost sends the commands, so many at a time, and tells the server's CPU time for each in µs.
+// cost sends the commands in batches of pipeline, and returns the server's CPU time per command in µs.
 func (t *times) cost(srv *testenv.Server, pipeline int) (float64, error) {
 	c, err := testenv.Dial(srv.Addr)
 	if err != nil {
@@ -119,7 +119,7 @@ func (t *times) cost(srv *testenv.Server, pipeline int) (float64, error) {
 	return micros(after-before) / float64(t.n), nil
 }
 
-// encode returns the command as it is sent, and where the numbers in it begin.
+// encode returns the command in RESP, and the offset of each number placeholder in it.
 func (t *times) encode() (one []byte, digits []int) {
 	var args []any
 	for word := range strings.FieldsSeq(strings.ReplaceAll(t.command, "#", strings.Repeat("#", keyDigits))) {
@@ -135,7 +135,7 @@ func (t *times) encode() (one []byte, digits []int) {
 	return one, digits
 }
 
-// ask sends commands and reads their replies, none of which may be an error.
+// ask sends the encoded commands and reads n replies, none of which may be an error.
 func ask(c *testenv.Client, commands []byte, n int) error {
 	err := c.Send(commands)
 	for ; n > 0 && err == nil; n-- {

@@ -16,17 +16,17 @@ import (
 const (
 	// textValueBytes is the length of the values that go over a compressed link.
 	textValueBytes = 256
-	// textBytes is the length of the text that they are cut from: more than any codec remembers, so none finds a value
-	// twice.
+	// textBytes is the length of the text that the values are cut from. It exceeds every codec's window, so that no codec
+	// sees a value twice.
 	textBytes = 32 << 20
-	// textWords is the size of its vocabulary.
+	// textWords is the size of that text's vocabulary.
 	textWords = 5000
 	// linkWaitMax is how long a replica may take to attach, or to catch up.
 	linkWaitMax = time.Minute
 )
 
-// measureCompression compares links that repl-compression packs with a plain one. The rows are ratios already, so only
-// our side has them.
+// measureCompression compares replication links that use repl-compression with an uncompressed one. The rows are ratios
+// already, so only our side has them.
 func measureCompression(o options, s *side, rep int) error {
 	if s.path != filepath.Join(o.ours, "valkey-server") {
 		return nil
@@ -62,8 +62,10 @@ func measureCompression(o options, s *side, rep int) error {
 
 // linkCost is what a primary with one replica achieves.
 type linkCost struct {
-	rate  float64 // writes a second, until the replica has them all
-	bytes float64 // sent to the replica for each
+	// rate is in writes per second, timed until the replica has them all.
+	rate float64
+	// bytes is how many bytes are sent to the replica per write.
+	bytes float64
 }
 
 func measureLink(o options, l *load, m *meter) (linkCost, error) {
@@ -85,7 +87,7 @@ func measureLink(o options, l *load, m *meter) (linkCost, error) {
 	return linkCost{rate: writes / took.Seconds(), bytes: (after - before) / writes}, err
 }
 
-// withReplica starts a primary and its replica, both with a codec.
+// withReplica starts a primary and its replica, both with repl-compression set to codec, and calls f with the primary.
 func withReplica(o options, path, codec string, f func(*testenv.Server, *meter) error) error {
 	args := []string{"--repl-compression", codec, "--repl-diskless-sync-delay", "0"}
 	return withServer(o, path, func(primary *testenv.Server) error {
@@ -94,7 +96,7 @@ func withReplica(o options, path, codec string, f func(*testenv.Server, *meter) 
 			return err
 		}
 		defer m.client.Close()
-		host, port, _ := net.SplitHostPort(primary.Addr) // which it listens on
+		host, port, _ := net.SplitHostPort(primary.Addr) // The server listens on this address, so it is valid.
 		return withServer(o, path, func(*testenv.Server) error {
 			if err := awaitReplica(m); err != nil {
 				return err
@@ -127,8 +129,8 @@ func (m *meter) infoNumber(field string) (float64, error) {
 	return strconv.ParseFloat(text, 64)
 }
 
-// records makes JSON records as an application would store them: fixed names, random numbers, and words that are as
-// unevenly common as those of a language.
+// records generates textBytes of JSON records like an application's: fixed field names, random numbers, and words with
+// the skewed frequencies of a natural language.
 func records() (text []byte) {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	const letters = "eeeeeettttaaaaoooiiinnnssshhrrddllcumwfgypbvk"

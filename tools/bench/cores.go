@@ -9,7 +9,8 @@ import (
 	"valkey/testenv"
 )
 
-// measureCores takes what bounds our server on many cores. The model of many loops is server's BenchmarkManyLoops.
+// measureCores measures what limits our server on many cores: the share of CPU time under locks, and how costly reads
+// scale to two loops. BenchmarkManyLoops in package server models more loops.
 func measureCores(o options, s *side) error {
 	if s.name != "ours" {
 		return nil
@@ -33,8 +34,8 @@ func measureCores(o options, s *side) error {
 	return nil
 }
 
-// locks are the two under which only one loop works, with the functions that run while each is held. A loop takes the
-// exclusive lock before it calls execute, so its wait does not count. The wait for the merging mutex does.
+// locks lists the two locks that serialize the event loops, with the functions that run while each is held. A loop
+// takes the exclusive lock before it calls execute, so that wait is not counted. The wait for the merging mutex is.
 var locks = []struct {
 	name      string
 	functions []string
@@ -43,7 +44,7 @@ var locks = []struct {
 	{"merging mutex", []string{"valkey/frontend/session.(*Lane).Serialize"}},
 }
 
-// measureLocked takes the share of the server's CPU samples, the kernel's included, that lie under each lock.
+// measureLocked measures the share of the server's CPU samples, including the kernel's, that are taken under each lock.
 func measureLocked(o options, s *side, srv *testenv.Server) error {
 	if err := fill(srv.Addr, o.keys, o.valueBytes); err != nil {
 		return err
@@ -70,7 +71,8 @@ func measureLocked(o options, s *side, srv *testenv.Server) error {
 	return nil
 }
 
-// costlyReads returns the rate of reads that take long and have a tiny reply, so that the load generator needs no core.
+// costlyReads returns the rate of a read that is expensive but has a tiny reply, so that the load generator uses hardly
+// any CPU.
 func costlyReads(o options, srv *testenv.Server) (perSecond float64, err error) {
 	const members = 5000
 	if err := send(srv, times{"SADD a member:#", 0, members}, times{"SADD b member:#", 0, members}); err != nil {

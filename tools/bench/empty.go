@@ -15,22 +15,24 @@ import (
 	"valkey/internal/sockets"
 )
 
-// emptyFlag makes this program a server that does nothing but answer. Its CPU time is the kernel's for the same bytes,
-// and so the limit for any server that reads and writes through epoll.
+// emptyFlag makes this program run as a server that only sends canned replies. Its CPU time is what the kernel needs
+// for the same bytes, and so is a lower bound for any server that uses epoll.
 const emptyFlag = "--empty-server"
 
-// emptySide is its column of the report.
+// emptySide names the empty server's column in the report.
 const emptySide = "empty"
 
-// emptyServer knows a request by its number of arguments alone: one is PING, two are GET, three are SET.
+// emptyServer recognizes a request only by its number of arguments: one is PING, two are GET, three are SET.
 type emptyServer struct {
-	epfd    int
-	replies [256][]byte    // by the digit behind the asterisk
-	torn    map[int32]bool // by descriptor: the last read ended with an asterisk
+	epfd int
+	// replies is indexed by the digit after a request's leading asterisk.
+	replies [256][]byte
+	// torn holds the descriptors whose last read ended right after an asterisk.
+	torn    map[int32]bool
 	in, out []byte
 }
 
-// option is the number that follows a name among the program's arguments.
+// option returns the number that follows name among the program's arguments.
 func option(name string) (int, error) {
 	at := slices.Index(os.Args, name)
 	if at < 0 || at+1 == len(os.Args) {
@@ -39,7 +41,7 @@ func option(name string) (int, error) {
 	return strconv.Atoi(os.Args[at+1])
 }
 
-// serveEmpty runs until the process is killed. The number behind emptyFlag is the length of a value.
+// serveEmpty runs the empty server until the process is killed. The number after emptyFlag is the value length for GET.
 func serveEmpty() error {
 	port, err1 := option("--port")
 	valueBytes, err2 := option(emptyFlag)
@@ -68,7 +70,7 @@ func serveEmpty() error {
 	}
 }
 
-// listenOn takes a port of loopback, also one that testenv has reserved by a connection in TIME_WAIT.
+// listenOn listens on a loopback port, even one that testenv has reserved with a connection in TIME_WAIT.
 func listenOn(port int) (fd int, err error) {
 	if fd, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM, 0); err != nil {
 		return 0, err
@@ -92,7 +94,8 @@ func (s *emptyServer) accept(listener int) error {
 	return errors.Join(unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1), s.watch(fd))
 }
 
-// answer reads once, and replies to each request that has begun. The socket blocks until it has taken the replies.
+// answer reads once, and replies to each request that begins in what it has read. The write blocks until the socket has
+// accepted all replies.
 func (s *emptyServer) answer(fd int32) {
 	n, errno := sockets.Read(fd, s.in)
 	if errno == unix.EINTR {

@@ -15,7 +15,7 @@ import (
 var fts5Orders = []string{"rank", "bm25(texts)"}
 
 // timeFTS5 returns the time of each of rankedQueries in SQLite, with the index in memory and merged into one segment.
-// It says so and returns nil if there is no sqlite3.
+// If sqlite3 is not installed, it prints a notice and returns nil.
 func timeFTS5(texts []string) (timings []timing, err error) {
 	path, err := exec.LookPath("sqlite3")
 	if err != nil {
@@ -63,7 +63,7 @@ func fts5Script(texts []string) *bytes.Buffer {
 	return script
 }
 
-// parseFTS5 reads the rows of each query, and the line of .timer behind them.
+// parseFTS5 parses sqlite3's output: for each query, the row ids and then the line that .timer prints.
 func parseFTS5(out string) (tops [][]int, runs []timing) {
 	var top []int
 	for line := range strings.Lines(out) {

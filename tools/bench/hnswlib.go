@@ -17,7 +17,8 @@ import (
 //go:embed testdata/hnswlib.cc
 var hnswlibSource string
 
-// compileHnswlib builds the harness in a folder. It says so and returns "" if the compiler or the header is missing.
+// compileHnswlib builds the C++ benchmark harness for hnswlib in dir, and returns its path. If the compiler or the
+// header is missing, it prints a notice and returns "".
 func compileHnswlib(dir string) (string, error) {
 	_, err1 := exec.LookPath("g++")
 	_, err2 := os.Stat("/usr/include/hnswlib/hnswlib.h")
@@ -34,7 +35,7 @@ func compileHnswlib(dir string) (string, error) {
 	return path, nil
 }
 
-// hnswlib is a running harness.
+// hnswlib is a running process of the C++ harness, which is driven through its standard input and output.
 type hnswlib struct {
 	process *exec.Cmd
 	in      io.WriteCloser
@@ -77,6 +78,6 @@ func (h *hnswlib) search(_ *vectorData, ef, every, queries int) (seconds float64
 }
 
 func (h *hnswlib) close() {
-	_ = h.in.Close() // ends the harness
+	_ = h.in.Close() // End of input makes the harness exit.
 	_ = h.process.Wait()
 }

@@ -6,8 +6,8 @@ import (
 	"valkey/testenv"
 )
 
-// measureHotKeys compares what a GET costs the server with and without HOTKEYS at its default sampling, in turn on one
-// server. The keys are uniform, so nearly every sample takes over a counter, which is the dearest case.
+// measureHotKeys compares the CPU cost of a GET with and without HOTKEYS at its default sampling, in turn on one
+// server. The keys are uniform, so nearly every sample replaces a counter, which is the most expensive case.
 func measureHotKeys(o options, s *side, srv *testenv.Server, rep int) error {
 	c, err := testenv.Dial(srv.Addr)
 	if err != nil {
@@ -15,7 +15,7 @@ func measureHotKeys(o options, s *side, srv *testenv.Server, rep int) error {
 	}
 	defer c.Close()
 	if v, err := c.Call("CONFIG", "SET", "hotkeys-top-k", 0); err != nil || v != testenv.Simple("OK") {
-		return err // Valkey 9.1 has no such rows
+		return err // Valkey 9.1 lacks the directive, so it gets no rows.
 	}
 	if err := fill(srv.Addr, o.keys, o.valueBytes); err != nil {
 		return err

@@ -13,14 +13,15 @@ var jsonModule = flag.String("json-module", "", "path of valkey-json's libjson.s
 
 const (
 	documents = 100_000
-	// jsonRounds is how often a command goes through the documents, so that CPU time is well above its resolution.
+	// jsonRounds is how many times a command is run on every document, so that the CPU time is well above the clock's
+	// resolution.
 	jsonRounds = 5
-	// document has 204 bytes.
+	// document is the sample JSON document, of 204 bytes.
 	document = `{"id":48213,"name":"user-#","email":"ada.lovelace@example.org","age":36,"active":true,"score":81.25,` +
 		`"tags":["admin","beta","europe"],"address":{"city":"Amsterdam","zip":"1012AB"},"visits":1200}`
 )
 
-// measureJSON takes the memory and CPU time of small documents, and the CPU time of an edit in large ones.
+// measureJSON measures the memory and CPU time of small documents, and the CPU time of an edit in large ones.
 func measureJSON(o options, s *side) error {
 	module := "json"
 	if s.name != "ours" {
@@ -73,7 +74,7 @@ func measureLargeDocuments(s *side, srv *testenv.Server) error {
 		if err != nil || reply != testenv.Simple("OK") {
 			return errors.Join(err, fmt.Errorf("JSON.SET replied %v", reply))
 		}
-		// Each pass visits each element once. CPU time is read around all of them, as one is too short.
+		// Each pass visits each element once. CPU time is measured over all passes, as a single one is too short.
 		pass, passes := times{"JSON.NUMINCRBY large $[#].visits 1", 0, n}, 3*documents/n
 		before, err := testenv.CPUTime(srv.PID())
 		for k := 0; k < passes && err == nil; k++ {

@@ -10,13 +10,13 @@ import (
 	"valkey/testenv"
 )
 
-// timedModule is found from the root of the repository.
+// timedModule is the source of the C module to measure, relative to the repository's root.
 const timedModule = "server/modhost/testdata/timed.c"
 
-// measureLibrary takes the CPU time of a library's commands. For our server, it also compares GET and SET in the build
-// that has loaded the library with the static one.
+// measureLibrary measures the CPU time of a C module's commands. For our server, it also compares GET and SET between
+// the build that has loaded the module and the static build.
 func measureLibrary(o options, s *side, rep int) error {
-	if s.name == "Redis" { // the library asks for the API under Valkey's prefix
+	if s.name == "Redis" { // The module looks the API up under Valkey's prefix, which Redis lacks.
 		return nil
 	}
 	dir, err := os.MkdirTemp("", "valkey-bench-")

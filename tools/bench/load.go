@@ -18,30 +18,34 @@ import (
 )
 
 const (
-	keyDigits  = 12 // of key:000000000001, 16 bytes
+	keyDigits  = 12 // Digits in a key such as key:000000000001, which has 16 bytes.
 	keysMax    = 1e12
-	silenceMax = 10 * time.Second // without any reply, a run is given up
+	silenceMax = 10 * time.Second // A run fails after this long without any reply.
 	readBytes  = 64 << 10
 	seed       = 1
 	fillBatch  = 100 // commands in one write while filling
 )
 
-// load is one run: connections that each keep one batch of commands on the way.
+// load describes one benchmark run, in which each connection keeps one batch of pipelined commands in flight.
 type load struct {
-	addr     string
-	user     string // to log in as, without a password; empty is the default user
+	addr string
+	// user is the ACL user to log in as, without a password; empty means the default user.
+	user     string
 	command  command
 	clients  int
 	pipeline int
 	keys     int
-	firstKey int // the keys are numbered from here
-	wait     int // replicas that a WAIT after each command asks for; with 0 there is no WAIT
+	// firstKey is the number of the first key.
+	firstKey int
+	// wait is how many replicas a WAIT after each command asks for; 0 means no WAIT.
+	wait int
 
-	text   []byte // if any, the command's last word is the next piece of it in each request
+	// text, if set, supplies the values: each request's last word is the next piece of it.
+	text   []byte
 	textAt int
 }
 
-// batchReply is the bytes of the replies to one batch.
+// batchReply returns the size in bytes of the replies to one batch.
 func (l *load) batchReply() int {
 	if l.wait > 0 {
 		return l.pipeline * (l.command.reply + len(":2\r\n"))
@@ -51,11 +55,13 @@ func (l *load) batchReply() int {
 
 // command is what a load sends again and again.
 type command struct {
-	words []string // in which anyKey stands for a key that is drawn for each request
-	reply int      // bytes of a reply: all are alike, since every key exists
+	// words is the command line, in which anyKey stands for a key that is drawn for each request.
+	words []string
+	// reply is the size of a reply in bytes. All replies have the same size, since every key exists.
+	reply int
 }
 
-// anyKey is a key before its digits are drawn.
+// anyKey is the placeholder key, whose digits are overwritten for each request.
 const anyKey = "key:000000000000"
 
 func get(valueBytes int) command {
@@ -66,7 +72,7 @@ func set(valueBytes int) command {
 	return command{[]string{"SET", anyKey, strings.Repeat("x", valueBytes)}, len("+OK\r\n")}
 }
 
-// request is the command on the wire, and where the digits of its key are in it, or -1.
+// request returns the command in RESP, and the offset of its key's digits, or -1 if it has no key.
 func (c command) request() (b []byte, digits int) {
 	b = fmt.Appendf(nil, "*%d\r\n", len(c.words))
 	for _, word := range c.words {
@@ -79,22 +85,27 @@ func (c command) request() (b []byte, digits int) {
 	return b, at + len(anyKey) - keyDigits
 }
 
-// result is what a run saw.
+// result holds the measurements of one run.
 type result struct {
 	requests int
 	took     time.Duration
-	latency  []time.Duration // of each batch
+	// latency has the round-trip time of each batch.
+	latency []time.Duration
 }
 
-// client is a connection in the middle of a batch.
+// client is one connection of the load generator, with the state of its current batch.
 type client struct {
-	file    *os.File
-	fd      int // file's
+	file *os.File
+	// fd is the descriptor of file.
+	fd      int
 	request []byte
-	digits  []int // offsets of the keys' digits in request
-	ends    []int // and of the ends of the commands
-	left    int   // bytes of the reply that are still to come
-	sentAt  time.Time
+	// digits holds the offset of each key's digits in request.
+	digits []int
+	// ends holds the offset of each command's end in request.
+	ends []int
+	// left is how many reply bytes of the current batch are still to come.
+	left   int
+	sentAt time.Time
 }
 
 // newClient connects and prepares a batch whose keys are filled in before each sending.
@@ -104,7 +115,7 @@ func newClient(l *load) (*client, error) {
 		return nil, err
 	}
 	defer conn.Close()
-	file, err := conn.(*net.TCPConn).File() // a second descriptor of the same socket, out of the runtime's poller
+	file, err := conn.(*net.TCPConn).File() // A second descriptor of the same socket, outside the runtime's poller.
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +139,7 @@ func newClient(l *load) (*client, error) {
 	return c, syscall.SetNonblock(c.fd, true)
 }
 
-// logIn makes the connection a user's, while its descriptor still blocks.
+// logIn authenticates the connection as user, with blocking I/O.
 func (c *client) logIn(user string) error {
 	if err := syscall.SetNonblock(c.fd, false); err != nil {
 		return err
@@ -152,7 +163,7 @@ func setDigits(b []byte, n int) {
 	}
 }
 
-// send starts a batch of keys that next gives.
+// send fills in the batch's keys with numbers from next, and writes the batch.
 func (c *client) send(l *load, next func() int) error {
 	for _, at := range c.digits {
 		setDigits(c.request[at:], next())
@@ -182,7 +193,7 @@ func (c *client) fillValues(l *load) {
 	}
 }
 
-// receive reads what is there and tells whether the batch is complete.
+// receive reads what has arrived, and reports whether the batch's replies are complete.
 func (c *client) receive(l *load, buf []byte) (bool, error) {
 	n, err := syscall.Read(c.fd, buf)
 	if errors.Is(err, syscall.EAGAIN) || errors.Is(err, syscall.EINTR) {
@@ -199,14 +210,15 @@ func (c *client) receive(l *load, buf []byte) (bool, error) {
 	return c.left == 0, nil
 }
 
-// run keeps every client busy for a time.
+// run keeps every client busy with random keys for the duration d.
 func (l *load) run(d time.Duration) (*result, error) {
 	rng := rand.New(rand.NewPCG(seed, uint64(l.pipeline)))
 	next := func() int { return l.firstKey + rng.IntN(l.keys) }
 	return l.drive(func(elapsed time.Duration, _ int) bool { return elapsed < d }, next)
 }
 
-// drive sends batches while more says so, then waits for what is on the way.
+// drive sends batches as long as more returns true, and then waits for the outstanding replies. next supplies key
+// numbers.
 func (l *load) drive(more func(elapsed time.Duration, sent int) bool, next func() int) (*result, error) {
 	ep, err := syscall.EpollCreate1(0)
 	if err != nil {
@@ -290,7 +302,7 @@ func fill(addr string, keys, valueBytes int) error {
 	return nil
 }
 
-// percentile sorts the batches' latencies and picks one.
+// percentile returns the batch latency at the fraction p, from 0 to 1. It sorts r.latency.
 func (r *result) percentile(p float64) time.Duration {
 	slices.Sort(r.latency)
 	return r.latency[min(int(p*float64(len(r.latency))), len(r.latency)-1)]

@@ -13,22 +13,22 @@ import (
 	"valkey/testenv"
 )
 
-// loadingElements is how many elements each file has.
+// loadingElements is the total number of elements in each RDB file.
 const loadingElements = million
 
-// loadingTypes are the types in the files, each with a command that adds an element.
+// loadingTypes lists the data types to load, each with a command that adds an element.
 var loadingTypes = []struct{ name, add string }{
 	{"hashes", "HSET $key $elem $score"}, {"sets", "SADD $key $elem"}, {"sorted sets", "ZADD $key $score $elem"},
 	{"sorted sets with long scores", "ZADD $key $ratio $elem"},
 	{"lists", "RPUSH $key $elem"}, {"streams", "XADD $key $id name $elem score $score"},
 }
 
-// loadedIn finds in a server's log how long it has taken to load its file.
+// loadedIn matches the log line that says how long a server took to load its RDB file.
 var loadedIn = regexp.MustCompile(`DB loaded from disk: ([0-9.]+) seconds`)
 
 const logLagMax = 5 * time.Second
 
-// measureLoading times a save and the start from its file: of many small values, and of few large.
+// measureLoading times a SAVE and a start from the saved file, both for many small values and for a few large ones.
 func measureLoading(o options, s *side) error {
 	dir, err := os.MkdirTemp("", "valkey-bench-")
 	if err != nil {
@@ -56,7 +56,7 @@ func measureLoading(o options, s *side) error {
 	return nil
 }
 
-// addSave fills a server, adds the CPU time of a SAVE, and moves the snapshot to a folder.
+// addSave fills a server with d, records the CPU time of a SAVE, and moves the RDB file to dir.
 func (s *side) addSave(row string, m *meter, d *data, dir string) error {
 	if _, err := m.cost(d.filling()); err != nil {
 		return err
@@ -69,7 +69,7 @@ func (s *side) addSave(row string, m *meter, d *data, dir string) error {
 	return os.Rename(filepath.Join(m.dir, "dump.rdb"), filepath.Join(dir, "dump.rdb"))
 }
 
-// addStart adds the time that a server has needed for its file, and the CPU time that it has used so far.
+// addStart records how long a freshly started server took to load its file, and the CPU time that it has used so far.
 func (s *side) addStart(row string, srv *testenv.Server) error {
 	var found []string
 	logged := testenv.Until(func() bool {

@@ -1,6 +1,6 @@
-// Command bench puts load on a server and prints what it costs: requests a second, the server's CPU time per operation,
-// the slowest replies, memory a key, and the longest stall while the keyspace grows. Given other servers it
-// runs all in turn and prints the ratios. docs/bench.md says how to read the figures.
+// Command bench puts load on a server and prints what it costs: requests per second, the server's CPU time per
+// operation, the slowest replies, memory per key, and the longest stall while the keyspace grows. Given other servers,
+// it runs all in turn and prints the ratios. docs/bench.md says how to read the figures.
 //
 // The load generator is one thread over epoll (load.go), so that it takes as little as possible of the machine that it
 // shares with the server. Start reading at measure.
@@ -77,9 +77,10 @@ func main() {
 
 // side is one of the servers that are compared, with the figures of its runs by row.
 type side struct {
-	name    string
-	path    string
-	rows    []string // in the order of their first figure
+	name string
+	path string
+	// rows lists the row names, in the order in which they were first measured.
+	rows    []string
 	figures map[string][]float64
 }
 
@@ -109,7 +110,7 @@ func bench(o options) error {
 		runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), o.clients, o.keys, o.fill, o.valueBytes, o.reps, o.seconds, o.server)
 	for rep := range o.reps {
 		for i := range sides {
-			s := sides[(i+rep)%len(sides)] // the first side rotates
+			s := sides[(i+rep)%len(sides)] // Each repetition starts with a different side.
 			if err := measure(o, s, rep); err != nil {
 				return err
 			}
@@ -129,7 +130,7 @@ func bench(o options) error {
 	return nil
 }
 
-// measure starts a side's server for each kind of row and takes one figure of every row.
+// measure runs every selected kind of benchmark once on side s, each on a fresh server.
 func measure(o options, s *side, rep int) error {
 	if s.name == emptySide {
 		return withServer(o, s.path, func(srv *testenv.Server) error { return measureSpeed(o, s, srv) },
@@ -229,7 +230,7 @@ func measureSpeed(o options, s *side, srv *testenv.Server) error {
 	return nil
 }
 
-// cost runs a load and tells the server's CPU time, µs a request.
+// cost runs the load, and returns its result and the server's CPU time per request in µs.
 func (l *load) cost(o options, srv *testenv.Server) (res *result, cpu float64, err error) {
 	before, err1 := testenv.CPUTime(srv.PID())
 	res, err = l.run(o.span())
@@ -263,7 +264,7 @@ func (s *side) add(row string, v float64) {
 	s.figures[row] = append(s.figures[row], v)
 }
 
-// report is a Markdown table of our medians and their ratios to those of the other sides.
+// report returns a Markdown table of our medians and their ratios to those of the other sides.
 func report(sides []*side) string {
 	var b strings.Builder
 	ours, others := sides[0], sides[1:]

@@ -10,8 +10,9 @@ import (
 	"valkey/testenv"
 )
 
-// slopes are the rows of resident bytes per element. The first commands take what a server needs once, the second add
-// the elements that count. If the first have a name, the growth of the process up to their end is a row too.
+// slopes lists the rows that measure resident bytes per element. The commands in first absorb the server's one-time
+// allocations, and second adds the elements that are measured. If firstRow is set, the growth during first is reported
+// too.
 var slopes = []struct {
 	row, firstRow string
 	first         []times
@@ -34,7 +35,8 @@ const (
 	xadd       = "XADD x * a value001 b value002"
 	xreadgroup = "XREADGROUP GROUP g c COUNT 10 STREAMS x >"
 
-	// settleTime is how long a server gets to return its buffers, compactTime to move and return what was deleted.
+	// settleTime is how long a server gets to release its buffers, and compactTime how long to compact its data and
+	// release the memory of deleted elements.
 	settleTime  = 3 * time.Second
 	compactTime = 15 * time.Second
 )
@@ -61,7 +63,7 @@ func measureSlopes(o options, s *side) error {
 	return nil
 }
 
-// residentAfter returns the server's resident bytes some time after it has executed commands.
+// residentAfter sends the commands, sleeps for wait, and returns the server's resident bytes.
 func residentAfter(srv *testenv.Server, wait time.Duration, commands ...times) (float64, error) {
 	if err := send(srv, commands...); err != nil {
 		return 0, err
@@ -71,8 +73,8 @@ func residentAfter(srv *testenv.Server, wait time.Duration, commands ...times) (
 	return float64(n), err
 }
 
-// measureCompaction pops half of a set and compacts it. It counts from a server that has done so before, and so has
-// its buffers and its reserve of free pages.
+// measureCompaction pops half of a set, lets the server compact it, and compares resident with used memory. It does so
+// twice and measures the second time, when the server already has its buffers and its reserve of free pages.
 func measureCompaction(s *side, srv *testenv.Server) error {
 	c, err := testenv.Dial(srv.Addr)
 	if err != nil {
@@ -93,8 +95,8 @@ func measureCompaction(s *side, srv *testenv.Server) error {
 // gcTrace matches a line of GODEBUG=gctrace=1: the two pauses, then the five parts of the CPU time, in milliseconds.
 var gcTrace = regexp.MustCompile(`(\S+)\+\S+\+(\S+) ms clock, (\S+)\+(\S+)/(\S+)/(\S+)\+(\S+) ms cpu`)
 
-// measureCollector fills a server with 50 M elements of all types, then has scripts make garbage, as the data commands
-// make none. It reports the collector's share of the whole run.
+// measureCollector measures Go's garbage collector. It fills a server with 50 M elements of all types, and then runs
+// scripts to make garbage, as the data commands make none. It reports the collector's share of the whole run.
 func measureCollector(o options, s *side) error {
 	if err := os.Setenv("GODEBUG", "gctrace=1"); err != nil {
 		return err

@@ -15,12 +15,15 @@ import (
 	"valkey/testenv"
 )
 
-// meter tells the CPU time that a server takes for a pipeline, however short.
+// meter measures the CPU time that a server spends on a pipeline, however short.
 type meter struct {
-	pid     int
-	dir     string // of the server
-	client  *testenv.Client
-	replies *bufio.Reader // of pipelines; the client would take longer to read them than the server to write them
+	pid int
+	// dir is the server's working directory.
+	dir    string
+	client *testenv.Client
+	// replies reads the replies to pipelines. Parsing them with client would take longer than the server needs to write
+	// them.
+	replies *bufio.Reader
 }
 
 func newMeter(srv *testenv.Server) (*meter, error) {
@@ -46,7 +49,7 @@ func (m *meter) call(words ...string) (string, error) {
 // cost sends n commands, none of which may fail, and returns the CPU time until the server is idle again.
 func (m *meter) cost(commands []byte, n int) (time.Duration, error) {
 	before, err1 := testenv.CPUTime(m.pid)
-	for part := range slices.Chunk(commands, 1<<20) { // each has a time limit
+	for part := range slices.Chunk(commands, 1<<20) { // In parts, since each Send has a timeout.
 		if err := m.client.Send(part); err != nil {
 			return 0, err
 		}
@@ -84,27 +87,29 @@ func skipReplies(r *bufio.Reader, n int) error {
 	return nil
 }
 
-// awaitAsleep waits until no thread of a process runs. Before that, its CPU clock lags by up to a tick of the
-// scheduler, and work such as freeing may follow the reply.
+// awaitAsleep waits until no thread of the process is running. Until then its CPU clock lags by up to a scheduler tick,
+// and work such as freeing memory may follow the reply.
 func awaitAsleep(pid int) error {
 	dir := fmt.Sprintf("/proc/%d/task/", pid)
 	for {
 		threads, err := os.ReadDir(dir)
 		running := false
 		for _, thread := range threads {
-			stat, _ := os.ReadFile(dir + thread.Name() + "/stat") // a thread that has ended does not run
+			stat, _ := os.ReadFile(dir + thread.Name() + "/stat") // On an error the thread has ended, so it is not running.
 			running = running || runs(stat)
 		}
 		if !running {
 			return err
 		}
-		_ = unix.Nanosleep(&unix.Timespec{Nsec: 20_000}, nil) // Go's timers take a millisecond; a signal only shortens it
+		// Go's timers take a millisecond. The only error, a signal, just shortens the sleep.
+		_ = unix.Nanosleep(&unix.Timespec{Nsec: 20_000}, nil)
 	}
 }
 
-// runs reads the stat file of a thread. One with the lowest priority does not count: on a busy machine it waits long.
+// runs reports whether a thread's /proc stat file shows it as running. A thread with the lowest priority does not
+// count, since on a busy machine it may wait long for a CPU.
 func runs(stat []byte) bool {
-	const niceAt = 15 // among the fields behind the state
+	const niceAt = 15 // index of the nice value among the fields after the state
 	_, rest, ok := bytes.Cut(stat, []byte(") R "))
 	return ok && string(bytes.Fields(rest)[niceAt]) != "19"
 }

@@ -6,7 +6,7 @@ import (
 	"valkey/testenv"
 )
 
-// probe is a client that asks all the time and remembers its longest wait.
+// probe is a client that sends PINGs continuously, and records its longest wait for a reply.
 type probe struct {
 	quit chan struct{}
 	done chan struct{}
@@ -14,7 +14,7 @@ type probe struct {
 	err  error
 }
 
-// probeEvery is the pause between two questions.
+// probeEvery is the interval between two PINGs.
 const probeEvery = 500 * time.Microsecond
 
 func startProbe(addr string) (*probe, error) {
@@ -23,7 +23,7 @@ func startProbe(addr string) (*probe, error) {
 		return nil, err
 	}
 	p := &probe{quit: make(chan struct{}), done: make(chan struct{})}
-	go func() { // owned by the probe; ends with stop
+	go func() { // The probe owns this goroutine, and stop ends it.
 		defer close(p.done)
 		defer c.Close()
 		tick := time.NewTicker(probeEvery)

@@ -23,10 +23,11 @@ const (
 	topCount   = 10
 )
 
-// commonWords are what is searched for. Each is in about a tenth of the documents.
+// commonWords are the search terms. Each is in about a tenth of the documents.
 var commonWords = [2]string{"w10", "w15"}
 
-// rankedQuery is a query in the languages of both sides.
+// rankedQuery is a query for commonWords: ours and fts5 are the operator that joins them in each query language, and
+// wordsNeeded is how many of them a match must contain.
 type rankedQuery struct {
 	name, ours, fts5 string
 	wordsNeeded      int
@@ -34,10 +35,10 @@ type rankedQuery struct {
 
 var rankedQueries = []rankedQuery{{"both", " ", " AND ", 2}, {"either", "|", " OR ", 1}}
 
-// timing is the median time of a query.
+// timing is the elapsed and CPU time of a query.
 type timing struct{ elapsed, cpu time.Duration }
 
-// measureRanking takes the time of the best matches by BM25, beside SQLite's FTS5, and of the first by a tag. Only our
+// measureRanking times the top matches by BM25, against SQLite's FTS5, and the first results sorted by a tag. Only our
 // server has the module.
 func measureRanking(o options, s *side) error {
 	if s.name != "ours" {
@@ -75,7 +76,7 @@ func drawTexts(n int) []string {
 	return texts
 }
 
-// fillField gives each of the keys prefix0, prefix1, … one field.
+// fillField sets field in the hashes prefix0, prefix1, … to the corresponding element of values.
 func fillField(m *meter, prefix, field string, values []string) error {
 	const batch = 10_000
 	for from := 0; from < len(values); from += batch {
@@ -91,7 +92,8 @@ func fillField(m *meter, prefix, field string, values []string) error {
 	return nil
 }
 
-// timeSearch returns the count and the numbers in the keys of a search with NOCONTENT, and its time.
+// timeSearch runs an FT.SEARCH with NOCONTENT. It returns the total count, the number in each returned key's name, and
+// the median time.
 func timeSearch(m *meter, words ...string) (total int, docs []int, t timing, err error) {
 	reply, err := m.call(words...)
 	if err != nil {
@@ -152,8 +154,8 @@ func measureBM25(s *side, srv *testenv.Server, m *meter, texts []string, theirs 
 	return nil
 }
 
-// scores returns the BM25 of each text that matches. The two sides differ in how they make an IDF of the odds against
-// a word.
+// scores returns the BM25 score of each matching text, by index. idf turns the odds against a word into its inverse
+// document frequency, which FTS5 and our server compute differently.
 func (q rankedQuery) scores(texts []string, idf func(odds float64) float64) map[int]float64 {
 	const k1, b = 1.2, 0.75
 	type counts struct {
@@ -189,7 +191,7 @@ func (q rankedQuery) scores(texts []string, idf func(odds float64) float64) map[
 	return scores
 }
 
-// checkTop wants some documents to have the best scores, in order.
+// checkTop returns an error unless the documents in top have the highest scores, in descending order.
 func checkTop(scores map[int]float64, top []int) error {
 	best := slices.SortedFunc(maps.Values(scores), func(a, b float64) int { return cmp.Compare(b, a) })
 	isRight := func(doc int, score float64) bool { return math.Abs(scores[doc]-score) < 1e-6 }
@@ -199,7 +201,7 @@ func checkTop(scores map[int]float64, top []int) error {
 	return nil
 }
 
-// measureSortByTag sorts all of n keys by a tag that is different in each.
+// measureSortByTag times a search that sorts n keys by a tag that is different in each.
 func measureSortByTag(s *side, srv *testenv.Server, m *meter, n int) error {
 	ranks, tags := rand.New(rand.NewPCG(seed, 3)).Perm(n), make([]string, n)
 	for i, rank := range ranks {

@@ -14,19 +14,20 @@ import (
 	"valkey/testenv"
 )
 
-// sampleHz is no multiple of any timer's rate.
+// sampleHz is perf's sampling rate. It is not a multiple of any timer's rate, which would bias the samples.
 const sampleHz = "4999"
 
 // samples are call stacks of a server, taken evenly over its CPU time.
 type samples struct {
-	stacks    [][]uint64 // program counters
+	// stacks holds the program counters of each sample, innermost first.
+	stacks    [][]uint64
 	functions *gosym.Table
 }
 
-// sampleDuring has perf sample a server while work runs.
+// sampleDuring profiles the server with perf while work runs.
 func sampleDuring(srv *testenv.Server, work func() error) (*samples, error) {
 	file := filepath.Join(srv.Dir, "samples")
-	// perf samples while cat runs: from before its first echo until the end of its input.
+	// perf samples as long as cat runs. Sampling has begun once cat echoes a byte, and ends when its input is closed.
 	record := exec.Command("perf", "record", "--quiet", "--no-buildid", "-e", "cpu-clock", "-F", sampleHz, "-g",
 		"-o", file, "-p", strconv.Itoa(srv.PID()), "--", "cat")
 	var complaint strings.Builder
@@ -64,8 +65,8 @@ func parseStacks(text string, base uint64) (stacks [][]uint64) {
 	return stacks
 }
 
-// functionsOf reads the table that a Go program keeps even when it is stripped. perf gives offsets in the file, which
-// base turns into addresses.
+// functionsOf reads the function table that a Go program keeps even when it is stripped. perf reports file offsets;
+// adding base turns them into addresses.
 func functionsOf(program string) (functions *gosym.Table, base uint64, err error) {
 	f, err := elf.Open(program)
 	if err != nil {
@@ -84,7 +85,7 @@ func functionsOf(program string) (functions *gosym.Table, base uint64, err error
 	return functions, code.Addr - code.Offset, err
 }
 
-// percentIn returns the share of the samples with one of some functions on their stack.
+// percentIn returns the percentage of the samples that have one of the named functions on their stack.
 func (s *samples) percentIn(names []string) (float64, error) {
 	var wanted []*gosym.Func
 	for _, name := range names {

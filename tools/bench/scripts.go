@@ -9,12 +9,15 @@ import (
 	"valkey/testenv"
 )
 
-// scriptLoads are scripts of which each does one kind of work. Those that read keys find values in them.
+// scriptLoads lists the Lua scripts to measure, each of which does one kind of work. The keys that they read exist.
 var scriptLoads = []struct {
 	name, source string
-	keys         string // "0", or "1" with a key behind it
-	reply        string
-	clients      int // 0: as many as for other commands, with a pipeline; else without one, since each takes long
+	// keys is EVALSHA's numkeys: "0", or "1" for one random key.
+	keys  string
+	reply string
+	// clients overrides the number of clients, and turns pipelining off, for a slow script. 0 means the usual pipelined
+	// load.
+	clients int
 }{
 	{"return 1", "return 1", "0", ":1\r\n", 0},
 	{"one call", "redis.call('GET', KEYS[1]) return 1", "1", ":1\r\n", 0},
@@ -45,14 +48,15 @@ var scriptLoads = []struct {
 	{"100 caught command errors", catching("return redis.call('INCRBY', 'n', 'x')"), "0", ":100\r\n", 0},
 }
 
-// catching is a script that counts how often statements fail in 100 calls.
+// catching returns a script that runs statements 100 times under pcall, and counts the failures.
 func catching(statements string) string {
 	return "local n, f = 0, function() " + statements + ` end
 		for i = 1, 100 do if not pcall(f) then n = n + 1 end end
 		return n`
 }
 
-// compiled is a script of 20 lines that is new whenever its key is. It ends at once.
+// compiled is a 20-line script for measuring compilation. Its comment contains the request's random key, so its text
+// keeps changing and misses the script cache. It returns at once.
 const compiled = `-- allows ARGV[1] calls of ` + anyKey + ` in ARGV[2] milliseconds
 if #KEYS == 0 then return 1 end
 local key, most, span = KEYS[1], tonumber(ARGV[1]), tonumber(ARGV[2])
@@ -75,11 +79,11 @@ for i, part in ipairs({'day', 'hour', 'minute'}) do
 end
 return {1, used, span, log}`
 
-// library has the function of the FCALL row.
+// library is the function library for the FCALL row.
 const library = `#!lua name=bench
 redis.register_function('read', function(keys) redis.call('GET', keys[1]) return 1 end)`
 
-// measureScripts takes what scripts and functions cost.
+// measureScripts measures the CPU time of Lua scripts and functions.
 func measureScripts(o options, s *side, srv *testenv.Server) error {
 	if err := fill(srv.Addr, o.keys, o.valueBytes); err != nil {
 		return err

@@ -19,8 +19,8 @@ const (
 	hashWrite = "HSET doc:# n # t #,common"
 )
 
-// measureSearch takes what a backfill costs another client, the memory of an index, and the CPU time of writes to one
-// and of queries. Only our server has the module.
+// measureSearch measures how an index backfill slows another client, the memory of an index, and the CPU time of
+// indexed writes and of queries. Only our server has the module.
 func measureSearch(o options, s *side) error {
 	if s.name != "ours" {
 		return nil
@@ -63,7 +63,7 @@ func fillVectors(srv *testenv.Server) error {
 		for j := range v {
 			v[j] = rng.Float32()
 		}
-		blob, _ := binary.Append(nil, binary.LittleEndian, v) // floats have a fixed size
+		blob, _ := binary.Append(nil, binary.LittleEndian, v) // This cannot fail, as floats have a fixed size.
 		_, err = c.Call("HSET", fmt.Sprint("vector:", i), "v", blob)
 	}
 	return err

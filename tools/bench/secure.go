@@ -49,11 +49,12 @@ func measureUsers(o options, s *side, srv *testenv.Server, rep int) error {
 	return nil
 }
 
-// generator is the load generator of TLS rows: a second implementation of TLS, which costs the machine little.
+// generator is the load generator for the TLS rows. Valkey's build of it is an independent TLS implementation, and uses
+// little CPU.
 const generator = "valkey-benchmark"
 
-// measureTLS puts load on the server over TLS, with both kinds of keys that certificates have. Without a generator
-// beside the other server the rows are left out.
+// measureTLS puts load on the server over TLS, with an ECDSA and an RSA certificate. The rows are left out unless the
+// folder of -theirs has the generator.
 func measureTLS(o options, s *side) error {
 	tool := filepath.Join(o.theirs, generator)
 	if _, err := os.Stat(tool); o.theirs == "" || err != nil {
@@ -89,7 +90,7 @@ func measureTLS(o options, s *side) error {
 	return nil
 }
 
-// tlsLoad is a server and the beginning of the command that puts load on it.
+// tlsLoad is a server under test, with the first words of the command line that puts TLS load on it.
 type tlsLoad struct {
 	options
 	side    *side
@@ -99,7 +100,7 @@ type tlsLoad struct {
 
 func (t *tlsLoad) measure(key string) error {
 	if err := t.run("TLS, new connections, "+key+": ", "connection", "-k", "0", "PING"); err != nil || key == "RSA" {
-		return err // once a handshake is over, the key does not matter
+		return err // The key type matters only for handshakes, so GET is measured with one type.
 	}
 	if err := fill(t.server.Addr, t.keys, t.valueBytes); err != nil {
 		return err
@@ -107,7 +108,8 @@ func (t *tlsLoad) measure(key string) error {
 	return t.run("TLS, GET, pipeline 16: ", "op", "-P", "16", "-r", strconv.Itoa(t.keys), "GET", "key:__rand_int__")
 }
 
-// run adds the rows of one load: how many a second, and what each costs the server.
+// run runs the generator with args, and adds two rows: the rate of what (connections or operations), and the server's
+// CPU time for each.
 func (t *tlsLoad) run(name, what string, args ...string) error {
 	more := []string{"--csv", "-c", strconv.Itoa(t.clients), "--duration", strconv.Itoa(max(1, int(t.seconds)))}
 	argv := append(append(t.command, more...), args...)
@@ -126,7 +128,7 @@ func (t *tlsLoad) run(name, what string, args ...string) error {
 	return nil
 }
 
-// csvRate finds the requests a second in a table of valkey-benchmark: the second column of the last line.
+// csvRate returns the requests per second in valkey-benchmark's CSV output: the second column of the last line.
 func csvRate(table string) (float64, error) {
 	lines := strings.Split(strings.TrimSpace(table), "\n")
 	cells := strings.Split(lines[len(lines)-1], "\",\"")

@@ -10,7 +10,7 @@ import (
 	"valkey/testenv"
 )
 
-// shapes are loads as production has them. Each gets a fresh server with some arguments.
+// shapes lists workloads that resemble production. Each gets a fresh server, started with arguments.
 var shapes = []struct {
 	name, arguments string
 	measure         func(*shape) error
@@ -38,14 +38,15 @@ var shapes = []struct {
 
 const durableArguments = "--appendonly yes --auto-aof-rewrite-percentage 0 --repl-diskless-sync-delay 0"
 
-// shape is one run of one of them.
+// shape is one run of an entry of shapes.
 type shape struct {
 	options
 	*meter
-	name    string
-	side    *side
-	server  *testenv.Server
-	replica *testenv.Server // If it is set, its CPU time gets a row too.
+	name   string
+	side   *side
+	server *testenv.Server
+	// replica, if set, gets a row for its CPU time too.
+	replica *testenv.Server
 }
 
 func measureShapes(o options, s *side) error {
@@ -70,7 +71,7 @@ func measureShapes(o options, s *side) error {
 
 func (x *shape) add(row string, figure float64) { x.side.add(x.name+", "+row, figure) }
 
-// cpu adds the CPU time for each of the n operations of some work.
+// cpu runs work, which performs n operations, and adds a row with the CPU time per operation.
 func (x *shape) cpu(row string, n int, work func() error) error {
 	if x.replica == nil {
 		return x.cpuOf(x.server, row+": CPU µs/op", n, work)
@@ -88,7 +89,8 @@ func (x *shape) cpuOf(srv *testenv.Server, row string, n int, work func() error)
 	return errors.Join(err, errBefore, errAfter)
 }
 
-// repeat measures n requests from all clients, on some keys that exist afterwards.
+// repeat measures n requests of c from all clients, cycling through the given number of keys. An unmeasured first pass
+// touches each key once.
 func (x *shape) repeat(row string, c command, n, keys int) error {
 	l := load{addr: x.server.Addr, command: c, clients: x.clients, pipeline: 1, keys: keys}
 	key := 0
@@ -112,7 +114,7 @@ func (x *shape) largeValues() error {
 }
 
 func (x *shape) replicated() error {
-	host, port, _ := net.SplitHostPort(x.server.Addr) // The address has been dialed.
+	host, port, _ := net.SplitHostPort(x.server.Addr) // The address has been dialed, so it is valid.
 	arguments := append(strings.Fields(durableArguments), "--replicaof", host, port)
 	return withServer(x.options, x.side.path, func(*testenv.Server) error {
 		return withServer(x.options, x.side.path, func(replica *testenv.Server) error {
@@ -136,7 +138,7 @@ func (x *shape) awaitReplicas() error {
 	return nil
 }
 
-// withClients connects n clients for the time of a function.
+// withClients connects n clients, calls f with them, and closes them.
 func withClients(n int, dial func() (*testenv.Client, error), f func([]*testenv.Client) error) error {
 	var clients []*testenv.Client
 	defer func() {
@@ -159,7 +161,7 @@ func (x *shape) dial() (*testenv.Client, error) { return testenv.Dial(x.server.A
 // lightLoad sends a SET each millisecond, from the clients in turn.
 func (x *shape) lightLoad() error {
 	return withClients(x.clients, x.dial, func(clients []*testenv.Client) error {
-		<-time.After(time.Second) // The work of a start does not count.
+		<-time.After(time.Second) // Let the startup work finish, so that it is not measured.
 		request, _ := set(x.valueBytes).request()
 		tick := time.NewTicker(time.Millisecond)
 		defer tick.Stop()
@@ -205,7 +207,7 @@ func (x *shape) migration() error {
 		return err
 	}
 	return withServer(x.options, x.side.path, func(target *testenv.Server) error {
-		host, port, _ := net.SplitHostPort(target.Addr) // The address has been dialed.
+		host, port, _ := net.SplitHostPort(target.Addr) // The address has been dialed, so it is valid.
 		return x.cpu("each key", keys, func() error {
 			for first := 0; first < keys; first += perCall {
 				words := []string{"MIGRATE", host, port, "", "0", "5000", "KEYS"}

@@ -15,7 +15,7 @@ import (
 	"valkey/testenv"
 )
 
-// This file has the shapes that measure memory, and what a full cache keeps in it.
+// This file has the shapes that measure memory use, and which keys a full cache keeps.
 
 func (x *shape) usedMemory() (bytes int, err error) {
 	info, err := x.call("INFO", "memory")
@@ -27,7 +27,8 @@ func (x *shape) usedMemory() (bytes int, err error) {
 	return bytes, err
 }
 
-// collections grows a value of each size, one element at a time. In a command, # stands for the element's number.
+// collections measures the memory per element of collections of each size from 25 to 500, built one element at a time.
+// In a command, # stands for the element's number.
 func (x *shape) collections() error {
 	const least, most = 25, 500
 	for _, kind := range []struct{ name, command string }{
@@ -56,17 +57,18 @@ func (x *shape) collections() error {
 
 // driftingCache writes 200 MB of new keys in each of five sizes.
 func (x *shape) driftingCache() error {
-	const keyBytes = 60 // This is about what a key takes beside its value.
+	const keyBytes = 60 // About the memory that a key needs in addition to its value.
 	writes := func(size int) int { return 200 * million / (size + keyBytes) }
 	return x.drift(1000*million, []int{100, 400, 1500, 6000, 200}, writes)
 }
 
-// driftingValues overwrites most of its keys in each of six sizes.
+// driftingValues overwrites most of a fixed set of keys with values of each of six sizes in turn.
 func (x *shape) driftingValues() error {
 	return x.drift(300_000, []int{100, 250, 500, 900, 400, 150}, func(int) int { return 400_000 })
 }
 
-// drift writes keys that are drawn evenly, with values of one size after the other.
+// drift writes uniformly random keys, with values of each size in turn, and reports CPU time and peak memory. writes
+// returns the number of writes for a size.
 func (x *shape) drift(keys int, sizes []int, writes func(size int) int) error {
 	total := 0
 	for _, size := range sizes {
@@ -88,7 +90,8 @@ func (x *shape) drift(keys int, sizes []int, writes func(size int) int) error {
 	return errors.Join(err, errResident)
 }
 
-// newWorkingSet fills a cache, and then reads other keys that need four fifths of it. A miss writes its key.
+// newWorkingSet fills a cache, and then measures the miss rate on a new set of keys that needs four fifths of it. A
+// miss writes its key.
 func (x *shape) newWorkingSet() error {
 	const held, wanted, passes, valueBytes = 30_000, 24_000, 4, 300
 	if err := fill(x.server.Addr, held, valueBytes); err != nil {
@@ -105,7 +108,7 @@ func (x *shape) newWorkingSet() error {
 	value, r := strings.Repeat("x", valueBytes), rand.New(rand.NewPCG(seed, 0))
 	misses := 0
 	for range passes {
-		second := time.After(time.Second) // LRU's clock counts seconds.
+		second := time.After(time.Second) // Each pass lasts at least a second, the resolution of the LRU clock.
 		for keys := range slices.Chunk(r.Perm(wanted), 20) {
 			missed, err := x.readThrough(keys, value)
 			if err != nil {
@@ -119,7 +122,7 @@ func (x *shape) newWorkingSet() error {
 	return nil
 }
 
-// readThrough reads some keys, writes those that are missing, and counts them.
+// readThrough reads the keys, writes those that are missing, and returns how many were.
 func (x *shape) readThrough(keys []int, value string) (missed int, err error) {
 	var requests []byte
 	for _, key := range keys {
@@ -141,7 +144,7 @@ func (x *shape) readThrough(keys []int, value string) (missed int, err error) {
 	return missed, nil
 }
 
-// idleSecure measures what TLS clients hold some time after each has sent and received 50 KB.
+// idleSecure measures the server's memory per idle TLS client, some time after each has sent and received 50 KB.
 func (x *shape) idleSecure() error {
 	const clients = 2000
 	dial, err := x.listenSecurely()
@@ -165,7 +168,7 @@ func (x *shape) idleSecure() error {
 	})
 }
 
-// listenSecurely gives the server a TLS port, and returns what connects to it.
+// listenSecurely gives the server a TLS port, and returns a function that connects to it.
 func (x *shape) listenSecurely() (dial func() (*testenv.Client, error), err error) {
 	a, err := testenv.NewAuthority(x.server.Dir)
 	if err != nil {

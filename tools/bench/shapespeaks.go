@@ -11,12 +11,13 @@ import (
 	"valkey/testenv"
 )
 
-// This file has the shapes that measure the peak of resident memory while clients make a full cache keep much.
+// This file has the shapes that measure peak resident memory while clients make a full cache hold much besides its
+// keys.
 
-// cacheArguments evict only the keys that cacheKeys writes.
+// cacheArguments configures a cache that evicts only keys with a TTL, which are those that cacheKeys writes.
 const cacheArguments = "--maxmemory 128mb --maxmemory-policy volatile-lru"
 
-// peak returns a shape that fills the cache, does some work, and fills it again.
+// peak returns a shape that fills the cache, runs work, fills the cache again, and reports the peak resident memory.
 func peak(work func(*shape) error) func(*shape) error {
 	return func(x *shape) error {
 		const keys = 135_000
@@ -52,7 +53,7 @@ func (x *shape) largeTransaction() error {
 	return errors.Join(errMulti, errQueue, errExec)
 }
 
-// blockedClients wait for ten keys each, until they time out.
+// blockedClients blocks many clients on ten keys each, until they time out.
 func (x *shape) blockedClients() error {
 	const clients, keys = 9000, 10
 	return withClients(clients, x.dial, func(all []*testenv.Client) error {
@@ -74,7 +75,7 @@ func (x *shape) blockedClients() error {
 	})
 }
 
-// stalledReaders each read only the beginning of a value, which is then overwritten.
+// stalledReaders makes clients read only the first byte of a large value, which is then overwritten.
 func (x *shape) stalledReaders() error {
 	const clients, valueBytes = 10, 8 * million
 	return withClients(clients, x.dial, func(all []*testenv.Client) error {
@@ -90,7 +91,7 @@ func (x *shape) stalledReaders() error {
 	})
 }
 
-// hashBursts has all clients ask for a hash of 1.2 MB at once, ten times.
+// hashBursts makes all clients request a hash of 1.2 MB at once, ten times.
 func (x *shape) hashBursts() error {
 	const clients, fields, bursts = 50, 10_000, 10
 	value := strings.Repeat("x", 100)

@@ -9,7 +9,7 @@ import (
 
 // This file has the shapes with values in the small encodings.
 
-// runWords runs a command with the words that a function gives for each of n elements.
+// runWords runs command once, with the words of element(i) appended for each i below n.
 func (x *shape) runWords(command string, n int, element func(i int) []string) error {
 	words := strings.Fields(command)
 	for i := range n {
@@ -19,7 +19,7 @@ func (x *shape) runWords(command string, n int, element func(i int) []string) er
 	return err
 }
 
-// copies gives the value of a key to n more keys.
+// copies copies the value of key to n new keys.
 func (x *shape) copies(key string, n int) error {
 	var requests []byte
 	for i := range n {
@@ -29,14 +29,14 @@ func (x *shape) copies(key string, n int) error {
 	return err
 }
 
-// pipelined adds the CPU time of a command that one client sends n times.
+// pipelined adds a row with the CPU time of a command that one client pipelines n times.
 func (x *shape) pipelined(command string, n int) error {
 	cpu, err := x.cost(bytes.Repeat(appendWords(nil, strings.Fields(command)), n), n)
 	x.add(command+": CPU µs/op", micros(cpu)/float64(n))
 	return err
 }
 
-// sampling draws from, and scans, a hash and a set of 500 numbers.
+// sampling measures random sampling and scanning of a hash and a set of 500 numbers.
 func (x *shape) sampling() error {
 	const elements, calls = 500, 5000
 	err := errors.Join(
@@ -50,7 +50,7 @@ func (x *shape) sampling() error {
 	return err
 }
 
-// integerSets measures the whole process with 120,000 sets of 100 numbers below a million.
+// integerSets measures the resident memory of a server with 120,000 sets of 100 numbers below a million.
 func (x *shape) integerSets() error {
 	err := x.runWords("SADD ids", 100, func(i int) []string { return []string{strconv.Itoa(i * 7919)} })
 	errCopies := x.copies("ids", 120_000)

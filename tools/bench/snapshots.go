@@ -35,7 +35,7 @@ func measureSnapshots(o options, s *side, srv *testenv.Server) error {
 	}))
 }
 
-// await adds the seconds from a command until INFO has a line.
+// await sends command, and adds a row with the seconds until INFO contains line.
 func (s *side) await(row string, srv *testenv.Server, line string, command ...any) error {
 	c, err := testenv.Dial(srv.Addr)
 	if err != nil {

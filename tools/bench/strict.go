@@ -14,17 +14,20 @@ import (
 )
 
 const (
-	// strictKeysMax keeps the three copies quick to fill. The cost of strict mode does not depend on the keyspace.
+	// strictKeysMax limits the keys, so that the three servers fill quickly. The cost of strict mode does not depend on
+	// the keyspace.
 	strictKeysMax = 100_000
 	// besideWriters is how many clients write while the others read.
 	besideWriters = 10
 	fleetMax      = time.Minute
 )
 
-// fleetRates are the requests a second of a primary with two replicas.
+// fleetRates are the requests per second of a primary with two replicas.
 type fleetRates struct {
-	set1, set16 float64 // by pipeline
-	get         float64 // of keys that nobody writes, beside writers
+	// set1 and set16 are the SET rates at pipeline depths 1 and 16.
+	set1, set16 float64
+	// get is the GET rate while other clients write other keys.
+	get float64
 }
 
 // measureStrict compares strict mode with our asynchronous mode, and with Valkey's nearest substitute: WAIT for both
@@ -75,7 +78,7 @@ func measureFleet(o options, addr string) (r fleetRates, err error) {
 	writers.pipeline = 1
 	writers.firstKey = o.keys
 	written := make(chan error, 1)
-	go func() { // ends with its run
+	go func() { // The goroutine ends with the writers' run, and is awaited below.
 		_, err := writers.rate(o)
 		written <- err
 	}()
@@ -84,7 +87,7 @@ func measureFleet(o options, addr string) (r fleetRates, err error) {
 	return r, errors.Join(err, <-written)
 }
 
-// rate runs a load, and gives its requests a second.
+// rate runs the load, and returns its requests per second.
 func (l *load) rate(o options) (float64, error) {
 	res, err := l.run(time.Duration(o.seconds * float64(time.Second)))
 	if err != nil {
@@ -93,7 +96,7 @@ func (l *load) rate(o options) (float64, error) {
 	return float64(res.requests) / res.took.Seconds(), nil
 }
 
-// withFleet starts a primary, two replicas and their sentinels, and fills the primary.
+// withFleet starts a primary, two replicas and their sentinels, fills the primary, and calls f with its address.
 func withFleet(o options, bin string, strict bool, f func(addr string) error) error {
 	dir, err := os.MkdirTemp("", "valkey-bench-")
 	if err != nil {
@@ -121,7 +124,7 @@ func withFleet(o options, bin string, strict bool, f func(addr string) error) er
 	return f(primary.Addr)
 }
 
-// directives turns a server's arguments into lines of its file.
+// directives turns a server's command-line arguments into lines of a config file.
 func directives(arguments string) string {
 	return strings.ReplaceAll(" "+arguments, " --", "\n") + "\n"
 }

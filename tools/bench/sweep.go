@@ -11,17 +11,17 @@ import (
 	"valkey/testenv"
 )
 
-// The sweep looks for cliffs: it times every data command on our server and on Valkey, at each size and with each
-// form of element. sweeprows.go has the commands.
+// The sweep looks for cliffs, where our server is markedly slower than Valkey. It times every data command on both, at
+// each value size and with each form of element. sweeprows.go has the commands.
 
 const (
-	// sweepLimit is the ratio of CPU times above which a row is a cliff.
+	// sweepLimit is the ratio of our CPU time to Valkey's above which a row is a cliff.
 	sweepLimit = 1.2
-	// sweepWorst is how many rows are printed at least.
+	// sweepWorst is how many of the worst rows are printed, even if they are not cliffs.
 	sweepWorst = 10
 
-	// A round sends each command of a cycle in one pipeline, which is as deep as fits into roundTime.
-	// A round that takes slowTime is not repeated to find that depth.
+	// A round sends one pipeline for each step of a cycle (see family). The pipeline is as deep as fits into roundTime, up
+	// to depthMax. While that depth is sought, a round that takes slowTime or more is not repeated.
 	depthMax  = 256
 	roundTime = 2 * time.Millisecond
 	slowTime  = 10 * roundTime
@@ -64,7 +64,7 @@ func benchSweep(o options, sides []*side) error {
 	return nil
 }
 
-// pair is our server and the other one.
+// pair holds the meters of our server and of Valkey, in that order.
 type pair [2]*meter
 
 func sweepFamily(o options, f family, p pair) (rows []sweepRow, err error) {
@@ -105,7 +105,8 @@ func (p pair) fill(d *data) (err error) {
 	return err
 }
 
-// sweepCycle times the steps of a cycle. If one looks like a cliff, a longer measurement takes the place of the first.
+// sweepCycle times the steps of a cycle. If any looks like a cliff, it measures again for longer, and returns that
+// result.
 func (p pair) sweepCycle(o options, d *data, steps []string) (rows []sweepRow, err error) {
 	before, err1 := p.lengths(d)
 	depth, err2 := p.warm(d, steps)
@@ -142,11 +143,11 @@ func (p pair) lengths(d *data) (lengths [2]string, err error) {
 	return lengths, err
 }
 
-// warm runs ever deeper rounds, and returns the depth to measure at.
+// warm runs rounds with ever deeper pipelines, and returns the depth to measure at.
 func (p pair) warm(d *data, steps []string) (depth int, err error) {
 	for depth = 1; ; {
 		_, spent, err := p.round(d, steps, depth)
-		if err == nil && spent > roundTime && spent < slowTime { // it may have been disturbed
+		if err == nil && spent > roundTime && spent < slowTime { // The round may have been disturbed, so repeat it.
 			_, spent, err = p.round(d, steps, depth)
 		}
 		next := min(depth*int(2*roundTime*time.Duration(len(steps))/max(spent, 1)), d.depthMax(steps))
@@ -157,8 +158,8 @@ func (p pair) warm(d *data, steps []string) (depth int, err error) {
 	}
 }
 
-// time runs rounds until each server has worked for about the budget on each step. It returns a row for each step, from
-// the round in which that had its median ratio.
+// time runs rounds until each server has spent about budget on each step. For each step, it returns the row of the
+// round with the median ratio.
 func (p pair) time(d *data, steps []string, depth int, budget time.Duration) (rows []sweepRow, err error) {
 	byStep := make([][]sweepRow, len(steps))
 	for left := 2 * budget * time.Duration(len(steps)); left > 0 || len(byStep[0]) < roundsMin; {
@@ -169,7 +170,7 @@ func (p pair) time(d *data, steps []string, depth int, budget time.Duration) (ro
 		for i, row := range rows {
 			byStep[i] = append(byStep[i], row)
 		}
-		left -= max(spent, roundTime/2*time.Duration(len(steps))) // a short round is mostly waiting
+		left -= max(spent, roundTime/2*time.Duration(len(steps))) // A short round is mostly waiting, so charge a minimum.
 	}
 	for _, rounds := range byStep {
 		slices.SortFunc(rounds, worstFirst)
@@ -178,7 +179,7 @@ func (p pair) time(d *data, steps []string, depth int, budget time.Duration) (ro
 	return rows, nil
 }
 
-// round takes both servers through a cycle. It returns a row for each step, and the CPU time of all.
+// round runs a cycle once on both servers. It returns a row for each step, and the total CPU time.
 func (p pair) round(d *data, steps []string, depth int) (rows []sweepRow, sum time.Duration, err error) {
 	pipelines := d.nextRound(steps, depth)
 	var cpu [2][]float64
@@ -208,7 +209,7 @@ func withMeter(o options, path string, f func(*meter) error) error {
 	})
 }
 
-// sweepReport is a Markdown table of the cliffs and the worst other rows, or of all rows, and a summary.
+// sweepReport returns a Markdown table of the cliffs and the worst other rows, or of all rows, and a summary.
 func sweepReport(rows []sweepRow, all bool) string {
 	if len(rows) == 0 {
 		return ""

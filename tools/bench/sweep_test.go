@@ -10,7 +10,7 @@ import (
 	"valkey/server/commands/families"
 )
 
-// unswept are the data commands that have no row, with the reason.
+// unswept lists the data commands that the sweep leaves out, each with the reason.
 var unswept = map[string]string{
 	"delex": "Valkey lacks it", "digest": "Valkey lacks it", "xackdel": "Valkey lacks it", "xcfgset": "Valkey lacks it",
 	"xdelex": "Valkey lacks it", "xidmprecord": "Valkey lacks it",

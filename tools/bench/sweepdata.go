@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// form is a way to write the element with a number.
+// form is a kind of element, such as integers or text. Its functions return the element and the score with the number
+// i.
 type form struct {
 	name    string
 	element func(i int) string
@@ -22,17 +23,21 @@ var forms = []form{
 	{"text", func(i int) string { return "element:" + whole(i) }, fraction},
 }
 
-// data is what the servers hold during a part of the sweep: equal values of one family, size and form under several
-// keys, so that a pipeline of writes changes the size of none by much.
+// data is what the servers hold during a part of the sweep: values of one family, size and form. The same value is
+// stored under several keys, so that a pipeline of writes changes the size of none by much.
 type data struct {
 	family
-	form     form
-	size     int
-	keys     int
-	elements []string // those of $key, then the rest of those of $other
-	text     string   // $text
-	dump     string   // $dump
-	sent     int      // commands of each step so far
+	form form
+	size int
+	keys int
+	// elements holds the elements of $key, followed by those that only $other has.
+	elements []string
+	// text is the value of the variable $text.
+	text string
+	// dump is the value of the variable $dump.
+	dump string
+	// sent counts the commands sent so far for each step.
+	sent int
 }
 
 // dataElements is about how many elements all copies of a value have together.
@@ -60,7 +65,8 @@ func (d *data) wanted(o options, step string) bool {
 
 func steps(cycle string) []string { return strings.Split(cycle, "; ") }
 
-// depthMax is the deepest pipeline that changes no value by more than a tenth before the next step undoes it.
+// depthMax returns the deepest pipeline that changes no value by more than a tenth before the next step undoes the
+// change.
 func (d *data) depthMax(steps []string) int {
 	switch {
 	case len(steps) == 1:
@@ -74,8 +80,9 @@ func (d *data) depthMax(steps []string) int {
 // bindings says what the variables of one command stand for.
 type bindings struct {
 	key, element int
-	dest         int // within the pipeline
-	serial       int
+	// dest is the command's index within its pipeline, and numbers $dest.
+	dest   int
+	serial int
 }
 
 func keyName(i int) string { return "key:" + strconv.Itoa(i) }
@@ -107,7 +114,8 @@ func (d *data) filling() (commands []byte, n int) {
 	return commands, n
 }
 
-// nextRound returns a pipeline for each step. Their commands with the same position have the same place.
+// nextRound returns a pipeline for each step. Commands at the same index of the pipelines have the same bindings, so a
+// later step can undo an earlier one.
 func (d *data) nextRound(steps []string, depth int) [][]byte {
 	pipelines := make([][]byte, len(steps))
 	var words []string
@@ -143,15 +151,15 @@ func (d *data) variable(name string, at bindings) string {
 	switch name {
 	case "key":
 		return keyName(at.key)
-	case "other": // a value that has the second half of the elements, and as many others
+	case "other": // a value with the second half of $key's elements, and as many new ones
 		return "other:" + strconv.Itoa(at.key)
-	case "dest": // a name that is not in use
+	case "dest": // a key name that is not in use
 		return "dest:" + strconv.Itoa(at.dest)
 	case "elem":
 		return d.elements[at.element]
 	case "score":
 		return d.form.score(at.element)
-	case "ratio": // a score with all the digits that a double has
+	case "ratio": // a score with the full precision of a double
 		return strconv.FormatFloat(float64(at.key*d.size+at.element)/7.3, 'f', -1, 64)
 	case "index":
 		return strconv.Itoa(at.element)
@@ -169,9 +177,9 @@ func (d *data) variable(name string, at bindings) string {
 		return strconv.Itoa(d.size)
 	case "half":
 		return strconv.Itoa(d.size / 2)
-	case "text": // as many bytes as the size says
+	case "text": // a string of d.size bytes
 		return d.text
-	case "dump": // of $key, by the other server
+	case "dump": // the DUMP of $key, as made by Valkey
 		return d.dump
 	}
 	panic("BUG: the sweep has no variable $" + name)

@@ -4,26 +4,32 @@ import "slices"
 
 // family is a type of value and the commands that the sweep times on it.
 //
-// A cycle is one or more steps, which together leave the size of $key as it was. Each step is a row, unless it begins
-// with a minus sign. The words behind "..." are repeated for every element. data.variable explains the variables.
-// Cycles that replace elements for good come last.
+// A cycle is one or more steps (commands separated by semicolons), which together leave the size of $key as it was.
+// Each step is a row of the report, unless it begins with a minus sign. The words after "..." are repeated for every
+// element. data.variable explains the variables. Cycles that replace elements for good come last.
 type family struct {
-	name     string
-	fill     string   // adds one element
-	then     []string // complete the value
-	length   string   // tells the size
-	ordered  bool     // elements are added in their order, not scattered
-	other    bool     // $other is filled too
-	keyspace bool     // the elements are keys
+	name string
+	// fill is the command that adds one element.
+	fill string
+	// then lists the commands that complete the value after fill.
+	then []string
+	// length is the command that returns the value's size.
+	length string
+	// ordered means that the elements are added in ascending order, not scattered.
+	ordered bool
+	// other means that $other is filled too.
+	other bool
+	// keyspace means that the elements are top-level keys.
+	keyspace bool
 	cycles   []string
 }
 
-// wholeValue are the cycles for every type.
+// wholeValue lists the cycles that work on a whole value of any type.
 var wholeValue = []string{"COPY $key $dest; DEL $dest", "DUMP $key", "RESTORE $dest 0 $dump; UNLINK $dest"}
 
 const lcs = "LCS $key $other"
 
-// sizeMax has the cycles that would take too long at every size.
+// sizeMax holds the largest size for each cycle that would take too long on larger values.
 var sizeMax = map[string]int{lcs: 1000}
 
 var sweepFamilies = []family{

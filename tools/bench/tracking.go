@@ -9,18 +9,18 @@ import (
 )
 
 const (
-	// idleTrackers is how many clients track keys beside those whose GETs are measured.
+	// idleTrackers is how many idle clients have tracking on while the GETs of other clients are measured.
 	idleTrackers = 1000
-	// readers is how many clients read each key that is written then, trackedKeys how many there are, and trackedRounds
-	// how often that is done: the kernel counts CPU time in steps of 10 ms.
+	// To measure invalidation, each of trackedKeys keys is read by readers clients, and then written. That is repeated
+	// trackedRounds times, since the CPU clock can lag by a scheduler tick of up to 10 ms.
 	readers, trackedKeys, trackedRounds = 100, 1000, 10
 )
 
-// message is what a client gets when a key changes that it has read.
+// message is the invalidation that a tracking client gets when a key that it has read changes.
 const message = ">2\r\n$10\r\ninvalidate\r\n*1\r\n$16\r\nkey:000000000000\r\n"
 
-// measureTracking compares what a GET costs with and without clients that track keys, and takes what it costs to tell
-// clients of a change.
+// measureTracking compares the CPU cost of a GET with and without clients that track keys, and measures the cost of an
+// invalidation message.
 func measureTracking(o options, s *side, srv *testenv.Server, rep int) error {
 	if err := fill(srv.Addr, o.keys, o.valueBytes); err != nil {
 		return err
@@ -52,7 +52,7 @@ func measureTracking(o options, s *side, srv *testenv.Server, rep int) error {
 	})
 }
 
-// withTrackers connects clients, which track keys or do nothing.
+// withTrackers connects n RESP3 clients, with CLIENT TRACKING on if tracking is set, and calls f with them.
 func withTrackers(addr string, n int, tracking bool, f func([]*testenv.Client) error) error {
 	clients := make([]*testenv.Client, n)
 	for i := range clients {
@@ -74,8 +74,8 @@ func withTrackers(addr string, n int, tracking bool, f func([]*testenv.Client) e
 	return f(clients)
 }
 
-// invalidate has every client read some keys, writes them, and returns the CPU time from then until all have heard
-// of it.
+// invalidate makes every client read trackedKeys keys, and then writes those keys. It returns the server's CPU time
+// from the writes until every client has received its invalidations.
 func invalidate(o options, srv *testenv.Server, clients []*testenv.Client) (time.Duration, error) {
 	mget := []any{"MGET"}
 	for i := range trackedKeys {
@@ -93,7 +93,7 @@ func invalidate(o options, srv *testenv.Server, clients []*testenv.Client) (time
 	if err := fill(srv.Addr, trackedKeys, o.valueBytes); err != nil {
 		return 0, err
 	}
-	for _, c := range clients { // nothing of theirs is buffered: they have read whole replies
+	for _, c := range clients { // Reading the socket directly is safe, since no client has buffered input.
 		if _, err := io.CopyN(io.Discard, c.Conn(), int64(len(message)*trackedKeys)); err != nil {
 			return 0, err
 		}

@@ -10,17 +10,17 @@ import (
 const (
 	neighbours = 10
 
-	// timedQueries is enough that a query finds little of its part of the index in the caches. Recall is that of the
-	// first checkedQueries.
+	// timedQueries is large enough that a query finds little of its part of the index in the CPU caches. Recall is
+	// computed on the first checkedQueries.
 	timedQueries   = 1000
 	checkedQueries = 200
 )
 
-// vectorFilters are the filters of the queries, by n: every nth document passes.
+// vectorFilters lists the query filters. A value n lets every nth document pass.
 var vectorFilters = []int{1, 10, 100}
 
-// vectorData is seeded vectors followed by queries. Like embeddings, they lie in clusters near a space of fewer
-// dimensions.
+// vectorData holds count pseudo-random vectors, followed by the query vectors. Like embeddings, they lie in clusters
+// near a subspace of fewer dimensions.
 type vectorData struct {
 	count, dim int
 	floats     []float32
@@ -56,14 +56,14 @@ func (d *vectorData) name() string { return fmt.Sprintf("%d × %d: ", d.count, d
 
 func (d *vectorData) vector(i int) []float32 { return d.floats[i*d.dim:][:d.dim] }
 
-// blob is a vector as a hash stores it, on a little-endian machine.
+// blob returns vector i in the binary form that a hash stores, assuming a little-endian machine.
 func (d *vectorData) blob(i int) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(&d.floats[i*d.dim])), 4*d.dim)
 }
 
 func (d *vectorData) query(i int) []float32 { return d.vector(d.count + i) }
 
-// squaredDistance shares no code with the index. The dimensions are a multiple of 4.
+// squaredDistance is a reference L2 distance that shares no code with the index. The dimension must be a multiple of 4.
 func squaredDistance(a, b []float32) float32 {
 	var s0, s1, s2, s3 float32
 	for ; len(a) >= 4 && len(b) >= 4; a, b = a[4:], b[4:] {
@@ -79,7 +79,8 @@ func squaredDistance(a, b []float32) float32 {
 	return s0 + s1 + s2 + s3
 }
 
-// radii returns, for each checked query, the distance of the farthest of its true neighbours under a filter.
+// radii returns, for each checked query, the squared distance to the farthest of its true neighbours. Only documents
+// whose number is a multiple of every count.
 func (d *vectorData) radii(every int) []float32 {
 	nearest := make([][]float32, checkedQueries)
 	for doc := 0; doc < d.count; doc += every {

@@ -12,8 +12,8 @@ import (
 // linkTime is how long a server gets to build its graph.
 const linkTime = 10 * time.Minute
 
-// measureVectorMemory stores the vectors in the hashes of a server with an HNSW index, and takes what that adds to its
-// resident bytes once the graph is built.
+// measureVectorMemory stores the vectors in hashes on a server with an HNSW index, and measures how much its resident
+// memory has grown once the graph is built.
 func measureVectorMemory(o options, s *side, d *vectorData) error {
 	return withServer(o, s.path, func(srv *testenv.Server) error {
 		c, err := testenv.Dial(srv.Addr)

@@ -21,13 +21,13 @@ const (
 	efMax               = 2000
 )
 
-// vectorIndex is one side of the comparison. Times are the CPU seconds of one thread.
+// vectorIndex is one of the two indexes being compared: ours or hnswlib. Times are the CPU seconds of one thread.
 type vectorIndex interface {
 	build(d *vectorData) (seconds float64, err error)
 	search(d *vectorData, ef, every, queries int) (seconds float64, docs []uint32, err error)
 }
 
-// benchVectors prints a table of the vector index beside hnswlib, with the same data and parameters.
+// benchVectors prints a table that compares our vector index with hnswlib, on the same data and parameters.
 func benchVectors(o options) error {
 	dir, err := os.MkdirTemp("", "valkey-bench-")
 	if err != nil {
@@ -114,7 +114,8 @@ func measureVectors(o options, sides []*side, d *vectorData) error {
 	return err
 }
 
-// setting is a filter, and the EF that an index needs for it.
+// setting is a filter (see vectorFilters), with the smallest search breadth ef at which an index reaches recallMin
+// under it.
 type setting struct {
 	every  int
 	radii  []float32
@@ -140,12 +141,12 @@ type ourIndex struct {
 	scratch vector.Scratch
 }
 
-// isPacked tells what a server does with such vectors in hashes.
+// isPacked reports whether a server would round vectors of this dimension to half their size in its index.
 func isPacked(d *vectorData) bool { return d.dim >= plan.PackedDimMin }
 
 func threadSeconds() float64 {
 	var t unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // Linux has this clock
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // This cannot fail on Linux.
 	return time.Duration(t.Nano()).Seconds()
 }
 
@@ -189,15 +190,15 @@ func (x *ourIndex) search(d *vectorData, ef, every, queries int) (seconds float6
 		for j, hit := range hits {
 			docs[i*neighbours+j] = hit.Doc
 			if isPacked(d) {
-				_, _ = x.scratch.Distance(d.blob(int(hit.Doc))) // as a server does for its reply; the vector is valid
+				_, _ = x.scratch.Distance(d.blob(int(hit.Doc))) // A server computes this for its reply. The vector is valid.
 			}
 		}
 	}
 	return threadSeconds() - start, docs, nil
 }
 
-// recallAfterChurn has each odd document take the vector of the one before it. The index ends with the vectors that it
-// began with, so its recall compares with that of the fresh one.
+// recallAfterChurn gives each odd document the vector of the previous odd one, and returns the recall. The index ends
+// up with the same set of vectors, so the result is comparable with the fresh index's.
 func (x *ourIndex) recallAfterChurn(d *vectorData, s setting) (float64, error) {
 	source := func(doc int) int { return (doc + d.count - doc%2*2) % d.count }
 	for doc := d.count - 1; doc > 0; doc -= 2 {
