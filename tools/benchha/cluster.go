@@ -16,10 +16,10 @@ import (
 const (
 	clusterNodes     = 6
 	idleClusterNodes = 30
-	clusterMax       = 3 * time.Minute // for one round
+	clusterMax       = 3 * time.Minute // Time limit per round.
 )
 
-// clusterRound takes one figure of each of its rows.
+// clusterRound runs one round on a cluster, and adds one figure to each of its rows.
 type clusterRound func(ctx context.Context, s *side, o options, layout ha.Layout) error
 
 // onCluster returns a measurement that runs rounds on a cluster of each side in turn.
@@ -77,18 +77,19 @@ func clusterCrash(ctx context.Context, s *side, _ options, layout ha.Layout) err
 	return errors.Join(err, s.fleet.Start(shard.Primary))
 }
 
-// clusterFailover has the replica of that primary take over by hand.
+// clusterFailover runs CLUSTER FAILOVER on the replica of the primary that a client writes to.
 func clusterFailover(ctx context.Context, s *side, _ options, layout ha.Layout) error {
 	shard, _ := layout.Of(ha.WriteKey)
 	return s.underWriter(ctx, shard, func() error {
 		if _, err := ha.Ask(shard.Replicas[0], time.Second, "CLUSTER", "FAILOVER"); err != nil {
 			return err
 		}
-		return testenv.Pause(ctx, warmUp) // without a question to any node, which would wake it early
+		return testenv.Pause(ctx, warmUp) // Wait without polling, since a query would wake a node early.
 	})
 }
 
-// underWriter records what a client sees of an event that makes the shard's replica its primary.
+// underWriter runs event, which must promote the shard's replica, while a client writes. It records the longest gap
+// between writes, and the lost writes.
 func (s *side) underWriter(ctx context.Context, shard ha.Shard, event func() error) error {
 	w, err := ha.Cluster(s.fleet.Servers).StartWriter(shard.Primary)
 	if err != nil {
@@ -110,7 +111,7 @@ func (s *side) underWriter(ctx context.Context, shard ha.Shard, event func() err
 	return err
 }
 
-// clusterIdle measures what nodes cost that only gossip.
+// clusterIdle measures the CPU time of idle nodes, which only gossip.
 func clusterIdle(ctx context.Context, s *side, o options, _ ha.Layout) error {
 	used := func() (sum time.Duration, err error) {
 		for _, n := range s.fleet.Servers {

@@ -10,12 +10,12 @@ import (
 	"valkey/testenv/ha"
 )
 
-const crashAfterRounds = 8 // of ours at most; theirs get one, which takes all of down-after
+const crashAfterRounds = 8 // Limit for our side. Theirs gets one round, which takes all of down-after.
 
 const crashAfterLine = "sentinel crash-after-milliseconds " + ha.Name + " 200\n"
 
-// crashAfter kills primaries whose sentinels have the default down-after, and ours crash-after-milliseconds 200. No
-// time for detection is taken off its figures.
+// crashAfter measures failovers after a crash with the default down-after, where our sentinels also have
+// crash-after-milliseconds 200. Its figures include the detection time.
 func crashAfter(ctx context.Context, o options) error {
 	const downAfter = 30 * time.Second
 	measure := func(name, bin, lines string, rounds int) (*side, error) {

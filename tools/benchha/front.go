@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// frontRounds is the most rounds that a row of the front port takes.
+// frontRounds limits the rounds of each front port measurement.
 const frontRounds = 5
 
 // frontRow is a measurement of a front port that keeps sessions.
@@ -21,7 +21,7 @@ type frontRow struct {
 	measure func(context.Context, *rig) error
 }
 
-// frontRows are what "front" stands for. Each can also be named alone.
+// frontRows lists the measurements that -only front runs. Each can also be selected by its name.
 var frontRows = []frontRow{
 	{"front-50", comparison{unpipelined, []ratio{{serverCPU, direct}, {requestRate, plain}}}.measure},
 	{"front-500", comparison{manyClients, []ratio{{serverCPU, direct}}}.measure},
@@ -34,7 +34,7 @@ var frontRows = []frontRow{
 	{"front-pause", failoverPause},
 }
 
-// withFrontRows adds those rows to a table of measurements.
+// withFrontRows adds each of frontRows to table, and "front" for all of them.
 func withFrontRows(table measurements) measurements {
 	for _, row := range frontRows {
 		table[row.name] = row.run
@@ -50,7 +50,7 @@ func withFrontRows(table measurements) measurements {
 	return table
 }
 
-// run measures a row on processes of its own.
+// run measures the row on a fresh set of processes.
 func (row frontRow) run(ctx context.Context, o options) error {
 	dir, err := os.MkdirTemp("", "valkey-ha-")
 	if err != nil {
@@ -70,8 +70,8 @@ func (row frontRow) run(ctx context.Context, o options) error {
 
 // The ways to reach a server.
 const (
-	kept      = "kept"  // This is the front port with --keep-sessions.
-	plain     = "plain" // This is the front port without it.
+	kept      = "kept"  // The front port with --keep-sessions.
+	plain     = "plain" // The front port without --keep-sessions.
 	direct    = "direct"
 	haproxy   = "haproxy"
 	twemproxy = "twemproxy"
@@ -99,7 +99,7 @@ listen primary
 `
 )
 
-// rig is the processes of one row.
+// rig holds the processes that one frontRow is measured on.
 type rig struct {
 	options
 	title, dir       string
@@ -107,7 +107,8 @@ type rig struct {
 	server, sentinel *process
 }
 
-// way is an entrance to the rig's server, with what was measured there. The direct one is the server itself.
+// way is a route to the rig's server, with the figures measured through it. Its process is a proxy, or the server
+// itself for direct.
 type way struct {
 	*side
 	*process
@@ -120,7 +121,7 @@ func (r *rig) newProcess() *process {
 	return p
 }
 
-// open starts a server, its sentinel and some ways to it.
+// open starts a server, its sentinel and the named ways to it.
 func (r *rig) open(ctx context.Context, names ...string) (ways []way, err error) {
 	r.server, r.sentinel = r.newProcess(), r.newProcess()
 	if err := errors.Join(
@@ -158,7 +159,7 @@ func (r *rig) startWay(name string) (*process, error) {
 	case haproxy:
 		return p, r.startProxy(p, haproxyConfig, "haproxy", "-db", "-f")
 	default:
-		statistics := r.newProcess() // Only its port is needed.
+		statistics := r.newProcess() // This only reserves a port for twemproxy's statistics.
 		return p, r.startProxy(p, twemproxyConfig, "nutcracker", "-a", "127.0.0.1", "-s", statistics.port, "-c")
 	}
 }
@@ -168,7 +169,8 @@ func (r *rig) startFront(p *process, more ...string) error {
 		append([]string{"front", "--sentinels", r.sentinel.Addr, "--name", "m", "--port", p.port}, more...)...)
 }
 
-// startProxy runs a program whose last argument is its configuration file.
+// startProxy writes a configuration file from the template config, and runs program with that file as its last
+// argument.
 func (r *rig) startProxy(p *process, config, program string, args ...string) error {
 	path, err := exec.LookPath(program)
 	if err != nil {
@@ -181,10 +183,10 @@ func (r *rig) startProxy(p *process, config, program string, args ...string) err
 	return p.start(r.dir, path, append(args, file)...)
 }
 
-// generator is the path of valkey-benchmark: theirs if there is one.
+// generator returns the path of valkey-benchmark, from -theirs if that is given.
 func (r *rig) generator() string { return filepath.Join(cmp.Or(r.theirs, r.ours), "valkey-benchmark") }
 
-// byTurns measures each way in each round, and prints the figures. Each way goes first in turn.
+// byTurns measures every way once per round, rotating which goes first, and prints the figures.
 func (r *rig) byTurns(ways []way, measure func(way) error) error {
 	for n := range len(ways) * r.rounds {
 		w := ways[(n+n/len(ways))%len(ways)]
@@ -200,14 +202,14 @@ func (r *rig) byTurns(ways []way, measure func(way) error) error {
 	return nil
 }
 
-// ratio is a figure of the first way, divided by that of another.
+// ratio names a figure of the first way, and the way whose same figure it is divided by.
 type ratio struct{ figure, against string }
 
 func (r *rig) printRatios(ways []way, ratios ...ratio) {
 	for _, each := range ratios {
 		other := ways[slices.IndexFunc(ways, func(w way) bool { return w.name == each.against })]
 		_, figure, _ := strings.Cut(each.figure, " ")
-		figure, _, _ = strings.Cut(figure, ", ") // A ratio has no unit.
+		figure, _, _ = strings.Cut(figure, ", ") // Drop the unit, since a ratio has none.
 		r.print(fmt.Sprintf("%s, %s ÷ %s", figure, ways[0].name, other.name),
 			median(ways[0].figures[each.figure])/median(other.figures[each.figure]))
 	}

@@ -17,13 +17,14 @@ const (
 	// idleSessions fits the default limits on clients, and a limit of 20,000 open files.
 	idleSessions = 9800
 
-	// A failover's pause is that of busySessions, each of which writes once in busyPace, beside idleTLSSessions.
+	// A failover's pause is measured on busySessions sessions, each of which writes once per busyPace, while
+	// idleTLSSessions others stay idle.
 	idleTLSSessions = 2000
 	busySessions    = 5
 	busyPace        = 2 * time.Millisecond
 )
 
-// pool is sessions that have each had one exchange.
+// pool is a set of client connections, each of which has completed one PING.
 type pool []*testenv.Client
 
 func (p *pool) grow(n int, dial func() (*testenv.Client, error)) error {
@@ -55,7 +56,7 @@ func (p *pool) close() {
 	}
 }
 
-// idleMemory prints what each session takes of a front port's resident memory.
+// idleMemory prints the front port's resident memory per idle session.
 func idleMemory(ctx context.Context, r *rig) error {
 	ways, err := r.open(ctx, kept)
 	if err != nil {
@@ -95,7 +96,7 @@ func failoverPause(ctx context.Context, r *rig) error {
 	var pausesMs []float64
 	for range r.rounds {
 		pause, err := busy.longestWait(func() error {
-			return errors.Join(r.failOver(ctx, idle[0]), idle.ping()) // All sessions have then moved.
+			return errors.Join(r.failOver(ctx, idle[0]), idle.ping()) // Once the idle sessions answer, all sessions have moved.
 		})
 		if err != nil {
 			return err
@@ -107,7 +108,7 @@ func failoverPause(ctx context.Context, r *rig) error {
 	return nil
 }
 
-// openSecured starts a primary, a replica, a sentinel and a front port, which all use TLS with a key of RSA.
+// openSecured starts a primary, a replica, a sentinel and a front port, which all use TLS with an RSA key.
 func (r *rig) openSecured(ctx context.Context) (front *process, err error) {
 	ca, err := testenv.NewAuthority(r.dir)
 	if err != nil {
@@ -145,7 +146,7 @@ func (r *rig) openSecured(ctx context.Context) (front *process, err error) {
 	return front, await(ctx, watchMax, front.answers)
 }
 
-// failOver orders a planned failover, and waits until a session has moved.
+// failOver orders a planned failover, and waits until the session witness has moved to the new primary.
 func (r *rig) failOver(ctx context.Context, witness *testenv.Client) error {
 	old, err := witness.Ask(failoverMax, "CONFIG", "GET", "tls-port")
 	if err != nil {
@@ -166,13 +167,13 @@ func (r *rig) failOver(ctx context.Context, witness *testenv.Client) error {
 	})
 }
 
-// longestWait has all sessions write during an event, and returns the longest time that a reply took.
+// longestWait makes all sessions write while event runs, and returns the longest time that a reply took.
 func (p *pool) longestWait(event func() error) (time.Duration, error) {
 	ctx, end := context.WithCancel(context.Background())
 	waits, failures := make([]time.Duration, len(*p)), make([]error, len(*p))
 	var writers sync.WaitGroup
 	for i, c := range *p {
-		writers.Go(func() { // The event's end stops it.
+		writers.Go(func() { // The goroutine ends when event has returned.
 			for failures[i] == nil && testenv.Pause(ctx, busyPace) == nil {
 				began := time.Now()
 				_, failures[i] = c.Ask(failoverMax, "INCR", "n")

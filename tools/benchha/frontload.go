@@ -11,14 +11,14 @@ import (
 	"valkey/testenv"
 )
 
-// The figures of a load. The numbers order the rows of a report.
+// The names of a load's figures. Their leading numbers order the rows of a report.
 const (
 	requestRate = "1 requests/s"
 	serverCPU   = "2 the server's CPU, ns a request"
 	bothCPU     = "3 CPU of both, ns a request"
 )
 
-// load is a run of SET and then of GET.
+// load describes a valkey-benchmark run: requestsEach SETs, and then as many GETs.
 type load struct{ clients, pipeline, valueBytes, keys, requestsEach int }
 
 var (
@@ -44,7 +44,7 @@ func (c comparison) measure(ctx context.Context, r *rig) error {
 	if err != nil {
 		return err
 	}
-	// No round pays for new keys. Five draws for each key leave hardly any out.
+	// Create the keys first, so that no round pays for that. Five random draws per key miss hardly any.
 	fill := load{clients: 1, pipeline: 50, valueBytes: c.load.valueBytes, keys: c.load.keys, requestsEach: 5 * c.load.keys}
 	if err := fill.send(ctx, r, r.server); err != nil {
 		return err
@@ -73,7 +73,7 @@ func (l load) measure(ctx context.Context, r *rig, w way) error {
 	return err
 }
 
-// arguments are those of valkey-benchmark, for some of its tests.
+// arguments returns valkey-benchmark's arguments for running the load with the comma-separated tests.
 func (l load) arguments(port, tests string) []string {
 	return []string{"-p", port, "-q", "-t", tests,
 		"-c", strconv.Itoa(l.clients), "-P", strconv.Itoa(l.pipeline), "-d", strconv.Itoa(l.valueBytes),
@@ -88,7 +88,7 @@ func (l load) send(ctx context.Context, r *rig, to *process) error {
 	return nil
 }
 
-// cpu returns the time that the server has used, alone and together with a way's proxy.
+// cpu returns the CPU time used so far by the server alone, and by the server and the proxy of w together.
 func (r *rig) cpu(w way) (server, both time.Duration, err error) {
 	server, err = testenv.CPUTime(r.server.PID)
 	if w.process == r.server {

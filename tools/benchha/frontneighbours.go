@@ -26,7 +26,8 @@ const (
 	bulkRate = "2 the bulk load's requests/s"
 )
 
-// neighbours times small requests beside a stalled reader and a bulk load, all of which take the same way.
+// neighbours measures the latency of small requests while a stalled reader and a bulk load use the same way to the
+// server.
 func neighbours(ctx context.Context, r *rig) error {
 	ways, err := r.open(ctx, kept, direct, plain)
 	if err != nil {
@@ -69,7 +70,8 @@ func (r *rig) besideNeighbours(ctx context.Context, w way, loader *process) erro
 	return nil
 }
 
-// startBulkLoad has one client send pipelines of 1 MB without end, and returns when they arrive.
+// startBulkLoad starts a client that sends pipelines of 1 MB endlessly, and waits until the first has reached the
+// server.
 func (r *rig) startBulkLoad(ctx context.Context, w way, loader *process) error {
 	if _, err := ha.Ask(&r.server.Node, time.Second, "DEL", "bulk"); err != nil {
 		return err

@@ -28,7 +28,8 @@ const (
 	scrapes       = 100
 )
 
-// measureHTTP measures how soon HTTP shows a failover, and what a scrape costs the clients. Only our programs have it.
+// measureHTTP measures how soon the HTTP endpoints show a failover, and how much a metrics scrape delays clients. Only
+// our programs serve HTTP.
 func measureHTTP(ctx context.Context, o options) error {
 	dir, err := os.MkdirTemp("", "valkey-ha-")
 	if err != nil {
@@ -52,7 +53,7 @@ func measureHTTP(ctx context.Context, o options) error {
 	return nil
 }
 
-// switches crashes primaries while a browser, if there is one, shows the first sentinel's page.
+// switches kills the primary rounds times while a browser, if one is installed, shows the first sentinel's page.
 func (s *side) switches(ctx context.Context, rounds int) error {
 	tab, stop, err := browser.Start(ctx)
 	if errors.Is(err, browser.ErrMissing) {
@@ -76,15 +77,17 @@ func (s *side) switches(ctx context.Context, rounds int) error {
 	return nil
 }
 
-// awaitPage is a promise of the time of the first frame in which the page shows another primary.
+// awaitPage is JavaScript that sets window.switched to a promise of the time of the first frame that shows another
+// primary.
 const awaitPage = `window.switched = new Promise(resolve => {
 	const shown = () => document.querySelector(".primary .address").textContent, old = shown();
 	new MutationObserver(() => shown() !== old && requestAnimationFrame(() => resolve(Date.now())))
 		.observe(document.body, {subtree: true, childList: true});
 }), 0`
 
-// switchOnce measures from the first sentinel's "+switch-master". The replica is promoted before that event, and a
-// driver names it before the event too, so figures may be negative. tab is nil without a browser.
+// switchOnce kills the primary, and measures how long after the first sentinel's "+switch-master" the /primary endpoint
+// and the page show the new one. The replica is promoted before that event, and a driver names it before the event too,
+// so figures may be negative. tab is nil without a browser.
 func (s *side) switchOnce(ctx, tab context.Context) error {
 	f := s.fleet
 	old, err := s.healthy(ctx)
@@ -129,7 +132,8 @@ func (s *side) switchOnce(ctx, tab context.Context) error {
 	return f.Start(old)
 }
 
-// awaitPrimary returns when another server first passes /primary; the zero time if none does.
+// awaitPrimary returns the time at which a server other than old first answers /primary with 200, or the zero time if
+// none does.
 func awaitPrimary(ctx context.Context, f *ha.Fleet, old *ha.Node) time.Time {
 	passes := func(n *ha.Node) bool {
 		if n == old {
@@ -146,8 +150,9 @@ func awaitPrimary(ctx context.Context, f *ha.Fleet, old *ha.Node) time.Time {
 
 var lockSeconds = regexp.MustCompile(`(?m)^redis_scrape_lock_seconds (.*)$`)
 
-// scrapes scrapes a primary that has many clients, and statistics of many commands. Beside the server's own figure
-// stands what a client sees: the slowest of the PINGs during each scrape, and during an INFO for comparison.
+// scrapes fetches /metrics repeatedly from a primary with many clients and statistics of many commands. It records the
+// lock time that the server reports, and what a client sees: the slowest PING during each scrape and, for comparison,
+// during an INFO.
 func (s *side) scrapes(ctx context.Context) error {
 	primary, err := s.healthy(ctx)
 	if err != nil {
@@ -187,10 +192,10 @@ func (s *side) scrapes(ctx context.Context) error {
 	return nil
 }
 
-// slowestPing sends one PING after the other for as long as some work takes.
+// slowestPing sends one PING after the other while work runs, and returns the slowest round trip.
 func slowestPing(c *testenv.Client, work func()) (slowest time.Duration, err error) {
 	done := make(chan struct{})
-	go func() { // awaited below
+	go func() { // The goroutine ends with work, and is awaited below.
 		defer close(done)
 		work()
 	}()

@@ -1,7 +1,8 @@
-// Command benchha measures failovers: three sentinels, a primary and two replicas on this machine, of this repository's
-// programs and, given a second folder of binaries, of others in turn. docs/bench.md says how to read the figures.
+// Command benchha measures failovers of a local fleet: three sentinels, a primary and two replicas. It runs this
+// repository's programs and, given a second folder of binaries, those in turn. docs/bench.md says how to read the
+// figures.
 //
-// Start reading at round, which is one failure.
+// Start reading at round, which measures one failure.
 package main
 
 import (
@@ -58,14 +59,14 @@ type side struct {
 	figures map[string][]float64
 }
 
-// kinds are what can be measured, in order.
+// kinds lists the measurements that run by default, in order.
 var kinds = []string{"crash", "leader", "manual", "coordinated", "discovery", "idle", "http",
 	strictPrefix + "crash", strictPrefix + "replica", strictPrefix + "hung-replica", strictPrefix + "coordinated"}
 
-// measurements are ways to measure something, by name.
+// measurements maps the names that -only accepts to the functions that run them.
 type measurements map[string]func(context.Context, options) error
 
-// extras are measured only when -only names them. Each sets its processes up itself.
+// extras lists the measurements that run only when -only names them. Each starts its own processes.
 var extras = withFrontRows(measurements{
 	"crash-after": crashAfter, "mass": mass, "pause": pauses,
 	"cluster-crash-5":  onCluster("cluster-crash-5", clusterNodes, "cluster-node-timeout 5000\n", clusterCrash),
@@ -109,7 +110,7 @@ func bench(ctx context.Context, o options) error {
 	return nil
 }
 
-// compare measures one kind for each side, in turn, with a fleet of its own for each.
+// compare runs one kind of measurement on the sides in turn, with a separate fleet for each.
 func compare(ctx context.Context, o options, kind string) error {
 	if kind == "http" {
 		return measureHTTP(ctx, o)
@@ -147,7 +148,7 @@ func compare(ctx context.Context, o options, kind string) error {
 	}
 	for n := range rounds {
 		for i := range sides {
-			s := sides[(i+n)%len(sides)] // who goes first alternates
+			s := sides[(i+n)%len(sides)] // The sides take turns to go first.
 			var err error
 			switch failure {
 			case "replica":
@@ -173,7 +174,7 @@ func compare(ctx context.Context, o options, kind string) error {
 // logBytes is how much of a log a failure shows.
 const logBytes = 1500
 
-// logs is the end of what the sentinels said.
+// logs returns the end of each sentinel's log.
 func logs(f *ha.Fleet) string {
 	var b strings.Builder
 	for _, n := range f.Sentinels {
@@ -207,7 +208,7 @@ func median(values []float64) float64 {
 	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }
 
-// worst is the largest of sorted values, or the smallest where more is better.
+// worst returns the worst of the sorted values v: the largest, or the smallest for a rate.
 func worst(row string, v []float64) float64 {
 	if strings.Contains(row, "requests/s") {
 		return v[0]

@@ -18,7 +18,7 @@ import (
 
 const (
 	massRuns = 10
-	massLook = 25 * time.Millisecond // between looks at the servers that are not promoted yet
+	massLook = 25 * time.Millisecond // Polling interval for servers that are not promoted yet.
 )
 
 // pair is a primary and its replica.
@@ -27,7 +27,7 @@ type pair struct {
 	primary, replica *process
 }
 
-// crowd is many pairs under three sentinels.
+// crowd is many primary and replica pairs, all monitored by the same three sentinels.
 type crowd struct {
 	side
 	options
@@ -36,8 +36,9 @@ type crowd struct {
 	sentinels []*process
 }
 
-// mass kills half of the primaries of our sentinels at once. All are real servers, and what they say decides. Hundreds
-// of them must leave the machine to the sentinels, so they are -theirs if that is given: those idle more cheaply.
+// mass kills half of the primaries that our sentinels monitor, all at once. All are real servers, and their own state
+// decides the result. Hundreds of servers must leave the sentinels enough CPU, so they come from -theirs if that is
+// given: those cost less when idle.
 func mass(ctx context.Context, o options) (err error) {
 	c := &crowd{side: side{name: "ours", figures: map[string][]float64{}}, options: o}
 	if c.dir, err = os.MkdirTemp("", "valkey-ha-"); err != nil {
@@ -86,8 +87,8 @@ func (c *crowd) start(ctx context.Context) error {
 	return nil
 }
 
-// startServer starts one that does as little as it can while it is idle, and waits for it: all at once would starve the
-// sentinels.
+// startServer starts a server that does as little as possible while idle, and waits until it answers. Starting all at
+// once would starve the sentinels.
 func (c *crowd) startServer(ctx context.Context, p *process, args ...string) error {
 	p.env = []string{"GOMAXPROCS=1"}
 	if err := p.startServer(c.dir, cmp.Or(c.theirs, c.ours), append(args, "--hz", "1")...); err != nil {
@@ -115,7 +116,7 @@ func (c *crowd) awaitLinks(ctx context.Context) error {
 	return nil
 }
 
-// whole says why some sentinel could not fail some primary over, or has not finished doing so.
+// whole returns an error if any sentinel could not fail some primary over, or has a failover in progress.
 func (c *crowd) whole() error {
 	for _, s := range c.sentinels {
 		v, err := ha.Ask(&s.Node, 5*time.Second, "SENTINEL", "MASTERS")
@@ -132,7 +133,8 @@ func (c *crowd) whole() error {
 	return nil
 }
 
-// run is one mass crash. It leaves the pairs whole again, with the roles swapped where the primary was killed.
+// run measures one mass crash. Afterwards every pair is complete again, with the roles swapped where the primary was
+// killed.
 func (c *crowd) run(ctx context.Context, random *rand.Rand) error {
 	if err := errors.Join(await(ctx, watchMax, c.whole), testenv.Pause(ctx, settle)); err != nil {
 		return err
@@ -166,7 +168,7 @@ func (c *crowd) run(ctx context.Context, random *rand.Rand) error {
 	return err
 }
 
-// histories has the roles and replication ids of each pair. A promotion changes an id, even if it is undone.
+// histories returns the roles and replication ids of each pair. A promotion changes an id, even if it is undone.
 func histories(pairs []*pair) (all []string, err error) {
 	for _, p := range pairs {
 		var states []string
@@ -182,7 +184,8 @@ func histories(pairs []*pair) (all []string, err error) {
 	return all, nil
 }
 
-// crash kills the primaries of pairs, and measures until each replica has taken a write and each sentinel names it.
+// crash kills the primaries of the pairs in hit, and measures the time until each replica has accepted a write and each
+// sentinel names it.
 func (c *crowd) crash(ctx context.Context, hit []*pair) error {
 	var victims []*process
 	var replicas []*testenv.Client
@@ -222,7 +225,8 @@ func (c *crowd) crash(ctx context.Context, hit []*pair) error {
 	return nil
 }
 
-// takesWrite tries one, and closes the connection if it is taken. A promotion disconnects the server's clients.
+// takesWrite reports whether the server accepts a SET, and closes c if so. After an error it retries on a new
+// connection, since a promotion disconnects the server's clients.
 func takesWrite(c *testenv.Client) bool {
 	v, err := c.Call("SET", "k", "v")
 	if err != nil {
@@ -245,7 +249,7 @@ func lacking(n int, what string) error {
 
 func (c *crowd) sentinelsCPU() (sum time.Duration) {
 	for _, s := range c.sentinels {
-		used, _ := testenv.CPUTime(s.PID) // one that has ended fails the next question
+		used, _ := testenv.CPUTime(s.PID) // If the sentinel has died, the next query to it reports that.
 		sum += used
 	}
 	return sum

@@ -12,14 +12,14 @@ import (
 	"valkey/testenv/ha"
 )
 
-// The move: the first half of the slots of one of three shards, with 100,000 keys of 100 bytes.
+// The migration moves the first half of the slots of one of three shards, with 100,000 keys of 100 bytes.
 const (
 	migrateSlots = 2730
 	migrateKeys  = 100_000
-	migrateWait  = 5 * time.Second // for a replica
+	migrateWait  = 5 * time.Second // Timeout of WAIT for a replica.
 )
 
-// clusterMigrate moves slots between the first two shards by CLUSTER MIGRATESLOTS, under a writer.
+// clusterMigrate moves slots between the first two shards by CLUSTER MIGRATESLOTS, while a client writes.
 func clusterMigrate(ctx context.Context, s *side, _ options, layout ha.Layout) error {
 	from, to := layout[0], layout[1]
 	if to.Owns(0) {
@@ -57,7 +57,7 @@ func expect(c *testenv.Client, want any, args ...any) error {
 	return err
 }
 
-// fillMovingSlots writes their keys, and returns the names.
+// fillMovingSlots writes migrateKeys keys into the slots that will move, and returns their names.
 func fillMovingSlots(c *testenv.Client) (keys []string, err error) {
 	const batch = 1000
 	var wire []byte
@@ -77,8 +77,8 @@ func fillMovingSlots(c *testenv.Client) (keys []string, err error) {
 	return keys, err
 }
 
-// moveUnderWriter writes to the moving keys one by one, following MOVED. The total ends with the first write that the
-// target accepts; the stall is the longest time between two accepted writes.
+// moveUnderWriter starts the migration, and writes to the moving keys one by one, following MOVED. The total time ends
+// with the first write that the target accepts; the stall is the longest time between two accepted writes.
 func (s *side) moveUnderWriter(ctx context.Context, source, target *testenv.Client, id string, keys []string) error {
 	const ok = testenv.Simple("OK")
 	start := time.Now()

@@ -24,8 +24,8 @@ func pauses(ctx context.Context, o options) error {
 	)
 }
 
-// measurePause sends a signal to the primary and to one sentinel: the group's leader in every other round. The figures
-// of a freeze are above down-after.
+// measurePause sends signal to the primary and to one sentinel, which is the group's leader in every other round. For
+// SIGSTOP, down-after is subtracted from the figures.
 func measurePause(ctx context.Context, o options, title string, of ha.Options, signal syscall.Signal) error {
 	dir, err := os.MkdirTemp("", "valkey-ha-")
 	if err != nil {
@@ -73,7 +73,8 @@ func (s *side) pauseRound(ctx context.Context, signal syscall.Signal, withLeader
 	w := ha.WriteFlatOut(client.append)
 	stop := sync.OnceFunc(w.Stop)
 	defer stop()
-	if err := testenv.Pause(ctx, warmUp+rand.N(time.Second)); err != nil { // The fault meets every period at any phase.
+	// The random delay lets the fault hit periodic timers at any phase.
+	if err := testenv.Pause(ctx, warmUp+rand.N(time.Second)); err != nil {
 		return err
 	}
 	at := time.Now()
@@ -100,10 +101,12 @@ func (s *side) pauseRound(ctx context.Context, signal syscall.Signal, withLeader
 	return f.Start(old, sentinel)
 }
 
-// frontClient has no timeout of its own to speak of, and connects again after an error.
+// frontClient is a client of the front port. Its timeout is far longer than any pause, and it reconnects after an
+// error.
 type frontClient struct {
 	addr string
-	conn *testenv.Client // It is nil after an error.
+	// conn is nil until the first write, and after an error.
+	conn *testenv.Client
 }
 
 func (c *frontClient) append(key, value string) (err error) {

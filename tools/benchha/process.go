@@ -18,7 +18,8 @@ type process struct {
 	ha.Node
 	child testenv.Process
 	port  string
-	env   []string // more of its environment
+	// env holds additional environment variables.
+	env []string
 }
 
 func newProcess(port int) *process {
@@ -37,7 +38,7 @@ func (p *process) start(dir, program string, args ...string) error {
 	return nil
 }
 
-// startServer runs the server of a folder of binaries. It keeps nothing on disk.
+// startServer starts the valkey-server in the folder bin, without persistence.
 func (p *process) startServer(dir, bin string, args ...string) error {
 	return p.start(dir, filepath.Join(bin, "valkey-server"), append([]string{
 		"--port", p.port, "--bind", "127.0.0.1", "--dir", dir, "--dbfilename", p.port + ".rdb", "--save", "",
@@ -45,7 +46,7 @@ func (p *process) startServer(dir, bin string, args ...string) error {
 	}, args...)...)
 }
 
-// startSentinel runs one of our sentinels with these lines in its file.
+// startSentinel starts one of our sentinels, with lines added to its config file.
 func (p *process) startSentinel(dir string, o options, lines string, args ...string) error {
 	file := filepath.Join(dir, p.port+".conf")
 	if err := os.WriteFile(file, []byte("bind 127.0.0.1\nport "+p.port+"\n"+lines), 0o644); err != nil {
@@ -64,12 +65,12 @@ func kill(all ...*process) {
 	}
 }
 
-// await repeats a check until it finds nothing wrong.
+// await polls check at the given interval until it returns nil, for at most failoverMax.
 func await(ctx context.Context, every time.Duration, check func() error) error {
 	return testenv.PollEvery(ctx, failoverMax, every, check)
 }
 
-// answers is a check for await.
+// answers returns nil if the process replies to PING.
 func (p *process) answers() error {
 	_, err := ha.Ask(&p.Node, time.Second, "PING")
 	return err

@@ -15,11 +15,11 @@ import (
 
 const (
 	failoverMax = time.Minute
-	settle      = 1200 * time.Millisecond // between a whole fleet and the next failure
-	warmUp      = 500 * time.Millisecond  // of writes before it
-	afterwards  = 2 * time.Second         // of writes after it
+	settle      = 1200 * time.Millisecond // Pause between a healthy fleet and the next failure.
+	warmUp      = 500 * time.Millisecond  // How long a client writes before the failure.
+	afterwards  = 2 * time.Second         // How long it writes after the failover.
 	watchEvery  = 2 * time.Millisecond
-	watchMax    = 300 * time.Millisecond // for one answer
+	watchMax    = 300 * time.Millisecond // Timeout of one query.
 
 	discoveryRounds  = 5
 	discoveryClients = 50
@@ -27,7 +27,7 @@ const (
 	idleSettle       = 15 * time.Second
 )
 
-// round is one failure under one writer: kind says which.
+// round injects one failure of the given kind while a client writes, and records the figures. n is the round's number.
 func (s *side) round(ctx context.Context, o options, kind string, n int) error {
 	f := s.fleet
 	old, err := s.healthy(ctx)
@@ -57,7 +57,7 @@ func (s *side) round(ctx context.Context, o options, kind string, n int) error {
 	stop()
 	var detection time.Duration
 	if kind == "crash" || kind == "leader" {
-		detection = o.downAfter // which no fleet can be quicker than
+		detection = o.downAfter // No fleet can be faster, so the figures exclude down-after.
 	}
 	primary, err := f.Primary(live[0], time.Second)
 	if err != nil {
@@ -134,7 +134,7 @@ func (s *side) healthy(ctx context.Context) (*ha.Node, error) {
 	return primary, testenv.Pause(ctx, settle)
 }
 
-// fail brings the failure about; it gives the sentinels that are left.
+// fail injects a failure of the given kind, and returns the surviving sentinels and the time of the failure.
 func (s *side) fail(kind string, n int, old *ha.Node) (live []*ha.Node, at time.Time, err error) {
 	f := s.fleet
 	live = f.Sentinels
@@ -144,7 +144,7 @@ func (s *side) fail(kind string, n int, old *ha.Node) (live []*ha.Node, at time.
 		return live, at, f.Kill(syscall.SIGKILL, old)
 	case "leader":
 		leader, known := f.Leader()
-		if !known { // of a fleet that has none between failovers any sentinel is as good
+		if !known { // Stock sentinels have no leader between failovers, so any will do.
 			leader = f.Sentinels[n%len(f.Sentinels)]
 		}
 		live = nil
@@ -165,7 +165,8 @@ func (s *side) fail(kind string, n int, old *ha.Node) (live []*ha.Node, at time.
 	return live, at, err
 }
 
-// watch asks sentinels until each names another primary, and says after what time the first and the last did.
+// watch polls the live sentinels until each names a primary other than old. It returns how long the first and the last
+// took, counted from the time at.
 func (s *side) watch(
 	ctx context.Context, live []*ha.Node, old *ha.Node, at time.Time,
 ) (first, last time.Duration, err error) {
@@ -188,7 +189,7 @@ func (s *side) watch(
 	return first, last, err
 }
 
-// discovery counts the questions for the address that one sentinel answers.
+// discovery measures how many requests for the primary's address one sentinel answers per second, and at what CPU cost.
 func (s *side) discovery(ctx context.Context) error {
 	if _, err := s.healthy(ctx); err != nil {
 		return err
@@ -204,7 +205,7 @@ func (s *side) discovery(ctx context.Context) error {
 	var clients sync.WaitGroup
 	began := time.Now()
 	for i := range discoveryClients {
-		clients.Go(func() { counts[i], failed[i] = ask(ctx, asked.Addr) }) // until ctx ends
+		clients.Go(func() { counts[i], failed[i] = ask(ctx, asked.Addr) }) // The goroutine runs until ctx ends.
 	}
 	clients.Wait()
 	took, sum := time.Since(began), 0
@@ -236,7 +237,7 @@ func ask(ctx context.Context, addr string) (n int, err error) {
 	return n, nil
 }
 
-// idle measures what sentinels cost that have nothing to do.
+// idle measures the CPU time and memory of idle sentinels.
 func (s *side) idle(ctx context.Context, d time.Duration) error {
 	if _, err := s.healthy(ctx); err != nil {
 		return err

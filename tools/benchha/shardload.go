@@ -24,7 +24,8 @@ import (
 
 const moveWriters = 4
 
-// shardMove moves the slots and keys of migrate.go between two shards and back, under writers to those keys.
+// shardMove moves the slots and keys of migrate.go back and forth between two shards of a strict cluster, while clients
+// write to those keys.
 func shardMove(ctx context.Context, o options) error {
 	s := &side{name: "ours", figures: map[string][]float64{}}
 	return withShards(ctx, o, benchShards, func(c *ha.StrictCluster) error {
@@ -74,7 +75,8 @@ func fillShard(f *ha.Fleet) (keys []string, err error) {
 	return fillMovingSlots(c)
 }
 
-// longestWrite returns the longest SET during an event, with its redirections. Any error of a writer is returned.
+// longestWrite returns the duration of the slowest SET while event runs, including redirections. Any error of a writer
+// is returned.
 func longestWrite(
 	ctx context.Context, client *redis.ClusterClient, keys []string, event func() error,
 ) (time.Duration, error) {
@@ -83,7 +85,7 @@ func longestWrite(
 	value := strings.Repeat("w", 100)
 	var writers sync.WaitGroup
 	for i := range moveWriters {
-		writers.Go(func() { // until stop
+		writers.Go(func() { // The goroutine runs until stop is called.
 			for failed[i] == nil && testenv.Pause(writing, time.Millisecond) == nil {
 				began := time.Now()
 				failed[i] = client.Set(ctx, keys[rand.IntN(len(keys))], value, 0).Err()
@@ -97,7 +99,7 @@ func longestWrite(
 	return slices.Max(longest), errors.Join(append(failed, err)...)
 }
 
-// The loads of shardRate. Each takes a second or two.
+// shardLoads lists the loads of shardRate. Each takes a second or two.
 var shardLoads = []load{
 	{clients: 50, pipeline: 1, valueBytes: 64, keys: 100_000, requestsEach: 100_000},
 	{clients: 50, pipeline: 16, valueBytes: 64, keys: 100_000, requestsEach: 500_000},
@@ -133,7 +135,8 @@ func shardRate(ctx context.Context, o options) error {
 	})
 }
 
-// compareRates prints the median of the rounds' ratios. A first round, which creates the keys, does not count.
+// compareRates measures the SET rate of both sides in each round, and prints the median of their ratios. An extra first
+// round, which creates the keys, does not count.
 func compareRates(ctx context.Context, o options, l load, sides []*side) error {
 	row := fmt.Sprintf("pipeline %2d, requests/s", l.pipeline)
 	var ratios []float64
@@ -158,7 +161,7 @@ func compareRates(ctx context.Context, o options, l load, sides []*side) error {
 	return nil
 }
 
-// setRate sends the load's SETs to a fleet's primary, and returns how many it took in a second.
+// setRate sends the load's SETs to a fleet's primary, and returns the rate per second.
 func (l load) setRate(ctx context.Context, o options, f *ha.Fleet) (float64, error) {
 	primary, err := f.AwaitHealthy(ctx)
 	if err != nil {

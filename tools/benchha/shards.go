@@ -20,11 +20,13 @@ import (
 
 const (
 	benchShards = 3
-	// requestMax is the libraries' timeout. Their defaults are seconds, which would hide the cluster's share of a gap.
+	// requestMax is the timeout for the client libraries. Their defaults are seconds, which would hide how much of a write
+	// gap the cluster causes.
 	requestMax = 100 * time.Millisecond
-	// plainRequestMax is shorter still, since the plain client stands for what the cluster allows.
+	// plainRequestMax is the even shorter timeout of our own minimal client, which shows the shortest gap that the cluster
+	// allows.
 	plainRequestMax = 30 * time.Millisecond
-	// shardLines keep a rewrite of the append-only file out of the figures.
+	// shardLines turns the append-only file on without automatic rewrites, which would distort the figures.
 	shardLines = "appendonly yes\nauto-aof-rewrite-percentage 0\n"
 )
 
@@ -83,7 +85,7 @@ type quiet struct{}
 
 func (quiet) Printf(context.Context, string, ...any) {}
 
-// library is a cluster client.
+// library is a cluster client library under test.
 type library struct {
 	name   string
 	append func(key, value string) error
@@ -97,7 +99,7 @@ func openLibraries(ctx context.Context, c *ha.StrictCluster) ([]library, error) 
 	if err != nil {
 		return nil, err
 	}
-	// After a failed connection go-redis does not look for the primary. By default it does so once a minute.
+	// go-redis does not reload the slot map after a failed connection, and by default reloads it only once a minute.
 	goRedis := redis.NewClusterClient(&redis.ClusterOptions{
 		Addrs: c.Servers().Addrs(), DialTimeout: requestMax, ReadTimeout: requestMax,
 		DialerRetries: 1, ClusterStateReloadInterval: requestMax,
@@ -106,7 +108,7 @@ func openLibraries(ctx context.Context, c *ha.StrictCluster) ([]library, error) 
 		{
 			name:   "go-redis",
 			append: func(key, value string) error { return goRedis.Append(ctx, key, value).Err() },
-			close:  func() { _ = goRedis.Close() }, // Nothing is on its way.
+			close:  func() { _ = goRedis.Close() }, // No request is in flight, so an error does not matter.
 		},
 		{
 			name: "valkey-go",
@@ -125,10 +127,11 @@ type shardWriter struct {
 	*ha.Writer
 	library string
 	shard   *ha.Fleet
-	errors  []error // They may be read once it has stopped.
+	// errors collects the failed writes' errors. Read it only after the writer has stopped.
+	errors []error
 }
 
-// startShardWriter writes to a new key of a shard.
+// startShardWriter starts writing through l to a new key that belongs to the shard f.
 func startShardWriter(l library, f *ha.Fleet) (*shardWriter, error) {
 	primary, err := f.Leading()
 	if err != nil {
@@ -155,7 +158,7 @@ func startShardWriter(l library, f *ha.Fleet) (*shardWriter, error) {
 	}
 }
 
-// loseShardPrimary is one failure, while each library writes to every shard.
+// loseShardPrimary sends signal to the primary of the shard struck, while each library writes to every shard.
 func (s *side) loseShardPrimary(
 	ctx context.Context, o options, c *ha.StrictCluster, struck *ha.Fleet, signal syscall.Signal,
 ) error {
@@ -213,7 +216,7 @@ func (s *side) loseShardPrimary(
 	return s.addShardFigures(writers, struck, at, o.downAfter)
 }
 
-// addShardFigures takes down-after off the gaps of the shard that was struck.
+// addShardFigures records each writer's figures, subtracting down-after from the write gaps of the shard that failed.
 func (s *side) addShardFigures(writers []*shardWriter, struck *ha.Fleet, at time.Time, downAfter time.Duration) error {
 	for _, w := range writers {
 		primary, err := w.shard.Leading()
