@@ -17,10 +17,11 @@ import (
 
 const (
 	clusterNodes = 6
-	demoSlots    = 1000 // that the demonstration moves
+	demoSlots    = 1000 // Number of slots that the demo moves.
 )
 
-// bringCluster starts the nodes that do not run, forms the cluster the first time, and waits until it is whole.
+// bringCluster starts the nodes that are not running, forms the cluster the first time, and waits until the nodes agree
+// on the shards.
 func bringCluster(ctx context.Context, o options) (*ha.Fleet, ha.Layout, error) {
 	f, err := ha.Open(o.dir)
 	isNew := errors.Is(err, fs.ErrNotExist)
@@ -57,7 +58,7 @@ func clusterUp(ctx context.Context, o options) error {
 	return err
 }
 
-// clusterDemo kills a primary and then moves slots, both under a client that writes to them.
+// clusterDemo kills a primary and then moves slots, while a client keeps writing to the affected slot.
 func clusterDemo(ctx context.Context, o options) error {
 	f, layout, err := bringCluster(ctx, o)
 	if err != nil {

@@ -14,12 +14,12 @@ import (
 
 const (
 	crashes = 3
-	// applicationsPerRoute is enough for each crash to meet commands that have run and are unanswered.
+	// applicationsPerRoute is large enough that every crash catches commands that have run but are not answered yet.
 	applicationsPerRoute = 8
 )
 
-// crashDemo kills the primary of a strict fleet again and again, and counts what applications notice of it. The fleet
-// is its own, because that of `make up` may not be strict. Its folder stays only after a failure.
+// crashDemo kills the primary of a strict fleet repeatedly, and counts what applications notice of it. It uses a
+// temporary fleet, because the one from `make up` may not be strict. The folder is kept only after a failure.
 func crashDemo(ctx context.Context, o options) (err error) {
 	redis.SetLogger(silent{})
 	if o.dir, err = os.MkdirTemp("", "valkey-crash-demo-"); err != nil {

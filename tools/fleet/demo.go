@@ -17,17 +17,17 @@ import (
 
 const (
 	demoKey    = "demo:written"
-	warmUp     = time.Second     // of writes before the primary is killed
-	failureMax = 2 * time.Minute // until writes must be taken again
-	afterwards = 2 * time.Second // of writes after that
+	warmUp     = time.Second     // How long the client writes before the primary is killed.
+	failureMax = 2 * time.Minute // Time limit for writes to resume.
+	afterwards = 2 * time.Second // How long the client writes after they have resumed.
 )
 
-// silent keeps the client library's log of lost connections away.
+// silent is a go-redis logger that discards its messages about lost connections.
 type silent struct{}
 
 func (silent) Printf(context.Context, string, ...any) {}
 
-// demo kills the primary while a client of go-redis writes, and tells what happens when.
+// demo kills the primary while a go-redis client writes, and prints a timeline of the failover.
 func demo(ctx context.Context, o options) error {
 	if o.isSharded() {
 		return shardsDemo(ctx, o)
@@ -51,7 +51,7 @@ func demo(ctx context.Context, o options) error {
 	}
 	var writing sync.WaitGroup
 	stop := make(chan struct{})
-	writing.Go(func() { w.run(ctx, stop) }) // until stop is closed, which the deferred call waits for
+	writing.Go(func() { w.run(ctx, stop) }) // The goroutine runs until finish closes stop and waits for it.
 	finish := sync.OnceFunc(func() { close(stop); writing.Wait() })
 	defer finish()
 	if err := testenv.Pause(ctx, warmUp); err != nil {
@@ -98,17 +98,19 @@ func demo(ctx context.Context, o options) error {
 
 // demoWriter appends numbers to a key through go-redis.
 type demoWriter struct {
-	client  *redis.Client
-	resumed chan time.Time // gets the first write acknowledged after the failure, once
+	client *redis.Client
+	// resumed receives the time of the first write that is acknowledged after the failure.
+	resumed chan time.Time
 
-	mu    sync.Mutex
-	since time.Time // of the failure; zero before
+	mu sync.Mutex
+	// since is the time of the failure, or zero before it.
+	since time.Time
 	acked []int
 	fails int
 }
 
 func newDemoWriter(f *ha.Fleet) (*demoWriter, error) {
-	// As a URL, since the options of the library have a name with a word that is not used here.
+	// A URL avoids the library's option field "MasterName", as that word is banned from identifiers here.
 	addrs := f.SentinelAddrs()
 	o, err := redis.ParseFailoverURL(fmt.Sprintf("redis://%s?master_name=%s&addr=%s&max_retries=-1&dial_timeout=500ms&"+
 		"read_timeout=500ms", addrs[0], ha.Name, strings.Join(addrs[1:], "&addr=")))
@@ -118,7 +120,7 @@ func newDemoWriter(f *ha.Fleet) (*demoWriter, error) {
 	return &demoWriter{resumed: make(chan time.Time, 1), client: redis.NewFailoverClient(o)}, nil
 }
 
-func (w *demoWriter) close() { _ = w.client.Close() } // nothing is on its way
+func (w *demoWriter) close() { _ = w.client.Close() } // No request is in flight.
 
 func (w *demoWriter) from(at time.Time) {
 	w.mu.Lock()
@@ -141,7 +143,7 @@ func (w *demoWriter) run(ctx context.Context, stop <-chan struct{}) {
 			if !w.since.IsZero() && began.After(w.since) {
 				select {
 				case w.resumed <- time.Now():
-				default: // it is known already
+				default: // An earlier write has been reported.
 				}
 			}
 		} else {
@@ -154,7 +156,7 @@ func (w *demoWriter) run(ctx context.Context, stop <-chan struct{}) {
 	}
 }
 
-// report counts what the new primary holds of what was acknowledged.
+// report prints how many writes were acknowledged, and how many of those the new primary lacks.
 func (w *demoWriter) report(ctx context.Context) error {
 	text, err := w.client.Get(ctx, demoKey).Result()
 	if err != nil {
@@ -175,7 +177,7 @@ func (w *demoWriter) report(ctx context.Context) error {
 	return nil
 }
 
-// narrator prints the first of each event of the sentinels that tells of the failover.
+// narrator prints the first occurrence of each sentinel event in story, with the time since the failure.
 type narrator struct {
 	subscriptions []*redis.PubSub
 	clients       []*redis.Client
@@ -185,7 +187,7 @@ type narrator struct {
 	told  map[string]bool
 }
 
-// story is the events that are told, and what they mean.
+// story maps the sentinel events of a failover to the explanations that are printed.
 var story = map[string]string{
 	"+sdown":          "detected: a sentinel finds the primary down",
 	"+odown":          "agreed: enough of them do",
@@ -205,7 +207,7 @@ func listen(ctx context.Context, f *ha.Fleet) (*narrator, error) {
 			n.close()
 			return nil, fmt.Errorf("listen to %s: %w", s.Name, err)
 		}
-		go func() { // ends when the subscription is closed
+		go func() { // The goroutine ends when the subscription is closed.
 			for m := range p.Channel() {
 				n.hear(s, m)
 			}
@@ -224,7 +226,7 @@ func (n *narrator) hear(s *ha.Node, m *redis.Message) {
 	ms := time.Now()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	about := strings.HasPrefix(m.Payload, "master ") || m.Channel != "+sdown" // and not a replica's end
+	about := strings.HasPrefix(m.Payload, "master ") || m.Channel != "+sdown" // Ignore a replica's +sdown.
 	if meaning := story[m.Channel]; meaning != "" && about && !n.since.IsZero() && !n.told[m.Channel] {
 		n.told[m.Channel] = true
 		fmt.Printf("%6d ms  %s (%s on %s)\n", ms.Sub(n.since).Milliseconds(), meaning, m.Channel, s.Name)
@@ -233,7 +235,7 @@ func (n *narrator) hear(s *ha.Node, m *redis.Message) {
 
 func (n *narrator) close() {
 	for i, p := range n.subscriptions {
-		_ = p.Close() // which ends its reader
+		_ = p.Close() // This also ends the goroutine that reads p.
 		_ = n.clients[i].Close()
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"valkey/testenv/ha"
 )
 
-// routedFlow is a flow with the route of its clients.
+// routedFlow is one of an application's message flows, with the route by which its clients reach the primary.
 type routedFlow struct {
 	*ha.Flow
 	route ha.Route
@@ -22,7 +22,7 @@ func flowsOf(application *ha.Application, route ha.Route) (flows []routedFlow) {
 	return flows
 }
 
-// awaitService waits until the fleet is whole and every flow moves.
+// awaitService waits until the fleet is healthy and every flow makes progress.
 func awaitService(ctx context.Context, f *ha.Fleet, flows []routedFlow) (primary *ha.Node, err error) {
 	ctx, cancel := context.WithTimeout(ctx, healthyMax)
 	defer cancel()
@@ -35,7 +35,7 @@ func awaitService(ctx context.Context, f *ha.Fleet, flows []routedFlow) (primary
 	return primary, awaitFlows(ctx, flows)
 }
 
-// awaitFlows waits until every flow moves.
+// awaitFlows waits until every flow makes progress.
 func awaitFlows(ctx context.Context, flows []routedFlow) error {
 	for _, flow := range flows {
 		if err := flow.Await(ctx); err != nil {
@@ -45,7 +45,8 @@ func awaitFlows(ctx context.Context, flows []routedFlow) error {
 	return nil
 }
 
-// reportFlows prints one row for all flows of a route and a name. It fails if the front port has not hidden the events.
+// reportFlows prints one row for all flows with the same route and name. It returns an error if clients of the front
+// port noticed the disruptions, which events names for the message.
 func reportFlows(flows []routedFlow, events string) (err error) {
 	type group struct {
 		route ha.Route

@@ -23,7 +23,8 @@ func (o options) isSharded() bool {
 	return o.shards != 0 || err == nil && f.Options.Sharded
 }
 
-// createShards gives each shard the settings of a strict fleet. No front port leads to several shards.
+// createShards creates a strict cluster whose shards have the settings of a strict fleet. It has no front port, since
+// one cannot serve several shards.
 func (o options) createShards() (*ha.StrictCluster, error) {
 	if !o.shipped {
 		return nil, errors.New("only our programs can be a strict cluster, which needs -shipped")
@@ -34,7 +35,8 @@ func (o options) createShards() (*ha.StrictCluster, error) {
 	return ha.CreateStrictCluster(o.dir, each, o.shards)
 }
 
-// bringShards starts what does not run, forms the cluster the first time, and waits until it is whole.
+// bringShards starts the processes that are not running, forms the strict cluster the first time, and waits until it is
+// healthy.
 func bringShards(ctx context.Context, o options) (*ha.StrictCluster, error) {
 	if o.shards < 0 || o.shards > shardsMax {
 		return nil, fmt.Errorf("the number of shards must be from 1 to %d, not %d", shardsMax, o.shards)
@@ -125,7 +127,7 @@ func shardsStatus(c *ha.StrictCluster) error {
 	return nil
 }
 
-// shardsDemo kills the primary of a shard under a client that writes to it, and starts that server again.
+// shardsDemo kills the primary of a shard while a client writes to it, and then restarts that server.
 func shardsDemo(ctx context.Context, o options) error {
 	c, err := bringShards(ctx, o)
 	if err != nil {
