@@ -27,11 +27,11 @@ var pauseQueries = []member{
 // for change.Gate.
 var stateUsers = map[string][]string{
 	"StreamBlocked": {
-		"strict/barrier/barrier.go", // sets it
-		"engine/effects/log.go",     // drops messages meanwhile
+		"strict/barrier/barrier.go", // sets the state
+		"engine/effects/log.go",     // drops messages while the state is set
 	},
-	"Restoring": {"persist/upload.go", "persist/uploadstaged.go"}, // These set it.
-	"Congested": {"strict/barrier/throttle.go"},                   // This sets it.
+	"Restoring": {"persist/upload.go", "persist/uploadstaged.go"}, // These set the state.
+	"Congested": {"strict/barrier/throttle.go"},                   // This sets the state.
 	"Paused": {
 		// These keep the pauses, and the commands that wait for them.
 		"engine/waiting/pauses.go", "engine/waiting/postponed.go",
@@ -39,11 +39,11 @@ var stateUsers = map[string][]string{
 		"aclsync/sync.go", "cluster/routing/router.go", "engine/checks.go", "engine/stream.go",
 		// MIGRATE asks the gate, and then whether its own slot is among the paused ones.
 		"engine/migrate.go",
-		// A hand-over or a slot move does not begin during another one's pause.
+		// A hand-over or a slot move does not begin while another one's pause is in force.
 		"cluster/slotmove/mover.go", "succession.go",
 	},
 	"Loading": {
-		// These set it, or act on its change.
+		// These set the state, or react when it changes.
 		"engine/engine.go", "persist/loading.go", "persist/replaying.go",
 		// These admit commands.
 		"commands/admin/config.go", "cluster/routing/strict.go", "engine/checks.go",
@@ -54,17 +54,17 @@ var stateUsers = map[string][]string{
 		"persist/deciding.go", "search/step.go",
 		// These run no callback of a module during a load, as in Valkey.
 		"modhost/eventsources.go", "modhost/notifications.go", "modhost/threads.go", "modhost/timers.go",
-		// These report it.
+		// These report the state.
 		"checks.go", "modhost/state.go",
 	},
 	"AsyncLoading": {
-		"engine/engine.go", "persist/loading.go", // These set it, or act on its change.
+		"engine/engine.go", "persist/loading.go", // These set the state, or react when it changes.
 		"commands/admin/config.go", "engine/checks.go", // These admit commands.
-		"persist/deciding.go", // starts no save meanwhile
-		"modhost/state.go",    // reports it
+		"persist/deciding.go", // starts no save during the load
+		"modhost/state.go",    // reports the state
 	},
 	"Replica": {
-		// This sets it.
+		// This sets the state.
 		"replica/replica.go",
 		// These admit or route commands.
 		"aclsync/sync.go", "cluster/routing/strict.go", "cluster/shard/records.go", "commands/scripting/run.go",
@@ -75,15 +75,15 @@ var stateUsers = map[string][]string{
 		// These apply a replica's own rules for expiry times and for maxmemory.
 		"engine/parallelrules.go", "engine/read.go", "engine/reclaim/evict.go", "engine/reclaim/replicaexpiry.go",
 		"engine/write.go",
-		// These refuse a module's late work, which the gate alone would let a writable replica do.
+		// These refuse a module's deferred writes, which the gate alone would allow on a writable replica.
 		"modhost/changes.go", "modhost/notifications.go", "modhost/task.go",
-		// These report it.
+		// These report the state.
 		"engine/clients.go", "modhost/state.go",
 	},
 }
 
-// checkChangeGate keeps code from deciding by itself whether the data may change, which would miss the next state that
-// forbids it. The guarded states are those of change.Closing, so a new one is guarded from the start.
+// checkChangeGate keeps code from deciding by itself whether the data may change, since such code would miss any state
+// that is added later. The guarded states are those of change.Closing, so a new one is guarded from the start.
 func checkChangeGate(users map[string][]string) func(*tree) []finding {
 	return func(untyped *tree) (out []finding) {
 		t, err := untyped.typed()
@@ -103,7 +103,8 @@ func checkChangeGate(users map[string][]string) func(*tree) []finding {
 	}
 }
 
-// checkStatesOf reports the closing states that f names without being listed, and those that it is listed for in vain.
+// checkStatesOf reports the closing states that f uses without being listed in users, and those that it is listed for
+// but does not use.
 func (t *typedTree) checkStatesOf(f *file, closing []string, users map[string][]string) (out []finding) {
 	isListed := func(state string) bool { return slices.Contains(users[state], strings.TrimPrefix(f.path, "server/")) }
 	named := map[string]bool{}

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// wallUsers are the files and folders that have a use for the wall clock, which is never an interval or a deadline.
+// wallUsers lists the files and folders that may use the wall clock. None uses it for an interval or a deadline.
 var wallUsers = []string{
-	// They provide it.
+	// These provide the wall clock.
 	"internal/clock/", "frontend/session/clock.go", "server/engine/call.go", "server/engine/parts.go",
 	"server/engine/enginetest/", "server/modhost/process.go", "store/aging.go",
 	// Expiry times of keys and fields.
@@ -39,13 +39,13 @@ var wallUsers = []string{
 	"cli/benchmark/settings.go",
 }
 
-// wallNames are the functions and methods that yield a wall time as a number, or make an instant of one.
+// wallNames are the functions and methods that return a wall time as a number, or convert one to an instant.
 var wallNames = []string{
 	"InstantOf", "Unix", "UnixMicro", "UnixMilli", "UnixNano", "Wall", "WallNow", "WallOf", "WallUs",
 }
 
-// checkClocks finds wall times in the programs outside wallUsers. A time.Time from time.Now needs no rule, since its
-// differences and comparisons are monotonic.
+// checkClocks reports uses of the wall clock in product code outside wallUsers. A time.Time from time.Now needs no
+// rule, since its differences and comparisons are monotonic.
 func checkClocks(t *tree) (out []finding) {
 	for _, f := range t.files {
 		within := func(prefix string) bool { return strings.HasPrefix(f.path, prefix) }
@@ -58,7 +58,7 @@ func checkClocks(t *tree) (out []finding) {
 				return
 			}
 			sel, ok := call.Fun.(*ast.SelectorExpr)
-			// time.Unix makes a date of a number, and reads no clock.
+			// time.Unix converts a number to a date, and reads no clock.
 			if ok && slices.Contains(wallNames, sel.Sel.Name) && lastName(sel.X) != "time" {
 				out = append(out, t.at(f, call.Pos(), "%s is by the wall clock, which may step: use a clock.Instant, "+
 					"or add the file to wallUsers", sel.Sel.Name))

@@ -9,13 +9,13 @@ import (
 // commandTypes are the packages whose type Command declares commands.
 var commandTypes = []string{module + "/server/engine", module + "/frontend/session"}
 
-// checkCommands wants every Command of a package in that package's Commands list, directly or as a
-// subcommand of one that is: a command that nobody lists would compile and never run.
+// checkCommands requires every Command variable of a package to be in that package's Commands list, directly or as a
+// subcommand. An unlisted command would compile but never run.
 func checkCommands(t *tree) (out []finding) {
 	pkgs := t.packages()
 	for _, dir := range dirs(pkgs) {
-		declared := map[string]*ast.ValueSpec{} // by variable name
-		bodies := map[string]ast.Node{}         // what each package-level name refers to
+		declared := map[string]*ast.ValueSpec{} // the Command variables, by name
+		bodies := map[string]ast.Node{}         // the initializer or body of each package-level name
 		where := map[string]*file{}
 		for _, f := range pkgs[dir] {
 			var owners []string
@@ -42,7 +42,8 @@ func checkCommands(t *tree) (out []finding) {
 	return out
 }
 
-// collectValues visits every package variable and function of a file with what it is made of.
+// collectValues calls visit for every package-level variable and function of f, with its initializer or body. spec is
+// nil for a function.
 func collectValues(f *file, visit func(name string, spec *ast.ValueSpec, value ast.Node)) {
 	for _, d := range f.ast.Decls {
 		switch d := d.(type) {
@@ -68,7 +69,8 @@ func collectValues(f *file, visit func(name string, spec *ast.ValueSpec, value a
 	}
 }
 
-// isCommand tells a variable of type Command of one of some packages, by its declared type or its literal.
+// isCommand reports whether a variable has the type Command of one of the packages in owners, judging by its declared
+// type or its literal.
 func isCommand(owners []string, spec *ast.ValueSpec, value ast.Node) bool {
 	is := func(e ast.Expr) bool {
 		sel, ok := e.(*ast.SelectorExpr)
@@ -88,7 +90,7 @@ func isCommand(owners []string, spec *ast.ValueSpec, value ast.Node) bool {
 	return is(spec.Type) || ok && is(lit.Type)
 }
 
-// reach collects every name that can be reached from one by references.
+// reach returns every package-level name that from refers to, directly or indirectly.
 func reach(bodies map[string]ast.Node, from string) map[string]bool {
 	seen := map[string]bool{}
 	var visit func(string)

@@ -11,11 +11,11 @@ var (
 	quotedParts = regexp.MustCompile("`[^`]*`|\"[^\"]*\"|'[^']*'")
 )
 
-// checkWords keeps primary and replica in names and comments; the wire's old words live in strings, and in a
-// comment only between quotes.
+// checkWords bans "master" and "slave" from identifiers and comments, in favour of primary and replica. The protocol's
+// words may appear in strings, and in a comment only between quotes.
 func checkWords(t *tree) (out []finding) {
 	for _, f := range t.files {
-		if under(f.dir, "tools/tidy") { // which has to name what it bans
+		if under(f.dir, "tools/tidy") { // This package has to name what it bans.
 			continue
 		}
 		seen := map[string]bool{}
@@ -37,10 +37,10 @@ func checkWords(t *tree) (out []finding) {
 	return out
 }
 
-// personalPaths are folders of somebody's own machine.
+// personalPaths matches paths in a user's home directory.
 var personalPaths = regexp.MustCompile(`(^|[\s"'` + "`" + `=(])(/home/|/root/|/Users/|[A-Z]:\\Users)`)
 
-// checkMachinePaths keeps the machine of whoever writes out of what they write.
+// checkMachinePaths reports paths that are specific to a developer's machine, in any text file.
 func checkMachinePaths(t *tree) (out []finding) {
 	for p, s := range t.texts {
 		if under(p, "tools/tidy") {

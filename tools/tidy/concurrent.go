@@ -26,7 +26,7 @@ func sequential(t *tree, rooms []room) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(concurrent)), func(dir string) bool { return concurrent[dir] })
 }
 
-// startsGoroutine looks for a go statement, or a method such as that of sync.WaitGroup.
+// startsGoroutine reports whether f has a go statement, or calls a method named Go, such as that of sync.WaitGroup.
 func startsGoroutine(f *file) (found bool) {
 	f.inspect(func(n ast.Node) {
 		switch n := n.(type) {

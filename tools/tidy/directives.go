@@ -8,8 +8,8 @@ import (
 	"valkey/configs"
 )
 
-// checkDirectives wants every directive that is said to have an effect to be read by somebody: code outside of package
-// configs that names its field.
+// checkDirectives requires every directive that is not marked inert or pending to be read: some product code outside
+// package configs must name its field.
 func checkDirectives(t *tree) (out []finding) {
 	read := map[string]bool{}
 	for _, f := range t.files {

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// discardGate is the file that decides whether a data set may be given up for another.
+// discardGate is the file that decides whether a data set may be discarded in favour of another.
 const discardGate = "server/persist/discard.go"
 
 // discarders are the methods that drop or exchange whole databases or slots, or overwrite the data file.
@@ -22,17 +22,17 @@ var discarders = []member{
 	{"store", "DB", "FlushSlot"},
 }
 
-// permitServer is the field that makes a permit valid.
+// permitServer is the field that makes a discard permit valid, so only the gate may use it.
 var permitServer = member{"server/persist", "permit", "s"}
 
 // orderedDiscards are the functions outside the gate that may call a discarder. None does so for a full sync.
 var orderedDiscards = []string{
-	// A client or a module has asked for it.
+	// A client or a module has asked for the flush.
 	"server/commands/keys.flushAll", "server/commands/keys.flushDB", "server/engine.FlushSlot",
 	"server/modhost.apiResetDataset",
-	// Modules are shown a restore, which has its permit by then, as a flush.
+	// This announces a restore to modules as a flush. The restore has its permit by then.
 	"server/modhost.announced",
-	// A load drops what it has loaded itself.
+	// A load drops only what it has loaded itself.
 	"server/persist.runEmbedded", "server/persist.dropTail",
 	// These empty a private database that holds no data of clients.
 	"server/snapshot.build", "server/engine/watching.Clear",
@@ -40,7 +40,7 @@ var orderedDiscards = []string{
 	"server/cluster.enact", "server/cluster/routing.DropSlots",
 }
 
-// checkDiscards finds code that gives data up without a permit of the gate, or makes its own permit.
+// checkDiscards reports code that discards data without a permit from the discard gate, or that builds a permit itself.
 func checkDiscards(untyped *tree) (out []finding) {
 	t, err := untyped.typed()
 	if err != nil {

@@ -16,17 +16,18 @@ var (
 	pathLike = regexp.MustCompile(`^\.{0,2}[\w.\-]*(/[\w.\-]+)+/?$|^[\w\-]+\.(go|md|conf|txt|yaml)$`)
 )
 
-// codeName tells folder.Type and folder.type.field, which are names in the code and no paths.
+// codeName matches folder.Type and folder.type.field, which are names in the code rather than paths.
 var codeName = regexp.MustCompile(`\.[A-Z]\w*$|(^|/)\w+\.\w+\.\w+$`)
 
-// ownFolders are the first parts of a path that a document can only mean as one of ours.
+// ownFolders lists the repository's top-level folders. A path in a document that begins with one is taken to be ours.
 var ownFolders = []string{
 	".ci", "cli", "cmd", "configs", "dist", "docs", "frontend", "internal", "quorum", "sentinel", "server", "store",
 	"testenv", "tools",
 }
 
-// checkDocPaths wants every path that a document names to exist: link targets, and code spans that look like a
-// path. Fenced blocks are pictures and examples; the change log and the decisions speak of their own day.
+// checkDocPaths requires every path that a document names to exist: link targets, and code spans that look like a path.
+// It skips fenced blocks, which are diagrams and examples, and the change log and the ADRs' code spans, which describe
+// the past.
 func checkDocPaths(t *tree) (out []finding) {
 	for _, doc := range sortedKeys(t.texts) {
 		if path.Ext(doc) != ".md" || doc == "CHANGELOG.md" {
@@ -60,7 +61,7 @@ func checkDocPaths(t *tree) (out []finding) {
 	return out
 }
 
-// ownPath tells whether a word of a code span means a file or folder of the repository.
+// ownPath reports whether a word of a code span means a file or folder of the repository, and returns the path.
 func ownPath(word string) (string, bool) {
 	word = strings.TrimSuffix(strings.TrimSuffix(word, "..."), "/")
 	word = strings.TrimPrefix(word, "./")
@@ -71,7 +72,8 @@ func ownPath(word string) (string, bool) {
 	return word, !nested || slices.Contains(ownFolders, first)
 }
 
-// named looks a path up from the root, from the document's folder, and, without a slash, by its name anywhere.
+// named reports whether the path p exists, relative to the root or to the document's folder dir. A name without a slash
+// may be anywhere.
 func (t *tree) named(dir, p string) bool {
 	if t.paths[p] || t.paths[path.Join(dir, p)] {
 		return true
@@ -87,13 +89,13 @@ func (t *tree) named(dir, p string) bool {
 	return false
 }
 
-// locksPath lists every mutex, in the order in which they may be taken.
+// locksPath is the document that lists every mutex, in the order in which they may be taken.
 const locksPath = "CONTRIBUTING.md"
 
 var lockRow = regexp.MustCompile("(?m)^\\| *`([\\w./]+)` *\\|")
 
-// checkLocks compares the rows of CONTRIBUTING.md with the mutexes in the code, both ways. Tests and test support may
-// lock as they like.
+// checkLocks requires the table in CONTRIBUTING.md to list exactly the mutexes in the code. Tests and test support are
+// exempt.
 func checkLocks(t *tree) (out []finding) {
 	listed := map[string]bool{}
 	for _, m := range lockRow.FindAllStringSubmatch(t.texts[locksPath], -1) {
@@ -116,7 +118,7 @@ func checkLocks(t *tree) (out []finding) {
 	return out
 }
 
-// located is a name with its place.
+// located is a name with its source position.
 type located struct {
 	pos  token.Pos
 	text string

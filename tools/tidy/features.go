@@ -5,8 +5,8 @@ import (
 	"path"
 )
 
-// checkFeatures wants an engine.Register[T] for every engine.Feature[T]. Without one the lookup would find nothing, and
-// the feature would seem to be off.
+// checkFeatures requires an engine.Register[T] for every engine.Feature[T]. Without one the lookup would find nothing,
+// and the feature would seem to be off.
 func checkFeatures(t *tree) (out []finding) {
 	registered := map[string]bool{}
 	t.instances("Register", func(f *file, typ ast.Expr) { registered[f.typeName(typ)] = true })
@@ -18,7 +18,8 @@ func checkFeatures(t *tree) (out []finding) {
 	return out
 }
 
-// instances visits the type arguments of one of the engine's generic functions, outside tests.
+// instances calls visit with the type argument of each use of the engine's generic function of that name, outside
+// tests.
 func (t *tree) instances(function string, visit func(f *file, typ ast.Expr)) {
 	for _, f := range t.files {
 		f.inspect(func(n ast.Node) {
@@ -29,7 +30,7 @@ func (t *tree) instances(function string, visit func(f *file, typ ast.Expr)) {
 	}
 }
 
-// typeName spells a name with the path of its package. It is empty for any other expression.
+// typeName returns the name in e, qualified with its package's import path. It returns "" if e is not a name.
 func (f *file) typeName(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.StarExpr:

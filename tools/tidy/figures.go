@@ -9,13 +9,13 @@ import (
 // figure matches a cell that states a measurement: it has a digit, and no link.
 var figure = regexp.MustCompile(`^[^\[]*\d[^\[]*$`)
 
-// tableRow is a row of a Markdown table, with the headings of its columns but the first.
+// tableRow is a row of a Markdown table, with the headings of all its columns except the first.
 type tableRow struct {
 	columns, cells string
 }
 
-// checkFigures wants every row of the README that has a figure to stand in docs/bench.md too, under the same columns,
-// so that the two cannot disagree.
+// checkFigures requires every table row of the README that has a figure to appear in docs/bench.md too, under the same
+// columns, so that the two cannot disagree.
 func checkFigures(t *tree) (out []finding) {
 	const readme, bench = "README.md", "docs/bench.md"
 	measured := map[tableRow]bool{}

@@ -7,26 +7,35 @@ import (
 	"strings"
 )
 
-// floorT is the floor of test support: it may import anything, and nothing but tests and small mains imports it.
+// floorT is the floor (see room) of test support. It may import anything, and only tests and main packages may import
+// it.
 const floorT = 100
 
-// harness is the one package of test support that internal tests may import too, so that every test polls alike.
+// harness is the one package of test support that internal tests may import too, so that all tests share its polling
+// helpers.
 const harness = "testenv"
 
-// floorMain is the floor of the mains.
+// floorMain is the floor of the main packages in cmd.
 const floorMain = 9
 
-// room is a package, or a folder of packages, and what it may know. ARCHITECTURE.md draws the same picture.
+// room is a package, or a tree of packages, with the rules for what it may import. Rooms are stacked in numbered floors
+// (layers), and imports go downwards. ARCHITECTURE.md draws the same picture.
 type room struct {
-	path  string   // "server" is that package alone, "store/..." it and all below
-	floor int      // imports go down
-	may   []string // the rooms it may import, also on its own floor; nil: every lower floor
-	never []string // folders that it must not know, whatever the floor
-	pure  bool     // no goroutine, lock, socket, file, clock or randomness of its own
-	same  bool     // packages of this room may import one another
+	// path is a folder: "server" is that package alone, and "store/..." is store and all packages below it.
+	path string
+	// floor is the room's layer. It may import lower floors.
+	floor int
+	// may lists the only rooms that this one may import, which may be on its own floor. nil allows every lower floor.
+	may []string
+	// never lists folders that the room must not import, whatever their floor.
+	never []string
+	// pure forbids goroutines, locks, sockets, files, clocks and unseeded randomness.
+	pure bool
+	// same lets the packages of this room import one another.
+	same bool
 }
 
-// anyRoom are rooms that everyone may import: they know nothing and do nothing by themselves.
+// anyRoom lists the rooms that every package may import: self-contained helpers that do nothing unless called.
 var anyRoom = []string{
 	"internal/invariant", "internal/double", "internal/glob", "internal/hosts", "internal/integer", "internal/slot",
 	"internal/splitmix", "internal/textfile", "internal/wake", "internal/golden", "internal/crmath", "internal/searched",
@@ -34,7 +43,7 @@ var anyRoom = []string{
 	"frontend/mux", "internal/bytequeue",
 }
 
-// controlPlane and dataPlane meet only in frontend, configs and testenv.
+// controlPlane and dataPlane must not import each other. They share only frontend, configs and testenv.
 var (
 	controlPlane = []string{"quorum", "sentinel"}
 	dataPlane    = []string{"store", "server"}
@@ -43,23 +52,23 @@ var (
 // quorumBase are the parts of quorum/core that its rules build on.
 var quorumBase = []string{"quorum/core/peers", "quorum/core/roster", "quorum/core/wire"}
 
-// monitorStages is the direction in which data flows through the monitor: a stage imports only earlier ones.
+// monitorStages lists the monitor's packages in the order in which data flows. A stage imports only earlier ones.
 var monitorStages = []string{
 	"sentinel/warning", "sentinel/ledger", "sentinel/monitor/env", "sentinel/monitor/observe",
 	"sentinel/monitor/classify", "sentinel/monitor/insync", "sentinel/monitor/rehearsal", "sentinel/monitor/candidate",
 	"sentinel/monitor/outside", "sentinel/monitor/verdict", "sentinel/monitor/failover",
 }
 
-// clusterParts are what the rules of a cluster's node build on, each on those before it.
+// clusterParts lists the packages below server/cluster/core. Each may import those before it.
 var clusterParts = []string{"server/cluster/topology", "server/cluster/wire", "server/cluster/nodesfile"}
 
-// searchParts are what a search index is made of.
+// searchParts lists the packages that a search index is built from.
 var searchParts = []string{
 	"store/...", "server/search/schema", "server/search/tag", "server/search/numeric", "server/search/text",
 	"server/search/geo", "server/search/vector", "server/search/query", "server/search/plan",
 }
 
-// engineParts are what the engine is built of, each part on those before it.
+// engineParts lists the packages that the engine is built from. Each part may import those before it.
 var engineParts = []string{
 	"configs", "frontend/command", "frontend/resp", "frontend/session", "store/...", "store/packed", "server/metrics",
 	"server/repl", "server/engine/state", "server/engine/audit", "server/engine/observe", "server/engine/cmdstats",
@@ -67,17 +76,17 @@ var engineParts = []string{
 	"server/engine/watching", "server/engine/hotkeys", "server/engine/keyspace", "server/engine/reclaim",
 }
 
-// enginePart is the room of one of them.
+// enginePart returns the room of one of engineParts.
 func enginePart(path string) room { return layer(engineParts, path, 3) }
 
-// layer is a pure room that may import those before it in a list.
+// layer returns a pure room for path, which may import the entries before it in list.
 func layer(list []string, path string, floor int) room {
 	return room{path: path, floor: floor, may: before(list, path), pure: true}
 }
 
 func before(list []string, path string) []string { return list[:slices.Index(list, path)] }
 
-// pureFamily is the room of a family of commands that needs nothing but the engine.
+// pureFamily returns the pure room of a command family that needs nothing but the engine.
 func pureFamily(name string) room {
 	return room{path: "server/commands/" + name, floor: 5, never: controlPlane, pure: true}
 }
@@ -85,7 +94,7 @@ func pureFamily(name string) room {
 // engineFeature is what a package that attaches to the engine may import, beside its own parts.
 var engineFeature = append([]string{"server/engine"}, engineParts...)
 
-// rooms is the house, the most specific path of a package counting.
+// rooms is the table of all packages. If several paths match a package, the most specific one applies.
 var rooms = []room{
 	{path: "internal/invariant", floor: 0, may: []string{}},
 	{path: "internal/bytequeue", floor: 0, may: []string{}},
@@ -293,7 +302,7 @@ func roomOf(rooms []room, dir string) *room {
 	return best
 }
 
-// checkFloors holds the imports of our own packages to the table.
+// checkFloors checks every import of one of our own packages against rooms.
 func checkFloors(rooms []room) func(*tree) []finding {
 	return func(t *tree) (out []finding) {
 		for _, f := range t.files {
@@ -316,7 +325,7 @@ func checkFloors(rooms []room) func(*tree) []finding {
 	}
 }
 
-// refuse says why a file of room from must not import a folder, or "".
+// refuse returns why f, a file of the room from, must not import the folder dir, or "" if it may.
 func refuse(rooms []room, f *file, from *room, dir string) string {
 	to := roomOf(rooms, dir)
 	if to == nil {

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// checkFolded refuses an if or switch whose first clause does anything but assign what the condition reads. An effect
-// that hides there is easily read as a part of the condition.
+// checkFolded rejects an if whose init statement is anything but an assignment that the condition reads, and a switch
+// whose init statement is not an assignment. A side effect there is easily misread as a part of the condition.
 func checkFolded(t *tree) (out []finding) {
 	for _, f := range t.files {
 		f.inspect(func(n ast.Node) {

@@ -6,15 +6,16 @@ import (
 	"strings"
 )
 
-// leaderMakers are the values that make a server the primary, each with the only file of the monitor that may build
-// one. These files take the server from the gate "May this server lead?" of ARCHITECTURE.md.
+// leaderMakers lists the types whose values make a server the primary, each with the only file of the monitor that may
+// build one. Those files get their choice of server from the gate "May this server lead?" of ARCHITECTURE.md.
 var leaderMakers = []struct{ pkg, name, file string }{
 	{"frontend/syncset", "Set", "sentinel/monitor/insync/gate.go"},
 	{"sentinel/ledger", "Issue", "sentinel/monitor/insync/owner.go"},
 	{"sentinel/ledger", "Candidate", "sentinel/monitor/failover/promotion.go"},
 }
 
-// checkLeaders keeps the sentinel from choosing a primary anywhere else. The ledger only stores and reads such values.
+// checkLeaders reports literals of leaderMakers in any other file of the sentinel. The ledger is exempt, since it only
+// stores and reads such values.
 func checkLeaders(t *tree) (out []finding) {
 	for _, f := range t.files {
 		if f.test || !strings.HasPrefix(f.dir, "sentinel") || f.dir == "sentinel/ledger" {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// impureImports are packages that a pure floor has no use for.
+// impureImports maps the packages that a pure room must not import to the reason.
 var impureImports = map[string]string{
 	"crypto/rand": "randomness is an argument",
 	"log":         "what happened comes back as a value",
@@ -28,8 +28,8 @@ var clockNames = []string{
 // seededNames are what math/rand/v2 offers without its hidden global source.
 var seededNames = []string{"ChaCha8", "New", "NewChaCha8", "NewPCG", "NewZipf", "PCG", "Rand", "Source", "Zipf"}
 
-// checkPure keeps goroutines, locks, sockets, files, the clock and global randomness out of the pure rooms. Test
-// files are free: they may race a pure thing on purpose.
+// checkPure keeps goroutines, locks, sockets, files, the clock and global randomness out of the pure rooms. Test files
+// are exempt, since they may use pure code concurrently on purpose.
 func checkPure(rooms []room) func(*tree) []finding {
 	return func(t *tree) (out []finding) {
 		for _, f := range t.files {
@@ -71,7 +71,8 @@ func checkGlobals(t *tree) (out []finding) {
 	pkgs := t.packages()
 	for _, dir := range dirs(pkgs) {
 		globals := packageVars(pkgs[dir])
-		if dir == "server/modhost" { // the C API is global: most of its functions have no parameter that leads to an owner
+		// The C API needs a global: most of its functions have no parameter that leads to the host.
+		if dir == "server/modhost" {
 			delete(globals, "host")
 		}
 		for _, f := range pkgs[dir] {
@@ -80,7 +81,7 @@ func checkGlobals(t *tree) (out []finding) {
 				if id == nil || !globals[id.Name] {
 					return
 				}
-				if id.Obj != nil { // known in this file: a package variable has file scope, a local one has not
+				if id.Obj != nil { // The name is declared in this file, so check that it is not a local variable.
 					if f.ast.Scope.Lookup(id.Name) != id.Obj {
 						return
 					}
@@ -104,7 +105,7 @@ func checkGlobals(t *tree) (out []finding) {
 	return out
 }
 
-// packageVars are the names of the variables of a package.
+// packageVars returns the names of the package-level variables in files.
 func packageVars(files []*file) map[string]bool {
 	m := map[string]bool{}
 	for _, f := range files {
@@ -123,7 +124,7 @@ func packageVars(files []*file) map[string]bool {
 	return m
 }
 
-// root is the variable that an assignment reaches into: x of x.f[i].
+// root returns the variable that an assignment to e modifies, such as x for x.f[i], or nil.
 func root(e ast.Expr) *ast.Ident {
 	for {
 		switch x := e.(type) {
@@ -144,7 +145,7 @@ func root(e ast.Expr) *ast.Ident {
 // emptyNames are file names that say nothing about what is inside.
 var emptyNames = []string{"common", "helper", "helpers", "misc", "types", "util", "utils"}
 
-// checkNames refuses file names without a noun of their own.
+// checkNames rejects the generic file names in emptyNames.
 func checkNames(t *tree) (out []finding) {
 	for _, f := range t.files {
 		name := f.path[strings.LastIndexByte(f.path, '/')+1:]

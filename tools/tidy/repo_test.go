@@ -8,7 +8,7 @@ import (
 	"testing/fstest"
 )
 
-// rules is every rule by the name that a failing test shows.
+// rules lists every rule, with the name that its test shows when it fails.
 var rules = []struct {
 	name  string
 	check func(*tree) []finding
@@ -81,12 +81,13 @@ func fixture(t *testing.T, text string) *tree {
 	return tr
 }
 
-// breach is a rule, a tree and what the rule must say about it.
+// breach is a test case: a rule, a made-up tree, and the findings that the rule must report.
 type breach struct {
 	name  string
 	check func(*tree) []finding
 	tree  string
-	want  []string // the findings, in any order, each in full
+	// want has the full text of each finding, in any order.
+	want []string
 }
 
 func run(t *testing.T, tests []breach) {

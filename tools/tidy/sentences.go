@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// twoWords matches a string literal that has a part of a sentence.
+// twoWords matches a string literal that contains at least two words.
 var twoWords = regexp.MustCompile(`[A-Za-z] [A-Za-z]`)
 
 // checkSentences keeps the command-line tools from branching on the wording of a reply, which may change.

@@ -17,26 +17,34 @@ const module = "valkey"
 
 // tree is every text file of the repository, with the Go files parsed.
 type tree struct {
-	fset  *token.FileSet
-	texts map[string]string // by slash path from the root: *.go, *.md, Makefile, scripts and the like
-	paths map[string]bool   // every file and folder, fixtures too
-	files []*file           // Go files, by path
-	types *typedTree        // nil until a rule has called typed
+	fset *token.FileSet
+	// texts holds the content of each text file (see isText), by slash-separated path from the root.
+	texts map[string]string
+	// paths holds every file and folder that was visited, text or not.
+	paths map[string]bool
+	// files holds the parsed Go files, in path order.
+	files []*file
+	// types is nil until a rule has called typed.
+	types *typedTree
 }
 
 // file is one parsed Go file.
 type file struct {
-	path string // from the root
-	dir  string // its folder, "." for the root
-	src  string
-	ast  *ast.File
-	test bool // its name ends in _test.go
+	// path is relative to the repository's root.
+	path string
+	// dir is the file's folder, or "." for the root.
+	dir string
+	src string
+	ast *ast.File
+	// test is set if the name ends in _test.go.
+	test bool
 }
 
 // finding is one breach of a rule.
 type finding struct {
 	path string
-	line int // 0 where the whole file is meant
+	// line is 0 if the finding concerns the whole file.
+	line int
 	text string
 }
 
@@ -47,7 +55,7 @@ func (f finding) String() string {
 	return fmt.Sprintf("%s:%d: %s", f.path, f.line, f.text)
 }
 
-// skippedFolders are not ours to judge: products, fixtures, and what git keeps.
+// skippedFolders names the folders that no rule checks: build and run output, fixtures, vendored code, and git's data.
 var skippedFolders = []string{".git", "bin", "testdata", "vendor", ".fleet", ".run"}
 
 // load reads a tree. A Go file that does not parse is a finding, not an error, so that every rule still runs.
@@ -94,7 +102,7 @@ func load(fsys fs.FS) (*tree, []finding, error) {
 	return t, broken, nil
 }
 
-// isText tells the files that rules read: sources, documents, scripts and tables.
+// isText reports whether p is a file that rules read: a source file, document, script or table.
 func isText(p string) bool {
 	switch path.Ext(p) {
 	case ".go", ".md", ".txt", ".yaml", ".conf", ".s", ".mod", ".service", "":
@@ -122,7 +130,7 @@ func (t *tree) packages() map[string][]*file {
 	return m
 }
 
-// dirs are the folders of packages, sorted.
+// dirs returns the folders in m, sorted.
 func dirs(m map[string][]*file) []string {
 	var ds []string
 	for d := range m {
@@ -175,7 +183,7 @@ func (f *file) uses(pkg string, found func(sel *ast.SelectorExpr)) {
 	})
 }
 
-// under tells whether a folder is dir or lies below it.
+// under reports whether folder is dir or lies below it.
 func under(folder, dir string) bool { return folder == dir || strings.HasPrefix(folder, dir+"/") }
 
 // sortedKeys are the keys of a map in order, so that findings come out the same every time.

@@ -20,9 +20,11 @@ import (
 // In return, a rule must report a guarded name that it finds unresolved.
 type typedTree struct {
 	*tree
-	info     types.Info
-	sources  map[string][]*file        // by directory
-	checked  map[string]*types.Package // by directory
+	info types.Info
+	// sources holds each package's files other than tests, by directory.
+	sources map[string][]*file
+	// checked caches the type-checked packages, by directory.
+	checked  map[string]*types.Package
 	external types.Importer
 }
 
@@ -54,7 +56,8 @@ func (t *tree) typed() (*typedTree, error) {
 	return tt, nil
 }
 
-// appendExternal appends the import paths outside this module that pkg is or depends on.
+// appendExternal appends the import paths outside this module that pkg needs, directly or through our own packages. If
+// pkg is itself external, it appends pkg.
 func (t *typedTree) appendExternal(paths []string, pkg string, seen map[string]bool) []string {
 	if seen[pkg] || pkg == "C" {
 		return paths
@@ -105,7 +108,7 @@ func (t *typedTree) check(dir string) *types.Package {
 			files = append(files, f.ast)
 		}
 		config := types.Config{Importer: t, FakeImportC: true, Error: func(error) {}}
-		t.checked[dir], _ = config.Check(module+"/"+dir, t.fset, files, &t.info) // See typedTree on errors.
+		t.checked[dir], _ = config.Check(module+"/"+dir, t.fset, files, &t.info) // Type errors are expected; see typedTree.
 	}
 	return t.checked[dir]
 }

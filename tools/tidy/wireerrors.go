@@ -8,14 +8,14 @@ import (
 	"slices"
 )
 
-// wireErrors is the file that a package has its wire errors in.
+// wireErrors is the file in which a package must declare the errors that it sends to clients.
 const wireErrors = "errors.go"
 
-// answering are the rooms that answer clients.
+// answering lists the folders whose packages send replies to clients.
 var answering = []string{"frontend/session", "sentinel", "server"}
 
-// checkWireErrors keeps the texts of wire errors in one file a package: clients compare them, and beside each other a
-// second one for the same fault is seen.
+// checkWireErrors keeps the texts of error replies in one file per package. Clients match on these texts, and listing
+// them together exposes a second text for the same fault.
 func checkWireErrors(t *tree) (out []finding) {
 	for _, f := range t.files {
 		answers := slices.ContainsFunc(answering, func(room string) bool { return under(f.dir, room) })
@@ -36,17 +36,18 @@ func checkWireErrors(t *tree) (out []finding) {
 const errorCodes = `(ERR|WRONGTYPE|EXECABORT|BUSY|OOM|READONLY|MISCONF|LOADING|MASTERDOWN|UNBLOCKED|NOAUTH|NOPERM|` +
 	`NOSCRIPT|NOGROUP)`
 
-// codedText matches the source of a string that has an error code and more, or is a whole line of the protocol. A code
-// alone is put before another's text, or cut from it.
+// codedText matches a string literal with an error code and a message, or with a whole RESP error line. A bare code
+// does not match, since it is only added to or cut from a text that is defined elsewhere.
 var codedText = regexp.MustCompile(`^"(` + errorCodes + ` .+|-` + errorCodes + ` .+\\r\\n)"$`)
 
-// hasErrorCode tells a string that begins as a wire error does, whatever becomes of it.
+// hasErrorCode reports whether n is a string literal that looks like an error reply, however it is used.
 func hasErrorCode(n ast.Node) bool {
 	lit, ok := n.(*ast.BasicLit)
 	return ok && lit.Kind == token.STRING && codedText.MatchString(lit.Value)
 }
 
-// makesWireError tells resp.Error("...") and Errorf("...") with a text of their own: "%s" passes on another's.
+// makesWireError reports whether call is resp.Error("...") or Errorf("...") with a literal text. A bare "%s" or "%v"
+// does not count, since it only passes another text on.
 func makesWireError(f *file, call *ast.CallExpr) bool {
 	switch fun := call.Fun.(type) {
 	case *ast.Ident:

@@ -19,15 +19,15 @@ var storeReads = []string{
 	"SlotLen", "StaleElementsPercent", "StalePercent", "Stats", "Timed", "Used", "Volatile",
 }
 
-// checkWrites keeps raw mutators of the store out of the families: what is called on a database or the store is a
-// read, and neither is handed on, where this rule would lose sight of it.
+// checkWrites keeps the command families from changing the store directly. They may call only storeReads on a database
+// or the store, and may not pass either on, since this rule could not follow it.
 func checkWrites(t *tree) (out []finding) {
 	for _, f := range t.files {
 		if f.test || !strings.HasPrefix(f.dir, familiesFolder) {
 			continue
 		}
 		called := map[ast.Expr]bool{} // expressions that a method is called on, or that are ranged over
-		ranged := map[string]bool{}   // names of databases in loops over the store
+		ranged := map[string]bool{}   // loop variables that range over the store's databases
 		ast.Inspect(f.ast, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.SelectorExpr:
@@ -54,7 +54,8 @@ func checkWrites(t *tree) (out []finding) {
 	return out
 }
 
-// isStore tells c.Store, c.DB and c.Store.DB(n) of a call c by their form; c.Client.DB is a number.
+// isStore reports whether e has the form c.Store, c.DB or c.Store.DB(n). c.Client.DB does not match, as it is only a
+// number.
 func isStore(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.SelectorExpr:
@@ -67,7 +68,7 @@ func isStore(e ast.Expr) bool {
 	return false
 }
 
-// isCall tells the call that a handler is given: all of them name it c.
+// isCall reports whether e is a handler's call parameter, which every handler names c.
 func isCall(e ast.Expr) bool {
 	id, ok := e.(*ast.Ident)
 	return ok && id.Name == "c"
@@ -78,7 +79,8 @@ func isRanged(e ast.Expr, ranged map[string]bool) bool {
 	return ok && ranged[id.Name]
 }
 
-// namesStore finds parameters, variables and fields of a type of the store that can be written through.
+// namesStore reports each mention of the type *store.<name> in f, such as in a parameter, variable or field, since the
+// data could be changed through it.
 func namesStore(t *tree, f *file, name string) (out []finding) {
 	pkg := f.importName(module + "/store")
 	if pkg == "" {
