@@ -25,7 +25,7 @@ func checkUnreleased(changelog string) error {
 	return fmt.Errorf("the section Unreleased of %s is empty: say what has changed", changelogFile)
 }
 
-// dateUnreleased gives the entries of Unreleased to a release, and leaves that section empty.
+// dateUnreleased moves the entries of the section Unreleased under a new heading with the release's number and date.
 func dateUnreleased(changelog, number string, day time.Time) string {
 	heading := fmt.Sprintf("\n## %s (%s)\n", number, day.Format(time.DateOnly))
 	return strings.Replace(changelog, unreleasedHeading, unreleasedHeading+heading, 1)

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// runCommand shows a command and its output.
+// runCommand prints a command line and runs it in dir, passing its output through.
 func runCommand(dir string, words ...string) error {
 	line := strings.Join(words, " ")
 	fmt.Fprintln(os.Stdout, "+", line)
@@ -22,7 +22,7 @@ func runCommand(dir string, words ...string) error {
 	return nil
 }
 
-// git returns the output of a command of git.
+// git runs git in dir, and returns its output.
 func git(dir string, args ...string) (string, error) {
 	var complaint bytes.Buffer
 	cmd := exec.Command("git", args...)
@@ -46,7 +46,7 @@ func inWorktree(root, commit string, work func(tree string) error) error {
 	}
 	err = work(tree)
 	if _, left := git(root, "worktree", "remove", "--force", tree); left != nil {
-		fmt.Fprintln(os.Stderr, "release:", left) // A folder that stays does not undo the work.
+		fmt.Fprintln(os.Stderr, "release:", left) // A leftover worktree does not make the release fail.
 	}
 	return err
 }

@@ -36,7 +36,8 @@ func (r releaser) freezeEarlier(number, commit string) error {
 	return inWorktree(r.root, commit, func(source string) error { return r.freeze(source, r.root, number) })
 }
 
-// freeze builds the programs of the tree source, and records them as a release in the tree target.
+// freeze builds the programs in the checkout source, and records their formats and behaviour as release number in the
+// checkout target.
 func (r releaser) freeze(source, target, number string) error {
 	for _, path := range frozenPaths(number) {
 		if _, err := os.Stat(filepath.Join(target, path)); err == nil {
@@ -49,7 +50,7 @@ func (r releaser) freeze(source, target, number string) error {
 	}
 	if err := r.run(target, "env", "VALKEY_BIN="+bin, "go", "test", "-vet=off", "-count=1", "./testenv/compat",
 		"-run", "^TestReleased(Surface|Data)$", "-release", number); err != nil {
-		for _, path := range frozenPaths(number) { // A part of a record would pass for the whole.
+		for _, path := range frozenPaths(number) { // A partial record would be mistaken for a complete one.
 			err = errors.Join(err, os.RemoveAll(filepath.Join(target, path)))
 		}
 		return err
@@ -57,7 +58,7 @@ func (r releaser) freeze(source, target, number string) error {
 	return freezeGolden(source, target, number)
 }
 
-// freezeGolden moves the lines of the target's next.txt that the source has too into the release's file.
+// freezeGolden moves golden lines from target's next.txt into the release's file, if source's next.txt has them too.
 func freezeGolden(source, target, number string) error {
 	shipped, err := os.ReadFile(filepath.Join(source, goldenNext))
 	if err != nil {
@@ -82,7 +83,7 @@ func freezeGolden(source, target, number string) error {
 	return os.WriteFile(filepath.Join(target, goldenFolder, number+".txt"), []byte(frozen.String()), 0o644)
 }
 
-// verify runs the tests that read what is frozen, that of this release and of all earlier ones.
+// verify runs the tests that check the frozen files of this release and of all earlier ones.
 func (r releaser) verify(tree string) error {
 	test := []string{"env", "VALKEY_BIN=" + filepath.Join(tree, "bin"), "go", "test", "-vet=off", "-count=1"}
 	if err := r.run(tree, append(test, "./internal/golden", "./internal/version", "./tools/release")...); err != nil {

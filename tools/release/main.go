@@ -3,8 +3,9 @@
 //	release VERSION               freezes HEAD, dates the changelog, sets the version, commits, and builds the packages
 //	release -from COMMIT VERSION  only freezes an earlier release, from the programs of its commit
 //
-// To freeze is to record what later releases must keep: the golden bytes of the sentinels' formats, the surface, data
-// folders and quorum folders. Releases are known by internal/version/VERSION and by those files, never by tags.
+// To freeze is to record what later releases must stay compatible with: the golden bytes of the sentinels' formats, the
+// programs' public surface, and sample data folders and quorum folders. Releases are identified by
+// internal/version/VERSION and by those files, never by tags.
 package main
 
 import (

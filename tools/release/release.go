@@ -23,13 +23,15 @@ var errNoVersion = errors.New("name the new version, as in: make release VERSION
 
 // releaser works on one repository.
 type releaser struct {
-	root  string
-	run   func(dir string, words ...string) error // run starts everything but git; tests replace it.
+	root string
+	// run runs every command except git; tests replace it.
+	run   func(dir string, words ...string) error
 	out   io.Writer
 	today time.Time
 }
 
-// release prepares the commit in a scratch worktree, so that the repository gets all of it or nothing.
+// release makes the release number and builds its packages. It prepares the commit in a scratch worktree, so that the
+// repository gets all of it or nothing.
 func (r releaser) release(number string) error {
 	if err := r.check(number); err != nil {
 		return err
@@ -49,7 +51,7 @@ func (r releaser) release(number string) error {
 	if err != nil {
 		return fmt.Errorf("%w; nothing was changed", err)
 	}
-	// Make would pass its VERSION on, which dist/packages/build takes for the packages' whole version.
+	// Unset the VERSION that make passes on, which dist/packages/build would take for the packages' full version string.
 	if err := r.run(r.root, "env", "-u", "VERSION", "-u", "MAKEFLAGS", "make", "packages"); err != nil {
 		return fmt.Errorf("%w; %s is committed, so go on with: make packages", err, number)
 	}
@@ -58,7 +60,7 @@ func (r releaser) release(number string) error {
 	return nil
 }
 
-// check returns the reason, if any, why HEAD cannot become that release.
+// check returns the reason, if any, why HEAD cannot become the release number.
 func (r releaser) check(number string) error {
 	next, err := version.Parse(number)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 
 const earlierEntries = "## 0.9.0 (2026-01-01)\n\n- Old.\n"
 
-// scratch is a repository at release 0.9.0, in which only git really runs.
+// scratch is a test repository at release 0.9.0. Only git really runs in it; other commands are faked.
 type scratch struct {
 	releaser
 	t   *testing.T
@@ -77,7 +77,7 @@ func (s *scratch) want(file, want string) {
 	}
 }
 
-// state has the commit of each worktree, and what is not committed.
+// state returns the commit of each worktree, and the uncommitted changes.
 func (s *scratch) state() string { return s.git("worktree", "list") + s.git("status", "--porcelain") }
 
 func (s *scratch) failAt(word string) {

@@ -1,5 +1,5 @@
-// Command sequential prints the packages that the race tier leaves out, one on each line. It runs in the repository's
-// root.
+// Command sequential prints, one per line, the packages without concurrency, which the race detector's test run leaves
+// out. It runs in the repository's root.
 package main
 
 import (

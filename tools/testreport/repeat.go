@@ -20,14 +20,15 @@ var processPackages = []string{
 	"testenv/compat", "testenv/e2e", "testenv/ha", "testenv/installed", "testenv/interop", "testenv/monitoring",
 }
 
-// faults are what no stall can explain, each with the output that shows it, from the test or from a process's log.
+// faults lists the failures that a stalled machine cannot explain, so that they are never repeated. Each has a pattern
+// that matches the test's output or a process's log.
 var faults = []struct {
 	name string
 	sign *regexp.Regexp
 }{
 	{"a data race", regexp.MustCompile(`WARNING: DATA RACE|race detected during execution`)},
 	{"a panic", regexp.MustCompile(`\bpanic: |\bfatal error: `)},
-	// A test's own message that speaks of a loss counts too, in case its check lacks the mark.
+	// A test message with the word "lost" counts too, in case its check lacks the testenv.LostData marker.
 	{"lost data", regexp.MustCompile(testenv.LostData + `|(?m:^\s+\S+\.go:\d+: .*\blost\b)`)},
 }
 
@@ -43,9 +44,11 @@ func faultIn(output string) string {
 
 // failure is a top-level test that failed, or a package that failed outside its tests.
 type failure struct {
-	pkg    string
-	test   string // It is empty for a package.
-	output string // It includes that of the failed subtests.
+	pkg string
+	// test is empty if the package itself failed.
+	test string
+	// output includes the output of the failed subtests.
+	output string
 }
 
 func (f failure) String() string {

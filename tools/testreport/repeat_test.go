@@ -10,8 +10,8 @@ import (
 	"valkey/testenv"
 )
 
-// subject is a package whose test TestOnce does on its first run what FIRST says, and on its second what SECOND says.
-// Each test appends its name to the file "runs".
+// subject is the source of a test package. Its TestOnce behaves as the environment variable FIRST says on its first
+// run, and as SECOND says on its second. Each test appends its name to the file "runs".
 const subject = `package subject
 
 import (

@@ -17,13 +17,14 @@ type event struct {
 	Action, Package, Test, Output string
 }
 
-// report follows the events of one run.
+// report collects the results of one `go test` run from its events.
 type report struct {
 	out io.Writer
 	// pending is the output of running tests, by package and test. The empty name is the package itself.
-	pending        map[string]map[string][]string
-	skips          []skip
-	passed, failed []testName // They include subtests.
+	pending map[string]map[string][]string
+	skips   []skip
+	// passed and failed include subtests.
+	passed, failed []testName
 	failures       []failure
 }
 
@@ -107,8 +108,8 @@ func (r *report) endPackage(e event) {
 	}
 }
 
-// failPackage prints the output of a failed package. The package counts as a failure of its own unless its tests ran to
-// their end, and those that failed explain its verdict.
+// failPackage prints the output of a failed package. The package itself is recorded as a failure, unless all its tests
+// finished and the failed ones explain the verdict.
 func (r *report) failPackage(pkg, output string, unfinished map[string][]string) {
 	own := unfinished[""]
 	ranToEnd := len(unfinished) == 1 && slices.Contains(own, "FAIL\n")
@@ -120,7 +121,7 @@ func (r *report) failPackage(pkg, output string, unfinished map[string][]string)
 	r.fail(pkg, "", output)
 }
 
-// fail prints the output of a failure, and adds it to that of the top-level test.
+// fail prints the output of a failure, and records it under the top-level test, or under the package if test is "".
 func (r *report) fail(pkg, test, output string) {
 	fmt.Fprint(r.out, output)
 	for i, f := range r.failures {

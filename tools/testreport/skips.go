@@ -11,7 +11,7 @@ type skip struct {
 	pkg, test, reason string
 }
 
-// allowance permits the tests in or below a folder to skip for a reason that contains these words.
+// allowance is a line of skips.txt. It permits the tests in or below folder to skip with a reason that contains words.
 type allowance struct {
 	folder, words string
 }
