@@ -20,10 +20,11 @@ import (
 	"time"
 )
 
-// Authority signs certificates, good for some time before and after now, and keeps them as files.
+// Authority is a certificate authority for tests. It writes the certificates that it signs to files in Dir.
 type Authority struct {
-	Dir  string
-	Pool *x509.CertPool // the authority's own certificate alone
+	Dir string
+	// Pool holds only the CA certificate.
+	Pool *x509.CertPool
 
 	cert   *x509.Certificate
 	key    crypto.Signer
@@ -31,16 +32,17 @@ type Authority struct {
 	life   time.Duration
 }
 
-// CertificateLife is how long an Authority's certificates are good for.
+// CertificateLife is how long an Authority's certificates stay valid by default.
 const CertificateLife = time.Hour
 
 // rsaBits is the size of RSA keys: what most authorities sign today.
 const rsaBits = 2048
 
-// NewAuthority makes an authority that keeps its files in a folder that is there.
+// NewAuthority creates a certificate authority that keeps its files in dir, which must exist.
 func NewAuthority(dir string) (*Authority, error) { return NewLastingAuthority(dir, CertificateLife) }
 
-// NewLastingAuthority is NewAuthority with another life than CertificateLife, for processes whose clocks are stepped.
+// NewLastingAuthority is like NewAuthority, but its certificates are valid for life before and after now. It is for
+// processes whose clocks are stepped.
 func NewLastingAuthority(dir string, life time.Duration) (*Authority, error) {
 	a := &Authority{Dir: dir, life: life, Pool: x509.NewCertPool()}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -63,23 +65,26 @@ func NewLastingAuthority(dir string, life time.Duration) (*Authority, error) {
 	return a, writePEM(a.CAFile(), &pem.Block{Type: "CERTIFICATE", Bytes: der})
 }
 
-// CAFile is the file of the authority's own certificate.
+// CAFile returns the path of the CA certificate.
 func (a *Authority) CAFile() string { return filepath.Join(a.Dir, "ca.crt") }
 
-// CertFile is the file of the certificate that Issue writes under a name, KeyFile that of its key.
+// CertFile returns the path of the certificate that Issue writes for name.
 func (a *Authority) CertFile(name string) string { return filepath.Join(a.Dir, name+".crt") }
 
-// KeyFile is the file of a key.
+// KeyFile returns the path of the private key that Issue writes for name.
 func (a *Authority) KeyFile(name string) string { return filepath.Join(a.Dir, name+".key") }
 
-// Identity says what Issue writes; the zero value is of a server on this machine, with an ECDSA key.
+// Identity describes a certificate for Issue. The zero value describes a server on localhost with an ECDSA key.
 type Identity struct {
-	Subject    pkix.Name
-	URIs       []string
-	RSA        bool
-	Passphrase string    // of the key's file
-	Names      []string  // They are host names beside localhost.
-	NotAfter   time.Time // The zero time means the authority's life from now.
+	Subject pkix.Name
+	URIs    []string
+	RSA     bool
+	// Passphrase encrypts the key file, unless it is empty.
+	Passphrase string
+	// Names are host names in addition to localhost.
+	Names []string
+	// NotAfter is the expiry time. If it is zero, the authority's default lifetime applies.
+	NotAfter time.Time
 }
 
 // Issue writes a certificate and its key, and returns both.
@@ -119,7 +124,9 @@ func (a *Authority) Issue(name string, id Identity) (tls.Certificate, error) {
 
 func (a *Authority) sign(template *x509.Certificate, key crypto.Signer) ([]byte, error) {
 	a.serial++
-	template.NotBefore = time.Now().Add(-a.life) // or it would be due for renewal
+	// Without NotBefore, the lifetime would seem huge, and the time left so small a share of it that servers would report
+	// the certificate as due for renewal.
+	template.NotBefore = time.Now().Add(-a.life)
 	template.SerialNumber = big.NewInt(a.serial)
 	template.NotAfter = cmp.Or(template.NotAfter, time.Now().Add(a.life))
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key.Public(), a.key)
@@ -129,8 +136,8 @@ func (a *Authority) sign(template *x509.Certificate, key crypto.Signer) ([]byte,
 	return der, nil
 }
 
-// writeKey writes a key, with a passphrase in the form that openssl wrote before PKCS #8: the other is a test of
-// frontend/certs.
+// writeKey writes a private key. With a passphrase it uses OpenSSL's legacy PEM encryption; encrypted PKCS #8 is tested
+// in frontend/certs.
 func writeKey(file string, key crypto.Signer, passphrase string) error {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -148,7 +155,7 @@ func writeKey(file string, key crypto.Signer, passphrase string) error {
 	return writePEM(file, sealed)
 }
 
-// writePEM replaces a file in one step, as those who renew certificates do.
+// writePEM replaces a file atomically, as certificate renewal tools do.
 func writePEM(file string, block *pem.Block) error {
 	if err := os.WriteFile(file+".new", pem.EncodeToMemory(block), 0o600); err != nil {
 		return fmt.Errorf("testenv: %w", err)

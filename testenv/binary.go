@@ -11,8 +11,8 @@ import (
 	"valkey/internal/invariant"
 )
 
-// binVariable names the folder of the binaries under test. Main sets it after a build; set by hand, it replaces the
-// build.
+// binVariable is the environment variable for the folder of the binaries under test. Main sets it after building them,
+// and skips the build if it is already set.
 const binVariable = "VALKEY_BIN"
 
 // Main builds the server into a temporary folder, runs the tests of a package and returns the exit code.
@@ -43,7 +43,7 @@ func Main(m *testing.M) int {
 // detector, with assertions, or plainly.
 func Build(dir string) error { return BuildProgram(dir, "...") }
 
-// BuildProgram is Build for one folder of cmd.
+// BuildProgram is like Build, but compiles only ./cmd/<name>.
 func BuildProgram(dir, name string) error {
 	root, err := moduleRoot()
 	if err != nil {
@@ -51,7 +51,7 @@ func BuildProgram(dir, name string) error {
 	}
 	cmd := exec.Command("go", "build", "-o", dir+string(filepath.Separator))
 	cmd.Dir = root
-	// A profile would compile every package again. Without it, the test's own build has left them in the cache.
+	// PGO would recompile every package. Without PGO, the packages are already cached from the build of the test.
 	cmd.Args = append(cmd.Args, "-pgo=off", fmt.Sprintf("-race=%t", raceEnabled))
 	if invariant.Enabled {
 		cmd.Args = append(cmd.Args, "-tags", "netgo,osusergo,invariants")

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// LimitMemory puts the server under a limit of so many bytes, and returns the kind of limit. That is a new cgroup below
-// the test's own, where the test may make one, and otherwise `ulimit -d`, raised by what an empty server maps.
+// LimitMemory limits the server's memory to bytes, and returns the mechanism that it used. It prefers a new cgroup
+// below the test's cgroup, and falls back to [Server.LimitData] if it cannot create one.
 func (s *Server) LimitMemory(t testing.TB, bytes int) (kind string) {
 	t.Helper()
 	dir, err := NewMemoryGroup(bytes)
@@ -34,7 +34,7 @@ func (s *Server) LimitMemory(t testing.TB, bytes int) (kind string) {
 	return "ulimit"
 }
 
-// LimitData sets `ulimit -d` of the server to so many bytes beyond what an empty server needs.
+// LimitData sets the server's `ulimit -d` to bytes plus what an empty server needs.
 func (s *Server) LimitData(t testing.TB, bytes int) {
 	t.Helper()
 	const emptyBytes = 200 << 20
@@ -44,7 +44,7 @@ func (s *Server) LimitData(t testing.TB, bytes int) {
 	}
 }
 
-// NewMemoryGroup makes a child of this process's memory cgroup, of either version.
+// NewMemoryGroup creates a child of this process's memory cgroup (v1 or v2), limited to bytes.
 func NewMemoryGroup(bytes int) (dir string, err error) {
 	membership, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {

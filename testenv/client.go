@@ -13,21 +13,21 @@ import (
 	"time"
 )
 
-// The kinds of reply beside int64 and string, which is a bulk string.
+// Reply types. An integer reply is a plain int64, and a bulk string is a plain string.
 type (
 	// Simple is a status such as OK.
 	Simple string
 	// Error is an error reply, its code first.
 	Error string
-	// Null is one of the three nothings, by its form on the wire: `$-1`, `*-1` or `_`.
+	// Null is a null reply, in one of its three wire forms: `$-1`, `*-1` or `_`.
 	Null string
-	// Double is a number with its text as it came.
+	// Double is a RESP3 double, kept as the text that was received.
 	Double string
-	// Verbatim is a text with its format: `txt:...`.
+	// Verbatim is a RESP3 verbatim string, including its format prefix: `txt:...`.
 	Verbatim string
 	// BigNumber is a whole number of any length.
 	BigNumber string
-	// Map holds keys and values in turn, in the order in which they came.
+	// Map holds alternating keys and values, in the order received.
 	Map []any
 	// Set holds elements that have no order.
 	Set []any
@@ -40,18 +40,20 @@ type (
 	}
 )
 
-// Limits on what a reply may declare, so that a broken server cannot exhaust the test.
+// Limits on the sizes that a reply may declare, so that a broken server cannot exhaust the test's memory or stack.
 const (
 	replyDepthMax = 32
 	replyItemsMax = 16 << 20
 	replyBulkMax  = 1 << 30
 )
 
-// Client is a connection. Its methods belong to one goroutine.
+// Client is a RESP connection to a server. It must be used by only one goroutine.
 type Client struct {
-	Pushes []Push // what came while Do waited for its reply
+	// Pushes collects the push messages that arrived while Do waited for a reply.
+	Pushes []Push
 
-	t    testing.TB // nil for Dial's
+	// t is the test that Do fails. It is nil in a client from Dial.
+	t    testing.TB
 	conn net.Conn
 	r    *bufio.Reader
 	out  []byte
@@ -60,7 +62,7 @@ type Client struct {
 // Dial connects to host:port, or to a Unix socket when the address begins with a slash.
 func Dial(addr string) (*Client, error) { return DialWithin(addr, Patience) }
 
-// DialWithin is Dial with a limit of its own on the time that it takes.
+// DialWithin is like Dial, with limit as the connect timeout.
 func DialWithin(addr string, limit time.Duration) (*Client, error) {
 	network := "tcp"
 	if addr != "" && addr[0] == '/' {
@@ -94,8 +96,8 @@ func (c *Client) Close() { c.conn.Close() }
 // Conn is the socket, for tests that misuse it.
 func (c *Client) Conn() net.Conn { return c.conn }
 
-// Do sends one command and returns its reply; trouble with the connection fails the test. Arguments are strings, []byte
-// or integers.
+// Do sends one command and returns its reply; a connection error fails the test. Arguments are strings, []byte or
+// integers.
 func (c *Client) Do(args ...any) any {
 	v, err := c.Call(args...)
 	if err != nil {
@@ -105,7 +107,7 @@ func (c *Client) Do(args ...any) any {
 	return v
 }
 
-// Call is Do that returns the trouble instead.
+// Call is like Do, but returns a connection error instead of failing the test.
 func (c *Client) Call(args ...any) (any, error) {
 	if err := c.Send(AppendCommand(c.out[:0], args...)); err != nil {
 		return nil, err
@@ -113,7 +115,7 @@ func (c *Client) Call(args ...any) (any, error) {
 	return c.reply()
 }
 
-// Ask is Call with a limit of its own, and an error reply as an error.
+// Ask is like Call, but waits up to limit for the reply and returns an error reply as an error.
 func (c *Client) Ask(limit time.Duration, args ...any) (any, error) {
 	if err := c.Send(AppendCommand(nil, args...)); err != nil {
 		return nil, err
@@ -170,7 +172,7 @@ func (c *Client) Send(b []byte) error {
 // Read reads one reply or push.
 func (c *Client) Read() (any, error) { return c.ReadWithin(Patience) }
 
-// ReadWithin is Read with a limit of its own; a time-out loses the connection's place in the stream.
+// ReadWithin is like Read, with d as the timeout. A timeout may leave a reply half read, and the connection unusable.
 func (c *Client) ReadWithin(d time.Duration) (any, error) {
 	if err := c.conn.SetReadDeadline(time.Now().Add(d)); err != nil {
 		return nil, err
@@ -260,7 +262,7 @@ func readLine(r *bufio.Reader) (string, error) {
 	return s[:len(s)-2], nil
 }
 
-// readLength reads the number of a header; -1 is allowed where the old nulls are.
+// readLength parses the length in a header line. It accepts -1 only in RESP2's nulls, `$-1` and `*-1`.
 func readLength(line string, limit int) (int, error) {
 	n, err := strconv.Atoi(line[1:])
 	if err != nil || n < -1 || n > limit || n == -1 && line[0] != '$' && line[0] != '*' {

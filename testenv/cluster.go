@@ -21,7 +21,7 @@ type Node struct {
 	BusPort string
 }
 
-// StartNode runs the program as a node that knows no other one.
+// StartNode starts the program as a cluster node that has not met any other node.
 func (p Program) StartNode(t testing.TB, args ...string) *Node {
 	t.Helper()
 	bus, err := FreePort()
@@ -38,7 +38,7 @@ func (p Program) StartNode(t testing.TB, args ...string) *Node {
 	return n
 }
 
-// Do runs one command on a connection of its own.
+// Do runs one command on a new connection.
 func (n *Node) Do(t testing.TB, args ...any) any {
 	t.Helper()
 	c := n.Client(t)
@@ -71,13 +71,14 @@ func (n *Node) peer() Peer {
 	}}
 }
 
-// Restart starts a node that has ended again, in its folder and on its ports, as the given program.
+// Restart starts a node again after it has exited, in the same folder and on the same ports. The parameter as selects
+// the program to run.
 func (n *Node) Restart(t testing.TB, as Program) {
 	t.Helper()
 	n.Server = as.Prepare(t, n.Dir, n.args...).at(t, n.Addr)
 }
 
-// at launches the server on the port of an address.
+// at launches the server on the port of addr.
 func (s *Server) at(t testing.TB, addr string) *Server {
 	t.Helper()
 	_, port, _ := net.SplitHostPort(addr)
@@ -88,7 +89,7 @@ func (s *Server) at(t testing.TB, addr string) *Server {
 	return s
 }
 
-// Members is what the node knows, by ID.
+// Members returns the node's CLUSTER NODES lines, by node ID.
 func (n *Node) Members(t testing.TB) map[string]Member {
 	t.Helper()
 	v, err := n.peer().view()
@@ -98,7 +99,7 @@ func (n *Node) Members(t testing.TB) map[string]Member {
 	return v.members
 }
 
-// Cluster is nodes that belong together.
+// Cluster is the nodes of one cluster.
 type Cluster []*Node
 
 // StartCluster runs one node of each program, joins them as [FormCluster] does, and returns when they serve.
@@ -122,7 +123,7 @@ func (c Cluster) peers() (peers []Peer) {
 	return peers
 }
 
-// Without returns the other nodes.
+// Without returns the nodes of c that are not in gone.
 func (c Cluster) Without(gone ...*Node) Cluster {
 	return slices.DeleteFunc(slices.Clone(c), func(n *Node) bool { return slices.Contains(gone, n) })
 }

@@ -53,7 +53,7 @@ func TestEventuallyRaisesAShortLimit(t *testing.T) {
 	})
 }
 
-// observed is a test whose failures and cleanups stay with it.
+// observed is a fake test that records its failures and cleanups instead of passing them to the real test.
 type observed struct {
 	testing.TB
 	artifacts      string
@@ -75,7 +75,8 @@ func (o *observed) end() {
 	}
 }
 
-// say runs a process that writes a text to its standard error, before more than a failure shows.
+// say runs a process that writes text to its standard error, followed by enough output to push text out of the log tail
+// that a failure shows.
 func say(t testing.TB, text string) *testenv.Process {
 	t.Helper()
 	p := testenv.Spawn(t, exec.Command("sh", "-c", `printf '%s\n%20000s\nlast words\n' "$0" . >&2`, text))
@@ -94,7 +95,7 @@ func TestCrashFailsTheTestAndKeepsAllLogs(t *testing.T) {
 	} {
 		test := &observed{TB: t, artifacts: t.TempDir()}
 		say(test, "started\n"+line)
-		say(test, "a bystander") // Its cleanup runs before the crash is found.
+		say(test, "a bystander") // The bystander's cleanup runs before the other process's crash is found.
 		test.end()
 		if !strings.Contains(test.errors, want) || strings.Count(test.output, " .\nlast words") != 2 {
 			t.Errorf("%s: the test fails with %q, and shows %d bytes", line, test.errors, len(test.output))

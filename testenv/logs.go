@@ -24,7 +24,7 @@ func (p *Process) Log() string {
 	return string(b)
 }
 
-// LogTail is the end of the log, as much as a failure should show.
+// LogTail returns the end of the log, for a failure message.
 func (p *Process) LogTail() string { return tail(p.Log()) }
 
 func tail(log string) string {
@@ -39,8 +39,8 @@ func tail(log string) string {
 var crashLine = regexp.MustCompile(`(?m)^((?:panic: |fatal error: |WARNING: DATA RACE).*)|` +
 	`(^SIG[A-Z]+: .*|crashed by (?:panic|signal): .*|http: panic serving .*)`)
 
-// FindCrash returns the first panic, fatal error or data race in a program's output, or nil. The error's text has one
-// of "panic: ", "fatal error: " and "WARNING: DATA RACE", by which a report knows not to repeat the test.
+// FindCrash returns the first panic, fatal error or data race in a program's output, or nil. The error's text contains
+// "panic: ", "fatal error: " or "WARNING: DATA RACE", which tells the test report not to retry the test.
 func FindCrash(name, output string) error {
 	found := crashLine.FindStringSubmatch(output)
 	switch {
@@ -70,7 +70,7 @@ func (p *Process) Watch(t testing.TB) {
 		if err := FindCrash(p.Name, log); err != nil && !p.crashExpected {
 			t.Error(err)
 		}
-		// Servers that have followed each other in one folder share a log.
+		// Servers that ran one after another in the same folder share a log file, so keep it only once.
 		if !slices.ContainsFunc(*logs, func(l keptLog) bool { return l.file == p.LogFile }) {
 			*logs = append(*logs, keptLog{p.Name, p.LogFile, strings.Join(p.cmd.Args, " "), log})
 		}
@@ -94,8 +94,8 @@ type keptLog struct{ name, file, command, text string }
 // keptLogs maps the name of each running test to its *[]keptLog.
 var keptLogs sync.Map
 
-// logsOf returns the logs that a test shows if it fails. They are shown after all its processes have ended, because the
-// last of those may be the one that fails it.
+// logsOf returns the logs that a test shows if it fails. They are shown only after all of the test's processes have
+// ended, because a crash found in the last process may be what fails the test.
 func logsOf(t testing.TB) *[]keptLog {
 	t.Helper()
 	entry, known := keptLogs.LoadOrStore(t.Name(), new([]keptLog))

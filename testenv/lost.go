@@ -15,8 +15,8 @@ func Lost(t testing.TB, format string, args ...any) {
 	t.Error(LostData + ": " + fmt.Sprintf(format, args...))
 }
 
-// Holds polls until a read of acknowledged data prints as want. If it never does, the test ends: with [Lost] if the
-// last reply was other data, and as an ordinary failure if it was an error or an error reply.
+// Holds polls read, a read of acknowledged data, until its reply formats as want. On timeout it ends the test: with
+// [Lost] if the last reply was different data, and as an ordinary failure if it was an error or an error reply.
 func Holds(t testing.TB, what, want string, read func() any) {
 	t.Helper()
 	var reply any
@@ -28,8 +28,8 @@ func Holds(t testing.TB, what, want string, read func() any) {
 	}
 }
 
-// Mismatch ends the test over a read of acknowledged data that has the wrong reply. An error says nothing about the
-// data, and so is not marked.
+// Mismatch ends the test because a read of acknowledged data got the wrong reply. It marks the failure with [LostData]
+// unless the reply is an error, which says nothing about the data.
 func Mismatch(t testing.TB, what string, reply any, want string) {
 	t.Helper()
 	switch reply.(type) {

@@ -14,7 +14,7 @@ type Manner string
 
 // The manners.
 const (
-	// Polite sends a request once it has the reply to the one before.
+	// Polite waits for each reply before it sends the next request.
 	Polite Manner = "polite"
 	// ByteByByte gives each byte a write of its own, except in the middle of a long request.
 	ByteByByte Manner = "byte-by-byte"
@@ -22,9 +22,9 @@ const (
 	HalfClose Manner = "half-close"
 	// ReadLast sends everything before it reads anything, as most libraries do with a pipeline.
 	ReadLast Manner = "read-last"
-	// SlowLink sends small pieces with pauses between them, and has room for only a few replies.
+	// SlowLink sends small pieces with pauses between them, and has a receive buffer for only a few replies.
 	SlowLink Manner = "slow-link"
-	// LargeValues is HalfClose for a batch that its caller has begun with a Ballast.
+	// LargeValues is like HalfClose, but the caller begins the batch with the requests from [Ballast].
 	LargeValues Manner = "large-values"
 )
 
@@ -32,9 +32,9 @@ const (
 var Manners = []Manner{Polite, ByteByByte, HalfClose, ReadLast, SlowLink, LargeValues}
 
 const (
-	// tornEdgeBytes is how much ByteByByte tears apart at each end of a request.
+	// tornEdgeBytes is how many bytes at each end of a request ByteByByte sends one at a time.
 	tornEdgeBytes = 64
-	// A slow link carries slowPieceBytes in each slowPause, and its reader's socket holds about slowRoomBytes.
+	// SlowLink sends slowPieceBytes every slowPause, and sets its socket's receive buffer to slowRoomBytes.
 	slowPieceBytes = 257
 	slowPause      = time.Millisecond
 	slowRoomBytes  = 32 << 10
@@ -43,15 +43,16 @@ const (
 // EndsConnection reports whether an exchange in this manner is the last one of its connection.
 func (m Manner) EndsConnection() bool { return m == HalfClose || m == LargeValues }
 
-// Exchange sends requests, and reads one reply or push for each. The limit is for each reply. With an error it returns
-// the replies that have come, and the connection must be closed.
+// Exchange sends requests, and reads one reply or push for each, waiting up to limit per reply. On error it returns the
+// replies received so far, and the caller must close the connection.
 func (m Manner) Exchange(c *Client, limit time.Duration, requests ...[]byte) (replies []any, err error) {
 	if m == Polite {
 		return c.takeTurns(limit, requests)
 	}
 	if m == ByteByByte || m == SlowLink {
 		sent := make(chan error, 1)
-		go func() { sent <- m.trickle(c, requests) }() // ends with its last write, or with the connection
+		// The goroutine ends after its last write, or when the connection closes.
+		go func() { sent <- m.trickle(c, requests) }()
 		if replies, err = c.readMany(limit, len(requests)); err != nil {
 			return replies, err
 		}
@@ -101,7 +102,7 @@ func (c *Client) readMany(limit time.Duration, n int) (replies []any, err error)
 	return replies, nil
 }
 
-// trickle sends requests in the pieces of ByteByByte or SlowLink.
+// trickle sends requests in small pieces, as ByteByByte or SlowLink requires.
 func (m Manner) trickle(c *Client, requests [][]byte) error {
 	if m == SlowLink {
 		return c.sendSlowly(bytes.Join(requests, nil))
@@ -142,11 +143,12 @@ func (c *Client) sendSlowly(stream []byte) error {
 	return c.Send(stream)
 }
 
-// ballastFields is the size of a hash whose RESTORE a server works on in slices.
+// ballastFields is the number of fields in Ballast's hash, enough that a server runs its RESTORE in time slices.
 const ballastFields = 2000
 
-// Ballast returns requests that keep their client waiting for sliced work, and leave the data as it was. It builds
-// their value on c's server, under a key that nothing else uses.
+// Ballast returns requests that make their client wait while the server works in time slices (RESTORE, DUMP and DEL of
+// a large hash), and that leave the data unchanged. It builds the hash on c's server under key, which nothing else may
+// use.
 func Ballast(c *Client, key string) (requests [][]byte, err error) {
 	fill := []any{"HSET", key}
 	for i := range ballastFields {

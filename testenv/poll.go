@@ -8,26 +8,26 @@ import (
 	"time"
 )
 
-// Patience is the least that a test waits for anything: a start, a stop, a reply or a condition. It only bounds a hang,
-// so it is many times what a busy machine needs.
+// Patience is the minimum timeout for anything that a test waits for: a start, a stop, a reply or a condition. It only
+// bounds a hang, so it is many times what a busy machine needs.
 const Patience = time.Minute
 
-// The pause between two looks grows with the time waited so far and with the cost of a look, so that a short wait ends
-// promptly and a long one leaves the cores to the processes.
+// The pause between two polls grows with the time waited so far and with the cost of a poll, so that a short wait ends
+// promptly and a long wait leaves the CPU to the processes under test.
 const (
-	pauseShare = 20 // The pause is at least the wait divided by this.
-	pauseLooks = 4  // It is also at least the last look's time multiplied by this.
+	pauseShare = 20 // The pause is at least the time waited so far divided by pauseShare.
+	pauseLooks = 4  // The pause is at least pauseLooks times the duration of the last poll.
 	pauseMin   = 2 * time.Millisecond
 	pauseMax   = 200 * time.Millisecond
 )
 
-// Poll looks until there is no obstacle. Otherwise it returns the obstacle that it finds once the limit has passed or
-// ctx has ended. That last look begins after the deadline, because an earlier one may have taken all of the time.
+// Poll calls obstacle until it returns nil. Once limit has passed or ctx has ended, Poll returns obstacle's error
+// instead. The last call always begins after the deadline, because an earlier call may have used up all of the time.
 func Poll(ctx context.Context, limit time.Duration, obstacle func() error) error {
 	return poll(ctx, limit, pauseMin, pauseMax, obstacle)
 }
 
-// PollEvery is Poll at a fixed pace, for measurements and for costly looks.
+// PollEvery is like Poll with a fixed pause between calls, for measurements and for expensive checks.
 func PollEvery(ctx context.Context, limit, pause time.Duration, obstacle func() error) error {
 	return poll(ctx, limit, pause, pause, obstacle)
 }
@@ -46,11 +46,12 @@ func poll(ctx context.Context, limit, shortest, longest time.Duration, obstacle 
 			return err
 		}
 		look := time.Since(began) - waited
-		_ = Pause(ctx, min(max(waited/pauseShare, look*pauseLooks, shortest), longest)) // The next round sees the end of ctx.
+		// The next iteration notices that ctx has ended.
+		_ = Pause(ctx, min(max(waited/pauseShare, look*pauseLooks, shortest), longest))
 	}
 }
 
-// Pause waits unless ctx ends first. It paces a load or a measurement; a test polls instead.
+// Pause sleeps for d, or until ctx ends. It is for pacing a load or a measurement; tests poll instead.
 func Pause(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
@@ -72,12 +73,12 @@ func Until(cond func() bool) (obstacle func() error) {
 	}
 }
 
-// Eventually polls cond until it holds, and fails the test when the limit passes first: what says what was awaited.
-// A limit below [Patience] is raised to it.
+// Eventually polls cond until it holds, and fails the test if limit passes first. The parameter what describes the
+// condition in the failure message. A limit below [Patience] is raised to Patience.
 func Eventually(t testing.TB, limit time.Duration, what string, cond func() bool) {
 	t.Helper()
 	limit = max(limit, Patience)
-	// The test's own context has ended by the time that a cleanup polls.
+	// t.Context would not do: it is already canceled when a cleanup function polls.
 	if Poll(context.Background(), limit, Until(cond)) != nil {
 		t.Fatalf("%s: not within %v", what, limit)
 	}

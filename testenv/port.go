@@ -7,15 +7,15 @@ import (
 	"testing"
 )
 
-// FreePort reserves a port of 127.0.0.1 for a minute, by leaving a connection to it in TIME_WAIT. The kernel then picks
-// the port for nobody else, while a server can still ask for it by number. Without that, two parallel tests may get one
-// port, and both talk to the server that binds it first.
+// FreePort reserves a port of 127.0.0.1 for a minute, by leaving a connection to it in TIME_WAIT. The kernel then does
+// not hand it out as an ephemeral port, but a server can still bind it by number. Without the reservation, two parallel
+// tests could get the same port, and both talk to the server that binds it first.
 func FreePort() (string, error) {
 	port, err := ReservePort(0)
 	return strconv.Itoa(port), err
 }
 
-// ReservePort is FreePort for a chosen port, or for any if that is 0. It fails if the port is in use.
+// ReservePort is like FreePort for the given port, or for any port if port is 0. It fails if the port is in use.
 func ReservePort(port int) (int, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
 	if err == nil {
@@ -28,7 +28,7 @@ func ReservePort(port int) (int, error) {
 	return l.Addr().(*net.TCPAddr).Port, nil
 }
 
-// Port is FreePort for a test.
+// Port is like FreePort, but fails the test on error.
 func Port(t testing.TB) int {
 	t.Helper()
 	port, err := ReservePort(0)
@@ -48,6 +48,6 @@ func leaveInTimeWait(l net.Listener) error {
 	if err != nil {
 		return err
 	}
-	// The end that closes first is the one that waits.
+	// The side that closes first is the one that enters TIME_WAIT.
 	return accepted.Close()
 }

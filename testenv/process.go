@@ -9,14 +9,15 @@ import (
 	"time"
 )
 
-// Process is a program through all its starts, with all its output in one file. Every long-lived process of the tests,
-// the crossings, the benchmarks and `make up` is one. Its methods belong to one goroutine.
+// Process is a child program that can be restarted, with the output of all its runs in one log file. The tests, the
+// crossings, the benchmarks and `make up` use it for every long-lived process. It must be used by only one goroutine.
 type Process struct {
-	Name    string // Name identifies it in messages.
+	// Name identifies the process in messages.
+	Name    string
 	LogFile string
-	// Detached lets it outlive the program that starts it. Otherwise the kernel kills it when that program ends.
+	// Detached lets the process outlive the program that starts it. Otherwise the kernel kills it when that program ends.
 	Detached bool
-	// Enter stands in for the command's Start, for example to enter a network namespace first. It may be nil.
+	// Enter is called in place of cmd.Start if it is not nil, for example to enter a network namespace first.
 	Enter func(*exec.Cmd) error
 
 	cmd           *exec.Cmd
@@ -24,7 +25,7 @@ type Process struct {
 	crashExpected bool
 }
 
-// Start runs a command, after any earlier one has ended. An output that the command has not taken goes to the log.
+// Start runs cmd; any earlier run must have ended. Stdout and Stderr go to the log unless cmd sets them.
 func (p *Process) Start(cmd *exec.Cmd) error {
 	log, err := os.OpenFile(p.LogFile, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
@@ -40,7 +41,7 @@ func (p *Process) Start(cmd *exec.Cmd) error {
 	if raceEnabled {
 		cmd.Env = append(cmd.Environ(), "GORACE=halt_on_error=1 atexit_sleep_ms=0")
 	}
-	// In either case a signal for the starter's group does not reach the process.
+	// With either Setpgid or Setsid, a signal to the parent's process group does not reach the child.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if p.Detached {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -50,7 +51,8 @@ func (p *Process) Start(cmd *exec.Cmd) error {
 		start = (*exec.Cmd).Start
 	}
 	started, ended := make(chan error), make(chan struct{})
-	// This goroutine ends with the process. It keeps its thread, because Pdeathsig comes when the starting thread ends.
+	// This goroutine ends with the process. It locks its OS thread, because the kernel sends Pdeathsig when the thread
+	// that started the child exits.
 	go func() {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
@@ -58,7 +60,7 @@ func (p *Process) Start(cmd *exec.Cmd) error {
 		err := start(cmd)
 		started <- err
 		if err == nil {
-			_ = cmd.Wait() // State has the outcome.
+			_ = cmd.Wait() // The State method reports the outcome.
 		}
 	}()
 	if err := <-started; err != nil {
@@ -68,7 +70,7 @@ func (p *Process) Start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// PID is the process id of the last start.
+// PID returns the process id of the latest run.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
 // Running reports whether the process has been started and has not ended.
@@ -81,17 +83,18 @@ func (p *Process) Running() bool {
 	}
 }
 
-// State says how the last start has ended. The process must not be running.
+// State returns how the latest run ended. The process must not be running.
 func (p *Process) State() *os.ProcessState { return p.cmd.ProcessState }
 
 // Signal sends a signal, if the process runs.
 func (p *Process) Signal(signal syscall.Signal) {
 	if p.cmd != nil {
-		_ = p.cmd.Process.Signal(signal) // It may have ended.
+		_ = p.cmd.Process.Signal(signal) // The process may have ended already.
 	}
 }
 
-// EndWithin waits for the process to end, and kills it at the limit. It reports whether the process has ended by then.
+// EndWithin waits up to limit for the process to end, and then kills it. It reports whether the process ended by
+// itself.
 func (p *Process) EndWithin(limit time.Duration) bool {
 	if p.cmd == nil {
 		return true

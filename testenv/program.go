@@ -8,32 +8,32 @@ import (
 	"testing"
 )
 
-// Program is a server that tests can start.
+// Program selects the server implementation that a test starts.
 type Program int
 
 // The programs.
 const (
 	Ours   Program = iota // this repository's valkey-server
-	Valkey                // a real Valkey's, from the folder in VALKEY or on PATH
-	Redis                 // a real Redis' of before its licence changed, from the folder in REDIS or on PATH
-	Redis8                // a real Redis 8.6, from the folder in REDIS8
+	Valkey                // stock Valkey, from the folder in $VALKEY or on PATH
+	Redis                 // stock Redis from before its licence change, from the folder in $REDIS or on PATH
+	Redis8                // stock Redis 8.6, from the folder in $REDIS8
 )
 
-// SinceRedis8 reports whether a command or an argument that exists since a version is one of Redis 8, which Valkey
-// lacks: Valkey has no versions from 8.2 to 8.12.
+// SinceRedis8 reports whether version, the "since" of a command or argument, is a Redis 8 release, which means that
+// Valkey lacks the feature. The numbers are unambiguous, because Valkey has no versions from 8.2 to 8.12.
 func SinceRedis8(version string) bool {
 	return version >= "8.2" && version < "8.7" || AfterRedis86(version)
 }
 
-// AfterRedis86 reports whether it is one of a later Redis than the one that tests compare with.
+// AfterRedis86 reports whether version is a Redis release later than 8.6, the one that tests compare with.
 func AfterRedis86(version string) bool {
 	return version == "8.8.0" || version == "8.10.0" || version == "8.12.0"
 }
 
-// SinceValkey92 is the same for Valkey 9.2, which is newer than the Valkey that tests compare with.
+// SinceValkey92 reports whether version is Valkey 9.2, which is newer than the Valkey that tests compare with.
 func SinceValkey92(version string) bool { return version == "9.2.0" }
 
-// programs says what each is called, and which environment variable names its folder.
+// programs holds each Program's name, the environment variable that names its folder, and its server's file name.
 var programs = [...]struct{ name, variable, server string }{
 	Ours:   {"ours", binVariable, "valkey-server"},
 	Valkey: {"valkey", "VALKEY", "valkey-server"},
@@ -43,7 +43,7 @@ var programs = [...]struct{ name, variable, server string }{
 
 func (p Program) String() string { return programs[p].name }
 
-// Find returns the path of the program's server; the folder of the environment variable counts before PATH.
+// Find returns the path of the program's server. The folder in its environment variable takes precedence over PATH.
 func (p Program) Find() (path string, ok bool) { return p.find(programs[p].server) }
 
 // Tool returns the path of one of the program's tools, such as valkey-check-rdb.
@@ -76,7 +76,7 @@ func (p Program) Start(t testing.TB, args ...string) *Server {
 	return p.StartIn(t, t.TempDir(), args...)
 }
 
-// StartIn is Start in a folder that is there already, with another server's files in it perhaps.
+// StartIn is like Start, but in the existing folder dir, which may hold another server's files.
 func (p Program) StartIn(t testing.TB, dir string, args ...string) *Server {
 	t.Helper()
 	s := p.Prepare(t, dir, args...)
@@ -84,7 +84,7 @@ func (p Program) StartIn(t testing.TB, dir string, args ...string) *Server {
 	return s
 }
 
-// StartSentinel runs the program as a sentinel whose file has these lines.
+// StartSentinel runs the program as a sentinel, with lines as its configuration file.
 func (p Program) StartSentinel(t testing.TB, lines ...string) *Server {
 	t.Helper()
 	dir := t.TempDir()
@@ -95,7 +95,7 @@ func (p Program) StartSentinel(t testing.TB, lines ...string) *Server {
 	return p.StartIn(t, dir, file, "--sentinel")
 }
 
-// Prepare is StartIn that leaves it to the test to Launch the server.
+// Prepare is like StartIn, but does not start the server; the test calls Launch.
 func (p Program) Prepare(t testing.TB, dir string, args ...string) *Server {
 	t.Helper()
 	path, ok := p.Find()

@@ -2,5 +2,5 @@
 
 package testenv
 
-// raceEnabled tells that the tests run under the race detector, and so should the server.
+// raceEnabled is true if the tests run under the race detector. The server is then built with -race too.
 const raceEnabled = true

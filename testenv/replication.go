@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Info is one field of INFO, or "" where it has none.
+// Info returns the value of one INFO field, or "" if the server has no such field.
 func Info(t testing.TB, c *Client, field string) string {
 	t.Helper()
 	for line := range strings.Lines(fmt.Sprint(c.Do("INFO", "everything"))) {
@@ -19,7 +19,7 @@ func Info(t testing.TB, c *Client, field string) string {
 	return ""
 }
 
-// Follow makes a server a replica of the address, which may be a proxy's.
+// Follow sends REPLICAOF to replica. The address primary may be that of a proxy.
 func Follow(t testing.TB, replica *Client, primary string) {
 	t.Helper()
 	host, port, err := net.SplitHostPort(primary)
@@ -39,7 +39,8 @@ func Linked(t testing.TB, replica *Client) {
 	})
 }
 
-// InSync writes a mark to the primary, waits until the replica has it, and compares all data. Nobody else may write.
+// InSync writes a marker key to the primary, waits until the replica has it, and compares all data. No other client may
+// write meanwhile.
 func InSync(t testing.TB, what string, primary, replica *Client) {
 	t.Helper()
 	mark := fmt.Sprint(time.Now().UnixNano())
@@ -52,7 +53,7 @@ func InSync(t testing.TB, what string, primary, replica *Client) {
 	SameData(t, what, primary, replica)
 }
 
-// SamePlace waits until both are at the same offset of the same history.
+// SamePlace waits until primary and replica have the same replication id and offset.
 func SamePlace(t testing.TB, primary, replica *Client) {
 	t.Helper()
 	place := func(c *Client) string { return Info(t, c, "master_replid") + ":" + Info(t, c, "master_repl_offset") }

@@ -12,20 +12,23 @@ import (
 )
 
 const (
-	startTries  = 3         // another process may take the free port first
+	startTries  = 3         // A start is retried because another process may take the free port first.
 	loadingWord = "LOADING" // the code of the reply while the data set is being loaded
 )
 
 // Server is a server or sentinel on a port of 127.0.0.1. It ends with its test.
 type Server struct {
 	*Process
-	Addr string // host:port
-	Dir  string // its working folder, a temporary one
+	// Addr is host:port.
+	Addr string
+	// Dir is the server's temporary working folder.
+	Dir string
 
 	path string
 	args []string
 
-	loadingToo bool // an answer that the data is being loaded is one
+	// loadingToo makes a LOADING reply count as a successful start.
+	loadingToo bool
 }
 
 // Start runs this repository's server with extra arguments (--name value ...) and returns when it answers PING.
@@ -34,13 +37,14 @@ func Start(t testing.TB, args ...string) *Server {
 	return Ours.Start(t, args...)
 }
 
-// StartValkey runs a real Valkey the same way. Without one the test is skipped, and says so.
+// StartValkey is like Start for a real Valkey. If none is installed, it skips the test with a message.
 func StartValkey(t testing.TB, args ...string) *Server {
 	t.Helper()
 	return Valkey.Start(t, args...)
 }
 
-// Run starts the server at path in the folder dir. The caller ends it with Kill, or has a test Watch it.
+// Run starts the server binary at path in the folder dir. The caller must end it with Kill, or tie it to a test with
+// Watch.
 func Run(path, dir string, args ...string) (*Server, error) {
 	s := newServer(path, dir, args)
 	return s, s.run()
@@ -51,8 +55,8 @@ func newServer(path, dir string, args []string) *Server {
 	return &Server{Process: process, Dir: dir, path: path, args: args}
 }
 
-// Launch starts the process, again after Stop or Kill, in the same folder and on a port of its own, and waits until it
-// answers.
+// Launch starts the process, or restarts it after Stop or Kill, in the same folder and on a newly reserved port. It
+// waits until the server answers.
 func (s *Server) Launch(t testing.TB) {
 	t.Helper()
 	if err := s.run(); err != nil {
@@ -60,7 +64,7 @@ func (s *Server) Launch(t testing.TB) {
 	}
 }
 
-// LaunchLoading is Launch that does not wait for the server's data to be loaded.
+// LaunchLoading is like Launch, but does not wait for the server's data to be loaded.
 func (s *Server) LaunchLoading(t testing.TB) {
 	t.Helper()
 	s.loadingToo = true
@@ -105,7 +109,7 @@ func (s *Server) launch(port string) error {
 	})
 }
 
-// ping succeeds once the server has loaded its data and answers: an error about authentication is an answer too.
+// ping succeeds once the server has loaded its data and answers. An authentication error counts as an answer.
 func (s *Server) ping() error {
 	c, err := Dial(s.Addr)
 	if err != nil {
@@ -125,7 +129,7 @@ func (s *Server) Client(t testing.TB) *Client {
 	return Connect(t, s.Addr)
 }
 
-// Connect is Dial for a test, which ends at trouble with the connection, and closes it at its end.
+// Connect is like Dial for a test: a connection error fails the test, and the connection is closed when the test ends.
 func Connect(t testing.TB, addr string) *Client {
 	t.Helper()
 	c, err := Dial(addr)

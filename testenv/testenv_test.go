@@ -11,7 +11,7 @@ import (
 	"valkey/testenv"
 )
 
-// answer plays a server that sends fixed bytes, whatever it is asked.
+// answer connects to a fake server that sends fixed bytes, whatever it is asked.
 func answer(t *testing.T, bytes string) *testenv.Client {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -16,7 +16,7 @@ const slotCount = 16384
 type Peer struct {
 	Addr    string
 	BusPort string // BusPort is empty for the default.
-	// Ask sends one command. An error reply is an error.
+	// Ask sends one command. It returns an error reply as an error.
 	Ask func(args ...any) (any, error)
 }
 
@@ -39,8 +39,8 @@ func (p Peer) meeting() []any {
 	return []any{"MEET", host, port, p.BusPort}
 }
 
-// FormCluster joins new nodes. The first are the primaries and get equal ranges of slots, in order; node i of the
-// others replicates primary i modulo their number.
+// FormCluster joins new nodes into a cluster. The first primaries nodes become primaries and get equal ranges of slots,
+// in order. The i-th remaining node replicates primary number i % primaries.
 func FormCluster(ctx context.Context, primaries int, nodes []Peer) error {
 	for i, n := range nodes {
 		steps := [][]any{{"SET-CONFIG-EPOCH", i + 1}}
@@ -70,12 +70,16 @@ func FormCluster(ctx context.Context, primaries int, nodes []Peer) error {
 
 // Member is a line of CLUSTER NODES.
 type Member struct {
-	ID      string
-	Address string   // ip:port@busport[,hostname]
-	Flags   []string // without myself
-	Primary string   // its ID, or "-"
+	ID string
+	// Address is ip:port@busport[,hostname].
+	Address string
+	// Flags omits the flag "myself".
+	Flags []string
+	// Primary is the ID of the node's primary, or "-".
+	Primary string
 	Epoch   string
-	Slots   string // the ranges, with blanks between them
+	// Slots is the node's slot ranges, separated by spaces.
+	Slots string
 }
 
 // HasSlot reports whether a slot is in the ranges of a line of CLUSTER NODES.
@@ -95,8 +99,9 @@ func HasSlot(ranges string, slot int) bool {
 
 // view is a node's reply to CLUSTER NODES.
 type view struct {
-	self    Member
-	members map[string]Member // The keys are IDs.
+	self Member
+	// members is keyed by node ID.
+	members map[string]Member
 }
 
 func (p Peer) view() (view, error) {
@@ -123,7 +128,7 @@ func (p Peer) view() (view, error) {
 	return v, nil
 }
 
-// servingView returns the view of a node that serves, and has the link to its primary up if it has one.
+// servingView returns the node's view, or an error if its cluster state is not ok or its link to its primary is down.
 func (p Peer) servingView() (view, error) {
 	state, err1 := p.Ask("CLUSTER", "INFO")
 	v, err2 := p.view()
@@ -139,8 +144,9 @@ func (p Peer) servingView() (view, error) {
 	return v, nil
 }
 
-// Settled returns each node as it sees itself, if all serve, have their links up, and see the others as those see
-// themselves. Otherwise it says why not.
+// Settled checks that the cluster has converged: every node serves, every replica's link is up, and all nodes agree on
+// each node's role and slots. It returns each node's own line of CLUSTER NODES, or an error that says what is
+// unsettled.
 func Settled(nodes []Peer) (selves []Member, err error) {
 	views := make([]view, len(nodes))
 	for i, n := range nodes {
@@ -152,7 +158,8 @@ func Settled(nodes []Peer) (selves []Member, err error) {
 	for i, n := range nodes {
 		for j, own := range selves {
 			seen := views[i].members[own.ID]
-			ownSlots, _, _ := strings.Cut(own.Slots, " [") // Only a node's own line has open slots.
+			// Only a node's own line lists migrating and importing slots, in brackets.
+			ownSlots, _, _ := strings.Cut(own.Slots, " [")
 			sameRole := seen.Primary == own.Primary && slices.Equal(seen.Flags, own.Flags)
 			if i != j && (!sameRole || seen.Slots != ownSlots) {
 				return nil, fmt.Errorf("%s sees %v, which sees itself as %v", n.Addr, seen, own)

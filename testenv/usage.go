@@ -12,7 +12,9 @@ import (
 
 // CPUTime is the user and system time that a process has used, all of its threads together.
 func CPUTime(pid int) (time.Duration, error) {
-	const scheduled = 2 // clock_getcpuclockid(3): the process's number, turned over, above three bits of the kind
+	// As in clock_getcpuclockid(3), the clock id is the bitwise complement of the pid, shifted above three bits for the
+	// clock type. Type 2 is the scheduler's clock.
+	const scheduled = 2
 	var ts unix.Timespec
 	if err := unix.ClockGettime(int32(^pid<<3|scheduled), &ts); err != nil {
 		return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
@@ -20,10 +22,10 @@ func CPUTime(pid int) (time.Duration, error) {
 	return time.Duration(ts.Nano()), nil
 }
 
-// ResidentBytes is what a process has in memory.
+// ResidentBytes returns the resident set size of a process.
 func ResidentBytes(pid int) (int, error) { return statusBytes(pid, "VmRSS:") }
 
-// PeakResidentBytes is the most that it has ever had.
+// PeakResidentBytes returns the highest resident set size that a process has reached.
 func PeakResidentBytes(pid int) (int, error) { return statusBytes(pid, "VmHWM:") }
 
 func statusBytes(pid int, row string) (int, error) {

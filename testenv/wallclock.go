@@ -22,7 +22,8 @@ import (
 // time through the vDSO, and a write to that mapping changes one process's private copy. So the harness diverts
 // clock_gettime there, which needs nothing of the program and leaves the machine's clock alone.
 
-// shiftedClock is clock_gettime for x86-64. It adds the seconds in the 8 bytes before it to CLOCK_REALTIME, which is 0.
+// shiftedClock is x86-64 machine code that replaces clock_gettime. For CLOCK_REALTIME (clock id 0), it adds the number
+// of seconds that is stored in the 8 bytes before the code.
 const shiftedClock = "" +
 	"\x48\x8b\x15\xf1\xff\xff\xff" + // mov rdx, [rip-15]
 	"\x31\xc9" + //                     xor ecx, ecx
@@ -39,7 +40,7 @@ const (
 	jumpBytes  = 5
 )
 
-// StepClock is ShiftClock for tests, which it skips where that cannot work.
+// StepClock is like ShiftClock, but skips the test on a machine where ShiftClock cannot work.
 func (p *Process) StepClock(t testing.TB, shift time.Duration) {
 	t.Helper()
 	if err := CanShiftClocks(); err != nil {
@@ -61,7 +62,8 @@ func CanShiftClocks() error {
 	}
 	defer v.memory.Close()
 	_, err = os.ReadFile("/proc/self/syscall")
-	return errors.Join(err, v.setShift(0)) // Nothing reads that here, but some kernels refuse the write.
+	// This trial write is harmless, because nothing in this process reads the shift. Some kernels refuse it.
+	return errors.Join(err, v.setShift(0))
 }
 
 // ShiftClock steps the running process's wall clock, so that it is ahead of the machine's by the whole seconds of
@@ -70,7 +72,7 @@ func (p *Process) ShiftClock(shift time.Duration) error {
 	return shiftClock(p.Name, p.PID(), p.Signal, p.Running, shift)
 }
 
-// ShiftClockOf is ShiftClock for a process that something else has started, such as a container's engine.
+// ShiftClockOf is like ShiftClock for a process that was started by something else, such as a container engine.
 func ShiftClockOf(name string, pid int, shift time.Duration) error {
 	signal := func(s syscall.Signal) { _ = syscall.Kill(pid, s) } // The process may have ended.
 	running := func() bool { return syscall.Kill(pid, 0) == nil }
@@ -100,13 +102,14 @@ func shiftClock(name string, pid int, signal func(syscall.Signal), running func(
 	return errors.Join(v.setShift(shift), v.divert())
 }
 
-// stoppedAt reports whether all threads of a process are stopped, and whether one of them is in a range of addresses.
+// stoppedAt reports whether all threads of a process are stopped, and whether any thread's instruction pointer is in
+// [from, to).
 func stoppedAt(pid int, from, to int64) (stopped, inside bool) {
 	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", pid)) // The pattern is well-formed.
 	for _, thread := range threads {
-		status, _ := os.ReadFile(thread + "/status") // A thread that has ended is gone at the next look.
+		status, _ := os.ReadFile(thread + "/status") // If the thread has ended, the next poll does not list it.
 		call, _ := os.ReadFile(thread + "/syscall")
-		words := strings.Fields(string(call)) // The last is the instruction pointer.
+		words := strings.Fields(string(call)) // The last word is the instruction pointer.
 		if !bytes.Contains(bytes.ToLower(status), []byte("state:\tt")) || len(words) < 2 {
 			return false, false
 		}
@@ -116,16 +119,17 @@ func stoppedAt(pid int, from, to int64) (stopped, inside bool) {
 	return len(threads) > 0, inside
 }
 
-// vdso is that mapping in a process.
+// vdso gives write access to the vDSO mapping of a process.
 type vdso struct {
 	memory *os.File
 	// entry is the address of clock_gettime.
 	entry int64
-	// room is that of the first section header, which is empty by definition, and longer than the shift and the code.
+	// room is the address at which the shift and shiftedClock are written. It is the first ELF section header, which is
+	// unused by definition and large enough for both.
 	room int64
 }
 
-// openVDSO takes the layout from the caller's own vDSO, which is the same.
+// openVDSO opens the vDSO of process pid. It reads the layout from this process's vDSO, which is identical.
 func openVDSO(pid int) (v vdso, err error) {
 	start, _, err := findVDSO(pid)
 	if err != nil {
@@ -182,7 +186,7 @@ func (v vdso) setShift(shift time.Duration) error {
 	return err
 }
 
-// divert makes clock_gettime jump to shiftedClock. Doing that again changes no byte.
+// divert makes clock_gettime jump to shiftedClock. It is idempotent.
 func (v vdso) divert() error {
 	code := v.room + shiftBytes
 	if _, err := v.memory.WriteAt([]byte(shiftedClock), code); err != nil {

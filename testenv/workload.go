@@ -12,26 +12,28 @@ import (
 )
 
 const (
-	workloadKeys   = 400 // keys that are written again and again
-	workloadDBs    = 4   // databases in use
-	hugeValue      = 1 << 20
-	differingMax   = 5           // differences that a failure shows
-	deadlineMargin = time.Minute // deadlines nearer than this are not compared: the key may go meanwhile
+	workloadKeys = 400 // keys that are written again and again
+	workloadDBs  = 4   // databases in use
+	hugeValue    = 1 << 20
+	differingMax = 5 // the most differences that a failure shows
+	// Keys that expire within deadlineMargin are not compared, because they may expire meanwhile.
+	deadlineMargin = time.Minute
 )
 
-// Workload makes writes of every kind that there is, the same ones for the same seed: values small and large, text and
-// binary, deadlines near and far, several databases, transactions, and now and then a flush or an exchange of
-// databases. Every command of it is known to Redis 7.0.
+// Workload generates a mix of writes that is reproducible from its seed: small and large values, text and binary, short
+// and long TTLs, several databases, transactions, and an occasional flush or SWAPDB. It uses only commands that Redis
+// 7.0 has.
 type Workload struct {
-	rng  *rand.Rand
-	Calm bool // no FLUSHALL, FLUSHDB, SWAPDB and large values
+	rng *rand.Rand
+	// Calm leaves out FLUSHALL, FLUSHDB, SWAPDB and large values.
+	Calm bool
 }
 
-// NewWorkload starts a sequence.
+// NewWorkload returns the workload for seed.
 func NewWorkload(seed uint64) *Workload { return &Workload{rng: rand.New(rand.NewPCG(seed, 0x5eed))} }
 
-// Write sends n steps in one pipeline, ending in database 0. A reply may be an error of the data's own making, such as
-// the INCR of a text; one that refuses the write itself fails the test.
+// Write sends n steps in one pipeline, and then selects database 0. Errors that the random data causes, such as INCR on
+// a non-integer, are allowed. Any other error fails the test.
 func (w *Workload) Write(t testing.TB, c *Client, n int) {
 	t.Helper()
 	var commands [][]any
@@ -46,7 +48,7 @@ func (w *Workload) Write(t testing.TB, c *Client, n int) {
 	}
 }
 
-// dataError tells the errors that the workload provokes by chance.
+// dataError reports whether e is an error that the workload's random data can cause.
 func dataError(e Error) bool {
 	for _, known := range []string{
 		"ERR value is not an integer", "ERR increment or decrement", "ERR no such key", "ERR value is not a valid float",
@@ -83,7 +85,7 @@ func (w *Workload) Step() [][]any {
 	return [][]any{w.one()}
 }
 
-// one is a write of one command.
+// one returns a single random write command.
 func (w *Workload) one() []any {
 	k := w.key()
 	switch w.rng.IntN(20) {
@@ -143,7 +145,7 @@ func (w *Workload) counter() string { return "counter:" + strconv.Itoa(w.rng.Int
 
 func (w *Workload) text() string { return fmt.Sprintf("%016x", w.rng.Uint64()) }
 
-// value is a number, a short text, one that compresses well, or bytes that do not.
+// value returns a number, a short string, a compressible string, or incompressible bytes.
 func (w *Workload) value() string {
 	switch w.rng.IntN(4) {
 	case 0:
@@ -170,7 +172,8 @@ func Digest(t testing.TB, c *Client) string {
 	return string(d)
 }
 
-// Contents is every key, as `db key`, with its deadline and its value, without those whose deadline is before a time.
+// Contents returns the expiry time and value of every key, indexed by `db key`. It omits keys that expire by the time
+// from.
 func Contents(t testing.TB, c *Client, from time.Time) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -199,7 +202,7 @@ func Contents(t testing.TB, c *Client, from time.Time) map[string]string {
 	return out
 }
 
-// SameContents fails the test unless both servers hold the same keys, values and deadlines.
+// SameContents fails the test unless both servers hold the same keys, values and expiry times.
 func SameContents(t testing.TB, what string, a, b *Client) {
 	t.Helper()
 	horizon := time.Now().Add(deadlineMargin)
@@ -225,7 +228,8 @@ func SameContents(t testing.TB, what string, a, b *Client) {
 	t.Fatalf("%s: %d keys differ", what, len(keys))
 }
 
-// SameData waits until both hold equal data by their digests, with keys about to expire gone, and compares every key.
+// SameData waits until the digests of both servers match, which lets keys that are about to expire disappear, and then
+// compares every key.
 func SameData(t testing.TB, what string, a, b *Client) {
 	t.Helper()
 	differ := Poll(t.Context(), Patience, Until(func() bool { return Digest(t, a) == Digest(t, b) })) != nil
