@@ -21,7 +21,7 @@ func Start(ctx context.Context) (tab context.Context, stop func(), err error) {
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.WindowSize(1280, 900),
 		chromedp.WSURLReadTimeout(startMax), chromedp.DisableGPU, chromedp.Flag("no-proxy-server", true),
-		// The browser's own services get no address, so all traffic stays on this machine.
+		// No host name resolves, so the browser's background services cannot send traffic off this machine.
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"))
 	allocator, stopAllocator := chromedp.NewExecAllocator(ctx, options...)
 	tab, stopTab := chromedp.NewContext(allocator)

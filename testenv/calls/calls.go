@@ -1,6 +1,6 @@
-// Package calls makes up calls of data commands from their declarations, as an application might send them. Every type
-// has keys of its own, mostly, so that values grow and commands meet what others have left. A new command takes part
-// as soon as its family is listed.
+// Package calls generates random calls of data commands from their declarations, as an application might send them.
+// Each data type mostly uses its own keys, so that values grow and commands work on what earlier commands have left. A
+// new command is included as soon as its family is listed.
 package calls
 
 import (
@@ -14,55 +14,59 @@ import (
 	"valkey/testenv"
 )
 
-// groups are those that have data.
+// groups are the command groups that operate on data.
 var groups = []command.Group{
 	command.GroupBitmap, command.GroupGeneric, command.GroupGeo, command.GroupHash, command.GroupHyperloglog,
 	command.GroupList, command.GroupSet, command.GroupSortedSet, command.GroupStream, command.GroupString,
 }
 
-// never are commands that need another server, or leave little to compare.
+// never lists the commands that are never generated, because they need another server or leave little data to compare.
 var never = strings.Fields(`migrate wait waitaof flushall flushdb swapdb`)
 
 // Blocking are commands that may wait.
 var Blocking = strings.Fields(`blpop brpop blmove blmpop brpoplpush bzpopmin bzpopmax bzmpop`)
 
-// Chancy are commands that do not always do the same: chance, the clock or the order of a table decides. Only replicas
-// and files must agree after them.
+// Chancy are the nondeterministic commands, whose effect depends on randomness, the clock or hash table order. After
+// them, only a server's replicas and files must agree with it; an independent server need not.
 var Chancy = slices.Concat(Random, Scans, []string{"sort", "sort_ro"})
 
-// Random are those of them that chance or the clock decides.
+// Random are the commands whose effect depends on randomness or the clock.
 var Random = strings.Fields(`spop srandmember hrandfield zrandmember randomkey expire pexpire hexpire hpexpire`)
 
 // Scans are the commands that have a cursor.
 var Scans = strings.Fields(`scan sscan hscan zscan`)
 
-// adding are commands that come more often, so that values grow.
+// adding are the commands that add elements. They are drawn addingWeight times as often, so that values grow.
 var adding = strings.Fields(`hset sadd zadd rpush lpush xadd geoadd xreadgroup`)
 
 const addingWeight = 8
 
-// Generator makes calls, the same ones for the same seed.
+// Generator generates random calls, reproducibly for a given seed.
 type Generator struct {
-	rand   *rand.Rand
-	gen    *commandtest.Generator
-	decls  []*command.Decl
-	decl   *command.Decl // of the call that is being made
-	id     int           // the highest of stream entries
-	waits  bool          // calls may have BLOCK
-	edge   bool          // the latest position lies at an edge of the map
-	redis8 bool          // calls may have the options of Redis 8
+	rand  *rand.Rand
+	gen   *commandtest.Generator
+	decls []*command.Decl
+	// decl declares the command that is being generated.
+	decl *command.Decl
+	// id is the highest stream entry id generated so far.
+	id int
+	// waits allows the BLOCK option.
+	waits bool
+	// edge is set if the latest geo position lies at an edge of the map.
+	edge bool
+	// redis8 allows the options of Redis 8.
+	redis8 bool
 }
 
-// New makes a generator that leaves some commands out, by their full names.
-// Its calls can be sent as they are.
+// New returns a generator that omits the commands whose full names are in without. Its calls can be sent as they are.
 func New(seed uint64, without ...string) *Generator {
 	g := NewRaw(seed, slices.Concat(without, Blocking, []string{"restore"})...)
 	g.waits = false
 	return g
 }
 
-// NewRaw is New with calls that need the caller's help: those that wait, and RESTORE, which has the name of a key in
-// place of a payload.
+// NewRaw is like New, but includes calls that the caller must handle specially: blocking calls, and RESTORE, which has
+// a key name in place of its payload.
 func NewRaw(seed uint64, without ...string) *Generator { return newGenerator(seed, false, without) }
 
 // NewRedis8 is New with the commands and options of Redis 8 as well.
@@ -72,13 +76,13 @@ func NewRedis8(seed uint64, without ...string) *Generator {
 	return g
 }
 
-// Only leaves out all commands but some, by their full names.
+// Only restricts the generator to the commands with the given full names.
 func (g *Generator) Only(names ...string) *Generator {
 	g.decls = slices.DeleteFunc(g.decls, func(d *command.Decl) bool { return !slices.Contains(names, d.FullName) })
 	return g
 }
 
-// narrow returns a grammar without the options that the other server lacks, by the version since which they exist.
+// narrow returns args without the options that the other server lacks, judged by the version that introduced each.
 func narrow(args []command.Arg, lacks func(since string) bool) (kept []command.Arg) {
 	for _, a := range args {
 		if !lacks(a.Since) {
@@ -115,17 +119,18 @@ func newGenerator(seed uint64, redis8 bool, without []string) *Generator {
 // Next is the next call.
 func (g *Generator) Next() (call []any) {
 	g.decl = pick(g, g.decls...)
-	for g.decl.Group == command.GroupGeneric && !g.oneIn(4) { // these end what others build
+	// Generic commands such as DEL destroy what the others build, so draw them less often.
+	for g.decl.Group == command.GroupGeneric && !g.oneIn(4) {
 		g.decl = pick(g, g.decls...)
 	}
 	for _, a := range g.gen.Valid(g.decl) {
 		switch word := string(a); {
 		case strings.EqualFold(word, "storedist"):
-			call = append(call, "asc") // sines differ in their last bit
+			call = append(call, "asc") // Stored distances could differ between servers in the last bit of a sine.
 		case strings.EqualFold(word, "block") && !g.waits:
 			call = append(call, "count")
 		case strings.EqualFold(word, "ifeq") && g.redis8 && g.oneIn(2):
-			call = append(call, "ifne") // which SET does not declare
+			call = append(call, "ifne") // SET's declaration does not list IFNE.
 		case word == "*" && g.decl.Name == "xadd":
 			call = append(call, g.nextID())
 		default:

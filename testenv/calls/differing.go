@@ -11,8 +11,8 @@ import (
 // databases is how many a server has by default.
 const databases = 16
 
-// Differing names a key at which two servers have different values, with the last calls about it. It changes the
-// clients' databases.
+// Differing describes a key whose value differs between two servers, with the last calls in writes that name the key.
+// It changes the selected database of both clients.
 func Differing(a, b *testenv.Client, writes [][]any) string {
 	for db := range databases {
 		a.Do("SELECT", db)

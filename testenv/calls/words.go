@@ -9,26 +9,28 @@ import (
 	"valkey/frontend/command"
 )
 
-// word replaces the plain word for an argument by one that the command can use, and now and then by one at a limit.
+// word replaces plain, the default value for argument a, with a value that makes sense for the command, or occasionally
+// with a boundary value.
 func (g *Generator) word(a *command.Arg, plain string) string {
 	switch {
 	case a.Type == command.ArgKey:
 		return g.key(plain)
 	case a.Name == "serialized-value":
 		return g.key("key:" + pick(g, "0", "1", "2", "3"))
-	case a.Name == "ttl": // far ahead as a span and as a time
+	case a.Name == "ttl": // The large value is far in the future both as a duration and as a Unix time.
 		return pick(g, "0", "0", "4102444800000", "-1")
 	case a.Name == "type":
 		return pick(g, "string", "list", "hash", "set", "zset", "stream", "other")
 	case strings.HasSuffix(a.Name, "-pattern"):
 		return pick(g, "string:*", "hash:*->w1", "#", "constant", plain)
-	case strings.HasSuffix(a.Name, "-digest"): // of w1 and w2
+	case strings.HasSuffix(a.Name, "-digest"): // the digests of the values w1 and w2
 		return pick(g, "9a60a236294765aa", "fbebbf6e84a08e8e")
 	case a.Name == "min-idle-time": // no reply may depend on the clock
 		return "0"
 	case a.Name == "seconds", a.Name == "milliseconds":
 		return plain + "00000000"
-	case a.Type == command.ArgUnixTime && g.decl.Name == "msetex": // a past one would leave keys to active expiry
+	case a.Type == command.ArgUnixTime && g.decl.Name == "msetex":
+		// A time in the past would leave keys for active expiry to delete.
 		return plain
 	case strings.HasPrefix(a.Name, "unix-time"):
 		return pick(g, "1", "4102444800", "4102444801", "4102444802") + strings.Repeat("000", strings.Count(a.Name, "milli"))
@@ -65,14 +67,15 @@ func (g *Generator) integer(a *command.Arg, plain string) string {
 	switch {
 	case a.Name == "bit", g.decl.Name == "setbit" && a.Name == "value":
 		return pick(g, "0", "1")
-	case a.Name == "offset" && g.decl.Group == command.GroupSortedSet: // below zero, Valkey's encodings disagree
+	case a.Name == "offset" && g.decl.Group == command.GroupSortedSet: // Valkey's encodings disagree on negative offsets.
 		return pick(g, "0", "1", plain)
-	case a.Name == "weight": // no score becomes -0, which only one encoding keeps
+	case a.Name == "weight": // Plain weights keep scores from becoming -0, which only one encoding preserves.
 	case g.oneIn(3):
 		return pick(g, "0", "-1", "-"+plain, plain+"0")
-	case g.decl.Name == "lset": // Valkey cuts its index to 32 bits
-	case g.decl.Name == "bitfield" && a.Name == "value": // Valkey's test for an overflow overflows
-	case g.oneIn(12) && a.Name != "offset" && !strings.Contains(g.decl.Name, "rand"): // those would take gigabytes
+	case g.decl.Name == "lset": // Valkey truncates LSET's index to 32 bits.
+	case g.decl.Name == "bitfield" && a.Name == "value": // Valkey's overflow check itself overflows on extreme values.
+	case g.oneIn(12) && a.Name != "offset" && !strings.Contains(g.decl.Name, "rand"):
+		// Huge offsets, or huge counts of random elements, would take gigabytes.
 		return pick(g, "2147483648", "-2147483649", "9223372036854775807", "-9223372036854775807", "9223372036854775808")
 	}
 	return plain
@@ -88,8 +91,8 @@ func (g *Generator) double(plain string) string {
 // asking are the geo commands that take members and do not search around them.
 var asking = strings.Fields(`geopos geohash geodist`)
 
-// ofGeo is a coordinate or a length. Valkey's searches miss members at the edges of the map, so those have a name of
-// their own, and no search reaches them. No two positions are the same: Valkey's COUNT orders ties as it likes.
+// ofGeo returns a coordinate or a distance. Valkey's searches miss members at the edges of the map, so such members are
+// named "edge", and no search reaches them. Positions never repeat, because Valkey's COUNT orders ties arbitrarily.
 func (g *Generator) ofGeo(a *command.Arg, plain string) string {
 	limit := map[string]string{"longitude": "180", "latitude": "85.05112878"}[a.Name]
 	switch {
@@ -104,7 +107,8 @@ func (g *Generator) ofGeo(a *command.Arg, plain string) string {
 	return strconv.FormatFloat((g.rand.Float64()*2-1)*pick(g, 0.1, 1, 10, 60), 'f', pick(g, 6, -1), 64)
 }
 
-// bound is an end of a range of a sorted set. Ranges by member are defined for equal scores only, so these are open.
+// bound returns one end of a sorted set range. Lexicographic ranges are defined only for equal scores, so they get only
+// the unbounded ends - and +.
 func (g *Generator) bound() string {
 	n := strconv.Itoa(g.rand.IntN(30) - 10)
 	if (g.decl.Name == "zcount" || strings.HasSuffix(g.decl.Name, "score")) && g.oneIn(3) {
@@ -135,10 +139,11 @@ func (g *Generator) nextID() string {
 	return strconv.Itoa(g.id) + pick(g, "-0", "-*", "-1")
 }
 
-// element is a member, a field or a value. Long ones lie beyond the limits of blocks and nodes, or make a value huge.
+// element returns a member, a field or a value. The long ones exceed the size limits of blocks and nodes, or make a
+// value huge.
 func (g *Generator) element() string {
 	switch n := g.rand.IntN(200); {
-	case n == 0 && g.decl.Group != command.GroupString: // LCS is quadratic
+	case n == 0 && g.decl.Group != command.GroupString: // Strings stay short, because LCS takes quadratic time.
 		return strings.Repeat("x", pick(g, 4100, 8200, 70_000))
 	case n < 10:
 		return strings.Repeat("y", pick(g, 0, 64, 65, 127, 255))
