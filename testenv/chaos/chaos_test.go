@@ -108,7 +108,7 @@ func TestOnlyAcknowledgedWritesEndAnOutage(t *testing.T) {
 	}
 }
 
-// allFaults returns those of a strict cluster, which include a fleet's.
+// allFaults returns the faults of a strict cluster, which include those of a single fleet.
 func allFaults() []fault {
 	return (&shardedFleet{sentinelFleet: &sentinelFleet{trial: &trial{}}}).faults()
 }
@@ -138,7 +138,7 @@ func TestGoRedisKnowsEverySentinel(t *testing.T) {
 	}
 }
 
-// lossyServer answers each INCRBY with the next of some answers; an empty one closes the connection.
+// lossyServer answers each INCRBY with the next of answers. For an empty answer it closes the connection.
 func lossyServer(t *testing.T, answers ...string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -186,7 +186,8 @@ func TestARepeatedWriteIsAnotherOperation(t *testing.T) {
 				return &watchedConn{TCPConn: conn.(*net.TCPConn), client: library}, nil
 			}})
 		user := &client{session: library}
-		_ = new(workload).operate(user, "n", history.Action{Verb: history.Add, Value: 1}) // the outcome is recorded
+		// The error is recorded as the operation's outcome.
+		_ = new(workload).operate(user, "n", history.Action{Verb: history.Add, Value: 1})
 		user.close()
 		var got []history.Outcome
 		for _, o := range user.operations {

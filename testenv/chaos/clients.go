@@ -19,8 +19,8 @@ import (
 
 const (
 	dialMax = 500 * time.Millisecond
-	// A hasty client finds a new primary soon. A patient one is still there when a paused primary wakes, or a held
-	// reply is released.
+	// hasty and patient are the clients' reply timeouts. A hasty client finds a new primary soon. A patient client is
+	// still waiting when a paused primary resumes, or when a held reply is released.
 	hasty, patient = time.Second, 10 * time.Second
 )
 
@@ -99,7 +99,7 @@ func subscribe(n *ha.Node, channel string) (*testenv.Client, error) {
 	return c, nil
 }
 
-// rawClient keeps its connection until something fails on it, and only then asks the next sentinel.
+// rawClient keeps its connection until a request fails, and only then asks the next sentinel for the primary.
 type rawClient struct {
 	host      *lab.Host
 	sentinels []string
@@ -152,14 +152,18 @@ func (c *rawClient) close() {
 	}
 }
 
-// libraryClient is go-redis' FailoverClient with other timeouts: it checks no role, and it repeats a request that
-// got no reply. The dialer only puts its connections on a host, and watches them.
+// libraryClient is go-redis' FailoverClient with custom timeouts. It does not check the server's role, and it resends a
+// request that got no reply. Its dialer only opens connections from a lab host and wraps them in watchedConn.
 type libraryClient struct {
 	*redis.Client
 
-	// Of the present request. The library writes and reads it in the caller's goroutine.
-	name []byte // of its first command, as on the wire; the library's own commands are in lower case
-	open int    // times that it was sent and not refused
+	// The fields below describe the current request. They need no lock, because the library does its I/O in the caller's
+	// goroutine.
+	// name is the name of the request's first command, as on the wire. The library's internal commands are in lower case,
+	// so they do not match.
+	name []byte
+	// open counts the times that the request was sent and not refused.
+	open int
 }
 
 // failoverOptions are go-redis' defaults, with the fleet's name and sentinels.
@@ -191,11 +195,12 @@ func newLibraryClient(h *lab.Host, sentinels []string, patience time.Duration) (
 	return c, nil
 }
 
-// watchedConn shows how often a request can have been executed, which the library does not say.
+// watchedConn counts how many times a request may have been executed, which the library does not report.
 type watchedConn struct {
 	*net.TCPConn
-	client  *libraryClient
-	awaited bool // nothing has come since the request was written
+	client *libraryClient
+	// awaited is true from the write of the request until the next read.
+	awaited bool
 }
 
 func (c *watchedConn) Write(b []byte) (int, error) {
@@ -229,7 +234,8 @@ func (c *libraryClient) do(commands ...[]any) (any, error) {
 	case c.open == 0:
 		return nil, fmt.Errorf("%w: %w", errNotSent, err)
 	default:
-		return nil, fmt.Errorf("sent, and then: %w", err) // a refusal says nothing of the earlier times
+		// Wrapping hides a refusal, which says nothing about the earlier attempts.
+		return nil, fmt.Errorf("sent, and then: %w", err)
 	}
 }
 
@@ -267,4 +273,4 @@ func libraryReply(command *redis.Cmd) (any, error) {
 	return reply, err
 }
 
-func (c *libraryClient) close() { _ = c.Close() } // nothing is on its way
+func (c *libraryClient) close() { _ = c.Close() } // No request is in flight.

@@ -17,7 +17,8 @@ import (
 
 const (
 	clusterNodes = 6
-	// movedLives is for how many objects of each kind, from the present one on, a resharding moves the slots.
+	// movedLives is how many successive objects of each kind, starting with the current one, have their slots moved by a
+	// resharding.
 	movedLives = 3
 	// dying is how long a process may still answer after SIGKILL was sent.
 	dying = 5 * time.Millisecond
@@ -25,16 +26,18 @@ const (
 
 // clusterFleet is three primaries with a replica each, and a host for clients.
 //
-// Its faults are those that lose nothing although replication is asynchronous. That includes the SIGKILL of our
-// primary, which writes to its replicas' sockets before it replies. It does not include partitions.
+// It has only faults that lose no writes although replication is asynchronous. These include SIGKILL of a primary,
+// because our server writes to its replicas' sockets before it replies. They do not include partitions.
 type clusterFleet struct {
 	*trial
 	nodes  hosts
 	users  *lab.Host
 	view   ha.Cluster
 	formed bool
-	layout ha.Layout // when the cluster was last whole
-	// kills is raised before and after each kill, so a request during which it is odd or changes may have been cut off.
+	// layout is the layout at the time when the cluster was last healthy.
+	layout ha.Layout
+	// kills is incremented before and after each kill, so a request during which it is odd or changes may have been cut
+	// off.
 	kills atomic.Int64
 }
 
@@ -93,7 +96,8 @@ func (f *clusterFleet) faults() []fault {
 	}
 }
 
-// journalShard is the victim of every fault, as all clients write there all the time.
+// journalShard returns the shard that owns the journal key. Every fault targets it, as all clients write there
+// constantly.
 func (f *clusterFleet) journalShard() ha.Shard {
 	s, _ := f.layout.Of(journalKey)
 	return s
@@ -140,7 +144,7 @@ func (f *clusterFleet) failover(ctx context.Context) error {
 	})
 }
 
-// kill requires service while the victim is down.
+// kill kills victim, and requires writes to succeed while it is down.
 func (f *clusterFleet) kill(ctx context.Context, victim *ha.Node) error {
 	f.say("  killing %s", victim.Name)
 	host := f.nodes[slices.Index(f.view, victim)]

@@ -18,7 +18,7 @@ import (
 	"valkey/testenv/chaos/lab"
 )
 
-// clients are two of each library, with the library's own redirections and retries.
+// clients returns two clients of each library, which use the library's built-in redirections and retries.
 func (f *clusterFleet) clients() (all []*client, err error) {
 	redis.SetLogger(silent{})
 	for range 2 {
@@ -36,11 +36,13 @@ func (f *clusterFleet) clients() (all []*client, err error) {
 	return all, nil
 }
 
-// retrying is a library that sends a request again if its connection breaks. Only a kill breaks one here.
+// retrying wraps a client library that resends a request if its connection breaks. In this fleet only a kill breaks a
+// connection.
 type retrying struct {
 	session
-	kills  *atomic.Int64
-	cutOff bool // the last request overlapped a kill
+	kills *atomic.Int64
+	// cutOff is true if the last request overlapped a kill.
+	cutOff bool
 }
 
 func (r *retrying) do(commands ...[]any) (any, error) {
@@ -48,7 +50,8 @@ func (r *retrying) do(commands ...[]any) (any, error) {
 	reply, err := r.session.do(commands...)
 	r.cutOff = before%2 == 1 || r.kills.Load() != before
 	if err != nil {
-		err = fmt.Errorf("sent, and then: %w", err) // a refusal says nothing of earlier attempts
+		// Wrapping hides a refusal, which says nothing about the earlier attempts.
+		err = fmt.Errorf("sent, and then: %w", err)
 	}
 	return reply, err
 }
@@ -83,7 +86,7 @@ func dialFrom(ctx context.Context, h *lab.Host, addr string, limit time.Duration
 
 func (c goRedisCluster) do(commands ...[]any) (any, error) { return sendByGoRedis(c, commands) }
 
-func (c goRedisCluster) close() { _ = c.Close() } // nothing is on its way
+func (c goRedisCluster) close() { _ = c.Close() } // No request is in flight.
 
 type valkeyGoCluster struct{ valkey.Client }
 
@@ -150,6 +153,7 @@ func openRedisPy(h *lab.Host, addrs []string) (session, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = p.do([]any{"GET", "probe"}) // a client that never works must not pass for one that loses nothing
+	// Probe once, so that a client that never works is not mistaken for a client that loses nothing.
+	_, err = p.do([]any{"GET", "probe"})
 	return p, err
 }

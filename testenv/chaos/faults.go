@@ -17,20 +17,22 @@ import (
 
 const (
 	isolatePrimary = "isolate-primary"
-	// midFailoverMax is how long the leader may outlive its announcement of a failure. A failover takes about that long.
+	// midFailoverMax is the longest delay between the leader's +odown and the kill of the leader. A failover takes about
+	// that long, so the kill lands in the middle of it.
 	midFailoverMax = 20 * time.Millisecond
 )
 
 type hosts = []*lab.Host
 
-// keepReplies are the faults under which the primary lives and reaches its clients, so that no write may be executed
-// twice.
+// keepReplies lists the faults that lose no replies, because the primary stays up and reaches its clients. Under these
+// faults no write may be executed twice.
 var keepReplies = []string{
 	"failover", "kill-replica", "erase-replica", "pause-replica", "kill-sentinels", "erase-sentinel", "pause-leader",
 	"moves-alone", "cut-bus", "cut-shards", "cut-shard-calls", "step-clocks",
 }
 
-// faults stay within the promises: every acknowledged write keeps a copy, and every process returns.
+// faults returns only faults that the fleet promises to survive: a copy of every acknowledged write remains, and every
+// process comes back.
 func (f *sentinelFleet) faults() []fault {
 	faults := []fault{
 		{"kill-primary", f.killPrimary},
@@ -66,7 +68,7 @@ func (f *sentinelFleet) faults() []fault {
 		{"failover", f.failover},
 		{"rolling-upgrade", f.rollingUpgrade},
 	}
-	if !f.lazySync { // or the files may be behind
+	if !f.lazySync { // With appendfsync everysec, the files may lack acknowledged writes.
 		faults = append(faults, fault{"kill-all", f.killAll})
 	}
 	return faults
@@ -76,7 +78,7 @@ func (f *sentinelFleet) pick(from hosts) *lab.Host { return from[f.rng.IntN(len(
 
 func (f *sentinelFleet) replica() *lab.Host { return f.pick(without(f.servers, f.primary)) }
 
-// minority is one to three nodes of any kind.
+// minority returns one to three random nodes, servers or sentinels.
 func (f *sentinelFleet) minority() hosts {
 	nodes := slices.Concat(f.servers, f.sentinels)
 	f.rng.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
@@ -95,7 +97,8 @@ func names(some hosts) string {
 	return strings.Join(list, ", ")
 }
 
-// linger lets a fault last: sometimes too briefly to be detected, and mostly well beyond a failover.
+// linger waits a random time while a fault lasts: sometimes too short for detection, mostly much longer than a
+// failover.
 func (f *sentinelFleet) linger(ctx context.Context) error {
 	return testenv.Pause(ctx, f.downAfter/2+time.Duration(f.rng.Int64N(int64(f.downAfter+3*time.Second))))
 }
@@ -116,7 +119,7 @@ func (f *sentinelFleet) killAll(context.Context) error {
 	return f.kill(f.nodes()...)
 }
 
-// killAndServe requires service while the victims are down.
+// killAndServe kills victims, and requires writes to succeed while they are down.
 func (f *sentinelFleet) killAndServe(ctx context.Context, victims ...*lab.Host) error {
 	if err := errors.Join(f.kill(victims...), f.linger(ctx)); err != nil {
 		return err
@@ -142,8 +145,8 @@ func (f *sentinelFleet) killLeaderInFailover(ctx context.Context) error {
 	return f.awaitFailover(ctx)
 }
 
-// restartUnnoticed has the primary return before the sentinels find it down, as under a supervisor. A container can
-// take longer to start than down-after, so that is raised meanwhile.
+// restartUnnoticed stops the primary by calling end, and restarts it before the sentinels find it down, as a supervisor
+// would. A container can take longer to start than down-after, so down-after is raised meanwhile.
 func (f *sentinelFleet) restartUnnoticed(ctx context.Context, end func() error) error {
 	if err := f.setDownAfter(ctx, recoveryMax); err != nil {
 		return err
@@ -154,7 +157,8 @@ func (f *sentinelFleet) restartUnnoticed(ctx context.Context, end func() error) 
 	return f.setDownAfter(ctx, f.downAfter)
 }
 
-// outdate kills the primary, and gives it the configuration of a replica, as a deployment does that never rewrites it.
+// outdate kills the primary and adds a replicaof line to its configuration, like a deployment whose files are never
+// rewritten after a failover.
 func (f *sentinelFleet) outdate() error {
 	if err := f.kill(f.primary); err != nil {
 		return err
@@ -172,7 +176,7 @@ func (f *sentinelFleet) setDownAfter(ctx context.Context, d time.Duration) error
 	return f.view.SetDownAfter(ctx, d)
 }
 
-// erase kills a node, and takes its data before it returns.
+// erase kills a node, and deletes its data with wipe before the node is restarted.
 func (f *sentinelFleet) erase(victim *lab.Host, wipe func(*lab.Host) error) error {
 	if err := f.kill(victim); err != nil {
 		return err
@@ -197,7 +201,7 @@ func (f *sentinelFleet) split(ctx context.Context, side ...*lab.Host) error {
 	return errors.Join(f.cutOff(side), f.linger(ctx))
 }
 
-// isolate requires a failover on the other side, and lets both sides go on for a while.
+// isolate cuts side off, requires a failover among the other nodes, and then lets both sides run for a while.
 func (f *sentinelFleet) isolate(ctx context.Context, side ...*lab.Host) error {
 	if err := f.cutOff(side); err != nil {
 		return err
@@ -205,7 +209,8 @@ func (f *sentinelFleet) isolate(ctx context.Context, side ...*lab.Host) error {
 	return errors.Join(f.awaitFailover(ctx), f.linger(ctx))
 }
 
-// fencePrimary cuts the primary off from the fleet, but not from the clients. In strict mode they must all leave it.
+// fencePrimary cuts the primary off from the fleet, but not from the clients. In strict mode all clients must then move
+// to the new primary.
 func (f *sentinelFleet) fencePrimary(ctx context.Context) error {
 	f.say("  cutting %s from the other servers and the sentinels", f.primary.Name)
 	if err := lab.Partition(hosts{f.primary}, without(f.all(), f.primary, f.near, f.far)); err != nil {
@@ -217,7 +222,7 @@ func (f *sentinelFleet) fencePrimary(ctx context.Context) error {
 	return f.awaitUnchanged(ctx)
 }
 
-// sides gives some nodes and the others, in either order.
+// sides splits the nodes into a random minority and the rest, and returns the two groups in random order.
 func (f *sentinelFleet) sides() (from, to hosts) {
 	from = f.minority()
 	to = without(f.nodes(), from...)
@@ -233,14 +238,16 @@ func (f *sentinelFleet) oneWay(ctx context.Context) error {
 	return errors.Join(lab.Drop(from, to), f.linger(ctx))
 }
 
-// oneWayCalls is a firewall's kind of partition: the connections that the other side makes keep working.
+// oneWayCalls partitions as a firewall does: one side cannot open connections, but connections from the other side
+// work.
 func (f *sentinelFleet) oneWayCalls(ctx context.Context) error {
 	from, to := f.sides()
 	f.say("  %s cannot call %s; the primary is %s", names(from), names(to), f.primary.Name)
 	return errors.Join(lab.DropCalls(from, to, serverPort), lab.DropCalls(from, to, sentinelPort), f.linger(ctx))
 }
 
-// lagThenKill leaves one replica behind, and then has the sentinels choose between it and the other.
+// lagThenKill lets one replica fall behind and then kills the primary, so that the sentinels must choose between a
+// stale and a current replica.
 func (f *sentinelFleet) lagThenKill(ctx context.Context) error {
 	behind := f.replica()
 	f.say("  cutting %s from the primary", behind.Name)
@@ -250,7 +257,7 @@ func (f *sentinelFleet) lagThenKill(ctx context.Context) error {
 	return f.killPrimary(ctx)
 }
 
-// failover is an operator's, of either kind. A refusal is no violation.
+// failover sends SENTINEL FAILOVER, with or without COORDINATED. A refusal is not a violation.
 func (f *sentinelFleet) failover(ctx context.Context) error {
 	command := []any{"SENTINEL", "FAILOVER", f.view.Name(), "COORDINATED"}[:3+f.rng.IntN(2)]
 	sentinel := f.view.Sentinels[f.rng.IntN(groupSize)]

@@ -67,7 +67,7 @@ func main() {
 	flag.BoolVar(&o.lazySync, "everysec", false, "appendfsync everysec in place of always, and so no kill-all")
 	flag.BoolVar(&o.demo, "demo", false, "isolate the primary in each mode; async must lose writes, and strict none")
 	flag.Parse()
-	signal.Ignore(syscall.SIGPIPE) // a closed standard output would end the run and leave its containers
+	signal.Ignore(syscall.SIGPIPE) // A closed standard output would otherwise end the run and leave its containers behind.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	err := chaos(ctx, o)
@@ -102,7 +102,7 @@ func (o *options) complete() error {
 
 func (o *options) isStrict() bool { return o.mode == strict || o.mode == strictCluster }
 
-// serverConfig is what the servers of every fleet have in their files.
+// serverConfig returns the directives that the servers have in every mode.
 func (o *options) serverConfig() string {
 	return fmt.Sprintf("save \"\"\nappendonly yes\nio-threads %d\n", o.loops)
 }
@@ -146,7 +146,7 @@ func demo(ctx context.Context, o options) error {
 	return results[1].failure()
 }
 
-// choose gives the faults that a list names, or all for an empty list.
+// choose returns the faults named in the comma-separated list, or all faults if list is empty.
 func choose(all []fault, list string) ([]fault, error) {
 	if list == "" {
 		return all, nil

@@ -16,33 +16,35 @@ import (
 const (
 	// movePauseMax is the longest pause between two moves from one shard.
 	movePauseMax = 300 * time.Millisecond
-	// neighboursMax is how many slots on each side of a chosen one may move with it.
+	// neighboursMax is how many slots on each side of a chosen slot may move with it.
 	neighboursMax = 200
 )
 
-// mover has each shard give slots to the others, mostly those that clients are using. It waits for no move, so moves
-// overlap and cross. A move may be refused or fail.
+// mover keeps moving slots from each shard to the others, mostly slots that clients are using. It does not wait for a
+// move to end, so moves overlap and run in opposite directions. A move may be refused or fail.
 type mover struct {
 	shards []*ha.Fleet
 	seed   uint64
-	began  time.Time // The run began then, and the objects' names depend on that.
+	// began is the start time of the run, on which the names of the objects depend.
+	began time.Time
 
-	held             atomic.Bool // No move begins while it is set.
+	// held prevents new moves while it is true.
+	held             atomic.Bool
 	begun, completed atomic.Int64
 }
 
 func (m *mover) run(ctx context.Context) {
 	var sources sync.WaitGroup
 	for i := range m.shards {
-		sources.Go(func() { m.giveAway(ctx, i) }) // until ctx ends
+		sources.Go(func() { m.giveAway(ctx, i) }) // The goroutine ends with ctx.
 	}
 	sources.Wait()
 }
 
-// giveAway moves slots from the shard with an index.
+// giveAway keeps moving slots away from the shard at index from, until ctx ends.
 func (m *mover) giveAway(ctx context.Context, from int) {
 	rng := rand.New(rand.NewPCG(^m.seed, uint64(from)))
-	var last ha.Run // The last move's slots had this version when it began.
+	var last ha.Run // last holds the slots of the latest move, and their version when it began.
 	for testenv.Pause(ctx, time.Duration(rng.Int64N(int64(movePauseMax)))) == nil {
 		source, err := m.shards[from].Leading()
 		if err != nil {
@@ -70,7 +72,8 @@ func (m *mover) giveAway(ctx context.Context, from int) {
 	}
 }
 
-// choose returns owned slots around one that is in use. One time in four, or without such a slot, it takes any.
+// choose returns a range of owned slots around a slot that clients are using. One time in four, or if no such slot is
+// owned, it picks a random range.
 func (m *mover) choose(owned []slot.Range, rng *rand.Rand) slot.Range {
 	within := owned[rng.IntN(len(owned))]
 	middle := within.First + rng.IntN(within.Last-within.First+1)
@@ -95,7 +98,8 @@ func (m *mover) keysInUse() (keys []string) {
 		keys = append(keys, partKey(journalKey, part), partKey(listKey, part))
 	}
 	for _, k := range kinds {
-		// The objects are few beside the journal's parts, and their checks are the finest.
+		// Objects get extra weight: there are few of them compared with journal parts, and their checks are the most
+		// sensitive.
 		keys = append(keys, slices.Repeat([]string{objectName(k, time.Since(m.began))}, len(kinds))...)
 	}
 	return keys

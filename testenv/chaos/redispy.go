@@ -16,15 +16,17 @@ import (
 
 var errNoRedisPy = errors.New("no Python has redis-py (apt-get install python3-redis)")
 
-// redisPy is a Python process on the clients' host. It reads a request and writes its reply as a line of JSON each.
+// redisPy is a Python process that runs redis-py on the clients' host. It reads each request as a line of JSON, and
+// writes each reply the same way.
 type redisPy struct {
 	process  *exec.Cmd
 	requests io.WriteCloser
 	replies  *json.Decoder
-	askedAt  atomic.Pointer[time.Time] // of the request that is unanswered; nil without one
+	// askedAt is when the pending request was sent, or nil if none is pending.
+	askedAt atomic.Pointer[time.Time]
 }
 
-// startRedisPy runs a program that uses the library.
+// startRedisPy runs program, Python source that uses redis-py, on host h.
 func startRedisPy(h *lab.Host, program string, args ...string) (*redisPy, error) {
 	pythons := []string{"python3", "/usr/bin/python3"}
 	hasLibrary := func(python string) bool { return exec.Command(python, "-c", "import redis.cluster").Run() == nil }
@@ -49,7 +51,8 @@ func (p *redisPy) do(commands ...[]any) (any, error) {
 		Reply any
 		Error string
 	}
-	// Without a timeout the library can wait for ever. By this time the run has been found to stall.
+	// redis-py has no timeout and can wait forever. By the time this timer fires, the run has already been reported as
+	// stalled.
 	stuck := time.AfterFunc(2*recoveryMax, func() { _ = p.process.Process.Kill() })
 	defer stuck.Stop()
 	p.askedAt.Store(new(time.Now()))
@@ -64,6 +67,6 @@ func (p *redisPy) do(commands ...[]any) (any, error) {
 }
 
 func (p *redisPy) close() {
-	_ = p.requests.Close() // which ends the process
+	_ = p.requests.Close() // Closing its stdin ends the process.
 	_ = p.process.Wait()
 }

@@ -25,9 +25,9 @@ var kinds = []kind{
 
 const swapScript = "local old = redis.call('GET', KEYS[1]); redis.call('SET', KEYS[1], ARGV[1]); return old"
 
-// commands gives what a client sends for an action. Several commands are a transaction.
+// commands returns the commands that perform an action on object. Several commands are sent as a transaction.
 func commands(object string, a history.Action) [][]any {
-	left, right := "{"+object+"}left", "{"+object+"}right" // in one hash slot
+	left, right := "{"+object+"}left", "{"+object+"}right" // The hash tag puts both keys in one slot.
 	getBoth := []any{"MGET", left, right}
 	setLeft := []any{"SET", left, a.Value}
 	setRight := []any{"SET", right, a.Value}
@@ -58,7 +58,7 @@ func commands(object string, a history.Action) [][]any {
 	panic("BUG: no command for " + a.Verb)
 }
 
-// flatten gives a reply of either client in the model's form: without OKs, and with "" for a null among values.
+// flatten converts a reply of any client to the model's form: a flat list without OKs, with "" for a null in an array.
 func flatten(reply any) []string {
 	items, nested := reply.([]any)
 	if !nested {
@@ -85,7 +85,7 @@ func isNull(reply any) bool {
 // errNotSent marks a failure of a request that no server can have executed.
 var errNotSent = errors.New("not sent")
 
-// refusals are the errors that promise that nothing was executed. The checks hold the server to that.
+// refusals are the error codes that promise that nothing was executed. The checks verify that promise.
 var refusals = []string{
 	"READONLY", "NOSYNCREPLICAS", "LOADING", "MASTERDOWN", "EXECABORT", "MOVED", "CLUSTERDOWN", "SLOTDOWN",
 }

@@ -25,17 +25,22 @@ const (
 type result struct {
 	title, dir string
 	faults     int
-	trouble    error // a stall, a crash, or a failure of the lab
-	outcomes   map[history.Outcome]int
-	tracked    int // acknowledged writes to the journal, whose loss is counted
-	repeated   int // writes that a client library sent again; the earlier ones are of unknown outcome
-	lossy      []history.Period
-	outage     time.Duration
-	outageEnd  time.Duration
-	audited    bool // false if the final state could not be read
-	findings   history.Findings
-	verdict    history.Verdict
-	slots      *slotAudit // It is nil unless a strict cluster's slots were checked.
+	// trouble is what ended the run early: a stall, a crash, or a failure of the lab.
+	trouble  error
+	outcomes map[history.Outcome]int
+	// tracked counts the acknowledged writes to the journal, each of which is checked for loss.
+	tracked int
+	// repeated counts the writes that a client library resent. The earlier attempts have an unknown outcome.
+	repeated  int
+	lossy     []history.Period
+	outage    time.Duration
+	outageEnd time.Duration
+	// audited is false if the final state could not be read.
+	audited  bool
+	findings history.Findings
+	verdict  history.Verdict
+	// slots is nil unless a strict cluster's slots were checked.
+	slots *slotAudit
 }
 
 // judge checks the records of a workload, and leaves the evidence in the run's folder.
@@ -88,7 +93,8 @@ func (r *result) tally(operations []history.Operation, j history.Journal, from, 
 	}
 }
 
-// draw leaves pictures of the first objects that did not pass, or of one that did.
+// draw writes HTML diagrams of the histories of the first objects that did not pass. If all passed, it draws one of
+// them.
 func (r *result) draw(operations []history.Operation) error {
 	objects := slices.Concat(r.verdict.Illegal, r.verdict.Undecided)
 	if len(objects) == 0 && len(operations) > 0 {
@@ -106,7 +112,7 @@ func (r *result) draw(operations []history.Operation) error {
 	return nil
 }
 
-// anomalies lists every finding, with the seconds of the timeline.
+// anomalies lists every finding, with times in seconds since the start of the run, as in the timeline.
 func (r *result) anomalies() []byte {
 	var b bytes.Buffer
 	list := func(what string, s history.Span, n int64) {
@@ -143,7 +149,7 @@ func (r *result) anomalies() []byte {
 	return b.Bytes()
 }
 
-// word is the verdict. Only "pass" is one.
+// word returns the verdict as one word. Every word but "pass" means failure.
 func (r *result) word() string {
 	f := r.findings
 	switch {
@@ -165,7 +171,7 @@ func (r *result) failure() error {
 	return errors.Join(fmt.Errorf("%s: %s; the evidence is in %s", r.title, r.word(), r.dir), r.trouble)
 }
 
-// rows are the names and values of the result's column.
+// rows returns the label and value of each row in the result's column of the summary table.
 func (r *result) rows() [][2]string {
 	audit := func(n int) string {
 		if !r.audited {
@@ -199,7 +205,7 @@ func (r *result) rows() [][2]string {
 	return append(rows, [2]string{"verdict", r.word()})
 }
 
-// table has a column for each result.
+// table formats the summary table, with a column for each result.
 func table(results ...*result) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', 0)
@@ -210,6 +216,6 @@ func table(results ...*result) string {
 		}
 	}
 	fmt.Fprintln(w)
-	_ = w.Flush() // a Builder takes everything
+	_ = w.Flush() // Writes to a strings.Builder cannot fail.
 	return b.String()
 }

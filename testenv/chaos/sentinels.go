@@ -20,7 +20,7 @@ import (
 const (
 	serverPort   = 6379
 	sentinelPort = 26379
-	groupSize    = 3 // of the servers, and of the sentinels
+	groupSize    = 3 // groupSize is the number of servers in a shard, and also of sentinels.
 
 	serverProgram   = "valkey-server"
 	sentinelProgram = "valkey-sentinel"
@@ -35,16 +35,20 @@ type sentinelFleet struct {
 	*shard
 	shards    []*shard
 	sentinels []*lab.Host
-	// near is the client host that partitions leave with the primary, and far the one on the other side.
+	// near is the client host that partitions leave on the primary's side, and far is the client host on the other side.
 	near, far *lab.Host
-	release   string // the folder of the programs that an upgrade installs; empty for the image's
+	// release is the folder of the programs that a rolling upgrade installs. If it is empty, the image's programs are
+	// used.
+	release string
 }
 
 // shard is the servers that the sentinels know by one name.
 type shard struct {
 	servers []*lab.Host
-	view    ha.Fleet  // It asks each node from its own host, so that no partition is in the way.
-	primary *lab.Host // This was the primary when the fleet was last whole.
+	// view queries each node from that node's host, so that partitions do not affect it.
+	view ha.Fleet
+	// primary is the server that was the primary when the fleet was last healthy.
+	primary *lab.Host
 }
 
 func (f *sentinelFleet) create() error { return f.createShards(1) }
@@ -174,9 +178,11 @@ func (f *sentinelFleet) whole() error {
 	return nil
 }
 
-// leader is the sentinel that leads the group. Stock sentinels have none between failovers, so any stands in.
+// leader returns the sentinel that leads the group. Stock sentinels have no leader between failovers, so a random
+// sentinel is returned for them.
 func (f *sentinelFleet) leader() *lab.Host {
-	substitute := f.pick(f.sentinels) // drawn in any case, so that later choices do not depend on the answer
+	// Always draw, so that later random choices do not depend on whether a leader is known.
+	substitute := f.pick(f.sentinels)
 	if n, known := f.view.Leader(); known {
 		return f.sentinels[slices.Index(f.view.Sentinels, n)]
 	}

@@ -15,13 +15,14 @@ import (
 // probesPerBatch keeps the audit's pipelines within the sockets' buffers.
 const probesPerBatch = 1024
 
-// slotAudit is what became of a strict cluster's slots.
+// slotAudit is the result of the final check of a strict cluster's slots and keys.
 type slotAudit struct {
-	begun, completed int64 // These count the moves.
+	// begun and completed count slot moves.
+	begun, completed int64
 	findings         []string
 }
 
-// found may be called on nil.
+// found returns the findings. It may be called on a nil audit.
 func (a *slotAudit) found() []string {
 	if a == nil {
 		return nil
@@ -29,16 +30,18 @@ func (a *slotAudit) found() []string {
 	return a.findings
 }
 
-// holdings is what one server was seen to do and to have.
+// holdings records which slots one server serves and which keys it holds.
 type holdings struct {
-	name    string
-	shard   int
-	serves  slot.Set
-	keys    []string // The server lists these.
-	counted int      // This counts the keys of all its slots, including hidden ones.
+	name   string
+	shard  int
+	serves slot.Set
+	// keys is the server's sorted reply to KEYS.
+	keys []string
+	// counted is the sum of COUNTKEYSINSLOT over all slots, which includes hidden keys.
+	counted int
 }
 
-// auditSlots judges a cluster at rest by what its servers answer and hold, and not by their maps.
+// auditSlots checks a cluster at rest by what its servers actually serve and hold, rather than by their slot maps.
 func (f *shardedFleet) auditSlots() (*slotAudit, error) {
 	probes := keyOfEachSlot()
 	var all []holdings
@@ -85,7 +88,8 @@ func (h *holdings) read(n *ha.Node, probes []string) error {
 	return nil
 }
 
-// probe notes the slots whose keys the server does not redirect, and counts the keys in all.
+// probe records as served the slot of each key that the server does not redirect, and adds each slot's key count to
+// counted.
 func (h *holdings) probe(c *testenv.Client, keys []string) error {
 	var request []byte
 	for _, key := range keys {
@@ -115,8 +119,8 @@ func (h *holdings) probe(c *testenv.Client, keys []string) error {
 	return nil
 }
 
-// misplaced describes each slot that has not exactly one server, each key outside that server's shard, and each server
-// whose keys are hidden or differ from those of its shard's first.
+// misplaced reports each slot that is not served by exactly one server, each key held outside the shard that serves its
+// slot, and each server that has hidden keys or whose keys differ from those of its shard's first server.
 func misplaced(all []holdings) (findings []string) {
 	shardOf := make([]int, slot.Count)
 	for number := range slot.Count {

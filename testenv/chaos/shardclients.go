@@ -16,15 +16,16 @@ import (
 	"valkey/testenv/chaos/lab"
 )
 
-// redirectionsMax is how often a plain client follows MOVED for one request.
+// redirectionsMax is how many times a plain client follows MOVED for one request.
 const redirectionsMax = 5
 
-// clients are a reader beside each server, and unchanged libraries and plain clients on both sides.
+// clients returns a read-only client on each server's host, plus unchanged library clients and plain clients on both
+// client hosts.
 func (f *shardedFleet) clients() (all []*client, err error) {
 	redis.SetLogger(silent{})
 	addrs := f.cluster.Servers().Addrs()
 	for i, h := range f.allServers() {
-		// It asks only this server, which no partition takes from it, and so sees every moment of stale service.
+		// The reader asks only the server on its own host, so no partition separates the two, and it sees any stale reply.
 		reader := &plainClient{host: h, addrs: addrs[i : i+1], patience: patient}
 		all = append(all, &client{host: h, session: reader, readsOnly: true})
 	}
@@ -41,8 +42,8 @@ func (f *shardedFleet) clients() (all []*client, err error) {
 	return all, nil
 }
 
-// plainClient follows MOVED among the servers that it knows, and repeats nothing else. It believes a redirection until
-// that server fails it.
+// plainClient follows MOVED among the servers that it knows, and retries nothing else. It remembers a slot's owner
+// until a request to that server fails.
 type plainClient struct {
 	host     *lab.Host
 	addrs    []string
@@ -50,7 +51,8 @@ type plainClient struct {
 
 	conns  map[string]*testenv.Client
 	owners map[int]string
-	guess  int // The server with this index gets the slots without a known owner.
+	// guess, modulo len(addrs), is the index of the server to try for slots without a known owner.
+	guess int
 }
 
 func (c *plainClient) do(commands ...[]any) (reply any, err error) {
@@ -98,7 +100,8 @@ func (c *plainClient) send(addr string, commands [][]any) (any, error) {
 		c.conns[addr] = testenv.NewClient(conn)
 	}
 	reply, err := exchange(c.conns[addr], c.patience, commands...)
-	if err != nil && (len(commands) > 1 || !isRefusal(err.Error())) { // Further replies may follow.
+	// More replies may still arrive, so the connection cannot be reused.
+	if err != nil && (len(commands) > 1 || !isRefusal(err.Error())) {
 		c.conns[addr].Close()
 		delete(c.conns, addr)
 	}
@@ -143,5 +146,6 @@ func (c valkeyGoCluster) pipeline(commands [][]any) (errs []error) {
 	return errs
 }
 
-// redisPyCluster has timeouts, so nothing has to interrupt it.
+// redisPyCluster is redis-py's cluster client. It has timeouts, so this distinct type keeps interruptOrphans away from
+// it.
 type redisPyCluster struct{ *redisPy }

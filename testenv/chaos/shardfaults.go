@@ -17,11 +17,11 @@ const (
 	busPort = serverPort + 10000
 	// clockStepMax bounds a step of a wall clock, in either direction.
 	clockStepMax = time.Hour
-	// exitMax is how long a server that has given up may take to end.
+	// exitMax is how long a server that exits over a full disk may take to do so.
 	exitMax = time.Second
 )
 
-// faults are those of a fleet, each in a random shard, and those that only several shards can have.
+// faults returns the faults of a single fleet, each aimed at a random shard, plus the faults that need several shards.
 func (f *shardedFleet) faults() []fault {
 	faults := append(f.sentinelFleet.faults(),
 		fault{"moves-alone", f.linger},
@@ -34,7 +34,7 @@ func (f *shardedFleet) faults() []fault {
 		fault{"step-clocks", f.stepClocks},
 		fault{"full-disk", f.fillDisk},
 	)
-	if !f.lazySync { // Otherwise the files may be behind.
+	if !f.lazySync { // With appendfsync everysec, the files may lack acknowledged writes.
 		faults = append(faults, fault{"kill-shard", f.killShard})
 	}
 	for i, plain := range faults {
@@ -50,7 +50,7 @@ func (f *shardedFleet) faults() []fault {
 	return faults
 }
 
-// otherShard returns a random shard beside the one that the fault strikes.
+// otherShard returns a random shard other than the one that the fault targets.
 func (f *shardedFleet) otherShard() *shard {
 	for {
 		if s := f.shards[f.rng.IntN(len(f.shards))]; s != f.shard {
@@ -59,7 +59,7 @@ func (f *shardedFleet) otherShard() *shard {
 	}
 }
 
-// killTwoPrimaries may strike both ends of a move.
+// killTwoPrimaries kills the primaries of two shards, which may be the source and the target of a slot move.
 func (f *shardedFleet) killTwoPrimaries(ctx context.Context) error {
 	if err := f.kill(f.primary, f.otherShard().primary); err != nil {
 		return err
@@ -80,7 +80,7 @@ func (f *shardedFleet) dropBus() error {
 	return lab.DropCalls(f.allServers(), f.allServers(), busPort)
 }
 
-// cutBus requires service without the bus.
+// cutBus drops all cluster bus traffic, and requires writes to keep succeeding.
 func (f *shardedFleet) cutBus(ctx context.Context) error {
 	if err := errors.Join(f.dropBus(), f.linger(ctx)); err != nil {
 		return err
@@ -103,14 +103,15 @@ func (f *shardedFleet) cutShards(ctx context.Context) error {
 	return errors.Join(lab.Partition(f.servers, other.servers), f.linger(ctx))
 }
 
-// cutShardCalls keeps a shard from sending slots and from asking about them, while it still receives them.
+// cutShardCalls stops a shard from connecting to the other shards. It can then neither send slots nor ask about them,
+// but still receives them.
 func (f *shardedFleet) cutShardCalls(ctx context.Context) error {
 	f.say("  it cannot call the other shards")
 	return errors.Join(lab.DropCalls(f.servers, without(f.allServers(), f.servers...), serverPort), f.linger(ctx))
 }
 
-// stepClocks gives the shard's servers and one sentinel a wall clock each, and requires service. No key expires here,
-// so the servers need not agree.
+// stepClocks shifts the wall clocks of the shard's servers and of one sentinel by a random amount each, and requires
+// writes to keep succeeding. No key has a TTL, so the servers' clocks need not agree.
 func (f *shardedFleet) stepClocks(ctx context.Context) error {
 	if err := testenv.CanShiftClocks(); err != nil {
 		f.say("!!! SKIPPED this fault: %v", err)
@@ -123,7 +124,8 @@ func (f *shardedFleet) stepClocks(ctx context.Context) error {
 			return err
 		}
 		// The clock steps back afterwards, so that the logs match the timeline again.
-		defer func() { _ = testenv.ShiftClockOf(h.Name, h.PID(), 0) }() // A process that has ended is reported anyway.
+		// If the process has ended, the crash check reports that.
+		defer func() { _ = testenv.ShiftClockOf(h.Name, h.PID(), 0) }()
 	}
 	if err := f.linger(ctx); err != nil {
 		return err
@@ -131,7 +133,8 @@ func (f *shardedFleet) stepClocks(ctx context.Context) error {
 	return f.awaitWrites(ctx)
 }
 
-// fillDisk lets no write of one server reach a file for a while. The server may exit over that, as in Valkey.
+// fillDisk makes all file writes of one server fail for a while. The server is allowed to exit as a result, as Valkey
+// does.
 func (f *shardedFleet) fillDisk(ctx context.Context) error {
 	victim := f.pick(hosts{f.primary, f.replica()})
 	f.say("  the files of %s cannot grow; the primary is %s", victim.Name, f.primary.Name)

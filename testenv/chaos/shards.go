@@ -38,8 +38,8 @@ func (f *shardedFleet) repair() error {
 	return f.cluster.Form(ctx)
 }
 
-// whole lets slots move while the shards recover. Then no move begins until all have ended and every server knows the
-// owners, because a later move could hide that an earlier one has left something behind.
+// whole lets slots move while the shards recover. It then holds new moves back until all moves have ended and every
+// server knows the owners, because a later move could hide leftovers of an earlier one.
 func (f *shardedFleet) whole() error {
 	if err := f.sentinelFleet.whole(); err != nil {
 		return err
@@ -52,7 +52,7 @@ func (f *shardedFleet) whole() error {
 	return nil
 }
 
-// awaitMove waits until a further move has been completed, so that no fault finds the slots at rest.
+// awaitMove waits until another slot move has completed, so that every fault strikes while slots are moving.
 func (f *shardedFleet) awaitMove(ctx context.Context) error {
 	before := f.mover.completed.Load()
 	return f.await(ctx, "slots move", func() error {

@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	// recoveryMax is how long a fleet may take to serve again, or to become whole. Longer is a stall.
+	// recoveryMax is how long a fleet may take to serve again, or to become healthy. Taking longer counts as a stall.
 	recoveryMax = 90 * time.Second
 	pollEvery   = 100 * time.Millisecond
-	// crashPolls is after how many polls the engine is asked whether a process has ended, which makes waiting futile.
+	// crashPolls is the number of polls between checks with Docker for a crashed process, which would make waiting futile.
 	crashPolls = 50
-	// calm is the time of undisturbed requests before each fault.
+	// calm is how long requests run undisturbed before each fault.
 	calm = time.Second
 )
 
@@ -31,15 +31,16 @@ const (
 type fleet interface {
 	// create makes the image, the hosts and their files.
 	create() error
-	// faults are those that the deployment promises to survive without an operator, one at a time.
+	// faults returns the faults that the deployment promises to survive, one at a time, without an operator.
 	faults() []fault
 	// repair starts every process that is down, or all of them the first time.
 	repair() error
-	// whole says why the fleet cannot take the next fault yet.
+	// whole returns nil if the fleet has fully recovered and is ready for the next fault, and otherwise the reason why
+	// not.
 	whole() error
-	// crashed says which process has ended by itself.
+	// crashed returns an error that names any process that has ended by itself.
 	crashed() error
-	// clients are new clients, on hosts that faults put on different sides.
+	// clients creates the clients, on hosts that partitions put on different sides.
 	clients() ([]*client, error)
 }
 
@@ -84,7 +85,7 @@ func runTrial(ctx context.Context, o options) (r *result, err error) {
 		return nil, err
 	}
 	defer func() {
-		if err := t.lab.Close(); err != nil { // the verdict stands all the same
+		if err := t.lab.Close(); err != nil { // The verdict stands even if the cleanup fails.
 			fmt.Fprintln(os.Stderr, "chaos: not everything was removed:", err)
 		}
 	}()
@@ -127,7 +128,7 @@ func (t *trial) run(ctx context.Context, faults []fault, r *result) error {
 		t.load.run(sharded.mover.run)
 	}
 	r.trouble = t.disturb(ctx, faults, r)
-	if r.trouble == nil { // a client that does not work must not pass for one that repeats nothing
+	if r.trouble == nil { // A client that does not work at all must not pass as one that repeats nothing.
 		t.interruptOrphans()
 		r.trouble = t.awaitUnchanged(ctx)
 	}
@@ -147,7 +148,7 @@ func (t *trial) run(ctx context.Context, faults []fault, r *result) error {
 	return r.judge(ctx, t.load, final, readable)
 }
 
-// disturb deals the faults like a shuffled deck, so that even a short run has many kinds.
+// disturb injects the faults in shuffled rounds, each fault once per round, so that even a short run has many kinds.
 func (t *trial) disturb(ctx context.Context, faults []fault, r *result) error {
 	end := time.Now().Add(time.Duration(t.minutes * float64(time.Minute)))
 	for {
@@ -186,7 +187,7 @@ func (t *trial) interruptOrphans() {
 	}
 }
 
-// recover undoes every fault, and waits until the fleet is whole and all its clients write.
+// recover undoes every fault, and waits until the fleet is healthy and acknowledges writes again.
 func (t *trial) recover(ctx context.Context) error {
 	if err := errors.Join(t.lab.Heal(), t.fleet.repair()); err != nil {
 		return err
@@ -201,7 +202,8 @@ func (t *trial) recover(ctx context.Context) error {
 	return t.awaitWrites(ctx)
 }
 
-// readBack repairs what a failed fault has left, since the history up to a stall is still worth checking.
+// readBack reads the final state. It first repairs any damage that a failed fault has left, since the history up to a
+// stall is still worth checking.
 func (t *trial) readBack(ctx context.Context) (journal []int64, err error) {
 	if err := errors.Join(t.lab.Heal(), t.fleet.repair()); err != nil {
 		return nil, err
@@ -215,14 +217,14 @@ func (t *trial) readBack(ctx context.Context) (journal []int64, err error) {
 	return journal, err
 }
 
-// awaitWrites waits until each journal has a write that begins from now on and is acknowledged to a client on one of
-// the hosts, or on any.
+// awaitWrites waits until every part of the journal has had a new write acknowledged to a client on one of hosts, or on
+// any host if hosts is empty. Only writes that begin after the call count.
 func (t *trial) awaitWrites(ctx context.Context, hosts ...*lab.Host) error {
 	from := time.Since(t.began)
 	return t.await(ctx, "writes are acknowledged", func() error { return t.load.wroteSince(from, hosts) })
 }
 
-// awaitUnchanged waits until every unchanged client has had a write acknowledged that begins from now on.
+// awaitUnchanged waits until every unchanged client has had a write acknowledged that began after the call.
 func (t *trial) awaitUnchanged(ctx context.Context) error {
 	from := time.Since(t.began)
 	return t.await(ctx, "every unchanged client writes", func() error { return t.load.unchangedWroteSince(from) })
@@ -247,7 +249,8 @@ func (t *trial) await(ctx context.Context, goal string, obstacle func() error) e
 	return cmp.Or(ctx.Err(), t.fleet.crashed(), fmt.Errorf("stall: waited %v until %s: %w", recoveryMax, goal, err))
 }
 
-// say adds a line to the timeline. The wall clock matches the logs, and the seconds match the history.
+// say adds a line to the timeline. The line has the wall clock time, to match the logs, and the seconds since the
+// start, to match the history.
 func (t *trial) say(format string, args ...any) {
 	fmt.Fprintf(t.log, "%s %7.1f s  %s\n", time.Now().UTC().Format("15:04:05.000"), time.Since(t.began).Seconds(),
 		fmt.Sprintf(format, args...))

@@ -18,24 +18,25 @@ import (
 	"valkey/testenv/ha"
 )
 
-// The unchanged clients are libraries that know only the fleet's name and its sentinels. Nothing watches what they
-// send. They push unique numbers onto a list, so the list itself shows what was executed, and how often.
+// The "unchanged" clients are client libraries with their default settings, which know only the fleet's name and its
+// sentinels. Nothing observes what they send. They push unique numbers onto a list, so the list itself shows what was
+// executed, and how often.
 
 const (
 	listKey = "pushes"
-	// pushesMax is the most pushes in a pipeline. A read of a key of paddingBytes follows each, so that a pipeline takes
-	// several packets and reads without filling the disks.
+	// pushesMax is the most pushes in a pipeline. Each push is followed by an EXISTS on a key name of paddingBytes, so
+	// that a pipeline spans several packets and socket reads without filling the disks.
 	pushesMax    = 16
 	paddingBytes = 6 << 10
-	// pipelineThinks is how many times longer than others these clients pause.
+	// pipelineThinks is the factor by which unchanged clients pause longer between requests than other clients.
 	pipelineThinks = 10
-	// goRedisDialMax is the library's default, which it leaves to a custom dialer to keep.
+	// goRedisDialMax is go-redis' default dial timeout, which a custom dialer has to enforce itself.
 	goRedisDialMax = 5 * time.Second
-	// orphanedAfter is the age of a pipeline that a repaired fleet would have answered.
+	// orphanedAfter is how long a pipeline may go unanswered by a repaired fleet before it is interrupted.
 	orphanedAfter = 2 * time.Second
 )
 
-// pipeliner is an unchanged client.
+// pipeliner is an unchanged client: a client library with its default settings.
 type pipeliner interface {
 	// pipeline sends commands without a transaction, and returns the error that the application sees for each.
 	pipeline(commands [][]any) []error
@@ -82,7 +83,8 @@ func (w *workload) push(c *client, rng *rand.Rand) error {
 
 type goRedisFailover struct{ *redis.Client }
 
-// openGoRedisFailover sets one option beside the name and the sentinels: the dialer that puts the client on its host.
+// openGoRedisFailover creates a go-redis FailoverClient. Besides the name and the sentinels it sets only the dialer,
+// which connects from host h.
 func openGoRedisFailover(h *lab.Host, sentinels []string) (pipeliner, error) {
 	o, err := failoverOptions(sentinels)
 	if err != nil {
@@ -101,7 +103,7 @@ func pipelineByGoRedis(c redis.UniversalClient, commands [][]any) []error {
 	for _, words := range commands {
 		p.Do(ctx, words...)
 	}
-	results, _ := p.Exec(ctx) // each result has its error
+	results, _ := p.Exec(ctx) // Each result carries its own error.
 	errs := make([]error, len(results))
 	for i, r := range results {
 		errs[i] = r.Err()
@@ -109,7 +111,7 @@ func pipelineByGoRedis(c redis.UniversalClient, commands [][]any) []error {
 	return errs
 }
 
-func (c goRedisFailover) close() { _ = c.Close() } // nothing is on its way
+func (c goRedisFailover) close() { _ = c.Close() } // No request is in flight.
 
 //go:embed testdata/sentinel.py
 var redisPySentinelProgram string
@@ -126,9 +128,9 @@ func (p *redisPy) pipeline(commands [][]any) []error {
 	return errs
 }
 
-// interruptOrphans ends the pipelines that have waited since an earlier fault, and reports how many. redis-py has no
-// timeout, so it waits for ever if a partition delays a reply and the server's machine then disappears. The fleet must
-// be whole: during a fault, a client that hangs is a finding.
+// interruptOrphans aborts the pipelines that have been waiting since an earlier fault, and returns their number.
+// redis-py has no timeout, so it waits forever if a partition delays a reply and the server's machine then disappears.
+// Call it only while the fleet is healthy: during a fault, a hanging client is a finding.
 func (w *workload) interruptOrphans() (n int) {
 	for _, c := range w.clients {
 		python, ok := c.unchanged.(*redisPy)
@@ -136,7 +138,7 @@ func (w *workload) interruptOrphans() (n int) {
 			continue
 		}
 		if at := python.askedAt.Load(); at != nil && time.Since(*at) > orphanedAfter {
-			_ = python.process.Process.Signal(syscall.SIGUSR1) // the next request finds out if the process has ended
+			_ = python.process.Process.Signal(syscall.SIGUSR1) // If the process has ended, the next request finds out.
 			n++
 		}
 	}

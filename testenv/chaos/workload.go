@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// objectLife is how long all clients share one object of each kind. Short histories with few unknown outcomes
-	// keep the search quick, which is exponential in the latter.
+	// objectLife is how long all clients share one object of each kind before they move on to new ones. Short histories
+	// keep the linearizability search quick, because it is exponential in the number of unknown outcomes.
 	objectLife = 2 * time.Second
 	// backOff is a client's pause after a failure.
 	backOff = 20 * time.Millisecond
@@ -29,7 +29,7 @@ const (
 	scanCount   = 10_000
 )
 
-// session is a client's way to the fleet. Several commands are a transaction.
+// session is a client's connection to the fleet. If do gets several commands, it sends them as a transaction.
 type session interface {
 	do(commands ...[]any) (any, error)
 	close()
@@ -37,35 +37,42 @@ type session interface {
 
 // repeater is a session that may send a request more than once.
 type repeater interface {
-	// repeats is how many more times than once the last request may have been executed.
+	// repeats returns how many extra times the last request may have been executed.
 	repeats() int
 }
 
-// client makes one request after the other, and records them.
+// client makes requests one at a time, and records them.
 type client struct {
 	session
-	unchanged pipeliner // in place of a session
+	// unchanged is set instead of session for a client library with default settings.
+	unchanged pipeliner
 	host      *lab.Host
 	readsOnly bool
 
 	id         int
 	operations []history.Operation
 	journal    history.Journal
-	repeated   int // The session sent this many writes to objects again.
-	// wrote has the call, as a time.Duration, of its last acknowledged write to each part of the journal.
+	// repeated counts the writes to objects that the session resent.
+	repeated int
+	// wrote holds, for each part of the journal, the start time of the client's last acknowledged write, as a
+	// time.Duration since the start of the run.
 	wrote [journalsMax]atomic.Int64
 }
 
-// workload is the clients of a run. Their records may be read once it has stopped.
+// workload drives the clients of a run. Their records may be read only after it has stopped.
 type workload struct {
-	clients      []*client
-	thinkMax     time.Duration // a client's longest pause after a success
-	began        time.Time
-	from, until  time.Duration
-	numbers      atomic.Int64 // makes every written value unique
+	clients []*client
+	// thinkMax is a client's longest pause after a successful request.
+	thinkMax    time.Duration
+	began       time.Time
+	from, until time.Duration
+	// numbers is a counter that makes every written value unique.
+	numbers      atomic.Int64
 	acknowledged atomic.Int64
-	journals     int                       // The journal has this many parts.
-	newest       [journalsMax]atomic.Int64 // This is the last acknowledged number of each part.
+	// journals is the number of parts of the journal.
+	journals int
+	// newest holds the last acknowledged number of each part of the journal.
+	newest [journalsMax]atomic.Int64
 	// run calls a function on a goroutine that ends with the workload.
 	run  func(func(context.Context))
 	stop func()
@@ -89,7 +96,7 @@ func startWorkload(clients []*client, o options, began time.Time) *workload {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	w.run = func(f func(context.Context)) { running.Go(func() { f(ctx) }) } // until stop
+	w.run = func(f func(context.Context)) { running.Go(func() { f(ctx) }) } // The goroutine ends when stop is called.
 	for i, c := range clients {
 		c.id = i
 		w.run(func(ctx context.Context) { w.drive(ctx, c, rand.New(rand.NewPCG(o.seed, uint64(i+1)))) })
@@ -173,7 +180,7 @@ func (w *workload) request(c *client, commands ...[]any) (history.Span, []string
 func (w *workload) operate(c *client, object string, a history.Action) error {
 	span, reply, err := w.request(c, commands(object, a)...)
 	c.operations = append(c.operations, history.Operation{Span: span, Object: object, Action: a, Reply: reply})
-	if r, ok := c.session.(repeater); ok && a.Writes() { // to the server, each is a write of its own
+	if r, ok := c.session.(repeater); ok && a.Writes() { // To the server, each resend is a separate write.
 		span.Outcome = history.Unknown
 		for range r.repeats() {
 			c.operations = append(c.operations, history.Operation{Span: span, Object: object, Action: a})
@@ -195,7 +202,8 @@ func (w *workload) addToJournal(c *client) error {
 	return err
 }
 
-// lookUp asks for the write that a stale server is most likely to lack.
+// lookUp checks for the newest acknowledged number of a random journal part, which a stale server is most likely to
+// lack.
 func (w *workload) lookUp(c *client, rng *rand.Rand) error {
 	part := rng.IntN(w.journals)
 	n := w.newest[part].Load()
@@ -205,8 +213,8 @@ func (w *workload) lookUp(c *client, rng *rand.Rand) error {
 	return err
 }
 
-// wroteSince says which part of the journal no client on one of the hosts, or on any if none is named, has written to
-// since a moment.
+// wroteSince returns an error if some part of the journal has had no acknowledged write since from by a client on one
+// of hosts. If hosts is empty, all clients count.
 func (w *workload) wroteSince(from time.Duration, hosts []*lab.Host) error {
 	for part := range w.journals {
 		wrote := func(c *client) bool {
@@ -219,7 +227,8 @@ func (w *workload) wroteSince(from time.Duration, hosts []*lab.Host) error {
 	return nil
 }
 
-// unchangedWroteSince says which unchanged client has not written to every part since a moment; nil if all have.
+// unchangedWroteSince returns an error if some unchanged client has not written to every part of the journal since
+// from.
 func (w *workload) unchangedWroteSince(from time.Duration) error {
 	for _, c := range w.clients {
 		for part := range w.journals {
@@ -231,8 +240,9 @@ func (w *workload) unchangedWroteSince(from time.Duration) error {
 	return nil
 }
 
-// readBack ends every object's history with a read, so that a write which is lost long after it shows too. It returns
-// the journal's numbers: those of the set, and those of the list as often as they are in it.
+// readBack ends every object's history with a read, so that a write that was lost long afterwards is detected too. It
+// returns the numbers in the journal: each member of the sets once, and each element of the lists as often as it
+// occurs.
 func (w *workload) readBack() ([]int64, error) {
 	c := w.clients[len(w.clients)-1]
 	for at := w.from; at < w.until+2*objectLife; at += objectLife {

@@ -11,11 +11,13 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Verdict sorts the objects of a history. Only an object that was proved linearizable passes.
+// Verdict classifies the objects of a history. Only an object that was proved linearizable passes.
 type Verdict struct {
 	Linearizable int
-	Illegal      []string // no order of their operations explains the replies
-	Undecided    []string // the search ran out of time
+	// Illegal lists the objects for which no order of the operations explains the replies.
+	Illegal []string
+	// Undecided lists the objects for which the search ran out of time.
+	Undecided []string
 }
 
 // Check searches each object's operations for a linearization, for at most limit each. The objects that remain when
@@ -50,8 +52,9 @@ func Draw(w io.Writer, operations []Operation, object string, limit time.Duratio
 	return porcupine.Visualize(model, info, w)
 }
 
-// translate drops what cannot have had an effect, and lets a write of unknown outcome return after all else. The
-// search may then place it anywhere after its call; placed last, it is as if it never happened.
+// translate converts operations for porcupine. It drops those that cannot have had an effect, and makes each write of
+// unknown outcome return after all other operations. The search may then order that write anywhere after its call;
+// ordered last, it is as if it never happened.
 func translate(operations []Operation) []porcupine.Operation {
 	var end time.Duration
 	for _, o := range operations {

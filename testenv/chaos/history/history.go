@@ -14,9 +14,9 @@ type Outcome int
 
 // The outcomes.
 const (
-	Acknowledged Outcome = iota // it took effect between its call and its return
-	Refused                     // it never takes effect
-	Unknown                     // it may take effect at any time after its call, or never
+	Acknowledged Outcome = iota // The operation took effect between its call and its return.
+	Refused                     // The operation never takes effect.
+	Unknown                     // The operation may take effect at any time after its call, or never.
 )
 
 // Span is the client's side of an operation. Times count from the start of the run, on one monotonic clock.
@@ -29,9 +29,11 @@ type Span struct {
 // Operation is one request to one object.
 type Operation struct {
 	Span
-	Object string // the key, or the common prefix of a pair's keys
+	// Object is the key, or the common prefix of a pair's keys.
+	Object string
 	Action Action
-	Reply  []string // if acknowledged; empty for a null or an OK
+	// Reply is set only if the operation was acknowledged. It is empty for a null or an OK.
+	Reply []string
 }
 
 func (o Operation) String() string {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// op is an acknowledged operation from one moment to another.
+// op returns an acknowledged operation that was called at time call and returned at time back.
 func op(call, back time.Duration, verb Verb, value int64, reply ...string) Operation {
 	return Operation{Span: Span{Call: call, Return: back}, Object: "k", Action: Action{verb, value}, Reply: reply}
 }

@@ -9,17 +9,19 @@ import (
 type Journal struct {
 	Writes  []Write
 	Lookups []Lookup
-	Lossy   []Period // in which a reply may have been lost with a process or a network
+	// Lossy lists the periods in which a crash or a network fault may have lost a reply.
+	Lossy []Period
 }
 
-// Period is a part of the run.
+// Period is a time interval, measured from the start of the run.
 type Period struct{ From, Until time.Duration }
 
 // Write adds a number to the collection.
 type Write struct {
 	Span
-	Number  int64
-	Retried bool // its library sends it again if the reply is lost, and reports only the last outcome
+	Number int64
+	// Retried is true if the client library resends the write when its reply is lost, and reports only the last outcome.
+	Retried bool
 }
 
 // mayRepeat reports whether a write may have been sent again after it was executed, through no fault of a server.
@@ -37,16 +39,21 @@ type Lookup struct {
 
 // Findings are the anomalies of a journal.
 type Findings struct {
-	Lost     []Write  // acknowledged, and absent in the end
-	Phantoms []int64  // present in the end, although refused or never written
-	Twice    []Write  // executed more than once, although no reply can have been lost
-	Repeated []Write  // executed more than once in a lossy period, which is no violation
-	Stale    []Lookup // missed a write that had been acknowledged before they began
-	Undone   []Lookup // found a number that is absent in the end
+	// Lost are the writes that were acknowledged but are missing at the end.
+	Lost []Write
+	// Phantoms are the numbers that are present at the end although they were refused or never written.
+	Phantoms []int64
+	// Twice are the writes that were executed more than once although no reply can have been lost.
+	Twice []Write
+	// Repeated are the writes that were executed more than once in a lossy period, which is not a violation.
+	Repeated []Write
+	// Stale are the lookups that missed a write that was acknowledged before they began.
+	Stale []Lookup
+	// Undone are the lookups that found a number that is missing at the end.
+	Undone []Lookup
 }
 
-// Audit compares the journal with the numbers that the collection holds after the last operation, each as often as it
-// is there.
+// Audit compares the journal with final, the numbers in the collection after the last operation, including duplicates.
 func (j Journal) Audit(final []int64) Findings {
 	writes := make(map[int64]Write, len(j.Writes))
 	for _, w := range j.Writes {

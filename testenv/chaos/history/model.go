@@ -11,14 +11,14 @@ type Verb string
 
 // The verbs of registers, counters, lists and pairs of registers.
 const (
-	Get  Verb = "get"  // a register or a counter
-	Set  Verb = "set"  // a register
-	Swap Verb = "swap" // sets a register, and returns its old value
-	Add  Verb = "add"  // to a counter, and returns the sum
+	Get  Verb = "get"  // Get reads a register or a counter.
+	Set  Verb = "set"  // Set writes a register.
+	Swap Verb = "swap" // Swap sets a register, and returns its old value.
+	Add  Verb = "add"  // Add adds to a counter, and returns the sum.
 
-	Push  Verb = "push"  // to the tail of a list, and returns the length
-	Pop   Verb = "pop"   // from the head
-	Range Verb = "range" // returns the whole list
+	Push  Verb = "push"  // Push appends to a list, and returns the new length.
+	Pop   Verb = "pop"   // Pop removes and returns the head of a list.
+	Range Verb = "range" // Range returns the whole list.
 
 	// The writes of a pair are transactions that return both old values. A register that was never set is "".
 	GetBoth  Verb = "get-both"
@@ -27,7 +27,7 @@ const (
 	SetBoth  Verb = "set-both"
 )
 
-// Action is a verb with its argument, which reads and Pop do not have.
+// Action is a verb with its argument. Reads and Pop ignore Value.
 type Action struct {
 	Verb  Verb
 	Value int64
@@ -43,8 +43,8 @@ func (a Action) String() string {
 	return fmt.Sprintf("%s %d", a.Verb, a.Value)
 }
 
-// apply is the specification: what a single server that never fails would do. A state is the values of an object,
-// none while it does not exist, and is never modified.
+// apply is the specification: what a single server that never fails would do. state holds the object's values, is empty
+// if the object does not exist, and is never modified.
 func (a Action) apply(state []string) (next, reply []string) {
 	value := strconv.FormatInt(a.Value, 10)
 	switch a.Verb {
@@ -57,7 +57,7 @@ func (a Action) apply(state []string) (next, reply []string) {
 	case Add:
 		var sum int64
 		if len(state) > 0 {
-			sum, _ = strconv.ParseInt(state[0], 10, 64) // the model wrote it
+			sum, _ = strconv.ParseInt(state[0], 10, 64) // Only the model writes this value, so it parses.
 		}
 		next = []string{strconv.FormatInt(sum+a.Value, 10)}
 		return next, next

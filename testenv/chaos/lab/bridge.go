@@ -78,7 +78,7 @@ func newNamespace() (namespace *os.File, err error) {
 		return nil, err
 	}
 	defer home.Close()
-	// The call to within brings the thread home afterwards.
+	// within moves the thread back to the original namespace afterwards.
 	err = within(home, func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err

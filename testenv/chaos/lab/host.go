@@ -13,7 +13,7 @@ import (
 	"github.com/ory/dockertest/v3/docker"
 )
 
-// Home is the working folder of a host's program. It is the host's Dir on this machine.
+// Home is the working folder of a program inside its container. The host's Dir is mounted there.
 const Home = "/node"
 
 // CrashFile is where Crashed keeps a program's output, in the host's Dir.
@@ -24,14 +24,15 @@ const stopSecondsMax = 30
 
 // Program is what a host runs.
 type Program struct {
-	Folder string // an absolute path on this machine; empty for a program of the image
+	// Folder is an absolute path on this machine, or empty for a program in the image.
+	Folder string
 	Name   string
 	Args   []string
 }
 
-// locate gives the program's path in the container, and what must be mounted for it. A program of this machine may be
-// a script or need shared libraries, so it sees its installation prefix and the system's folders, read-only and at
-// their usual paths.
+// locate returns the program's path in the container, and the mounts that it needs. A program from this machine may be
+// a script or need shared libraries, so its installation prefix and the system's folders are mounted read-only at their
+// usual paths.
 func (p Program) locate() (path string, mounts []string) {
 	if p.Folder == "" {
 		return filepath.Join(imagePrograms, p.Name), nil
@@ -46,18 +47,23 @@ func (p Program) locate() (path string, mounts []string) {
 	return filepath.Join(p.Folder, p.Name), mounts
 }
 
-// Host is an address and a folder, which outlive the containers that run there one after the other.
+// Host is a simulated machine: an IP address and a folder, which outlive the successive containers that run on it.
 type Host struct {
-	Name    string
-	IP      netip.Addr
-	Dir     string
-	Program Program // for the next start
+	Name string
+	IP   netip.Addr
+	Dir  string
+	// Program is what the next Start runs.
+	Program Program
 
-	lab       *Lab
-	container string                  // its id; empty while the host is down
-	process   *os.Process             // the container's, while it has a namespace
-	namespace atomic.Pointer[os.File] // of the container's network; nil while the host is down
-	drops     []string                // its packet filter's rules
+	lab *Lab
+	// container is the container's id, or empty while the host is down.
+	container string
+	// process is the container's process, or nil once it has been killed.
+	process *os.Process
+	// namespace is the container's network namespace, or nil while the host is down.
+	namespace atomic.Pointer[os.File]
+	// drops holds the nftables rules of the host's packet filter.
+	drops []string
 }
 
 // AddHost gives a host its address and its folder. It does not start it.
@@ -68,7 +74,7 @@ func (l *Lab) AddHost(name string, p Program) (*Host, error) {
 	return h, os.MkdirAll(h.Dir, 0o755)
 }
 
-// Each does something to several hosts at once, and waits for all.
+// Each calls do for all hosts concurrently, and waits for all calls to return.
 func Each(hosts []*Host, do func(*Host) error) error {
 	errs := make([]error, len(hosts))
 	var all sync.WaitGroup
@@ -79,7 +85,7 @@ func Each(hosts []*Host, do func(*Host) error) error {
 	return errors.Join(errs...)
 }
 
-// Start runs the host's program in a new container, unless one is there.
+// Start runs the host's program in a new container, unless the host already has a container.
 func (h *Host) Start() error {
 	if h.container != "" {
 		return nil
@@ -135,7 +141,7 @@ func (h *Host) Crashed() error {
 	return errors.Join(fmt.Errorf("%s exited with status %d; see %s", h.Name, c.State.ExitCode, out.Name()), err)
 }
 
-// Strike sends SIGKILL without the engine, which can take seconds. Kill must follow.
+// Strike sends SIGKILL directly, because going through Docker can take seconds. The caller must call Kill afterwards.
 func (h *Host) Strike() {
 	if h.process != nil {
 		_ = h.process.Kill() // it may have ended already
@@ -160,15 +166,15 @@ func (h *Host) Kill() error {
 	return h.failed("remove", err)
 }
 
-// Stop is Kill after SIGTERM, and time to end in good order.
+// Stop sends SIGTERM, gives the program time to exit cleanly, and then calls Kill.
 func (h *Host) Stop() error {
 	return errors.Join(h.failed("stop", h.lab.docker.StopContainer(h.container, stopSecondsMax)), h.Kill())
 }
 
-// PID is the number of the program's process on this machine. The host must be running.
+// PID returns the program's process id as seen from this machine. The host must be running.
 func (h *Host) PID() int { return h.process.Pid }
 
-// Pause freezes the program. Its kernel goes on accepting connections and bytes.
+// Pause freezes the program. The kernel keeps accepting connections and data for it.
 func (h *Host) Pause() error { return h.failed("pause", h.lab.docker.PauseContainer(h.container)) }
 
 // Resume ends a pause.

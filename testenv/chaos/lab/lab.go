@@ -27,24 +27,26 @@ import (
 var ErrUnavailable = errors.New("hosts with network faults are not available")
 
 const (
-	// label marks all that a lab makes, so that the remains of a killed run can be found.
+	// label marks every Docker object that a lab creates, so that the remains of a killed run can be found.
 	label = "valkey-chaos"
 	// imagePrograms is where the image has its programs, as the project's own image does.
 	imagePrograms = "/usr/local/bin"
-	// subnetTries bounds the races for a subnet against other users of the engine.
+	// subnetTries limits the attempts to create the network, since another user of Docker may take the free subnet first.
 	subnetTries = 5
 )
 
-// Lab is a network with hosts. Its methods, and those of its hosts but Dial, belong to one goroutine.
+// Lab is a Docker network with hosts. A Lab and its hosts must be used by only one goroutine, except for [Host.Dial].
 type Lab struct {
-	docker   *docker.Client
-	name     string // of the network, and the prefix of the containers
+	docker *docker.Client
+	// name is the name of the network, and the prefix of the containers' names.
+	name     string
 	dir      string
 	image    string
 	ownImage bool
-	network  string // its id
-	lastIP   netip.Addr
-	hosts    []*Host
+	// network is the Docker id of the network.
+	network string
+	lastIP  netip.Addr
+	hosts   []*Host
 }
 
 // Open makes the network. Each host gets a folder below dir. The caller must choose an image next, and Close the lab.
@@ -74,8 +76,8 @@ func Open(dir string) (*Lab, error) {
 	return nil, fmt.Errorf("create a network: %w", err)
 }
 
-// createNetwork makes a network without a way out. Docker gives fixed addresses only in a subnet that the caller
-// names, so a first network serves to learn a free one.
+// createNetwork creates a network with no route to the outside. Docker allows fixed addresses only in a subnet that the
+// caller names, so a throwaway network is created first to find a free subnet.
 func (l *Lab) createNetwork() error {
 	options := docker.CreateNetworkOptions{Name: l.name, Driver: "bridge", Internal: true, Labels: l.labels()}
 	trial, err := l.docker.CreateNetwork(options)
@@ -98,13 +100,13 @@ func (l *Lab) createNetwork() error {
 	if err != nil {
 		return err
 	}
-	l.network, l.lastIP = network.ID, subnet.Addr().Next() // the gateway's
+	l.network, l.lastIP = network.ID, subnet.Addr().Next() // The first address belongs to the gateway.
 	return nil
 }
 
 func (l *Lab) labels() map[string]string { return map[string]string{label: l.name} }
 
-// UseImage has the hosts run an image that the engine has already.
+// UseImage makes the hosts run an image that Docker already has.
 func (l *Lab) UseImage(name string) error {
 	if _, err := l.docker.InspectImage(name); err != nil {
 		return fmt.Errorf("image %s: %w", name, err)
@@ -113,7 +115,7 @@ func (l *Lab) UseImage(name string) error {
 	return nil
 }
 
-// BuildImage has the hosts run an image that holds these static programs and nothing else.
+// BuildImage builds an image that holds only the given static programs, and makes the hosts run it.
 func (l *Lab) BuildImage(programs ...string) error {
 	var context bytes.Buffer
 	archive := tar.NewWriter(&context)

@@ -19,8 +19,8 @@ var errDown = errors.New("the host is down")
 
 const ownNamespace = "/proc/thread-self/ns/net"
 
-// attach opens the network namespace of a container's process. The engine's process ids need not be ours, so the
-// namespace is accepted only if it is not this machine's and has the host's address.
+// attach opens the network namespace of a container's process. Docker's process ids may belong to another PID
+// namespace, so the network namespace is accepted only if it is not this machine's and has the host's address.
 func (h *Host) attach(pid int) error {
 	namespace, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
 	if err != nil {
@@ -51,8 +51,8 @@ func (h *Host) checkAddress() error {
 	return err
 }
 
-// within calls f on a thread that is in a network namespace. Sockets and processes that f makes on its own goroutine
-// stay there.
+// within calls f on a thread that has entered namespace. Sockets and processes that f creates on the calling goroutine
+// stay in that namespace.
 func within(namespace *os.File, f func() error) error {
 	if namespace == nil {
 		return errDown
@@ -76,7 +76,7 @@ func within(namespace *os.File, f func() error) error {
 }
 
 func enter(namespace *os.File) error {
-	raw, err := namespace.SyscallConn() // which keeps the descriptor from being closed and reused meanwhile
+	raw, err := namespace.SyscallConn() // SyscallConn keeps the descriptor from being closed and reused during the call.
 	if err != nil {
 		return err
 	}
@@ -101,20 +101,20 @@ func (h *Host) Dial(ctx context.Context, addr string) (conn *net.TCPConn, err er
 	return conn, err
 }
 
-// Drop silently loses every packet from some hosts to others, until Heal.
+// Drop silently discards every packet from the hosts in from to the hosts in to, until Heal.
 func Drop(from, to []*Host) error { return drop(from, to, "") }
 
-// DropCalls loses the packets from some hosts to a port of others. Connections in the other direction still work.
+// DropCalls is like Drop, but only for packets to port. Connections in the other direction still work.
 func DropCalls(from, to []*Host, port int) error {
 	return drop(from, to, fmt.Sprintf("tcp dport %d", port))
 }
 
-// DropNewCalls is DropCalls for new connections alone, as a firewall that keeps the established ones.
+// DropNewCalls is like DropCalls, but only for new connections, like a firewall that lets established ones through.
 func DropNewCalls(from, to []*Host, port int) error {
 	return drop(from, to, fmt.Sprintf("tcp dport %d tcp flags & (syn|ack) == syn", port))
 }
 
-// Partition loses the packets between two sides, in both directions.
+// Partition drops the packets between the hosts in a and the hosts in b, in both directions.
 func Partition(a, b []*Host) error { return errors.Join(Drop(a, b), Drop(b, a)) }
 
 // drop filters at the receivers, since a sender's own filter would give it an error.
