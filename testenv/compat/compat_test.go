@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 // there is one.
 func TestScripts(t *testing.T) { runScripts(t, "testdata", testenv.Valkey) }
 
-// TestScriptsOfRedis8 does the same for what this server has taken over from Redis 8.
+// TestScriptsOfRedis8 is like TestScripts for the commands that this server has adopted from Redis 8.
 func TestScriptsOfRedis8(t *testing.T) { runScripts(t, "testdata/redis8", testenv.Redis8) }
 
 func runScripts(t *testing.T, dir string, theirs testenv.Program) {

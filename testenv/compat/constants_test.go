@@ -16,7 +16,7 @@ var reportSources = []string{
 	"frontend/session/report", "server/commands/info", "server/commands/admin", "server/commands/search",
 }
 
-// constantTable lists the figures that are declared as a constant 0, or as unmeasured.
+// constantTable returns the docs table of the statistics that are declared as a constant 0, or as unmeasured.
 func constantTable(t *testing.T) string {
 	t.Helper()
 	var g grouping
@@ -73,7 +73,7 @@ func isConstantZero(expression string) bool {
 	return strings.HasPrefix(strings.ToLower(expression), "constant") && strings.Contains(expression, "(0)")
 }
 
-// words are those of a string literal, each with a prefix.
+// words splits a string literal into words, and puts prefix before each.
 func words(literal ast.Expr, prefix string) (all []string) {
 	for word := range strings.FieldsSeq(strings.Trim(types.ExprString(literal), "\"`")) {
 		all = append(all, prefix+word)

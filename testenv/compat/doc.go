@@ -17,7 +17,7 @@
 // when the recording is stale; with -rewrite it records anew. Commit only differences that you understand. The scripts
 // in testdata/redis8 have the replies of Redis 8.6, whose folder is named by REDIS8.
 //
-// TestScriptsInEveryManner replays the scripts of the data families as impolite clients would send them.
+// TestScriptsInEveryManner replays the scripts of the data families in each [testenv.Manner], such as byte by byte.
 //
 // The reference tables in docs are generated here too (document.go), from the running servers, their declarations and
 // two lists: commands.txt has every command of Valkey 9.1.2, and notes.txt the differences. The tests of Valkey's own
@@ -34,6 +34,7 @@
 // TestReleasedSurface fails if any of it is gone.
 //
 // VERSION.tar.gz has the data folders that the scripts in testdata/stored left, as NAMES/FOLDER, where NAMES tells how
-// the modules were named. Each file *.served in a folder is a script with the release's own replies, below a line with
-// the arguments that load that data. TestReleasedData fails if today's server replies otherwise, under any name.
+// the modules were named. Each file *.served in a folder starts with a line of the arguments that load that data, and
+// continues as a script with the release's own replies. TestReleasedData fails if today's server replies differently,
+// under any naming of the modules.
 package compat

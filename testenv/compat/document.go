@@ -35,8 +35,8 @@ const (
 // refusedPrefix begins the note of a command that is declared and always answers with an error.
 const refusedPrefix = "refused: "
 
-// commandState judges one command; declared tells whether the server lists it. The note of a container holds for each
-// subcommand that has none.
+// commandState returns how well one command is supported, with the note that says why; declared tells whether the
+// server lists the command. A container command's note applies to each subcommand that has no note.
 func commandState(f fact, declared bool, notes map[string]string) (support, string) {
 	note := notes[f.name]
 	container, _, _ := strings.Cut(f.name, "|")
@@ -53,7 +53,7 @@ func commandState(f fact, declared bool, notes map[string]string) (support, stri
 	return partly, note
 }
 
-// grouping collects names under the text that they share, in the order in which each text first came.
+// grouping groups names by a shared text, keeping the texts in the order in which they were first added.
 type grouping struct {
 	texts []string
 	names map[string][]string
@@ -69,7 +69,8 @@ func (g *grouping) add(text, name string) {
 	g.names[text] = append(g.names[text], name)
 }
 
-// table has one row per text: the names, then the text. Without rows there is no table.
+// table returns a Markdown table with one row per text: the names, then the text. Its parameters are the column
+// headers. It returns "" if there are no rows.
 func (g *grouping) table(names, text string) string {
 	if len(g.texts) == 0 {
 		return ""
@@ -124,7 +125,7 @@ func commandTables(facts []fact, declared map[string]bool, notes map[string]stri
 		refused.table("not", "why"), differing.table("partly", "difference"), rest)
 }
 
-// ownCommands are those that Valkey does not know, with what they are for.
+// ownCommands maps each command that Valkey lacks to its purpose.
 var ownCommands = map[string]string{
 	"delex": ofRedis8, "digest": ofRedis8, "xackdel": ofRedis8, "xdelex": ofRedis8,
 	"acl|delrole": ofValkey92, "acl|digest": ofValkey92, "acl|getrole": ofValkey92, "acl|roles": ofValkey92,
@@ -178,7 +179,7 @@ const (
 	fieldPrefix = "info:"
 )
 
-// noted groups the notes whose names have a prefix.
+// noted groups the notes whose names begin with prefix.
 func noted(notes map[string]string, prefix string, spell func(string) string) *grouping {
 	var g grouping
 	for _, name := range slices.Sorted(maps.Keys(notes)) {

@@ -90,7 +90,7 @@ func TestDocumentIsCurrent(t *testing.T) {
 	checkPages(t, tables)
 }
 
-// moduleTable lists the functions of the module API that fall short.
+// moduleTable returns the docs table of the module API functions that are missing or incomplete.
 func moduleTable(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile("../../server/modhost/functions.txt")
@@ -115,7 +115,7 @@ func moduleTable(t *testing.T) string {
 	return fmt.Sprintf("Of its %d functions, GetApi has %d.\n\n", all, all-absent) + g.table("function", "here")
 }
 
-// checkPages wants each table in exactly one page, and current.
+// checkPages checks that each table appears in exactly one page of docs, and is up to date.
 func checkPages(t *testing.T, tables map[string]string) {
 	t.Helper()
 	pages, err := filepath.Glob("../../docs/*.md")

@@ -40,7 +40,7 @@ func TestScriptsInEveryMannerThroughFailovers(t *testing.T) {
 	}
 }
 
-// TestBulkInEveryMannerThroughFailovers has a client of each manner repeat its bulk for as long as a failover takes.
+// TestBulkInEveryMannerThroughFailovers runs one client per manner, each resending a large batch until a failover ends.
 func TestBulkInEveryMannerThroughFailovers(t *testing.T) {
 	t.Parallel()
 	f := startWithFront(t)
@@ -71,7 +71,7 @@ func TestBulkInEveryMannerThroughFailovers(t *testing.T) {
 func failOver(t *testing.T, f *ha.Fleet) (running func() bool) {
 	t.Helper()
 	old, done := f.Settle(t), make(chan struct{})
-	go func() { // The test's end waits for it.
+	go func() { // The test waits for this goroutine before it ends.
 		defer close(done)
 		ordered := testenv.Poll(t.Context(), testenv.Patience, func() error {
 			_, err := ha.Ask(f.Sentinels[0], testenv.Patience, "SENTINEL", "FAILOVER", ha.Name, "COORDINATED")

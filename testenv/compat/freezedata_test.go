@@ -22,8 +22,8 @@ const (
 	storedConfig = "appendonly yes\naclfile users.acl\naof-timestamp-enabled yes\nauto-aof-rewrite-percentage 0\n"
 )
 
-// freezeData has the programs under test write their data folders, and stores those with the replies they served.
-// Valkey's file names mean the same as the modules' own names, so they get no folders of their own.
+// freezeData makes the programs under test write their data folders, and archives them with the replies that they
+// served. Valkey's module file names behave the same as the built-in names, so they get no separate folders.
 func freezeData(t *testing.T) {
 	t.Helper()
 	files := map[string][]byte{}
@@ -46,19 +46,19 @@ func freezeData(t *testing.T) {
 	}
 }
 
-// writeRewritten leaves an AOF with an RDB as its base and two increments.
+// writeRewritten leaves an AOF with an RDB base and two incr files.
 func writeRewritten(f *dataFolder) {
 	f.start()
 	f.runScripts("flush", "fill")
 	f.rewrite()
 	f.runScripts("change")
-	// A rewrite that never ends leaves its new increment beside the former one.
+	// A rewrite that never finishes leaves its new incr file next to the old one.
 	f.run("CONFIG SET rdb-key-save-delay 100000000", "BGREWRITEAOF")
 	testenv.Eventually(f.t, freezeWait, "the AOF has two increments", func() bool {
 		increments, err := filepath.Glob(filepath.Join(f.dir, "appendonlydir", "*.incr.aof"))
 		return err == nil && len(increments) == 2
 	})
-	f.run("CONFIG SET appendfsync always") // With everysec, the kill could take the last writes.
+	f.run("CONFIG SET appendfsync always") // With everysec, the kill could lose the last writes.
 	f.runScripts("last")
 	f.serve("aof", "")
 	f.server.Kill()
@@ -73,7 +73,7 @@ func writeWithoutPreamble(f *dataFolder) {
 	f.serve("aof", "")
 }
 
-// writeNeverRewritten leaves every write in the AOF's increment, and a dump in each compression.
+// writeNeverRewritten leaves every write in the AOF's incr file, and a dump for each compression setting.
 func writeNeverRewritten(f *dataFolder) {
 	f.start()
 	f.runScripts("flush", "fill", "change", "last")
@@ -90,7 +90,7 @@ func writeNeverRewritten(f *dataFolder) {
 	}
 }
 
-// writeFlushed leaves an AOF whose increment flushes what its base has.
+// writeFlushed leaves an AOF whose incr file flushes the data in its base.
 func writeFlushed(f *dataFolder) {
 	f.start()
 	f.runScripts("fill")
@@ -103,7 +103,8 @@ func writeFlushed(f *dataFolder) {
 	f.record("aof", "", reads)
 }
 
-// writeAfterRedis continues the AOF of an empty Redis, so that the base and the increment have different writers.
+// writeAfterRedis appends to the AOF of an empty Redis, so that different servers have written the base and the incr
+// file.
 func writeAfterRedis(f *dataFolder) {
 	const noChecksum = "\x00\x00\x00\x00\x00\x00\x00\x00"
 	const prefix = "appendonlydir/appendonly.aof."
@@ -127,8 +128,8 @@ func writeCluster(f *dataFolder) {
 		"CLUSTER MYID", ".field cluster_my_epoch CLUSTER INFO", ".field cluster_slots_assigned CLUSTER INFO")
 }
 
-// writeStrict leaves the folder of a primary in strict mode. Without its fleet such a server shows only its in-sync
-// set, so the data is read with the mode off.
+// writeStrict leaves the folder of a primary in strict mode. Without its fleet such a server serves no data and only
+// shows its in-sync set, so the data is read with strict mode off.
 func writeStrict(f *dataFolder) {
 	f.start(strictArgs...)
 	fleet := startStrictFleet(f.t, f.server, f.names, 1)
@@ -144,7 +145,7 @@ func writeStrict(f *dataFolder) {
 	f.record("set-in-dump", "--appendonly no", set)
 }
 
-// dataFolder is a folder that a server of the release is writing.
+// dataFolder is a data folder that a server of the release being recorded is writing.
 type dataFolder struct {
 	t      *testing.T
 	dir    string
@@ -179,8 +180,8 @@ func (f *dataFolder) rewrite() {
 	f.await("aof_rewrite_in_progress:0", "INFO", "persistence")
 }
 
-// serve saves the settings and the users, and records the replies to read.txt and to more commands. A server that
-// starts on the folder with args must repeat them.
+// serve saves the settings and the users, and records the replies to read.txt and to the commands in more. A server
+// that later starts on the folder with args must give the same replies.
 func (f *dataFolder) serve(name, args string, more ...string) {
 	f.run("ACL SAVE", "CONFIG REWRITE")
 	awaitIndexes(f.t, f.server)
@@ -196,7 +197,8 @@ func (f *dataFolder) record(name, args string, steps []step) {
 	f.put(name+servedSuffix, formatScript(steps, nil))
 }
 
-// givenAtStart matches the lines of a configuration that depend on the run. The test that loads a folder has its own.
+// givenAtStart matches the configuration lines that differ from run to run. The test that loads a folder supplies its
+// own.
 var givenAtStart = regexp.MustCompile(`(?m)^(dir|port|cluster-port|loadmodule|rdb-key-save-delay) .*\n`)
 
 // collect stops the server, and adds the folder's files under a prefix.

@@ -54,15 +54,15 @@ func awaitSet(t *testing.T, primary *testenv.Server, size int) {
 	})
 }
 
-// freezeQuorum stores two folders of sentinels that have made each kind of decision: one whose log has only entries,
-// and one with a snapshot. sentinel/releases_test.go opens both.
+// freezeQuorum stores the folders of two sentinels that have made each kind of decision: one whose Raft log has only
+// entries, and one with a snapshot. sentinel/releases_test.go opens both.
 func freezeQuorum(t *testing.T) {
 	t.Helper()
 	t.Run("entries", func(t *testing.T) { storeQuorum(t, makeDecisions(t), "entries") })
 	t.Run("snapshot", func(t *testing.T) {
 		sentinels := makeDecisions(t)
 		sentinel, first := sentinels[0], quorumLog(t, sentinels[0])
-		// Decisions about a second name fill the log, and leave the history of the first as it is.
+		// Fill the log with decisions about a second primary, which leave the first primary's history unchanged.
 		decide(t, sentinel, "MONITOR", "other", "127.0.0.1", testenv.Port(t), 2)
 		const decisionsMax = 10_000
 		for n := 0; os.SameFile(first, quorumLog(t, sentinel)); n++ {
@@ -132,7 +132,7 @@ func quorumLog(t *testing.T, sentinel *testenv.Server) os.FileInfo {
 	return info
 }
 
-// storeQuorum ends the sentinels, and copies the first one's folder with what it showed.
+// storeQuorum stops the sentinels, and stores the first sentinel's folder together with its replies.
 func storeQuorum(t *testing.T, sentinels []*testenv.Server, kind string) {
 	t.Helper()
 	for _, other := range sentinels[1:] {
@@ -140,8 +140,8 @@ func storeQuorum(t *testing.T, sentinels []*testenv.Server, kind string) {
 	}
 	sentinel := sentinels[0]
 	c := newConsole(t, sentinel)
-	// A sentinel stores its commit index only once its log is idle, and no reply tells when. If the copy comes too
-	// early, the test that opens it fails, and tools/release runs that test.
+	// A sentinel stores its commit index only once its log is idle, and no reply shows when that happens. If the folder is
+	// copied too early, the test that opens it fails; tools/release runs that test.
 	const idleMs = 2000
 	testenv.Eventually(t, freezeWait, "the log is idle", func() bool {
 		return slices.ContainsFunc(c.do("SENTINEL QUORUM MEMBERS").Elems, func(member resp.Value) bool {
@@ -176,7 +176,8 @@ func showQuorum(c *console) string {
 	text := fmt.Sprintf("myid %s\ngroup %s\n%s", c.do("SENTINEL MYID").Str, valueOf(status, "group-id").Str,
 		strings.Join(members, ""))
 
-	// HISTORY is ordered by time, and has the sentinel's own remarks, whose index is 0. The log has neither trait.
+	// HISTORY is ordered by time and includes the sentinel's local remarks, whose index is 0. Drop those and sort by
+	// index, to match the Raft log.
 	index := func(d resp.Value) int64 { return valueOf(d, "index").Int }
 	history := slices.DeleteFunc(c.do("SENTINEL HISTORY mymaster").Elems, func(d resp.Value) bool { return index(d) == 0 })
 	slices.SortStableFunc(history, func(a, b resp.Value) int { return cmp.Compare(index(a), index(b)) })

@@ -32,7 +32,8 @@ func startJSON(t *testing.T, p testenv.Program) *testenv.Server {
 	return p.Start(t, withJSON(t, p)...)
 }
 
-// TestScriptOfJSON replays valkey-json's replies, and checks or records them where that module is at hand.
+// TestScriptOfJSON replays valkey-json's recorded replies. If that module is available, it also checks or rewrites the
+// recording.
 func TestScriptOfJSON(t *testing.T) {
 	const path = "testdata/json/commands.txt"
 	b, err := os.ReadFile(path)
@@ -63,7 +64,7 @@ func (w jsonWork) scalar() string {
 		`"y"`, `"\u00e9\n\"\u0001"`, `"\ud83d\ude00\/"`, "9223372036854775807", "12345678901234567890")
 }
 
-// value makes a value; one in many is large enough to be a tree.
+// value generates a JSON value. An occasional container is large enough that the server stores it as a tree.
 func (w jsonWork) value(depth int) string {
 	kind := w.IntN(5)
 	n := w.IntN(5)
@@ -101,7 +102,8 @@ func (w jsonWork) condition(depth int) string {
 		member+"["+w.index()+"]"+op+operand, member+"[?(@"+op+operand+")]")
 }
 
-// path makes a path. valkey-json counts a recursive descent once for each branch before it, so one comes only first.
+// path generates a path. A recursive descent appears only as the first step, because valkey-json counts it once for
+// each branch that precedes it.
 func (w jsonWork) path(descends bool) string {
 	text := w.oneOf("$", "$", "")
 	if descends && w.IntN(4) == 0 {
@@ -118,8 +120,8 @@ func (w jsonWork) path(descends bool) string {
 	return text
 }
 
-// command makes a command. It leaves out where valkey-json goes wrong: changing nested arrays with one path, errors
-// after a part of the change is made, and a JSON.SET that both replaces and adds.
+// command generates a command. It avoids the cases that valkey-json gets wrong: changing nested arrays with one path,
+// errors after a partial change, and a JSON.SET that both replaces and adds.
 func (w jsonWork) command() []any {
 	key := w.oneOf("k", "l", "m")
 	at := w.path(true)
@@ -166,7 +168,7 @@ func TestJSONBesideValkeyJSON(t *testing.T) {
 	}
 }
 
-// TestJSONBetweenServers takes documents from each server to the other: by a full sync, the stream, DUMP and a file.
+// TestJSONBetweenServers transfers documents in both directions: by full sync, replication stream, DUMP and file.
 func TestJSONBetweenServers(t *testing.T) {
 	for _, pair := range [][2]testenv.Program{{testenv.Valkey, testenv.Ours}, {testenv.Ours, testenv.Valkey}} {
 		t.Run(fmt.Sprintf("%v to %v", pair[0], pair[1]), func(t *testing.T) {

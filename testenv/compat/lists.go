@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// fact is a line of commands.txt.
+// fact is a line of commands.txt, which describes one of Valkey's commands.
 type fact struct {
 	name, group, since string
 }

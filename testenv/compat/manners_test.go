@@ -52,12 +52,12 @@ func TestScriptsInEveryManner(t *testing.T) {
 	}
 }
 
-// request is a step of a script, taken apart.
+// request is a parsed step of a script.
 type request struct {
 	step
 	client string
 	words  []string
-	// command is the step's one command without its verb. It is nil for a step that cannot be a part of a batch.
+	// command is the step's command without its script verb. It is nil for a step that cannot be part of a batch.
 	command []string
 }
 
@@ -87,17 +87,18 @@ func readRequests(t *testing.T, path string) (requests []request) {
 	return requests
 }
 
-// has reports whether one of the request's words is among those given, in any case.
+// has reports whether the request contains any of words, which are in upper case. The request's case is ignored.
 func (r request) has(words ...string) bool {
 	return slices.ContainsFunc(r.words, func(w string) bool { return slices.Contains(words, strings.ToUpper(w)) })
 }
 
-// mayBlock reports whether the end of the input could drop the request, as it does in Valkey.
+// mayBlock reports whether the request may block. A half-close would then drop it, as in Valkey.
 func (r request) mayBlock() bool {
 	return r.has("BLPOP", "BRPOP", "BLMOVE", "BLMPOP", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "BLOCK", "WAIT")
 }
 
-// changesSession reports whether later requests could miss something if they came over another connection.
+// changesSession reports whether the request changes connection state that later requests would lack on a new
+// connection.
 func (r request) changesSession() bool {
 	return r.has("SELECT", "HELLO", "MULTI", "WATCH", "CLIENT", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "MONITOR")
 }
@@ -134,7 +135,7 @@ func (r *replay) run() {
 	}
 }
 
-// sendBatch exchanges the requests from one index up to another.
+// sendBatch sends the requests r.all[from:to] as one batch, and reads their replies.
 func (r *replay) sendBatch(from, to int) {
 	manner, batch, client := r.manner, r.all[from:to], r.all[from].client
 	var wire [][]byte
@@ -192,16 +193,17 @@ func (s *setting) lastingData(script []request) map[string]string {
 	return data
 }
 
-// bulkRounds is the size of a bulk that is more than the sockets hold, in both directions.
+// bulkRounds is enough rounds for a bulk to overflow the socket buffers in both directions.
 const bulkRounds = 2000
 
-// bulk is a batch that writes, reads and counts in each round, with sliced work in between.
+// bulk is a large batch of requests, with the expected replies. Each round writes, reads and increments a counter, and
+// commands that the server runs in time slices are mixed in.
 type bulk struct {
 	requests [][]byte
 	want     []any
 }
 
-// newBulk returns a bulk whose keys begin with a name. It leaves no key behind, so it can be repeated.
+// newBulk returns a bulk whose keys begin with name. It leaves no key behind, so it can be repeated.
 func newBulk(t *testing.T, s *setting, name string, rounds int) (b bulk) {
 	t.Helper()
 	const valueBytes, roundsPerBallast = 8000, 100
@@ -258,7 +260,8 @@ func TestBulkOutlastsTheSockets(t *testing.T) {
 	}
 }
 
-// TestSilencedRepliesLeaveNothing has a client without replies ask for every kind of reply that is sent in parts.
+// TestSilencedRepliesLeaveNothing checks that CLIENT REPLY OFF lets no byte through, for every kind of reply that is
+// sent in parts.
 func TestSilencedRepliesLeaveNothing(t *testing.T) {
 	const fill = `for i = 1, 10000 do redis.call('HSET', 'hash', i, redis.sha1hex(i)) end
 		return redis.call('SETRANGE', 'string', 1000000, 'x')`

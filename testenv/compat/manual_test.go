@@ -21,12 +21,12 @@ const (
 	exampleWait = time.Minute
 	syntaxWidth = 110
 
-	// These are the remarks that may follow a command of an example; see the package's comment.
+	// remarkVaries and remarkUntil are the remarks that may follow a command of an example; see the package comment.
 	remarkVaries = "the reply varies"
 	remarkUntil  = "repeat until "
 )
 
-// internalCommands begin the commands that only our own processes send. They need no entry.
+// internalCommands are the prefixes of commands that only our own processes send. They need no entry in the manual.
 var internalCommands = []string{"FT._SHARD", "SENTINEL PROVE"}
 
 // commandReference runs the examples, and returns the generated parts of docs/commands.md. The keys of inValkey are
@@ -91,7 +91,8 @@ func startWatching(t *testing.T) *testenv.Server {
 	return testenv.Ours.StartSentinel(t, lines...)
 }
 
-// startFutureShard returns the primary of a strict fleet that can become a shard, and will soon have a set.
+// startFutureShard returns the primary of a strict fleet that can become a shard. It gets its in-sync set shortly
+// afterwards.
 func startFutureShard(t *testing.T) *testenv.Server {
 	t.Helper()
 	start := func(args ...string) *testenv.Server {
@@ -246,7 +247,8 @@ func TestSentinelKnowsDocumentedSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := newConsole(t, startWatching(t))
-	c.example("SENTINEL SET mymaster quorum 2") // An unknown name would hide unknown options.
+	// Make sure that the name is known; otherwise its error would hide errors about unknown options.
+	c.example("SENTINEL SET mymaster quorum 2")
 	for _, d := range configs.SentinelDirectives() {
 		if d.State || d.Name == "monitor" {
 			continue

@@ -10,12 +10,14 @@ import (
 	"valkey/testenv"
 )
 
-// A server under Valkey's name writes what 0.3.0 wrote under either.
+// A server that loads the module under Valkey's name ("json") stands in for release 0.3.0, which wrote the same data
+// under either name.
 func TestDataOfTheOtherMeaningWarnsUntilItIsSaved(t *testing.T) {
 	dir := t.TempDir()
 	for _, start := range []struct {
-		name     string
-		warnings int // The log grows from start to start.
+		name string
+		// warnings is cumulative, because all starts append to one log.
+		warnings int
 	}{{"rejson.so", 0}, {"json", 0}, {"rejson.so", 1}, {"rejson.so", 1}} {
 		s := testenv.Ours.StartIn(t, dir, "--loadmodule", start.name)
 		if reply := newConsole(t, s).do("SAVE"); reply.IsError() {
@@ -28,7 +30,7 @@ func TestDataOfTheOtherMeaningWarnsUntilItIsSaved(t *testing.T) {
 	}
 }
 
-// After a restart, the snapshot is all that a replica knows of the stream that it resumes.
+// After a restart, only its snapshot tells a replica that the replication stream it resumes comes from Redis.
 func TestAReplicasSnapshotSaysThatItsStreamIsOfRedis(t *testing.T) {
 	const byRedis = "REDIS0011\xfa\x09redis-ver\x058.0.0\xff\x00\x00\x00\x00\x00\x00\x00\x00"
 	dir := t.TempDir()

@@ -33,7 +33,7 @@ func lines(v any) []string {
 	return []string{scalar(v)}
 }
 
-// scalar writes a reply that is not made of others.
+// scalar formats a reply that is not an aggregate.
 func scalar(v any) string {
 	switch v := v.(type) {
 	case testenv.Simple:
@@ -58,10 +58,10 @@ func scalar(v any) string {
 	return fmt.Sprintf("(unknown) %v", v)
 }
 
-// flatMax is the longest block that is written on one line.
+// flatMax is the most bytes of an aggregate that block writes on one line.
 const flatMax = 110
 
-// hasNested tells whether an element is made of others.
+// hasNested reports whether any of items is itself an aggregate.
 func hasNested(items []any) bool {
 	return slices.ContainsFunc(items, func(v any) bool {
 		switch v.(type) {
@@ -182,7 +182,7 @@ func shapes(items []any) (out [][]string) {
 	return out
 }
 
-// sorted orders the elements of an array by their text; a nested array, as SCAN's, is ordered inside.
+// sorted sorts the elements of an array by their text. It also sorts nested arrays, such as SCAN's.
 func sorted(v any) any {
 	items, ok := v.([]any)
 	if !ok {
@@ -196,7 +196,7 @@ func sorted(v any) any {
 	return out
 }
 
-// keys lists the keys of a map with its kind.
+// keys returns the kind of reply v and its keys. v is a map, or an array of alternating keys and values.
 func keys(v any) string {
 	var items []any
 	switch v := v.(type) {
@@ -212,7 +212,8 @@ func keys(v any) string {
 	return strings.Join(out, " ")
 }
 
-// flat writes a reply compactly: the parts of the outer two levels on a line each, what is inside them on that line.
+// flat formats a reply compactly: each element of the outer two levels gets a line, and deeper levels stay on that
+// line.
 func flat(v any) string {
 	return strings.Join(flatLines(v, 2), "\n")
 }
@@ -252,7 +253,7 @@ func flatLines(v any, levels int) []string {
 	return out
 }
 
-// compact writes a reply on one line: [array], <set in order>, {map}; words that need no quotes have none.
+// compact formats a reply on one line: [array], <sorted set members>, {map}. Strings are quoted only where necessary.
 func compact(v any) string {
 	join := func(open string, items []any, closing string, order bool) string {
 		out := make([]string, len(items))
@@ -289,7 +290,7 @@ func compact(v any) string {
 	return scalar(v)
 }
 
-// plain tells a word that needs no quotes in compact.
+// plain reports whether compact can write s without quotes.
 func plain(s string) bool {
 	special := func(c rune) bool { return c <= ' ' || c > '~' || strings.ContainsRune(`[]<>{}:,"`, c) }
 	return s != "" && !strings.ContainsFunc(s, special)
@@ -298,7 +299,8 @@ func plain(s string) bool {
 // proseKeys are the keys of COMMAND INFO and COMMAND DOCS whose values are sentences.
 var proseKeys = []string{"summary", "complexity", "notes", "replaced_by"}
 
-// withoutProse replaces sentences by their kind; versions of the history stay.
+// withoutProse replaces the sentences in a COMMAND reply with their reply kind, since each server words them
+// differently. The version numbers in a command's history are kept.
 func withoutProse(v any) any {
 	switch v := v.(type) {
 	case testenv.Map:
@@ -324,7 +326,7 @@ func withoutProse(v any) any {
 	return v
 }
 
-// withoutNewer drops the arguments of COMMAND DOCS that this server has taken over from Redis 8 or Valkey 9.2.
+// withoutNewer drops the arguments in COMMAND DOCS that this server has adopted from Redis 8 or Valkey 9.2.
 func withoutNewer(arguments any) any {
 	list, ok := arguments.([]any)
 	if !ok {
@@ -341,7 +343,8 @@ func withoutNewer(arguments any) any {
 	})
 }
 
-// withoutEmptied drops the arguments or the history of a command that had none before Valkey 9.2.
+// withoutEmptied drops a command's "arguments" or "history" if it is empty, as it is when all entries are from Valkey
+// 9.2 and were filtered out.
 func withoutEmptied(docs testenv.Map) (out testenv.Map) {
 	for i := 0; i+1 < len(docs); i += 2 {
 		list, isList := docs[i+1].([]any)
@@ -362,7 +365,8 @@ func eachWithoutProse(items []any) []any {
 	return out
 }
 
-// versions keeps the first of each pair of a history, up to Valkey 9.1.
+// versions reduces each [version, description] pair of a command's history to its version and the description's kind.
+// It drops the pairs of Valkey 9.2.
 func versions(v any) any {
 	list := func(items []any) (out []any) {
 		for _, it := range items {

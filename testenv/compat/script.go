@@ -10,22 +10,25 @@ import (
 	"valkey/testenv"
 )
 
-// replyMax bounds the wait for a reply, untilMax the verb .until, quietFor the verb .quiet.
+// replyMax is the timeout for a reply, untilMax the timeout of the verb .until, and quietFor how long .quiet listens.
 const (
 	replyMax = 5 * time.Second
 	untilMax = 5 * time.Second
 	quietFor = 100 * time.Millisecond
 )
 
-// step is one command of a script with the lines round it.
+// step is one command of a script, with the comments above it and the reply below it.
 type step struct {
-	before  []string // comments and empty lines above it, kept when a file is written again
-	line    int
-	command string   // without its "> "
-	reply   []string // as recorded
+	// before holds the comments and empty lines above the command, so that rewriting the file keeps them.
+	before []string
+	line   int
+	// command is the command line without its "> " prefix.
+	command string
+	// reply holds the lines of the recorded reply.
+	reply []string
 }
 
-// parseScript splits a file into steps; lines after the last step belong to no one and come back as the rest.
+// parseScript splits a script into steps. Comments and empty lines after the last step are returned as rest.
 func parseScript(text string) (steps []step, rest []string, err error) {
 	var before []string
 	inReply := false
@@ -145,7 +148,7 @@ func encode(words []string) []byte {
 	return testenv.AppendCommand(nil, args...)
 }
 
-// connectionVerbs do something other than one request with one reply.
+// connectionVerbs are the verbs that do something other than send one request and read one reply.
 var connectionVerbs = []string{".raw", ".send", ".read", ".quiet", ".closed", ".until"}
 
 func connectionVerb(c *testenv.Client, verb string, words []string) (string, error) {
@@ -176,7 +179,7 @@ func connectionVerb(c *testenv.Client, verb string, words []string) (string, err
 // asker returns the reply to a command.
 type asker func(words []string) (any, error)
 
-// show asks for the reply to a step's one command, and returns it in the form that the step's verb wants.
+// show gets the reply to a step's command from ask, and formats it as the step's verb requires.
 func show(words []string, ask asker) (string, error) {
 	if len(words) == 0 || !strings.HasPrefix(words[0], ".") {
 		v, err := ask(words)
@@ -278,17 +281,17 @@ func splitWords(s string) (words []string, err error) {
 	return words, nil
 }
 
-// ownFields are in our INFO and not in Valkey 9.1's; notes.txt says what they are.
+// ownFields are the INFO fields that this server has and Valkey 9.1 lacks; notes.txt describes them.
 var ownFields = []string{
 	"fencing_epoch", "role_epoch", "replica_keeps_data_seconds", "acl_digest",
-	// Of Valkey 9.2.
+	// The following fields come from Valkey 9.2.
 	"connected_priority_clients", "forkless_estimated_seconds_remaining", "hotkeys_last_window_duration_ms",
 	"hotkeys_last_window_samples", "last_successful_sync_duration_ms", "rdb_current_bgsave_type", "rdb_last_bgsave_type",
 	"rejected_priority_connections", "tls_server_alt_cert_expires_in_seconds", "tls_server_alt_cert_serial",
 }
 
-// fields lists the names of the fields of a text, as INFO and CLIENT INFO have them. It leaves out our own, and those
-// of each I/O thread, since one recording serves for any number of threads.
+// fields lists the field names in the text of INFO or CLIENT INFO. It omits ownFields, and also the per-thread fields,
+// since one recording serves for any number of I/O threads.
 func fields(v any) string {
 	var names []string
 	for w := range strings.FieldsFuncSeq(text(v), func(c rune) bool { return c == ' ' || c == '\r' || c == '\n' }) {

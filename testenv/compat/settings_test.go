@@ -12,7 +12,7 @@ import (
 	"valkey/testenv/ha"
 )
 
-// setting is a server in one of the configurations in which a connection takes a different path.
+// setting is a running server in one of the configurations that send a connection down a different code path.
 type setting struct {
 	admin *testenv.Client
 	dial  func() (*testenv.Client, error)
@@ -58,7 +58,8 @@ func startSecured(t *testing.T) *setting {
 	return s
 }
 
-// startStrict returns a primary with one in-sync replica. The test gives the order that a sentinel would.
+// startStrict returns a primary with one in-sync replica. The test itself installs the in-sync set, as a sentinel
+// would.
 func startStrict(t *testing.T) *setting {
 	t.Helper()
 	primary, replica := startPlain(t, "--min-sync-replicas", "1"), startPlain(t, "--min-sync-replicas", "1")
@@ -91,7 +92,8 @@ func startWithFront(t *testing.T) *ha.Fleet {
 	return f
 }
 
-// startFronted ends the sentinels once the front port has the primary, because scripts would see their channel.
+// startFronted returns a setting behind a front port. It kills the sentinels once the front port has found the primary,
+// because the scripts would otherwise see the sentinels' Pub/Sub channel.
 func startFronted(t *testing.T) *setting {
 	t.Helper()
 	f := startWithFront(t)
@@ -142,7 +144,7 @@ func (s *setting) directives() map[string]any {
 	return all
 }
 
-// reset removes the data, and sets back the directives that differ from those given.
+// reset removes the data, and restores each directive whose value differs from the one in directives.
 func (s *setting) reset(t *testing.T, directives map[string]any) {
 	t.Helper()
 	commands := [][]any{{"FLUSHALL"}, {"FUNCTION", "FLUSH"}, {"DEBUG", "SET-ACTIVE-EXPIRE", 1}}

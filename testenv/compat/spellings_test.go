@@ -11,14 +11,17 @@ import (
 	"valkey/testenv"
 )
 
-// spelling is a command line with the outcome that it has in release 0.5.0. VALKEY_BIN=<its programs> confirms that.
+// spelling is a command line with the outcome that it has in release 0.5.0. To confirm the outcomes, run the tests with
+// VALKEY_BIN set to that release's programs.
 type spelling struct {
-	line           string
-	code           int
-	stdout, stderr string // Each stream contains this text, or is empty.
+	line string
+	code int
+	// stdout and stderr are texts that each stream must contain. An empty text requires an empty stream.
+	stdout, stderr string
 }
 
-// TestSpellingsOfFront learns what was parsed from the first complaint. --bind is checked last, before any connection.
+// TestSpellingsOfFront infers how a command line was parsed from its first error message. --bind is checked last,
+// before any connection is made, so an error about --bind x means that all other options were accepted.
 func TestSpellingsOfFront(t *testing.T) {
 	const valid = "front --sentinels 127.0.0.1:1 --name m --port 1 --bind x "
 	const help, parsed = "Options of front", `"x" is no IP`
@@ -107,7 +110,7 @@ func TestSpellingsOfCheckAOF(t *testing.T) {
 	})
 }
 
-// checkSpellings runs each line in a new folder with some logs. Every question gets the answer yes.
+// checkSpellings runs each command line in a new folder that holds some AOF files. It answers yes to every prompt.
 func checkSpellings(t *testing.T, program string, spellings []spelling) {
 	t.Helper()
 	log := "#TS:100\r\n" + string(encode([]string{"SET", "a", "1"})) + "#TS:200\r\n" + string(encode([]string{"FLUSHALL"}))

@@ -52,23 +52,25 @@ func TestReleasedData(t *testing.T) {
 	})
 }
 
-// Behind a base of Redis, release 0.5.0 has logged the same bytes for a flush that ended the dictionaries and for one
-// that kept them. No server can tell which it was once the name of the search module has changed.
+// After an AOF base written by Redis, release 0.5.0 logged the same bytes for a flush that deleted the search
+// dictionaries and for a flush that kept them. Once the search module is loaded under another name, no server can tell
+// which it was. These patterns match the affected tests and reads.
 var (
 	undecidableFolder = regexp.MustCompile(`/0\.5\.0/(own-names/base-of-redis/aof/under-redis|` +
 		`redis-names/base-of-redis/aof/under-(own|valkey))-names$`)
 	undecidableRead = regexp.MustCompile(`FT\.DICTDUMP (before-flushall|between-flushes)$`)
 )
 
-// isAnnouncedGuess excuses those replies, provided that the server has warned of them.
+// isAnnouncedGuess reports whether read matches the undecidable patterns and the server has logged a warning about it.
+// A different reply is then excused.
 func isAnnouncedGuess(t *testing.T, server *testenv.Server, read step) bool {
 	t.Helper()
 	return undecidableFolder.MatchString(t.Name()) && undecidableRead.MatchString(read.command) &&
 		strings.Contains(server.Log(), "dictionaries")
 }
 
-// TestReleasedAOFIsContinued appends today's writes to a release's AOF. After a restart, each write must have kept
-// the meaning that it had when it ran.
+// TestReleasedAOFIsContinued appends writes from the current server to a release's AOF. After a restart, each write
+// must have the same effect as when it first ran.
 func TestReleasedAOFIsContinued(t *testing.T) {
 	writes := stepsOf(
 		`JSON.SET json:last $ {"account":{"balance":30},"a":1.5}`,
@@ -88,8 +90,8 @@ func TestReleasedAOFIsContinued(t *testing.T) {
 	})
 }
 
-// forEachServed runs check for each recorded script that matches the pattern, and for each name of the modules. The
-// server has a copy of the script's folder, and the arguments in the script's first line.
+// forEachServed runs check for each recorded script that matches pattern, under each naming of the modules. The server
+// starts on a copy of the script's folder, with the arguments in the script's first line.
 func forEachServed(t *testing.T, pattern string, check func(t *testing.T, server *testenv.Server, served []step)) {
 	t.Helper()
 	archives, err := filepath.Glob("released/*" + archiveSuffix)

@@ -14,11 +14,12 @@ import (
 
 var release = flag.String("release", "", "record what the programs in VALKEY_BIN offer and store as this release")
 
-// surface is what a program that was written against ours can rely on: for each subject, such as a command, a set of
-// facts, such as its options. A fact is one word, and depends on neither the machine nor timing.
+// surface is the public interface that other programs can rely on. For each subject, such as a command, it holds a set
+// of facts, such as its options. A fact is one word, and depends on neither the machine nor timing.
 type surface struct {
 	facts map[string]map[string]bool
-	// implied facts follow from the others, so they are not recorded. They let a command take more than it did.
+	// implied holds facts that follow from the others, and so are not recorded. They let a command accept more argument
+	// counts than in an earlier release.
 	implied map[[2]string]bool
 }
 
@@ -35,7 +36,7 @@ func (s *surface) add(subject string, facts ...string) {
 	}
 }
 
-// String returns the record: lines of a subject, a tab and some of its facts.
+// String returns the surface as it is stored for a release: each line has a subject, a tab and some of its facts.
 func (s *surface) String() string {
 	const factsPerLine = 12
 	var b strings.Builder
@@ -60,19 +61,20 @@ func (s *surface) lacks(record string) (lost []string) {
 	return lost
 }
 
-// corrected has, for each release, the beginnings of its facts that were wrong results. The changelog announces each.
+// corrected lists, for each release, the prefixes of recorded facts that were bugs and may therefore change. The
+// changelog announces each correction.
 var corrected = map[string][]string{
 	"0.3.0": {
 		bloomLimit,
-		"under Redis's names, reply to ", // They were the replies of Valkey's modules.
-		// Scripts that run `INFO | grep role` found these too.
+		"under Redis's names, reply to ", // That release gave the replies of Valkey's modules.
+		// These field names broke scripts that run `INFO | grep role`, by matching too.
 		"reply to INFO: role_epoch", "primary's reply to INFO replication: role_epoch",
 		"replica's reply to INFO replication: role_epoch", "sentinel's reply to INFO: sentinel_raft_role",
 	},
 	"0.4.0": {bloomLimit},
 }
 
-// bloomLimit refused filters that RedisBloom takes.
+// bloomLimit is a former default that refused filters which RedisBloom accepts.
 const bloomLimit = "under Redis's names, directive bf.bloom-memory-usage-limit: =134217728"
 
 func isCorrected(file, fact string) bool {

@@ -20,7 +20,8 @@ import (
 // fleet is a primary, its replica and a sentinel.
 type fleet struct {
 	primary, replica, sentinel *console
-	serverPort, sentinelPort   string // These serve HTTP.
+	// serverPort and sentinelPort are the HTTP ports.
+	serverPort, sentinelPort string
 }
 
 func startFleet(t *testing.T) fleet {
@@ -69,7 +70,8 @@ func (s *surface) probeFleet(t *testing.T, f fleet) {
 
 var metricType = regexp.MustCompile(`(?m)^# TYPE (\S+) (\S+)`)
 
-// addRoute waits for the status, since a check fails for a moment on a starved machine.
+// addRoute records an HTTP route. It polls for the expected status, since a health check can fail briefly on a starved
+// machine.
 func (s *surface) addRoute(t *testing.T, prefix, port, route string, status int) {
 	t.Helper()
 	client := http.Client{Timeout: exampleWait, Transport: &http.Transport{DisableKeepAlives: true}}
@@ -96,7 +98,7 @@ func (s *surface) addRoute(t *testing.T, prefix, port, route string, status int)
 	s.addMembers(prefix+route, "", body)
 }
 
-// addMembers notes the names in a JSON text, if it is one. It leaves out the lists of what is amiss.
+// addMembers records the member names in text, if text is JSON. It skips the contents of "problems" and "warnings".
 func (s *surface) addMembers(subject, at string, text []byte) {
 	var elements []json.RawMessage
 	if json.Unmarshal(text, &elements) == nil {
@@ -109,7 +111,7 @@ func (s *surface) addMembers(subject, at string, text []byte) {
 		return
 	}
 	for name, member := range members {
-		if name == "code" || name == "problem" { // Only a decision about a passing state has these.
+		if name == "code" || name == "problem" { // These appear only in a decision about a transient state.
 			continue
 		}
 		s.add(subject, at+"/"+name)
@@ -119,7 +121,7 @@ func (s *surface) addMembers(subject, at string, text []byte) {
 	}
 }
 
-// commandLines run in the folder of a server that has saved, and whose port stands for PORT.
+// commandLines are run in the folder of a server that has saved its data. PORT is replaced by that server's port.
 const commandLines = `valkey-server --help
 	valkey-server --version
 	valkey-server --no-such-directive 1

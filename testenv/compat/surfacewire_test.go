@@ -12,7 +12,7 @@ import (
 	"valkey/testenv"
 )
 
-// These are commands in the order in which they run. The shape of each reply is part of the surface.
+// The probes are commands, listed in the order in which they run. The shape of each reply is part of the surface.
 const (
 	coreProbes = `HELLO 3
 		XADD s 1-1 f v
@@ -156,7 +156,8 @@ func (s *surface) addReplies(c *console, prefix, probes string) {
 	c.do("HELLO 3")
 	for line := range strings.Lines(probes) {
 		line = strings.TrimSpace(line)
-		// An earlier release may lack a command, and its error is no promise. Only AUTH is meant to fail.
+		// An earlier release may lack a command, and the resulting error is not part of the surface. Only AUTH is meant to
+		// fail.
 		if reply := c.do(line); !reply.IsError() || strings.HasPrefix(line, "AUTH") {
 			s.addShape(prefix+"reply to "+line, "", reply)
 		}
@@ -168,7 +169,7 @@ var (
 	infoField = regexp.MustCompile(`^([\w|.-]+):`)
 )
 
-// addShape notes the type of each part of a reply, as its first byte in RESP3, under the names that lead to it.
+// addShape records the RESP3 type byte of each part of a reply, under the path of names that leads to that part.
 func (s *surface) addShape(subject, at string, v resp.Value) {
 	if passing.MatchString(at) {
 		return

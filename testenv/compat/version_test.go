@@ -9,7 +9,7 @@ import (
 	"valkey/testenv"
 )
 
-// TestProgramsShowTheRelease also holds what stands before it, which scripts parse.
+// TestProgramsShowTheRelease also checks the text before "release=", which scripts parse.
 func TestProgramsShowTheRelease(t *testing.T) {
 	const server = `Valkey server v=9\.1\.2 sha=\S+ build=\S+ go=.+`
 	for program, before := range map[string]string{
