@@ -19,10 +19,10 @@ import (
 const (
 	serverPassword   = "first"
 	sentinelPassword = "group"
-	// tester is the name and the password of the trial's own user, which a rotation leaves alone.
+	// tester is both the name and the password of the trial's ACL user. The task rotate-password does not change it.
 	tester      = "tester"
 	certificate = "node"
-	// askMax is long, because a busy machine is no failure.
+	// askMax is the timeout of one request. It is long, so that a busy machine does not cause failures.
 	askMax = 10 * time.Second
 )
 
@@ -34,17 +34,17 @@ type replyError string
 
 func (e replyError) Error() string { return string(e) }
 
-// errorCode returns the first word of an error reply, and nothing for other errors.
+// errorCode returns the first word of an error reply, or "" for other errors.
 func errorCode(err error) string {
 	reply, _ := errors.AsType[replyError](err)
 	code, _, _ := strings.Cut(string(reply), " ")
 	return code
 }
 
-// certificateLife outlasts the steps of the clocks, in both directions.
+// certificateLife keeps certificates valid when the clocks are stepped, forward or back.
 const certificateLife = 24 * time.Hour
 
-// access is how the trial reaches its processes: from a host that no partition cuts off, and with TLS if that is on.
+// access is how the trial connects to its processes: from a host that no partition cuts off, and over TLS if enabled.
 type access struct {
 	// ctx ends with the run, after which no connection is made.
 	ctx       context.Context
@@ -80,7 +80,7 @@ func (a *access) cliOptions() []string {
 		"--key", a.authority.KeyFile(certificate)}
 }
 
-// newProcess makes the files of a process that listens on a port and lets the tester in.
+// newProcess creates the data folder and configuration of a process that listens on port and has the user tester.
 func (a *access) newProcess(h *lab.Host, kind, program string, port int) (*process, error) {
 	addr := fmt.Sprintf("%v:%d", h.IP, port)
 	dial := func(limit time.Duration) (*testenv.Client, error) { return a.dial(addr, limit) }
@@ -137,7 +137,7 @@ func exchange(c *testenv.Client, limit time.Duration, commands ...command) (repl
 	return replies, nil
 }
 
-// pipeline is an exchange over a new connection.
+// pipeline sends commands to the process over a new connection, and returns their replies.
 func (p *process) pipeline(limit time.Duration, commands ...command) (replies []any, err error) {
 	c, err := p.node.Dial(limit)
 	if err == nil {
@@ -150,7 +150,7 @@ func (p *process) pipeline(limit time.Duration, commands ...command) (replies []
 	return replies, nil
 }
 
-// read is a pipeline that a replica answers too.
+// read is like pipeline, but sends READONLY first, so that a cluster replica answers too.
 func (p *process) read(commands ...command) ([]any, error) {
 	replies, err := p.pipeline(askMax, append([]command{{"READONLY"}}, commands...)...)
 	if err != nil {

@@ -14,23 +14,25 @@ import (
 	"valkey/testenv/ha"
 )
 
-// breakage is one thing that an operator gets wrong. Whether it stops a failover depends on where it strikes and on the
-// fleet's settings, and no row says so: only the failover does.
+// breakage is one mistake that an operator can make. Whether it prevents a failover depends on which machines it
+// affects and on the fleet's settings, so the table lists no expected outcome: the trial finds out by killing the
+// primary.
 type breakage struct {
 	name string
-	// apply strikes some machines, which are one replica's, both replicas', or all.
+	// apply breaks the machines in struck: one replica's, both replicas', or all.
 	apply func(t *trial, struck []*machine) error
-	// sparesPrimary is for a breakage that would stop the primary at once, and so start a failover of its own.
+	// sparesPrimary keeps the breakage off the primary, because it would stop the primary at once and start a failover.
 	sparesPrimary bool
 	needsTLS      bool
-	// noticedWithin is how long the sentinels may take, if that is more than askAfter.
+	// noticedWithin is how long the sentinels may take to notice the breakage, if that is longer than askAfter.
 	noticedWithin time.Duration
 }
 
-// These users let a breakage strike replicas and sentinels apart. Each name is also the password.
+// replicaUser and sentinelUser are separate, so that a breakage can lock out only replicas or only sentinels. Each name
+// is also the password.
 const replicaUser, sentinelUser = "copier", "watcher"
 
-// sentinelsAgreeWithin covers the sentinels' telling each other whether they can connect.
+// sentinelsAgreeWithin is how long the sentinels may take to tell each other whether they can connect to a server.
 const sentinelsAgreeWithin = 35 * time.Second
 
 var breakages = []*breakage{
@@ -64,7 +66,7 @@ var breakages = []*breakage{
 	{name: "paused", apply: onSentinels("SENTINEL", "PAUSE", ha.Name)},
 }
 
-// onServers sends a command to the struck servers.
+// onServers returns a breakage function that sends a command to each affected server.
 func onServers(words ...any) func(*trial, []*machine) error {
 	return func(_ *trial, struck []*machine) (err error) {
 		for _, m := range struck {
@@ -103,7 +105,8 @@ func stopping(which func(*machine) *process) func(*trial, []*machine) error {
 	}
 }
 
-// renaming restarts one server after the other with a command under another name.
+// renaming returns a breakage function that restarts the affected servers one by one, with the named command hidden by
+// rename-command.
 func renaming(name string) func(*trial, []*machine) error {
 	return func(t *trial, struck []*machine) error {
 		for _, m := range struck {
@@ -127,7 +130,7 @@ func (m *machine) isLinked() error {
 	return err
 }
 
-// dropBetweenReplicas keeps the struck replicas' machines from making new connections to the other replica.
+// dropBetweenReplicas blocks new connections from each replica machine in struck to the other replica.
 func dropBetweenReplicas(t *trial, struck []*machine) (err error) {
 	for _, from := range t.copies[1:] {
 		for _, to := range t.copies[1:] {
@@ -139,7 +142,7 @@ func dropBetweenReplicas(t *trial, struck []*machine) (err error) {
 	return err
 }
 
-// dropNewCalls keeps all machines of the fleet from making new connections to the struck servers.
+// dropNewCalls blocks new connections from all machines of the fleet to the servers in struck.
 func dropNewCalls(t *trial, struck []*machine) error {
 	return lab.DropNewCalls(hostsOf(t.machines), hostsOf(struck), serverPort)
 }
@@ -151,13 +154,14 @@ func hostsOf(machines []*machine) (hosts []*lab.Host) {
 	return hosts
 }
 
-// changeIssuer gives the struck servers a certificate that only the trial's clients trust.
+// changeIssuer gives the servers in struck a certificate that only the trial's clients trust.
 func changeIssuer(t *trial, struck []*machine) error {
 	other := t.otherAuthority
 	return setting("tls-cert-file", other.CertFile(certificate), "tls-key-file", other.KeyFile(certificate))(t, struck)
 }
 
-// makeOtherAuthority runs before any client reads the pool.
+// makeOtherAuthority creates a second CA that only the trial's clients trust. It changes their certificate pool, so it
+// must run before any client reads the pool.
 func (t *trial) makeOtherAuthority() (err error) {
 	dir := filepath.Join(t.folder, "other-authority")
 	if err := os.Mkdir(dir, 0o755); err != nil {

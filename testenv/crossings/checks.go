@@ -29,7 +29,7 @@ const (
 	checkSetup    check = "setup"
 )
 
-// grave are the checks whose failure no busy machine explains. A trial that fails one is never repeated.
+// grave lists the checks whose failure a busy machine cannot explain. A trial that fails one is never retried.
 var grave = []check{checkLoss, checkErasure, checkDiscard, checkEquality, checkPanic}
 
 type failure struct {
@@ -41,7 +41,7 @@ func (f failure) String() string {
 	return fmt.Sprintf("%s: %s", f.check, strings.ReplaceAll(f.err.Error(), "\n", "; "))
 }
 
-// check records a failure, unless err is nil or comes from the end of the run.
+// check records a failure, unless err is nil or the run has been canceled.
 func (t *trial) check(kind check, err error) {
 	if err != nil && t.ctx.Err() == nil {
 		t.say("FAILED %s: %v", kind, err)
@@ -49,7 +49,8 @@ func (t *trial) check(kind check, err error) {
 	}
 }
 
-// observeService requires service if that is promised. Otherwise it gives the fleet time to react.
+// observeService gives the fleet up to holdTime to serve clients. If service is promised, it then keeps waiting and
+// records a failure on timeout.
 func (t *trial) observeService(when string, promised bool) {
 	if t.await(holdTime, t.clients.tryService) == nil || !promised {
 		return
@@ -65,8 +66,8 @@ func (t *trial) observeService(when string, promised bool) {
 	}
 }
 
-// copiesKept returns an error if a server that has run throughout lacks old keys. A later sync would hide that. Such a
-// server may refuse reads, so the count is from INFO.
+// copiesKept returns an error if a server that has never restarted lacks old keys, which a later sync would hide. Such
+// a server may refuse reads, so the key count comes from INFO.
 func (t *trial) copiesKept() error {
 	if f, isSharded := t.topology.(*shardedFleet); isSharded {
 		return f.copiesKept()
@@ -100,7 +101,7 @@ func keptOn(copies []*machine, count func(server *process) (int, error)) error {
 func (t *trial) readCopies() (*contents, error) {
 	probe := t.feature.probe
 	if !t.keepsOldData() {
-		probe = nil // What the feature has set up may be gone too.
+		probe = nil // The data that the feature has set up may be gone too.
 	}
 	primary, err := readContents(t.copies[0].server, probe)
 	if err != nil {
@@ -122,7 +123,7 @@ func (t *trial) readCopies() (*contents, error) {
 func (t *trial) readEqualCopies() (final *contents) {
 	t.check(checkEquality, t.await(patience, func() (err error) {
 		if final, err = t.readCopies(); err != nil {
-			_ = t.whole()             // The copies may be others by now.
+			_ = t.whole()             // Refresh t.copies, since roles or slots may have moved.
 			pause(t.ctx, time.Second) // Reading everything is too costly to poll quickly.
 		}
 		return err
@@ -130,7 +131,8 @@ func (t *trial) readEqualCopies() (final *contents) {
 	return final
 }
 
-// audit judges the data.
+// audit checks the final data: all copies must be equal, and hold the old keys and writes that the trial promises to
+// keep. Writes that began after the time recovered must always survive.
 func (t *trial) audit(recovered time.Duration) {
 	final := t.readEqualCopies()
 	if final == nil {
@@ -146,7 +148,8 @@ func (t *trial) audit(recovered time.Duration) {
 	t.check(checkLoss, auditJournal(t.clients.journal(), slices.Concat(final.journal, t.replaced), promisedFrom))
 }
 
-// auditJournal requires every acknowledged write that began at promisedFrom or later, and no refused one.
+// auditJournal checks that final has every acknowledged write that began at promisedFrom or later, and no refused
+// write.
 func auditJournal(writes []history.Write, final []int64, promisedFrom time.Duration) error {
 	found := history.Journal{Writes: writes}.Audit(final)
 	err := describeLoss(slices.DeleteFunc(found.Lost, func(w history.Write) bool { return w.Call < promisedFrom }))

@@ -15,11 +15,11 @@ import (
 
 const (
 	writerCount = 4
-	// The pauses keep a trial to a small part of a core.
+	// The pauses limit a trial to a small fraction of a core.
 	writePause     = 40 * time.Millisecond
 	trafficPause   = 100 * time.Millisecond
 	reconnectPause = 400 * time.Millisecond
-	// serviceWrites is how many writes in a row count as service.
+	// serviceWrites is how many writes in a row must succeed for the fleet to count as serving.
 	serviceWrites = 5
 )
 
@@ -28,16 +28,17 @@ var refusals = []string{
 	"READONLY", "NOSYNCREPLICAS", "NOREPLICAS", "LOADING", "OOM", "MOVED", "CLUSTERDOWN", "SLOTDOWN",
 }
 
-// clients add unique numbers to the journal, and make the feature's traffic. They repeat nothing, and stay with a
-// server until it fails them, so they also write to a primary that is cut off.
+// clients add unique numbers to the journal set, and generate the feature's traffic. They never retry a write, and stay
+// with a server until a request fails, so they keep writing to a primary that is cut off.
 type clients struct {
 	t          *trial
 	cancel     context.CancelFunc
 	running    sync.WaitGroup
 	lastNumber atomic.Int64
-	// trafficServed proves that the feature was in use.
+	// trafficServed is set once a command of the feature's traffic has succeeded, which proves that the feature was in
+	// use.
 	trafficServed atomic.Bool
-	// ballast goes ahead of each batch. It does not change once the clients run.
+	// ballast holds the requests from [testenv.Ballast] that precede each batch. It is read-only once the clients run.
 	ballast [][]byte
 	// sessions are the clients of the front port. Each belongs to its goroutine until the clients stop.
 	sessions []*session
@@ -55,7 +56,7 @@ func startClients(t *trial) (*clients, error) {
 	}
 	c.running.Go(func() {
 		for ; ctx.Err() == nil; pause(ctx, batchPause) {
-			_ = c.sendBatch() // The journal has the outcome.
+			_ = c.sendBatch() // The journal records the outcome.
 		}
 	})
 	for range writerCount {
@@ -112,7 +113,7 @@ func (c *clients) repeat(ctx context.Context, every time.Duration, request func(
 	}
 }
 
-// add makes one tracked write.
+// add makes one tracked write: it adds a unique number to the journal set, and records the outcome.
 func (c *clients) add(conn *testenv.Client) error {
 	w := c.begin()
 	_, err := exchange(conn, askMax, command{cmp.Or(c.t.feature.add, "SADD"), journalKey, w.Number})
@@ -120,12 +121,12 @@ func (c *clients) add(conn *testenv.Client) error {
 	return err
 }
 
-// begin numbers a tracked write.
+// begin returns a new tracked write, with the next number and the current time.
 func (c *clients) begin() history.Write {
 	return history.Write{Number: c.lastNumber.Add(1), Span: history.Span{Call: c.t.now()}}
 }
 
-// end records a tracked write with the outcome that its error stands for.
+// end records a tracked write as acknowledged, refused or unknown, according to err.
 func (c *clients) end(w history.Write, err error) {
 	w.Return = c.t.now()
 	switch {
@@ -148,7 +149,7 @@ func (c *clients) journal() []history.Write {
 	return slices.Clone(c.writes)
 }
 
-// tryService returns why a new client cannot write and read.
+// tryService returns an error unless a new client can write and read.
 func (c *clients) tryService() error {
 	conn, err := c.connect()
 	if err != nil {

@@ -162,8 +162,8 @@ func TestListOfCI(t *testing.T) {
 	}
 	covered := pairsOf(listed)
 	for pair := range pairsOf(allCrossings()) {
-		// CI builds no earlier release, and has no time for an operator, or to wait for writes that do not resume.
-		// Of the values that only a strict cluster has, it has time for one.
+		// CI builds no earlier release, and has no time for an operator, or to wait for writes that do not resume. It has
+		// time for only one of the values that are specific to a strict cluster.
 		exempt := slices.Contains([]string{
 			"last-release", "operator", "breakage",
 			movingIn, adoption, shardRemoval, "new-machine", "old-folders", "stale-successor",
@@ -212,7 +212,8 @@ func TestJournalAudit(t *testing.T) {
 	}
 }
 
-// TestErasure holds that a write is owed if it was acknowledged and a log has it in full, unless it is kept.
+// TestErasure checks that a write counts as erased if it was acknowledged, an AOF held it in full, and nothing keeps
+// it.
 func TestErasure(t *testing.T) {
 	var log []byte
 	var writes []history.Write

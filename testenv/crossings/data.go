@@ -18,9 +18,9 @@ const (
 
 	oldKeys       = 1000
 	valueBytesMin = 128
-	// distantSeconds makes a key evictable, but outlasts every trial.
+	// distantSeconds is a TTL that makes a key evictable, but outlasts every trial.
 	distantSeconds = 86400
-	// batchCommands keeps the buffers of the trial's own pipelines small.
+	// batchCommands is the most commands in one of the trial's pipelines, which keeps buffers small.
 	batchCommands = 50
 )
 
@@ -28,7 +28,8 @@ func key(kind string, n int) string { return fmt.Sprint(tag, kind, ":", n) }
 
 func oldKey(n int) string { return key("old", n) }
 
-// value returns bytes that depend only on n, and that no codec shortens. A longer value begins with the shorter.
+// value returns incompressible bytes that depend only on n. For the same n, a shorter value is a prefix of a longer
+// one.
 func value(n, bytes int) string {
 	var seed [32]byte
 	binary.LittleEndian.PutUint64(seed[:], uint64(n))
@@ -41,7 +42,7 @@ func value(n, bytes int) string {
 type oldData struct {
 	valueBytes int
 	listItems  int
-	// evictable allows a server to evict the strings, which it has no reason to do while there is room.
+	// evictable gives the strings a TTL, which allows a server to evict them. It must not do so while it has free memory.
 	evictable bool
 }
 
@@ -88,7 +89,7 @@ func (d oldData) verify(c contents) error {
 	return nil
 }
 
-// contents is what a client reads from a server. The checksums are the trial's own.
+// contents is a server's data as read by a client. The trial computes the checksums itself.
 type contents struct {
 	sums    map[string]uint64
 	journal []int64
@@ -104,7 +105,7 @@ func checksum(parts ...string) (sum uint64) {
 	return sum
 }
 
-// texts returns the elements of an array, or else the reply itself.
+// texts flattens a reply into strings: the elements of an array, or else the reply itself.
 func texts(reply any) (all []string) {
 	switch reply := reply.(type) {
 	case string:

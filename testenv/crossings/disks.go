@@ -11,14 +11,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// disk is an ext4 file system in an image file, mounted on a server's data folder. Unlike a folder it can lose power.
+// disk is an ext4 file system in an image file, mounted on a server's data folder. Unlike a plain folder, it can
+// simulate a power cut.
 type disk struct {
 	dir string
-	// held has the tracked writes that were ever seen in its files, less those that an operator has cut off.
+	// held is the set of tracked writes ever seen in the disk's files, except those that the operator has truncated away.
 	held map[int64]bool
 }
 
-// The request that shuts a file system down, and its argument that writes neither data nor the journal first.
+// ioctlShutdown is the ioctl that shuts a file system down. With shutdownNoLogFlush it flushes neither data nor
+// journal.
 const (
 	ioctlShutdown      = 0x8004587d
 	shutdownNoLogFlush = 2
@@ -45,8 +47,8 @@ func (d *disk) format() error {
 	return d.mount()
 }
 
-// mount leaves out what ext4 does for programs that forget to sync: the commit every five seconds, and the flush of a
-// file that replaces another.
+// mount turns off ext4's safety nets for programs that forget to fsync: the commit every five seconds, and the flush of
+// a file that replaces another.
 func (d *disk) mount() error {
 	return runTool("mount", "-o", "loop,commit=300,noauto_da_alloc", d.image(), d.dir)
 }
@@ -54,7 +56,7 @@ func (d *disk) mount() error {
 // unmount also frees the loop device.
 func (d *disk) unmount() error { return runTool("umount", d.dir) }
 
-// onRoot calls a function with a descriptor of the disk's root folder.
+// onRoot calls do with a file descriptor of the disk's root folder.
 func (d *disk) onRoot(do func(fd int) error) error {
 	root, err := os.Open(d.dir)
 	if err != nil {
@@ -67,13 +69,13 @@ func (d *disk) onRoot(do func(fd int) error) error {
 // sync writes everything to the image, as the kernel does by itself after some seconds.
 func (d *disk) sync() error { return d.onRoot(unix.Syncfs) }
 
-// cutPower lets nothing more reach the image. What was not synced is gone once the disk is mounted again.
+// cutPower stops all further writes to the image. Data that was not synced is gone once the disk is remounted.
 func (d *disk) cutPower() error {
 	return d.onRoot(func(fd int) error { return unix.IoctlSetPointerInt(fd, ioctlShutdown, shutdownNoLogFlush) })
 }
 
-// remount replays the file system's journal, as a machine does when it boots. No process may use the disk. It mounts a
-// copy of the image, because another mount namespace may keep the file system alive that was shut down.
+// remount replays the file system's journal, as a machine does when it boots. No process may be using the disk. It
+// mounts a copy of the image, because another mount namespace may keep the shut-down file system alive.
 func (d *disk) remount() error {
 	if err := d.unmount(); err != nil {
 		return err
@@ -87,7 +89,7 @@ func (d *disk) remount() error {
 
 func (d *disk) filler() string { return filepath.Join(d.dir, "filler") }
 
-// cramp takes all free space but some bytes.
+// cramp fills the disk until only leave bytes are free.
 func (d *disk) cramp(leave int64) error {
 	var stat unix.Statfs_t
 	if err := errors.Join(d.uncramp(), unix.Statfs(d.dir, &stat)); err != nil {
@@ -115,7 +117,8 @@ func giveDisks(t *trial) error {
 	return nil
 }
 
-// tryPowerCut says why this machine has no disk that keeps what was synced, and loses what was not.
+// tryPowerCut checks that a simulated power cut works on this machine: synced data must survive, and unsynced data must
+// not.
 func tryPowerCut(parent string) (err error) {
 	d := &disk{dir: filepath.Join(parent, "disk")}
 	defer func() { err = errors.Join(err, os.RemoveAll(d.dir), os.RemoveAll(d.image())) }()

@@ -12,7 +12,7 @@ import (
 	"valkey/testenv/ha"
 )
 
-// harm is what an event does to the servers. The promises follow from it.
+// harm is the kind of damage that an event does to the servers. It determines what the trial promises (promises.go).
 type harm int
 
 const (
@@ -21,11 +21,12 @@ const (
 	restartsPrimary
 	isolatesPrimary
 	killsAll
-	// rollsBack takes a shard back to before it gave its slot away.
+	// rollsBack reverts a shard to its state from before it gave its slot away.
 	rollsBack
-	// operated stands for any of them. Such an event repairs and judges the fleet itself.
+	// operated is an operator's random sequence, which may do any kind of harm. Such an event repairs and checks the fleet
+	// itself.
 	operated
-	// foretold kills the primary after a breakage, and judges only whether the outcome was foreseen.
+	// foretold kills the primary after a breakage, and checks only whether CKQUORUM predicted the outcome.
 	foretold
 )
 
@@ -34,11 +35,12 @@ type event struct {
 	name  string
 	harm  harm
 	needs need
-	// fits reports whether the event exists in a crossing. Nil stands for all.
+	// fits reports whether the event can occur in a crossing. If fits is nil, it can occur in all.
 	fits func(crossing) bool
-	// worksWithoutMachine says that a replica's machine that is down is no reason to refuse the request.
+	// worksWithoutMachine says that the event's request must succeed even while a replica's machine is down.
 	worksWithoutMachine bool
-	// install runs before the first start, and prepare while the fleet is still healthy. Both are optional.
+	// install runs before the first start, and prepare while the fleet is still healthy; both are optional. happen carries
+	// out the event.
 	install, prepare, happen func(*trial) error
 }
 
@@ -81,7 +83,8 @@ var events = []*event{
 	{name: "breakage", harm: foretold, fits: canBeBroken, install: installBreakable, happen: breakAndCompare},
 }
 
-// canBeOperated leaves out eviction, whose cache is too large for the disks. The steps make their own states.
+// canBeOperated reports whether the operator event fits c. It excludes eviction, whose cache is too large for the
+// disks, and all states but healthy, because the operator's steps create their own faults.
 func canBeOperated(c crossing) bool {
 	return c.mode == strict && c.persistence != noFiles && c.state.name == healthy && !c.feature.evicts
 }
@@ -98,7 +101,8 @@ func restartPrimary(t *trial) error {
 	return t.first.server.start()
 }
 
-// killAll returns the processes that were running. They are frozen first, so that none reacts to another's end.
+// killAll kills all running processes, and returns them. It freezes them all first, so that none reacts to another's
+// death.
 func killAll(t *trial) (killed []*process) {
 	for _, p := range t.processes() {
 		if p.running() {
@@ -134,10 +138,11 @@ func restartDamaged(t *trial) error {
 	return errors.New("no file of the primary has the value that was to be damaged")
 }
 
-// flipBit changes a file in place, where it has a text.
+// flipBit flips one bit of a file in place, at the first occurrence of text.
 func flipBit(path, text string) (found bool, err error) {
 	data, err := os.ReadFile(path)
-	at := bytes.Index(data, []byte(text[:len(text)/8])) // A codec may have split a longer piece.
+	// Search only for a prefix, because compression may have split a longer string.
+	at := bytes.Index(data, []byte(text[:len(text)/8]))
 	if err != nil || at < 0 {
 		return false, err
 	}

@@ -5,23 +5,24 @@ import (
 	"strings"
 )
 
-// feature is something that all servers of a trial have switched on, and that its clients use. Only the name is needed.
+// feature is something that all servers of a trial have switched on, and that its clients use. All fields but name are
+// optional.
 type feature struct {
 	name  string
 	needs need
-	// fits reports whether the feature exists in a crossing. Nil stands for all.
+	// fits reports whether the feature can be part of a crossing. If fits is nil, it can be part of all.
 	fits func(crossing) bool
-	// config is added to each server's file.
+	// config is appended to each server's configuration file.
 	config string
 	tls    bool
 	evicts bool
-	// setup runs once the old data is there.
+	// setup runs after the old data has been written.
 	setup func(*trial) error
-	// add stands in for SADD in the tracked writes.
+	// add is the command that replaces SADD in the tracked writes, if it is set.
 	add string
 	// traffic returns the nth command of a client whose writes are not tracked.
 	traffic func(n int) command
-	// probe shows what is not in the keys. All servers must answer it alike in the end.
+	// probe is a command that reads state outside the keyspace. At the end all servers must give the same reply to it.
 	probe command
 }
 
@@ -82,7 +83,7 @@ func cacheEntry(n int) command {
 	return command{"SET", key("cached", n), value(n, cacheEntryBytes), "EX", distantSeconds}
 }
 
-// fillCache leaves the primary so full that every further entry evicts one.
+// fillCache fills the primary up to maxmemory, so that each further cache entry evicts another.
 func fillCache(t *trial) error {
 	var entries []command
 	for n := range cacheKeys {

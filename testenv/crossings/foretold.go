@@ -13,23 +13,25 @@ import (
 	"valkey/testenv/ha"
 )
 
-// The event breakage breaks one thing, asks whether writes would resume without the primary, kills it, and compares. A
-// wrong yes fails the trial, and so does a wrong no.
+// The event "breakage" breaks one thing, asks CKQUORUM whether writes would resume without the primary, kills the
+// primary, and compares the outcome with the answer. A wrong yes fails the trial, and so does a wrong no.
 
 const (
-	// askAfter lies between a breakage and the question. A stopped process is found down within it.
+	// askAfter is the delay between a breakage and CKQUORUM, long enough for the sentinels to find a stopped process down.
 	askAfter = downAfter + 2*time.Second
-	// steadyFor is how long a successor has to serve. The sentinels find one down within it if they cannot connect.
+	// steadyFor is how long a new primary must keep serving. That is long enough for the sentinels to find it down if they
+	// cannot connect to it.
 	steadyFor = 2 * downAfter
 )
 
-// canBeBroken leaves out what would be a second fault, and the features that forbid a change on one server alone.
+// canBeBroken reports whether the breakage event fits c. It excludes states that would add a second fault, and features
+// that forbid changing one server alone.
 func canBeBroken(c crossing) bool {
 	plain := c.feature.name != "users" && !c.feature.evicts && c.feature.needs == ""
 	return (c.mode == async || c.mode == strict) && c.state.name == healthy && plain
 }
 
-// planBreakages returns so many trials of that event, which take the rows of the table in turn.
+// planBreakages plans up to n trials of the breakage event, cycling through the table of breakages.
 func planBreakages(candidates []crossing, n int, seed uint64) (planned []crossing) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	for round := range n {
@@ -46,8 +48,8 @@ func planBreakages(candidates []crossing, n int, seed uint64) (planned []crossin
 	return planned
 }
 
-// installBreakable gives replicas and sentinels users of their own, and most asynchronous fleets the recommended
-// minimum.
+// installBreakable gives replicas and sentinels separate ACL users. Three in four asynchronous fleets also get the
+// recommended min-replicas-to-write 1.
 func installBreakable(t *trial) (err error) {
 	servers := fmt.Sprintf("user %[1]s on >%[1]s +psync +replconf +ping\nprimaryuser %[1]s\nprimaryauth %[1]s\n"+
 		"user %[2]s on >%[2]s &* +@all\n", replicaUser, sentinelUser)
@@ -65,7 +67,7 @@ func installBreakable(t *trial) (err error) {
 	return err
 }
 
-// chooseBreakage returns the trial's, and the machines that it strikes.
+// chooseBreakage returns the trial's breakage, and the machines to apply it to.
 func (t *trial) chooseBreakage() (b *breakage, struck []*machine) {
 	if b = t.breakage; b == nil {
 		fitting := slices.DeleteFunc(slices.Clone(breakages), func(b *breakage) bool { return b.needsTLS && !t.feature.tls })
@@ -78,7 +80,7 @@ func (t *trial) chooseBreakage() (b *breakage, struck []*machine) {
 	return b, scopes[t.draw("scope", len(scopes))]
 }
 
-// breakAndCompare is the event.
+// breakAndCompare carries out the breakage event.
 func breakAndCompare(t *trial) error {
 	b, struck := t.chooseBreakage()
 	primary := t.copies[0]
@@ -90,14 +92,15 @@ func breakAndCompare(t *trial) error {
 	others := slices.Concat(t.copies[1+t.draw("asked", 2):], t.copies)
 	asked := others[slices.IndexFunc(others, running)].sentinel
 	if b.noticedWithin != 0 {
-		_, _ = asked.ask("SENTINEL", "CKQUORUM", ha.Name) // A check that runs regularly has asked before.
+		_, _ = asked.ask("SENTINEL", "CKQUORUM", ha.Name) // Ask once early, as a periodic health check would have.
 	}
 	pause(t.ctx, max(askAfter, b.noticedWithin))
 	foreseen, err := foresee(asked)
 	if err != nil {
 		return err
 	}
-	// CKQUORUM's no is about the primary alone. Its yes also covers the machine, unless it warns of that.
+	// A no from CKQUORUM is about losing only the primary. A yes also covers losing its whole machine, unless the reply
+	// warns of [machine-risk].
 	withMachine := foreseen.resumes && t.draw("machine", 3) == 0
 	if withMachine && strings.Contains(foreseen.reply, "[machine-risk]") {
 		foreseen.resumes = false
@@ -117,7 +120,7 @@ func breakAndCompare(t *trial) error {
 	return nil
 }
 
-// forecast is what a sentinel has said.
+// forecast is a sentinel's reply to CKQUORUM, and whether it predicts that writes resume without the primary.
 type forecast struct {
 	reply   string
 	resumes bool
@@ -126,7 +129,8 @@ type forecast struct {
 // finalCode matches the code at the end of a warning.
 var finalCode = regexp.MustCompile(`\[[a-z-]+\]$`)
 
-// foresee reads CKQUORUM. A warning in an OK counts as a no if it is the record's obstacle.
+// foresee asks CKQUORUM. An OK with a warning counts as a no if `SENTINEL MASTER` shows that warning as
+// failover-obstacle.
 func foresee(sentinel *process) (f forecast, err error) {
 	f.reply, err = sentinel.ask("SENTINEL", "CKQUORUM", ha.Name)
 	if errorCode(err) == "NOQUORUM" {
@@ -154,7 +158,7 @@ func (f forecast) compare(outage error) error {
 	return nil
 }
 
-// record is a sentinel's record of the primary.
+// record returns the fields of the sentinel's reply to `SENTINEL MASTER`.
 func (p *process) record() (map[string]string, error) {
 	replies, err := p.pipeline(askMax, command{"SENTINEL", "MASTER", ha.Name})
 	if err != nil {
@@ -167,7 +171,7 @@ func (p *process) record() (map[string]string, error) {
 	return fields, nil
 }
 
-// awaitSteadyService returns why clients cannot keep writing to a successor.
+// awaitSteadyService waits until clients have been able to write to a new primary for steadyFor without a break.
 func (t *trial) awaitSteadyService() error {
 	var since time.Duration
 	return t.await(patience+steadyFor, func() error {
@@ -185,7 +189,7 @@ func (t *trial) awaitSteadyService() error {
 	})
 }
 
-// isRecommended returns an error unless some sentinel shows the primary as up, as libraries demand.
+// isRecommended returns an error unless some sentinel shows the primary as up, which client libraries require.
 func (t *trial) isRecommended() error {
 	for _, m := range t.machines {
 		if record, err := m.sentinel.record(); err == nil && !strings.Contains(record["flags"], "_down") {

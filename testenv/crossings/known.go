@@ -10,7 +10,7 @@ import (
 //go:embed known.txt
 var knownText string
 
-// listable are the checks whose failure harms no data. No other can be excused.
+// listable are the checks that known.txt may excuse. Their failure harms no data.
 var listable = []check{checkTask, checkService, checkRecovery}
 
 // knownFailure is a line of known.txt.

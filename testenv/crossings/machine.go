@@ -46,28 +46,29 @@ func (m *machine) isPrimary() bool {
 	return err == nil && info["role"] == "master"
 }
 
-// process is a server, sentinel or front port through all its restarts. Only the trial's goroutine starts and stops it.
+// process is a server, sentinel or front port, across all its restarts. Only the trial's goroutine starts and stops it.
 type process struct {
 	child testenv.Process
 	node  *ha.Node
-	// stem is the path of its files, without their endings.
+	// stem is the common prefix of the paths of its configuration file, log and data folder.
 	stem    string
 	program string
-	// arguments stand in for the configuration file, unless they are nil.
+	// arguments, if not nil, are passed instead of the configuration file.
 	arguments []string
-	// wrapper is a command that becomes the program, and so keeps its process id.
+	// wrapper is a command prefix that execs the program, so the process id stays the same.
 	wrapper []string
-	// tracing has the options of an strace that is attached at each start, and tracer is the one that runs.
+	// tracing holds the options of an strace to attach at each start, or nil. tracer is the running strace.
 	tracing []string
 	tracer  *exec.Cmd
-	// clockShift is by how much its wall clock is ahead, also after each start.
+	// clockShift is how far the process's wall clock is ahead. It is applied again after each start.
 	clockShift time.Duration
-	// mayGiveUp says that its disk gives it a documented reason to exit with status 1.
+	// mayGiveUp allows the process to exit with status 1, because its disk gives it a documented reason to.
 	mayGiveUp bool
-	// damaged says that its append-only file has to go if it does.
+	// damaged says that the server's AOF is corrupt, and must be deleted before a restart if the server has exited over
+	// it.
 	damaged bool
 	starts  int
-	// death is the first end that the trial did not cause.
+	// death describes the first exit that the trial did not cause.
 	death error
 	// wanted is false while the trial wants the process to be down.
 	wanted bool
@@ -115,7 +116,7 @@ func (p *process) shiftClock() error {
 		return nil
 	}
 	err := p.child.ShiftClock(p.clockShift)
-	if !p.running() { // It may have given up at its start.
+	if !p.running() { // The process may have exited right after its start.
 		return nil
 	}
 	return err
@@ -135,7 +136,7 @@ func (p *process) attachTracer() error {
 
 func (p *process) detachTracer() {
 	if p.tracer != nil {
-		_ = p.tracer.Process.Signal(syscall.SIGTERM) // It may have ended with the process.
+		_ = p.tracer.Process.Signal(syscall.SIGTERM) // strace may have ended along with the process.
 		_ = p.tracer.Wait()
 		p.tracer = nil
 	}

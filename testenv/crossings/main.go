@@ -1,11 +1,13 @@
 // Command crossings runs short trials of real fleets and clusters, until every mode, feature, kind of persistence,
-// state and event has met every other. docs/crossings.md says how to run it and how to read the result.
+// state and event has been combined with every other. Each such combination is a crossing. docs/crossings.md says how
+// to run it and how to read the result.
 //
 // features.go, states.go and events.go are the tables, and plan.go chooses their combinations. promises.go says what
-// each combination must keep. trial.go runs one, and checks.go judges it. operator.go is the one event that is
-// a sequence: it takes the steps of steps.go on the disks of disks.go, and survey.go judges it. foretold.go is the
-// event that holds CKQUORUM to the outcome of a failover, after one of the faults in breakages.go. shards.go has
-// the topology of a strict cluster, and shardevents.go the states and events that only it has.
+// each combination must preserve. trial.go runs one combination, and checks.go checks the outcome. operator.go is the
+// only event that is a sequence: it takes the steps of steps.go on the disks of disks.go, and survey.go checks it.
+// foretold.go is the event that compares CKQUORUM's answer with the outcome of a failover, after one of the faults in
+// breakages.go. shards.go has the topology of a strict cluster, and shardevents.go the states and events specific to
+// it.
 package main
 
 import (
@@ -33,7 +35,8 @@ type options struct {
 	trials   string
 	seed     uint64
 	parallel int
-	// breakages is the number of trials in a run of that event alone, and round the only one of them to run.
+	// breakages, if not 0, is the number of trials in a run of only the breakage event. round, if not 0, selects one of
+	// those trials.
 	breakages, round int
 	limit            time.Duration
 	list             bool
@@ -53,8 +56,8 @@ func main() {
 	flag.DurationVar(&o.limit, "limit", 0, "end the run after this time; 0 runs the whole plan")
 	flag.BoolVar(&o.list, "list", false, "print the plan, and run nothing")
 	flag.Parse()
-	debug.SetGCPercent(400)        // The heap is small, and the servers need the cores.
-	signal.Ignore(syscall.SIGPIPE) // A closed standard output would end the run and leave its mounts.
+	debug.SetGCPercent(400)        // Collect rarely: the heap is small, and the servers need the CPU.
+	signal.Ignore(syscall.SIGPIPE) // A closed standard output would otherwise end the run and leave its mounts behind.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	err := run(ctx, o)

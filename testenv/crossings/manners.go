@@ -10,18 +10,19 @@ import (
 )
 
 const (
-	// batchWrites is how many tracked writes the client with the trial's manner sends together, once in each batchPause.
+	// batchWrites is how many tracked writes are sent as one batch in the trial's manner. A batch is sent every
+	// batchPause.
 	batchWrites = 5
 	batchPause  = 250 * time.Millisecond
 )
 
 // mannerFits reports whether all servers of a trial are expected to cope with its manner. An earlier release may drop
-// what follows a large value.
+// the requests that follow a large value.
 func (c crossing) mannerFits() bool {
 	return c.manner != testenv.LargeValues || c.state.needs != needsRelease
 }
 
-// prepareManner builds what the trial's manner sends beside the tracked writes.
+// prepareManner builds the ballast requests, if the trial's manner is LargeValues.
 func (c *clients) prepareManner() error {
 	if c.t.manner != testenv.LargeValues {
 		return nil

@@ -19,7 +19,7 @@ const (
 	cliProgram      = "valkey-cli"
 )
 
-// need is something that a row requires, and that a machine may lack.
+// need is a tool or kernel facility that a feature, state or event requires, and that this machine may lack.
 type need string
 
 const (
@@ -32,7 +32,7 @@ const (
 	needsPowerCuts need = "ext4 on a loop device"
 )
 
-// library is the compiled module.
+// library returns the path of the compiled test module.
 func (o options) library() string { return filepath.Join(o.dir, "worker.so") }
 
 // findMissing returns why each need cannot be met, or nil where it can. It fails if no trial can run.

@@ -16,21 +16,22 @@ import (
 )
 
 const (
-	// stepsMin and stepsMax bound the length of a sequence.
+	// stepsMin and stepsMax bound the number of steps in an operator's sequence.
 	stepsMin, stepsMax = 6, 10
-	// adviceEvery is how long a repaired fleet may try by itself before the operator's next step.
+	// adviceEvery is how long a repaired fleet may try to recover by itself before the operator intervenes again.
 	adviceEvery = 15 * time.Second
-	// wayBackMax is how long all those steps may take.
+	// wayBackMax limits the whole recovery, with all of the operator's interventions.
 	wayBackMax = 2 * time.Minute
-	// A copy of the data takes a little more than bulkKeys values of bulkBytes.
+	// The data set is bulkKeys values of bulkBytes each, plus a little more.
 	bulkKeys, bulkBytes = 32, 64 << 10
-	// replacedFolder has the data that each restore has saved.
+	// replacedFolder is where each restore saves the data that it replaces.
 	replacedFolder = "replaced"
-	// bannerKey has a value that does not matter, for an edit to change.
+	// bannerKey holds the value banner, which no check reads, so that the step "edit" has something to change in the AOF.
 	bannerKey, banner = tag + "banner", "welcome"
 )
 
-// operator takes a random sequence of steps on a strict fleet, and then leads it back by the manual.
+// operator simulates a person who takes a random sequence of steps on a strict fleet, and then recovers the fleet by
+// following the manual.
 type operator struct {
 	*trial
 	random *rand.Rand
@@ -44,7 +45,8 @@ type operator struct {
 	dumps map[uint64][]int64
 }
 
-// installOperated gives the servers disks. A backlog without replicas ends within the trial, in place of an hour.
+// installOperated gives the servers disks that can lose power. It also shortens repl-backlog-ttl from an hour, so that
+// a backlog without replicas expires during the trial.
 func installOperated(t *trial) (err error) {
 	for _, m := range t.machines {
 		err = errors.Join(err, m.server.configure("repl-backlog-ttl 3\nreplica-ignore-disk-write-errors yes\n"))
@@ -52,7 +54,7 @@ func installOperated(t *trial) (err error) {
 	return errors.Join(err, giveDisks(t), os.Mkdir(filepath.Join(t.access.host.Dir, replacedFolder), 0o755))
 }
 
-// prepareOperated makes the data large beside what the clients add, and takes a backup.
+// prepareOperated makes the data large compared with what the clients add, and takes a backup.
 func prepareOperated(t *trial) error {
 	var bulk []command
 	for n := range bulkKeys {
@@ -61,7 +63,7 @@ func prepareOperated(t *trial) error {
 	return errors.Join(t.write(bulk...), t.task("backup", backupFile))
 }
 
-// operate is the whole event, with its repair and its judgment.
+// operate carries out the operator event: the steps, the recovery and the checks.
 func operate(t *trial) error {
 	o := &operator{
 		trial: t, serving: true, dumps: map[uint64][]int64{},
@@ -88,13 +90,13 @@ func (o *operator) withSteps(err error) error {
 	return fmt.Errorf("%w; after %s", err, strings.Join(o.taken, " > "))
 }
 
-// takeSteps draws the sequence. Each trial is spared a third of the kinds of steps, which makes any given order of the
-// others more likely. One step in five comes together with the next.
+// takeSteps takes a random sequence of steps. Each trial omits about a third of the kinds of step, which makes any
+// given order of the others more likely. One step in five is followed by the next without a pause.
 func (o *operator) takeSteps() error {
 	kinds := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !s.always && o.chance(3) })
 	for range stepsMin + o.random.IntN(stepsMax-stepsMin+1) {
 		if o.serving {
-			_ = o.setBanner() // An edit that finds no banner is left out.
+			_ = o.setBanner() // If this fails, a later edit finds no banner and changes nothing.
 		}
 		if err := o.drawStep(kinds).take(o); err != nil {
 			return err
@@ -134,7 +136,8 @@ func (o *operator) setBanner() error {
 	return err
 }
 
-// leadBack starts everything, and follows the manual until the fleet is whole. FORCE is used only if CKQUORUM names it.
+// leadBack starts everything, and follows the manual until the fleet is healthy. It uses FORCE only if CKQUORUM advises
+// it.
 func (o *operator) leadBack() (err error) {
 	o.note("repair")
 	for _, m := range o.machines {
@@ -173,7 +176,7 @@ func (o *operator) leadBack() (err error) {
 	return o.ctx.Err()
 }
 
-// allStrict names a server that has the mode off.
+// allStrict returns an error if some server has strict mode off.
 func (o *operator) allStrict() error {
 	for _, m := range o.machines {
 		if info, err := m.server.info(); err == nil && info["min_sync_replicas"] == "" {
@@ -183,7 +186,8 @@ func (o *operator) allStrict() error {
 	return nil
 }
 
-// reattach points the servers at the primary that no sentinel knows, as after RESET. It reports whether there were any.
+// reattach sends REPLICAOF to the servers that no sentinel knows, as happens after SENTINEL RESET, to point them at the
+// primary. It reports whether it repointed any.
 func (o *operator) reattach() (pointed bool) {
 	primary, err := o.topology.locate()
 	if err != nil {
@@ -191,7 +195,8 @@ func (o *operator) reattach() (pointed bool) {
 	}
 	var known strings.Builder
 	for _, m := range o.machines {
-		replicas, _ := m.sentinel.ask("SENTINEL", "REPLICAS", ha.Name) // A sentinel that is silent knows none.
+		// A sentinel that does not answer counts as knowing no replicas.
+		replicas, _ := m.sentinel.ask("SENTINEL", "REPLICAS", ha.Name)
 		known.WriteString(replicas)
 	}
 	for _, m := range o.machines {
@@ -208,7 +213,8 @@ func (o *operator) reattach() (pointed bool) {
 	return pointed
 }
 
-// judge audits the data. A fleet that has not recovered serves nothing for certain, so there every file counts.
+// judge audits the data. If the fleet has not recovered, what it would serve is unknown, so a write in any file counts
+// as served.
 func (o *operator) judge(unrecovered error) error {
 	recovered, served := o.now(), map[int64]bool{}
 	if unrecovered == nil {
@@ -239,7 +245,8 @@ func (o *operator) judge(unrecovered error) error {
 	return nil
 }
 
-// auditServed holds the fleet to strict mode's promise, as far as the steps have left that in force.
+// auditServed checks strict mode's promise that no acknowledged write is lost. If a step has voided that promise, or
+// appendfsync is not always, it checks only the writes since the recovery.
 func (o *operator) auditServed(final contents, recovered time.Duration) error {
 	if o.voided || o.persistence != aofAlways {
 		return auditJournal(o.clients.journal(), final.journal, recovered)

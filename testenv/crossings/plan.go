@@ -25,7 +25,7 @@ var modes = []mode{async, strict, cluster, strictCluster}
 
 func (m mode) isStrict() bool { return m == strict || m == strictCluster }
 
-// crossing is one value of each dimension. Names are unique across the dimensions.
+// crossing is the combination that one trial runs: one value of each dimension. Names are unique across the dimensions.
 type crossing struct {
 	mode        mode
 	feature     *feature
@@ -34,7 +34,7 @@ type crossing struct {
 	event       *event
 	manner      testenv.Manner
 
-	// These are set only in a run of breakages, where the same values may recur. Rounds count from 1.
+	// breakage and round are set only in a run with -breakages, where the same crossing may recur. Rounds count from 1.
 	breakage *breakage
 	round    int
 }
@@ -61,8 +61,9 @@ func (c crossing) hasAll(values []string) bool {
 // meeting is two or three values that some trial of a full run must combine.
 type meeting [3]string
 
-// meetings returns the crossing's pairs. Each mode has its own rules for choosing a successor, so a crash also has to
-// meet every state in every mode. Each trial with an operator draws other steps, so it meets more values, too.
+// meetings returns the combinations that the crossing covers: all pairs of its values, and some triples. A crash must
+// meet every state in every mode, because each mode has different rules for choosing a successor. The operator must
+// meet every feature with every persistence, because each of its trials draws different steps.
 func (c crossing) meetings() (all []meeting) {
 	values := c.values()
 	for i, first := range values {
@@ -81,7 +82,7 @@ func (c crossing) meetings() (all []meeting) {
 
 func allCrossings() []crossing { return slices.Clone(possibleCrossings()) }
 
-// possibleCrossings keeps the list, which is long and is searched for every line of a file.
+// possibleCrossings caches the list of all crossings, which is long and is searched for every line of a file.
 var possibleCrossings = sync.OnceValue(listCrossings)
 
 func listCrossings() (all []crossing) {
@@ -118,7 +119,7 @@ func inEveryManner(crossings []crossing) (all []crossing) {
 	return all
 }
 
-// selectCrossings returns those that have all values of a list with commas.
+// selectCrossings returns the crossings that have all values in the comma-separated list.
 func selectCrossings(list string) ([]crossing, error) {
 	all := allCrossings()
 	if list == "" {
@@ -137,7 +138,7 @@ func selectCrossings(list string) ([]crossing, error) {
 	return all, nil
 }
 
-// parseTrials reads a fixed list, which has one whole trial on each line but for comments.
+// parseTrials parses a fixed list of trials. Each line that is not empty or a comment names all values of one trial.
 func parseTrials(text string) (listed []crossing, err error) {
 	byName := map[string]crossing{}
 	for _, c := range allCrossings() {
@@ -163,8 +164,8 @@ func parseTrials(text string) (listed []crossing, err error) {
 	return listed, nil
 }
 
-// plan chooses crossings until they have all meetings of the candidates. Each choice adds as many as possible, so a
-// run that is cut short has still covered much.
+// plan chooses crossings until they cover all meetings of the candidates. It greedily picks the crossing that adds the
+// most, so a run that is cut short has still covered much.
 func plan(candidates []crossing, seed uint64) (planned []crossing) {
 	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(candidates))
 	gains := make([]int, len(candidates))

@@ -1,7 +1,7 @@
 package main
 
-// The promises follow from the crossing alone, by docs/durability.md, docs/cluster.md and docs/operations.md. Nothing
-// that a server says excuses it.
+// What a trial promises follows from its crossing alone, according to docs/durability.md, docs/cluster.md and
+// docs/operations.md. Nothing that a server reports can excuse a broken promise.
 
 // keepsOldData reports whether the data from before the faults must survive. Every server has it, and has saved it if
 // it saves at all, so it is lost only with the last process that has it in memory.
@@ -13,37 +13,37 @@ func (c crossing) keepsOldData() bool {
 	case killsAll:
 		return false
 	case killsPrimary:
-		// A shard has only one replica.
+		// A cluster shard has only one replica, so with that machine down no copy is left.
 		return c.mode != cluster || c.state.name != machineDown
 	case restartsPrimary:
-		// An empty primary does not wait for a replica that is out of touch.
+		// A cluster primary that restarts empty does not wait for a replica that is out of touch.
 		return c.mode != cluster || !c.state.fault
 	default:
 		return true
 	}
 }
 
-// keepsWrites reports whether the writes that were acknowledged before the recovery must survive. Later ones always
-// must.
+// keepsWrites reports whether the writes that were acknowledged before the recovery must survive. Later writes must
+// always survive.
 func (c crossing) keepsWrites() bool {
 	switch c.event.harm {
 	case harmless:
 		return true
 	case rollsBack:
-		return true // They have moved to another shard by then.
+		return true // The writes have moved to another shard by then.
 	case killsAll:
 		return c.persistence == aofAlways && c.mode.isStrict()
 	case killsPrimary:
-		// The stream is in the socket of a replica that keeps up before the reply leaves. With several loops, the
-		// last release does not promise that.
+		// A write reaches the socket of a replica that keeps up before the client gets its reply. The last release does not
+		// promise that with several event loops.
 		return c.mode.isStrict() || !c.state.fault && c.state.needs != needsRelease
 	default:
 		return c.mode.isStrict()
 	}
 }
 
-// failsUnderLastRelease reports whether the last release has a fault of its own as this crossing's primary, and so has
-// to begin as a replica. It writes no checksums, and lets a module's thread write during a hand-over.
+// failsUnderLastRelease reports whether the last release has a known defect as this crossing's primary, and so must
+// start as a replica. It writes no checksums, and lets a module's thread write during a hand-over.
 func (c crossing) failsUnderLastRelease() bool {
 	return c.state.needs == needsRelease && (c.event.name == damagedRestart || c.feature.needs == needsModules)
 }
@@ -63,11 +63,11 @@ func (c crossing) mustSucceed() bool {
 	return !c.state.fault || c.state.name == machineDown && c.event.worksWithoutMachine
 }
 
-// keepsCounters reports whether every increment of a kept session must count once, if it is answered.
+// keepsCounters reports whether every acknowledged increment of a kept session must be applied exactly once.
 func (c crossing) keepsCounters() bool { return c.keepsWrites() && c.event.name != restoration }
 
-// keepsSessions reports whether a kept session must notice nothing but a pause. That takes a successor that has
-// followed the primary without a break, and is of this release.
+// keepsSessions reports whether a kept session must notice nothing but a pause. That requires a successor that has
+// replicated the primary without a break, and runs the current release.
 func (c crossing) keepsSessions() bool {
 	followed := c.event.harm != killsAll && c.event.name != restoration
 	return followed && !c.state.fault && c.state.needs != needsRelease

@@ -36,8 +36,8 @@ func (r *report) skip(c crossing, missing map[need]error) bool {
 	return false
 }
 
-// collect reports results as they come. A trial with a new failure that is not grave waits until all have ended, and
-// is then repeated once, alone. repeat reports false if the run ends before the repetition does.
+// collect reports results as they come. A trial with a failure that is neither known nor grave is repeated once, alone,
+// after all trials have ended. repeat returns false if the run ends before the repetition does.
 func (r *report) collect(results <-chan result, repeat func(first result) (result, bool)) {
 	var doubtful []result
 	for res := range results {
@@ -62,7 +62,7 @@ func (r *report) collect(results <-chan result, repeat func(first result) (resul
 	}
 }
 
-// excuse returns the subject under which known.txt lists a failure, or nothing.
+// excuse returns the subject under which known.txt lists a failure, or "" if it is not listed.
 func (r *report) excuse(c crossing, f failure) string {
 	for _, k := range r.known {
 		if k.covers(c, f) {

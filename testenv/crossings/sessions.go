@@ -16,11 +16,13 @@ import (
 const (
 	frontPort    = 6400
 	sessionCount = 4
-	// blockSeconds is how long each pipeline of a session blocks, so that any event meets one that is half run.
+	// blockSeconds is how long each pipeline of a session blocks in BLPOP, so that every event catches a pipeline half
+	// run.
 	blockSeconds = "0.05"
 )
 
-// canKeepSessions leaves out the events that judge the fleet by themselves.
+// canKeepSessions reports whether the feature "receipts" fits c: only in strict mode, and not with the events that run
+// their own checks.
 func canKeepSessions(c crossing) bool {
 	return c.mode == strict && c.event.harm != operated && c.event.harm != foretold
 }
@@ -51,12 +53,12 @@ func startFront(t *trial) error {
 	})
 }
 
-// session is a client of the front port that increments a counter of its own. It repeats nothing.
+// session is a client of the front port that increments a private counter. It never retries.
 type session struct {
 	key string
-	// The counter is at least the last reply, and at most that plus the increments without a reply.
+	// least and most bound the counter: it is at least the last reply, and at most that plus the unanswered increments.
 	least, most int64
-	// broken is the first error or closed connection, and miscount the first reply that those bounds exclude.
+	// broken is the first error or closed connection. miscount describes the first reply outside least and most.
 	broken, miscount error
 }
 
@@ -89,7 +91,7 @@ func (s *session) increment(conn *testenv.Client, now time.Duration) error {
 	return nil
 }
 
-// note judges the counter before an increment, that increment's reply, and the counter afterwards.
+// note checks the replies for the counter before an increment, for the increment, and for the counter afterwards.
 func (s *session) note(before, result, after any) (err error) {
 	was, _ := before.(int64)
 	count, _ := result.(int64)
@@ -100,7 +102,7 @@ func (s *session) note(before, result, after any) (err error) {
 	return err
 }
 
-// judgeSessions runs once the clients have stopped.
+// judgeSessions records the failures that the sessions saw. The clients must have stopped.
 func (t *trial) judgeSessions() {
 	for _, s := range t.clients.sessions {
 		if t.keepsCounters() {

@@ -25,11 +25,13 @@ func (s *state) isMove() bool { return s.name == movingOut || s.name == movingIn
 // shardsAtRest reports whether the crossing has a strict cluster in which no move is under way before the event.
 func (c crossing) shardsAtRest() bool { return c.mode == strictCluster && !c.state.isMove() }
 
-// canBeMoving leaves out eviction, with which the slot may not fit into its target.
+// canBeMoving reports whether the moving states fit c. It excludes eviction, with which the slot may not fit into its
+// target.
 func canBeMoving(c crossing) bool { return c.mode == strictCluster && !c.feature.evicts }
 
-// canMoveFreely is for the events that need a move to succeed, and make their own faults. A slot that takes most
-// of maxmemory may not fit into its target beside the buffers of the move.
+// canMoveFreely is the fits function of the events that need a move to succeed and that create their own faults. It
+// excludes nearlyFull, because a slot that takes most of maxmemory may not fit into its target along with the move's
+// buffers.
 func canMoveFreely(c crossing) bool {
 	return c.shardsAtRest() && canBeMoving(c) && !c.state.fault && c.state.name != nearlyFull
 }
@@ -48,7 +50,7 @@ func beginMovingIn(t *trial) error {
 	return t.beginLongMove(f.away, f.home)
 }
 
-// beginLongMove returns when the target has some of the keys.
+// beginLongMove starts a slowed-down move of the slot, and returns when the target has some of the keys.
 func (t *trial) beginLongMove(from, to *ha.Fleet) error {
 	source, err1 := from.Leading()
 	target, err2 := to.Leading()
@@ -72,7 +74,7 @@ func (t *trial) beginLongMove(from, to *ha.Fleet) error {
 	})
 }
 
-// adopt makes a fleet that has the directives the only shard of a cluster.
+// adopt runs `shard adopt`, which turns a fleet that is configured for sharding into the only shard of a cluster.
 func adopt(t *trial) error {
 	t.judgeRequest(t.task("shard", "adopt", ha.Name, "--yes"), func(server *process) (bool, error) {
 		reply, err := server.ask("CLUSTER", "SLOTS")
@@ -84,7 +86,7 @@ func adopt(t *trial) error {
 	return nil
 }
 
-// removeShard has the task move the home shard's slots away. Its servers keep running.
+// removeShard runs `shard remove`, which moves the home shard's slots away. The shard's servers keep running.
 func removeShard(t *trial) error {
 	f := t.shards()
 	refusal := t.task("shard", "remove", f.home.Name(), "--yes")
@@ -96,8 +98,8 @@ func removeShard(t *trial) error {
 	return nil
 }
 
-// replaceMachine gives the primary an empty disk, and so a new name on the bus. The slot must then be able to leave its
-// shard and to return.
+// replaceMachine restarts the primary with an empty disk, and so with a new node id on the cluster bus. The slot must
+// then be able to move out of its shard and back.
 func replaceMachine(t *trial) error {
 	server := t.first.server
 	server.stop(syscall.SIGKILL)
@@ -168,8 +170,8 @@ func erase(server *process) error {
 	return errors.Join(os.RemoveAll(server.dataDir()), os.Mkdir(server.dataDir(), 0o755))
 }
 
-// moveAwayUnderLoad returns when the other shard has writes that the home shard has never had. It cuts the bus
-// between the shards, so that no gossip can tell the home shard afterwards what it has forgotten.
+// moveAwayUnderLoad moves the slot to the other shard, and returns when that shard has writes that the home shard never
+// had. It cuts the bus between the shards, so that gossip cannot later tell a rolled-back home shard about the move.
 func (t *trial) moveAwayUnderLoad() error {
 	f := t.shards()
 	if err := t.await(patience, t.clients.tryService); err != nil {
@@ -185,8 +187,8 @@ func (t *trial) moveAwayUnderLoad() error {
 	return t.await(patience, t.clients.tryService)
 }
 
-// forceIfAdvised returns when the home shard has a primary that takes commands. It sends FORCE if CKQUORUM names it.
-// Meanwhile new clients keep looking for the slot there.
+// forceIfAdvised waits until the home shard has a primary that takes commands, and sends FAILOVER FORCE if CKQUORUM
+// advises it. Meanwhile new clients keep trying the home shard for the slot.
 func (t *trial) forceIfAdvised() error {
 	home, sentinel := t.shards().home, t.first.sentinel
 	leads := func(m *machine) bool {
@@ -194,7 +196,7 @@ func (t *trial) forceIfAdvised() error {
 		return err == nil && info["role"] == "master" && info["sync_state"] == "leading"
 	}
 	t.check(checkRecovery, t.await(recoveryMax, func() error {
-		_ = t.clients.tryService() // The journal has the outcome.
+		_ = t.clients.tryService() // The journal records the outcome.
 		if slices.ContainsFunc(t.shards().members(home), leads) {
 			return nil
 		}

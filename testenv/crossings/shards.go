@@ -12,19 +12,19 @@ import (
 	"valkey/testenv/ha"
 )
 
-// theSlot has all keys.
+// theSlot is the slot that holds all keys of a trial.
 var theSlot = slot.Range{First: slot.Of([]byte(tag)), Last: slot.Of([]byte(tag))}
 
-// shardedFleet is a strict cluster of two shards. The home shard is a sentinelFleet, and has the slot at first. The
-// other one is on three machines without sentinels.
+// shardedFleet is a strict cluster of two shards. The home shard is a sentinelFleet, and owns theSlot at first. The
+// away shard runs on three more machines, which have no sentinels.
 type shardedFleet struct {
 	*sentinelFleet
 	home, away *ha.Fleet
 	cluster    ha.StrictCluster
 }
 
-// canBeSharded reports whether a strict cluster can have the crossing's other values. Shards need append-only files,
-// and the last release cannot be one.
+// canBeSharded reports whether the crossing's other values allow a strict cluster. Shards need append-only files, and
+// the last release cannot run a shard.
 func (c crossing) canBeSharded() bool {
 	return (c.persistence == aofEverysec || c.persistence == aofAlways) && c.state.needs != needsRelease
 }
@@ -50,7 +50,7 @@ func newShardedFleet(t *trial) (topology, error) {
 		err = errors.Join(err, m.sentinel.configure(o.Watch(away.Name(), away.Servers[0])+sentinelLogin(away.Name())))
 	}
 	f := &shardedFleet{sentinelFleet: first, home: &first.view, away: away}
-	f.cluster.Shards = []*ha.Fleet{f.away, f.home} // The slot is in the second half.
+	f.cluster.Shards = []*ha.Fleet{f.away, f.home} // home comes second, because theSlot is in the upper half of the slots.
 	return f, err
 }
 
@@ -104,7 +104,8 @@ func (f *shardedFleet) move(from, to *ha.Fleet) error {
 	return err
 }
 
-// keysInSlot includes the keys that a target hides until the move is decided, which INFO leaves out.
+// keysInSlot counts the keys in theSlot. Unlike INFO, it includes the keys that a move's target hides until the move is
+// decided.
 func keysInSlot(server *process) (int, error) {
 	reply, err := server.ask("CLUSTER", "COUNTKEYSINSLOT", theSlot.First)
 	if err != nil {
@@ -113,7 +114,7 @@ func keysInSlot(server *process) (int, error) {
 	return strconv.Atoi(reply)
 }
 
-// copiesKept requires the old keys of either shard, since a move may have ended either way.
+// copiesKept requires at least one of the shards to have the old keys, since a move may have succeeded or failed.
 func (f *shardedFleet) copiesKept() error {
 	atHome, away := keptOn(f.members(f.home), keysInSlot), keptOn(f.members(f.away), keysInSlot)
 	if atHome != nil && away != nil {

@@ -15,15 +15,15 @@ import (
 	"valkey/testenv"
 )
 
-// state is the condition in which the event finds the fleet. Only the name is needed.
+// state is the condition in which the event finds the fleet. All fields but name are optional.
 type state struct {
 	name  string
 	needs need
-	// fits reports whether the state exists in a crossing. Nil stands for all.
+	// fits reports whether the state can occur in a crossing. If fits is nil, it can occur in all.
 	fits func(crossing) bool
 	// fault says that a server is missing or behind, so that a harmful event is a second fault.
 	fault bool
-	// anyVictim lets the seed choose the primary as the victim. Otherwise that is a replica.
+	// anyVictim lets the seed choose the primary as the machine that the state affects. Otherwise the victim is a replica.
 	anyVictim bool
 	// mayStop reports whether the docs allow the fleet to refuse writes in this state.
 	mayStop func(*trial) bool
@@ -53,7 +53,7 @@ var states = []*state{
 	{name: "slow-disk", needs: needsStrace, fault: true, anyVictim: true, enter: delayFsyncs, leave: restoreFsyncs},
 	{
 		name: fullDisk, needs: needsMounts, fault: true, anyVictim: true,
-		// A planned change of roles can put the primary on that disk, too.
+		// A planned failover can also make the server with the full disk the primary.
 		mayStop: func(t *trial) bool { return t.victim.isPrimary() },
 		prepare: giveSmallDisk, enter: fillDisk,
 		leave: func(t *trial) error { return os.Remove(filler(t.victim)) },
@@ -75,7 +75,7 @@ const (
 	backlogBytes = 256 << 10
 	// keyDelayMicros stretches the transfer or the load of the old data to about ten seconds.
 	keyDelayMicros = 10_000_000 / oldKeys
-	// containerBytes holds the process, its data and the buffers of a snapshot, but not the data twice.
+	// containerBytes is a memory limit that fits the process, its data and a snapshot's buffers, but not the data twice.
 	containerBytes   = 116 << 20
 	fsyncDelayMicros = 200_000
 	diskBytes        = 48 << 20
@@ -104,7 +104,8 @@ func beginLongLoad(t *trial) error {
 
 func endDelays(t *trial) error { return t.setEverywhere("rdb-key-save-delay", 0, "key-load-delay", 0) }
 
-// outrunVictim lets the victim fall out of the backlog.
+// outrunVictim freezes and disconnects the victim replica, and overflows the backlog, so that the replica needs a full
+// sync.
 func outrunVictim(t *trial) error {
 	t.victim.server.child.Signal(syscall.SIGSTOP)
 	err := disconnectVictim(t)
@@ -115,7 +116,7 @@ func outrunVictim(t *trial) error {
 	return err
 }
 
-// forceFullSync outruns the victim, and waits until one of these fields of its INFO is 1.
+// forceFullSync forces the victim into a full sync, and waits until any of fields is 1 in its INFO.
 func forceFullSync(t *trial, fields ...string) error {
 	if err := outrunVictim(t); err != nil {
 		return err
@@ -141,7 +142,7 @@ func disconnectVictim(t *trial) error {
 	return err
 }
 
-// limitMemory sets maxmemory everywhere, so that the primary uses this share of it.
+// limitMemory sets maxmemory on all servers, so that the primary currently uses the given percentage of it.
 func (t *trial) limitMemory(percent int) error {
 	info, err := t.first.server.info()
 	if err != nil {
@@ -198,7 +199,7 @@ func unmountDisk(dir string) error { return unix.Unmount(dir, unix.MNT_DETACH) }
 func giveSmallDisk(t *trial) error {
 	dir := t.victim.server.dataDir()
 	t.cleanups = append(t.cleanups, func() error { return unmountDisk(dir) })
-	// The defaults of these directives end the process, as in Valkey.
+	// With the defaults of these directives, a full disk ends the process, as in Valkey.
 	const survive = "replica-ignore-disk-write-errors yes\ncluster-config-save-behavior best-effort\n"
 	return errors.Join(mountDisk(dir), t.victim.server.configure(survive))
 }
@@ -212,7 +213,7 @@ func fillDisk(t *trial) error {
 	if !errors.Is(err, syscall.ENOSPC) {
 		return errors.Join(err, errors.New("the disk has not filled up"))
 	}
-	// An append-only file has room until its last page is full.
+	// An AOF can still grow until its last page is full, so fill that page.
 	_, _ = t.first.server.pipeline(holdTime, command{"SET", tag + "scratch", value(0, 2*os.Getpagesize())})
 	return nil
 }
@@ -240,7 +241,8 @@ func useOddSetting(t *trial) error {
 	return nil
 }
 
-// spreadOddSetting restarts replicas with the setting for as long as the fleet does not recover, as an operator would.
+// spreadOddSetting restarts one replica after another with the odd setting until the fleet recovers, as an operator
+// would.
 func spreadOddSetting(t *trial) error {
 	for _, m := range t.copies {
 		if m == t.first || t.await(holdTime, t.whole) == nil || !t.first.isPrimary() {
@@ -254,9 +256,10 @@ func spreadOddSetting(t *trial) error {
 	return nil
 }
 
-// setClocksBack then requires a delayed full sync, since nothing else in a healthy fleet has to wait for a timer.
+// setClocksBack steps the clocks back an hour, and then requires a delayed full sync to complete. Nothing else in a
+// healthy fleet waits for a timer, so nothing else would expose a timer on the wall clock.
 func setClocksBack(t *trial) error {
-	// A copy that costs nothing would not be delayed.
+	// rdb-key-save-delay makes the snapshot costly, because the server does not delay a cheap full sync.
 	_, err := t.first.server.ask("CONFIG", "SET", "repl-diskless-sync-delay", 1, "rdb-key-save-delay", 1)
 	if err != nil {
 		return err

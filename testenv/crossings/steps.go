@@ -14,13 +14,13 @@ import (
 	"valkey/testenv/ha"
 )
 
-// step is something that the manual or CKQUORUM advises in some situation, or a failure that makes such a situation. It
-// fails only if the trial cannot carry it out. The fleet may refuse it.
+// step is an action that the manual or CKQUORUM advises in some situation, or a failure that causes such a situation.
+// It returns an error only if the trial cannot carry it out; a refusal by the fleet is not an error.
 type step struct {
 	name string
-	// inService and inOutage are its weights while clients can write, and while they cannot.
+	// inService and inOutage are the step's weights in the random draw, while clients can write and while they cannot.
 	inService, inOutage int
-	// always says that no trial is spared it.
+	// always says that takeSteps never omits this kind of step from a trial.
 	always bool
 	take   func(*operator) error
 }
@@ -68,7 +68,7 @@ func label(m *machine) string {
 	return m.Name
 }
 
-// cutPower ends one, two or all machines in the same moment. They stay off.
+// cutPower cuts the power of one, two or all machines at the same moment. They stay off.
 func (o *operator) cutPower() (err error) {
 	victims := o.shuffled()[:[]int{1, 2, 2, 3}[o.random.IntN(4)]]
 	var labels []string
@@ -98,7 +98,7 @@ func (o *operator) startAny() error {
 	return o.start(o.pick(func(m *machine) bool { return !serverRuns(m) || !sentinelRuns(m) }))
 }
 
-// checkQuorum returns what a sentinel that runs says, and whether that is OK.
+// checkQuorum returns a running sentinel's reply to CKQUORUM, and whether it is OK.
 func (o *operator) checkQuorum() (text string, ok bool) {
 	i := max(0, slices.IndexFunc(o.machines, sentinelRuns))
 	text, err := o.machines[i].sentinel.ask("SENTINEL", "CKQUORUM", ha.Name)
@@ -108,7 +108,7 @@ func (o *operator) checkQuorum() (text string, ok bool) {
 	return text, true
 }
 
-// namedIn returns a machine whose server a text names, or nil.
+// namedIn returns a machine whose server's address appears in text, or nil.
 func (o *operator) namedIn(text string) *machine {
 	named := func(m *machine) bool { return strings.Contains(text, m.server.node.Addr) }
 	if m := o.pick(named); named(m) {
@@ -117,7 +117,7 @@ func (o *operator) namedIn(text string) *machine {
 	return nil
 }
 
-// followAdvice takes one of the steps that the words of CKQUORUM name.
+// followAdvice carries out one of the remedies that CKQUORUM's reply mentions.
 func (o *operator) followAdvice() error {
 	advice, _ := o.checkQuorum()
 	o.say("CKQUORUM says: %s", advice)
@@ -139,7 +139,7 @@ func (o *operator) followAdvice() error {
 	return remedies[words[o.random.IntN(len(words))]]()
 }
 
-// setMinSync sets the directive on all servers that run, in the order of durability.md.
+// setMinSync sets min-sync-replicas to n on all running servers, in the order that docs/durability.md prescribes.
 func (o *operator) setMinSync(n int, rewrite bool) {
 	o.note("min-sync-replicas %d%s", n, map[bool]string{true: " and REWRITE"}[rewrite])
 	commands := []command{{"CONFIG", "SET", "min-sync-replicas", n}}
@@ -167,7 +167,7 @@ func (o *operator) raise() error {
 	return nil
 }
 
-// force sends FAILOVER FORCE to a sentinel. to may be nil.
+// force sends FAILOVER FORCE to a sentinel, with TO if to is not nil.
 func (o *operator) force(to *machine) {
 	words, text := command{"SENTINEL", "FAILOVER", ha.Name, "FORCE"}, "FORCE"
 	if to != nil {
@@ -202,7 +202,7 @@ func (o *operator) forceAsAdvised(advice string) {
 func (o *operator) reset() error {
 	o.note("RESET")
 	for _, m := range o.machines {
-		_, _ = m.sentinel.ask("SENTINEL", "RESET", ha.Name) // It may be off.
+		_, _ = m.sentinel.ask("SENTINEL", "RESET", ha.Name) // The sentinel may be down.
 		pause(o.ctx, loadTime)
 	}
 	return nil
@@ -219,7 +219,8 @@ func (o *operator) restoreBackup() error {
 	return nil
 }
 
-// onFiles changes the files of a server. One that runs is stopped in good order for that, and started again.
+// onFiles calls change to modify a server's files. A running server is shut down cleanly first, and restarted
+// afterwards.
 func (o *operator) onFiles(m *machine, change func() error) error {
 	ran := serverRuns(m)
 	m.server.stop(syscall.SIGTERM)
@@ -229,8 +230,8 @@ func (o *operator) onFiles(m *machine, change func() error) error {
 	return m.server.start()
 }
 
-// onLog changes the content of the newest append-only file of a server. Writes that this removes are no longer owed by
-// that disk.
+// onLog applies change to the content of a random server's newest AOF file. Writes that the change removes are deleted
+// from that disk's held set, so the audit does not require them.
 func (o *operator) onLog(verb string, change func(content []byte) []byte) error {
 	if o.persistence == snapshots {
 		return o.restartServer()
@@ -256,7 +257,7 @@ func (o *operator) onLog(verb string, change func(content []byte) []byte) error 
 	})
 }
 
-// overwrite changes a file in place, which takes no room on its disk.
+// overwrite changes a file in place, which needs no free space on its disk.
 func overwrite(path string, content []byte) error {
 	file, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -284,7 +285,7 @@ func (o *operator) edit() error {
 	})
 }
 
-// truncate cuts up to some seconds of writes off a file.
+// truncate cuts up to a few seconds of writes off the end of an AOF.
 func (o *operator) truncate() error {
 	const cutMax = 32 << 10
 	o.voided = true
@@ -300,8 +301,8 @@ func (o *operator) replaceDisk() error {
 	return o.onFiles(m, func() error { return errors.Join(m.disk.unmount(), m.disk.format()) })
 }
 
-// cramp leaves one disk or all too little room for a second copy of the data, and enough for the clients' writes. A
-// server may exit if its disk fills up nevertheless.
+// cramp fills one disk or all, leaving too little space for a second copy of the data but enough for the clients'
+// writes. A server may exit if its disk fills up nevertheless.
 func (o *operator) cramp() (err error) {
 	for _, m := range o.shuffled()[:[]int{1, fleetSize}[o.random.IntN(2)]] {
 		o.note("cramp the disk of %s", label(m))
@@ -324,7 +325,7 @@ func (o *operator) restartServer() error {
 	return o.onFiles(m, o.survey)
 }
 
-// stopAll stops everything in good order, and starts two machines or all.
+// stopAll shuts everything down cleanly, and then starts two machines or all.
 func (o *operator) stopAll() (err error) {
 	o.note("stop all")
 	for _, m := range o.shuffled() {

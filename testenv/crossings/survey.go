@@ -22,7 +22,7 @@ import (
 // asideFolder is where a server keeps what it has set aside, below its data folder.
 const asideFolder = "set-aside"
 
-// loggedWrite is a tracked write in an append-only file, or in a piece of a replication stream.
+// loggedWrite matches a tracked write in an append-only file, or in a piece of a replication stream.
 var loggedWrite = regexp.MustCompile(regexp.QuoteMeta(journalKey) + `\r\n\$\d+\r\n(\d+)\r\n`)
 
 // readFiles returns the finished dumps and logs below a folder, by their paths.
@@ -57,7 +57,8 @@ func (o *operator) writesIn(files map[string][]byte) (map[int64]bool, error) {
 	return found, nil
 }
 
-// writesInFile searches a log itself. A dump is loaded by a server outside the fleet, once.
+// writesInFile returns the tracked writes in one file. It searches an AOF directly. A dump is loaded into a server
+// outside the fleet, and the result is cached.
 func (o *operator) writesInFile(path string, content []byte) (numbers []int64, err error) {
 	if filepath.Ext(path) == ".aof" {
 		for _, match := range loggedWrite.FindAllSubmatch(content, -1) {
@@ -93,7 +94,7 @@ func (o *operator) onDisk(m *machine) (map[int64]bool, error) {
 	return o.writesIn(files)
 }
 
-// survey notes what each disk holds.
+// survey adds the tracked writes that are now on each disk to that disk's held set.
 func (o *operator) survey() error {
 	for _, m := range o.machines {
 		found, err := o.onDisk(m)
@@ -105,8 +106,8 @@ func (o *operator) survey() error {
 	return nil
 }
 
-// auditDisks requires every acknowledged write that a surviving disk has held. It may be among those that are served,
-// in an item that a server has set aside, or in the data that a restore has saved.
+// auditDisks checks that every acknowledged write that a surviving disk has ever held still exists: in served, in data
+// that a server has set aside, or in the data that a restore has saved.
 func (o *operator) auditDisks(served map[int64]bool) error {
 	kept := maps.Clone(served)
 	folders := []string{filepath.Join(o.access.host.Dir, replacedFolder)}
@@ -134,7 +135,7 @@ func (o *operator) auditDisks(served map[int64]bool) error {
 	return errors.Join(all...)
 }
 
-// erased returns the acknowledged writes that were held and are not kept.
+// erased returns the acknowledged writes that are in held but not in kept.
 func erased(writes []history.Write, held, kept map[int64]bool) []history.Write {
 	return slices.DeleteFunc(slices.Clone(writes), func(w history.Write) bool {
 		return w.Outcome != history.Acknowledged || !held[w.Number] || kept[w.Number]

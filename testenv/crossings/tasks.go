@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// taskMax is longer than the limits that a task sets itself.
+	// taskMax is the timeout for running a task. It is longer than the task's own timeouts.
 	taskMax     = 5 * time.Minute
 	newPassword = "second"
 	backupFile  = "backup.rdb"
@@ -70,8 +70,8 @@ func (t *trial) task(words ...string) error {
 // effect reports whether a request has changed a server.
 type effect func(server *process) (bool, error)
 
-// judgeRequest checks that an operator's request has had its effect on all running servers, or on none if it was
-// refused. The effect may be nil.
+// judgeRequest checks that an operator's request has taken effect on all running servers, or on none if refusal is not
+// nil. changed detects the effect, and may be nil.
 func (t *trial) judgeRequest(refusal error, changed effect) {
 	kind := checkTask
 	if refusal != nil {
@@ -98,7 +98,7 @@ func (t *trial) judgeRequest(refusal error, changed effect) {
 	}))
 }
 
-// withDump loads a dump into a server outside the fleet, and reads from that until it succeeds.
+// withDump loads a dump into a server outside the fleet, and calls read with that server until read succeeds.
 func (t *trial) withDump(dump []byte, read func(reader *process) error) error {
 	reader, err := t.newServer(t.access.host)
 	if err != nil {
@@ -154,10 +154,12 @@ func restore(t *trial) error {
 	const replacedFile = "replaced.rdb"
 	refusal := t.task("restore", backupFile, "--yes", "--save-to", replacedFile)
 	if t.state.isMove() {
-		_ = t.await(patience, t.whole) // The copies are others once the move has ended. The repair judges a failure.
+		// Refresh t.copies, which changes when the move ends. If this fails, the repair reports it.
+		_ = t.await(patience, t.whole)
 	}
 	t.judgeRequest(refusal, func(server *process) (bool, error) {
-		// The task leaves out a replica that its full disk keeps from the primary. The audit compares it after the repair.
+		// The task skips a replica whose full disk keeps it from syncing with the primary. The audit compares that replica
+		// after the repair.
 		if refusal == nil && t.state.name == fullDisk && server == t.victim.server && !t.victim.isPrimary() {
 			return true, nil
 		}
@@ -203,7 +205,8 @@ func accepts(server *process, password string) (bool, error) {
 	return err == nil, err
 }
 
-// roll restarts each machine when the task's command asks for it with a file, whose removal ends the command.
+// roll runs the task `rolling`. For each machine, the task's --exec command creates a file and waits for it to vanish;
+// roll restarts the machine and then removes the file.
 func roll(t *trial) (trouble error) {
 	done := make(chan error, 1)
 	// This goroutine ends with the task, for which the loop waits.
@@ -214,7 +217,7 @@ func roll(t *trial) (trouble error) {
 		select {
 		case refusal := <-done:
 			var restarted effect
-			if refusal == nil { // Otherwise the task may stop after any machine.
+			if refusal == nil { // A task that failed may have stopped after any machine.
 				restarted = func(server *process) (bool, error) { return server.starts > 1, nil }
 			}
 			t.judgeRequest(refusal, restarted)

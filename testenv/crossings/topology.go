@@ -18,14 +18,15 @@ const (
 	sentinelPort = 26379
 	fleetSize    = 3
 	shardCount   = 3
-	// downAfter is the silence after which a server is down, from just before a fault until the recovery.
+	// downAfter is the failure detection timeout that applies from just before a fault until the recovery.
 	downAfter = 3 * time.Second
-	// calmDownAfter applies at all other times, because a failover that a busy machine causes can lose writes outside
-	// strict mode.
+	// calmDownAfter is the longer timeout that applies at all other times, because outside strict mode a spurious failover
+	// on a busy machine can lose writes.
 	calmDownAfter = 5 * downAfter
 	locateMax     = time.Second
-	// locateOwnerMax is for a cluster's node, which may have a slow disk. A new connection is accepted in one round and
-	// answered in the next, and each round may wait for another thread's fsync before its own.
+	// locateOwnerMax replaces locateMax for a cluster node, which may have a slow disk. A new connection is accepted in
+	// one event loop iteration and answered in the next, and each iteration may wait for another thread's fsync before its
+	// own.
 	locateOwnerMax = locateMax + 6*fsyncDelayMicros*time.Microsecond
 
 	tlsBusConfig = "tls-cluster yes\n"

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// patience and recoveryMax are many times what a fleet needs, so that a busy machine fails no check.
+	// patience and recoveryMax are timeouts, many times what a fleet needs, so that a busy machine fails no check.
 	patience    = 30 * time.Second
 	recoveryMax = 90 * time.Second
 	// holdTime is how long a fault lasts when nothing is promised during it. It leaves time for an election.
@@ -40,9 +40,9 @@ type trial struct {
 	access   access
 	topology topology
 	machines []*machine
-	// copies are the machines that hold the data, led by the primary of when the fleet was last whole.
+	// copies are the machines that hold the data. The first was the primary when the fleet was last healthy.
 	copies []*machine
-	// first is the first primary, which the event strikes, and victim the machine that the state afflicts.
+	// first is the initial primary, which the event targets. victim is the machine that the state affects.
 	first, victim *machine
 	clients       *clients
 	// front is the clients' front port, if the feature has one.
@@ -50,7 +50,7 @@ type trial struct {
 
 	// replaced is the journal that a restore has saved before it replaced the data.
 	replaced []int64
-	// otherAuthority is one that the fleet does not trust. Only a breakage with TLS has it.
+	// otherAuthority is a CA that the fleet does not trust. It is set only for a breakage with TLS.
 	otherAuthority *testenv.Authority
 	// outcome is a remark for the report.
 	outcome  string
@@ -92,7 +92,7 @@ func runTrial(ctx context.Context, o options, c crossing, folder string) result 
 	return result{c, t.now(), t.failures, folder, t.outcome}
 }
 
-// dismiss ends a process for good, and judges its life.
+// dismiss kills a process for good, and records a failure if it ever crashed or exited by itself.
 func (t *trial) dismiss(p *process) {
 	p.stop(syscall.SIGKILL)
 	t.check(checkPanic, testenv.FindCrash(p.node.Name, p.child.Log()))
@@ -151,7 +151,7 @@ func (t *trial) start() error {
 	return t.await(recoveryMax, t.whole)
 }
 
-// fill brings the old data to every copy, and into its files.
+// fill writes the old data, and waits until every copy has it in memory and in its files.
 func (t *trial) fill() error {
 	t.say("filling")
 	data := t.state.data
@@ -171,7 +171,7 @@ func (t *trial) fill() error {
 	return t.await(recoveryMax, t.whole)
 }
 
-// secure succeeds once a server has a key, and would have it after a restart if it keeps files.
+// secure succeeds once server has the named key, and would still have it after a restart if it keeps files.
 func (t *trial) secure(server *process, name string) error {
 	if reply, err := server.read(command{"EXISTS", name}); err != nil || reply[0] != int64(1) {
 		return errors.Join(err, fmt.Errorf("%s lacks the old data", server.node.Name))
@@ -187,7 +187,7 @@ func (t *trial) secure(server *process, name string) error {
 	return err
 }
 
-// cross lets the event happen in the state, repairs both, and judges the outcome.
+// cross enters the state, runs the event, repairs both, and checks the outcome.
 func (t *trial) cross() (err error) {
 	if t.clients, err = startClients(t); err != nil {
 		return err
@@ -233,7 +233,7 @@ func (t *trial) cross() (err error) {
 	t.check(checkRecovery, t.clients.sendBatch())
 	t.clients.stop()
 	t.judgeSessions()
-	// The replies to the audit would otherwise evict keys.
+	// Lift the memory limit, or the large replies to the audit would evict keys.
 	if err := t.setEverywhere("maxmemory", 0); err != nil {
 		return err
 	}
@@ -269,7 +269,7 @@ func (t *trial) repair() error {
 	return t.await(recoveryMax, recovered)
 }
 
-// revive starts the servers that have given up, without a damaged file, as an operator would.
+// revive restarts the servers that have exited over a disk problem. Like an operator, it first deletes a damaged AOF.
 func (t *trial) revive() (err error) {
 	for _, p := range t.processes() {
 		if !p.mayGiveUp || p.running() {
@@ -284,7 +284,7 @@ func (t *trial) revive() (err error) {
 	return err
 }
 
-// do runs an optional step of a row.
+// do runs step, an optional hook of a feature, state or event, unless it is nil.
 func (t *trial) do(step func(*trial) error) error {
 	if step == nil {
 		return nil
@@ -318,7 +318,7 @@ func (t *trial) isolate(m *machine) error {
 	return lab.Partition([]*lab.Host{m.Host}, others)
 }
 
-// write sends commands to the first primary.
+// write sends commands to the initial primary.
 func (t *trial) write(commands ...command) error {
 	for batch := range slices.Chunk(commands, batchCommands) {
 		if _, err := t.first.server.pipeline(patience, batch...); err != nil {
@@ -348,7 +348,7 @@ func (t *trial) draw(subject string, n int) int {
 	return rand.New(rand.NewPCG(t.seed, uint64(stream))).IntN(n)
 }
 
-// await polls slowly, because each look makes new connections.
+// await polls obstacle slowly, because each poll makes new connections.
 func (t *trial) await(limit time.Duration, obstacle func() error) error {
 	return testenv.PollEvery(t.ctx, limit, pollEvery, obstacle)
 }
