@@ -10,7 +10,8 @@ import (
 	"valkey/testenv"
 )
 
-// open gives the server the first set of a claim, with one replica.
+// open makes the server lead the first in-sync set of the claim numbered round, with one replica. forced marks the
+// claim as the result of an operator's FORCE.
 func (n *strictNode) open(round uint64, forced bool, replica *strictNode) {
 	x := syncset.Set{Number: syncset.Number{Round: round, Group: 1, Count: 1}}
 	for _, m := range []*strictNode{n, replica} {
@@ -24,7 +25,8 @@ func (n *strictNode) open(round uint64, forced bool, replica *strictNode) {
 	n.awaitLease()
 }
 
-// TestStrictAncestryOutlivesRestarts: a replica derives from the stream what its primary has, and files keep it.
+// TestStrictAncestryOutlivesRestarts checks that a replica derives the same ancestry as its primary from the
+// replication stream, and that both an AOF and a dump preserve it.
 func TestStrictAncestryOutlivesRestarts(t *testing.T) {
 	t.Parallel()
 	for name, args := range map[string][]string{"log": {"--appendonly", "yes", "--appendfsync", "always"}, "dump": {}} {
@@ -47,7 +49,8 @@ func TestStrictAncestryOutlivesRestarts(t *testing.T) {
 	}
 }
 
-// TestStrictKeepsDataFromAnotherHistory, even one with a higher number, until its claim is forced.
+// TestStrictKeepsDataFromAnotherHistory checks that a replica refuses a full sync from a primary with an unrelated
+// history, even if that primary's in-sync set has a higher number, until the primary's claim is forced.
 func TestStrictKeepsDataFromAnotherHistory(t *testing.T) {
 	old, _, keeper := strictTrio(t)
 	begins(t, old.Client(t).Do("SET", "k", "old"), "OK")

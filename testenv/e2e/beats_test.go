@@ -12,7 +12,7 @@ import (
 	"valkey/testenv"
 )
 
-// outlastLease waits for longer than a primary serves, or lets replies wait, without a renewal.
+// outlastLease waits longer than a primary would keep serving, or keep replies waiting, without a lease renewal.
 func outlastLease(t *testing.T, primary *strictNode) {
 	t.Helper()
 	seconds := (2*syncset.Lease + core.Patience).Seconds()
@@ -35,7 +35,7 @@ func TestStrictServesWhileAMemberIsSlow(t *testing.T) {
 func TestStrictFailoverOutwaitsASlowMember(t *testing.T) {
 	a, b, c := strictTrio(t, "--appendonly", "yes", "--appendfsync", "always", "--enable-debug-command", "yes")
 	begins(t, c.admin.Do("DEBUG", "AOF-FLUSH-SLEEP", 2*core.ProbePeriod.Microseconds()), "OK")
-	outlastLease(t, a) // Probes are on their way.
+	outlastLease(t, a) // After this wait, lease probes are in flight to the slow member.
 	host, port, _ := strings.Cut(b.Addr, ":")
 	begins(t, a.admin.Do("FAILOVER", "TO", host, port), "OK")
 	testenv.Eventually(t, deadline, "the target takes over", func() bool {
@@ -56,7 +56,7 @@ func TestStrictMemberWaitsOutTheBeatsThatItHasAnswered(t *testing.T) {
 	}
 }
 
-// hint has the primary ask for the shortest lease, and waits until no longer one is left.
+// hint tells the primary to use the shortest lease, and waits until no longer lease remains.
 func (n *strictNode) hint() {
 	n.t.Helper()
 	testenv.Eventually(n.t, deadline, "the lease is short", func() bool {
@@ -77,7 +77,7 @@ func (n *strictNode) leaseMs() int64 {
 func TestStrictShortLeaseEndsBeforeTheSuccessorLeads(t *testing.T) {
 	a, b, c := strictTrio(t)
 	a.hint()
-	begins(t, a.Client(t).Do("SET", "k", "v"), "OK") // Acknowledgements grant too.
+	begins(t, a.Client(t).Do("SET", "k", "v"), "OK") // The acknowledgements of a write renew the lease too.
 	b.lead(2, c)
 	testenv.Eventually(t, deadline, "the member leads", func() bool { return b.ask().State == syncset.Leading })
 	if ms := a.leaseMs(); ms > 1 {
@@ -87,7 +87,7 @@ func TestStrictShortLeaseEndsBeforeTheSuccessorLeads(t *testing.T) {
 
 func TestStrictMemberKeepsWhatAnotherLacks(t *testing.T) {
 	a, b, c := strictTrio(t, "--repl-backlog-size", "16kb")
-	outlastLease(t, a) // The members learn what is committed.
+	outlastLease(t, a) // Give the members time to learn the committed offset.
 	c.stall()
 	a.sendHeld(string(testenv.AppendCommand(nil, "SET", "k", strings.Repeat("v", 1<<20))))
 	reader := b.reader()

@@ -17,8 +17,9 @@ import (
 	"valkey/testenv"
 )
 
-// TestBloomSurvivesEveryCopy: filters with random seeds, one of many pages and one that has grown, have the same bits
-// on a replica and after a start from each kind of file. A server without the module refuses those files.
+// TestBloomSurvivesEveryCopy checks that filters with random seeds, including a multi-page filter and an expanded
+// filter, have the same bits on a replica and after a restart from each kind of file. A server without the module
+// refuses those files.
 func TestBloomSurvivesEveryCopy(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ args, save, refusal string }{

@@ -12,12 +12,12 @@ import (
 	"valkey/testenv"
 )
 
-// TestClientsCannotFillTheContainer: clients that would have the server keep several times its limit get an error or
-// are closed, and the server goes on with its data.
+// TestClientsCannotFillTheContainer checks that clients that would make the server buffer several times its memory
+// limit get an error or are closed, and that the server keeps running with its data.
 func TestClientsCannotFillTheContainer(t *testing.T) {
 	const limit = 48 << 20
 	megabyte := strings.Repeat("v", 1<<20)
-	// repeat is some requests that add up to so many bytes, of their own or of their replies.
+	// repeat returns enough copies of a request to reach total bytes, where each is the size of one request or its reply.
 	repeat := func(total, each int, args ...any) []byte {
 		return bytes.Repeat(testenv.AppendCommand(nil, args...), total/each)
 	}

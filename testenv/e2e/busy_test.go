@@ -12,8 +12,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestSentinelEndsScript has a script keep a primary busy for longer than its sentinel waits. The sentinel finds the
-// primary down, ends the script, and finds it up again.
+// TestSentinelEndsScript keeps a primary busy with a script for longer than down-after. The sentinel must find the
+// primary down, kill the script, and find the primary up again.
 func TestSentinelEndsScript(t *testing.T) {
 	primary := testenv.Start(t, "--save", "", "--busy-reply-threshold", "100")
 	sentinel := testenv.Ours.StartSentinel(t, "sentinel monitor m "+strings.Replace(primary.Addr, ":", " ", 1)+" 2",

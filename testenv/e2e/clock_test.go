@@ -24,7 +24,7 @@ func stepClock(t *testing.T, s *testenv.Server, c *testenv.Client, shift time.Du
 	}
 }
 
-// beginWait sends a command that waits, and returns its client.
+// beginWait sends a blocking command, and returns its client.
 func beginWait(t *testing.T, s *testenv.Server, args ...any) *testenv.Client {
 	t.Helper()
 	c := s.Client(t)
@@ -39,12 +39,12 @@ func awaitField(t *testing.T, c *testenv.Client, name, want string) {
 	testenv.Eventually(t, deadline, name+" is "+want, func() bool { return testenv.Info(t, c, name) == want })
 }
 
-// TestClockStepsBack has every kind of background work come due after the step.
+// TestClockStepsBack checks that every kind of background work still runs on time after the wall clock steps back.
 func TestClockStepsBack(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--save", "1 1", "--appendonly", "yes", "--auto-aof-rewrite-min-size", "4096",
 		"--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "1",
-		"--rdb-key-save-delay", "1") // A copy that costs nothing would not be delayed.
+		"--rdb-key-save-delay", "1") // Make the snapshot costly, because the server does not delay a cheap full sync.
 	replica := testenv.Start(t)
 	c, r, idle := s.Client(t), replica.Client(t), s.Client(t)
 	idle.Do("PING")
@@ -72,7 +72,7 @@ func TestClockStepsBack(t *testing.T) {
 	}
 }
 
-// TestClockStepsForward has nothing come due but the expiry of a key.
+// TestClockStepsForward checks that a step forward of the wall clock triggers nothing but the expiry of a key.
 func TestClockStepsForward(t *testing.T) {
 	t.Parallel()
 	const hour = 3600

@@ -21,7 +21,7 @@ import (
 	"valkey/testenv"
 )
 
-// TestDebugRestartOfAReplica has a node rewrite its configuration and start again from it, in the same process.
+// TestDebugRestartOfAReplica makes a node rewrite its configuration and restart from it, in the same process.
 func TestDebugRestartOfAReplica(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "valkey.conf")
@@ -51,14 +51,16 @@ func TestDebugRestartOfAReplica(t *testing.T) {
 	}
 }
 
-// TestAShardFollowsItsLastSlot has a replica change its primary in the middle of that one's stream.
+// TestAShardFollowsItsLastSlot checks that a replica switches to the new owner of its shard's last slot, when it learns
+// of the move in the middle of its old primary's replication stream.
 func TestAShardFollowsItsLastSlot(t *testing.T) {
 	t.Parallel()
 	c := testenv.StartCluster(t, 2, slices.Repeat([]testenv.Program{testenv.Ours}, 4))
 	target := c[0]
 	source := c[1]
 	replica := c[3]
-	replica.Do(t, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", -2) // so that only the stream tells it
+	// Drop all bus packets, so that the replica learns of the move only from the replication stream.
+	replica.Do(t, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", -2)
 	source.Do(t, "CONFIG", "SET", "cluster-allow-replica-migration", "no")
 	for _, n := range []*testenv.Node{source, replica} {
 		n.Order(t, "DELSLOTSRANGE", 8193, 16383)
@@ -79,7 +81,7 @@ func TestAnOpenSlotSurvivesACrash(t *testing.T) {
 	target, source := c[0], c[1]
 	from, to := source.Client(t), target.Client(t)
 	from.Do("SET", key, "kept")
-	for _, open := range []int{slot - 1, slot} { // the second follows a save closely
+	for _, open := range []int{slot - 1, slot} { // The second slot is opened right after the first was saved.
 		to.Do("CLUSTER", "SETSLOT", open, "IMPORTING", source.ID)
 		from.Do("CLUSTER", "SETSLOT", open, "MIGRATING", target.ID)
 	}
@@ -101,7 +103,7 @@ func TestAnOpenSlotSurvivesACrash(t *testing.T) {
 	}
 }
 
-// pingBus sends packets and then a stranger's ping, and reports whether a pong comes.
+// pingBus sends the packets in before and then a ping from an unknown node, and reports whether a pong comes.
 func pingBus(t *testing.T, conn net.Conn, before ...[]byte) bool {
 	t.Helper()
 	defer conn.Close()
@@ -132,8 +134,9 @@ func TestMalformedBusPackets(t *testing.T) {
 	meet := wire.Encode(&wire.Message{Type: wire.Meet, Header: wire.Header{Sender: strings.Repeat("b", wire.IDLength)}})
 	with := func(at int, b ...byte) []byte { return slices.Concat(meet[:at], b, meet[at+len(b):]) }
 	for _, tc := range []struct {
-		packet   []byte
-		survives bool // the connection
+		packet []byte
+		// survives is whether the connection stays open.
+		survives bool
 		logged   string
 	}{
 		{with(14, 0xff, 0xff), true, "the length does not match the content"},
@@ -153,7 +156,7 @@ func TestMalformedBusPackets(t *testing.T) {
 	}
 }
 
-// TestTheBusWantsACertificate also where clients need none.
+// TestTheBusWantsACertificate checks that the cluster bus requires a certificate even where clients need none.
 func TestTheBusWantsACertificate(t *testing.T) {
 	t.Parallel()
 	a, err := testenv.NewAuthority(t.TempDir())
@@ -177,7 +180,8 @@ func TestTheBusWantsACertificate(t *testing.T) {
 	}
 }
 
-// TestEditsOfTheNodesFile runs the line by which start scripts give a pod its new address, and then other edits.
+// TestEditsOfTheNodesFile edits nodes.conf, first as start scripts do to give a pod its new address, and then in other
+// ways.
 func TestEditsOfTheNodesFile(t *testing.T) {
 	t.Parallel()
 	n := testenv.Ours.StartNode(t, "--cluster-announce-ip", "10.0.0.1")
@@ -206,7 +210,8 @@ func TestEditsOfTheNodesFile(t *testing.T) {
 	}
 }
 
-// TestAFunctionThatMakesItsNodeAReplica outlasts the point at which the full sync would replace the function itself.
+// TestAFunctionThatMakesItsNodeAReplica runs a function that calls CLUSTER REPLICATE, and then keeps running past the
+// point at which the full sync would replace the function itself.
 func TestAFunctionThatMakesItsNodeAReplica(t *testing.T) {
 	t.Parallel()
 	c := testenv.StartCluster(t, 1, []testenv.Program{testenv.Ours})
@@ -226,7 +231,7 @@ func TestAFunctionThatMakesItsNodeAReplica(t *testing.T) {
 	})
 }
 
-// TestALongClusterSlots has a reply that the connections share, and that a new topology replaces.
+// TestALongClusterSlots checks a long CLUSTER SLOTS reply, which connections share and a topology change replaces.
 func TestALongClusterSlots(t *testing.T) {
 	t.Parallel()
 	n := testenv.Ours.StartNode(t)

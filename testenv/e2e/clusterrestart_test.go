@@ -47,7 +47,8 @@ func crashAndSee(t *testing.T, primary, replica *testenv.Node) (tookOver bool) {
 	return tookOver
 }
 
-// TestAReplicaInSyncReplacesACrashedPrimary tries again if the replica waits, as it must after being starved of CPU.
+// TestAReplicaInSyncReplacesACrashedPrimary retries if the replica waits for the node timeout, which it must do after
+// being starved of CPU.
 func TestAReplicaInSyncReplacesACrashedPrimary(t *testing.T) {
 	t.Parallel()
 	c, primary, replica := startReplicatedShard(t, "--appendonly", "yes")
@@ -92,7 +93,7 @@ func TestAReplicaTakesOverFromARestartedPrimary(t *testing.T) {
 	}
 }
 
-// TestTheBusAnswersDuringLongCommands has a stranger ping a node whose server is busy.
+// TestTheBusAnswersDuringLongCommands pings the bus of a busy server from an unknown node.
 func TestTheBusAnswersDuringLongCommands(t *testing.T) {
 	t.Parallel()
 	for refusal, command := range map[string][]any{

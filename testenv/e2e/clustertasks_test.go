@@ -41,7 +41,8 @@ func TestClusterRestore(t *testing.T) {
 	for i := range keys {
 		must(t, c.HSet(t.Context(), fmt.Sprint("k", i), "f", i).Err())
 	}
-	must(t, c.HExpire(t.Context(), "k0", time.Hour, "f").Err()) // This shard needs another format than the others.
+	// A field TTL makes this shard's dump need a newer RDB format than the others.
+	must(t, c.HExpire(t.Context(), "k0", time.Hour, "f").Err())
 	call := []string{"--cluster-only-primaries", "--cluster", "call", addrs[0]}
 	for name, args := range map[string][]string{
 		"last":   slices.Concat([]string{"-x"}, call, []string{"FUNCTION", "LOAD"}),
@@ -102,7 +103,7 @@ func TestClusterRestoreTakesAFleetsDump(t *testing.T) {
 	old.Do("FUNCTION", "LOAD", "#!lua name=lib\nserver.register_function('one', function() return 1 end)")
 	for db := range 3 {
 		old.Do("SELECT", db)
-		old.Do("MSET", "a", db, "b", db) // Each shard gets one.
+		old.Do("MSET", "a", db, "b", db) // The keys a and b belong to different shards.
 	}
 	begins(t, old.Do("SAVE"), "OK")
 	expectReply(t, c[0], "OK", "SET", "b", "present")
@@ -119,8 +120,8 @@ func TestClusterRestoreTakesAFleetsDump(t *testing.T) {
 	}
 }
 
-// TestClusterBackupWhileAPrimaryIsDown saves a shard from its replica, and keeps that backup when the replica dies.
-// The cluster that then takes it has a replica without a link.
+// TestClusterBackupWhileAPrimaryIsDown backs up a shard from its replica, and keeps that backup when the replica dies.
+// The backup is then restored onto a cluster in which a replica's link is down.
 func TestClusterBackupWhileAPrimaryIsDown(t *testing.T) {
 	t.Parallel()
 	const keys = 100
@@ -152,7 +153,8 @@ func TestClusterBackupWhileAPrimaryIsDown(t *testing.T) {
 	stays(t, restored.DBSize(t.Context()), keys)
 }
 
-// TestClusterRolling visits a replica and a primary. The command hands each to the test, and waits for a line.
+// TestClusterRolling runs the task on a replica and a primary. The --exec command prints each node's address for the
+// test, and waits for a line on its standard input.
 func TestClusterRolling(t *testing.T) {
 	t.Parallel()
 	servers, addrs := createCluster(t)

@@ -17,7 +17,7 @@ import (
 
 var envelopes = map[string]string{"no": "VALKEY0", "lz4": "VCS\x01\x01\x00\x01", "zstd": "VCS\x01\x02\x00\x01"}
 
-// startDigesting starts a server that takes DEBUG DIGEST.
+// startDigesting starts a server that allows DEBUG DIGEST.
 func startDigesting(t *testing.T, dir string, args ...string) *testenv.Server {
 	t.Helper()
 	return testenv.Ours.StartIn(t, dir, append(args, "--enable-debug-command", "yes")...)
@@ -80,7 +80,8 @@ func linkIsCompressed(t *testing.T, primary, replica *testenv.Client) bool {
 
 func TestCompressedLinks(t *testing.T) {
 	t.Parallel()
-	const dual = "--dual-channel-replication-enabled yes --key-load-delay 2000" // so that the stream is buffered
+	// The slow load makes the replica buffer the stream.
+	const dual = "--dual-channel-replication-enabled yes --key-load-delay 2000"
 	for _, c := range []struct{ primary, replica, more, want string }{
 		{"zstd", "zstd", "", "zstd"},
 		{"zstd", "yes", "--repl-diskless-load swapdb --replicate-acl yes", "lz4"},
@@ -177,7 +178,8 @@ func TestALinkFollowsReplCompression(t *testing.T) {
 	}
 }
 
-// A client of SYNC that offers nothing takes the data file, so that is plain for once.
+// A client that sends SYNC and announces no capability gets the RDB file as it is, so that file must be uncompressed
+// despite rdbcompression.
 func TestAnOldReplicaGetsAPlainFile(t *testing.T) {
 	t.Parallel()
 	p := startDigesting(t, t.TempDir(), "--rdbcompression", "zstd", "--repl-compression", "zstd")

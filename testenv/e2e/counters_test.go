@@ -20,7 +20,8 @@ func figure(t *testing.T, c *testenv.Client, field string) float64 {
 	return n
 }
 
-// TestThreadCounters count the work of the loops beyond the first, since the last reset.
+// TestThreadCounters checks that the I/O thread counters count the work of all loops but the first, since the last
+// reset.
 func TestThreadCounters(t *testing.T) {
 	t.Parallel()
 	const rounds = 50

@@ -14,7 +14,7 @@ import (
 	"valkey/testenv"
 )
 
-// awaitReply repeats a command until its reply has a text.
+// awaitReply repeats a command until its reply contains text.
 func awaitReply(t *testing.T, c *testenv.Client, text string, command ...any) {
 	t.Helper()
 	testenv.Eventually(t, deadline, fmt.Sprint(command[0], " answers ", text), func() bool {
@@ -22,7 +22,8 @@ func awaitReply(t *testing.T, c *testenv.Client, text string, command ...any) {
 	})
 }
 
-// unloadable are writes that only a server with the arguments roomy can hold, by what another one lacks.
+// unloadable holds scripts whose writes only a server with the arguments in roomy can load. Each is keyed by what a
+// default server lacks.
 var (
 	roomy      = []string{"--loadmodule", "json", "--databases", "32", "--repl-diskless-sync-delay", "0"}
 	unloadable = map[string]string{

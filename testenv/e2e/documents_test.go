@@ -57,7 +57,7 @@ func TestThreeMachines(t *testing.T) {
 			if i > 0 {
 				text = strings.Replace(text, "# replicaof", "replicaof", 1)
 			}
-			// A connection within the loopback comes from 127.0.0.1, which would be taken for the machine's address.
+			// A loopback connection comes from 127.0.0.1, which would be mistaken for the machine's address, so announce it.
 			text = strings.Replace(text, "bind 127.0.0.1 10.0.0.1", "bind "+own+"\n"+announce+" "+own, 1)
 			text = strings.ReplaceAll(text, "10.0.0.", machines)
 			text = regexp.MustCompile(`(?m)^dir .*`).ReplaceAllString(text, "dir "+dir)

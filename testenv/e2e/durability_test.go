@@ -16,7 +16,7 @@ import (
 	"valkey/testenv"
 )
 
-const crashSeed = 0xdead // of the moments at which processes are killed
+const crashSeed = 0xdead // crashSeed seeds the moments at which processes are killed.
 
 // awaitRewrite waits until no rewrite runs or waits to run.
 func awaitRewrite(t *testing.T, c *testenv.Client) {
@@ -29,13 +29,13 @@ func awaitRewrite(t *testing.T, c *testenv.Client) {
 	}
 }
 
-// lostMax is how long before the last write another may have been acknowledged, and yet be lost with a killed process:
-// the log of Valkey waits for a sync under way that long.
+// lostMax is how long before the last write an acknowledged write may still be lost when the process is killed. As in
+// Valkey, writes to the AOF are postponed for that long while an fsync is under way.
 const lostMax = 3 * time.Second
 
-// TestCrashLoop kills the server again and again in the middle of rewrites and saves. All acknowledged writes are there
-// after it, and no other; with `everysec`, where writing waits for a sync under way, those of the last moment may be
-// missing, but none before one that is there.
+// TestCrashLoop kills the server repeatedly in the middle of rewrites and saves. Afterwards all acknowledged writes
+// must be present, and no others. With `everysec`, where writing waits for an fsync under way, the very last writes may
+// be missing, but there must be no gap.
 func TestCrashLoop(t *testing.T) {
 	t.Parallel()
 	for _, fsync := range []string{"always", "everysec", "no"} {
@@ -49,7 +49,8 @@ func TestCrashLoop(t *testing.T) {
 // written is an acknowledged write.
 type written struct {
 	key int
-	// The server has executed it between these times, so a stall of the test only shortens the gaps between writes.
+	// sent and answered bracket the time when the server executed the write, so a stall of the test can only shorten the
+	// gaps between writes.
 	sent, answered time.Time
 }
 
@@ -62,7 +63,7 @@ func crashLoop(t *testing.T, fsync string) {
 		"--auto-aof-rewrite-min-size", "100kb", "--auto-aof-rewrite-percentage", "30")
 	c := s.Client(t)
 	c.Do("DEBUG", "POPULATE", "20000", "filler", "100")
-	c.Do("BGREWRITEAOF") // DEBUG POPULATE is not logged
+	c.Do("BGREWRITEAOF") // DEBUG POPULATE is not written to the AOF.
 	awaitRewrite(t, c)
 	var history []written
 	for round := range rounds {
@@ -108,7 +109,7 @@ func crashLoop(t *testing.T, fsync string) {
 
 const crashKeys = 50
 
-// survivors tells how many of the writes are there: exactly the first ones.
+// survivors returns how many writes of history are present, and checks that they are exactly the first ones.
 func survivors(t *testing.T, c *testenv.Client, history []written) int {
 	t.Helper()
 	var got [crashKeys]int
@@ -132,7 +133,7 @@ func survivors(t *testing.T, c *testenv.Client, history []written) int {
 	return there
 }
 
-// smallDisk mounts a file system of one size, which needs rights that not every machine gives.
+// smallDisk mounts a tmpfs of the given size. It skips the test if it lacks the right to mount.
 func smallDisk(t *testing.T, size string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -154,8 +155,8 @@ func awaitAOF(t *testing.T, c *testenv.Client) {
 	}
 }
 
-// TestFullDisk fills the disk below the append-only file and the saves: writes are refused with MISCONF, reads go on,
-// and with room again all heals by itself, without a torn command in the file.
+// TestFullDisk fills the disk that holds the append-only file and the dumps. Writes must be refused with MISCONF while
+// reads continue. Once there is space again, the server must recover by itself, without a torn command in the file.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	dir := smallDisk(t, "4m")
@@ -186,7 +187,7 @@ func TestFullDisk(t *testing.T) {
 	if v := c.Do("GET", "k"); !strings.HasPrefix(fmt.Sprint(v), strconv.Itoa(last)+" ") {
 		testenv.Lost(t, "GET: %.20v after %d", v, last)
 	}
-	c.Do("BGSAVE") // with a disk as full as that it cannot succeed
+	c.Do("BGSAVE") // The save cannot succeed on a disk this full.
 	awaitSave(t, c)
 	before := field(t, c, "rdb_last_bgsave_status")
 	if err := os.Remove(ballast); err != nil {
@@ -220,8 +221,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestFullDiskWithAlways fills the disk where every reply promises that its write is on it: the server ends instead of
-// breaking the promise, and has all that it had acknowledged when it starts again.
+// TestFullDiskWithAlways fills the disk under appendfsync always, where every reply promises that its write is on disk.
+// The server must exit rather than break that promise, and have every acknowledged write when it restarts.
 func TestFullDiskWithAlways(t *testing.T) {
 	t.Parallel()
 	dir := smallDisk(t, "4m")
@@ -254,7 +255,7 @@ func TestFullDiskWithAlways(t *testing.T) {
 	}
 }
 
-// TestFullDiskDuringSave fails a save for lack of room, which stops writes, and the next one heals it.
+// TestFullDiskDuringSave checks that a save that fails for lack of space stops writes, until the next save succeeds.
 func TestFullDiskDuringSave(t *testing.T) {
 	t.Parallel()
 	dir := smallDisk(t, "2m")
@@ -282,8 +283,9 @@ func TestFullDiskDuringSave(t *testing.T) {
 	}
 }
 
-// TestBackupOfAppendOnlyFolder is the handbook's drill: automatic rewriting off, no rewrite under way, copy the folder
-// under load, rewriting on again. A server started with the copy has all that was acknowledged before it.
+// TestBackupOfAppendOnlyFolder follows the documented procedure: turn automatic rewriting off, wait until no rewrite is
+// under way, copy the folder under load, and turn rewriting on again. A server started from the copy must have every
+// write that was acknowledged before the copy.
 func TestBackupOfAppendOnlyFolder(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--appendonly", "yes", "--auto-aof-rewrite-min-size", "20kb")
@@ -298,7 +300,7 @@ func TestBackupOfAppendOnlyFolder(t *testing.T) {
 	rewrites := field(t, c, "aof_base_size")
 	stop, ended := make(chan struct{}), make(chan struct{})
 	load := s.Client(t)
-	go func() { // ends with stop
+	go func() { // The goroutine ends when stop is signaled.
 		defer close(ended)
 		for i := 0; ; i++ {
 			select {
@@ -334,8 +336,8 @@ func TestBackupOfAppendOnlyFolder(t *testing.T) {
 	}
 }
 
-// TestRestoreFromCopiedDataFile copies dump.rdb away under load, and starts a server with it: also one that has an
-// append-only file from then on, by CONFIG SET, which must then hold everything.
+// TestRestoreFromCopiedDataFile copies dump.rdb under load, and starts a server from the copy. It also turns appendonly
+// on afterwards by CONFIG SET; the new append-only file must then hold everything.
 func TestRestoreFromCopiedDataFile(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--enable-debug-command", "yes")

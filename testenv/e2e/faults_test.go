@@ -92,7 +92,7 @@ func TestClientThatNeverReadsIsCutOff(t *testing.T) {
 	get := testenv.AppendCommand(nil, "GET", "k")
 	for range 200 {
 		if _, err := deaf.Write(get); err != nil {
-			break // cut off already
+			break // The server has already closed the connection.
 		}
 	}
 	testenv.Eventually(t, deadline, "the deaf client is closed", func() bool {
@@ -144,8 +144,8 @@ func TestArgumentOf512MB(t *testing.T) {
 	}
 }
 
-// TestLyingLengthCostsNothing announces a huge argument and sends little of it: memory follows what came, not what was
-// said.
+// TestLyingLengthCostsNothing announces a huge argument and sends little of it. Memory use must follow the bytes
+// received, not the announced length.
 func TestLyingLengthCostsNothing(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t)
@@ -174,7 +174,7 @@ func TestPipelineOfAMillionCommands(t *testing.T) {
 	}
 	defer conn.Close()
 	sent := make(chan error, 1)
-	go func() { // ends with the write, which ends with the connection
+	go func() { // The goroutine ends when its write does, at the latest when the connection closes.
 		_, err := conn.Write(bytes.Repeat([]byte("*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n"), n))
 		sent <- err
 	}()
@@ -203,8 +203,8 @@ func TestGarbageNeverStopsTheServer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, _ = io.WriteString(conn, garbage) // the server may close
-		_ = conn.(*net.TCPConn).CloseWrite() // before all of it is there
+		_, _ = io.WriteString(conn, garbage) // The server may close the connection before it has read everything.
+		_ = conn.(*net.TCPConn).CloseWrite() // The connection may be closed already.
 		if err := conn.SetReadDeadline(time.Now().Add(deadline)); err != nil {
 			t.Fatal(err)
 		}

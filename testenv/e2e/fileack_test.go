@@ -14,7 +14,7 @@ import (
 	"valkey/testenv"
 )
 
-// A replica lets the stream gather before it writes its file, but not beyond an acknowledgement.
+// A replica batches the replication stream before it writes its AOF, but must write before it acknowledges.
 func TestReplicaWritesBeforeItAcknowledges(t *testing.T) {
 	t.Parallel()
 	primary := testenv.Start(t, "--repl-diskless-sync-delay", "0")
@@ -24,7 +24,7 @@ func TestReplicaWritesBeforeItAcknowledges(t *testing.T) {
 	logHas := func(text string) bool {
 		parts, _ := filepath.Glob(filepath.Join(replica.Dir, "appendonlydir", "appendonly*.incr.aof"))
 		return slices.ContainsFunc(parts, func(name string) bool {
-			content, _ := os.ReadFile(name) // A part that has been replaced holds nothing.
+			content, _ := os.ReadFile(name) // A part that a rewrite has removed reads as empty.
 			return bytes.Contains(content, []byte(text))
 		})
 	}

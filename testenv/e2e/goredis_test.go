@@ -49,7 +49,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// is holds a command's reply to what it should be.
+// is ends the test unless the command has succeeded with the reply want.
 func is[V comparable](t *testing.T, cmd interface{ Result() (V, error) }, want V) {
 	t.Helper()
 	if got, err := cmd.Result(); err != nil || got != want {
@@ -57,7 +57,7 @@ func is[V comparable](t *testing.T, cmd interface{ Result() (V, error) }, want V
 	}
 }
 
-// stays is [is] for a read of acknowledged data.
+// stays is like [is] for a read of acknowledged data: it reports a wrong or missing value with [testenv.Lost].
 func stays[V comparable](t *testing.T, cmd interface{ Result() (V, error) }, want V) {
 	t.Helper()
 	if got, err := cmd.Result(); errors.Is(err, redis.Nil) || err == nil && got != want {
@@ -123,7 +123,7 @@ func goRedisPipeline(t *testing.T, c *redis.Client) {
 	is(t, cmds[n-1].(*redis.IntCmd), n)
 }
 
-// goRedisTransactions counts up with WATCH from several goroutines: none of the steps may be lost.
+// goRedisTransactions increments a counter with WATCH from several goroutines. No increment may be lost.
 func goRedisTransactions(t *testing.T, c *redis.Client) {
 	ctx := t.Context()
 	const workers, steps = 4, 25
@@ -180,14 +180,14 @@ func goRedisScan(t *testing.T, c *redis.Client) {
 	}
 }
 
-// goRedisPubSub kills the subscriber's connection too: the library must find its way back.
+// goRedisPubSub also kills the subscriber's connection, after which the library must resubscribe.
 func goRedisPubSub(t *testing.T, c *redis.Client) {
 	ctx, cancel := context.WithTimeout(t.Context(), deadline)
 	defer cancel()
 	sub := c.Subscribe(ctx, "news")
 	defer sub.Close()
 	must(t, sub.PSubscribe(ctx, "n*"))
-	for range 2 { // until both are confirmed
+	for range 2 { // Wait until both subscriptions are confirmed.
 		_, err := sub.Receive(ctx)
 		must(t, err)
 	}

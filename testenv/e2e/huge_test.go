@@ -13,8 +13,8 @@ import (
 	"valkey/testenv/calls"
 )
 
-// TestHugeRestores: a task takes over the buffer that its payload arrived in. The requests behind it are still executed
-// in order, also after a payload that is refused, and a client may leave at any time.
+// TestHugeRestores covers RESTOREs so large that the work takes over the buffer in which the payload arrived. The
+// requests after the payload must still run in order, even if it is refused, and a client may disconnect at any time.
 func TestHugeRestores(t *testing.T) {
 	t.Parallel()
 	const members = 100_000 // a payload of 1.7 MB
@@ -41,8 +41,8 @@ func TestHugeRestores(t *testing.T) {
 	}
 }
 
-// TestHugeValuesInTurmoil: several clients change, copy and dump values that are taken in pieces, while slow saves and
-// full copies cut them. The replica ends with the same data.
+// TestHugeValuesInTurmoil has several clients change, copy and dump values so large that the server processes them in
+// pieces, while slow saves and full syncs take snapshots of them. The replica must end with the same data.
 func TestHugeValuesInTurmoil(t *testing.T) {
 	const clients, rounds, batch = 3, 12, 400
 	const inflate = `for i = 1, 400 do

@@ -19,7 +19,8 @@ import (
 // SIGCONT and calls continued. It repeats that, since the kernel often stops all threads before anything is asked.
 func stopAndContinue(t *testing.T, s *testenv.Server, stopped, continued func()) {
 	t.Helper()
-	// The main thread receives the signal. A batch thread preempts no other, so it is late, as on a busy machine.
+	// The main thread receives the signal. Under SCHED_BATCH it preempts no other thread, so it handles the signal late,
+	// as on a busy machine.
 	must(t, unix.SchedSetAttr(s.PID(), &unix.SchedAttr{Policy: unix.SCHED_BATCH}, 0))
 	defer s.Kill()
 	for range 300 {
@@ -65,7 +66,8 @@ func TestStoppedReplicaIsSilent(t *testing.T) {
 	}, func() { write(0) })
 }
 
-// unreadCapacity is how many bytes the two sockets of a loopback connection hold while nobody reads.
+// unreadCapacity returns how many bytes the two sockets of a loopback connection buffer while the receiver does not
+// read.
 func unreadCapacity(t *testing.T) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -88,8 +90,8 @@ func unreadCapacity(t *testing.T) int {
 	return total
 }
 
-// TestHungReplicaKeepsWrites: a replica hangs, its primary is killed, and the replica is promoted as it wakes up. It
-// keeps the writes in its own socket and those in the dead primary's, with TLS and without.
+// TestHungReplicaKeepsWrites hangs a replica, kills its primary, and promotes the replica as it wakes up. The replica
+// must keep the writes that were buffered in its own socket and in the dead primary's, with TLS and without.
 func TestHungReplicaKeepsWrites(t *testing.T) {
 	t.Parallel()
 	const bytesPerWrite = 140

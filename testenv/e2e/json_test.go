@@ -18,7 +18,7 @@ import (
 
 var withJSON = []string{"--loadmodule", "/usr/lib/valkey/libjson.so"}
 
-// largeDocument goes through snapshots, COPY and RESTORE in pieces.
+// largeDocument is large enough that snapshots, COPY and RESTORE process it in pieces.
 var largeDocument = `{"rows":[` + strings.Repeat(`{"n":1,"s":"a\n"},`, 30_000) + `{}],"text":"` +
 	strings.Repeat("é", 100_000) + `"}`
 

@@ -81,10 +81,11 @@ func TestKeptSessionsOverTLS(t *testing.T) {
 		return strings.Contains(fmt.Sprint(answer(client, "CONFIG", "GET", "tls-port")), ports[1])
 	})
 	kept(t, answer(client, "GET", "k"), large)
-	begins(t, answer(stranger, "PING"), "MASTERDOWN") // The servers want a certificate.
+	begins(t, answer(stranger, "PING"), "MASTERDOWN") // The servers require a client certificate.
 }
 
-// resumeSession plays a front port, and returns the server's answer to a state.
+// resumeSession acts as a front port: it resumes a kept session from the state made of commands and residue, and
+// returns the server's answer.
 func resumeSession(t *testing.T, s *testenv.Server, commands, residue string) (*testenv.Client, any) {
 	t.Helper()
 	c := s.Client(t)

@@ -15,7 +15,7 @@ import (
 	"valkey/testenv"
 )
 
-// keptSession plays a front port for one session.
+// keptSession acts as a front port for one session.
 type keptSession struct {
 	t       *testing.T
 	conn    *testenv.Client
@@ -37,7 +37,7 @@ func openSession(t *testing.T, s *testenv.Server, state []byte) *keptSession {
 	return k
 }
 
-// greet reads no byte beyond the answer, since frames follow it.
+// greet sends a handshake request and reads its answer. It reads no byte beyond the answer, since frames follow it.
 func (k *keptSession) greet(request []byte) {
 	k.t.Helper()
 	k.write(request)
@@ -60,7 +60,7 @@ func (k *keptSession) write(b []byte) {
 func (k *keptSession) read(most int) []byte {
 	k.t.Helper()
 	b := make([]byte, most)
-	_ = k.conn.Conn().SetReadDeadline(time.Now().Add(deadline)) // The read shows a failure.
+	_ = k.conn.Conn().SetReadDeadline(time.Now().Add(deadline)) // If this fails, the read fails too.
 	n, err := k.conn.Conn().Read(b)
 	if err != nil {
 		k.t.Fatalf("after %q: %v", k.replies, err)
@@ -90,7 +90,7 @@ func (k *keptSession) do(requests string) string {
 	return string(k.replies)
 }
 
-// handedOver waits for the hand-over, and returns the state.
+// handedOver waits until the server hands the session over, and returns the session's state.
 func (k *keptSession) handedOver() []byte {
 	k.t.Helper()
 	k.decodeUntil(func() bool { return k.frames.Checkpoint.Flags.Has(keep.Moved) })
@@ -108,7 +108,7 @@ func startPair(t *testing.T, args ...string) (primary, replica *testenv.Server) 
 	return primary, replica
 }
 
-// failOverPair has a primary hand over to its only replica.
+// failOverPair makes a primary hand over to its only replica.
 func failOverPair(t *testing.T, primary *testenv.Server) {
 	t.Helper()
 	c := primary.Client(t)
@@ -123,7 +123,8 @@ func TestStateTakesTheClientsOwnWay(t *testing.T) {
 	t.Parallel()
 	type story struct{ before, after, want string }
 	for name, setup := range map[string]struct {
-		renames string // Pairs of names, in which a dash removes the command.
+		// renames holds pairs of old and new command names. A dash as the new name removes the command.
+		renames string
 		stories []story
 	}{
 		"without HELLO": {"HELLO -", []story{
@@ -203,7 +204,8 @@ func TestRenamedWaitClosesASessionWhoseWritesMayBeLost(t *testing.T) {
 	}
 }
 
-// TestWaitOutlastsTwoFailovers has a session miss the reign of a primary.
+// TestWaitOutlastsTwoFailovers resumes a session only after a second failover, so that it never saw the interim
+// primary.
 func TestWaitOutlastsTwoFailovers(t *testing.T) {
 	t.Parallel()
 	first, second := startPair(t)

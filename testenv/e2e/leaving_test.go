@@ -13,7 +13,7 @@ import (
 	"valkey/testenv"
 )
 
-// These tests have clients that end their input while a command of theirs waits.
+// These tests have clients that close their sending side while one of their commands is waiting.
 
 func sendAndEnd(t *testing.T, s *testenv.Server, lines string) *testenv.Client {
 	t.Helper()
@@ -51,7 +51,7 @@ func TestCommandsOutlastTheirClientBehindALockedKey(t *testing.T) {
 	must(t, reset.Conn().(*net.TCPConn).SetLinger(0))
 	closed.Close()
 	reset.Close()
-	admin.Do("PING") // The server sees them leave no later than this.
+	admin.Do("PING") // By the time of this reply, the server has seen the clients leave.
 
 	link.Close() // The MIGRATE fails, and unlocks the key.
 	target.Close()
@@ -68,11 +68,12 @@ func TestPauseKeepsAFileThatWasPipedIn(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t)
 	admin := s.Client(t)
-	// A stall of this machine between the requests and their end looks like a client that has given up.
+	// Retry, because a stall of this machine between the requests and the half-close looks like a client that has given
+	// up.
 	testenv.Eventually(t, deadline, "piped commands outlast a pause", func() bool {
 		admin.Pipeline([]any{"DEL", "n"}, []any{"CLIENT", "PAUSE", 600_000, "WRITE"})
 		c := sendAndEnd(t, s, "INCR n\r\nINCR n\r\n")
-		for range 5 { // turns in which the server reads the requests and their end
+		for range 5 { // Give the server some loop iterations to read the requests and the EOF.
 			admin.Do("PING")
 		}
 		waited := testenv.Info(t, admin, "blocked_clients") == "1"
@@ -97,7 +98,7 @@ func TestPauseDropsWhatValkeyDrops(t *testing.T) {
 	timedOut.Close()
 	awaitCount(t, admin, "connected_clients", 1)
 
-	// The server of a client that has timed out may find the request and its end together, after a stall.
+	// After a stall, the server may read the request and the EOF of a client that has timed out together.
 	timedOut = s.Client(t)
 	awaitCount(t, admin, "connected_clients", 2)
 	s.Signal(syscall.SIGSTOP)
@@ -107,7 +108,7 @@ func TestPauseDropsWhatValkeyDrops(t *testing.T) {
 	s.Signal(syscall.SIGCONT)
 	awaitCount(t, admin, "connected_clients", 1)
 
-	admin.Do("CONFIG", "SET", "maxclients", 3) // Clients that have left must not use these up.
+	admin.Do("CONFIG", "SET", "maxclients", 3) // Clients that have left must not count toward maxclients.
 	if got, err := sendAndEnd(t, s, "INCR n\r\n").ReadAll(); len(got) > 0 || err != nil {
 		t.Errorf("a client beyond half of maxclients got %q, %v", got, err)
 	}

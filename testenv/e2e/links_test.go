@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	linkSeed   = 0x11_2233 // of the faults and writes of this file
-	replicas   = 8         // of one primary
-	linkRounds = 16        // in each, every replica's link breaks once
+	linkSeed   = 0x11_2233 // linkSeed seeds the faults and writes of this file.
+	replicas   = 8         // replicas is the number of replicas of one primary.
+	linkRounds = 16        // In each round, every replica's link breaks once.
 )
 
 // replicationOptions make a full sync begin at once.
 var replicationOptions = []string{"--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"}
 
-// follower is a replica behind its own proxy.
+// follower is a replica that reaches its primary through a separate proxy.
 type follower struct {
 	server *testenv.Server
 	client *testenv.Client
@@ -41,9 +41,9 @@ func follow(t *testing.T, primary *testenv.Server, args ...string) follower {
 	return f
 }
 
-// TestTornLinksOfReplicas breaks 128 links at random bytes, half of them while a whole copy is sent: in the dialogue,
-// in the copy, in the stream; half of the replicas use two connections. After every round all replicas have what the
-// primary has.
+// TestTornLinksOfReplicas breaks 128 links at random bytes, half of them around a full sync: in the handshake, in the
+// snapshot or in the stream. Half of the replicas use dual-channel replication. After every round all replicas must
+// have the primary's data.
 func TestTornLinksOfReplicas(t *testing.T) {
 	t.Logf("seed %#x", linkSeed)
 	rng := rand.New(rand.NewPCG(linkSeed, 0))
@@ -69,7 +69,7 @@ func TestTornLinksOfReplicas(t *testing.T) {
 			} else {
 				fault = inCopy(rng, fault)
 				f.link.Break(fault)
-				f.client.Do("REPLICAOF", "NO", "ONE") // a history of its own: all must be copied
+				f.client.Do("REPLICAOF", "NO", "ONE") // A new replication history forces a full sync.
 				f.client.Do("SET", "of the replica", "goes")
 				testenv.Follow(t, f.client, f.link.Addr)
 			}
@@ -78,27 +78,27 @@ func TestTornLinksOfReplicas(t *testing.T) {
 		}
 		for i, f := range all {
 			testenv.InSync(t, fmt.Sprintf("round %d, replica %d, %s", round, i, faults[i]), p, f.client)
-			f.link.Mend() // a fault that was too far off
+			f.link.Mend() // Cancel a fault whose position was never reached.
 		}
 	}
 	t.Logf("%s full, %s partial", testenv.Info(t, p, "sync_full"), testenv.Info(t, p, "sync_partial_ok"))
 }
 
-// inCopy moves a fault into what happens at the beginning of a link.
+// inCopy repositions a fault to hit the handshake or the full sync at the start of a link.
 func inCopy(rng *rand.Rand, f proxy.Fault) proxy.Fault {
 	switch rng.IntN(4) {
 	case 0:
-		f.After = rng.Int64N(200) // the dialogue, as the replica hears it
+		f.After = rng.Int64N(200) // in the primary's side of the handshake
 	case 1:
-		f.Dir, f.After = proxy.Up, rng.Int64N(250) // and as the primary does
+		f.Dir, f.After = proxy.Up, rng.Int64N(250) // in the replica's side of the handshake
 	default:
 		f.After = rng.Int64N(150_000)
 	}
 	return f
 }
 
-// TestLinksThatFallSilent lets a link stand still, or lose what is sent, in the dialogue, in the copy and in the
-// stream: both sides give it up after repl-timeout, and begin again.
+// TestLinksThatFallSilent makes a link stall, or lose what is sent, in the handshake, in the snapshot and in the
+// stream. Both sides must give it up after repl-timeout, and start over.
 func TestLinksThatFallSilent(t *testing.T) {
 	t.Parallel()
 	primary := testenv.Start(t, append([]string{"--repl-timeout", "2", "--repl-ping-replica-period", "1",
@@ -137,8 +137,8 @@ func TestLinksThatFallSilent(t *testing.T) {
 	})
 }
 
-// TestReplicaThatNeverReads stops reading in the middle of the stream: it is dropped at its output limit, the primary's
-// memory stays bounded, and the replica is equal again when it reads.
+// TestReplicaThatNeverReads stalls a replica in the middle of the stream. The primary must drop it at its output buffer
+// limit and keep its memory bounded, and the replica must catch up once it reads again.
 func TestReplicaThatNeverReads(t *testing.T) {
 	primary := testenv.Start(t, append([]string{"--client-output-buffer-limit", "replica 16mb 0 0",
 		"--repl-backlog-size", "1mb"}, replicationOptions...)...)
@@ -159,8 +159,8 @@ func TestReplicaThatNeverReads(t *testing.T) {
 	testenv.InSync(t, "after it was dropped", p, f.client)
 }
 
-// TestKillsUnderLoad takes the primary, the replica or both away with SIGKILL while writes go on. The primary comes
-// back with its append-only file, in which every acknowledged write is; the replica ends equal to it.
+// TestKillsUnderLoad kills the primary, the replica or both with SIGKILL during writes. The primary restarts from its
+// append-only file, which must have every acknowledged write, and the replica must end up equal to it.
 func TestKillsUnderLoad(t *testing.T) {
 	t.Parallel()
 	const rounds = 6
@@ -174,7 +174,7 @@ func TestKillsUnderLoad(t *testing.T) {
 		p := primary.Client(t)
 		stop := make(chan struct{})
 		var load sync.WaitGroup
-		load.Go(func() { // ends with the connection, or with stop
+		load.Go(func() { // The goroutine ends with the connection, or with stop.
 			for {
 				select {
 				case <-stop:
@@ -218,7 +218,7 @@ func TestKillsUnderLoad(t *testing.T) {
 		}
 		p = primary.Client(t)
 		n, _ := strconv.Atoi(fmt.Sprint(p.Do("GET", "n")))
-		if n != acknowledged && n != acknowledged+1 { // the last may have been written and not answered
+		if n != acknowledged && n != acknowledged+1 { // The last write may have been executed but not answered.
 			testenv.Lost(t, "round %d: %d after %d acknowledged writes", round, n, acknowledged)
 			t.FailNow()
 		}
@@ -250,7 +250,8 @@ func TestSlowLink(t *testing.T) {
 	}
 }
 
-// A dual-channel sync from an idle primary leaves the offset at 0, where a primary would add a PING for a new replica.
+// A dual-channel sync from an idle primary leaves the offset at 0. At that offset a primary adds a PING to the stream
+// for a new replica, but a replica that serves a chained replica must not.
 func TestReplicaAddsNothingToItsPrimarysStream(t *testing.T) {
 	t.Parallel()
 	start := func(dualChannel string) (*testenv.Server, *testenv.Client) {

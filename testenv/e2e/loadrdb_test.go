@@ -13,7 +13,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestLoadRDB has uploads fail in each way, which changes nothing and frees the writers, and then has one succeed.
+// TestLoadRDB makes uploads fail in every way, which must change no data and unblock the writers, and then lets one
+// succeed.
 func TestLoadRDB(t *testing.T) {
 	t.Parallel()
 	for _, step := range []string{"BEGIN", "STAGE"} {
@@ -76,7 +77,8 @@ func testUploads(t *testing.T, firstStep string) {
 	unchanged()
 
 	c = upload(file, "state loaded")
-	other.Do("CONFIG", "SET", "min-sync-replicas", 1) // without a set, its offset must not grow
+	// A strict server without an in-sync set must not advance its offset.
+	other.Do("CONFIG", "SET", "min-sync-replicas", 1)
 	c.Do("LOADRDB", "COMMIT")
 	answers(c, "takes no writes", "LOADRDB", "STATUS")
 	other.Do("CONFIG", "SET", "min-sync-replicas", 0)
@@ -94,7 +96,8 @@ func testUploads(t *testing.T, firstStep string) {
 	answers(other, "of the file", "GETDEL", "k")
 }
 
-// TestStagedLoadOutlastsItsClient also has a key appear that a client watches and another waits for.
+// TestStagedLoadOutlastsItsClient also checks that the loaded keys abort another client's WATCH and wake a blocked
+// client.
 func TestStagedLoadOutlastsItsClient(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--enable-debug-command", "yes")

@@ -11,8 +11,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestKilledWithAlways kills a server under load, again and again: with appendfsync always, every write that was
-// answered is there afterwards, in order and without a hole, whatever the log was doing.
+// TestKilledWithAlways kills a server under load, repeatedly. With appendfsync always, every acknowledged write must be
+// present afterwards, in order and without a gap, whatever the AOF was doing.
 func TestKilledWithAlways(t *testing.T) {
 	t.Parallel()
 	const writers, rounds, perRound = 4, 4, 300
@@ -43,7 +43,7 @@ func TestKilledWithAlways(t *testing.T) {
 		other := s.Client(t)
 		for range writers {
 			<-reached
-			other.Do("BGREWRITEAOF") // it may be running: that is no error here
+			other.Do("BGREWRITEAOF") // A rewrite may already be running, which is fine here.
 		}
 		s.Kill()
 		all.Wait()
@@ -51,7 +51,7 @@ func TestKilledWithAlways(t *testing.T) {
 		c := s.Client(t)
 		for w := range writers {
 			got := c.Do("INCRBY", fmt.Sprint("n", w), "0").(int64)
-			if got < acked[w] || got > acked[w]+1 { // the last one may have been on its way
+			if got < acked[w] || got > acked[w]+1 { // The last write may have been in flight.
 				testenv.Lost(t, "round %d: writer %d had %d writes answered, and %d are there", round, w, acked[w], got)
 				t.FailNow()
 			}
@@ -60,8 +60,8 @@ func TestKilledWithAlways(t *testing.T) {
 	}
 }
 
-// TestLogSurvivesItsRewrites turns the log off and on and rewrites it in both formats between writes of all kinds; what
-// is loaded is what there was.
+// TestLogSurvivesItsRewrites turns the AOF off and on and rewrites it in both formats, between writes of all kinds. The
+// data that is loaded afterwards must equal the data before.
 func TestLogSurvivesItsRewrites(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--appendonly", "yes", "--enable-debug-command", "yes", "--aof-timestamp-enabled", "yes")
@@ -113,7 +113,7 @@ func TestLogSurvivesItsRewrites(t *testing.T) {
 	}
 }
 
-// lasting leaves out what ends by itself within the test: no digest would be the same twice.
+// lasting removes the commands with TTLs that expire during the test, which would make digests differ.
 func lasting(steps [][]any) [][]any {
 	return slices.DeleteFunc(steps, func(command []any) bool {
 		return command[0] == "PEXPIRE" || slices.Contains(command, any("PX"))

@@ -14,12 +14,12 @@ import (
 	"valkey/testenv"
 )
 
-// startLoops runs a server with three event loops, between which connections are dealt out in turn.
+// startLoops runs a server with three event loops, to which connections are assigned round-robin.
 func startLoops(t *testing.T, args ...string) *testenv.Server {
 	return testenv.Start(t, append([]string{"--io-threads", "3"}, args...)...)
 }
 
-// clients connects a number of clients: any three in a row are served by three loops.
+// clients connects n clients. Any three consecutive clients are served by three different loops.
 func clients(t *testing.T, s *testenv.Server, n int) []*testenv.Client {
 	cs := make([]*testenv.Client, n)
 	for i := range cs {
@@ -28,13 +28,13 @@ func clients(t *testing.T, s *testenv.Server, n int) []*testenv.Client {
 	return cs
 }
 
-// load has clients count until the returned function is called, which tells how often they did.
+// load makes n clients increment a counter until stop is called. stop returns the number of increments.
 func load(t *testing.T, s *testenv.Server, n int) (stop func() int64) {
 	var done atomic.Bool
 	var total atomic.Int64
 	var group sync.WaitGroup
 	for _, c := range clients(t, s, n) {
-		group.Go(func() { // ends after stop, which waits for it
+		group.Go(func() { // The goroutine ends after stop is called, and stop waits for it.
 			var batch []byte
 			for range 20 {
 				batch = testenv.AppendCommand(batch, "INCR", "count")
@@ -81,7 +81,7 @@ func TestMessagesCrossLoops(t *testing.T) {
 	}
 	var group sync.WaitGroup
 	for p, c := range clients(t, s, publishers) {
-		group.Go(func() { // ends with its messages
+		group.Go(func() { // The goroutine ends once it has published its messages.
 			var batch []byte
 			for i := range messages {
 				batch = testenv.AppendCommand(batch, "PUBLISH", "news", fmt.Sprintf("%d %d", p, i))
@@ -159,7 +159,7 @@ func TestKilledOnOtherLoops(t *testing.T) {
 	for range 10 {
 		var group sync.WaitGroup
 		for _, c := range clients(t, s, 6) {
-			c.Do("SUBSCRIBE", "x") // one that is killed has things to be forgotten
+			c.Do("SUBSCRIBE", "x") // The subscription gives the server something to clean up when the client is killed.
 			c.Do("HELLO", "3")
 			group.Go(func() { // ends when the connection is closed
 				batch := testenv.AppendCommand(nil, "PUBLISH", "x", strings.Repeat("y", 1000))
@@ -183,8 +183,8 @@ func TestKilledOnOtherLoops(t *testing.T) {
 	}
 }
 
-// TestUnblockedFromAnotherLoop ends waits from another loop: each wakes the client's own, and the commands behind the
-// wait follow.
+// TestUnblockedFromAnotherLoop unblocks clients from another loop. Each unblocking must wake the client's own loop,
+// which then runs the commands queued after the blocking command.
 func TestUnblockedFromAnotherLoop(t *testing.T) {
 	t.Parallel()
 	s := startLoops(t)
@@ -211,8 +211,8 @@ func TestUnblockedFromAnotherLoop(t *testing.T) {
 	}
 }
 
-// TestWaitsEndInTime has a client of each loop wait for a few milliseconds, three times in a row. Waits that only ticks
-// end could never fit between two ticks. A busy machine merely postpones the round that does.
+// TestWaitsEndInTime blocks a client of each loop for a few milliseconds, three times in a row. If only the periodic
+// tick ended such waits, all three could never fit between two ticks. A busy machine only delays the attempt that fits.
 func TestWaitsEndInTime(t *testing.T) {
 	const waits, wait, tick = 3, 5 * time.Millisecond, 100 * time.Millisecond
 	for _, c := range clients(t, startLoops(t), 3) {
@@ -230,8 +230,8 @@ func TestWaitsEndInTime(t *testing.T) {
 	}
 }
 
-// TestPausedOnAllLoops pauses and goes on again and again while clients of all loops write: nothing is lost and nothing
-// runs twice.
+// TestPausedOnAllLoops pauses and unpauses repeatedly while clients of all loops write. Nothing may be lost or run
+// twice.
 func TestPausedOnAllLoops(t *testing.T) {
 	t.Parallel()
 	s := startLoops(t)
@@ -289,7 +289,7 @@ func TestConfiguredUnderLoad(t *testing.T) {
 	}
 }
 
-// TestShutdownUnderLoad ends a server all of whose loops are busy, with clients that wait and listen.
+// TestShutdownUnderLoad shuts down a server whose loops are all busy, with blocked and subscribed clients.
 func TestShutdownUnderLoad(t *testing.T) {
 	t.Parallel()
 	s := startLoops(t)
@@ -322,7 +322,8 @@ func TestShutdownUnderLoad(t *testing.T) {
 	group.Wait()
 }
 
-// TestLimitsChangeForAll changes what requests may look like while the clients concerned say nothing, on all loops.
+// TestLimitsChangeForAll changes the limits on requests while clients on all loops are idle. Their next requests must
+// be held to the new limits.
 func TestLimitsChangeForAll(t *testing.T) {
 	t.Parallel()
 	s := startLoops(t, "--requirepass", "secret")
@@ -331,7 +332,7 @@ func TestLimitsChangeForAll(t *testing.T) {
 	c.Do("AUTH", "secret")
 	c.Do("CONFIG", "SET", "requirepass", "")
 	many := []any{"DEL"}
-	for i := range 20 { // more than a client may send that has to show a password first
+	for i := range 20 { // This is more arguments than an unauthenticated client may send.
 		many = append(many, i)
 	}
 	for _, c := range idle {

@@ -15,7 +15,7 @@ import (
 	"valkey/testenv"
 )
 
-// memoryLimit is the container of every server here. The kernel ends one that exceeds it.
+// memoryLimit is the container memory limit of every server in this file. The kernel kills a server that exceeds it.
 const memoryLimit = 400 << 20
 
 // workload is steady work on one server.
@@ -111,7 +111,7 @@ func (w workload) all(n int, command func(i int) []any) {
 
 const passKeys = 300_000
 
-// fill runs a command on each key in order, and pass in random order.
+// fill runs a command on each key in order; pass does so in random order.
 func (w workload) fill(command string, args ...any) {
 	w.all(passKeys, func(i int) []any { return append([]any{command, "key:" + strconv.Itoa(i)}, args...) })
 }
@@ -156,7 +156,8 @@ func subscribe(w workload, channel string) {
 	must(w.t, err)
 }
 
-// slowSubscribers read nothing, while another client's replies supply large buffers.
+// slowSubscribers has subscribers that read nothing, while large replies to another client leave large buffers to
+// reuse.
 func slowSubscribers(w workload) {
 	w.list(60)
 	w.ok("CONFIG", "SET", "client-output-buffer-limit", "pubsub 0 0 0")
@@ -207,7 +208,8 @@ func aggregations(w workload) {
 	}
 }
 
-// TestLongArgumentsAreLogged: the log takes a long argument from its request, wherever it stands in the effect.
+// TestLongArgumentsAreLogged checks that the AOF gets long arguments right at any position in a command. They are
+// written directly from the request.
 func TestLongArgumentsAreLogged(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--appendonly", "yes", "--aof-timestamp-enabled", "yes", "--enable-debug-command", "yes")
@@ -226,8 +228,9 @@ func TestLongArgumentsAreLogged(t *testing.T) {
 	}
 }
 
-// TestSmallRequestsForMuchMemory: a request that needs more than the process has gets an error, and the server goes on
-// with its data. Each needs several times the limit, and less than any fixed limit of the server.
+// TestSmallRequestsForMuchMemory checks that a request that needs more memory than the process has gets an error, and
+// that the server keeps running with its data. Each request needs several times the container's limit, but stays below
+// every fixed limit of the server.
 func TestSmallRequestsForMuchMemory(t *testing.T) {
 	const limit, repeats = 150 << 20, 8000
 	repeat := func(head []any, n int, words ...any) []any {

@@ -29,7 +29,8 @@ func expectReply(t *testing.T, n *testenv.Node, want string, args ...any) {
 	}
 }
 
-// TestAtomicMigration moves slot 0, whose tag is {06S}, with values of modules and a write that comes meanwhile.
+// TestAtomicMigration moves slot 0, whose hash tag is {06S}, with module values and a write that arrives during the
+// move.
 func TestAtomicMigration(t *testing.T) {
 	t.Parallel()
 	c := testenv.StartCluster(t, 2, []testenv.Program{testenv.Ours, testenv.Ours, testenv.Ours, testenv.Ours},
@@ -68,20 +69,23 @@ func TestAtomicMigration(t *testing.T) {
 		testenv.Eventually(t, deadline, "the replica has dropped the slot", func() bool {
 			return sourceReplica.Do(t, "DBSIZE") == int64(0)
 		})
-		expectReply(t, sourceReplica, "OK", "DEBUG", "POPULATE", 100, "{06S}") // as if the deletion had not reached it
+		// Add keys to the slot, as if its deletion had not reached the replica.
+		expectReply(t, sourceReplica, "OK", "DEBUG", "POPULATE", 100, "{06S}")
 		expectReply(t, sourceReplica, "100", "DBSIZE")
 		sourceReplica.Order(t, "FAILOVER", "TAKEOVER")
 		expectReply(t, sourceReplica, "0", "DBSIZE")
 	})
 }
 
-// startShards starts a source with slot 0, a target, and some replicas, the source's first.
+// startShards starts a source with slot 0, a target, and the given number of replicas, the first of which follows the
+// source.
 func startShards(t *testing.T, replicas int, args ...string) testenv.Cluster {
 	t.Helper()
 	return testenv.StartCluster(t, 2, slices.Repeat([]testenv.Program{testenv.Ours}, 2+replicas), args...)
 }
 
-// moveSlotZero calls a function once the target has the snapshot, and returns when the slot has moved.
+// moveSlotZero moves slot 0 from source to target. It calls meanwhile once the target has the snapshot, and returns
+// when the slot has moved.
 func moveSlotZero(t *testing.T, source, target *testenv.Node, meanwhile func()) {
 	t.Helper()
 	expectReply(t, source, "OK", "DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", 1)
@@ -125,7 +129,8 @@ func TestAtomicMigrationOverTLS(t *testing.T) {
 	kept(t, target.Do(t, "GET", "{06S}key"), "before and after")
 }
 
-// TestAtomicMigrationKeepsDatabases has the snapshot end in another database than the writes behind it begin in.
+// TestAtomicMigrationKeepsDatabases ends the snapshot in a different database from the one in which the following
+// writes begin.
 func TestAtomicMigrationKeepsDatabases(t *testing.T) {
 	t.Parallel()
 	c := startShards(t, 0, "--cluster-databases", "4")
@@ -159,7 +164,7 @@ func TestAtomicMigrationKeepsDatabases(t *testing.T) {
 	expectValues("b", "[write OK snapshot]")
 }
 
-// TestAnImportEvictsOnReplicasToo has the source's commands ask for room, which only the target's own keys can give.
+// TestAnImportEvictsOnReplicasToo imports a slot into a full target, which must evict its own keys to make space.
 func TestAnImportEvictsOnReplicasToo(t *testing.T) {
 	t.Parallel()
 	const own, imported, valueBytes = 200, 40, 20_000
@@ -212,7 +217,8 @@ func TestAnImportThatDoesNotFitEvictsNothing(t *testing.T) {
 	}
 }
 
-// TestABigValueMovesInPieces wants many small commands for a collection, since each holds the target.
+// TestABigValueMovesInPieces requires a collection to arrive as many small commands, since each command blocks the
+// target.
 func TestABigValueMovesInPieces(t *testing.T) {
 	t.Parallel()
 	const elements, pieceMax = 3000, 100
@@ -253,7 +259,7 @@ func TestABigValueMovesInPieces(t *testing.T) {
 	}
 }
 
-// TestKeysStayUntilTheTargetsReplicaHasThem takes the replica's link away during a move of each kind.
+// TestKeysStayUntilTheTargetsReplicaHasThem cuts the link of the target's replica during each kind of move.
 func TestKeysStayUntilTheTargetsReplicaHasThem(t *testing.T) {
 	t.Parallel()
 	c := startShards(t, 2)
@@ -269,7 +275,8 @@ func TestKeysStayUntilTheTargetsReplicaHasThem(t *testing.T) {
 
 	host, port, _ := net.SplitHostPort(target.Addr)
 	expectReply(t, source, "ERR Only 0 of the target's 1 replicas", "MIGRATE", host, port, "{06S}key", 0, 300)
-	expectReply(t, source, "ERR Only 0 of the target's 1 replicas", // A script stalls the source, so it gives up early.
+	// Inside a script MIGRATE stalls the source, so it gives up long before its timeout.
+	expectReply(t, source, "ERR Only 0 of the target's 1 replicas",
 		"EVAL", "return redis.call('MIGRATE', unpack(ARGV))", 0, host, port, "{06S}key", 0, time.Hour.Milliseconds())
 	kept(t, source.Do(t, "GET", "{06S}key"), "old")
 	expectReply(t, target, "0", "DBSIZE")

@@ -10,7 +10,7 @@ import (
 	"valkey/testenv"
 )
 
-// restartInOrder stops the server by a signal, does something with its folder, and starts it again.
+// restartInOrder shuts the server down cleanly by SIGTERM, calls meanwhile, and starts the server again.
 func (n *strictNode) restartInOrder(meanwhile func()) {
 	n.Stop(n.t)
 	meanwhile()
@@ -18,7 +18,8 @@ func (n *strictNode) restartInOrder(meanwhile func()) {
 	n.admin = n.Client(n.t)
 }
 
-// TestStrictDataIDOutlivesAnOrderlyStop runs without appendfsync always, so only the mark can keep the id.
+// TestStrictDataIDOutlivesAnOrderlyStop runs without appendfsync always, so only the marker file of a clean shutdown
+// can preserve the data id.
 func TestStrictDataIDOutlivesAnOrderlyStop(t *testing.T) {
 	t.Parallel()
 	for name, args := range map[string][]string{"log": {"--appendonly", "yes"}, "dump": {"--save", "3600 1"}} {
@@ -52,7 +53,8 @@ func TestStrictDataIDOutlivesAnOrderlyStop(t *testing.T) {
 	}
 }
 
-// TestStrictMarkedDataIDEndsWithTheNextSet keeps a copy of a stopped server's folder from passing for a member.
+// TestStrictMarkedDataIDEndsWithTheNextSet checks that a data id preserved across a clean shutdown changes with the
+// next in-sync set, so that a copy of the stopped server's folder cannot pass for a member.
 func TestStrictMarkedDataIDEndsWithTheNextSet(t *testing.T) {
 	a, b, c := strictTrio(t, "--appendonly", "yes")
 	b.restartInOrder(func() {})

@@ -33,7 +33,7 @@ func checkAOF(t *testing.T, args ...string) (output string, code int) {
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-// goBack starts a server from a dump of an earlier state of another.
+// goBack dumps the state of s at an earlier point in its AOF, and starts a new server from that dump.
 func goBack(t *testing.T, s *testenv.Server, point ...string) (c *testenv.Client, output string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -57,7 +57,7 @@ func rewriteLog(t *testing.T, c *testenv.Client) {
 	})
 }
 
-// endSecond waits for the end of the present second, and returns that.
+// endSecond waits for the current second to end, and returns a time within that second.
 func endSecond(t *testing.T) time.Time {
 	t.Helper()
 	now := time.Now()
@@ -68,7 +68,7 @@ func endSecond(t *testing.T) time.Time {
 func filesOf(t *testing.T, dir string) (list string) {
 	t.Helper()
 	must(t, filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
-		data, _ := os.ReadFile(name) // a folder has none
+		data, _ := os.ReadFile(name) // Reading a folder fails, which yields no data.
 		list += fmt.Sprintf("%s %x\n", name, data)
 		return err
 	}))
@@ -150,7 +150,7 @@ func TestBackToAPointInTime(t *testing.T) {
 	}
 }
 
-// TestDumpOfALogInUse is made while transactions are appended and rewrites remove the files.
+// TestDumpOfALogInUse makes dumps from an AOF while transactions are appended to it and rewrites remove its files.
 func TestDumpOfALogInUse(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--appendonly", "yes", "--aof-timestamp-enabled", "yes")

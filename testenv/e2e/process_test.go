@@ -13,7 +13,7 @@ import (
 	"valkey/testenv"
 )
 
-// bareServer is a server's command with nothing between it and the test, and the socket that it will listen on.
+// bareServer returns the command for a server that bypasses the harness, and the Unix socket that it will listen on.
 func bareServer(t *testing.T, args ...string) (cmd *exec.Cmd, socket string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -24,7 +24,7 @@ func bareServer(t *testing.T, args ...string) (cmd *exec.Cmd, socket string) {
 	return cmd, socket
 }
 
-// awaitSocket connects to a socket as soon as a server is there.
+// awaitSocket connects to a Unix socket as soon as a server listens on it.
 func awaitSocket(t *testing.T, socket string) *testenv.Client {
 	t.Helper()
 	testenv.Eventually(t, deadline, "the server listens", func() bool {
@@ -45,7 +45,7 @@ func TestReaderOfTheLogEnds(t *testing.T) {
 	testenv.Spawn(t, cmd)
 	c := awaitSocket(t, socket)
 	out.Close()
-	if v := c.Do("SAVE"); v != testenv.Simple("OK") { // it is logged
+	if v := c.Do("SAVE"); v != testenv.Simple("OK") { // SAVE writes to the log.
 		t.Error(v)
 	}
 }
@@ -71,14 +71,16 @@ func TestDirIsRenamed(t *testing.T) {
 	})
 }
 
-// TestDaemonize: the program ends and lets go of its output, and a server with all of its configuration is left.
+// TestDaemonize checks that the started process exits and closes its output, and leaves behind a server that has the
+// whole configuration.
 func TestDaemonize(t *testing.T) {
 	t.Parallel()
 	t.Run("standard input", func(t *testing.T) { daemonize(t, "-") })
 	t.Run("a file that is a pipe", func(t *testing.T) { daemonize(t, "/dev/stdin") })
 }
 
-// daemonize starts a server in the background with an argument that has it read standard input.
+// daemonize starts a server in the background, with source as an argument that makes it read its configuration from
+// standard input.
 func daemonize(t *testing.T, source string) {
 	t.Helper()
 	cmd, socket := bareServer(t, source, "--daemonize", "yes", "--pidfile", "pid")
@@ -87,7 +89,7 @@ func daemonize(t *testing.T, source string) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	c := awaitSocket(t, socket)
-	defer func() { _, _ = c.Call("SHUTDOWN", "NOSAVE") }() // which has no answer
+	defer func() { _, _ = c.Call("SHUTDOWN", "NOSAVE") }() // SHUTDOWN sends no reply.
 	pid := testenv.Info(t, c, "process_id")
 	if text, err := os.ReadFile(filepath.Join(cmd.Dir, "pid")); string(text) != pid+"\n" {
 		t.Errorf("the pidfile of %s says %q: %v", pid, text, err)

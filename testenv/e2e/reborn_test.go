@@ -12,10 +12,11 @@ import (
 	"valkey/testenv/proxy"
 )
 
-// refusal is what the log of a replica says that keeps its data.
+// refusal is the log message of a replica that refuses a full sync in order to keep its data.
 const refusal = "came back without its data, with an unrelated history"
 
-// refuses waits until the replica has refused a copy, and checks that it has its data and says why its link is down.
+// refuses waits until the replica has refused a full sync, and checks that it has its data and says why its link is
+// down.
 func (f follower) refuses(t *testing.T, key, value string) {
 	t.Helper()
 	testenv.Eventually(t, deadline, "the replica refuses the copy", func() bool {
@@ -32,9 +33,9 @@ func (f follower) refuses(t *testing.T, key, value string) {
 	}
 }
 
-// TestRebornPrimary brings a primary back without its data, at the address where its replicas follow it, which take
-// copies in every way: they keep what they have and go on serving it, also when the primary gets new data, and do not
-// storm it. Told so, they take the copy; one of them is promoted, and the other has everything from it.
+// TestRebornPrimary restarts a primary without its data, at the address that its replicas follow, for every kind of
+// full sync. The replicas must keep serving their data, even when the primary gets new data, and must not flood it with
+// connections. They accept the full sync when told to; one replica is promoted instead, and another syncs from it.
 func TestRebornPrimary(t *testing.T) {
 	t.Parallel()
 	for _, diskless := range []string{"yes", "no"} {
@@ -58,7 +59,7 @@ func TestRebornPrimary(t *testing.T) {
 			primary.Kill()
 			reborn := testenv.Start(t, options...)
 			r := reborn.Client(t)
-			if diskless == "yes" { // before anybody looks
+			if diskless == "yes" { // Write before any replica has connected.
 				r.Do("SET", "early", "data")
 			}
 			begun, before := time.Now(), all[0].link.Accepted()
@@ -73,7 +74,7 @@ func TestRebornPrimary(t *testing.T) {
 			for _, f := range all {
 				f.refuses(t, "k25", "25")
 			}
-			// Up to two connections a try, tries a second apart.
+			// Each attempt makes up to two connections, and attempts are a second apart.
 			if n, most := all[0].link.Accepted()-before, 2*(2+int(time.Since(begun)/time.Second)); n > most {
 				t.Errorf("%d connections, at most %d", n, most)
 			}
@@ -100,7 +101,8 @@ func TestRebornPrimary(t *testing.T) {
 	}
 }
 
-// TestRebornPrimaryOutwaited takes the copy once the time is over, and at once on REPLICAOF, which is meant.
+// TestRebornPrimaryOutwaited checks that a replica accepts the empty primary's full sync once replica-keep-data-seconds
+// has passed, and at once after an explicit REPLICAOF.
 func TestRebornPrimaryOutwaited(t *testing.T) {
 	t.Parallel()
 	primary := testenv.Start(t, replicationOptions...)
@@ -155,8 +157,9 @@ func TestRebornPrimaryFromSeed(t *testing.T) {
 	testenv.InSync(t, "restored on purpose", reborn.Client(t), f.client)
 }
 
-// TestRebornPrimaryAndReplica starts a replica again while its primary comes back empty. It keeps what it has from that
-// primary, in either kind of file, and takes the copy of another one that its configuration names.
+// TestRebornPrimaryAndReplica restarts a replica while its primary comes back empty. The replica must keep that
+// primary's data, from either kind of file, but accept a full sync from a different primary that its configuration
+// names.
 func TestRebornPrimaryAndReplica(t *testing.T) {
 	t.Parallel()
 	for _, appendonly := range []string{"yes", "no"} {
@@ -181,7 +184,7 @@ func TestRebornPrimaryAndReplica(t *testing.T) {
 			})
 			f.server.Stop(t)
 			link.SetTarget(testenv.Start(t, replicationOptions...).Addr)
-			for range 2 { // the refusal does not make it forget
+			for range 2 { // The second restart shows that a refusal does not make the replica forget its primary.
 				f = start(dir, link.Addr)
 				f.refuses(t, "k", "v")
 				f.client.Do("SAVE")
@@ -196,8 +199,9 @@ func TestRebornPrimaryAndReplica(t *testing.T) {
 	}
 }
 
-// TestPrimaryWithData is not waited for: one that comes back with its data, from an append-only file that names its
-// history, is followed without a copy; one that was emptied on purpose, whose history is the same, is copied.
+// TestPrimaryWithData checks two cases in which a replica must not refuse its primary. A primary that restarts from an
+// AOF that names its replication history is resumed without a full sync. A primary that was flushed on purpose, and so
+// has the same history, is copied by a full sync.
 func TestPrimaryWithData(t *testing.T) {
 	t.Parallel()
 	primary := testenv.Start(t, append([]string{"--appendonly", "yes"}, replicationOptions...)...)
@@ -213,7 +217,7 @@ func TestPrimaryWithData(t *testing.T) {
 	testenv.InSync(t, "with data", p, f.client)
 
 	p.Do("CONFIG", "SET", "repl-backlog-size", "16kb")
-	f.link.SetTarget("127.0.0.1:1") // before the break, after which the replica dials at once
+	f.link.SetTarget("127.0.0.1:1") // Redirect the proxy before the break, because the replica reconnects at once.
 	f.link.BreakNow(proxy.Fault{Kind: proxy.Reset, Dir: proxy.Down})
 	missed := info(t, p, "master_repl_offset") + 1
 	testenv.Eventually(t, deadline, "the backlog has moved past the replica", func() bool {
@@ -232,8 +236,8 @@ func TestPrimaryWithData(t *testing.T) {
 	}
 }
 
-// TestPrimaryWithAnotherPrimary turns the one in the middle to a primary with a shorter history: it was started without
-// data, but what it has is a copy, and the one behind it takes that at once.
+// TestPrimaryWithAnotherPrimary points the middle server of a chain at a primary with a shorter history. The middle
+// server was started without data, but its data comes from a full sync, so the last replica must accept it at once.
 func TestPrimaryWithAnotherPrimary(t *testing.T) {
 	t.Parallel()
 	first, other := testenv.Start(t, replicationOptions...), testenv.Start(t, replicationOptions...)
@@ -251,7 +255,7 @@ func TestPrimaryWithAnotherPrimary(t *testing.T) {
 	}
 }
 
-// TestStaleEpoch refuses a role from somebody who was overtaken.
+// TestStaleEpoch checks that a server refuses a change of role whose epoch is older than one that it has seen.
 func TestStaleEpoch(t *testing.T) {
 	t.Parallel()
 	primary := testenv.Start(t, replicationOptions...)
@@ -271,7 +275,7 @@ func TestStaleEpoch(t *testing.T) {
 		{[]any{"REPLICAOF", "NO", "ONE/seven"}, testenv.Error("ERR Invalid master port"), "slave", "7"},
 		{[]any{"REPLICAOF", host, "/8"}, testenv.Error("ERR Invalid master port"), "slave", "7"},
 		{[]any{"REPLICAOF", "no", "one/8"}, testenv.Simple("OK"), "master", "8"},
-		// A live primary would start a full sync, whose load refuses the next order.
+		// Name a dead address, because a live primary would start a full sync, and REPLICAOF is refused while that loads.
 		{[]any{"REPLICAOF", host, strconv.Itoa(testenv.Port(t))}, testenv.Simple("OK"), "slave", "8"},
 		{[]any{"REPLICAOF", "NO", "ONE"}, testenv.Simple("OK"), "master", "8"},
 	} {
@@ -283,7 +287,7 @@ func TestStaleEpoch(t *testing.T) {
 	}
 }
 
-// TestSentinelsOrdersAreLoggedAsSuch tells a sentinel's orders from a user's in the log.
+// TestSentinelsOrdersAreLoggedAsSuch checks that the log distinguishes a sentinel's commands from a user's.
 func TestSentinelsOrdersAreLoggedAsSuch(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t)

@@ -14,14 +14,15 @@ import (
 	"valkey/testenv"
 )
 
-// The scripts by which applications lock, limit, queue and rank.
+// Typical application scripts, for locks, rate limits, job queues and leaderboards.
 const (
 	// unlock deletes a lock, if it is still the caller's.
 	unlock = `
 		if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 		return redis.call('DEL', KEYS[1])`
 
-	// throttle is the generic cell rate algorithm: ARGV[1] calls at once, then one in ARGV[2] seconds.
+	// throttle is the generic cell rate algorithm: it allows a burst of ARGV[1] calls, then one call every ARGV[2]
+	// seconds.
 	throttle = `
 		local burst, interval = tonumber(ARGV[1]), tonumber(ARGV[2])
 		local time = redis.call('TIME')
@@ -32,7 +33,7 @@ const (
 		redis.call('SET', KEYS[1], string.format('%.6f', full), 'PX', math.ceil((full - now) * 1000))
 		return {1, '0'}`
 
-	// window allows ARGV[1] calls in any ARGV[2] milliseconds. ARGV[3] names this one.
+	// window allows ARGV[1] calls in any ARGV[2] milliseconds. ARGV[3] identifies the current call.
 	window = `
 		local time = redis.call('TIME')
 		local now = time[1] * 1000 + math.floor(time[2] / 1000)
@@ -42,7 +43,8 @@ const (
 		redis.call('PEXPIRE', KEYS[1], ARGV[2])
 		return 1`
 
-	// take moves up to ARGV[2] jobs that are due by ARGV[1] from the delayed ones to those in work, and returns them.
+	// take moves up to ARGV[2] jobs that are due by the time ARGV[1] from the delayed set to the jobs in progress, and
+	// returns them.
 	take = `
 		local jobs = redis.call('ZRANGEBYSCORE', KEYS[1], '-inf', ARGV[1], 'LIMIT', 0, ARGV[2])
 		for _, job in ipairs(jobs) do
@@ -51,7 +53,7 @@ const (
 		end
 		return jobs`
 
-	// ranks is a library: score adds to a player's points and returns them with the player's rank.
+	// ranks is a function library. Its function score adds to a player's points, and returns them with the player's rank.
 	ranks = `#!lua name=ranks
 		local function describe(key, player)
 			return cjson.encode({player = player, rank = server.call('ZREVRANK', key, player) + 1})
@@ -69,8 +71,8 @@ const (
 	recipeLimit   = 40 // calls that a limiter lets through while the test runs
 )
 
-// TestRecipes has many clients run such scripts at once on a primary with a replica and an append-only file. Each keeps
-// its promise, and replica and file have the same data and functions.
+// TestRecipes has many clients run the scripts above at once, on a primary with a replica and an append-only file. Each
+// script must behave as documented, and the replica and the file must have the same data and functions.
 func TestRecipes(t *testing.T) {
 	t.Parallel()
 	primary := testenv.Start(t, append([]string{"--save", "", "--appendonly", "yes"}, replicationOptions...)...)
@@ -142,11 +144,11 @@ func recipes(c *testenv.Client, id, round int) error {
 			break
 		}
 	}
-	sections, err := c.Call("GET", "sections") // with the lock, reading and writing may be two steps
+	sections, err := c.Call("GET", "sections") // Under the lock, a separate read and write are safe.
 	if err != nil {
 		return err
 	}
-	n, _ := strconv.Atoi(fmt.Sprint(sections)) // there is none at first
+	n, _ := strconv.Atoi(fmt.Sprint(sections)) // The key does not exist at first.
 	if _, err := c.Call("SET", "sections", n+1); err != nil {
 		return err
 	}
@@ -176,7 +178,7 @@ func recipes(c *testenv.Client, id, round int) error {
 	return errors.Join(err1, err2)
 }
 
-// script runs a script as client libraries do: by its name, and by its text where the server does not know it.
+// script runs a script as client libraries do: by EVALSHA, and by EVAL if the server does not know the script.
 func script(c *testenv.Client, source string, args []any) (any, error) {
 	name := fmt.Sprintf("%x", sha1.Sum([]byte(source))) //nolint:gosec // it is the protocol's
 	v, err := c.Call(append([]any{"EVALSHA", name}, args...)...)

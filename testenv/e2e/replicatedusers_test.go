@@ -190,7 +190,8 @@ func TestReplicatedUsersLockNoNodeOut(t *testing.T) {
 	awaitUsers(t, "what nobody needs any more goes", primary, replica)
 }
 
-// TestHashesStayBesideTheStream looks at all that a replica without the capability is sent, and at all files.
+// TestHashesStayBesideTheStream checks that no password or password hash appears in any file, or in anything sent to a
+// replica that has not asked for replicated users.
 func TestHashesStayBesideTheStream(t *testing.T) {
 	t.Parallel()
 	a, primary := startSharing(t, "--appendonly", "yes", "--loglevel", "debug")
@@ -228,7 +229,7 @@ func TestHashesStayBesideTheStream(t *testing.T) {
 		}
 		check("the stream", stream)
 		must(t, filepath.WalkDir(s.Dir, func(name string, _ fs.DirEntry, err error) error {
-			data, _ := os.ReadFile(name) // a folder has none
+			data, _ := os.ReadFile(name) // Reading a folder fails, which yields no data.
 			check(name, data)
 			return err
 		}))
@@ -277,7 +278,8 @@ func TestReplicateACLIsSwitchedAtRunTime(t *testing.T) {
 	}
 }
 
-// TestChangeOfUsersWaitsOutAPause, at whose end the server may be a replica that would lose the change.
+// TestChangeOfUsersWaitsOutAPause checks that an ACL change waits during a write pause, because the server may be a
+// replica afterwards and would then lose the change.
 func TestChangeOfUsersWaitsOutAPause(t *testing.T) {
 	t.Parallel()
 	a, admin := startSharing(t)

@@ -48,7 +48,8 @@ func createCluster(t *testing.T, options ...string) (servers []*testenv.Server, 
 	return servers, addrs
 }
 
-// TestNewPrimaryOfAShardWaitsForReplicas has too few come, so the write is refused in the end.
+// TestNewPrimaryOfAShardWaitsForReplicas checks that a write to a new primary waits for min-replicas-to-write. Too few
+// replicas connect, so the write is refused in the end.
 func TestNewPrimaryOfAShardWaitsForReplicas(t *testing.T) {
 	t.Parallel()
 	servers, _ := createCluster(t, "--min-replicas-to-write", "2")
@@ -64,7 +65,8 @@ func TestNewPrimaryOfAShardWaitsForReplicas(t *testing.T) {
 	}
 }
 
-// TestShutdownHandsSlotsOver ends a primary that owns slots: SAFE refuses, and FAILOVER names the successor.
+// TestShutdownHandsSlotsOver shuts down a primary that owns slots: SHUTDOWN SAFE refuses, and SHUTDOWN FAILOVER picks a
+// successor.
 func TestShutdownHandsSlotsOver(t *testing.T) {
 	t.Parallel()
 	servers, addrs := createCluster(t)
@@ -98,7 +100,7 @@ func TestShutdownHandsSlotsOver(t *testing.T) {
 	t.Error("no replica was asked to take over")
 }
 
-// TestReshardingLosesNoWrite moves slots under a cluster client that counts in keys of every shard.
+// TestReshardingLosesNoWrite moves slots while a cluster client increments counters in every shard.
 func TestReshardingLosesNoWrite(t *testing.T) {
 	const keys, slotsMoved = 2000, 100
 	_, addrs := createCluster(t)

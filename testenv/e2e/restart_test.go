@@ -10,8 +10,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestRestartOfAPrimary ends a primary that saves, by each way to end it, with keys whose time passes while it is away.
-// Its replicas live on, go on from where they were, and have what it has: the expired keys, too, are gone.
+// TestRestartOfAPrimary shuts down a primary that saves, in each possible way, with keys that expire while it is down.
+// Its replicas must resume with a partial resync and end up with the same data, without the expired keys.
 func TestRestartOfAPrimary(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"SHUTDOWN NOW", "SHUTDOWN SAVE", "SIGTERM"} {
@@ -20,7 +20,8 @@ func TestRestartOfAPrimary(t *testing.T) {
 			primary := testenv.Start(t, append([]string{"--save", "3600 1"}, replicationOptions...)...)
 			p := primary.Client(t)
 			p.Do("SET", "k", "v")
-			if v := p.Do("SAVE"); v != testenv.Simple("OK") { // no effect: a replica would save, too
+			// SAVE must never be replicated, or the replica would save too. Its rdb_saves is checked below.
+			if v := p.Do("SAVE"); v != testenv.Simple("OK") {
 				t.Fatal(v)
 			}
 			f := follow(t, primary, "--save", "")
@@ -36,7 +37,7 @@ func TestRestartOfAPrimary(t *testing.T) {
 					t.Errorf("exit code %d", code)
 				}
 			} else {
-				_, _ = p.Call("SHUTDOWN", strings.Fields(how)[1]) // its reply is the end
+				_, _ = p.Call("SHUTDOWN", strings.Fields(how)[1]) // SHUTDOWN closes the connection instead of replying.
 				primary.Wait(t)
 			}
 			primary.Launch(t)

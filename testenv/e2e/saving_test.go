@@ -34,7 +34,7 @@ func awaitSave(t testing.TB, c *testenv.Client) {
 	})
 }
 
-// tempFiles are what a snapshot leaves in a folder if nobody cleans up.
+// tempFiles returns the temporary files that unfinished snapshots have left in dir.
 func tempFiles(t testing.TB, dir string) []string {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(dir, "temp-*"))
@@ -73,8 +73,8 @@ func TestDataSurvivesShutdown(t *testing.T) {
 	}
 }
 
-// TestKillDuringSave takes the process away while it saves. What is loaded is the data set of one moment: at a save,
-// all keys say the same generation.
+// TestKillDuringSave kills the server while it saves. The data that is loaded afterwards must be from one moment, so
+// all keys must hold the same generation number.
 func TestKillDuringSave(t *testing.T) {
 	t.Parallel()
 	const keys = 2000
@@ -96,7 +96,7 @@ func TestKillDuringSave(t *testing.T) {
 		c.Do("SAVE")
 		write(c, generation+1)
 		c.Do("BGSAVE")
-		write(c, generation+2) // in the middle of it
+		write(c, generation+2) // This write happens during the save.
 		for range rng.IntN(40) {
 			c.Do("PING")
 		}
@@ -230,7 +230,7 @@ func TestRefusedDataFile(t *testing.T) {
 	}
 }
 
-// Servers that keep nothing on their disks leave no file behind a full copy that went through one, if asked to.
+// With rdb-del-sync-files, servers without persistence delete the RDB file of a disk-based full sync.
 func TestSyncFilesAreRemoved(t *testing.T) {
 	t.Parallel()
 	for _, remove := range []string{"yes", "no"} {

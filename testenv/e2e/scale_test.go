@@ -32,8 +32,8 @@ func startLinear(t *testing.T) *testenv.Client {
 	return s.Client(t)
 }
 
-// forEach sends a command for each number from 1 to scale, which stands for # in it, in a random order if rng is given.
-// Each reply must print as want.
+// forEach sends command for each number from 1 to scale, with # replaced by the number, in random order if rng is not
+// nil. Each reply must print as want.
 func forEach(t *testing.T, c *testenv.Client, rng *rand.Rand, command, want string) {
 	t.Helper()
 	numbers := make([]string, scale)
@@ -101,7 +101,8 @@ func TestManySmallOperands(t *testing.T) {
 	}
 }
 
-// TestDrawingAmongExpiredFields: the few fields that are left are searched for once, not once per draw.
+// TestDrawingAmongExpiredFields checks that random draws from a hash of mostly expired fields search for the live
+// fields once, not once per draw.
 func TestDrawingAmongExpiredFields(t *testing.T) {
 	c := startLinear(t)
 	c.Do("CONFIG", "SET", "import-mode", "yes")

@@ -90,7 +90,7 @@ func (c searchCluster) want(n *testenv.Node, want, command string, more ...any) 
 	}
 }
 
-// answersAll holds nodes to results from every shard.
+// answersAll checks that each of nodes returns results from every shard.
 func (c searchCluster) answersAll(nodes ...*testenv.Node) {
 	c.t.Helper()
 	for _, n := range nodes {
@@ -149,7 +149,7 @@ func TestSearchInCluster(t *testing.T) {
 	testenv.Eventually(t, deadline, "the replica has taken over", func() bool {
 		return testenv.Info(t, replica.Client(t), "role") == "master"
 	})
-	c.answersAll(second, replica) // they wait until the shards agree
+	c.answersAll(second, replica) // The queries wait until the shards agree on the topology.
 	c.Settle(t)
 	c.answersAll(first)
 
@@ -160,13 +160,14 @@ func TestSearchInCluster(t *testing.T) {
 	c.want(second, "on some shards only", "FT.CREATE late SCHEMA n NUMERIC")
 	third.Restart(t, testenv.Ours)
 	c.Settle(t)
-	c.await(third, "[idx late]", "FT._LIST") // it has lost the one with its data, and missed the other
+	// The restarted node lost idx along with its data, and missed the creation of late.
+	c.await(third, "[idx late]", "FT._LIST")
 	c.want(second, "already exists", "FT.CREATE late SCHEMA n NUMERIC")
 	c.want(third, "OK", "FT.DROPINDEX idx")
 	c.want(second, "[late]", "FT._LIST")
 }
 
-// await is want for what the nodes settle among themselves.
+// await is like want, but polls, for state that the nodes converge on in the background.
 func (c searchCluster) await(n *testenv.Node, want, command string) {
 	c.t.Helper()
 	testenv.Holds(c.t, command, want, func() any { return n.Do(c.t, fieldsOf(command)...) })
@@ -179,8 +180,9 @@ func fieldsOf(command string) (args []any) {
 	return args
 }
 
-// TestSearchDefinitionsConverge: every kind of change reaches all shards, also one that was down. Its old file undoes
-// none of them, though the only node that knows of them has been promoted and restarted since.
+// TestSearchDefinitionsConverge checks that every kind of index change reaches all shards, including a shard that was
+// down. That shard's old file must undo none of the changes, even though the only node that knows of them has since
+// been promoted and restarted.
 func TestSearchDefinitionsConverge(t *testing.T) {
 	t.Parallel()
 	c := startSearchCluster(t)
@@ -262,7 +264,7 @@ func TestSearchChangesOnlyPermittedIndexes(t *testing.T) {
 	}
 }
 
-// TestSearchInSecuredCluster: shards ask each other over TLS, with the password or as the user of replication.
+// TestSearchInSecuredCluster checks that shards query each other over TLS, with requirepass or as primaryuser.
 func TestSearchInSecuredCluster(t *testing.T) {
 	t.Parallel()
 	a, err := testenv.NewAuthority(t.TempDir())
@@ -297,7 +299,7 @@ func TestSearchInSecuredCluster(t *testing.T) {
 	want(asker, "NOAUTH", "FT.CREATE idx SCHEMA n NUMERIC")
 	want(asker, found, "CONFIG SET requirepass secret", "FT.CREATE idx SCHEMA n NUMERIC", query)
 
-	// With another password, no visit logs in again meanwhile.
+	// Changing requirepass keeps background connections between the shards from logging in again meanwhile.
 	want(asked, "OK", "ACL SETUSER shards on >other +@search +select ~*", "CONFIG SET requirepass changed")
 	asked.Do("CLIENT", "KILL", "USER", "default")
 	want(asker, "WRONGPASS", "CONFIG SET primaryuser shards primaryauth wrong", query)
@@ -311,8 +313,8 @@ func TestSearchInSecuredCluster(t *testing.T) {
 	want(asked, "[]", "FT._LIST")
 }
 
-// TestSearchThroughResharding: a new node gets the definitions in place of its own, and a key is found once wherever
-// its slot is.
+// TestSearchThroughResharding checks that a new node's index definitions are replaced by the cluster's, and that a key
+// is found exactly once at every stage of its slot's move.
 func TestSearchThroughResharding(t *testing.T) {
 	t.Parallel()
 	c := startSearchCluster(t)
@@ -340,7 +342,7 @@ func TestSearchThroughResharding(t *testing.T) {
 
 	fresh.Order(t, "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", source.ID)
 	testenv.Eventually(t, deadline, "the slot is back", func() bool { return source.Do(t, "EXISTS", key) == int64(1) })
-	c.answersAll(source) // the other node has lost its last slot, and becomes a replica
+	c.answersAll(source) // Ask only source, because fresh has lost its last slot and becomes a replica.
 
 	source.Order(t, "FLUSHSLOT", slot)
 	c.want(source, "[59]", "FT.SEARCH idx * LIMIT 0 0")

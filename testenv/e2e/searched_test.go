@@ -12,7 +12,7 @@ import (
 	"valkey/testenv"
 )
 
-// TestSearchedWords holds that a script which greps a reply finds only what Valkey would show. Sentinels of earlier
+// TestSearchedWords checks that a script that greps a reply finds only what Valkey would show. Sentinels of earlier
 // releases still get role_epoch.
 func TestSearchedWords(t *testing.T) {
 	t.Parallel()

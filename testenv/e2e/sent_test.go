@@ -11,8 +11,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestKilledPrimaryHadSentWhatItAcknowledged takes a primary away under load: on a machine that lives, its replica
-// still reads every write that a client was answered. What goes wrong there does so now and then, hence the rounds.
+// TestKilledPrimaryHadSentWhatItAcknowledged kills a primary under load. As long as its machine stays up, its replica
+// must still receive every acknowledged write. Such a failure would be intermittent, hence the rounds.
 func TestKilledPrimaryHadSentWhatItAcknowledged(t *testing.T) {
 	const rounds, writers, perRound = 15, 4, 200
 	for round := range rounds {

@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 
 const deadline = testenv.Patience
 
-// isError tells an error reply that begins with a code.
+// isError reports whether v is an error reply that begins with prefix.
 func isError(v any, prefix string) bool {
 	e, ok := v.(testenv.Error)
 	return ok && strings.HasPrefix(string(e), prefix)
@@ -98,7 +98,7 @@ func TestPasswordIsRequired(t *testing.T) {
 
 func TestUnixSocket(t *testing.T) {
 	t.Parallel()
-	// A short path of its own: the kernel takes about a hundred bytes.
+	// The folder needs a short path, because the kernel limits socket paths to about a hundred bytes.
 	dir, err := os.MkdirTemp("", "vk") //nolint:usetesting // t.TempDir's path may be too long for a socket
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 
 var atOnce = []string{"--repl-diskless-sync-delay", "0"}
 
-// keptFiles lists the files of a name in all items that a server has set aside for a reason.
+// keptFiles lists the files that match name in all items that s has set aside for reason.
 func keptFiles(s *testenv.Server, reason, name string) []string {
 	names, _ := filepath.Glob(filepath.Join(s.Dir, "set-aside", "*-"+reason+"*", name))
 	return names
@@ -29,7 +29,7 @@ func wantNothingKept(t *testing.T, s *testenv.Server) {
 	}
 }
 
-// onlyItem returns the name of the one item of a server, which must have a reason and a file.
+// onlyItem returns the name of the only item that s has set aside, which must have the given reason and contain file.
 func onlyItem(t *testing.T, s *testenv.Server, reason, file string) string {
 	t.Helper()
 	names := keptFiles(s, reason, file)
@@ -51,7 +51,7 @@ func setAsideTask(t *testing.T, s *testenv.Server, words ...string) string {
 	return string(out)
 }
 
-// revived is a client of a new server that has loaded the dump of an item.
+// revived returns a client of a new server that has loaded the dump of a set-aside item.
 func revived(t *testing.T, s *testenv.Server, item string) *testenv.Client {
 	t.Helper()
 	dir := t.TempDir()
@@ -112,7 +112,7 @@ func TestNothingIsSetAsideWithoutALoss(t *testing.T) {
 	testenv.Follow(t, bc, a.Addr)
 	testenv.Linked(t, bc)
 
-	// The replica misses two changes of the history's id.
+	// The replica misses two changes of the replication id.
 	testenv.Follow(t, bc, "127.0.0.1:1")
 	for range 2 {
 		testenv.Follow(t, ac, "127.0.0.1:1")
@@ -131,7 +131,7 @@ func TestNothingIsSetAsideWithoutALoss(t *testing.T) {
 	ac.Do("SET", "k", "restored")
 	awaitReply(t, bc, "restored", "GET", "k")
 
-	// The replaced primary is ahead by a message alone.
+	// The former primary is ahead only by a Pub/Sub message, which is not data.
 	bc.Do("REPLICAOF", "NO", "ONE")
 	ac.Do("PUBLISH", "hello", "there")
 	testenv.Follow(t, ac, b.Addr)
@@ -205,7 +205,7 @@ func TestFormerStrictServerRefusesACopyWithoutRoom(t *testing.T) {
 		awaitReply(t, c, "set_aside_obstacle:"+obstacle, "INFO", "persistence")
 		kept(t, c.Do("GET", "k"), "acknowledged")
 	}
-	retry := func() { // This spares the pause before the next try.
+	retry := func() { // A new REPLICAOF skips the replica's delay before its next attempt.
 		t.Helper()
 		testenv.Follow(t, c, primary.Addr)
 		testenv.Linked(t, c)
@@ -234,7 +234,8 @@ func TestOtherServerGivesDataUpWithoutRoom(t *testing.T) {
 	}
 }
 
-// damagedLog is a stopped server that has been in strict mode, with a text of its log replaced.
+// damagedLog returns a stopped server that has been in strict mode, with the first occurrence of text in its AOF
+// replaced.
 func damagedLog(t *testing.T, text, by string) *testenv.Server {
 	t.Helper()
 	s := testenv.Start(t, "--appendonly", "yes")
@@ -280,7 +281,7 @@ func TestWritesBehindDamageAreSetAside(t *testing.T) {
 	s.Launch(t)
 	c := s.Client(t)
 	c.Do("CONFIG", "SET", "repl-diskless-sync-delay", 0)
-	replica := testenv.Start(t).Client(t) // The first replica gives the history another id.
+	replica := testenv.Start(t).Client(t) // A first replica makes the server change its replication id.
 	testenv.Follow(t, replica, s.Addr)
 	testenv.Linked(t, replica)
 	testenv.Follow(t, c, testenv.Start(t, atOnce...).Addr)

@@ -12,8 +12,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestSnapshotGivesWay rewrites all data beside a full sync that nobody reads, without a folder to spill to, in a
-// container that holds little more than the data. The copy is given up, and the server is not.
+// TestSnapshotGivesWay overwrites all data during a full sync that the replica does not read, with no folder to spill
+// to, in a container that holds little more than the data. The full sync must be aborted, and the server must survive.
 func TestSnapshotGivesWay(t *testing.T) {
 	const limit, keys, size = 150 << 20, 900, 100_000
 	s := testenv.Start(t, "--repl-diskless-sync-delay", "0", "--enable-protected-configs", "yes")

@@ -19,12 +19,14 @@ import (
 	"valkey/testenv/proxy"
 )
 
-// strictNode is a server in strict mode. The test is its sentinel.
+// strictNode is a server in strict mode. The test acts as its sentinel.
 type strictNode struct {
 	*testenv.Server
-	t     *testing.T
-	admin *testenv.Client // runs no command on data
-	wire  *proxy.Proxy    // of its link to a primary
+	t *testing.T
+	// admin is a client that never runs commands on data.
+	admin *testenv.Client
+	// wire is the proxy through which the server replicates from its primary.
+	wire *proxy.Proxy
 }
 
 func startStrict(t *testing.T, args ...string) *strictNode {
@@ -36,7 +38,7 @@ func startStrict(t *testing.T, args ...string) *strictNode {
 func (n *strictNode) order(o syncset.Order) syncset.Report {
 	n.t.Helper()
 	var r syncset.Report
-	testenv.Eventually(n.t, deadline, "the server reports", func() bool { // it does not while it loads
+	testenv.Eventually(n.t, deadline, "the server reports", func() bool { // The server does not report while it loads.
 		var err error
 		r, err = syncset.ParseReport(fmt.Sprint(n.admin.Do("SLAVEOF", "SYNC", o.String())))
 		return err == nil
@@ -51,14 +53,14 @@ func (n *strictNode) follow(primary *strictNode) {
 	testenv.Follow(n.t, n.admin, n.wire.Addr)
 }
 
-// reader is a client that wants a replica.
+// reader returns a client that has sent READONLY, so that a replica serves it.
 func (n *strictNode) reader() *testenv.Client {
 	c := n.Client(n.t)
 	begins(n.t, c.Do("READONLY"), "OK")
 	return c
 }
 
-// stall loses all that the primary sends, both in the stream and as beats.
+// stall discards everything that the primary sends to this replica, both the replication stream and the heartbeats.
 func (n *strictNode) stall() {
 	n.t.Helper()
 	testenv.Eventually(n.t, deadline, "both connections are open", func() bool { return n.wire.Open() >= 2 })
@@ -71,7 +73,7 @@ func (n *strictNode) restart() {
 	n.admin = n.Client(n.t)
 }
 
-// lead gives the server a set with some replicas.
+// lead makes the server the primary of an in-sync set with the given replicas. count is the set's sequence number.
 func (n *strictNode) lead(count uint64, replicas ...*strictNode) syncset.Report {
 	x := syncset.Set{Number: syncset.Number{Round: 1, Group: 1, Count: count}}
 	for _, m := range append([]*strictNode{n}, replicas...) {
@@ -86,7 +88,7 @@ func (n *strictNode) awaitLease() {
 	testenv.Eventually(n.t, deadline, "the primary has the lease", func() bool { return n.ask().Leased })
 }
 
-// strictTrio is a primary that serves, and its two members.
+// strictTrio returns a serving primary a, and its two in-sync replicas b and c.
 func strictTrio(t *testing.T, args ...string) (a, b, c *strictNode) {
 	t.Helper()
 	t.Parallel()
@@ -109,7 +111,7 @@ func begins(t *testing.T, got any, prefix string) {
 	}
 }
 
-// kept is begins for a read of acknowledged data.
+// kept is like begins for a read of acknowledged data: it reports a mismatch as lost data.
 func kept(t *testing.T, got any, prefix string) {
 	t.Helper()
 	if !strings.HasPrefix(fmt.Sprint(got), prefix) {
@@ -126,7 +128,7 @@ func next(t *testing.T, c *testenv.Client) any {
 	return v
 }
 
-// sendHeld sends commands, and waits until the server holds a reply to them.
+// sendHeld sends commands, and waits until the server is holding back a reply to them until the replicas acknowledge.
 func (n *strictNode) sendHeld(lines string) *testenv.Client {
 	n.t.Helper()
 	c := n.Client(n.t)
@@ -218,13 +220,13 @@ func TestStrictPrimaryThatIsCutOff(t *testing.T) {
 		}
 	}
 
-	c.follow(a) // a stray order
+	c.follow(a) // A stray REPLICAOF points c at the old primary.
 	testenv.Eventually(t, deadline, "the older copy is refused", func() bool {
 		return strings.Contains(c.Log(), "Strict mode refuses a full sync")
 	})
 	kept(t, c.reader().Do("GET", "k"), "acknowledged")
 
-	testenv.Follow(t, a.admin, c.Addr) // which has no link, and so gives no copy
+	testenv.Follow(t, a.admin, c.Addr) // c's link is down, so it serves no full sync.
 	begins(t, a.reader().Do("GET", "k"), "READONLY This former primary")
 	a.follow(b)
 	testenv.Linked(t, a.admin)
@@ -280,7 +282,8 @@ func TestStrictPositionOutlivesARestart(t *testing.T) {
 	}
 }
 
-// TestStrictHoldsLargeReplies: values that are sent from where they lie keep their places among held replies.
+// TestStrictHoldsLargeReplies checks that large values, which are sent without being copied, stay in order among held
+// replies.
 func TestStrictHoldsLargeReplies(t *testing.T) {
 	a, b, c := strictTrio(t, "--io-threads", "2")
 	big := strings.Repeat("x", 300<<10)
@@ -298,7 +301,8 @@ func TestStrictHoldsLargeReplies(t *testing.T) {
 	}
 }
 
-// TestStrictMemberThatMissesACommand takes a full sync by itself, and confirms the command only with that.
+// TestStrictMemberThatMissesACommand checks that an in-sync replica that cannot apply a command takes a full sync by
+// itself, and acknowledges the command only through that sync.
 func TestStrictMemberThatMissesACommand(t *testing.T) {
 	a, b, _ := strictTrio(t)
 	before, c := b.ask(), a.Client(t)
@@ -339,8 +343,8 @@ func TestStrictPositionOutlivesAZeroTail(t *testing.T) {
 	begins(t, testenv.Info(t, b.admin, "db0"), "keys=1,")
 }
 
-// TestStrictNewerSetReplacesLongerData: a replica keeps its data from a primary that comes back empty, until that is
-// given a newer set, or the first.
+// TestStrictNewerSetReplacesLongerData checks that a replica refuses a full sync from a primary that comes back empty,
+// until that primary leads a newer in-sync set, or its first.
 func TestStrictNewerSetReplacesLongerData(t *testing.T) {
 	t.Parallel()
 	for mode, refusal := range map[string]string{"1": "Strict mode refuses a full sync", "0": "Ours is kept for"} {
@@ -368,7 +372,8 @@ func TestStrictNewerSetReplacesLongerData(t *testing.T) {
 
 const misled = "READONLY This server is not the primary"
 
-// TestStrictReplicaThatMayBeNamed serves only clients that say that they want a replica.
+// TestStrictReplicaThatMayBeNamed checks that a replica which a sentinel may have named as the primary serves only
+// clients that have sent READONLY.
 func TestStrictReplicaThatMayBeNamed(t *testing.T) {
 	t.Parallel()
 	a := startStrict(t)
@@ -380,7 +385,7 @@ func TestStrictReplicaThatMayBeNamed(t *testing.T) {
 	testenv.Linked(t, b.admin)
 	plain := b.Client(t)
 	begins(t, plain.Do("EXISTS", "k"), "0")
-	begins(t, early.Do("EXISTS", "k"), misled) // it came before any sentinel had spoken
+	begins(t, early.Do("EXISTS", "k"), misled) // This client connected before any sentinel had contacted the server.
 
 	b.order(syncset.Order{Verb: syncset.Named})
 	b.ask()
@@ -420,7 +425,8 @@ func TestStrictAnswersAHalfClosedClient(t *testing.T) {
 	}
 }
 
-// TestStrictRecordIsWrittenBeforeItIsSent, also by a loop that does not wait for the disk.
+// TestStrictRecordIsWrittenBeforeItIsSent checks that the record of a new in-sync set reaches the primary's AOF before
+// it reaches a replica, even from an event loop that does not wait for the disk.
 func TestStrictRecordIsWrittenBeforeItIsSent(t *testing.T) {
 	t.Parallel()
 	a, b := startStrict(t, "--io-threads", "4", "--appendonly", "yes", "--appendfsync", "always",
@@ -431,7 +437,7 @@ func TestStrictRecordIsWrittenBeforeItIsSent(t *testing.T) {
 	a.awaitLease()
 	x := a.ask().Last
 	begins(t, a.admin.Do("DEBUG", "AOF-FLUSH-SLEEP", "100000"), "OK")
-	for range 4 { // from each loop
+	for range 4 { // Send the order from each event loop.
 		x.Number = x.Number.Next()
 		order := syncset.Order{Verb: syncset.Lead, Set: x}
 		if err := a.Client(t).Send(testenv.AppendCommand(nil, "SLAVEOF", "SYNC", order.String())); err != nil {
@@ -445,7 +451,7 @@ func TestStrictRecordIsWrittenBeforeItIsSent(t *testing.T) {
 	}
 }
 
-// TestStrictWriteIsInEveryLogBeforeItsReply, whichever disk is the slow one.
+// TestStrictWriteIsInEveryLogBeforeItsReply slows down the primary's disk and a replica's disk in turn.
 func TestStrictWriteIsInEveryLogBeforeItsReply(t *testing.T) {
 	a, b, _ := strictTrio(t, "--appendonly", "yes", "--appendfsync", "always", "--enable-debug-command", "yes")
 	c := a.Client(t)
@@ -465,7 +471,7 @@ func TestStrictWriteIsInEveryLogBeforeItsReply(t *testing.T) {
 func (n *strictNode) hasLogged(text string) bool {
 	parts, _ := filepath.Glob(filepath.Join(n.Dir, "appendonlydir", "*.incr.aof")) // the pattern is valid
 	return slices.ContainsFunc(parts, func(name string) bool {
-		log, _ := os.ReadFile(name) // one that has gone has nothing
+		log, _ := os.ReadFile(name) // A file that has been removed reads as empty.
 		return strings.Contains(string(log), text)
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestSupervised starts and stops the server as a unit of Type=notify is: the supervisor hears when it serves, and when
-// it ends.
+// TestSupervised starts and stops the server as systemd does a unit of Type=notify. The supervisor must be notified
+// when the server is ready, and when it stops.
 func TestSupervised(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})

@@ -8,8 +8,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestPrimaryWithoutPsync: a replica that is refused PSYNC asks with SYNC, and gets the stream behind either kind of
-// copy.
+// TestPrimaryWithoutPsync checks that a replica whose PSYNC is refused falls back to SYNC, and gets the stream after a
+// diskless or a disk-based full sync.
 func TestPrimaryWithoutPsync(t *testing.T) {
 	t.Parallel()
 	for _, diskless := range []string{"yes", "no"} {

@@ -20,8 +20,9 @@ type secured struct {
 	*testenv.Server
 	*testenv.Authority
 	admin *testenv.Client
-	addr  string // of its port with TLS
-	me    tls.Certificate
+	// addr is the address of the TLS port.
+	addr string
+	me   tls.Certificate
 }
 
 // startSecured runs a server that speaks TLS on a second port, which CONFIG SET opens.
@@ -65,7 +66,8 @@ func (s *secured) set(t *testing.T, words ...any) {
 	}
 }
 
-// dial tries to become a client, with certificates or without; the error may come with the first reply.
+// dial connects over TLS, after change, if not nil, has adjusted the configuration. A rejection may show only with the
+// first reply.
 func (s *secured) dial(t *testing.T, change func(*tls.Config)) (*testenv.Client, tls.ConnectionState, error) {
 	t.Helper()
 	cfg := &tls.Config{RootCAs: s.Pool, Certificates: []tls.Certificate{s.me}}
@@ -95,8 +97,8 @@ func answers(t *testing.T, c *testenv.Client, what string) {
 	}
 }
 
-// TestTLSBesidePlain has both ports at a time, and each kind of client authentication; who is in stays in whatever
-// CONFIG SET changes.
+// TestTLSBesidePlain serves the TLS and the plain port together, under each setting of tls-auth-clients. Connected
+// clients must stay connected whatever CONFIG SET changes.
 func TestTLSBesidePlain(t *testing.T) {
 	t.Parallel()
 	s := startSecured(t)
@@ -107,8 +109,9 @@ func TestTLSBesidePlain(t *testing.T) {
 	unknown, err := stranger.Issue("client", testenv.Identity{})
 	must(t, err)
 	for _, tt := range []struct {
-		auth             string
-		without, unknown bool // who is let in
+		auth string
+		// without and unknown say whether a client is admitted with no certificate, and with one from an unknown CA.
+		without, unknown bool
 	}{{"yes", false, false}, {"optional", true, false}, {"no", true, true}, {"yes", false, false}} {
 		s.set(t, "tls-auth-clients", tt.auth)
 		if _, _, err := s.dial(t, nobody); (err == nil) != tt.without {
@@ -150,7 +153,7 @@ func TestTLSBesidePlain(t *testing.T) {
 	}
 }
 
-// TestTLSKeyPassphrase: a change that cannot be read changes nothing.
+// TestTLSKeyPassphrase checks that a CONFIG SET whose key cannot be decrypted changes nothing.
 func TestTLSKeyPassphrase(t *testing.T) {
 	t.Parallel()
 	s := startSecured(t)
@@ -173,7 +176,7 @@ func TestTLSKeyPassphrase(t *testing.T) {
 	}
 }
 
-// TestTLSLogin makes those who show a certificate the user whom it names.
+// TestTLSLogin checks that a client is logged in as the user that its certificate names.
 func TestTLSLogin(t *testing.T) {
 	t.Parallel()
 	s := startSecured(t)
@@ -207,8 +210,8 @@ func TestTLSLogin(t *testing.T) {
 	}
 }
 
-// TestTLSAutoReload replaces the files as renewals do, the certificate before its key: the pair of before holds until
-// the new one is whole, and nobody who is in is disconnected.
+// TestTLSAutoReload replaces the files as a renewal does, the certificate before its key. The old pair must stay in use
+// until the new pair is complete, and no client may be disconnected.
 func TestTLSAutoReload(t *testing.T) {
 	t.Parallel()
 	s := startSecured(t, "--tls-auto-reload-interval", "1")
@@ -268,8 +271,8 @@ func TestTLSVersionsAndCiphers(t *testing.T) {
 	}
 }
 
-// TestTLSBetweenNodes replicates and migrates over TLS: with the server's certificate alone, and with one of its own
-// for what it opens; from the address that bind-source-addr says.
+// TestTLSBetweenNodes replicates and migrates over TLS, first with only the server certificate, and then with a
+// separate client certificate and bind-source-addr.
 func TestTLSBetweenNodes(t *testing.T) {
 	t.Parallel()
 	primary := startSecured(t, replicationOptions...)
@@ -315,7 +318,7 @@ func TestTLSBetweenNodes(t *testing.T) {
 	}
 }
 
-// TestTLSHandshakesThatNeverEnd: clients that connect and stay silent keep nobody out.
+// TestTLSHandshakesThatNeverEnd checks that clients that connect and stay silent do not lock other clients out.
 func TestTLSHandshakesThatNeverEnd(t *testing.T) {
 	t.Parallel()
 	s := startSecured(t, "--max-new-tls-connections-per-cycle", "10")
@@ -331,7 +334,7 @@ func TestTLSHandshakesThatNeverEnd(t *testing.T) {
 	if n := testenv.Info(t, s.admin, "connected_clients"); n != "2" {
 		t.Errorf("%s clients are counted", n)
 	}
-	// The client has not waited for the oldest to be given up, since that one can still shake hands.
+	// The oldest silent connection can still complete its handshake, so the new client did not wait for it to time out.
 	oldest := tls.Client(silent[0], &tls.Config{
 		RootCAs: s.Pool, Certificates: []tls.Certificate{s.me}, ServerName: "localhost",
 	})

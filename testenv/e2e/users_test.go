@@ -12,7 +12,7 @@ import (
 	"valkey/testenv"
 )
 
-// TestSecretsStayOutOfCrashOutput ends the server by its own fault behind commands with passwords.
+// TestSecretsStayOutOfCrashOutput crashes the server after commands that contain passwords.
 func TestSecretsStayOutOfCrashOutput(t *testing.T) {
 	t.Parallel()
 	s := testenv.Start(t, "--enable-debug-command", "yes", "--loglevel", "debug", "--requirepass", "s3cret")
@@ -39,7 +39,7 @@ func TestSecretsStayOutOfCrashOutput(t *testing.T) {
 	}
 }
 
-// TestUsersAreKept in the file that holds them: their own, and the configuration's.
+// TestUsersAreKept checks that users survive a restart, both in an ACL file and in the configuration file.
 func TestUsersAreKept(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -77,8 +77,8 @@ func TestUsersAreKept(t *testing.T) {
 	}
 }
 
-// TestUsersAreLoaded again while clients are in: whoever is no longer a user is disconnected, subscribers too, and a
-// file with a mistake changes nothing.
+// TestUsersAreLoaded reloads the ACL file while clients are connected. Clients of removed users must be disconnected,
+// subscribers too, and a file with a mistake must change nothing.
 func TestUsersAreLoaded(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "users.acl")
@@ -120,7 +120,7 @@ func TestUsersAreLoaded(t *testing.T) {
 	}
 }
 
-// answersOrPushes is answers for subscribers, too.
+// answersOrPushes is like answers, but also accepts the form of PONG that a subscriber gets.
 func answersOrPushes(t *testing.T, c *testenv.Client, what string) {
 	t.Helper()
 	if v, err := c.Call("PING"); err != nil || !strings.Contains(strings.ToLower(fmt.Sprint(v)), "pong") {
@@ -128,7 +128,8 @@ func answersOrPushes(t *testing.T, c *testenv.Client, what string) {
 	}
 }
 
-// TestEditedPasswordTakesEffect after a rewrite, unless the default user has rules of its own: then the log warns.
+// TestEditedPasswordTakesEffect edits requirepass in a rewritten configuration file. The new password must work, unless
+// the default user has custom rules, in which case the log must warn.
 func TestEditedPasswordTakesEffect(t *testing.T) {
 	t.Parallel()
 	const plain = "user default on >first ~* &* +@all"

@@ -44,14 +44,14 @@ func TestRolesReachReplicasAndFiles(t *testing.T) {
 	}
 }
 
-// TestReplicaWithoutRolesGetsSelectors plays a replica that takes users but does not announce acl-roles.
+// TestReplicaWithoutRolesGetsSelectors acts as a replica that accepts replicated users but does not announce acl-roles.
 func TestReplicaWithoutRolesGetsSelectors(t *testing.T) {
 	t.Parallel()
 	s, primary := startSharing(t)
 	begins(t, primary.Do("ACL", "SETROLE", "reader", "+get", "~a:*"), "OK")
 	begins(t, primary.Do("ACL", "SETUSER", "app", "on", "role=reader"), "OK")
 	_, other := startSharing(t)
-	testenv.Follow(t, other, s.Addr) // so that there is a history to resume
+	testenv.Follow(t, other, s.Addr) // A replica gives the primary a replication history to resume from.
 	testenv.Linked(t, other)
 
 	old := s.Client(t)
@@ -148,7 +148,7 @@ func TestHandshakesLeaveTheReserveFree(t *testing.T) {
 		return info(t, s.admin, "connected_clients") == 1
 	})
 	s.set(t, "priority-subnets", "127.0.0.2")
-	for range maxclients { // none begins its handshake
+	for range maxclients { // None of these connections begins its TLS handshake.
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", s.addr)
 		must(t, err)
 		t.Cleanup(func() { conn.Close() })
