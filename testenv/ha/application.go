@@ -29,19 +29,21 @@ const (
 	popMax    = 5 * time.Second
 )
 
-// Application uses go-redis for a queue with a blocked worker, and for a channel with a subscriber or for a counter.
-// After an error it continues with the next number.
+// Application is a simulated application on go-redis. It sends rising numbers through a queue with a blocked worker,
+// and through either a Pub/Sub channel or a counter. After an error it continues with the next number.
 type Application struct {
 	Flows []*Flow
 
-	client       *redis.Client
-	subscription *redis.PubSub // It is nil without a channel.
-	pause        time.Duration // It lies between two requests of a producer.
-	cancel       context.CancelFunc
-	running      sync.WaitGroup
+	client *redis.Client
+	// subscription is nil if the application has no channel.
+	subscription *redis.PubSub
+	// pause is the delay between two requests of a producer.
+	pause   time.Duration
+	cancel  context.CancelFunc
+	running sync.WaitGroup
 }
 
-// client has the library's defaults.
+// client returns a go-redis client for route, with the library's defaults.
 func (f *Fleet) client(route Route) (*redis.Client, error) {
 	if route == ByFront {
 		return redis.NewClient(&redis.Options{Addr: f.Front.Addr}), nil
@@ -55,8 +57,8 @@ func (f *Fleet) client(route Route) (*redis.Client, error) {
 	return redis.NewFailoverClient(o), nil
 }
 
-// clientWithoutRetries is client, but has no retries at the front port, where they would hide a closed connection.
-// Without them, a reply that a busy machine delays must not count as an error.
+// clientWithoutRetries is like client, but turns retries off for the front port, where they would hide a closed
+// connection. It raises the read timeout there, so that a reply that a busy machine delays does not count as an error.
 func (f *Fleet) clientWithoutRetries(route Route) (*redis.Client, error) {
 	if route == ByFront {
 		return redis.NewClient(&redis.Options{Addr: f.Front.Addr, MaxRetries: -1, ReadTimeout: testenv.Patience}), nil
@@ -64,7 +66,7 @@ func (f *Fleet) clientWithoutRetries(route Route) (*redis.Client, error) {
 	return f.client(route)
 }
 
-// StartApplication starts one with a queue and a channel, which runs until Stop.
+// StartApplication starts an Application with a queue and a channel. It runs until Stop.
 func (f *Fleet) StartApplication(ctx context.Context, route Route) (*Application, error) {
 	client, err := f.clientWithoutRetries(route)
 	if err != nil {
@@ -93,8 +95,8 @@ func (f *Fleet) StartApplication(ctx context.Context, route Route) (*Application
 	return a, nil
 }
 
-// StartBusyApplication starts one with a queue and a counter, which has a request under way at almost any time. Every
-// option of the library has its default. It runs until Stop.
+// StartBusyApplication starts an Application with a queue and a counter, which has a request in flight almost all the
+// time. Every option of the library has its default. It runs until Stop.
 func (f *Fleet) StartBusyApplication(ctx context.Context, route Route) (*Application, error) {
 	client, err := f.client(route)
 	if err != nil {
@@ -119,8 +121,8 @@ func (a *Application) runQueue(ctx context.Context, flow *Flow, key string) {
 	})
 }
 
-// runCounter lets a number arrive as often as its increment has taken effect. Each increment that has failed since the
-// last reply explains one step more.
+// runCounter increments a counter, and records each number as received as many times as its increment took effect. Each
+// increment that has failed since the last reply may have taken effect, and so excuses one extra step of the counter.
 func (a *Application) runCounter(ctx context.Context, flow *Flow, key string) {
 	var last, failed int64
 	a.produce(ctx, flow, func(n int) error {
@@ -167,7 +169,7 @@ func (a *Application) consume(ctx context.Context, flow *Flow, receive func() (i
 	})
 }
 
-// Stop closes the connections. The flows record that as errors, so their outcomes are read first.
+// Stop closes the connections. The flows record that as errors, so read their outcomes before calling Stop.
 func (a *Application) Stop() {
 	a.cancel()
 	if a.subscription != nil {

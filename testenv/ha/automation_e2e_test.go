@@ -59,7 +59,7 @@ func TestAutomationForgetsOnlyRetiredServers(t *testing.T) {
 	staying, retired := addressList(op.Servers[:2]...), op.Servers[2]
 	op.prints("[unchanged]", "forget-retired", "--servers", staying)
 
-	// The pause keeps a slow machine from failing over under the short down-after.
+	// SENTINEL PAUSE keeps a slow machine from causing a failover under the short down-after.
 	op.ask(op.Sentinels[0], "SENTINEL", "PAUSE", ha.Name)
 	op.Crash(t, retired)
 	for _, s := range op.Sentinels {

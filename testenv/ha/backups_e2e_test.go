@@ -98,7 +98,7 @@ func TestTasksOnTheLastMachine(t *testing.T) {
 	}
 }
 
-// TestFailedLoadInPlace restores a file that has a key twice, which only a real load finds.
+// TestFailedLoadInPlace restores a file with a duplicate key, which only an actual load detects.
 func TestFailedLoadInPlace(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]ha.Options{"asynchronous": {}, "strict": {Strict: true}} {

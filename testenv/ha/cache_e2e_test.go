@@ -15,9 +15,9 @@ import (
 	"valkey/testenv/ha"
 )
 
-// TestCachedReads reads through valkey-go's cache, which CLIENT TRACKING keeps true, while the primary fails. Once a
-// value that the new primary has taken was seen, no read returns an older one. (The failover client of go-redis has no
-// cache.)
+// TestCachedReads reads through valkey-go's client-side cache, which CLIENT TRACKING invalidates, while the primary
+// fails. Once a read has returned a value written to the new primary, no read may return an older value. (The failover
+// client of go-redis has no cache.)
 func TestCachedReads(t *testing.T) {
 	t.Parallel()
 	f := ha.Start(t, ha.Options{User: user, Password: password})

@@ -13,13 +13,13 @@ import (
 	"valkey/testenv/ha"
 )
 
-// rounds are the failures: an operator's SENTINEL FAILOVER, SIGKILL of the primary, and the same with the leading
-// sentinel.
+// rounds name the failures: an operator's SENTINEL FAILOVER, SIGKILL of the primary, and SIGKILL of both the primary
+// and the leading sentinel.
 var rounds = []string{"operator", "crash", "leader too"}
 
-// TestClients writes through libraries that follow sentinels by themselves, all at once, to servers and sentinels that
-// want a user's name and password, while the primary fails. Each writes on, each reads from replicas, and the
-// operator's failover loses no write that was acknowledged. Every sentinel tells the same history afterwards.
+// TestClients writes through several Sentinel-aware libraries at once while the primary fails. Servers and sentinels
+// require a user name and password. Each library must keep writing and read from replicas, and the operator's failover
+// must lose no acknowledged write. Afterwards all sentinels must report the same history.
 func TestClients(t *testing.T) {
 	t.Parallel()
 	f := ha.Start(t, ha.Options{User: user, Password: password})
@@ -78,7 +78,7 @@ func failUnder(t *testing.T, f *ha.Fleet, clients []library, round string) {
 	sameHistory(t, f)
 }
 
-// fail brings the round's failure about, and gives the processes that it ended.
+// fail causes the round's failure, and returns when it did so and which processes it killed.
 func fail(t *testing.T, f *ha.Fleet, old *ha.Node, round string) (at time.Time, victims []*ha.Node) {
 	t.Helper()
 	if round == "operator" {
@@ -101,7 +101,7 @@ func fail(t *testing.T, f *ha.Fleet, old *ha.Node, round string) (at time.Time, 
 	return at, victims
 }
 
-// judge holds a library to what it was promised in a round.
+// judge checks that a library's writes were preserved as far as the round promises.
 func judge(t *testing.T, f *ha.Fleet, primary *ha.Node, c library, w *ha.Writer, at time.Time, round string) {
 	t.Helper()
 	lost, err := w.Lost(primary)
@@ -115,7 +115,7 @@ func judge(t *testing.T, f *ha.Fleet, primary *ha.Node, c library, w *ha.Writer,
 	read(t, f, primary, c, w.Key)
 }
 
-// read sees that the library reads what it has written, from a replica.
+// read checks that the library reads what it has written, from a replica.
 func read(t *testing.T, f *ha.Fleet, primary *ha.Node, c library, key string) {
 	t.Helper()
 	v, err := ha.Ask(primary, testenv.Patience, "STRLEN", key)
@@ -149,7 +149,7 @@ func sameHistory(t *testing.T, f *ha.Fleet) {
 	})
 }
 
-// agreed is a sentinel's history without its own remarks, such as that it reached no server when it started.
+// agreed returns a sentinel's HISTORY without its local remarks, such as that it reached no server when it started.
 func agreed(s *ha.Node) (text string, ok bool) {
 	reply, err := ha.Ask(s, testenv.Patience, "SENTINEL", "HISTORY", ha.Name)
 	entries, ok := reply.([]any)

@@ -11,14 +11,14 @@ import (
 	"valkey/testenv"
 )
 
-// busOffset lies between a node's port and that of its bus.
+// busOffset is the distance from a node's port to its cluster bus port.
 const busOffset = 10000
 
 // Cluster is the nodes of a cluster, wherever they run. Their buses are on the default ports.
 type Cluster []*Node
 
-// CreateCluster writes the configurations of nodes that know no other yet, on ports from Options.Port on. The fleet has
-// them as its servers, and no sentinels.
+// CreateCluster writes the configurations of new cluster nodes, on ports from Options.Port upward. The returned fleet
+// has the nodes as its Servers, and no sentinels.
 func CreateCluster(dir string, o Options, nodes int) (f *Fleet, err error) {
 	f = &Fleet{Options: o}
 	if f.Dir, err = filepath.Abs(dir); err != nil {
@@ -50,7 +50,8 @@ func (c Cluster) Addrs() (addrs []string) {
 	return addrs
 }
 
-// Form makes a cluster of new nodes. The first half get equal ranges of slots, and each a replica of the second half.
+// Form makes a cluster of new nodes. The first half become primaries with equal ranges of slots, and the second half
+// their replicas.
 func (c Cluster) Form(ctx context.Context) error {
 	return testenv.FormCluster(ctx, len(c)/2, c.peers())
 }
@@ -68,9 +69,11 @@ func (n *Node) peer() testenv.Peer {
 
 // Shard is a primary with its slots and replicas.
 type Shard struct {
-	Primary  *Node
-	ID       string // of the primary
-	Slots    string // ranges, as CLUSTER NODES has them
+	Primary *Node
+	// ID is the primary's node id.
+	ID string
+	// Slots is the slot ranges, as in CLUSTER NODES.
+	Slots    string
 	Replicas []*Node
 }
 
@@ -80,13 +83,13 @@ func (s Shard) Owns(number int) bool { return testenv.HasSlot(s.Slots, number) }
 // Layout is the shards of a cluster, in the order of their primaries.
 type Layout []Shard
 
-// Of returns the shard that has a key, and another one.
+// Of returns the shard that owns key, and one other shard.
 func (l Layout) Of(key string) (owner, other Shard) {
 	i := max(0, slices.IndexFunc(l, func(s Shard) bool { return s.Owns(slot.Of([]byte(key))) }))
 	return l[i], l[(i+1)%len(l)]
 }
 
-// Whole returns the layout that all nodes agree on, or why the cluster is not whole yet.
+// Whole returns the layout that all nodes agree on, or an error that says why the cluster is not healthy yet.
 func (c Cluster) Whole() (l Layout, err error) {
 	selves, err := testenv.Settled(c.peers())
 	if err != nil {

@@ -14,31 +14,38 @@ type Options struct {
 	Servers, Sentinels string
 	// DownAfter is the sentinels' down-after-milliseconds.
 	DownAfter time.Duration
-	// Port is the first server's, and the others follow it. The sentinels' are 20000 higher. Zero takes any free ports.
+	// Port is the first server's port; the other servers get the following ports, and the sentinels ports 20000 higher.
+	// Zero means any free ports.
 	Port int
-	// Size is the number of servers, and of sentinels. Zero stands for three, and any other needs Port 0.
+	// Size is the number of servers, and of sentinels. Zero means three. Any other size needs Port 0.
 	Size int `json:",omitempty"`
-	// User, with Password, is whom servers and sentinels let in, and nobody else; empty: they let everybody in.
+	// User and Password are the only login that servers and sentinels accept. If User is empty, they need no login.
 	User, Password string
-	Lines          string // more of the servers' configurations
-	SentinelLines  string // and of the sentinels'
-	Strict         bool   // the servers have min-sync-replicas 1
-	HTTP           bool   // every node has an http-port, which only our programs know
+	// Lines are extra lines for the servers' configurations.
+	Lines string
+	// SentinelLines are extra lines for the sentinels' configurations.
+	SentinelLines string
+	// Strict gives the servers min-sync-replicas 1.
+	Strict bool
+	// HTTP gives every node an http-port, which only our programs support.
+	HTTP bool
 	// Sharded makes the servers nodes of a strict cluster, which have no slot map yet. It needs Strict.
 	Sharded bool `json:",omitempty"`
-	// Shipped adds the directives that our packages switch on, and a front port that keeps sessions. It excludes User.
+	// Shipped adds the directives that our packages switch on, and a front port that keeps sessions. It cannot be combined
+	// with User.
 	Shipped bool
-	// NoFront leaves that front port out.
+	// NoFront omits the front port that Shipped adds.
 	NoFront bool `json:",omitempty"`
-	// FrontArguments are further options of that front port.
+	// FrontArguments are extra command-line options for the front port.
 	FrontArguments []string `json:",omitempty"`
 	// CrashAfter is the sentinels' crash-after-milliseconds. Zero leaves that directive out.
 	CrashAfter time.Duration `json:",omitempty"`
-	// Place moves a new node to another network, by its Addr, Dial and Enter. Nil leaves all nodes on loopback.
+	// Place moves a new node to another network, by setting its Addr, Dial and Enter. Nil leaves all nodes on loopback.
 	Place func(*Node) `json:"-"`
 }
 
-// access has a node let the user in alone, and come to others as that user by what the directives say.
+// access returns the directives that make a node accept only o.User, and log in to other nodes as that user. The
+// parameters user and password are the names of the directives for that login.
 func (o Options) access(user, password string) string {
 	if o.User == "" {
 		return ""
@@ -68,7 +75,7 @@ func (o Options) ServerConfig(server, primary *Node) string {
 	return text
 }
 
-// SentinelConfig returns the same for a sentinel.
+// SentinelConfig returns the directives that make a sentinel part of a fleet.
 func (o Options) SentinelConfig(primary *Node) string {
 	text := o.Watch(Name, primary) + o.access("sentinel sentinel-user", "sentinel sentinel-pass")
 	if o.Shipped {
@@ -89,13 +96,13 @@ func (o Options) Watch(name string, primary *Node) string {
 	return text
 }
 
-// shardConfig is what a strict server needs besides to be a node of a strict cluster.
+// shardConfig holds the extra directives that make a strict server a node of a strict cluster.
 const shardConfig = "cluster-enabled yes\nappendonly yes\n"
 
-// NodeConfig is the same for a node of a cluster.
+// NodeConfig holds the directives that make a server a node of an ordinary cluster.
 const NodeConfig = "cluster-enabled yes\nrepl-diskless-sync-delay 0\n"
 
-// Monitor returns the directives that have a majority of the sentinels watch a primary.
+// Monitor returns the directives that make a sentinel watch a primary, with a majority of the sentinels as the quorum.
 func (o Options) Monitor(name string, primary *Node) string {
 	return fmt.Sprintf("sentinel monitor %[1]s %[2]s %[3]d\nsentinel down-after-milliseconds %[1]s %[4]d\n",
 		name, primary.HostAndPort(), o.size()/2+1, o.DownAfter.Milliseconds())

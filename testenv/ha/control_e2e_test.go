@@ -35,7 +35,7 @@ func startFront(t *testing.T, sentinelPassword string, args ...string) *ha.Node 
 	return &ha.Node{Name: "front", Addr: "127.0.0.1:" + port, PID: c.Process.Pid}
 }
 
-// says waits until a node's reply or error has a text.
+// says waits until a node's reply or error for command contains text.
 func says(t *testing.T, n *ha.Node, text string, command ...any) {
 	t.Helper()
 	testenv.Eventually(t, time.Minute, fmt.Sprint(n.Name, command, " says ", text), func() bool {
@@ -43,7 +43,7 @@ func says(t *testing.T, n *ha.Node, text string, command ...any) {
 	})
 }
 
-// holds is says for acknowledged data.
+// holds is like says for acknowledged data: it reports a mismatch as lost data.
 func holds(t *testing.T, n *ha.Node, text string, command ...any) {
 	t.Helper()
 	testenv.Holds(t, fmt.Sprint(n.Name, command), text, func() any {
@@ -58,7 +58,7 @@ func holds(t *testing.T, n *ha.Node, text string, command ...any) {
 	})
 }
 
-// keeps checks that a server has every write that a stopped writer had acknowledged.
+// keeps checks that a server has every write that was acknowledged to w, which must be stopped.
 func keeps(t *testing.T, n *ha.Node, w *ha.Writer, event string) {
 	t.Helper()
 	lost, err := w.Lost(n)
@@ -70,8 +70,9 @@ func keeps(t *testing.T, n *ha.Node, w *ha.Writer, event string) {
 	}
 }
 
-// TestOperatedFleet takes a fleet through a targeted failover, a crash during a pause, and a crash beyond its budget,
-// with a client of the front port. down-after is so long that only crash evidence can find a primary down.
+// TestOperatedFleet takes a fleet through a targeted failover, a crash during a pause, and a crash beyond its failover
+// budget, with a client of the front port. down-after is never reached, so only evidence of a crash can mark a primary
+// as down.
 func TestOperatedFleet(t *testing.T) {
 	t.Parallel()
 	for name, strict := range map[string]bool{"asynchronous": false, "strict": true} {

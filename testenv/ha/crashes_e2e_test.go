@@ -29,12 +29,12 @@ var (
 	crashDownAfter   = flag.Duration("down-after", 500*time.Millisecond, "down-after of the sentinels under that jury")
 )
 
-// hurryMax is the longest that the witnesses hurry before a fault, and the longest between a failover and a second
-// fault.
+// hurryMax is the longest time that the witnesses (the test's clients) send without pausing before a fault. It is also
+// the longest time between a failover and a second fault.
 const hurryMax = 30 * time.Millisecond
 
 // machineFleet is a strict fleet on three machines, each with a server and a sentinel. The clients and their front port
-// have a fourth, and the test looks on from a fifth, which nothing cuts off.
+// run on a fourth, and the test observes from a fifth, which no fault cuts off.
 type machineFleet struct {
 	*ha.Fleet
 	t       *testing.T
@@ -113,7 +113,7 @@ func (f *machineFleet) hostOf(n *ha.Node) *lab.Host {
 type crashKind struct {
 	name   string
 	strike func(f *machineFleet, primary *ha.Node)
-	// brief says that it ends as soon as there is a successor, so that the old primary returns among moving sessions.
+	// brief ends the fault as soon as there is a successor, so that the old primary returns while sessions are moving.
 	brief bool
 	// second is optional, and strikes the successor as soon as there is one.
 	second func(f *machineFleet, primary *ha.Node)
@@ -141,7 +141,7 @@ func (f *machineFleet) restart(primary *ha.Node) {
 
 func (f *machineFleet) freeze(primary *ha.Node) { f.must(syscall.Kill(primary.PID, syscall.SIGSTOP)) }
 
-// handOver begins a planned failover. That may be refused just after another.
+// handOver begins a planned failover. It retries, because a failover may be refused just after another.
 func (f *machineFleet) handOver(*ha.Node) {
 	f.must(testenv.Poll(f.t.Context(), testenv.Patience, func() error {
 		_, err := ha.Ask(f.Sentinels[0], testenv.Patience, "SENTINEL", "FAILOVER", ha.Name)
@@ -149,10 +149,10 @@ func (f *machineFleet) handOver(*ha.Node) {
 	}))
 }
 
-// cut parts the primary's machine from the rest of the fleet. The front port still reaches it.
+// cut partitions the primary's machine from the rest of the fleet. The front port still reaches it.
 func (f *machineFleet) cut(primary *ha.Node) { f.part(primary) }
 
-// silence parts it from the front port too.
+// silence is like cut, but also partitions the machine from the front port.
 func (f *machineFleet) silence(primary *ha.Node) { f.part(primary, f.clients) }
 
 func (f *machineFleet) part(primary *ha.Node, also ...*lab.Host) {
@@ -161,7 +161,7 @@ func (f *machineFleet) part(primary *ha.Node, also ...*lab.Host) {
 	f.must(lab.Partition([]*lab.Host{own}, others))
 }
 
-// awaitSuccessor asks a sentinel on another machine.
+// awaitSuccessor waits until a sentinel on another machine than old names a new primary.
 func (f *machineFleet) awaitSuccessor(old *ha.Node) (successor *ha.Node) {
 	f.t.Helper()
 	sentinel := f.Sentinels[(slices.Index(f.Servers, old)+1)%len(f.Sentinels)]
@@ -174,7 +174,7 @@ func (f *machineFleet) awaitSuccessor(old *ha.Node) (successor *ha.Node) {
 	return successor
 }
 
-// repair undoes every fault. A dead server is told whom to follow, which saves the sentinels a second.
+// repair undoes every fault. A dead server is restarted as a replica of primary, which saves the sentinels a second.
 func (f *machineFleet) repair(primary *ha.Node) {
 	f.must(f.bridge.Heal())
 	for _, n := range f.Servers {
@@ -186,7 +186,7 @@ func (f *machineFleet) repair(primary *ha.Node) {
 	}
 }
 
-// suffer lets a fault strike a healthy fleet, and repairs it. It lasts until every habit continues.
+// suffer inflicts a fault on a healthy fleet, and repairs it once clients of every habit have made progress again.
 func (f *machineFleet) suffer(kind crashKind, primary *ha.Node) {
 	f.t.Helper()
 	f.jury.hurryUp()
@@ -221,8 +221,8 @@ func chosenCrashKinds(t *testing.T) (chosen []crashKind) {
 	return chosen
 }
 
-// TestCrashIsOnlyAPause strikes a strict primary again and again, behind a front port that keeps sessions. No client
-// may notice more than a pause. docs/chaos.md describes its faults, its clients and its flags.
+// TestCrashIsOnlyAPause repeatedly crashes or cuts off a strict primary behind a front port that keeps sessions. No
+// client may notice more than a pause. docs/chaos.md describes its faults, its clients and its flags.
 func TestCrashIsOnlyAPause(t *testing.T) {
 	kinds := chosenCrashKinds(t)
 	f := startOnMachines(t)

@@ -24,17 +24,21 @@ var (
 
 // crowd is many sessions, each of which checks that it sees every step exactly once.
 type crowd struct {
-	f       keptFleet
-	pace    time.Duration // Each active session takes a step so often.
-	ending  atomic.Bool
-	longest atomic.Int64 // The slowest request since the last failover took so many nanoseconds.
+	f keptFleet
+	// pace is the interval between two steps of an active session.
+	pace   time.Duration
+	ending atomic.Bool
+	// longest is the duration of the slowest request since the last failover, in nanoseconds.
+	longest atomic.Int64
 	steps   atomic.Int64
 
-	round   atomic.Int64 // So many failovers have ended.
-	arrived atomic.Int64 // Each pair adds one for its first whole step after a failover.
+	// round counts the completed failovers.
+	round atomic.Int64
+	// arrived is incremented by each pair of sessions when it completes its first step after a failover.
+	arrived atomic.Int64
 }
 
-// step is what a session does for the n-th time, from 1 on. Both sessions of a pair have the same key.
+// step performs a session's n-th step, counting from 1. Both sessions of a pair have the same key.
 type step func(c *testenv.Client, key string, n int) error
 
 // expect sends requests in one piece, and compares their replies.
@@ -48,7 +52,7 @@ func (w *crowd) expect(c *testenv.Client, requests string, replies ...any) error
 	return err
 }
 
-// anyReply matches all but errors.
+// anyReply is an expected reply that matches anything but an error.
 type anyReply struct{}
 
 func expectUntimed(c *testenv.Client, requests string, replies ...any) error {
@@ -69,7 +73,8 @@ func expectUntimed(c *testenv.Client, requests string, replies ...any) error {
 
 const counterScript = "return redis.call('INCR', KEYS[1])"
 
-// pairs are the two halves of each kind of work. The second follows the pace of the first.
+// pairs returns the steps of the two sessions for each kind of work, such as a publisher and its subscriber. The first
+// session sets the pace.
 func (w *crowd) pairs(sha string) [][2]step {
 	return [][2]step{{
 		func(c *testenv.Client, key string, n int) error {
@@ -144,7 +149,7 @@ func TestCrowdOfSessions(t *testing.T) {
 			for len(pauses) < *crowdFailovers && !t.Failed() {
 				w.longest.Store(0)
 				w.f.failOver()
-				// A subscriber that is still on its way would be closed by the next failover.
+				// Wait for all pairs, because the next failover would close a subscriber that is still moving.
 				all := w.round.Add(1) * int64(*crowdSize/2)
 				testenv.Eventually(t, time.Minute, "every pair works", func() bool { return w.arrived.Load() == all || t.Failed() })
 				pauses = append(pauses, time.Duration(w.longest.Load()))

@@ -15,13 +15,14 @@ import (
 	"valkey/testenv"
 )
 
-// writeMax is how long a peer may leave unread what a fake says.
+// writeMax is the write timeout of a fake server.
 const writeMax = 10 * time.Second
 
-// fakes are data servers of one process, with as much of one as a sentinel sees: roles, histories, and INFO of the
-// usual length. Replication takes no time.
+// fakes is a set of in-process fake data servers. They implement only what a sentinel sees: roles, replication
+// histories, and INFO of the usual length. Replication takes no time.
 type fakes struct {
-	mu  sync.Mutex // guards all that the servers hold
+	// mu guards the state of all the servers.
+	mu  sync.Mutex
 	all map[string]*fake
 }
 
@@ -32,8 +33,10 @@ type fake struct {
 	listener   net.Listener
 	host, port string
 
-	frozen    bool  // it takes in everything and says nothing
-	primary   *fake // whom it follows; nil: it is a primary
+	// frozen makes the server read everything and answer nothing.
+	frozen bool
+	// primary is the server that this server replicates, or nil if it is a primary.
+	primary   *fake
 	runID     string
 	replID    string
 	replID2   string
@@ -47,14 +50,14 @@ type fakeConn struct {
 	server *fake
 	net    net.Conn
 	write  sync.Mutex
-	// Guarded by the fakes' lock:
+	// The fields below are guarded by fakes.mu.
 	subscribed bool
 
 	inTransaction bool
 	queued        [][]string
 }
 
-// set starts a primary with two replicas, of which the first has more of its history.
+// set starts a primary with two replicas. The first replica has the higher replication offset.
 func (f *fakes) set(t *testing.T) *[3]*fake {
 	t.Helper()
 	f.mu.Lock()
@@ -62,7 +65,7 @@ func (f *fakes) set(t *testing.T) *[3]*fake {
 	n, set := len(f.all), &[3]*fake{}
 	replID := fmt.Sprintf("%040x", n)
 	for i := range set {
-		// An address of its own each, so that no connection to a server that is gone meets itself on its port.
+		// Each server gets its own IP address, so that a connection to a dead server's port cannot connect to itself.
 		l, err := net.Listen("tcp", fmt.Sprintf("127.77.%d.%d:0", n/200, 1+n%200+i))
 		if err != nil {
 			t.Fatal(err)
@@ -74,7 +77,7 @@ func (f *fakes) set(t *testing.T) *[3]*fake {
 			s.primary = set[0]
 		}
 		set[i], f.all[s.addr()] = s, s
-		go s.accept() // until the listener is closed
+		go s.accept() // The goroutine runs until the listener is closed.
 		t.Cleanup(s.crash)
 	}
 	return set
@@ -92,11 +95,11 @@ func (s *fake) accept() {
 		s.of.mu.Lock()
 		s.conns[c] = true
 		s.of.mu.Unlock()
-		go c.serve() // until the connection ends
+		go c.serve() // The goroutine runs until the connection ends.
 	}
 }
 
-// crash ends the server: nobody listens, and connections are reset.
+// crash ends the server: its listener is closed, and its connections are reset.
 func (s *fake) crash() {
 	_ = s.listener.Close()
 	s.of.mu.Lock()
@@ -114,7 +117,7 @@ func (s *fake) freeze() {
 	s.frozen = true
 }
 
-// follows says whom the server follows, "" for nobody.
+// follows returns the address of the server's primary, or "" if it is a primary.
 func (s *fake) follows() string {
 	s.of.mu.Lock()
 	defer s.of.mu.Unlock()
@@ -124,7 +127,7 @@ func (s *fake) follows() string {
 	return s.primary.addr()
 }
 
-// up tells whether a replica's link is.
+// up reports whether the replica's link to its primary is up.
 func (s *fake) up() bool {
 	p := s.primary
 	return p != nil && s.of.all[p.addr()] == p && !p.frozen && p.primary == nil
@@ -158,7 +161,7 @@ func (c *fakeConn) say(reply string) {
 	defer c.write.Unlock()
 	_ = c.net.SetWriteDeadline(time.Now().Add(writeMax))
 	if _, err := c.net.Write([]byte(reply)); err != nil {
-		_ = c.net.Close() // which ends its reads
+		_ = c.net.Close() // Closing also ends the connection's read loop.
 	}
 }
 
@@ -227,7 +230,7 @@ func (c *fakeConn) execute(words []string) string {
 	return fmt.Sprintf("-ERR unknown command '%s'\r\n", words[0])
 }
 
-// take makes it a primary, or has it follow one, unless the order is older than one that it has had.
+// take applies REPLICAOF host port, unless the command's epoch is older than one that the server has seen.
 func (s *fake) take(host, port string) string {
 	port, word, _ := strings.Cut(port, "/")
 	epoch, _ := strconv.ParseUint(word, 10, 64)
@@ -253,7 +256,7 @@ func (s *fake) take(host, port string) string {
 	return "+OK\r\n"
 }
 
-// padding is what a sentinel reads in INFO and does not use.
+// padding stands for the INFO fields that a sentinel has to read but does not use.
 var padding = strings.Repeat("some_statistics_of_the_server:1234567\r\n", 130)
 
 func (s *fake) info() string {

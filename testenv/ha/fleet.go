@@ -1,14 +1,14 @@
-// Package ha runs a whole fleet on this machine, one primary, two replicas and three sentinels, of this repository's
-// programs or of others: for tests, for people to try (tools/fleet), and to measure failovers (tools/benchha).
+// Package ha runs a whole fleet on this machine: one primary, two replicas and three sentinels, from this repository's
+// programs or from others. It serves tests, manual experiments (tools/fleet), and failover measurements
+// (tools/benchha).
 //
-// A fleet lives in a folder: a configuration and a log for each process, and fleet.json, which says what runs.
-// Outside tests, processes outlive the program that started them, and another one finds them by that file.
+// A fleet lives in a folder: a configuration and a log for each process, and fleet.json, which says what runs. Outside
+// tests, processes outlive the program that started them, and a later program finds them through that file.
 //
-// config.go is the configurations, fleet.go the processes, and health.go what they say about themselves. testing.go
-// ties a fleet to a test. writer.go is a client that follows the sentinels.
-// application.go is a program with a real library, and flow.go counts what it notices.
-// cluster.go and reshard.go do the same for a cluster.
-// shards.go and slotmaps.go make a strict cluster of several fleets.
+// config.go generates the configurations, fleet.go runs the processes, and health.go checks what they report.
+// testing.go ties a fleet to a test. writer.go is a client that follows the sentinels. application.go is an application
+// on a real client library, and flow.go counts the losses, duplicates and errors that it sees. cluster.go and
+// reshard.go form and reshard a cluster. shards.go and slotmaps.go make a strict cluster of several fleets.
 package ha
 
 import (
@@ -53,31 +53,40 @@ func (o Options) program(n *Node) string {
 // Node is one process.
 type Node struct {
 	Name string
-	Addr string // host:port
-	HTTP string `json:",omitempty"` // likewise, of its http-port
-	PID  int    // the last there was
+	// Addr is host:port.
+	Addr string
+	// HTTP is the host:port of the node's http-port.
+	HTTP string `json:",omitempty"`
+	// PID is the process id of the latest start.
+	PID int
 
-	User, Password string `json:",omitempty"` // as Options has them
+	// User and Password are copied from Options.
+	User, Password string `json:",omitempty"`
 
-	// Dial reaches a node that is not on this machine's network; nil for one that is.
+	// Dial connects to a node in another network namespace. It is nil for a node on this machine's network.
 	Dial func(limit time.Duration) (*testenv.Client, error) `json:"-"`
-	// Enter starts such a node's program in its network.
+	// Enter starts the node's program in its network namespace. It is nil whenever Dial is.
 	Enter func(*exec.Cmd) error `json:"-"`
 
-	process *testenv.Process // It is nil unless this program has started the node.
+	// process is nil unless this program has started the node.
+	process *testenv.Process
 }
 
 // Fleet is a primary, its replicas, and the sentinels that watch them.
 type Fleet struct {
-	Dir       string
-	Shard     string `json:",omitempty"` // It names the primary of a further shard, and is empty in the first fleet.
+	Dir string
+	// Shard is the sentinels' name for the primary of an additional shard. It is empty in the first fleet.
+	Shard     string `json:",omitempty"`
 	Options   Options
 	Servers   []*Node
 	Sentinels []*Node
-	Front     *Node `json:",omitempty"` // Only Options.Shipped adds it.
+	// Front is the front port. It is nil unless Options.Shipped is set.
+	Front *Node `json:",omitempty"`
 
-	test     testing.TB // It watches the processes, and is nil outside tests.
-	hastened bool       // The sentinels have a shorter down-after than that of Options.
+	// test watches the processes for crashes. It is nil outside tests.
+	test testing.TB
+	// hastened is true while the sentinels have a shorter down-after than Options.DownAfter.
+	hastened bool
 }
 
 // Create writes the configurations of a new fleet into an empty or absent folder.
@@ -123,7 +132,8 @@ func Create(dir string, o Options) (*Fleet, error) {
 	return f, f.save()
 }
 
-// addServers writes the configurations of a primary and its replicas. before counts the folder's other servers.
+// addServers writes the configurations of a primary and its replicas. before is the number of servers that the folder
+// already has.
 func (f *Fleet) addServers(before int, ports []int) error {
 	for i, port := range ports {
 		n := f.node("server", before+i, port)
@@ -146,7 +156,7 @@ func (f *Fleet) addServers(before int, ports []int) error {
 // Name is what the sentinels call this fleet's primary.
 func (f *Fleet) Name() string { return cmp.Or(f.Shard, Name) }
 
-// Open finds the fleet of a folder; fs.ErrNotExist says that there is none.
+// Open loads the fleet in dir. It returns fs.ErrNotExist if there is none.
 func Open(dir string) (*Fleet, error) { return open(filepath.Join(dir, stateFile)) }
 
 func open(file string) (*Fleet, error) {
@@ -229,7 +239,7 @@ func (f *Fleet) SentinelAddrs() []string {
 	return addrs
 }
 
-// Start starts nodes, and remembers them.
+// Start starts nodes, and records their process ids in the fleet's state file.
 func (f *Fleet) Start(nodes ...*Node) error {
 	for _, n := range nodes {
 		if err := f.start(n); err != nil {
@@ -272,7 +282,7 @@ func (f *Fleet) start(n *Node) error {
 	return nil
 }
 
-// Alive reports whether a node runs: the process is there, and is the node and not another one that got its number.
+// Alive reports whether a node is running. It is not fooled by another process that has reused the node's pid.
 func (f *Fleet) Alive(n *Node) bool {
 	if n.process != nil {
 		return n.process.Running()
@@ -280,13 +290,14 @@ func (f *Fleet) Alive(n *Node) bool {
 	if n.PID == 0 {
 		return false
 	}
-	// Programs that show their state in the title have no arguments there, but their address.
+	// A program that rewrites its process title shows its address there instead of its arguments.
 	title, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", n.PID))
 	arguments := strings.Join(f.arguments(n), "\x00")
 	return err == nil && (strings.Contains(string(title), arguments) || strings.Contains(string(title), n.Addr))
 }
 
-// Kill sends signals to nodes, and waits until the processes have ended. One that does not end by itself is made to.
+// Kill sends signal to nodes, and waits until the processes have ended. A process still running after stopMax gets
+// SIGKILL.
 func (f *Fleet) Kill(signal syscall.Signal, nodes ...*Node) error {
 	for _, n := range nodes {
 		if !f.Alive(n) {

@@ -20,8 +20,8 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(testenv.Main(m)) }
 
-// TestFailover starts a fleet of ours, and one of Valkey's where there is one, kills the primary under a writer, and
-// sees another one take over and the old one come back as a replica.
+// TestFailover kills the primary under a writer, and checks that a replica takes over and that the old primary returns
+// as a replica. It runs with our programs, and with Valkey's if they are installed.
 func TestFailover(t *testing.T) {
 	t.Parallel()
 	for _, program := range []testenv.Program{testenv.Ours, testenv.Valkey} {
@@ -64,9 +64,9 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-// TestRebornPrimary kills the primary and starts it again before a sentinel misses it, as a supervisor does: once when
-// it has saved nothing, once with a data file that is older than what its replicas have. They take over with all that
-// they have, at once, over servers of ours and of Valkey's.
+// TestRebornPrimary kills the primary and restarts it before a sentinel notices, as a supervisor does: once with
+// nothing saved, and once with a dump that is older than the replicas' data. A replica must take over at once with all
+// of its data, whether the servers are ours or Valkey's.
 func TestRebornPrimary(t *testing.T) {
 	t.Parallel()
 	for _, program := range []testenv.Program{testenv.Ours, testenv.Valkey} {
@@ -91,7 +91,8 @@ func reborn(t *testing.T, f *ha.Fleet, saved bool) {
 		}
 		return v
 	}
-	for _, n := range f.Servers { // Valkey's replicas do not refuse a copy: it has to be made first
+	// Valkey's replicas do not refuse a full sync from an empty primary, so delay it until the sentinels have acted.
+	for _, n := range f.Servers {
 		ask(n, "CONFIG", "SET", "repl-diskless-sync-delay", 5)
 		ask(n, "CONFIG", "REWRITE")
 	}
@@ -118,8 +119,8 @@ func reborn(t *testing.T, f *ha.Fleet, saved bool) {
 	}
 }
 
-// TestPowerCut ends everything, and starts all again but the primary. The replicas have append-only files, which hold
-// no name of a history.
+// TestPowerCut kills everything, and restarts all but the primary. The replicas have append-only files, which hold no
+// replication id.
 func TestPowerCut(t *testing.T) {
 	t.Parallel()
 	for _, program := range []testenv.Program{testenv.Ours, testenv.Valkey} {
@@ -186,8 +187,9 @@ func rest(t *testing.T, f *ha.Fleet) {
 	})
 }
 
-// TestStoppedSentinel stops a sentinel while another primary is agreed on. A question that waited for it in its socket
-// is answered with the new address. When it can ask nobody whether it is behind, it answers what it knows, a bit later.
+// TestStoppedSentinel freezes a sentinel while the others agree on a new primary. A query that waited in its socket
+// must be answered with the new address. If the sentinel can ask no peer whether it is behind, it answers with what it
+// knows, after a short delay.
 func TestStoppedSentinel(t *testing.T) {
 	t.Parallel()
 	f := ha.Start(t, ha.Options{})
@@ -255,7 +257,8 @@ func TestStoppedSentinel(t *testing.T) {
 	signal(syscall.SIGCONT, f.Sentinels...)
 }
 
-// stands waits until every thread of processes that were told to stop does: one that is still running would answer.
+// stands waits until every thread of the nodes has stopped after SIGSTOP, because a thread that still runs could
+// answer.
 func stands(t *testing.T, nodes ...*ha.Node) {
 	t.Helper()
 	for _, n := range nodes {
@@ -275,7 +278,7 @@ func stands(t *testing.T, nodes ...*ha.Node) {
 	}
 }
 
-// readAddress reads the answer to a question for an address.
+// readAddress reads the reply to `SENTINEL GET-MASTER-ADDR-BY-NAME`.
 func readAddress(t *testing.T, c *testenv.Client) string {
 	t.Helper()
 	v, err := c.Read()

@@ -15,9 +15,10 @@ import (
 type Flow struct {
 	Name string
 
-	mu       sync.Mutex
-	sent     []int
-	received map[int]int // It counts how often each number has arrived.
+	mu   sync.Mutex
+	sent []int
+	// received counts how often each number has arrived.
+	received map[int]int
 	highest  int
 	lastAt   time.Time
 	pause    time.Duration
@@ -27,10 +28,12 @@ type Flow struct {
 // Outcome is what the producer and the consumer of a Flow have noticed.
 type Outcome struct {
 	Received int
-	Lost     int // These were acknowledged and have not arrived, although a later number has.
-	Doubled  int
-	Pause    time.Duration // It is the longest time between two arrivals.
-	Errors   []string
+	// Lost counts the numbers that were acknowledged and have not arrived, although a later number has.
+	Lost    int
+	Doubled int
+	// Pause is the longest time between two arrivals.
+	Pause  time.Duration
+	Errors []string
 }
 
 // Flawless reports whether there was nothing to notice but a pause.
@@ -73,10 +76,10 @@ func (f *Flow) Failed(message string) {
 	f.errors = append(f.errors, message)
 }
 
-// Await waits until a number arrives that is sent from now on.
+// Await waits until a number that is sent after the call has arrived.
 func (f *Flow) Await(ctx context.Context) error {
 	f.mu.Lock()
-	next := len(f.sent) + 1 // The one before it may be on its way.
+	next := len(f.sent) + 1 // Skip one number, which may already be in flight.
 	f.mu.Unlock()
 	return testenv.Poll(ctx, awaitMax, func() error {
 		if f.hasReached(next) {
@@ -93,7 +96,7 @@ func (f *Flow) hasReached(index int) bool {
 	return index < len(f.sent) && f.highest >= f.sent[index]
 }
 
-// Outcome sums up the flow so far. Await comes first, or the last numbers could be missing unnoticed.
+// Outcome sums up the flow so far. Call Await first, or a loss of the last numbers could go unnoticed.
 func (f *Flow) Outcome() Outcome {
 	f.mu.Lock()
 	defer f.mu.Unlock()

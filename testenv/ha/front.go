@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// frontOffset lies between the first server's port and the front port, in a fleet with chosen ports.
+// frontOffset is the distance from the first server's port to the front port, if Options.Port is set.
 const frontOffset = servers
 
 // addFront gives the fleet a front port. first is the first server's port.

@@ -63,8 +63,8 @@ func TestFleetGrowsToThreeShardsAndBack(t *testing.T) {
 	}
 }
 
-// TestKilledRebalanceIsRunAgain also loses the target's primary between the two runs. The second run waits out the
-// lease of the first.
+// TestKilledRebalanceIsRunAgain also kills the target's primary between the two runs. The second run waits for the
+// first run's task lease to expire.
 func TestKilledRebalanceIsRunAgain(t *testing.T) {
 	t.Parallel()
 	const keys = 2000
@@ -102,7 +102,7 @@ func TestKilledRebalanceIsRunAgain(t *testing.T) {
 	}
 }
 
-// TestShardIsAddedAndRemoved is the cheap round through the tasks, with the servers that they refuse.
+// TestShardIsAddedAndRemoved is a quick pass through the shard tasks, including the servers that they must refuse.
 func TestShardIsAddedAndRemoved(t *testing.T) {
 	t.Parallel()
 	op := newOperator(t, ha.Options{Strict: true, Sharded: true}, nil)
@@ -124,7 +124,8 @@ func TestShardIsAddedAndRemoved(t *testing.T) {
 	op.fails("was part of a cluster", add(spare...)...)
 }
 
-// onSeparateMachines gives each pair of a server and a sentinel its own address, as rolling goes by machines.
+// onSeparateMachines gives each pair of a server and a sentinel its own IP address, because the task rolling works
+// machine by machine.
 func onSeparateMachines(_ *ha.Fleet, n *ha.Node, conf string) string {
 	host := "127.0.0." + n.Name[len(n.Name)-1:]
 	n.Addr = strings.Replace(n.Addr, "127.0.0.1", host, 1)
@@ -135,7 +136,8 @@ func onSeparateMachines(_ *ha.Fleet, n *ha.Node, conf string) string {
 	return conf + "replica-announce-ip " + host + "\ncluster-announce-ip " + host + "\n"
 }
 
-// convertUnderLoad restarts and adopts the fleet, which neither a Sentinel client nor one of the front port notices.
+// convertUnderLoad restarts the fleet with the sharding directives and runs `shard adopt`. Neither a Sentinel client
+// nor a client of the front port may notice.
 func (op *operator) convertUnderLoad() {
 	t := op.t
 	var flows []*ha.Flow
@@ -143,7 +145,8 @@ func (op *operator) convertUnderLoad() {
 		application, err := op.StartApplication(t.Context(), route)
 		op.check(err)
 		defer application.Stop()
-		flows = append(flows, application.Flows[0]) // A channel loses messages in any failover.
+		// Check only the queue, because a Pub/Sub channel loses messages in any failover.
+		flows = append(flows, application.Flows[0])
 	}
 	op.fails("cluster-enabled yes is missing", "shard", "adopt", ha.Name, "--dry-run")
 	op.rollServers(func(n *ha.Node) {
@@ -165,7 +168,7 @@ func (op *operator) convertUnderLoad() {
 	}
 }
 
-// rollServers runs rolling with a command that has the test visit the machine's server.
+// rollServers runs the task rolling, and calls visit for each machine's server when the task reaches that machine.
 func (op *operator) rollServers(visit func(*ha.Node)) {
 	c := op.command("rolling", "--exec", `echo "visit {host}" && read done`)
 	in, err := c.StdinPipe()
@@ -200,7 +203,7 @@ func (op *operator) hasEqualShares(c *ha.StrictCluster) {
 // counterKeys is enough to have several counters in every chunk of slots that moves.
 const counterKeys = 100
 
-// counters increments keys in turn. Each reply has to be the number of the round.
+// counters is a load that increments its keys in rounds. Each reply must equal the number of the round.
 type counters struct {
 	library string
 	stop    func()
@@ -238,7 +241,7 @@ func startCounters(t *testing.T, library string, increment func(key string) (int
 		running.Wait()
 	}}
 	t.Cleanup(c.stop)
-	running.Go(func() { // It ends in stop, after a whole round.
+	running.Go(func() { // The goroutine ends in stop, after finishing its round.
 		for round := int64(1); ctx.Err() == nil; round++ {
 			for i := range counterKeys {
 				count, err := increment(c.key(i))
@@ -257,7 +260,7 @@ func (c *counters) note(i int, round, count int64, err error) {
 	switch {
 	case err != nil:
 		c.errors = append(c.errors, err.Error())
-	case count != round && len(c.errors) == 0: // An error leaves a counter behind.
+	case count != round && len(c.errors) == 0: // After an error, a counter may lag behind the round.
 		c.wrong = append(c.wrong, fmt.Sprintf("%s is %d in round %d", c.key(i), count, round))
 	}
 	if i == counterKeys-1 {

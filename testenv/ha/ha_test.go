@@ -15,7 +15,7 @@ import (
 	"valkey/testenv/ha"
 )
 
-// programs makes a folder with files of the programs' names.
+// programs creates a folder with empty files that have the programs' names.
 func programs(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -27,7 +27,7 @@ func programs(t *testing.T) string {
 	return dir
 }
 
-// TestOpen finds a fleet again by its folder, and refuses a file that is none.
+// TestOpen finds a fleet again by its folder, and refuses a state file that does not describe a fleet.
 func TestOpen(t *testing.T) {
 	dir, bin := t.TempDir(), programs(t)
 	if _, err := ha.Open(dir); !errors.Is(err, fs.ErrNotExist) {
@@ -66,7 +66,7 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// TestAlive does not take a process for a node because it has the number of one.
+// TestAlive checks that an unrelated process with a node's pid is not mistaken for the node.
 func TestAlive(t *testing.T) {
 	bin := programs(t)
 	f, err := ha.Create(t.TempDir(), ha.Options{Servers: bin, Sentinels: bin})
@@ -79,7 +79,7 @@ func TestAlive(t *testing.T) {
 	}
 }
 
-// TestGap measures between writes, the later one after the moment that is asked about.
+// TestGap checks that Gap counts only the gaps that end after the given time.
 func TestGap(t *testing.T) {
 	at := time.Now()
 	w := &ha.Writer{}
@@ -110,7 +110,7 @@ func TestFleetsShareNoPort(t *testing.T) {
 	}
 }
 
-// Chosen ports may lie in the range that the kernel draws from, and this many draws would hit one.
+// Fixed ports may lie in the kernel's ephemeral range, and this many draws would hit one if they were not reserved.
 func TestChosenPortsAreReserved(t *testing.T) {
 	const first = 13001 // The sentinels get 33001 and above.
 	var chosen []int

@@ -13,22 +13,22 @@ import (
 	"valkey/testenv"
 )
 
-// habit is a way of using connections.
+// habit is a pattern of requests that a witness, one of the test's clients, repeats in steps.
 type habit struct {
 	name string
-	// paired says that it has a second connection.
+	// paired gives the witness a second connection.
 	paired bool
-	// rare says that a jury has only two such witnesses, because each is costly or one is as good as many.
+	// rare limits a jury to two witnesses with this habit, because each is costly or more would add nothing.
 	rare bool
-	// dormant says that its one step lasts until the jury is dismissed.
+	// dormant says that the habit has a single step, which lasts until the jury is dismissed at the end of the test.
 	dormant bool
-	// begin is optional, and runs once.
+	// begin is optional, and runs once before the first step.
 	begin func(w *witness)
-	// step runs for the n-th time, from 1 on.
+	// step performs the n-th step, counting from 1.
 	step func(w *witness, n int)
 }
 
-// timedHabit is the one whose steps measure the pauses.
+// timedHabit is the habit whose step times measure the pause that a fault causes.
 var timedHabit = &habit{name: "counter", step: increment}
 
 var habits = []*habit{
@@ -74,7 +74,8 @@ func readAroundWrites(w *witness, _ int) {
 	w.first.send("GET", w.key).expectCounts(append(counts, w.sent)...)
 }
 
-// sendWithoutWaiting keeps sending until fifty rounds are answered, and so all through a pause.
+// sendWithoutWaiting keeps sending without waiting for replies until fifty rounds are answered, so it keeps sending
+// throughout a failover.
 func sendWithoutWaiting(w *witness, _ int) {
 	const rounds, unreadMax = 50, 20_000
 	type round struct {
@@ -82,7 +83,7 @@ func sendWithoutWaiting(w *witness, _ int) {
 		sent  time.Time
 	}
 	due, enough := make(chan round, unreadMax), make(chan struct{})
-	// This goroutine ends once enough is closed, and the loop below waits for that.
+	// This goroutine ends once the channel enough is closed, and the loop below waits for that.
 	go func() {
 		defer close(due)
 		for {
@@ -127,7 +128,7 @@ func transactStepwise(w *witness, _ int) {
 	judgeIncrements(w, w.first.send("EXEC").read(), 2)
 }
 
-// transactMuch sends a transaction that takes many reads of a socket.
+// transactMuch sends a transaction so large that it spans many socket reads.
 func transactMuch(w *witness, _ int) {
 	const increments = 200
 	w.first.queue("MULTI")
@@ -148,7 +149,8 @@ func judgeIncrements(w *witness, results any, increments int) {
 	}
 }
 
-// watchAlone tries until EXEC succeeds. A move may abort the transaction, which must then have had no effect.
+// watchAlone retries a WATCH transaction on a key that no other client changes, until EXEC succeeds. A move of the
+// session may abort the transaction, which must then have had no effect.
 func watchAlone(w *witness, _ int) {
 	for w.sound() {
 		w.first.queue("WATCH", w.key)
@@ -188,7 +190,7 @@ func evaluateBySHA(w *witness, _ int) {
 	w.first.send("EVALSHA", w.note, 1, w.key).expectCounts(w.next())
 }
 
-// popAtRandom requires that the reply names just the members that are gone.
+// popAtRandom requires that SPOP's reply names exactly the members that were removed.
 func popAtRandom(w *witness, _ int) {
 	set, members := w.other("set"), []any{"a", "b", "c", "d", "e", "f", "g", "h"}
 	w.first.send(append([]any{"SADD", set}, members...)...).expect(len(members))
@@ -203,7 +205,7 @@ func popAtRandom(w *witness, _ int) {
 	}
 }
 
-// recordTime requires that replies have the times that were stored.
+// recordTime requires that replies which depend on the clock match the times that were stored.
 func recordTime(w *witness, _ int) {
 	const script = "local t = table.concat(redis.call('TIME'), '.') redis.call('APPEND', KEYS[1], t) return t"
 	text, stream := w.other("time"), w.other("stream")
@@ -218,7 +220,8 @@ func recordTime(w *witness, _ int) {
 // largeBytes is more than the front port and the sockets hold for a client that does not read.
 const largeBytes = 512 << 10
 
-// largeValue differs at every place, and for every n, so that a reply which is pieced together wrongly shows.
+// largeValue returns a value that differs at every position and for every n, so that a wrongly reassembled reply is
+// detected.
 func largeValue(n, bytes int) string {
 	var value []byte
 	for len(value) < bytes {
@@ -239,7 +242,8 @@ func storeLargeValue(w *witness) {
 	w.first.send("SET", w.other("large"), w.note).expect("OK")
 }
 
-// readMuchSlowly leaves large replies half delivered, before and behind a write that changes them.
+// readMuchSlowly reads slowly, so that large replies are half delivered, before and after a write that changes their
+// value.
 func readMuchSlowly(w *witness, n int) {
 	large, before, stamp := w.other("large"), w.note, fmt.Sprintf("%09d", n)
 	at := n * len(stamp) % (largeBytes - len(stamp))
@@ -255,7 +259,7 @@ func readMuchSlowly(w *witness, n int) {
 	w.first.expect(w.note)
 }
 
-// writeForLargeReplies gets replies that cannot be made again from the data.
+// writeForLargeReplies sends writes whose large replies cannot be regenerated from the data.
 func writeForLargeReplies(w *witness, n int) {
 	const script = "return string.rep(redis.call('INCR', KEYS[1]) .. ' ', ARGV[1])"
 	large, value := w.other("large"), largeValue(n, largeBytes/64)
@@ -267,7 +271,7 @@ func writeForLargeReplies(w *witness, n int) {
 	w.first.expect("OK", strings.Repeat(unit, largeBytes/len(unit)), value)
 }
 
-// pushTwo gives a consumer a second item, so that it notices a lost one without waiting.
+// pushTwo pushes two items, so that a consumer notices the loss of the first without waiting.
 func pushTwo(w *witness, n int) {
 	w.second.send("RPUSH", w.other("queue"), 2*n-1, 2*n).expectCounts(2)
 }
@@ -281,7 +285,7 @@ func popBlocking(w *witness, n int) {
 	w.judgeItem(w.first.send("LPOP", queue).read(), 2*n)
 }
 
-// moveBlocking has writes before and behind its blocked command.
+// moveBlocking pipelines a blocking BLMOVE between two writes.
 func moveBlocking(w *witness, n int) {
 	queue, taken := w.other("queue"), w.other("taken")
 	w.first.queue("INCR", w.key)
@@ -333,7 +337,7 @@ func readNewEntries(w *witness, _ int) {
 		w.judgeItem(firstEntry(w.first.read()), due)
 	})
 	defer reading.Wait()
-	// A reader that never waits ends this by its own finding.
+	// If the reader never blocks, it records a finding itself, which ends this wait.
 	_ = testenv.Poll(w.ctx, testenv.Patience, testenv.Until(func() bool {
 		row := fmt.Sprint(w.second.send("CLIENT", "LIST", "ID", w.note).read())
 		return strings.Contains(row, " flags=b") || !w.sound()
@@ -352,7 +356,7 @@ func readNewEntries(w *witness, _ int) {
 	}
 }
 
-// changeSettings changes database, user and protocol in the pipeline that writes, and looks at them afterwards.
+// changeSettings changes the database, user and protocol in the same pipeline as a write, and checks them afterwards.
 func changeSettings(w *witness, n int) {
 	const databases = 3
 	user, null := []string{"app", "other"}[n%2], []string{"$-1", "_"}[n/2%2]
@@ -408,7 +412,7 @@ func subscribe(w *witness) {
 	w.second.send("SUBSCRIBE", w.key).expect([]any{"subscribe", w.key, 1})
 }
 
-// publish sends a message by itself, and one behind a write. PUBLISH need not count a subscriber that is moving.
+// publish sends one message alone, and one pipelined after a write. PUBLISH need not count a subscriber that is moving.
 func publish(w *witness, n int) {
 	w.first.send("PUBLISH", w.key, 2*n-1).read()
 	w.first.queue("INCR", w.key)
@@ -428,13 +432,13 @@ func idle(w *witness, n int) {
 // longestRun is more than any test takes.
 const longestRun = 1000 * time.Hour
 
-// popAtTheEnd has one command that is blocked through every fault.
+// popAtTheEnd sends one BLPOP that stays blocked through every fault.
 func popAtTheEnd(w *witness, n int) {
 	w.first.send("BLPOP", w.other("queue"), 0)
 	awaitLastItem(w, n)
 }
 
-// writeAtTheEnd has a write behind such a command.
+// writeAtTheEnd is like popAtTheEnd, with a write pipelined after the BLPOP.
 func writeAtTheEnd(w *witness, n int) {
 	w.first.queue("BLPOP", w.other("queue"), 0)
 	w.first.send("INCR", w.key)

@@ -22,7 +22,7 @@ const (
 	awaitMax = 2 * testenv.Patience
 )
 
-// Ask sends a node one command over a connection of its own. An error reply is an error.
+// Ask sends a node one command over a new connection. It returns an error reply as an error.
 func Ask(n *Node, limit time.Duration, args ...any) (any, error) {
 	c, err := n.dial(limit)
 	if err != nil {
@@ -32,7 +32,7 @@ func Ask(n *Node, limit time.Duration, args ...any) (any, error) {
 	return c.Ask(limit, args...)
 }
 
-// dial connects to a node, as the user that it wants.
+// dial connects to a node, and logs in if the node has a User.
 func (n *Node) dial(limit time.Duration) (*testenv.Client, error) {
 	if n.Dial != nil {
 		return n.Dial(limit)
@@ -48,7 +48,7 @@ func (n *Node) dial(limit time.Duration) (*testenv.Client, error) {
 	return c, nil
 }
 
-// Primary gives the server that a sentinel takes for the primary.
+// Primary returns the server that a sentinel names as the primary.
 func (f *Fleet) Primary(sentinel *Node, limit time.Duration) (*Node, error) {
 	v, err := Ask(sentinel, limit, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", f.Name())
 	if err != nil {
@@ -66,7 +66,7 @@ func (f *Fleet) Primary(sentinel *Node, limit time.Duration) (*Node, error) {
 	return f.Servers[i], nil
 }
 
-// Info gives the fields of a node's INFO, of one section or of all.
+// Info returns the fields of a node's INFO for the given sections, or for the default sections.
 func Info(n *Node, sections ...any) (map[string]string, error) {
 	v, err := Ask(n, askMax, append([]any{"INFO"}, sections...)...)
 	if err != nil {
@@ -81,7 +81,7 @@ func Info(n *Node, sections ...any) (map[string]string, error) {
 	return fields, nil
 }
 
-// record reads pairs of names and values.
+// record converts a reply of alternating names and values to a map.
 func record(v any) map[string]string {
 	words, _ := v.([]any)
 	fields := map[string]string{}
@@ -91,7 +91,7 @@ func record(v any) map[string]string {
 	return fields
 }
 
-// Healthy says why the fleet is not whole yet, or gives the primary that everybody agrees on.
+// Healthy returns the primary that all nodes agree on, or an error that says why the fleet is not healthy yet.
 func (f *Fleet) Healthy() (*Node, error) {
 	var primary *Node
 	for _, s := range f.Sentinels {
@@ -130,7 +130,8 @@ func follows(info map[string]string, primary *Node) bool {
 	return info["master_link_status"] == "up" && net.JoinHostPort(info["master_host"], info["master_port"]) == primary.Addr
 }
 
-// inSync says why not every server is a member of the primary's set, and has the record of it.
+// inSync returns an error unless the primary holds its lease, and every server is in its in-sync set and has received
+// that set's record.
 func (f *Fleet) inSync(primary *Node) error {
 	led, err := report(primary)
 	if err != nil {
@@ -160,7 +161,7 @@ func report(server *Node) (syncset.Report, error) {
 	return syncset.ParseReport(fmt.Sprint(v))
 }
 
-// content says what a sentinel finds wrong.
+// content returns an error unless sentinel s sees the whole fleet as up and connected, and its CKQUORUM succeeds.
 func (f *Fleet) content(s *Node) error {
 	v, err := Ask(s, askMax, "SENTINEL", "MASTER", f.Name())
 	if err != nil {
@@ -191,7 +192,7 @@ func (f *Fleet) content(s *Node) error {
 	return err
 }
 
-// AwaitHealthy waits until the fleet is whole, and gives the primary.
+// AwaitHealthy waits until the fleet is healthy, and returns the primary.
 func (f *Fleet) AwaitHealthy(ctx context.Context) (primary *Node, err error) {
 	err = testenv.Poll(ctx, awaitMax, func() error {
 		primary, err = f.Healthy()
@@ -203,8 +204,8 @@ func (f *Fleet) AwaitHealthy(ctx context.Context) (primary *Node, err error) {
 	return primary, nil
 }
 
-// AwaitReplicas waits until a new fleet's replicas have reached its first server. Sentinels that start afterwards find
-// them at their first look, and not a period of INFO later.
+// AwaitReplicas waits until a new fleet's replicas have connected to its first server. Sentinels that start afterwards
+// then find them in their first INFO, rather than one INFO period later.
 func (f *Fleet) AwaitReplicas(ctx context.Context) error {
 	return testenv.Poll(ctx, awaitMax, func() error {
 		info, err := Info(f.Servers[0], "replication")
@@ -215,7 +216,7 @@ func (f *Fleet) AwaitReplicas(ctx context.Context) error {
 	})
 }
 
-// SetDownAfter changes down-after on every sentinel, except those that this program has started and ended.
+// SetDownAfter changes down-after on every sentinel, except those that this program started and that have since exited.
 func (f *Fleet) SetDownAfter(ctx context.Context, d time.Duration) error {
 	return testenv.Poll(ctx, awaitMax, func() error {
 		for _, s := range f.Sentinels {
@@ -245,7 +246,7 @@ func (f *Fleet) lastWords() string {
 	return text.String()
 }
 
-// Leader gives the sentinel that leads the group, where it says so.
+// Leader returns the sentinel that leads the group, and false if no sentinel names a leader.
 func (f *Fleet) Leader() (*Node, bool) {
 	for _, s := range f.Sentinels {
 		v, err := Ask(s, askMax, "SENTINEL", "QUORUM", "STATUS")

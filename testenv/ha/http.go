@@ -9,10 +9,10 @@ import (
 	"valkey/testenv"
 )
 
-// httpOffset lies between a node's port and its http-port, in a fleet with chosen ports.
+// httpOffset is the distance from a node's port to its http-port, if Options.Port is set.
 const httpOffset = 2000
 
-// serveHTTP gives each node an http-port. ports are the nodes' own, in the order of All.
+// serveHTTP gives each node an http-port. ports are the nodes' main ports, in the order of All.
 func (f *Fleet) serveHTTP(ports []int) error {
 	near, err := f.Options.portsNear(httpOffset, ports...)
 	if err != nil {
@@ -43,5 +43,5 @@ func Get(url string) (status int, body string) {
 	return r.StatusCode, string(text)
 }
 
-// URL is that of a path on a node's http-port.
+// URL returns the URL of path on the node's http-port.
 func (n *Node) URL(path string) string { return "http://" + n.HTTP + path }

@@ -21,7 +21,7 @@ type strictFleet struct {
 	t *testing.T
 }
 
-// ask is the reply as text, or the error.
+// ask returns the reply or the error as text.
 func (f strictFleet) ask(n *ha.Node, words ...any) string {
 	v, err := ha.Ask(n, testenv.Patience, words...)
 	if err != nil {
@@ -37,7 +37,7 @@ func (f strictFleet) must(err error) {
 	}
 }
 
-// whole waits until all three servers are in the set, and returns the primary and a replica.
+// whole waits until all three servers are in the in-sync set, and returns the primary and a replica.
 func (f strictFleet) whole() (primary, replica *ha.Node) {
 	f.t.Helper()
 	testenv.Eventually(f.t, time.Minute, "all servers are in sync", func() bool {
@@ -51,7 +51,8 @@ func (f strictFleet) whole() (primary, replica *ha.Node) {
 	return primary, f.Servers[(slices.Index(f.Servers, primary)+1)%len(f.Servers)]
 }
 
-// survives has a fault happen under a writer, and sees writes resume and none lost. The fault returns what mends it.
+// survives runs fault under a writer, and checks that writes resume and none is lost. fault returns the nodes that must
+// be restarted afterwards.
 func (f strictFleet) survives(name string, fault func(primary, replica *ha.Node) (ended []*ha.Node)) {
 	f.t.Helper()
 	primary, replica := f.whole()
@@ -128,7 +129,8 @@ func TestStrictFleet(t *testing.T) {
 	})
 }
 
-// TestStrictRestarts has servers return in ways that silence does not show, since down-after is never reached.
+// TestStrictRestarts restarts servers in ways that the sentinels must detect without a timeout, since down-after is
+// never reached.
 func TestStrictRestarts(t *testing.T) {
 	t.Parallel()
 	f := strictFleet{ha.Start(t, ha.Options{Strict: true}), t}

@@ -18,18 +18,19 @@ import (
 )
 
 const (
-	// pacePerConnection keeps the load of a jury the same, whatever its size.
+	// pacePerConnection times the number of connections is a witness's pause between steps, so that a jury's load does not
+	// depend on its size.
 	pacePerConnection = 750 * time.Microsecond
-	// eagerPace is that of the first witness of each habit.
+	// eagerPace is the pause between steps for the first witness of each habit.
 	eagerPace = 25 * time.Millisecond
 	// dawdleTime is how long a slow reader leaves a reply unread.
 	dawdleTime = 30 * time.Millisecond
-	// findingsShown is how many findings of each habit and verdict a test prints. Those after two faults
-	// count by the fault.
+	// findingsShown is how many findings a test prints for each habit and verdict. Findings after two faults are limited
+	// per fault instead.
 	findingsShown = 2
 )
 
-// jury is the witnesses of one fleet. It judges by their replies and by the final data alone.
+// jury is the set of all witnesses (checking clients) of one fleet. It judges only by their replies and the final data.
 type jury struct {
 	t         *testing.T
 	ctx       context.Context
@@ -37,29 +38,31 @@ type jury struct {
 	seats     []*seat
 	running   sync.WaitGroup
 	dismissed chan struct{}
-	// While the channel in hurry is closed, no witness rests.
+	// hurry points to a channel that is closed while witnesses must not pause between steps.
 	hurry atomic.Pointer[chan struct{}]
 
 	mu sync.Mutex
 	// fault names the latest fault.
 	fault string
-	// Steps that began before firstOver met the first of two faults. It is zero unless the second has struck.
+	// firstOver is when the first of two faults ended, so steps that began earlier met both. It is zero unless the second
+	// fault has struck.
 	firstOver time.Time
-	longest   time.Duration // It is the longest step of timedHabit since the fault.
-	counts    map[verdict]int
-	shown     map[string]int
-	retired   []*witness
+	// longest is the longest step of timedHabit since the latest fault.
+	longest time.Duration
+	counts  map[verdict]int
+	shown   map[string]int
+	retired []*witness
 }
 
-// seat is a place for one witness. After a finding a new one takes it, with other keys.
+// seat is a slot for one witness. When a witness ends with a finding, a new witness with new keys takes its seat.
 type seat struct {
 	habit *habit
-	// eager says that it is the first of its habit, and has eagerPace.
+	// eager marks the first seat of a habit, whose witness runs at eagerPace.
 	eager bool
 	steps atomic.Int64
 }
 
-// convene starts witnesses of all habits, with about so many connections.
+// convene starts witnesses of all habits, with about the given number of connections in total.
 func convene(t *testing.T, f *ha.Fleet, connections int) *jury {
 	j := &jury{
 		t: t, ctx: context.WithoutCancel(t.Context()), fleet: f, dismissed: make(chan struct{}),
@@ -95,7 +98,7 @@ func (j *jury) inSession() bool {
 	}
 }
 
-// fill keeps a seat taken until the jury is dismissed.
+// fill runs one witness after another in a seat, until the jury is dismissed.
 func (j *jury) fill(s *seat, name string, pace time.Duration) {
 	for generation := 1; j.inSession(); generation++ {
 		w := &witness{jury: j, habit: s.habit, key: fmt.Sprint(name, ".", generation), pace: pace}
@@ -141,10 +144,10 @@ func (w *witness) rest() {
 	}
 }
 
-// dawdle pauses in any case.
+// dawdle pauses even when a fault is about to strike.
 func (w *witness) dawdle() { <-time.After(dawdleTime) }
 
-// hurryUp ends all rests, so that a fault meets many requests under way.
+// hurryUp ends the witnesses' pauses, so that a fault catches many requests in flight.
 func (j *jury) hurryUp() { close(*j.hurry.Load()) }
 
 func (j *jury) calmDown() { j.hurry.Store(new(make(chan struct{}))) }
@@ -155,7 +158,7 @@ func (j *jury) notePause(took time.Duration) {
 	j.longest = max(j.longest, took)
 }
 
-// announce names the next fault, and returns the longest pause since the one before.
+// announce names the next fault, and returns the longest pause since the previous fault.
 func (j *jury) announce(fault string) (pause time.Duration) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -205,15 +208,15 @@ func (j *jury) record(h *habit, found *finding) {
 	}
 }
 
-// awaitSteps waits until every eager seat has ended a step from now on. A witness that hangs in another seat
-// has a finding by the end.
+// awaitSteps waits until every eager seat has completed another step. A witness that hangs in another seat is caught by
+// its reply timeout before the test ends.
 func (j *jury) awaitSteps() {
 	j.t.Helper()
 	before := map[*seat]int64{}
 	for _, s := range j.seats {
 		before[s] = s.steps.Load()
 	}
-	// A witness gives up on a reply first, so that its finding names what hangs.
+	// Wait longer than a witness's reply timeout, so that its finding, which names what hangs, comes first.
 	err := testenv.Poll(j.ctx, 2*testenv.Patience, func() error {
 		for _, s := range j.seats {
 			if s.eager && !s.habit.dormant && s.steps.Load() == before[s] {
@@ -227,7 +230,7 @@ func (j *jury) awaitSteps() {
 	}
 }
 
-// dismiss lets every witness end its step.
+// dismiss tells every witness to stop after its current step, and waits for all of them.
 func (j *jury) dismiss() {
 	if j.inSession() {
 		close(j.dismissed)
@@ -235,7 +238,7 @@ func (j *jury) dismiss() {
 	j.running.Wait()
 }
 
-// audit compares each witness's counter on the primary with the replies that it got. The jury is dismissed.
+// audit compares each witness's counter on the primary with the replies that it got. The jury must have been dismissed.
 func (j *jury) audit(primary *ha.Node) {
 	j.t.Helper()
 	j.announce("the final data")

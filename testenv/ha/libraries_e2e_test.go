@@ -24,38 +24,40 @@ import (
 
 const (
 	user, password = "app", "s3cret"
-	// callMax is how long one call of a library may take, with the retries of its own.
+	// callMax is how long one call of a library may take, including its internal retries.
 	callMax = 2 * time.Second
 )
 
-// library is a client that finds the primary by the sentinels. Its connections have its name.
+// library is a client library that finds the primary through the sentinels. Its connections carry its name.
 type library struct {
-	name     string
-	append   func(key, value string) error
-	length   func(key string) (int64, error) // of the value, as a replica knows it
-	anywhere bool                            // it may ask the primary for the length too
-	// lonely says that it listens to one sentinel, and that when that one dies at once with the primary it asks
-	// another within a minute only.
+	name   string
+	append func(key, value string) error
+	// length returns the length of key's value, as read from a replica.
+	length func(key string) (int64, error)
+	// anywhere says that length may also ask the primary.
+	anywhere bool
+	// lonely says that the library listens to only one sentinel. If that sentinel dies together with the primary, the
+	// library may take up to a minute to ask another.
 	lonely bool
 }
 
-// libraries connects each of them to the fleet.
+// libraries connects every available client library to the fleet.
 func libraries(t *testing.T, f *ha.Fleet) []library {
 	return slices.Concat(goRedis(t, f), valkeyGo(t, f), redisPy(t, f))
 }
 
-// url names the sentinels, the primary, and the user of both, as the libraries of Go want it.
+// url returns the URL that the Go libraries take: the sentinels, the primary's name, and the login for both.
 func url(f *ha.Fleet) string {
 	addrs := f.SentinelAddrs()
 	return fmt.Sprintf("redis://%[1]s:%[2]s@%[4]s?username=%[1]s&password=%[2]s&master_name=%[3]s&addr=%[5]s&addr=%[6]s",
 		user, password, ha.Name, addrs[0], addrs[1], addrs[2])
 }
 
-// goRedis is its failover client, with a second one that reads from replicas, and both ways in which its cluster client
-// reads from them.
+// goRedis returns go-redis' failover client, paired with a second client that reads from replicas, and its cluster
+// client in both of its modes of reading from replicas.
 func goRedis(t *testing.T, f *ha.Fleet) []library {
 	t.Helper()
-	logging.Disable() // of each dial that failed
+	logging.Disable() // Otherwise go-redis logs every failed dial.
 	options := func(more string) *redis.FailoverOptions {
 		o, err := redis.ParseFailoverURL(url(f) + more)
 		if err != nil {
@@ -91,10 +93,11 @@ func goRedis(t *testing.T, f *ha.Fleet) []library {
 	return []library{plain, cluster, nearest}
 }
 
-// valkeyGo asks for ROLE after each change, and learns of changes by the sentinels' messages only.
+// valkeyGo returns a valkey-go client. It checks ROLE after each change of primary, and learns of changes only from the
+// sentinels' messages.
 func valkeyGo(t *testing.T, f *ha.Fleet) []library {
 	t.Helper()
-	// Its cache has a test of its own.
+	// The client-side cache is off here; TestCachedReads covers it.
 	o, err := valkey.ParseURL(url(f) + "&master_set=" + ha.Name + "&client_name=valkey-go&client_cache=0")
 	if err != nil {
 		t.Fatal(err)
@@ -141,7 +144,7 @@ func redisPy(t *testing.T, f *ha.Fleet) []library {
 	return nil
 }
 
-// redisPyProcess starts the script; what it gives sends a line and reads the answer.
+// redisPyProcess starts the script, and returns a function that sends it a line and reads the answer.
 func redisPyProcess(t *testing.T, python string, f *ha.Fleet) func(line string) (int64, error) {
 	t.Helper()
 	args := append([]string{"testdata/redispy.py", ha.Name, user, password}, f.SentinelAddrs()...)
@@ -154,7 +157,7 @@ func redisPyProcess(t *testing.T, python string, f *ha.Fleet) func(line string) 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = in.Close() // which ends it
+		_ = in.Close() // Closing its stdin ends the script.
 		if err := cmd.Wait(); err != nil {
 			t.Errorf("redis-py: %v\n%s", err, trouble.String())
 		}
@@ -176,7 +179,7 @@ func redisPyProcess(t *testing.T, python string, f *ha.Fleet) func(line string) 
 	}
 }
 
-// readsFrom tells whether a server has seen the last command of a library's name.
+// readsFrom reports whether server n has a connection named name whose last command was STRLEN.
 func readsFrom(n *ha.Node, name string) bool {
 	v, err := ha.Ask(n, testenv.Patience, "CLIENT", "LIST")
 	if err != nil {

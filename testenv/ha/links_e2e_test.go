@@ -70,7 +70,7 @@ func TestSessionsOfALinkAreClientsOfTheirOwn(t *testing.T) {
 	f.connect("PING => max number of clients")
 	operator.play("CONFIG SET maxclients 1000 => OK")
 
-	// A client with a short timeout sends its command again, so the first one must not run.
+	// A client that times out sends its command again, so the abandoned attempt must not run.
 	operator.play("CLIENT PAUSE 60000 WRITE => OK")
 	impatient := f.connect("PING => PONG", "INCR abandoned")
 	says(t, f.front, "cmd=incr", "CLIENT", "LIST")
@@ -81,17 +81,17 @@ func TestSessionsOfALinkAreClientsOfTheirOwn(t *testing.T) {
 	testenv.Eventually(t, testenv.Patience, "the command is dropped", func() bool { return !isPaused() })
 	operator.play("CLIENT UNPAUSE => OK", "EXISTS abandoned => 0")
 
-	// The stream of a replica has no frames, and comes from another source than replies do.
+	// A replication stream has no frames, and the server sends it by a different path than replies.
 	replica := f.connect("SET before snapshot => OK", "PSYNC ? -1").Conn()
 	awaitBytes(t, replica, "snapshot")
 	operator.play("SET after streamed => OK")
 	awaitBytes(t, replica, "streamed")
 }
 
-// awaitBytes reads until a text has come.
+// awaitBytes reads from c until text has arrived.
 func awaitBytes(t *testing.T, c net.Conn, text string) {
 	t.Helper()
-	_ = c.SetReadDeadline(time.Now().Add(testenv.Patience)) // The read shows a failure.
+	_ = c.SetReadDeadline(time.Now().Add(testenv.Patience)) // If this fails, the read fails too.
 	var got []byte
 	for buf := make([]byte, 4096); !bytes.Contains(got, []byte(text)); {
 		n, err := c.Read(buf)

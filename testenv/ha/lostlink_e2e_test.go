@@ -19,7 +19,7 @@ import (
 	"valkey/testenv/ha"
 )
 
-// handLink is a front port's link with one stream, which a test can lose at any moment.
+// handLink imitates a front port's multiplexed link with one stream, so that a test can drop the link at any moment.
 type handLink struct {
 	t    *testing.T
 	conn net.Conn
@@ -69,7 +69,8 @@ func (l handLink) read(n uint32) []byte {
 	return b
 }
 
-// anchoredLink begins a session, and returns the question about its first anchor.
+// anchoredLink begins a session and waits for its first anchor. It returns the recovery request that a front port would
+// send for that anchor.
 func anchoredLink(t *testing.T, primary *ha.Node) (handLink, *keep.Recovery) {
 	t.Helper()
 	l := openHandLink(t, primary, keep.Terms{WaitMs: testenv.Patience.Milliseconds()}.Greeting(keep.New))
@@ -84,7 +85,7 @@ func anchoredLink(t *testing.T, primary *ha.Node) (handLink, *keep.Recovery) {
 	}
 }
 
-// askAbout returns the first line of a server's answer to a recovery.
+// askAbout sends the recovery request q to primary, and returns the first line of the answer.
 func askAbout(t *testing.T, primary *ha.Node, q *keep.Recovery) string {
 	t.Helper()
 	l := openHandLink(t, primary, keep.Terms{WaitMs: testenv.Patience.Milliseconds(), Recovery: q}.Greeting(keep.Resume))

@@ -21,8 +21,9 @@ import (
 // debianPython has Debian's packages, which the first Python on PATH may lack.
 const debianPython = "/usr/bin/python3"
 
-// TestLibrariesThroughMaintenance wants every application to outlive a failover and a stop, and those behind the front
-// port to notice neither. down-after is so long that only a hand-over can replace the stopped primary.
+// TestLibrariesThroughMaintenance checks that every application survives a failover and a shutdown of the primary, and
+// that those behind the front port notice neither. down-after is never reached, so only a hand-over can replace the
+// stopped primary.
 func TestLibrariesThroughMaintenance(t *testing.T) {
 	logging.Disable()
 	t.Parallel()
@@ -91,7 +92,7 @@ func startPython(t *testing.T, kind string, database int, addresses []string) *h
 	cmd.ExtraFiles = []*os.File{writeEnd}
 	testenv.Spawn(t, cmd)
 	flow := ha.NewFlow("Python " + kind)
-	go func() { // It ends with the process.
+	go func() { // The goroutine ends with the process.
 		defer reports.Close()
 		for lines := bufio.NewScanner(reports); lines.Scan(); {
 			event, detail, _ := strings.Cut(lines.Text(), " ")

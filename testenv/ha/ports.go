@@ -7,10 +7,10 @@ import (
 	"valkey/testenv"
 )
 
-// portStride lies between the chosen ports of two fleets.
+// portStride is the distance between the first ports of two fleets that have fixed ports.
 const portStride = 10
 
-// ChoosePorts returns ports for the servers and then for the sentinels. first is as Options.Port.
+// ChoosePorts returns ports for the servers and then for the sentinels. first has the meaning of Options.Port.
 func ChoosePorts(first int) ([]int, error) {
 	if first == 0 {
 		return reserve(servers + sentinels)
@@ -24,7 +24,7 @@ func ChoosePorts(first int) ([]int, error) {
 	return nil, fmt.Errorf("ha: no free ports above %d", first)
 }
 
-// ports returns those of a new fleet.
+// ports returns the ports of a new fleet: the servers' and then the sentinels'.
 func (o Options) ports() ([]int, error) {
 	if o.Size == 0 {
 		return ChoosePorts(o.Port)
@@ -35,7 +35,7 @@ func (o Options) ports() ([]int, error) {
 	return reserve(2 * o.Size)
 }
 
-// shardPorts returns the ports for the servers of a further shard. after is the shard before it.
+// shardPorts returns the ports for the servers of an additional shard. after is the preceding shard.
 func (o Options) shardPorts(after *Fleet) ([]int, error) {
 	if o.Port == 0 {
 		return reserve(o.size())
@@ -47,7 +47,7 @@ func (o Options) shardPorts(after *Fleet) ([]int, error) {
 	return ports[:servers], nil
 }
 
-// busConfig reserves a port for the bus of the server on a port, and returns the directive that names it.
+// busConfig reserves a cluster bus port for the server on port, and returns the directive that names it.
 func (o Options) busConfig(port int) (string, error) {
 	near, err := o.portsNear(busOffset, port)
 	if err != nil {
@@ -56,8 +56,8 @@ func (o Options) busConfig(port int) (string, error) {
 	return fmt.Sprintf("cluster-port %d\n", near[0]), nil
 }
 
-// portsNear returns a port for each of the given ones: at the offset if the fleet's ports were chosen and all of those
-// are free, otherwise any.
+// portsNear reserves one port for each of ports. It uses port+offset if Options.Port is set and all such ports are
+// free, and otherwise any free ports.
 func (o Options) portsNear(offset int, ports ...int) ([]int, error) {
 	var near []int
 	for _, port := range ports {
@@ -69,7 +69,7 @@ func (o Options) portsNear(offset int, ports ...int) ([]int, error) {
 	return reserve(len(ports))
 }
 
-// reserve returns ports that the kernel gives to nobody else before the nodes have bound them.
+// reserve returns count free ports, which the kernel does not hand out again before the nodes have bound them.
 func reserve(count int) ([]int, error) {
 	ports := make([]int, count)
 	for i := range ports {
@@ -82,7 +82,7 @@ func reserve(count int) ([]int, error) {
 	return ports, nil
 }
 
-// tryPorts reserves chosen ports, or returns why one of them cannot be bound now.
+// tryPorts reserves the given ports, or returns why one of them cannot be bound now.
 func tryPorts(ports ...int) error {
 	for _, port := range ports {
 		if _, err := testenv.ReservePort(port); err != nil {

@@ -47,7 +47,8 @@ func startCovered(t *testing.T, lines string) (f keptFleet, primary *ha.Node) {
 	return f, f.Settle(t)
 }
 
-// uncommitted is a session that sends requests which the primary runs, and cannot answer before it dies.
+// uncommitted scripts a session whose requests the primary runs but cannot answer before it dies. before and after are
+// played before and after the crash.
 type uncommitted struct{ before, requests, after string }
 
 var uncommittedStories = []uncommitted{
@@ -89,15 +90,17 @@ func TestReceiptsAnswerForACrashedPrimary(t *testing.T) {
 		{lines("SET k v => OK"), lines("WAIT 1 0 => 1")},
 		{lines("SCRIPT DEBUG YES => OK"), lines("=> CLOSED")},
 	}, idleStories...), 3, func() {
-		f.tellReplicas(primary, "CLIENT", "PAUSE", 60_000, "WRITE") // They renew the lease, and acknowledge nothing.
+		// Paused replicas still renew the lease, but acknowledge no writes.
+		f.tellReplicas(primary, "CLIENT", "PAUSE", 60_000, "WRITE")
 		talk{testenv.Connect(t, primary.Addr), t}.play("XADD stream 5-5 f v")
-		says(t, primary, "sync_held_clients:2\r", "INFO", "replication") // The other is the reader of the stream.
+		// One held client is this XADD, and the other is the stream's reader.
+		says(t, primary, "sync_held_clients:2\r", "INFO", "replication")
 		for i, s := range uncommittedStories {
 			if s.requests != "" {
 				talks[i].play(strings.ReplaceAll(s.requests, "; ", "\r\n"))
 			}
 		}
-		// The front port has one link, so the server has taken all of those before this.
+		// The front port has one link, so once this is answered the server has received all requests above.
 		f.connect("CLIENT SETNAME behind => OK")
 		if err := f.Kill(syscall.SIGKILL, primary); err != nil {
 			t.Fatal(err)
@@ -125,7 +128,8 @@ func TestReceiptsAnswerForACrashedPrimary(t *testing.T) {
 	}
 }
 
-// sniffReceipts returns all that a replica which takes receipts is sent, once the server has ended.
+// sniffReceipts connects as a replica that accepts receipts. The channel delivers everything it was sent, once the
+// server has ended.
 func sniffReceipts(t *testing.T, server *ha.Node) <-chan []byte {
 	t.Helper()
 	conn, err := net.Dial("tcp", server.Addr)
@@ -144,13 +148,13 @@ func sniffReceipts(t *testing.T, server *ha.Node) <-chan []byte {
 	all := make(chan []byte, 1)
 	go func() {
 		var stream bytes.Buffer
-		_, _ = stream.ReadFrom(conn) // It ends with the server.
+		_, _ = stream.ReadFrom(conn) // The read ends when the server does.
 		all <- stream.Bytes()
 	}()
 	return all
 }
 
-// TestRequestIsNotSentAgainAfterTwoCrashes stands in for a command that kills each server which runs it.
+// TestRequestIsNotSentAgainAfterTwoCrashes simulates a command that kills every server that runs it.
 func TestRequestIsNotSentAgainAfterTwoCrashes(t *testing.T) {
 	t.Parallel()
 	f, primary := startCovered(t, "")
@@ -172,12 +176,12 @@ func TestRequestIsNotSentAgainAfterTwoCrashes(t *testing.T) {
 	says(t, primary, "sync_receipt_sessions:0\r", "INFO", "replication")
 }
 
-// TestScriptThatHangsAPrimaryIsNotRunAgain has a script that SCRIPT KILL cannot end. A second server with it would
-// leave too few to serve.
+// TestScriptThatHangsAPrimaryIsNotRunAgain runs a script that SCRIPT KILL cannot end. If it hung a second server too,
+// too few would be left to serve.
 func TestScriptThatHangsAPrimaryIsNotRunAgain(t *testing.T) {
 	t.Parallel()
 	f, primary := startCovered(t, "")
-	t.Cleanup(func() { _ = f.Kill(syscall.SIGKILL, primary) }) // It would not obey SIGTERM.
+	t.Cleanup(func() { _ = f.Kill(syscall.SIGKILL, primary) }) // The hung server would ignore SIGTERM.
 	hog, bystander := f.connect("PING => PONG"), f.connect("BLPOP jobs 0")
 	says(t, primary, "blocked_clients:1\r", "INFO", "clients")
 	if err := f.SetDownAfter(t.Context(), time.Second); err != nil {
@@ -215,8 +219,8 @@ func TestCoveredSessionWaitsAsLongAsItsFrontPortAllows(t *testing.T) {
 	})
 }
 
-// TestClientThatSendsEverythingFirstOutlastsACrash has more replies in its receipts than the front port's window, and
-// more requests left than the sockets take.
+// TestClientThatSendsEverythingFirstOutlastsACrash has more reply bytes in its receipts than the front port's flow
+// control window, and more requests pending than the sockets can buffer.
 func TestClientThatSendsEverythingFirstOutlastsACrash(t *testing.T) {
 	t.Parallel()
 	f, primary := startCovered(t, "")
@@ -247,7 +251,8 @@ func TestScriptFlushSparesTheScriptsOfAReplicasClients(t *testing.T) {
 	says(t, replica, "[1 0]", "SCRIPT", "EXISTS", own, given)
 }
 
-// TestSessionIsClosedWithoutProof has a successor that has left strict mode before the session arrives.
+// TestSessionIsClosedWithoutProof turns strict mode off on the successor before the sessions arrive, so that it cannot
+// prove which of their requests have run.
 func TestSessionIsClosedWithoutProof(t *testing.T) {
 	t.Parallel()
 	f, primary := startCovered(t, "")
@@ -257,7 +262,8 @@ func TestSessionIsClosedWithoutProof(t *testing.T) {
 	if err := syscall.Kill(f.front.PID, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	resume := func() { _ = syscall.Kill(f.front.PID, syscall.SIGCONT) } // It has to run to be stopped.
+	// The frozen front port must be resumed before it can be shut down.
+	resume := func() { _ = syscall.Kill(f.front.PID, syscall.SIGCONT) }
 	t.Cleanup(resume)
 	f.Crash(t, primary)
 	var successor *ha.Node

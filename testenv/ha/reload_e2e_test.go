@@ -67,7 +67,8 @@ func (s *service) install(program string) {
 	}
 }
 
-// reload runs the command, with further options, and checks that it fails with a text or, without one, succeeds.
+// reload runs `front reload` with the extra options in more. It must fail with the text failure, or succeed if failure
+// is empty.
 func (s *service) reload(failure string, more ...string) {
 	s.t.Helper()
 	args := slices.Concat([]string{"front", "reload"}, s.options, more)
@@ -88,7 +89,8 @@ func (s *service) children() (pids []int) {
 	return pids
 }
 
-// connect returns a client of the newest process. That must have no other, and the one before it must have one.
+// connect returns a client of the newest process, which it recognizes by a client count of 1. So the newest process
+// must have no other client, and the previous process must have at least one.
 func (s *service) connect(script ...string) talk {
 	s.t.Helper()
 	var c talk
@@ -139,7 +141,8 @@ func (s *service) knock() (stop func()) {
 	}
 }
 
-// hasEnded also counts a zombie, since nobody may reap the children of a killed parent.
+// hasEnded reports whether a process has ended. A zombie counts, since the children of a killed parent may never be
+// reaped.
 func hasEnded(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err != nil || strings.Contains(string(stat), ") Z ")
@@ -180,7 +183,7 @@ func TestReloadClosesNothingInUse(t *testing.T) {
 	s.Signal(syscall.SIGHUP)
 	s.Signal(syscall.SIGUSR2)
 	testenv.Eventually(t, testenv.Patience, "the signal reloads", func() bool { return len(s.children()) == 3 })
-	s.awaitEnd(s.children()[1]) // It has no client left.
+	s.awaitEnd(s.children()[1]) // That process has no client left.
 	stopKnocking()
 
 	keptFleet{Fleet: f, t: t}.failOver()

@@ -13,7 +13,8 @@ import (
 // keysPerMigrate is how many keys one MIGRATE moves.
 const keysPerMigrate = 100
 
-// MoveSlots moves slots of one shard to another by CLUSTER MIGRATESLOTS, and returns when the source has let them go.
+// MoveSlots moves slots from one shard to another by CLUSTER MIGRATESLOTS, and returns when the source has released
+// them.
 func MoveSlots(ctx context.Context, from, to Shard, slots ...int) error {
 	args := []any{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}
 	for _, n := range slots {
@@ -77,7 +78,7 @@ func migrateSome(from, to *Node, slot int) (more bool, err error) {
 	return true, err
 }
 
-// StartWriter empties a key and begins, as a client that follows MOVED and tries the next node after any other error.
+// StartWriter deletes WriteKey and starts a Writer that follows MOVED, and tries the next node after any other error.
 func (c Cluster) StartWriter(owner *Node) (*Writer, error) {
 	if _, err := Ask(owner, askMax, "DEL", WriteKey); err != nil {
 		return nil, err
@@ -85,7 +86,8 @@ func (c Cluster) StartWriter(owner *Node) (*Writer, error) {
 	return WriteFlatOut(c.Appender(owner, writeMax)), nil
 }
 
-// Appender returns such a client, which begins at one node and waits up to limit for each reply.
+// Appender returns a function that sends APPEND. It starts at the node first, follows MOVED, moves to the next node
+// after any other error, and waits up to limit for each reply.
 func (c Cluster) Appender(first *Node, limit time.Duration) func(key, value string) error {
 	return (&redirected{cluster: c, node: first, limit: limit}).append
 }
@@ -95,8 +97,9 @@ type redirected struct {
 	cluster Cluster
 	node    *Node
 	limit   time.Duration
-	conn    *testenv.Client // nil: not connected
-	tried   int
+	// conn is nil while not connected.
+	conn  *testenv.Client
+	tried int
 }
 
 func (r *redirected) append(key, value string) (err error) {

@@ -39,7 +39,7 @@ func startKept(t *testing.T, strict bool, lines string) keptFleet {
 	return keptFleet{f, t, front}
 }
 
-// failOver moves the primary as planned, and returns the new one once the fleet is healthy.
+// failOver runs a planned failover, and returns the new primary once the fleet is healthy.
 func (f keptFleet) failOver() (primary *ha.Node) {
 	f.t.Helper()
 	old := f.Settle(f.t)
@@ -70,7 +70,7 @@ func (c talk) play(script ...string) {
 	for _, line := range script {
 		request, want, _ := strings.Cut(line, "=> ")
 		if request != "" {
-			_ = c.Send([]byte(request + "\r\n")) // The read shows a failure.
+			_ = c.Send([]byte(request + "\r\n")) // If this fails, the read fails too.
 		}
 		if want == "" {
 			continue
@@ -107,7 +107,7 @@ func (c talk) scanHalf(command ...any) (finish func() int) {
 	}
 }
 
-// story is what a session does before and after it has moved.
+// story is the script that a session plays before and after it is moved to a new primary.
 type story struct{ before, after []string }
 
 func lines(text string) []string { return strings.Split(text, "; ") }
@@ -125,7 +125,7 @@ func (f keptFleet) tell(stories []story, blocked int, event func()) {
 	}
 }
 
-// These continue after any failover.
+// idleStories are the sessions that continue after any kind of failover.
 var idleStories = []story{
 	{
 		lines("HELLO 3 AUTH app secret SETNAME me => proto 3; SELECT 2 => OK; CLIENT NO-TOUCH ON => OK"),
@@ -177,7 +177,8 @@ func TestSessionsContinueThroughAPlannedFailover(t *testing.T) {
 	}
 }
 
-// TestSessionsWaitForTheReplicasOfANewPrimary needs both replicas, one of which follows only after the switch.
+// TestSessionsWaitForTheReplicasOfANewPrimary sets min-replicas-to-write 2, so the moved sessions' writes must wait for
+// both replicas, one of which connects only after the switch.
 func TestSessionsWaitForTheReplicasOfANewPrimary(t *testing.T) {
 	t.Parallel()
 	f := startKept(t, false, "min-replicas-to-write 2\n")

@@ -15,16 +15,16 @@ import (
 	"valkey/testenv"
 )
 
-// shardFileSuffix follows a further shard's name in the name of its state file.
+// shardFileSuffix is appended to an additional shard's name to give the name of its state file.
 const shardFileSuffix = ".shard.json"
 
-// StrictCluster is strict fleets under one group of sentinels. They share a folder and the nodes of their Sentinels.
-// The first one is an ordinary fleet, and starts the sentinels.
+// StrictCluster is several strict fleets, one per shard, under one group of sentinels. The fleets share a folder and
+// their Sentinels. The first is an ordinary fleet, and starts the sentinels.
 type StrictCluster struct {
 	Shards []*Fleet
 }
 
-// ShardName is what the sentinels call the shard with an index, unless a test has named it.
+// ShardName returns the sentinels' name for the shard at index i, unless a test has chosen another name.
 func ShardName(i int) string {
 	if i == 0 {
 		return Name
@@ -43,7 +43,7 @@ func CreateStrictCluster(dir string, o Options, shards int) (*StrictCluster, err
 	return c, c.Extend(shards)
 }
 
-// OpenStrictCluster finds the fleet of a folder, and the further shards beside it.
+// OpenStrictCluster loads the fleet in dir, together with any additional shards.
 func OpenStrictCluster(dir string) (*StrictCluster, error) {
 	first, err := Open(dir)
 	if err != nil {
@@ -63,7 +63,8 @@ func OpenStrictCluster(dir string) (*StrictCluster, error) {
 	}
 }
 
-// Extend writes the configurations of further shards, up to a total. The sentinels, which must be down, get them too.
+// Extend writes the configurations of additional shards until there are total. It also adds them to the files of the
+// sentinels, which must be down.
 func (c *StrictCluster) Extend(total int) error {
 	for len(c.Shards) < total {
 		f, err := c.addShard(ShardName(len(c.Shards)))
@@ -128,8 +129,8 @@ func (c *StrictCluster) Launch(ctx context.Context) error {
 	return c.Form(ctx)
 }
 
-// Form gives running, empty shards equal ranges of slots, introduces them, and returns when the cluster is whole.
-// It can be repeated after an interruption.
+// Form gives running, empty shards equal ranges of slots, introduces them to each other, and returns when the cluster
+// is healthy. It can be repeated after an interruption.
 func (c *StrictCluster) Form(ctx context.Context) error {
 	for i, f := range c.Shards {
 		if _, err := f.AwaitHealthy(ctx); err != nil {
@@ -146,7 +147,8 @@ func (c *StrictCluster) Form(ctx context.Context) error {
 	return c.AwaitWhole(ctx)
 }
 
-// enlist gives a shard a slot map with its share, and returns nil once all of its members have that on disk.
+// enlist gives a shard a slot map that owns the slots in share. It returns nil once all of the shard's members have
+// that map on disk.
 func (c *StrictCluster) enlist(f *Fleet, share slot.Range) error {
 	primary, info, err := f.leading()
 	if err != nil {
@@ -177,7 +179,7 @@ func (c *StrictCluster) enlist(f *Fleet, share slot.Range) error {
 	return mapSynced(primary)
 }
 
-// introduce has each primary meet every server of the other shards, which is quicker than gossip.
+// introduce makes each primary meet every server of the other shards, which is quicker than gossip.
 func (c *StrictCluster) introduce() error {
 	for _, n := range c.Servers() {
 		info, err := Info(n, "cluster")
@@ -211,7 +213,7 @@ func (f *Fleet) Leading() (primary *Node, err error) {
 	return primary, err
 }
 
-// leading also returns the primary's INFO cluster.
+// leading is like Leading, but also returns the fields of the primary's INFO cluster.
 func (f *Fleet) leading() (*Node, map[string]string, error) {
 	primary, err := f.Leading()
 	if err != nil {
@@ -221,8 +223,8 @@ func (f *Fleet) leading() (*Node, map[string]string, error) {
 	return primary, info, err
 }
 
-// Whole says why the cluster is not whole yet. In a whole one every shard is healthy, no slot is on its way, each has
-// one owner, and every server directs clients to the primary of that owner.
+// Whole returns an error unless the cluster is healthy: every shard is healthy, no slot is moving, each slot has one
+// owner, and every server directs clients to that owner's primary.
 func (c *StrictCluster) Whole() error {
 	var primaries []*Node
 	for _, f := range c.Shards {
@@ -257,7 +259,7 @@ func (c *StrictCluster) AwaitWhole(ctx context.Context) error {
 	return fmt.Errorf("ha: the cluster did not become whole: %w (logs in %s)%s", err, c.Shards[0].Dir, &ended)
 }
 
-// Owner returns the shard whose primary's map owns a key's slot.
+// Owner returns the shard that owns the slot of key, according to the primaries' slot maps.
 func (c *StrictCluster) Owner(key string) (*Fleet, error) {
 	number := slot.Of([]byte(key))
 	for _, f := range c.Shards {

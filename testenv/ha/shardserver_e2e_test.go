@@ -44,8 +44,8 @@ func noError(t *testing.T, err error) {
 	}
 }
 
-// TestShardThatGoesBackServesNoSlotThatItHasGiven restores all of a shard's folders to before a move. The servers never
-// sync by themselves, so the move also needs its own syncs.
+// TestShardThatGoesBackServesNoSlotThatItHasGiven restores all of a shard's folders to before a move. The servers run
+// with appendfsync no, so the move has to request its own fsyncs.
 func TestShardThatGoesBackServesNoSlotThatItHasGiven(t *testing.T) {
 	t.Parallel()
 	c := ha.StartStrictCluster(t, ha.Options{Lines: "appendfsync no\n"}, 2)

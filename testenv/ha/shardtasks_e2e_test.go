@@ -33,14 +33,14 @@ func TestTasksCoverAllShards(t *testing.T) {
 		onOwner("SET", strconv.Itoa(i), "saved")
 	}
 
-	// The name of one shard stands for the cluster, and a standalone server has all keys from the file.
+	// Naming one shard backs up the whole cluster, so a standalone server loads all keys from the file.
 	op.succeeds("--primary-name", second.Name(), "backup", "all.rdb")
 	plain := testenv.Start(t, "--dir", op.Dir, "--dbfilename", "all.rdb", "--save", "")
 	if n := plain.Client(t).Do("DBSIZE"); n != int64(keys) {
 		testenv.Lost(t, "the backup has %v of %d keys", n, keys)
 	}
 
-	// The restore goes by the slots of today.
+	// The restore distributes keys by the current slot map, not by the one at the time of the backup.
 	op.check(c.Move(t.Context(), first, second, slot.Range{First: 0, Last: 3999}))
 	c.Settle(t)
 	onOwner("SET", "0", "later")
@@ -54,7 +54,7 @@ func TestTasksCoverAllShards(t *testing.T) {
 		testenv.Lost(t, "the replaced data has %s", v)
 	}
 
-	// One shard's dump would empty the other.
+	// Restoring one shard's dump would empty the other shard.
 	primary := first.Settle(t)
 	op.ask(primary, "SAVE")
 	op.check(os.Rename(op.file(primary, "dump.rdb"), filepath.Join(op.Dir, "part.rdb")))
@@ -65,7 +65,7 @@ func TestTasksCoverAllShards(t *testing.T) {
 		t.Errorf("--cluster fix ends with %v:\n%s", err, out)
 	}
 
-	// The last server to get a value refuses it, so the other shard gives it back.
+	// The last server refuses the new value, so the other shard must be rolled back.
 	op.ask(second.Settle(t), "ACL", "SETUSER", "default", "-config|set")
 	op.fails("Every server has its old value", "configure", "hz", "17")
 	for _, n := range c.Servers() {

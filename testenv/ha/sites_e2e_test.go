@@ -13,7 +13,7 @@ import (
 
 type site struct{ servers, sentinels []*ha.Node }
 
-// twoSites follows docs/sites.md.
+// twoSites is a fleet spread over two sites, as in docs/sites.md.
 type twoSites struct {
 	manual
 	first, second site
@@ -80,7 +80,7 @@ func (f twoSites) move(from, to site) {
 	f.must(err)
 	f.must(f.send(steps[0], to.servers...))
 	f.await(target.Name+" is the primary", func() bool {
-		_ = f.send(steps[1], sentinel) // The page says to repeat it.
+		_ = f.send(steps[1], sentinel) // The page says to repeat the command.
 		return f.named(sentinel) == target
 	})
 	f.awaitPrimary(target)
@@ -107,7 +107,7 @@ func (f twoSites) takeOver() (primary *ha.Node) {
 	})
 	f.await("the forced failover begins", func() bool {
 		err := f.send(steps[1], sentinel)
-		if err != nil && !strings.Contains(err.Error(), "INPROG") { // The page says to repeat it then.
+		if err != nil && !strings.Contains(err.Error(), "INPROG") { // The page says to repeat the command after INPROG.
 			f.t.Fatal(err)
 		}
 		return err == nil

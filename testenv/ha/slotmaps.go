@@ -10,7 +10,7 @@ import (
 	"valkey/testenv"
 )
 
-// Run is a row of SLOTMAP GET.
+// Run is a row of SLOTMAP GET: consecutive slots with the same state and version.
 type Run struct {
 	slot.Range
 	State   string
@@ -75,7 +75,8 @@ func mapSynced(primary *Node) error {
 	return err
 }
 
-// Owners returns the primary of each slot by the maps, or says that a slot is on its way or has not exactly one owner.
+// Owners returns the primary of each slot according to the slot maps. It fails if a slot is moving, or does not have
+// exactly one owner.
 func Owners(primaries []*Node) ([]*Node, error) {
 	owners := make([]*Node, slot.Count)
 	for _, n := range primaries {
@@ -110,7 +111,7 @@ func Owners(primaries []*Node) ([]*Node, error) {
 	return owners, nil
 }
 
-// Directs says where a server's CLUSTER SLOTS differs from the owners of the slots.
+// Directs returns an error unless the CLUSTER SLOTS of server n directs every slot to its primary in owners.
 func Directs(n *Node, owners []*Node) error {
 	v, err := Ask(n, askMax, "CLUSTER", "SLOTS")
 	if err != nil {
@@ -138,7 +139,7 @@ func Directs(n *Node, owners []*Node) error {
 	return nil
 }
 
-// BeginMove has one primary begin to move slots to another.
+// BeginMove tells the primary source to start moving slots to target.
 func BeginMove(source, target *Node, slots slot.Range) error {
 	id, err := Ask(target, askMax, "CLUSTER", "MYID")
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"valkey/testenv/ha"
 )
 
-// TestSlowPrimaryHandsOver slows the primary's disk under a writer. It keeps its role during a PAUSE, with a warning,
-// and gives it up afterwards.
+// TestSlowPrimaryHandsOver slows the primary's disk under a writer. The primary must keep its role during SENTINEL
+// PAUSE, with a warning, and hand it over afterwards.
 func TestSlowPrimaryHandsOver(t *testing.T) {
 	t.Parallel()
 	const (
@@ -46,8 +46,8 @@ func TestSlowPrimaryHandsOver(t *testing.T) {
 	testenv.Eventually(t, time.Minute, "it takes writes", func() bool { return w.Last().After(moved) })
 }
 
-// TestTasksBesideSlowReplica keeps a replica out of the in-sync set. The tasks that stop no server are done anyway, and
-// the one that clears a machine for stopping refuses.
+// TestTasksBesideSlowReplica slows a replica until it is out of the in-sync set. Tasks that stop no server must still
+// succeed, and the task that clears a machine for shutdown must refuse.
 func TestTasksBesideSlowReplica(t *testing.T) {
 	t.Parallel()
 	const (

@@ -91,7 +91,7 @@ func TestPlannedFailoverAvoidsAReplicaThatWouldEvict(t *testing.T) {
 	f := startKept(t, false, "")
 	f.Settle(t)
 	says(t, f.front, "8000001", "SETRANGE", "large", 8_000_000, "x")
-	// Without the rule the lower run id would win.
+	// Give the small replica the lower run id, so that it would win unless the sentinels avoid a replica that would evict.
 	small, fit := f.Servers[1], f.Servers[2]
 	runID := func(n *ha.Node) string {
 		_, id, _ := strings.Cut(fmt.Sprint(testenv.Connect(t, n.Addr).Do("INFO", "server")), "run_id:")

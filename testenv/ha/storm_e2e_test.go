@@ -18,11 +18,12 @@ import (
 )
 
 const (
-	stormSets      = 200 // primaries, with two replicas each
-	stormFails     = 100 // of them, at once
+	stormSets      = 200 // stormSets is the number of primaries, with two replicas each.
+	stormFails     = 100 // stormFails is how many of the primaries fail at once.
 	stormSentinels = 3
-	// stormDownAfter is long enough for a machine that is busy with the storm itself: who answers is not to be found down.
-	// It applies from the start, since the calm before is the smaller risk, and 600 changes take longer than the storm.
+	// stormDownAfter is long enough that no live server is found down on a machine that is busy with the storm. It applies
+	// from the start: a false alarm before the storm is unlikely, and changing it 600 times would take longer than the
+	// storm.
 	stormDownAfter = 5 * time.Second
 	// idleWatch is how long the sentinels are watched at rest.
 	idleWatch = 3 * time.Second
@@ -115,7 +116,7 @@ func startStorm(t *testing.T) *storm {
 	return s
 }
 
-// whole tells whether every sentinel sees every set whole, and could fail it over.
+// whole reports whether every sentinel sees every primary with all its replicas and peers, and could fail it over.
 func (s *storm) whole(t *testing.T) bool {
 	t.Helper()
 	for _, c := range s.clients {
@@ -137,7 +138,7 @@ func (s *storm) whole(t *testing.T) bool {
 	return true
 }
 
-// rest logs what a sentinel costs in which nothing happens.
+// rest logs the CPU time that idle sentinels use.
 func (s *storm) rest(t *testing.T) {
 	t.Helper()
 	used := func() (out []time.Duration) {
@@ -158,7 +159,7 @@ func (s *storm) rest(t *testing.T) {
 	}
 }
 
-// switched waits until every sentinel names a replica of every set that failed, all of them the same.
+// switched waits until all sentinels name the same new primary for every set that failed.
 func (s *storm) switched(t *testing.T, at time.Time) {
 	t.Helper()
 	times := make([][]time.Duration, len(s.clients))
@@ -177,7 +178,8 @@ func (s *storm) switched(t *testing.T, at time.Time) {
 		}
 		return left == 0
 	})
-	second := 0 // where the best replica did not answer in time, which a busy machine explains
+	// second counts the sets whose second-best replica won because the best answered too late, as on a busy machine.
+	second := 0
 	for i, set := range s.sets[:stormFails] {
 		addr := named[0][i]
 		switch addr {
@@ -201,7 +203,7 @@ func (s *storm) switched(t *testing.T, at time.Time) {
 	}
 }
 
-// each is a question about each of the first sets.
+// each returns the command SENTINEL <what> for each of the first sets primaries.
 func each(sets int, what string) (commands [][]any) {
 	for i := range sets {
 		commands = append(commands, []any{"SENTINEL", what, setName(i)})
@@ -209,7 +211,7 @@ func each(sets int, what string) (commands [][]any) {
 	return commands
 }
 
-// addresses are what a sentinel answers for the first sets.
+// addresses returns the addresses that a sentinel names for the first sets primaries.
 func addresses(t *testing.T, c *testenv.Client, sets int) (addrs []string) {
 	t.Helper()
 	for _, reply := range c.Pipeline(each(sets, "GET-MASTER-ADDR-BY-NAME")...) {
@@ -222,7 +224,7 @@ func addresses(t *testing.T, c *testenv.Client, sets int) (addrs []string) {
 	return addrs
 }
 
-// records reads a list of records.
+// records converts a reply that is a list of name/value arrays to maps.
 func records(v any) (out []map[string]string) {
 	list, _ := v.([]any)
 	for _, one := range list {

@@ -46,7 +46,7 @@ func TestRunningOnOneServer(t *testing.T) {
 			f.must(f.Start(survivor))
 			f.awaitCopies("before", "alone")
 
-			// A replica that has just copied the survivor may replace it, as the sentinels still find it down.
+			// A replica that has just synced from the survivor may replace it, as the sentinels still find the survivor down.
 			f.must(f.send("CONFIG SET min-sync-replicas 1", survivor))
 			primary, _ := f.whole()
 			f.write(primary, "after")

@@ -25,7 +25,7 @@ type operator struct {
 	env []string
 }
 
-// newOperator starts a healthy fleet. edit may change each node's configuration, and its address, before that.
+// newOperator starts a healthy fleet. edit, if not nil, may first change each node's configuration and address.
 func newOperator(t *testing.T, o ha.Options, edit func(f *ha.Fleet, n *ha.Node, conf string) string) *operator {
 	t.Helper()
 	f := ha.Prepare(t, o)
@@ -73,7 +73,8 @@ func (op *operator) restart(nodes ...*ha.Node) {
 	op.settle()
 }
 
-// settle waits for the health that tasks want, since they have less patience than a slow machine may need.
+// settle waits until the fleet is as healthy as tasks require, since their own timeouts may be too short on a slow
+// machine.
 func (op *operator) settle() {
 	op.t.Helper()
 	op.Settle(op.t)
@@ -112,7 +113,7 @@ func (op *operator) fails(cause string, words ...string) {
 	}
 }
 
-// stoppedAt starts a task, and sends it a signal when it has printed a text. It may have got further by then.
+// stoppedAt starts a task, and sends it signal once it has printed text. The task may have progressed further by then.
 func (op *operator) stoppedAt(text string, signal syscall.Signal, words ...string) string {
 	op.t.Helper()
 	c := op.command(words...)
@@ -123,11 +124,11 @@ func (op *operator) stoppedAt(text string, signal syscall.Signal, words ...strin
 	var all strings.Builder
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		if !strings.Contains(all.String(), text) && strings.Contains(lines.Text(), text) {
-			_ = c.Process.Signal(signal) // it may have ended
+			_ = c.Process.Signal(signal) // The task may have ended already.
 		}
 		all.WriteString(lines.Text() + "\n")
 	}
-	_ = c.Wait() // likewise
+	_ = c.Wait() // The task may have ended by itself or by the signal, so its status is ignored.
 	op.t.Logf("%s, with %v\n%s", words, signal, &all)
 	if !strings.Contains(all.String(), text) {
 		op.t.Fatalf("the task never printed %q", text)
@@ -187,8 +188,8 @@ func (op *operator) isFilled(n *ha.Node) {
 	holds(op.t, n, "0", "EXISTS", "later")
 }
 
-// TestBackupAndRestore undoes a FLUSHALL. Each acknowledged write has to be in the backup, in the file of replaced data
-// or in the fleet, but for those that the FLUSHALL took.
+// TestBackupAndRestore undoes a FLUSHALL. Each acknowledged write must be in the backup, in the file of replaced data
+// or in the fleet, except those that the FLUSHALL removed.
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]ha.Options{
@@ -253,7 +254,8 @@ func restore(op *operator) {
 		op.ask(primary, "SET", "later", 1)
 	}
 	op.stoppedAt("[3/7]", syscall.SIGINT, words...)
-	op.ask(op.Sentinels[0], "SENTINEL", "CKQUORUM", ha.Name) // which fails during a pause
+	// CKQUORUM would fail if the interrupted task had left failovers paused.
+	op.ask(op.Sentinels[0], "SENTINEL", "CKQUORUM", ha.Name)
 	op.stoppedAt("[5/7]", syscall.SIGKILL, words...)
 	op.writes(w)
 	op.succeeds(words...)
@@ -274,7 +276,7 @@ func restore(op *operator) {
 	for _, n := range op.Servers {
 		op.isFilled(n)
 	}
-	// Each server's own files have the data: it is started alone, from a copy of them.
+	// Check that each server's own files have the data, by starting a standalone server from a copy of them.
 	for _, n := range op.Servers {
 		dir := t.TempDir()
 		op.check(os.CopyFS(dir, os.DirFS(op.file(n, ""))))
@@ -313,7 +315,8 @@ func TestTasksWhileMachinesAreDown(t *testing.T) {
 	}
 }
 
-// TestBackupPassesOverReplicasThatCannotSave puts a folder in the place of the file that each would send.
+// TestBackupPassesOverReplicasThatCannotSave makes the replicas' saves fail, by putting a folder in place of the file
+// that each would send.
 func TestBackupPassesOverReplicasThatCannotSave(t *testing.T) {
 	t.Parallel()
 	op := newOperator(t, ha.Options{}, nil)
@@ -350,7 +353,8 @@ func TestRestoreLeavesOutAReplicaWithoutALink(t *testing.T) {
 	holds(t, cutOff, "saved", "GET", "k")
 }
 
-// TestTasksWhileThePrimaryCannotWrite puts folders in the place of the primary's files.
+// TestTasksWhileThePrimaryCannotWrite makes the primary's writes to disk fail, by putting folders in place of its
+// files.
 func TestTasksWhileThePrimaryCannotWrite(t *testing.T) {
 	t.Parallel()
 	op := newOperator(t, ha.Options{Lines: "save 3600 1\n"}, nil)
@@ -432,8 +436,8 @@ func TestConfigSet(t *testing.T) {
 	op.lostNothing(w)
 }
 
-// TestRotatePassword restarts nodes between the two calls and after them. A client that logs in for each write has to
-// succeed throughout.
+// TestRotatePassword restarts nodes between the task's two calls and after them. A client that logs in for each write
+// must succeed throughout.
 func TestRotatePassword(t *testing.T) {
 	t.Parallel()
 	const old, next, nextOfSentinels = "old-secret", "new secret", "new-group-secret"
@@ -498,7 +502,7 @@ func TestRotatePassword(t *testing.T) {
 	}
 }
 
-// rotateUnder runs a call twice, the first time up to its third step, while a client writes with a password.
+// rotateUnder runs a task twice, killing the first run at its third step, while a client keeps writing with password.
 func rotateUnder(op *operator, password string, words ...string) (printed string) {
 	client := &ha.Node{Addr: op.Settle(op.t).Addr, User: "default", Password: password}
 	w := ha.WriteWith(password[:3], func(key, value string) error {
@@ -569,7 +573,8 @@ func TestRolling(t *testing.T) {
 	says(t, op.Sentinels[0], "it has succeeded", "SENTINEL", "HISTORY", ha.Name)
 	op.lostNothing(w)
 
-	// A primary with another password is judged by the sentinels, who know that it has no replica.
+	// The task cannot log in to a primary with another password, so it relies on the sentinels, which know that this
+	// primary has no replica.
 	host, port, _ := strings.Cut(testenv.Start(t, "--requirepass", "other").Addr, ":")
 	for _, s := range op.Sentinels {
 		op.ask(s, "SENTINEL", "MONITOR", "other", host, port, 2)

@@ -10,14 +10,15 @@ import (
 	"valkey/testenv"
 )
 
-// A test's fleet detects failures slowly until the test causes one, so that a stall of the machine moves no primary.
+// A test's fleet detects failures slowly until the test causes one, so that a stall of the machine triggers no
+// failover.
 const (
 	calmDownAfter  = time.Hour
 	hastyDownAfter = time.Second
 )
 
-// Prepare creates a fleet whose processes a test watches. Unless the options say otherwise it has our programs, and a
-// down-after that no test reaches.
+// Prepare creates a fleet whose processes the test watches, without starting it. Unless o says otherwise, the fleet
+// runs our programs, with a down-after that no test reaches.
 func Prepare(t testing.TB, o Options) *Fleet {
 	t.Helper()
 	ours := filepath.Dir(testenv.Ours.Tool(t, "valkey-sentinel"))
@@ -56,24 +57,24 @@ func (f *Fleet) Settle(t testing.TB) *Node {
 	}
 	must(t, f.SetDownAfter(t.Context(), f.Options.DownAfter))
 	f.hastened = false
-	return f.Settle(t) // A stall may have moved the primary meanwhile.
+	return f.Settle(t) // A stall may have caused a failover meanwhile.
 }
 
-// Hasten has the sentinels detect the failure that the test is about to cause.
+// Hasten shortens down-after, so that the sentinels detect the failure that the test is about to cause.
 func (f *Fleet) Hasten(t testing.TB) {
 	t.Helper()
 	must(t, f.SetDownAfter(t.Context(), hastyDownAfter))
 	f.hastened = true
 }
 
-// Crash kills nodes, and has the sentinels detect that.
+// Crash calls Hasten, and then kills nodes with SIGKILL.
 func (f *Fleet) Crash(t testing.TB, nodes ...*Node) {
 	t.Helper()
 	f.Hasten(t)
 	must(t, f.Kill(syscall.SIGKILL, nodes...))
 }
 
-// StartStrictCluster starts shards with equal ranges of slots, and returns when the cluster is whole.
+// StartStrictCluster starts shards with equal ranges of slots, and returns when the cluster is healthy.
 func StartStrictCluster(t testing.TB, o Options, shards int) *StrictCluster {
 	t.Helper()
 	o.Strict, o.Sharded = true, true
@@ -83,8 +84,8 @@ func StartStrictCluster(t testing.TB, o Options, shards int) *StrictCluster {
 	return c
 }
 
-// StartSpare starts the servers of a further shard, which no sentinel monitors and which has no slot map. The first
-// server is their primary. They are the last of the cluster's Shards.
+// StartSpare starts the servers of an additional shard, which no sentinel monitors and which has no slot map. The first
+// server is their primary. The new shard is appended to Shards.
 func (c *StrictCluster) StartSpare(t testing.TB, name string) *Fleet {
 	t.Helper()
 	f, err := c.addShard(name)
@@ -93,7 +94,7 @@ func (c *StrictCluster) StartSpare(t testing.TB, name string) *Fleet {
 	return f
 }
 
-// Settle waits until the cluster is whole. It undoes each shard's Hasten.
+// Settle waits until the cluster is healthy. It undoes each shard's Hasten.
 func (c *StrictCluster) Settle(t testing.TB) {
 	t.Helper()
 	for _, f := range c.Shards {

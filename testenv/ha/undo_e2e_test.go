@@ -13,7 +13,7 @@ import (
 	"valkey/testenv/ha"
 )
 
-// TestUndoFlushAll takes two commands, although every server has rewritten its log since.
+// TestUndoFlushAll undoes a FLUSHALL with two commands, although every server has rewritten its AOF since.
 func TestUndoFlushAll(t *testing.T) {
 	t.Parallel()
 	bin := filepath.Dir(testenv.Ours.Tool(t, "valkey-sentinel"))

@@ -13,7 +13,7 @@ import (
 	"valkey/testenv"
 )
 
-// verdict is what a witness has noticed.
+// verdict is the kind of anomaly that a witness has noticed.
 type verdict string
 
 const (
@@ -37,22 +37,22 @@ type finding struct {
 	text    string
 }
 
-// witness is a client with keys of its own, so it knows every reply in advance. It never reconnects or repeats. Its
-// first finding ends it: from then on its requests do nothing.
+// witness is a checking client with private keys, so it knows every reply in advance. It never reconnects or retries.
+// Its first finding (an anomaly) ends it: from then on its requests do nothing.
 type witness struct {
 	*jury
 	habit *habit
 	key   string
-	// pace is its mean pause between two steps.
+	// pace is the witness's mean pause between two steps.
 	pace time.Duration
 	// first and second are its connections. Only some habits have a second.
 	first, second *line
 
-	// The counter under key has been sent so many increments, and so many of them were answered.
+	// sent and answered count the increments of the counter at key that were sent, and that were answered.
 	sent, answered int
-	// stepBegan is when the present step began.
+	// stepBegan is when the current step began.
 	stepBegan time.Time
-	// note is what the habit remembers from its beginning.
+	// note is state that the habit keeps from its begin function and between steps.
 	note    string
 	finding atomic.Pointer[finding]
 }
@@ -63,16 +63,16 @@ func (w *witness) find(v verdict, format string, args ...any) {
 	w.finding.CompareAndSwap(nil, &finding{v, fmt.Sprintf("%s: %.300s", w.key, fmt.Sprintf(format, args...))})
 }
 
-// other returns the name of a further key.
+// other returns the name of an additional key of this witness.
 func (w *witness) other(name string) string { return w.key + ":" + name }
 
-// next counts an increment that is about to be sent, and returns its result.
+// next counts an increment that is about to be sent, and returns the reply that it must get.
 func (w *witness) next() int {
 	w.sent++
 	return w.sent
 }
 
-// judgeCount compares a counter with what it should be.
+// judgeCount records a finding unless reply, the value of a counter, is between least and most.
 func (w *witness) judgeCount(what string, reply any, least, most int) {
 	got, err := strconv.Atoi(fmt.Sprint(reply))
 	if _, absent := reply.(testenv.Null); absent {
@@ -104,10 +104,11 @@ func (w *witness) judgeItem(reply any, due int) {
 
 // line is a connection of a witness. One goroutine may write to it while another reads.
 type line struct {
-	w      *witness
-	client *testenv.Client // It is nil if the front port was not reached.
+	w *witness
+	// client is nil if the front port could not be reached.
+	client *testenv.Client
 	queued []byte
-	// closure is the verdict on its end.
+	// closure is the verdict to record if the connection is closed.
 	closure verdict
 }
 
@@ -178,7 +179,8 @@ func (l *line) expectCounts(counts ...int) {
 	}
 }
 
-// part descends into nested arrays. Where that is impossible it returns what it has reached, which no check accepts.
+// part returns the element of nested arrays at the indexes in path. If the path does not exist, it returns the value
+// that it has reached, which no check accepts.
 func part(reply any, path ...int) any {
 	for _, i := range path {
 		items, _ := reply.([]any)

@@ -17,8 +17,8 @@ const (
 	writeMax     = 500 * time.Millisecond
 	addressMax   = 200 * time.Millisecond
 	writerPause  = time.Millisecond
-	acknowledged = 1 << 20 // writes that one round of a measurement has room for
-	// testPace lies between the writes of a test, which shares the cores with other tests.
+	acknowledged = 1 << 20 // acknowledged is the capacity preallocated for the writes of one round of a measurement.
+	// testPace is the pause between the writes of a test, which shares the CPU with other tests.
 	testPace = 5 * time.Millisecond
 )
 
@@ -30,17 +30,21 @@ type Write struct {
 
 // Writer appends numbers to a key: as fast as it can, or at the pace of a test.
 type Writer struct {
-	Key      string  // what it appends to
-	Acked    []Write // once Stop has returned
-	ReadOnly int     // errors that said READONLY
+	// Key is the key that the writer appends to.
+	Key string
+	// Acked lists the acknowledged writes. Read it only after Stop has returned.
+	Acked []Write
+	// ReadOnly counts the READONLY errors.
+	ReadOnly int
 
 	pace time.Duration
-	last atomic.Int64 // Unix nanoseconds of the last acknowledgement
+	// last is the time of the last acknowledgement, in Unix nanoseconds.
+	last atomic.Int64
 	quit chan struct{}
 	done chan struct{}
 }
 
-// StartWriter empties a key and begins, as a client that asks the sentinels again after every error.
+// StartWriter deletes WriteKey and starts a Writer that asks the sentinels for the primary again after every error.
 func (f *Fleet) StartWriter(primary *Node) (*Writer, error) {
 	if _, err := Ask(primary, askMax, "DEL", WriteKey); err != nil {
 		return nil, err
@@ -52,28 +56,28 @@ func (f *Fleet) StartWriter(primary *Node) (*Writer, error) {
 	return WriteFlatOut(follow.append), nil
 }
 
-// WriteWith begins for a test with a client of any kind, which appends a value to the key or says why it could not.
+// WriteWith starts a Writer at the pace of a test. write appends a value to the key, with a client of any kind.
 func WriteWith(key string, write func(key, value string) error) *Writer {
 	return (&Writer{Key: key, pace: testPace}).start(write)
 }
 
-// WriteFlatOut is WriteWith for a measurement: it appends to WriteKey as fast as it can.
+// WriteFlatOut is like WriteWith for a measurement: it appends to WriteKey as fast as it can.
 func WriteFlatOut(write func(key, value string) error) *Writer {
 	return (&Writer{Key: WriteKey, Acked: make([]Write, 0, acknowledged)}).start(write)
 }
 
 func (w *Writer) start(write func(key, value string) error) *Writer {
 	w.quit, w.done = make(chan struct{}), make(chan struct{})
-	go w.run(write) // until Stop
+	go w.run(write) // The goroutine runs until Stop.
 	return w
 }
 
-// Last is when a write was acknowledged last; any goroutine may ask.
+// Last returns the time of the latest acknowledgement. Any goroutine may call it.
 func (w *Writer) Last() time.Time { return time.Unix(0, w.last.Load()) }
 
 // Await waits until a write that begins from now on is acknowledged.
 func (w *Writer) Await(ctx context.Context) error {
-	for range 2 { // the first may have been on its way
+	for range 2 { // The first write may have begun before the call.
 		from := time.Now()
 		taken := testenv.Until(func() bool { return w.Last().After(from) })
 		if err := testenv.PollEvery(ctx, awaitMax, writerPause+w.pace, taken); err != nil {
@@ -114,10 +118,11 @@ func (w *Writer) run(write func(key, value string) error) {
 	}
 }
 
-// follower is a connection to the primary, whom it asks one sentinel after the other for.
+// follower is a connection to the primary, which it finds by asking the sentinels in turn.
 type follower struct {
-	fleet    *Fleet
-	conn     *testenv.Client // nil: not known
+	fleet *Fleet
+	// conn is nil while the primary is unknown.
+	conn     *testenv.Client
 	sentinel int
 }
 
@@ -140,7 +145,7 @@ func (f *follower) append(key, value string) error {
 	return err
 }
 
-// Gap is the longest time between two acknowledged writes, the second one after a moment.
+// Gap returns the longest time between two consecutive acknowledged writes, of which the second is later than after.
 func (w *Writer) Gap(after time.Time) (longest time.Duration) {
 	for i := 1; i < len(w.Acked); i++ {
 		if w.Acked[i].At.After(after) {
