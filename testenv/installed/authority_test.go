@@ -47,14 +47,14 @@ func (a authority) read(file string) string {
 	return string(text)
 }
 
-// trust is the configuration of a client.
+// trust returns a client's TLS configuration that trusts the authority.
 func (a authority) trust() *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(a.read(a.CAFile())))
 	return &tls.Config{RootCAs: roots, ServerName: "localhost"}
 }
 
-// awaitShown waits until new connections to all addresses get a certificate.
+// awaitShown waits until new connections to all addresses are presented with cert.
 func (a authority) awaitShown(cert tls.Certificate, addresses ...string) {
 	a.t.Helper()
 	for _, address := range addresses {

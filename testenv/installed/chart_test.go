@@ -79,13 +79,14 @@ server:
 	}
 }
 
-// release is the chart's pods, and a client that writes through the service.
+// release is an installed Helm release: the chart's pods, and a client that writes through the service.
 type release struct {
 	*kube
 	writer   *writer
 	password string
 	tls      *tls.Config
-	expected string // CKQUORUM may have the warning with this bracketed code.
+	// expected is the bracketed code of a warning that CKQUORUM is allowed to show.
+	expected string
 }
 
 func (r release) client() *redis.Client {
@@ -111,7 +112,7 @@ func newRelease(t *testing.T, all manifests) release {
 
 func (r release) install() release {
 	r.t.Helper()
-	// The sentinels start before any server has a name, and the first primary comes last.
+	// Start the sentinels before any server's name resolves, and the initial primary last.
 	servers := r.podsOf("server")
 	slices.Reverse(servers)
 	r.restart(slices.Concat(r.podsOf("front"), r.podsOf("sentinel"), servers)...)
@@ -174,7 +175,7 @@ func (r release) replace(pods ...*pod) {
 	r.restart(pods...)
 }
 
-// roll changes a value of both StatefulSets.
+// roll changes a chart value of both StatefulSets, which causes a rolling update.
 func (r release) roll(tools chartTools, values string) {
 	values += "modules: [json]\nsentinel: {downAfterMilliseconds: 6000}"
 	replaced := r.update(tools.render(r.t, values), func(p *pod) {
@@ -189,7 +190,7 @@ func (r release) roll(tools chartTools, values string) {
 	}
 }
 
-// scrape does what the ServiceMonitor says, and returns the number of pods that answer.
+// scrape fetches metrics as the ServiceMonitor prescribes, and returns the number of pods that answer.
 func (r release) scrape() (answers int) {
 	monitor := r.manifests.find(r.t, "ServiceMonitor", "db-valkey")
 	endpoint := monitor.Spec.Endpoints[0]
@@ -213,7 +214,7 @@ func (r release) scrape() (answers int) {
 	return answers
 }
 
-// TestChartRollsOutsideStrictMode shows that the hook alone keeps every write.
+// TestChartRollsOutsideStrictMode shows that the preStop hook alone preserves every write during a rolling update.
 func TestChartRollsOutsideStrictMode(t *testing.T) {
 	tools := buildChartTools(t)
 	r := installChart(t, tools.render(t, chartAuth))
@@ -237,7 +238,7 @@ func TestChartTakesStrictModeAndANewPassword(t *testing.T) {
 	docker(t, "exec", "-e", "VALKEYCLI_NEW_AUTH=second", id, "sh", "/config/cli.sh", "rotate-password")
 	r.password = "second"
 	r.writer.use(r.client())
-	// These two start with the former password in their secret, and must keep the new one.
+	// These two pods start with the old password in their Secret, and must still accept the new password.
 	r.replace(r.podsOf("server")[2], r.podsOf("sentinel")[2])
 	r.settle("restarts within a rotation")
 	docker(t, "exec", id, "sh", "/config/cli.sh", "config", "set", "min-sync-replicas", "1")

@@ -108,7 +108,8 @@ func TestChartRefusesAChangeOfStorage(t *testing.T) {
 	}
 }
 
-// TestChartAlertsOnWhatNeverExisted has whole servers, a sentinel without a target, no front port, and no backup.
+// TestChartAlertsOnWhatNeverExisted checks the alerts for metrics that have never appeared: the servers are healthy,
+// but one sentinel has no scrape target, and there is no front port and no backup.
 func TestChartAlertsOnWhatNeverExisted(t *testing.T) {
 	needPrograms(t, "promtool")
 	const values = "prometheusRule: {enabled: true}\nbackup: {enabled: true, existingClaim: backups}"

@@ -27,7 +27,7 @@ func TestChartDrainsBehindANameCache(t *testing.T) {
 			r.replace(servers[1], sentinels[1])
 			r.replace(servers[0], sentinels[0])
 			r.settle("two drains")
-			// The bound allows for a slow machine, and is still far below a wait for the cache.
+			// The bound allows for a slow machine, and is still far below the lifetime of the DNS cache.
 			pause := time.Duration(r.writer.longestPause.Load())
 			t.Log("the longest pause is", pause)
 			if pause > 5*time.Second {
@@ -71,8 +71,8 @@ func TestChartHoldsAnUpdateBackWhilePodsAreDown(t *testing.T) {
 	r.settle("the return of the missing pods")
 }
 
-// TestChartWithoutAFleet has a server wait for sentinels that never come, and runs the upgrade check as Argo CD does
-// before the first installation.
+// TestChartWithoutAFleet makes a server wait for sentinels that never come, and runs the upgrade check before the first
+// installation, as Argo CD does.
 func TestChartWithoutAFleet(t *testing.T) {
 	all := buildChartTools(t).render(t, chartAuth)
 	r := newRelease(t, all)
@@ -175,10 +175,10 @@ backup: {enabled: true, existingClaim: backups}
 	wantTexts(t, r.ask(front, "get", "order"), "paid")
 }
 
-// The first release with a chart and a role, and the image that is made of it on first use.
+// formerCommit is the first release with a chart and a role. formerImage is built from it on first use.
 const formerCommit, formerImage = "ff833b24", "valkey-test-0.4.0"
 
-// formerRelease makes that image, and returns the folder of the source.
+// formerRelease builds formerImage, and returns the folder of its source.
 func formerRelease(t *testing.T) (dir string) {
 	t.Helper()
 	return buildRelease(t, formerCommit, formerImage)

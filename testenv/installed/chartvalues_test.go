@@ -68,7 +68,7 @@ func TestChartRendersExtras(t *testing.T) {
 	local(t, `printf '{"groups": %s}' "$0" >"$1"; promtool check rules "$1"`, rules, filepath.Join(t.TempDir(), "rules"))
 }
 
-// wantLogins checks on every server which logins, each a user and a password, are accepted.
+// wantLogins checks on every server which logins are accepted. Each key of accepted is "user password".
 func (r release) wantLogins(accepted map[string]bool) {
 	r.t.Helper()
 	for _, p := range r.podsOf("server") {
@@ -123,7 +123,8 @@ func TestChartScales(t *testing.T) {
 	r.settle("a failover")
 
 	r.update(small, func(*pod) {})
-	r.replace(r.settle("scaling down")) // The volume that is left over then names a former primary.
+	// Replace the primary too, so that the volume left over from scaling down names an outdated primary.
+	r.replace(r.settle("scaling down"))
 	members := r.ask(r.podsOf("sentinel")[0], "sentinel", "quorum", "members")
 	if strings.Contains(members, "sentinel-4") {
 		t.Errorf("the members are %s", members)

@@ -58,7 +58,7 @@ func TestThreeVMs(t *testing.T) {
 		return strings.HasPrefix(fleet[0].run(client+"role 2>&1 | xargs"), "slave "+primary)
 	})
 
-	// Configuration management writes the first file again, which has no id and names the old primary.
+	// Configuration management restores the original file, which has no sentinel id and names the old primary.
 	id := ask(fleet[1], "myid")
 	fleet[1].run("systemctl stop valkey-sentinel; cat /srv/template >/etc/valkey/sentinel.conf")
 	fleet[1].run("systemctl start valkey-sentinel")
@@ -70,7 +70,7 @@ func TestThreeVMs(t *testing.T) {
 	})
 }
 
-// threeVMs takes the configurations of both servers from the document.
+// threeVMs returns the server's and the sentinel's configuration from docs/three-vms.md.
 func threeVMs(t *testing.T) (server, sentinel string) {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/three-vms.md")

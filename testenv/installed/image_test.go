@@ -73,7 +73,7 @@ func TestImageStackHasModulesUnderRedisNames(t *testing.T) {
 
 func TestImageModulesRunsTheHost(t *testing.T) {
 	needDocker(t)
-	// The file exists, so the host runs. It is no library, so the line is skipped.
+	// The file exists, so the image runs valkey-server-modules. It is not a valid library, so the loadmodule is skipped.
 	library := filepath.Join(t.TempDir(), "redistimeseries.so")
 	if err := os.WriteFile(library, nil, 0o755); err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	"valkey/testenv"
 )
 
-// packages is where `make packages` puts them.
+// packages is the output folder of `make packages`.
 const packages = "../../bin/packages"
 
 // machine is a container that runs systemd as a Debian system does.
@@ -35,7 +35,7 @@ func boot(t *testing.T, suite string) machine {
 // bootImage starts systemd from an image, in a network.
 func bootImage(t *testing.T, image, network string) machine {
 	t.Helper()
-	// systemd wants a group tree of its own; units with PrivateUsers and ProtectProc want to see its processes.
+	// systemd needs its own cgroup tree, and units with PrivateUsers and ProtectProc need it to see their processes.
 	id := docker(t, "run", "-d", "--cap-add", "SYS_ADMIN", "--cap-add", "SYS_PTRACE", "--cgroupns", "private",
 		"--security-opt", "seccomp=unconfined", "--security-opt", "apparmor=unconfined", "-e", "container=docker",
 		"--network", network, "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec", image, "sh", "-c",
@@ -60,7 +60,7 @@ func (m machine) hasBooted() bool {
 	return strings.HasPrefix(string(state), "running") || strings.HasPrefix(string(state), "degraded")
 }
 
-// shutDown has systemd stop the machine in order.
+// shutDown makes systemd shut the machine down cleanly.
 func (m machine) shutDown() {
 	m.t.Helper()
 	m.run("systemd-run --on-active=1 --timer-property=AccuracySec=1ms systemctl poweroff")
@@ -74,7 +74,7 @@ func (m machine) switchOn() {
 	await(m.t, time.Minute, "the machine boots", m.hasBooted)
 }
 
-// property returns what systemd knows of a unit.
+// property returns the value of a systemd unit's property.
 func (m machine) property(unit, name string) string {
 	m.t.Helper()
 	return m.run("systemctl show -P " + name + " " + unit)
@@ -88,7 +88,7 @@ func debian(t *testing.T, suite string) (image string) {
 	return image
 }
 
-// makeRoot gives Docker an image of a small Debian system with some more packages, unless it has that image.
+// makeRoot builds an image of a small Debian system with the packages in more, unless Docker already has that image.
 func makeRoot(t *testing.T, suite, image string, more ...string) {
 	t.Helper()
 	if exec.Command("docker", "image", "inspect", image).Run() == nil {
@@ -109,7 +109,7 @@ func makeRoot(t *testing.T, suite, image string, more ...string) {
 	}
 }
 
-// needDocker skips a test where no engine answers.
+// needDocker skips the test if no Docker engine answers.
 func needDocker(t *testing.T) {
 	t.Helper()
 	if out, err := exec.Command("docker", "version").CombinedOutput(); err != nil {
@@ -152,7 +152,7 @@ func addressOf(t *testing.T, id string) string {
 	return docker(t, "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", id)
 }
 
-// docker runs a command of the client, which must succeed, and gives its last line.
+// docker runs a docker command, which must succeed, and returns the last line of its output.
 func docker(t *testing.T, args ...string) string {
 	t.Helper()
 	out, err := exec.Command("docker", args...).CombinedOutput()
@@ -168,7 +168,7 @@ func tail(out string) string {
 	return strings.TrimSpace(lines[len(lines)-1])
 }
 
-// run has a shell execute a script on the machine, which must succeed, and gives the last line that it prints.
+// run runs a shell script on the machine, which must succeed, and returns the last line that it prints.
 func (m machine) run(script string) string {
 	m.t.Helper()
 	return docker(m.t, "exec", "-e", "DEBIAN_FRONTEND=noninteractive", m.id, "bash", "-ec", script)
@@ -182,10 +182,10 @@ func (m machine) want(script, want string) {
 	}
 }
 
-// fromDebian installs packages of Debian's own. Where they cannot be had, there is nothing to try ours against.
+// fromDebian installs packages from Debian's repository. It skips the test if they are unavailable.
 func (m machine) fromDebian(names string) {
 	m.t.Helper()
-	// A mirror may be older than its lists allow.
+	// A mirror's package lists may be past their expiry date.
 	script := "apt-get -q -o Acquire::Check-Valid-Until=no update && " + install + names
 	cmd := exec.Command("docker", "exec", "-e", "DEBIAN_FRONTEND=noninteractive", m.id, "sh", "-c", script)
 	if out, err := cmd.CombinedOutput(); err != nil {

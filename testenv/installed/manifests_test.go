@@ -23,9 +23,10 @@ type manifest struct {
 		ServiceName, PodManagementPolicy string
 		Replicas                         int
 		Strategy                         struct{ RollingUpdate struct{ MaxUnavailable int } }
-		Selector                         json.RawMessage // labels in a service, and matchLabels elsewhere
-		PublishNotReadyAddresses         bool
-		Ports                            []struct {
+		// Selector is a map of labels in a Service, and has matchLabels in other kinds.
+		Selector                 json.RawMessage
+		PublishNotReadyAddresses bool
+		Ports                    []struct {
 			Name       string
 			Port       int
 			TargetPort json.RawMessage
@@ -96,7 +97,7 @@ type probe struct {
 // selects tells whether the selector of a manifest matches labels.
 func (m manifest) selects(labels map[string]string) bool {
 	var selector struct{ MatchLabels map[string]string }
-	_ = json.Unmarshal(m.Spec.Selector, &selector) // a selector that is not read selects nothing
+	_ = json.Unmarshal(m.Spec.Selector, &selector) // A selector that fails to parse selects nothing.
 	if m.Kind == "Service" {
 		_ = json.Unmarshal(m.Spec.Selector, &selector.MatchLabels)
 	}
@@ -126,7 +127,8 @@ func (all manifests) find(t *testing.T, kind, name string) manifest {
 // chartTools render a chart for a namespace, with the helm and typecheck in dir.
 type chartTools struct{ dir, chart, namespace string }
 
-// buildChartTools takes minutes at first, and would take twice as long with optimization.
+// buildChartTools builds helm and typecheck. The first build takes minutes, and would take twice as long with
+// optimization.
 func buildChartTools(t *testing.T) chartTools {
 	t.Helper()
 	const module, dir = "../../tools/pinned/helm", "../../bin/chart-tools"

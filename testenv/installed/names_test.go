@@ -15,13 +15,16 @@ import (
 
 // nameServer is a cluster's DNS. Like CoreDNS, it repeats an answer, or the lack of one, until its cache expires.
 type nameServer struct {
-	records      sync.Map // It has the netip.Addr of each running pod, by its name with the final dot.
+	// records maps the name of each running pod, with its final dot, to its netip.Addr.
+	records      sync.Map
 	cacheSeconds atomic.Int64
-	cache        map[string]cachedName // Only the serving goroutine uses it.
+	// cache is used only by the serving goroutine.
+	cache map[string]cachedName
 }
 
 type cachedName struct {
-	address netip.Addr // It is invalid if the name did not exist.
+	// address is the zero Addr if the name did not exist.
+	address netip.Addr
 	until   time.Time
 }
 

@@ -47,13 +47,14 @@ func TestFreshPackages(t *testing.T) {
 	m.want(leftovers, "")
 }
 
-// neededExposures are the restrictions that our units do without, for the directives of TestUnitsAllowTheDirectives.
+// neededExposures are the sandboxing options that our units must omit, so that the directives in
+// TestUnitsAllowTheDirectives work.
 var neededExposures = []string{
 	"PrivateUsers=", "RestrictAddressFamilies=~AF_NETLINK",
 	"SystemCallFilter=~@privileged", "SystemCallFilter=~@resources",
 }
 
-// exposures lists the restrictions that systemd misses in a unit.
+// exposures lists the sandboxing options that `systemd-analyze security` finds missing in a unit.
 func (m machine) exposures(unit string) []string {
 	m.t.Helper()
 	missed := strings.Fields(m.run("LC_ALL=C systemd-analyze security --no-pager " + unit +
@@ -64,7 +65,7 @@ func (m machine) exposures(unit string) []string {
 	return missed
 }
 
-// TestUnitsAllowTheDirectives uses those that need more of the system than sockets and files.
+// TestUnitsAllowTheDirectives uses the directives that need more from the system than sockets and files.
 func TestUnitsAllowTheDirectives(t *testing.T) {
 	m := boot(t, "bookworm")
 	m.run(install + "/packages/valkey-{tools,server,sentinel}_*.deb; groupadd web; usermod -aG web valkey")
@@ -106,12 +107,12 @@ func TestPackagesReloadFrontPorts(t *testing.T) {
 	m.run(install + "/packages/valkey-{tools,server,sentinel}_*.deb")
 	m.run(fmt.Sprintf(configure, "6400 --keep-sessions") + "; systemctl start " + frontUnit)
 	first := m.property(frontUnit, "MainPID")
-	// The server would end the session, so only the sentinel's package is installed again.
+	// A restart of the server would end the session, so only the sentinel's package is reinstalled.
 	m.want(`exec 5<>/dev/tcp/127.0.0.1/6400; ping() { echo PING >&5; read -r -t 60 reply <&5; }; ping; `+reinstall+
 		`; systemctl reload `+frontUnit+`; ping; echo $reply`, "+PONG")
 	m.want("journalctl --sync; journalctl -u "+frontUnit+" | grep -c 'reload is complete'", "2")
 
-	m.run(fmt.Sprintf(configure, "6379")) // The server has this port.
+	m.run(fmt.Sprintf(configure, "6379")) // The server already uses this port.
 	m.want("systemctl reload "+frontUnit+" || valkey-cli -p 6400 ping", "PONG")
 	m.run(fmt.Sprintf(configure, "6401"))
 	m.want("systemctl reload "+frontUnit+"; valkey-cli -p 6401 ping", "PONG")
@@ -128,7 +129,7 @@ func TestPackagesReloadFrontPorts(t *testing.T) {
 	m.want("systemctl reload "+frontUnit+"; systemctl stop "+frontUnit+"; systemctl show -P Result "+frontUnit, "success")
 }
 
-// TestNeedrestartSparesFrontPorts has needrestart act unasked after apt, as it does on Ubuntu Server.
+// TestNeedrestartSparesFrontPorts makes needrestart restart services automatically after apt, as on Ubuntu Server.
 func TestNeedrestartSparesFrontPorts(t *testing.T) {
 	m := boot(t, "bookworm")
 	m.fromDebian("needrestart")
@@ -190,11 +191,13 @@ func TestFromDebiansValkeyAndBack(t *testing.T) {
 	m.want("valkey-cli mget before ours | xargs", "upgrade kept")
 }
 
-// TestRPM installs the .rpm packages by rpm, though on Debian: no system of their own can be made without its mirrors.
+// TestRPM installs the .rpm packages with rpm, but on Debian, because an RPM-based system cannot be built without its
+// mirrors.
 func TestRPM(t *testing.T) {
 	m := boot(t, "bookworm")
 	m.fromDebian("rpm")
-	m.run("mkdir -p /etc/systemd/system-preset; echo 'disable *' >/etc/systemd/system-preset/00-none.preset") // as Fedora
+	// Fedora has the same preset.
+	m.run("mkdir -p /etc/systemd/system-preset; echo 'disable *' >/etc/systemd/system-preset/00-none.preset")
 	m.run("rpm -i --nodeps --force-debian /packages/valkey-{tools,server,sentinel}-*.rpm")
 	m.want("systemctl is-enabled valkey-server || true", "disabled")
 	m.want("systemctl enable --now valkey-server valkey-sentinel; valkey-cli set a b", "OK")
@@ -204,7 +207,7 @@ func TestRPM(t *testing.T) {
 	m.want("systemctl is-active valkey-server || true", "inactive")
 }
 
-// TestSetup makes a service of binaries that no package brought.
+// TestSetup sets up a service from binaries that were not installed by a package.
 func TestSetup(t *testing.T) {
 	m := boot(t, "bookworm")
 	for _, name := range []string{"valkey-server", "valkey-cli"} {

@@ -23,7 +23,7 @@ import (
 // secretMark is in every password of these tests, so that one search finds any of them.
 const secretMark = "s3cr3t"
 
-// variables are those of the role that the tests set.
+// variables are the role's variables that the tests set.
 type variables struct {
 	Packages         string            `json:"valkey_packages"`
 	Password         string            `json:"valkey_password"`
@@ -61,8 +61,9 @@ type site struct {
 	hosts        []host
 	vars         variables
 	playbook     string
-	named        bool // The inventory gives each host its name as valkey_address.
-	// What clients use. The passwords differ from the variables after a rotation by hand.
+	// named makes the inventory give each host its name as valkey_address.
+	named bool
+	// password, sentinelPassword and tls are what clients use. The passwords differ from vars after a manual rotation.
 	password, sentinelPassword string
 	tls                        *tls.Config
 }
@@ -73,7 +74,7 @@ const (
 	frontUnit = "valkey-sentinel-front@mymaster"
 )
 
-// newSite boots three machines that have nothing of ours.
+// newSite boots three machines that have none of our packages.
 func newSite(t *testing.T) *site {
 	t.Helper()
 	needDocker(t)
@@ -107,12 +108,13 @@ func (s *site) boot() host {
 	local(s.t, `docker exec -i "$0" sh -c 'mkdir -p ~/.ssh; cat >~/.ssh/authorized_keys' <"$1/key.pub"`,
 		m.id, s.dir)
 	s.t.Cleanup(func() { checkJournal(m) })
-	// A connection to an earlier machine at this address may linger.
+	// Remove Ansible's ssh control sockets, since a connection to an earlier machine at this address may linger.
 	local(s.t, `rm -rf "$0/cp"`, s.dir)
 	return host{m, addressOf(s.t, m.id)}
 }
 
-// checkJournal wants no password in the journal of a machine that still runs, and shows its end after a failure.
+// checkJournal checks that no password is in the systemd journal of a running machine, and shows the journal's end if
+// the test has failed.
 func checkJournal(m machine) {
 	if !m.isOn() {
 		return
@@ -164,7 +166,7 @@ var (
 
 func summary(out string) string { return strings.Join(noteworthy.FindAllString(out, -1), "\n") }
 
-// apply wants a run to succeed, and to change something or nothing.
+// apply runs the playbook, which must succeed, and must change something exactly if changes is true.
 func (s *site) apply(what string, changes bool, args ...string) (out string) {
 	s.t.Helper()
 	out, err := s.play(args...)
@@ -174,7 +176,7 @@ func (s *site) apply(what string, changes bool, args ...string) (out string) {
 	return out
 }
 
-// refuses wants a run to fail with a cause.
+// refuses runs the playbook, which must fail with a message that contains cause.
 func (s *site) refuses(cause string, args ...string) {
 	s.t.Helper()
 	if out, err := s.play(args...); err == nil || !strings.Contains(summary(out), cause) {
@@ -189,7 +191,7 @@ func (s *site) sentinels() (addresses []string) {
 	return addresses
 }
 
-// client follows the sentinels.
+// client returns a client that finds the primary through the sentinels.
 func (s *site) client() *redis.Client {
 	o, err := redis.ParseFailoverURL("redis://?master_name=mymaster")
 	if err != nil {
@@ -219,7 +221,7 @@ func dialByName(hosts []host, trust *tls.Config) func(context.Context, string, s
 	}
 }
 
-// ask sends a command to a host's server, or to its sentinel if it is one of theirs.
+// ask sends a command to a host's server, or to its sentinel if the command is SENTINEL.
 func (s *site) ask(h host, command ...any) string {
 	options := &redis.Options{Addr: h.address + ":6379", Password: s.password, TLSConfig: s.tls}
 	if command[0] == "sentinel" {
@@ -234,7 +236,7 @@ func (s *site) askFront(h host, command ...any) string {
 	return askOnce(s.t, &redis.Options{Addr: address, Password: s.password, TLSConfig: s.tls}, command...)
 }
 
-// wantOnAll wants a text in every host's reply to a command.
+// wantOnAll checks that every host's reply to command contains want.
 func (s *site) wantOnAll(want string, command ...any) {
 	s.t.Helper()
 	for _, h := range s.hosts {

@@ -23,10 +23,11 @@ import (
 	"time"
 )
 
-// cluster is a network with a name server. Each pod that starts gets an address that none has had.
+// cluster is a simulated Kubernetes network with a name server. Each pod that starts gets a never-used address.
 type cluster struct {
-	network    string
-	last       netip.Addr // It is the address of the pod that started last.
+	network string
+	// last is the address of the pod that started last.
+	last       netip.Addr
 	names      *nameServer
 	resolvConf string
 }
@@ -37,15 +38,18 @@ type kube struct {
 	t         *testing.T
 	namespace string
 	manifests manifests
-	dir       string // It has a folder for each ConfigMap and Secret.
-	pods      []*pod
-	endpoints sync.Map // It has the addresses of the ready front ports, by the names of their pods.
+	// dir has a folder for each ConfigMap and Secret.
+	dir  string
+	pods []*pod
+	// endpoints maps the name of each ready front port pod to its address.
+	endpoints sync.Map
 }
 
 type pod struct {
-	name        string
-	owner       manifest
-	id, address string // while it runs
+	name  string
+	owner manifest
+	// id and address are set while the pod runs.
+	id, address string
 }
 
 func (p *pod) container() container { return p.owner.Spec.Template.Spec.Containers[0] }
@@ -117,13 +121,13 @@ func (k *kube) remove() {
 	}
 }
 
-// store takes new manifests. As in Kubernetes, running pods see the new files.
+// store installs new manifests. As in Kubernetes, running pods see the new files.
 func (k *kube) store(all manifests) {
 	k.manifests = all
 	for _, m := range all.ofKind("ConfigMap", "Secret") {
 		for key, text := range m.Data {
 			if m.Kind == "Secret" {
-				data, _ := base64.StdEncoding.DecodeString(text) // typecheck has encoded it
+				data, _ := base64.StdEncoding.DecodeString(text) // typecheck has encoded the text, so it decodes.
 				text = string(data)
 			}
 			k.put(m.Kind, m.Metadata.Name, key, text)
@@ -164,7 +168,7 @@ func (k *kube) mount(p *pod, name, path string) []string {
 			return []string{"-v", filepath.Join(k.dir, "Secret", v.Secret.SecretName) + ":" + path + ":ro"}
 		case v.PersistentVolumeClaim.ClaimName != "":
 			volume := k.network + "-" + v.PersistentVolumeClaim.ClaimName
-			// A volume that is first mounted at /data becomes the user's, as it would by fsGroup.
+			// A volume that is first mounted at /data becomes owned by the image's user, as it would by fsGroup.
 			docker(k.t, "run", "--rm", "--network", "none", "-v", volume+":/data", p.container().Image, "true")
 			return []string{"-v", volume + ":" + path}
 		default:
@@ -216,7 +220,7 @@ func (p *pod) passes(check *probe) bool {
 	return httpStatus("http://"+p.endpoint(check.HTTPGet.Port)+check.HTTPGet.Path, "") == http.StatusOK
 }
 
-// httpStatus is 0 without an answer.
+// httpStatus returns the status of a GET of url, or 0 if there is no answer.
 func httpStatus(url, token string) int {
 	request, err := http.NewRequest(http.MethodGet, url, nil)
 	if err != nil {
@@ -270,7 +274,7 @@ func (k *kube) complete(p *pod) (log string, ok bool) {
 	return string(out), code == "0"
 }
 
-// checkUpgrade runs the hook of new manifests, beside the objects of the present ones.
+// checkUpgrade runs the pre-upgrade hook of new manifests, while the current manifests' objects still exist.
 func (k *kube) checkUpgrade(all manifests) (log string, ok bool) {
 	k.t.Helper()
 	job := all.find(k.t, "Job", "db-valkey-upgrade-check")
@@ -288,7 +292,7 @@ func (k *kube) dial(ctx context.Context, network, _ string) (net.Conn, error) {
 	return nil, errors.New("the service has no endpoint")
 }
 
-// kill ends a pod without its hook, as the loss of its node does.
+// kill ends a pod without its preStop hook, as the loss of its node does.
 func (k *kube) kill(p *pod) {
 	k.endpoints.Delete(p.name)
 	if p.id != "" {
@@ -312,7 +316,7 @@ func (k *kube) runHook(p *pod) string {
 	return string(out)
 }
 
-// stop sends SIGTERM, upon which the pod must succeed.
+// stop sends SIGTERM, after which the pod must exit with status 0.
 func (k *kube) stop(p *pod) {
 	docker(k.t, "stop", "-t", strconv.Itoa(p.owner.Spec.Template.Spec.TerminationGracePeriodSeconds), p.id)
 	if code := docker(k.t, "inspect", "-f", "{{.State.ExitCode}}", p.id); code != "0" {
@@ -321,7 +325,8 @@ func (k *kube) stop(p *pod) {
 	k.kill(p)
 }
 
-// terminate deletes pods together. All hooks end before any pod stops, so that none waits for another's return.
+// terminate deletes pods together. All preStop hooks end before any pod stops, so that no hook waits for another pod to
+// come back.
 func (k *kube) terminate(afterHook func(*pod), pods ...*pod) {
 	var hooks sync.WaitGroup
 	for _, p := range pods {
@@ -338,8 +343,9 @@ func (k *kube) terminate(afterHook func(*pod), pods ...*pod) {
 	}
 }
 
-// update runs the upgrade check, scales, and replaces the pods whose templates have changed: one of each set at a time,
-// from the highest number down, and the sets side by side. It returns their number.
+// update runs the upgrade check, scales, and replaces the pods whose templates have changed: one pod of each
+// StatefulSet at a time, from the highest ordinal down, with the sets in parallel. It returns the number of pods
+// replaced.
 func (k *kube) update(all manifests, afterHook func(*pod)) (replaced int) {
 	if log, ok := k.checkUpgrade(all); !ok || !strings.Contains(log, "is healthy") {
 		k.t.Fatalf("the upgrade check does not find the fleet healthy:\n%s", log)

@@ -13,7 +13,8 @@ import (
 // startsBeforeLimit is how often systemd starts a unit in a row, unless the unit lifts that limit.
 const startsBeforeLimit = 5
 
-// TestFleetSurvivesReboots finds service and protection restored, with nobody's help, after a reboot and a power cut.
+// TestFleetSurvivesReboots checks that service and failover protection return without an operator after a reboot and
+// after a power cut.
 func TestFleetSurvivesReboots(t *testing.T) {
 	s := newSite(t)
 	s.vars.FrontPort = 6400
@@ -64,7 +65,7 @@ func (l life) cutPowerAndDelayAddresses() {
 	l.wantRestored("a power cut with late addresses")
 }
 
-// wantRestored wants every process back in its place, and all writes.
+// wantRestored checks that every process is running again at its address, and that no write is lost.
 func (l life) wantRestored(after string) {
 	l.t.Helper()
 	for _, h := range l.hosts {

@@ -41,7 +41,7 @@ func TestRoleUpgrades(t *testing.T) {
 
 func TestRoleInstallsAFrontPort(t *testing.T) {
 	s := newSite(t)
-	s.sentinelPassword = s.password // Its characters need quoting in the unit's file.
+	s.sentinelPassword = s.password // The password's characters need quoting in the unit's file.
 	s.vars.SentinelPassword = s.password
 	s.vars.FrontPort = 6400
 	s.apply("the first run", true)
@@ -99,7 +99,7 @@ func TestRoleReplacesMachines(t *testing.T) {
 	s.task("config set maxmemory 200mb")
 	docker(t, "kill", s.hosts[0].id)
 	s.refuses("connect to host")
-	s.hosts[0] = s.boot() // which gets the address that is free
+	s.hosts[0] = s.boot() // The new machine gets the address that was just freed.
 	s.apply("a new first machine at the primary's address", true)
 	s.wantOnAll("209715200", "config", "get", "maxmemory")
 	l.wantReplica(0)

@@ -14,7 +14,7 @@ import (
 	"valkey/testenv"
 )
 
-// nameHosts lets the machines resolve each other, gives the inventory their names, and returns those.
+// nameHosts lets the machines resolve each other's names, puts the names in the inventory, and returns them.
 func (s *site) nameHosts() (names []string) {
 	for _, h := range s.hosts {
 		names = append(names, h.name())
@@ -90,7 +90,7 @@ func TestRoleChecksAndRenewsCertificates(t *testing.T) {
 	s.refuses("expired", "--check")
 	s.hosts[0].want(installed, before)
 
-	// The services load no expired certificate, so they get one that ends while they run.
+	// The services refuse to load an expired certificate, so give them one that expires while they run.
 	ca.issue(testenv.Identity{NotAfter: time.Now().Add(30 * time.Second)})
 	for _, h := range s.hosts {
 		local(t, `docker exec -i "$0" tee /etc/valkey/tls/node.crt <"$1"

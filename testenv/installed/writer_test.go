@@ -22,7 +22,8 @@ type writer struct {
 	client       atomic.Pointer[redis.Client]
 	acknowledged sync.Map
 	count        atomic.Int64
-	longestPause atomic.Int64 // It is the longest time between two acknowledgements, in nanoseconds.
+	// longestPause is the longest time between two acknowledgements, in nanoseconds.
+	longestPause atomic.Int64
 }
 
 const writtenKey = "written"
@@ -40,9 +41,9 @@ func startWriter(t *testing.T, client *redis.Client) *writer {
 
 // use continues with another client, as after a change of password or address.
 func (w *writer) use(client *redis.Client) {
-	w.t.Cleanup(func() { _ = client.Close() }) // unless it is closed below
+	w.t.Cleanup(func() { _ = client.Close() }) // The client may have been closed already, by a later call.
 	if old := w.client.Swap(client); old != nil {
-		_ = old.Close() // its writes in flight count as not acknowledged
+		_ = old.Close() // Its writes in flight count as not acknowledged.
 	}
 }
 
@@ -61,7 +62,7 @@ func (w *writer) write(ctx context.Context) {
 	}
 }
 
-// check waits for more writes to succeed, and then wants all that were acknowledged so far.
+// check waits for more writes to succeed, and then checks that all acknowledged writes are present.
 func (w *writer) check(after string) {
 	w.t.Helper()
 	before := w.count.Load()
