@@ -48,8 +48,8 @@ func setNodeTimeout(t *testing.T, c testenv.Cluster, d time.Duration) {
 	}
 }
 
-// TestMixedClusterFailsOver has each program replace the other and itself: after a crash, and then back by hand. With
-// both layouts, each program is once the majority of the voters.
+// TestMixedClusterFailsOver makes each program take over from the other and from itself: after a crash, and then back
+// by a manual failover. The two layouts give each program the majority of the voters once.
 func TestMixedClusterFailsOver(t *testing.T) {
 	for _, programs := range [][]testenv.Program{
 		{ours, stock, ours, stock, ours, ours},
@@ -105,7 +105,8 @@ func TestClusterChangesServerNodeByNode(t *testing.T) {
 	}
 }
 
-// TestMixedBusWithTLS also has messages cross between the programs, and a priority that Valkey 9.1 must not see.
+// TestMixedBusWithTLS also sends Pub/Sub messages between the programs, and sets a priority that Valkey 9.1 must not
+// see.
 func TestMixedBusWithTLS(t *testing.T) {
 	t.Parallel()
 	a, err := testenv.NewAuthority(t.TempDir())
@@ -138,7 +139,8 @@ func TestMixedBusWithTLS(t *testing.T) {
 	}
 }
 
-// TestTwoClustersMeet in both directions. Each would delete the other's keys.
+// TestTwoClustersMeet sends CLUSTER MEET between two separate clusters, in both directions. If they merged, each would
+// delete the other's keys.
 func TestTwoClustersMeet(t *testing.T) {
 	for _, programs := range [][2]testenv.Program{{ours, ours}, {ours, stock}, {stock, ours}} {
 		t.Run(fmt.Sprint(programs), func(t *testing.T) {
@@ -191,7 +193,7 @@ func TestACloneDoesNotTakeItsOriginalsPlace(t *testing.T) {
 	}
 }
 
-// TestClusterTools has each valkey-cli build, mend and shrink a cluster of both programs.
+// TestClusterTools uses each program's valkey-cli to build, fix and shrink a mixed cluster.
 func TestClusterTools(t *testing.T) {
 	for _, tool := range []testenv.Program{ours, stock} {
 		t.Run(tool.String(), func(t *testing.T) {
@@ -211,7 +213,7 @@ func TestClusterTools(t *testing.T) {
 			c.Settle(t)
 			cli(true, "check", c[0].Addr)
 
-			for i, key := range shardKeys[:2] { // a slot that is left open between the programs, each way
+			for i, key := range shardKeys[:2] { // Leave a slot open (half migrated) between the programs, in each direction.
 				write(t, c, key, "moved")
 				source := c[i]
 				target := c[1-i]

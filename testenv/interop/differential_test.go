@@ -27,8 +27,8 @@ var incomparable = strings.Fields(`
 	object|freq object|idletime object|help object|refcount ttl pttl httl hpttl
 	expiretime pexpiretime hexpiretime hpexpiretime pfdebug pfselftest xinfo|help xgroup|help`)
 
-// underLimits runs a test with the arguments for servers whose values leave their small encodings at once, soon, as
-// usual, and never.
+// underLimits runs test with four sets of server arguments, under which values outgrow their compact encodings at once,
+// soon, as usual, and never.
 func underLimits(t *testing.T, test func(t *testing.T, seed uint64, args []string)) {
 	t.Helper()
 	for i, l := range []struct{ entries, bytes, node, depth string }{
@@ -69,8 +69,8 @@ func has(call []any, word string) bool {
 	return slices.ContainsFunc(call, func(w any) bool { return strings.EqualFold(w.(string), word) })
 }
 
-// TestSameRepliesAsValkey sends calls made up from the declarations to this server and to Valkey: each must get the
-// same reply, and both must have the same data, also after it went through a file.
+// TestSameRepliesAsValkey sends calls generated from the declarations to this server and to Valkey. Each call must get
+// the same reply, and both servers must have the same data, also after a save and reload.
 func TestSameRepliesAsValkey(t *testing.T) {
 	underLimits(t, func(t *testing.T, seed uint64, args []string) {
 		t.Helper()
@@ -90,8 +90,9 @@ func TestSameRepliesAsValkey(t *testing.T) {
 	})
 }
 
-// TestSameCopiesAsValkey sends such calls, and those that chance decides, to a primary of either kind. Replicas of both
-// kinds, which join on the way, must get the same data, and so must a start of either kind from its append-only file.
+// TestSameCopiesAsValkey sends generated calls, including nondeterministic ones, to a primary of either program.
+// Replicas of both programs, which join midway, must get the same data, and so must either program when started from
+// the primary's append-only file.
 func TestSameCopiesAsValkey(t *testing.T) {
 	programs := []testenv.Program{testenv.Valkey, testenv.Ours}
 	underLimits(t, func(t *testing.T, seed uint64, args []string) {
@@ -136,7 +137,7 @@ func sameValues(t *testing.T, what string, a, b *testenv.Client, last [][]any) {
 		t.FailNow()
 	}
 	streams, _ := a.Do("KEYS", "stream:*").([]any)
-	for _, key := range streams { // digests leave groups out
+	for _, key := range streams { // Digests do not cover consumer groups.
 		if x, y := fmt.Sprint(a.Do("XPENDING", key, "group0")), fmt.Sprint(b.Do("XPENDING", key, "group0")); x != y {
 			testenv.Lost(t, "%s: pending in %s are %s and %s", what, key, x, y)
 			t.FailNow()
@@ -147,13 +148,13 @@ func sameValues(t *testing.T, what string, a, b *testenv.Client, last [][]any) {
 // unordered are commands whose replies have an order that each server is free to choose.
 var unordered = strings.Fields(`keys smembers sunion sinter sdiff hkeys hvals hgetall`)
 
-// timely finds the figures in replies about streams that depend on the clock, or on Valkey's radix tree.
+// timely matches the figures in stream replies that depend on the clock, or on Valkey's radix tree.
 var timely = map[string]*regexp.Regexp{
 	"xpending": regexp.MustCompile(`consumer\d \d+ `),
 	"xinfo":    regexp.MustCompile(`(idle|inactive|radix-tree-nodes) \d+|\b\d{13}\b`),
 }
 
-// plain is a reply as text, without what may differ.
+// plain returns a reply as text, without the parts that may differ between servers.
 func plain(call []any, reply any) string {
 	name, text := call[0].(string), fmt.Sprintf("%#v", reply)
 	switch {

@@ -16,20 +16,21 @@ import (
 	"valkey/testenv/proxy"
 )
 
-// counter increments a number on whatever stands behind an address, and knows how often that was acknowledged by the
-// server and by its replica (WAIT 1).
+// counter keeps incrementing a key through a proxy, and counts the increments that were acknowledged by the server and
+// by its replica (WAIT 1).
 type counter struct {
 	address      *proxy.Proxy
 	acknowledged int64
 	replicated   int64
 
 	stop, ended chan struct{}
-	pause       sync.Mutex // held by the drill while clients stay away
+	// pause is held by the test to stop the increments during a switch.
+	pause sync.Mutex
 }
 
 func count(p *proxy.Proxy) *counter {
 	c := &counter{address: p, stop: make(chan struct{}), ended: make(chan struct{})}
-	go c.run() // ends with End
+	go c.run() // The goroutine runs until End.
 	return c
 }
 
@@ -79,9 +80,9 @@ func number(t *testing.T, c *testenv.Client) int64 {
 	return n
 }
 
-// TestRollingUpgrade takes a pair of a stock Valkey over to this server, replica first, under load: a second replica of
-// ours, the role handed over with FAILOVER, the old primary brought back as ours with its own data file. Clients reach
-// the primary by one address. No write that was acknowledged and replicated is lost.
+// TestRollingUpgrade upgrades a stock Valkey primary and replica to this server under load: first the replica, then a
+// hand-over with FAILOVER, and then the old primary, restarted as our server from its own data file. Clients reach the
+// primary at one fixed address. No write that was acknowledged and replicated may be lost.
 func TestRollingUpgrade(t *testing.T) {
 	old, oldReplica := testenv.Valkey.Start(t, options...), testenv.Valkey.Start(t, options...)
 	p := old.Client(t)
@@ -94,7 +95,7 @@ func TestRollingUpgrade(t *testing.T) {
 	load := count(clients)
 	w.Write(t, p, 300)
 
-	// Replicas first: the old one goes, ours comes with its data file and takes up where it was.
+	// Upgrade the replica first: our server starts from its data file and resumes replication where it stopped.
 	if v := oldReplica.Client(t).Do("SAVE"); v != testenv.Simple("OK") {
 		t.Fatal(v)
 	}
@@ -108,7 +109,7 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Errorf("%s partial syncs: the replica that was upgraded copied everything again", n)
 	}
 
-	// The role goes over to it.
+	// Hand the primary role over to the upgraded replica.
 	host, port, _ := strings.Cut(replica.Addr, ":")
 	load.pause.Lock()
 	clients.SetTarget(replica.Addr)
@@ -141,7 +142,7 @@ func TestRollingUpgrade(t *testing.T) {
 	testenv.SamePlace(t, r, u)
 }
 
-// TestDowngrade goes the other way: a pair of ours hands over to a stock Valkey, which must find all data and go on.
+// TestDowngrade hands over from our server to a stock Valkey, which must have all data and keep serving.
 func TestDowngrade(t *testing.T) {
 	ours, stock := testenv.Start(t, options...), testenv.Valkey.Start(t, options...)
 	p, r := ours.Client(t), stock.Client(t)
@@ -164,8 +165,8 @@ func TestDowngrade(t *testing.T) {
 	}
 }
 
-// TestMigrationFromRedis is the online migration: a new server copies the Redis under load, clients are moved, and
-// REPLICAOF NO ONE ends it. The offline one by data file is TestDataFiles.
+// TestMigrationFromRedis is the online migration: a new server replicates the Redis under load, clients are moved, and
+// REPLICAOF NO ONE completes it. TestDataFiles covers the offline migration by data file.
 func TestMigrationFromRedis(t *testing.T) {
 	redis, ours := testenv.Redis.Start(t, options...), testenv.Start(t, options...)
 	p, r := redis.Client(t), ours.Client(t)
@@ -177,7 +178,7 @@ func TestMigrationFromRedis(t *testing.T) {
 	testenv.Follow(t, r, redis.Addr)
 	testenv.Linked(t, r)
 	w.Write(t, p, 500)
-	load.pause.Lock() // clients are told to wait: the cut-over
+	load.pause.Lock() // Clients wait during the cut-over.
 	testenv.InSync(t, "before clients are moved", p, r)
 	clients.SetTarget(ours.Addr)
 	if v := r.Do("REPLICAOF", "NO", "ONE"); v != testenv.Simple("OK") {
@@ -196,8 +197,8 @@ func TestMigrationFromRedis(t *testing.T) {
 	}
 }
 
-// TestTools lets each program's checkers judge the other's files. Valkey 9.1.2's valkey-check-aof takes a base of data
-// file format 80 for commands, its own server's too, so there is none here.
+// TestTools runs each program's file checkers on the other's files. No AOF here has an RDB base of version 80, because
+// Valkey 9.1.2's valkey-check-aof parses such a base as commands, even its own server's.
 func TestTools(t *testing.T) {
 	dir := os.Getenv("VALKEY_BIN")
 	for _, pair := range []struct {

@@ -21,16 +21,17 @@ const deadline = testenv.Patience
 // options are what every program starts with.
 var options = []string{"--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0"}
 
-// couples are who copies whom.
+// couples are the combinations of primary and replica programs to test.
 var couples = []struct{ primary, replica testenv.Program }{
 	{testenv.Ours, testenv.Ours},
 	{testenv.Valkey, testenv.Ours},
 	{testenv.Redis, testenv.Ours},
 	{testenv.Ours, testenv.Valkey},
-	// Not ours to Redis: 7.0 reads files up to version 10, and a primary of Valkey 9.1 sends 11 as well.
+	// Redis as a replica of our server is left out: Redis 7.0 reads RDB versions up to 10, and our server, like Valkey
+	// 9.1, sends at least 11.
 }
 
-// TestReplication lets each copy each: a data set that was there before, writes while it is being sent, writes after.
+// TestReplication replicates within each couple: existing data, writes during the full sync, and writes after it.
 func TestReplication(t *testing.T) {
 	for i, pair := range couples {
 		for _, diskless := range []string{"yes", "no"} {
@@ -60,7 +61,7 @@ func TestReplication(t *testing.T) {
 	}
 }
 
-// TestPartialResync cuts the link of each pair with CLIENT KILL while writes go on: the rest of the stream must do.
+// TestPartialResync cuts each couple's link with CLIENT KILL during writes. A partial resync must suffice.
 func TestPartialResync(t *testing.T) {
 	for i, pair := range couples {
 		t.Run(fmt.Sprintf("%v to %v", pair.primary, pair.replica), func(t *testing.T) {
@@ -111,8 +112,7 @@ func TestDataFiles(t *testing.T) {
 	}
 }
 
-// TestAppendOnlyFolders starts one program with the other's append-only folder, with and without a base file of its own
-// format, both ways.
+// TestAppendOnlyFolders starts each program with the other's append-only folder, with and without an RDB base file.
 func TestAppendOnlyFolders(t *testing.T) {
 	for i, pair := range []struct{ from, to testenv.Program }{
 		{testenv.Valkey, testenv.Ours},
@@ -225,8 +225,8 @@ func copyFile(t *testing.T, from, to string) {
 	}
 }
 
-// TestRebornPrimary brings a primary of each program back without its data: our replica keeps what it has, and takes
-// what comes when it is told to. A primary that has its data again, of an unrelated history, is followed at once.
+// TestRebornPrimary restarts a primary of each program without its data. Our replica must keep its data, and accept the
+// full sync only when told to. A primary that has data again, with an unrelated history, is followed at once.
 func TestRebornPrimary(t *testing.T) {
 	for _, program := range []testenv.Program{testenv.Valkey, testenv.Redis} {
 		for _, diskless := range []string{"yes", "no"} {

@@ -14,12 +14,12 @@ import (
 	"valkey/testenv"
 )
 
-// TestSameKeysAsValkey asks both servers for the keys of calls of every command, and what is done with them. PFMERGE is
+// TestSameKeysAsValkey asks both servers for the keys and key flags of generated calls of every command. PFMERGE is
 // left out: Valkey finds no key at all when there is nothing to merge.
 func TestSameKeysAsValkey(t *testing.T) {
 	theirs, ours := testenv.StartValkey(t).Client(t), testenv.Start(t).Client(t)
 	gen, table := commandtest.NewGenerator(1), command.NewTable(families.All()...)
-	const newer = "9.2.0" // than the Valkey that runs
+	const newer = "9.2.0" // This version is newer than the Valkey under test.
 	lacking := []string{
 		"delex", "digest", "lmovem", "loadrdb", "xackdel", "xcfgset", "xdelex", "xidmprecord", "xnack", "zmove",
 		"zmovemember",

@@ -14,8 +14,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestSentinelLinks runs a sentinel's links against Valkey, as a user that may do only what a sentinel has to: the
-// server sees the commands that were given, under the name that was given, and none besides.
+// TestSentinelLinks runs a sentinel's links against Valkey, as a user with only the permissions that a sentinel needs.
+// The server must see exactly the commands that were sent, under the client name that was given.
 func TestSentinelLinks(t *testing.T) {
 	server := testenv.StartValkey(t)
 	watcher, operator := server.Client(t), server.Client(t)

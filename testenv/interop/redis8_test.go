@@ -16,11 +16,12 @@ import (
 	"valkey/testenv/calls"
 )
 
-// ofRedis8 are the commands that have options of Redis 8 or are its own, and those that give them data.
+// ofRedis8 are the commands that are new in Redis 8 or have new options there, plus commands that create data for them.
 var ofRedis8 = strings.Fields(`xadd xtrim xdel xdelex xack xackdel xreadgroup xclaim xrange xgroup|create xgroup|destroy
 	set delex digest get bitop setbit`)
 
-// TestSameRepliesAsRedis8 sends such calls to this server and to Redis.
+// TestSameRepliesAsRedis8 compares the replies of this server and Redis 8 to generated calls of the commands in
+// ofRedis8.
 func TestSameRepliesAsRedis8(t *testing.T) {
 	underLimits(t, func(t *testing.T, seed uint64, args []string) {
 		t.Helper()
@@ -34,7 +35,8 @@ func TestSameRepliesAsRedis8(t *testing.T) {
 			for i, call := range batch {
 				_, refused := got[i].(testenv.Error)
 				_, refusedToo := want[i].(testenv.Error)
-				if fmt.Sprint(got[i]) != fmt.Sprint(want[i]) && !(refused && refusedToo) { // scripts compare the texts
+				// The scripts in testenv/compat compare the error texts.
+				if fmt.Sprint(got[i]) != fmt.Sprint(want[i]) && !(refused && refusedToo) {
 					t.Fatalf("call %d: %.60q: %.200v, want %.200v", done+i, call, got[i], want[i])
 				}
 			}
@@ -43,10 +45,12 @@ func TestSameRepliesAsRedis8(t *testing.T) {
 	})
 }
 
-// setsEntriesRead is true for calls that may set more than was ever added. Redis lowers that, Valkey does not.
+// setsEntriesRead reports whether call has ENTRIESREAD, which may exceed the number of entries ever added. Redis caps
+// the value, and Valkey does not.
 func setsEntriesRead(call []any) bool { return has(call, "entriesread") }
 
-// writer sends random writes of Redis 8: the made-up calls, and forms that the declarations do not make up.
+// writer sends random Redis 8 writes: generated calls, and forms that the generator cannot derive from the
+// declarations.
 type writer struct {
 	all, newer *calls.Generator
 	rand       *rand.Rand
@@ -86,7 +90,8 @@ func TestFromRedis8(t *testing.T) {
 	underLimits(t, func(t *testing.T, seed uint64, args []string) {
 		t.Helper()
 		args = append(args, "--aof-use-rdb-preamble", []string{"yes", "no"}[seed%2])
-		// Redis does not replicate everything about groups, so its own replica, of the same snapshot, is the yardstick.
+		// Redis does not replicate all state of consumer groups, so compare with a Redis replica that loaded the same
+		// snapshot.
 		primary := testenv.Redis8.Start(t, append(args, "--repl-diskless-sync-delay", "60",
 			"--repl-diskless-sync-max-replicas", "2")...)
 		p, w := primary.Client(t), newWriter(seed)
@@ -133,7 +138,8 @@ func TestFromRedis8(t *testing.T) {
 	})
 }
 
-// TestValkeyFollowsWritesOfRedis8: what this server has taken over from Redis reaches Valkey in words that it knows.
+// TestValkeyFollowsWritesOfRedis8 checks that the commands adopted from Redis 8 reach a Valkey replica as commands that
+// it knows.
 func TestValkeyFollowsWritesOfRedis8(t *testing.T) {
 	underLimits(t, func(t *testing.T, seed uint64, args []string) {
 		t.Helper()
@@ -163,7 +169,7 @@ func TestValkeyFollowsWritesOfRedis8(t *testing.T) {
 // startFromLog starts a program with a copy of a running server's append-only folder.
 func startFromLog(t *testing.T, program testenv.Program, from *testenv.Server, args []string) *testenv.Client {
 	t.Helper()
-	from.Client(t).Do("DEBUG", "SLEEP", 0) // what came before it is written
+	from.Client(t).Do("DEBUG", "SLEEP", 0) // One more round trip ensures that earlier writes are in the file.
 	to := program.Prepare(t, t.TempDir(), args...)
 	const folder = "appendonlydir"
 	if err := os.CopyFS(filepath.Join(to.Dir, folder), os.DirFS(filepath.Join(from.Dir, folder))); err != nil {
@@ -173,7 +179,8 @@ func startFromLog(t *testing.T, program testenv.Program, from *testenv.Server, a
 	return to.Client(t)
 }
 
-// sameState compares all keys of the first database, with their deadlines and groups, but for some named aspects.
+// sameState compares all keys of database 0, with their expiry times and consumer groups, except for the aspects in
+// ignored.
 func sameState(t *testing.T, what string, ours, theirs *testenv.Client, ignored ...string) {
 	t.Helper()
 	keys, _ := theirs.Do("KEYS", "*").([]any)
@@ -237,7 +244,7 @@ func stateOf(c *testenv.Client, key any) map[string]string {
 	return state
 }
 
-// named turns a reply of names and values in turn into a map.
+// named converts a reply of alternating names and values to a map.
 func named(reply any) map[string]any {
 	m := map[string]any{}
 	for pair := range slices.Chunk(reply.([]any), 2) {

@@ -12,14 +12,15 @@ import (
 	"valkey/testenv/calls"
 )
 
-// keyName matches the keys of made-up calls.
+// keyName matches the keys of generated calls.
 var keyName = regexp.MustCompile(`^[a-z-]+:\d$`)
 
-// exchange is a made-up call with its place among what is sent for it.
+// exchange is a generated call, with the position of its requests in the pipeline that is sent.
 type exchange struct {
-	call     []any
-	keys     []string
-	from, to int // the requests that bring its reply; OBJECT ENCODING of each key follows
+	call []any
+	keys []string
+	// from and to delimit the requests that produce the call's reply. OBJECT ENCODING of each key follows them.
+	from, to int
 }
 
 // sameReplies sends calls to both servers and compares the replies, and the encodings of their keys after each. A call
@@ -29,7 +30,8 @@ func sameReplies(t *testing.T, ours, theirs *testenv.Client, batch [][]any) {
 	exchanges, sent, scans := arrange(batch)
 	toOurs, toTheirs := withPayloads(sent, theirs), withPayloads(sent, ours)
 	a, b := ours.Pipeline(toOurs...), theirs.Pipeline(toTheirs...)
-	apart := map[string]bool{} // keys that only Valkey has converted, and what was made of them
+	// apart holds the keys whose encoding only Valkey has converted, and the keys derived from them.
+	apart := map[string]bool{}
 	for _, e := range exchanges {
 		for i := e.from; i < e.to; i++ {
 			if x, y := plain(e.call, a[i]), plain(e.call, b[i]); x != y {
@@ -61,7 +63,7 @@ func sameReplies(t *testing.T, ours, theirs *testenv.Client, batch [][]any) {
 	}
 }
 
-// arrange returns what is sent for some calls, and apart from it the scans among them.
+// arrange returns the requests to send for batch. Scans are returned separately.
 func arrange(batch [][]any) (exchanges []exchange, sent, scans [][]any) {
 	for _, call := range batch {
 		e := exchange{call: call, from: len(sent)}
@@ -101,7 +103,8 @@ func convertsInVain(call []any, reply any) bool {
 	return false
 }
 
-// withPayloads gives each RESTORE the payload of the key that it names. That of a missing key is nonsense.
+// withPayloads replaces the key name in each RESTORE's payload position with that key's DUMP. A missing key gives an
+// invalid payload.
 func withPayloads(batch [][]any, from *testenv.Client) [][]any {
 	batch = slices.Clone(batch)
 	for i, call := range batch {

@@ -12,7 +12,7 @@ import (
 	"valkey/testenv"
 )
 
-// typed are the lines of a dialogue whose screens must be equal.
+// typed are the lines typed into both programs, whose screens must then be equal.
 var typed = []string{
 	"set greeting hello", "get greeting", "get nothing", "incr greeting", "strlen greeting",
 	"rpush list a b c", "lrange list 0 -1", "hset h f v g w", "hgetall h", "zadd z 1.5 a 2 b", "zrange z 0 -1 withscores",

@@ -19,8 +19,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestSentinelConf lets Valkey's sentinel rewrite a file, and us the same one: what either has written the other reads,
-// and the lines are the same.
+// TestSentinelConf makes Valkey's sentinel and ours rewrite the same file. Each must read what the other has written,
+// and the lines must be the same.
 func TestSentinelConf(t *testing.T) {
 	program := testenv.Valkey.Tool(t, "valkey-sentinel")
 	port := strconv.Itoa(testenv.Port(t))
@@ -60,7 +60,7 @@ sentinel config-epoch other 12
 		c.UserLines = func() []string { return []string{"user default on nopass ~* &* +@all"} }
 		return c
 	}
-	lines := func() []string { // the order is that of each one's table
+	lines := func() []string { // Each program writes the lines in its own order, so order is ignored.
 		t.Helper()
 		b, err := os.ReadFile(name)
 		if err != nil {
@@ -88,7 +88,7 @@ sentinel config-epoch other 12
 	}
 }
 
-// rewriteByValkey starts Valkey's sentinel on a file, has it write that anew, and ends it.
+// rewriteByValkey starts Valkey's sentinel on a file, makes it rewrite the file, and kills it.
 func rewriteByValkey(t *testing.T, program, name, addr string) {
 	t.Helper()
 	defer testenv.Spawn(t, exec.Command(program, name)).Kill()

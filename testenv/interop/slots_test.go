@@ -15,10 +15,11 @@ import (
 	"valkey/testenv"
 )
 
-// movingTags are in slots 0 and 1, which are the first that a reshard takes.
+// movingTags are hash tags for slots 0 and 1, which are the first that a reshard moves.
 var movingTags = []string{"{06S}", "{Qi}"}
 
-// fillMoving makes a value of each type in slot 0 of two databases, the first time big enough to go in pieces.
+// fillMoving creates a value of each type in slot 0 of two databases. The values in the first are large enough to be
+// moved in pieces.
 func fillMoving(t *testing.T, n *testenv.Node) {
 	t.Helper()
 	client := n.Client(t)
@@ -41,7 +42,7 @@ func fillMoving(t *testing.T, n *testenv.Node) {
 	}
 }
 
-// describeMoving returns what a node has of those values.
+// describeMoving returns the node's copy of the values that fillMoving created, as text.
 func describeMoving(t *testing.T, n *testenv.Node) (text string) {
 	t.Helper()
 	client := n.Client(t)
@@ -116,7 +117,7 @@ func TestMixedClusterMovesSlots(t *testing.T) {
 			move(c[1], "reshard", c[0].Addr, "--cluster-from", c[0].ID, "--cluster-to", c[1].ID, "--cluster-slots", "4",
 				"--cluster-yes")
 			move(c[0], "rebalance", c[0].Addr, "--cluster-threshold", "0.001",
-				"--cluster-weight", c[2].ID+"=5") // of a replica, which is ignored
+				"--cluster-weight", c[2].ID+"=5") // c[2] is a replica, so its weight is ignored.
 		}
 	}
 	stop()

@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	tornCuts  = 12        // how often each link is broken off
-	tornCopy  = 200_000   // bytes of a copy among which it breaks
-	tornWrite = 30        // writes between two looks at the link
-	tornSeed  = 0xfa17_01 // of the faults
+	tornCuts  = 12        // tornCuts is how many times each link is broken.
+	tornCopy  = 200_000   // tornCopy is the range of bytes of a full sync within which a link breaks.
+	tornWrite = 30        // tornWrite is the number of writes between two checks of the link.
+	tornSeed  = 0xfa17_01 // tornSeed seeds the faults.
 )
 
-// TestTornLinks breaks the link between each pair off again and again, in the dialogue, in the copy and in the stream,
-// while writes go on: a replica that loads a copy in any of the ways must end with the primary's data and place.
+// TestTornLinks breaks each couple's link repeatedly during writes: in the handshake, in the snapshot and in the
+// stream. Under every repl-diskless-load setting, the replica must end with the primary's data and replication offset.
 func TestTornLinks(t *testing.T) {
 	run := 0
 	for _, c := range couples {
@@ -59,9 +59,9 @@ func torn(t *testing.T, from, to testenv.Program, load, dual string, seed uint64
 		f := proxy.Fault{Kind: proxy.Kind(rng.IntN(2)), Dir: proxy.Down, After: rng.Int64N(60_000)}
 		switch r := rng.IntN(10); {
 		case r == 0:
-			f.After = rng.Int64N(300) // the dialogue, as the replica hears it
+			f.After = rng.Int64N(300) // in the primary's side of the handshake
 		case r == 1:
-			f.Dir, f.After = proxy.Up, rng.Int64N(300) // and as the primary does
+			f.Dir, f.After = proxy.Up, rng.Int64N(300) // in the replica's side of the handshake
 		case r < 5:
 			f.After = rng.Int64N(tornCopy)
 		}
@@ -69,7 +69,7 @@ func torn(t *testing.T, from, to testenv.Program, load, dual string, seed uint64
 	}
 	p, r := primary.Client(t), replica.Client(t)
 	w := testenv.NewWorkload(seed)
-	w.Calm = seed%2 == 0 // few full syncs then
+	w.Calm = seed%2 == 0 // A calm workload causes few full syncs.
 	testenv.Follow(t, r, link.Addr)
 	testenv.Eventually(t, deadline, "the link has broken as often as it should", func() bool {
 		w.Write(t, p, tornWrite)
