@@ -39,7 +39,7 @@ func TestServerChecks(t *testing.T) {
 		want(t, replica+"/replica?"+query, 400, "lag=<bytes>")
 	}
 
-	toReplica.Do("CLIENT", "PAUSE", 600_000, "WRITE") // the stream waits too
+	toReplica.Do("CLIENT", "PAUSE", 600_000, "WRITE") // The pause also holds back the replication stream.
 	toPrimary.Do("SET", "key", strings.Repeat("v", 100_000))
 	await(t, replica+"/replica?lag=99999", 503, "bytes behind its primary")
 	want(t, replica+"/replica?lag=97kb", 503, "bytes behind its primary")
@@ -139,7 +139,8 @@ func TestLoadingIsNotReady(t *testing.T) {
 	await(t, address+"/metrics", 200, "redis_loading_dump_file 1")
 }
 
-// TestLease stops the replicas of a strict primary, and its sentinels, which would otherwise replace it.
+// TestLease stops a strict primary's replicas, so that it loses its lease. It stops the sentinels too, which would
+// otherwise replace the primary.
 func TestLease(t *testing.T) {
 	t.Parallel()
 	f, primary := startFleet(t, true)
@@ -166,7 +167,7 @@ func TestCertificatesAreReloaded(t *testing.T) {
 	settings := []string{"http-tls yes", "tls-auto-reload-interval 1", "tls-cert-file " + ca.CertFile("node"),
 		"tls-key-file " + ca.KeyFile("node")}
 	server, address := startServer(t, strings.Fields("--"+strings.Join(settings, " --"))...)
-	// With tls-port, clients of the other protocol need certificates.
+	// With tls-port, RESP clients need certificates, so a CA file is required.
 	sentinel := startWatcher(t, server.Addr, nil, append(settings, "tls-port "+must(testenv.FreePort()),
 		"tls-ca-cert-file "+ca.CAFile())...)
 	serves := func(address string) bool {
@@ -204,8 +205,8 @@ func TestSentinelRoutes(t *testing.T) {
 	}
 }
 
-// TestHAProxy runs the document's example through the crash of the primary and its return, and through the loss of all
-// replicas and of a primary that nobody replaces.
+// TestHAProxy runs the example of docs/monitoring.md through the crash of the primary and its return, and through the
+// loss of all replicas and of a primary that is not replaced.
 func TestHAProxy(t *testing.T) {
 	t.Parallel()
 	program := tool(t, "haproxy")

@@ -41,7 +41,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// example is the block of docs/monitoring.md in a language.
+// example returns the code block of docs/monitoring.md that is in the given language.
 func example(language string) string {
 	text := string(must(os.ReadFile("../../docs/monitoring.md")))
 	return regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(text)[1]
@@ -103,7 +103,7 @@ func await(t *testing.T, url string, status int, text string) (body string) {
 	return body
 }
 
-// want is await without the wait.
+// want is like await, but checks only once.
 func want(t *testing.T, url string, status int, text string) {
 	t.Helper()
 	if got, body := ha.Get(url); got != status || !strings.Contains(body, text) {
@@ -132,7 +132,7 @@ func startWatcher(t *testing.T, primary string, names []string, lines ...string)
 	for i, name := range names {
 		lines = append(lines, fmt.Sprintf("sentinel monitor %s %s 1", resp.AppendQuoted(nil, name),
 			strings.Replace(primary, ":", " ", 1)))
-		if i > 0 { // the names share a server, where each would otherwise hear the hellos of all
+		if i > 0 { // All names watch the same server, so each would otherwise receive the hello messages of all the others.
 			lines = append(lines, fmt.Sprintf("sentinel rename-command %s PUBLISH SPUBLISH", resp.AppendQuoted(nil, name)))
 		}
 	}

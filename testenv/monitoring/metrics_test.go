@@ -19,8 +19,8 @@ import (
 
 const shipped = "../../dist/monitoring/"
 
-// scrapes are those of every kind of process: a strict fleet after a failover, a node of a cluster, a sentinel of a
-// strict cluster, and one with hostile names.
+// scrapes returns the metrics of every kind of process: a strict fleet after a failover, a cluster node, a sentinel of
+// a strict cluster, and a sentinel whose primaries have hostile names.
 func scrapes(t *testing.T) (all []string) {
 	t.Helper()
 	f, old := startFleet(t, true)
@@ -100,8 +100,8 @@ func TestMetrics(t *testing.T) {
 	})
 }
 
-// TestShippedFiles has promtool check the rules, the document's configuration and the board's queries, and run the
-// rules against made-up series.
+// TestShippedFiles makes promtool check the alert rules, the configuration in the docs and the dashboard's queries, and
+// run the rules against made-up series.
 func TestShippedFiles(t *testing.T) {
 	t.Parallel()
 	program, dir := tool(t, "promtool"), t.TempDir()

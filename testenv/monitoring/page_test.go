@@ -70,7 +70,7 @@ func (b tab) shows(selector string, texts ...string) {
 	})
 }
 
-// advisesNoForce also reads what is folded.
+// advisesNoForce checks that the page does not mention FORCE, even in collapsed sections.
 func (b tab) advisesNoForce() {
 	b.Helper()
 	if text := b.eval("document.body.textContent"); strings.Contains(text, "FORCE") {
@@ -88,7 +88,7 @@ func (b tab) prefer(scheme string) {
 	}
 }
 
-// look wants nothing to stick out to the side, and saves a picture if that was asked for.
+// look checks that the page is no wider than the window, and saves a screenshot if -screenshots is set.
 func (b tab) look(name string) {
 	b.Helper()
 	if b.eval("document.documentElement.scrollWidth > innerWidth") != "false" {
@@ -122,7 +122,7 @@ func TestPage(t *testing.T) {
 	t.Run("200 primaries", func(t *testing.T) { pageOfMany(tab{t, ctx}) })
 	t.Run("shards", func(t *testing.T) { pageOfShards(tab{t, ctx}) })
 	stop()
-	for _, text := range <-complaints { // exceptions, and what the content policy has refused
+	for _, text := range <-complaints { // These are JavaScript exceptions and violations of the content security policy.
 		t.Error("the browser says:", text)
 	}
 }
@@ -154,7 +154,7 @@ func pageOfFailover(b tab) {
 	// A hand-over waits for replicas that execute nothing, so there is time to see it.
 	primary := f.Settle(b.T)
 	b.shows("#heading, #timeline", "Healthy", "Quorum agrees")
-	b.look("recovered") // docs/page.png
+	b.look("recovered") // This screenshot is the source of docs/page.png.
 	replicas := without(f.Servers, primary)
 	for _, n := range replicas {
 		do(b.T, n, "CLIENT", "PAUSE", 600_000, "WRITE")
@@ -234,14 +234,15 @@ func pageOfMany(b tab) {
 	b.shows("#live", "Live")
 	b.look("many")
 
-	// chromedp types the slash although the page has taken its key, hence the backspace.
+	// chromedp types the slash even though the page has handled that key as a shortcut, hence the backspace.
 	b.do(chromedp.KeyEvent("/"), chromedp.KeyEvent(kb.Backspace), chromedp.KeyEvent("orders-15"+kb.Enter))
 	b.shows("#tally", "11 of 200 match")
 	b.shows("h1", "orders-15")
 	b.do(chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(kb.ArrowDown))
 	b.shows("h1", "orders-151")
 	b.do(chromedp.KeyEvent(kb.End))
-	b.shows(`#list:focus li:last-child[aria-selected="true"]`, "orders-15") // which that is depends on the states
+	// Which row is last depends on the primaries' states.
+	b.shows(`#list:focus li:last-child[aria-selected="true"]`, "orders-15")
 	b.do(chromedp.KeyEvent("/"), chromedp.KeyEvent(kb.Backspace))
 	b.shows("#tally", "200 primaries")
 

@@ -1,10 +1,11 @@
-// Command mutants breaks the code on purpose, one line at a time, and wants a named test to fail for each: a test that
-// cannot fail holds nothing. The tree stays as it is: the compiler is given the broken file in place of the real one.
+// Command mutants breaks the code on purpose, one line at a time, and requires a named test to fail for each such
+// mutant: a test that cannot fail protects nothing. The tree is not modified; the compiler gets the broken file as an
+// overlay.
 //
-// The lists are the .txt files beside this one. A mutant has four parts: what it breaks, the file, the text (-) with
-// what comes in its place (+), and the test. The text must stand there once, so that a change of the code that a mutant
-// is about is noticed. Run it by `make mutants`, with a part of a description, or the name of one of the simulation's
-// checks, to run some alone.
+// The lists are the .txt files in this folder. A mutant has four parts: a description, the file, the original text (-)
+// with its replacement (+), and the test. The original text must occur exactly once, so that a change to that code is
+// noticed. Run it by `make mutants`. To run only some mutants, pass part of a description, or the name of one of the
+// simulation's checks.
 package main
 
 import (
@@ -29,7 +30,8 @@ const (
 type mutant struct {
 	what, file string
 	old, new   []string
-	test       []string // arguments of go test
+	// test holds the arguments of go test.
+	test []string
 }
 
 func main() {
@@ -109,7 +111,7 @@ func parse(block string) (m mutant, err error) {
 	return m, nil
 }
 
-// check is the one of the simulation that has to find the mutant, "" where any failure will do.
+// check returns the name of the simulation check that must catch the mutant, or "" if any failure will do.
 func (m *mutant) check() string {
 	if i := slices.Index(m.test, "-only"); i >= 0 && i+1 < len(m.test) {
 		return m.test[i+1]
@@ -156,7 +158,7 @@ func (m *mutant) try(dir string) error {
 		return err
 	}
 	test := exec.Command("go", append([]string{"test", "-count=1", "-vet=off"}, m.test...)...)
-	// By the environment, so that the programs which a test builds have the fault too.
+	// Pass the overlay in the environment, so that the programs which a test builds have the fault too.
 	test.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(string(flags))+" -pgo=off -overlay="+overlay)
 	if strings.HasPrefix(m.file, cgoPackage) {
 		test.Env = append(test.Env, "CGO_ENABLED=1")

@@ -2,8 +2,8 @@ package main
 
 import "testing"
 
-// TestSeedFindsBrokenReplication: mutants are run by hand, but for one. The simulation has the data server's decisions
-// to show that they keep replicas equal, so a wrong one must not get past its seeds.
+// TestSeedFindsBrokenReplication runs the only mutant that is not left to `make mutants`. The simulation runs the data
+// server's real replication decisions to show that they keep replicas equal, so its seeds must catch a wrong one.
 func TestSeedFindsBrokenReplication(t *testing.T) {
 	t.Chdir("../..")
 	if err := run("a promoted replica names its history"); err != nil {
@@ -11,7 +11,7 @@ func TestSeedFindsBrokenReplication(t *testing.T) {
 	}
 }
 
-// TestListIsCurrent finds a mutant whose code has changed, without waiting for somebody to run them all.
+// TestListIsCurrent detects a mutant whose original text has changed, without running the mutants.
 func TestListIsCurrent(t *testing.T) {
 	t.Chdir("../..")
 	blocks, err := readLists()

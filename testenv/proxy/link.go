@@ -11,11 +11,14 @@ import (
 type link struct {
 	p         *Proxy
 	near, far *net.TCPConn
-	done      chan struct{} // closed by close
-	once      sync.Once
+	// done is closed by close.
+	done chan struct{}
+	once sync.Once
 
-	mu    sync.Mutex // taken after the proxy's
-	fault *Fault     // nil: none. After is what is left of it
+	// mu guards fault. It is taken after the proxy's mutex.
+	mu sync.Mutex
+	// fault is the pending fault, or nil. Its After counts down as bytes pass.
+	fault *Fault
 }
 
 func (l *link) arm(f Fault) {
@@ -30,7 +33,7 @@ func (l *link) forget() {
 	l.fault = nil
 }
 
-// allowance says how many of n bytes may pass in a direction, and what happens after them.
+// allowance returns how many of n bytes may pass in direction d, and the fault that strikes after them, if any.
 func (l *link) allowance(d Direction, n int) (pass int, broken *Fault) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,15 +52,15 @@ func (l *link) allowance(d Direction, n int) (pass int, broken *Fault) {
 func (l *link) close(reset bool) {
 	l.once.Do(func() {
 		if reset {
-			_ = l.near.SetLinger(0) // only makes the close ruder
+			_ = l.near.SetLinger(0) // A zero linger only turns the close into a reset, so an error does not matter.
 			_ = l.far.SetLinger(0)
 		}
 		close(l.done)
-		_, _ = l.near.Close(), l.far.Close() // they are done with, whatever that says
+		_, _ = l.near.Close(), l.far.Close() // Both connections are finished with, whatever Close returns.
 	})
 }
 
-// pass copies one direction until an end or a fault.
+// pass copies one direction until the connection ends or a fault strikes.
 func (l *link) pass(from, to *net.TCPConn, d Direction) {
 	// A fault at byte 0 happens before anything is read.
 	buf := make([]byte, chunkMax)
@@ -91,7 +94,7 @@ func (l *link) pass(from, to *net.TCPConn, d Direction) {
 	}
 }
 
-// breakWith does what a fault says; the direction has ended after it.
+// breakWith applies a fault. Afterwards nothing more passes in that direction.
 func (l *link) breakWith(f Fault, from io.Reader) {
 	switch f.Kind {
 	case Cut:
@@ -106,7 +109,7 @@ func (l *link) breakWith(f Fault, from io.Reader) {
 	}
 }
 
-// wait lets time pass, and says whether the link is still there.
+// wait sleeps for d, and returns false if the link is closed first.
 func (l *link) wait(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -1,8 +1,9 @@
-// Package proxy is a TCP relay between two servers of a test that breaks the link where it is told to: after so many
-// bytes of one direction it cuts, resets, falls silent or loses what follows.
+// Package proxy is a TCP relay between two servers of a test, which breaks the link on command: after a given number of
+// bytes in one direction it closes, resets, stalls, or discards what follows.
 //
-// Nothing in it is random: the same faults at the same bytes do the same. A test draws them from a generator with a
-// seed that it prints. The address stays when the target moves, as it does when a server is started again.
+// Nothing in it is random: the same faults at the same bytes have the same effect. A test draws them from a generator
+// with a seed that it prints. The proxy's address stays the same when the target moves, as it does when a server
+// restarts.
 //
 // A Proxy may be used from several goroutines. Start reading at [Fault].
 package proxy
@@ -15,24 +16,25 @@ import (
 	"time"
 )
 
-// Direction is the way that bytes take.
+// Direction is the direction in which bytes flow through the proxy.
 type Direction int
 
 // The two directions.
 const (
-	Up   Direction = iota // from the one who connected to the target
-	Down                  // from the target to the one who connected
+	Up   Direction = iota // Up is from the client to the target.
+	Down                  // Down is from the target to the client.
 )
 
-// Kind is what happens at the byte of a fault.
+// Kind is what a fault does when its byte is reached.
 type Kind int
 
 // The kinds of fault.
 const (
-	Cut   Kind = iota // both sides are closed, after the bytes before the fault have been passed on
-	Reset             // the same with a TCP reset: what was under way may be lost
-	Stall             // the direction stands still: unread bytes fill the sender's buffers, the connection stays
-	Lose              // the direction takes everything and passes nothing on: a one-way cut
+	Cut   Kind = iota // Cut closes both sides, after the bytes before the fault have been passed on.
+	Reset             // Reset is like Cut with a TCP reset, so bytes in flight may be lost.
+	// Stall stops reading in that direction: the sender's buffers fill up, and the connection stays open.
+	Stall
+	Lose // Lose reads and discards everything in that direction: a one-way cut.
 )
 
 func (k Kind) String() string { return [...]string{"cut", "reset", "stall", "lose"}[k] }
@@ -49,20 +51,23 @@ type Fault struct {
 func (f Fault) String() string { return fmt.Sprintf("%v after %d bytes %v", f.Kind, f.After, f.Dir) }
 
 const (
-	chunkMax = 32 << 10 // bytes that are passed on at once
+	chunkMax = 32 << 10 // the most bytes that are passed on at once
 	dialMax  = 5 * time.Second
 )
 
 // Proxy relays connections to its target.
 type Proxy struct {
-	Addr string // where it listens
+	// Addr is the address on which the proxy listens.
+	Addr string
 
 	listener net.Listener
 	mu       sync.Mutex
 	target   string
 	closed   bool
-	faults   []Fault // for the next connections, one each
-	piece    int     // the longest piece that is passed on
+	// faults are queued for the next connections, one each.
+	faults []Fault
+	// piece is the most bytes that are passed on at once.
+	piece    int
 	delay    time.Duration
 	passed   [2]int64
 	accepted int
@@ -94,21 +99,21 @@ func (p *Proxy) Close() {
 	p.running.Wait()
 }
 
-// SetTarget sends the connections to come somewhere else.
+// SetTarget relays future connections to addr.
 func (p *Proxy) SetTarget(addr string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.target = addr
 }
 
-// Break queues faults: the next connections get one each. Those beyond have none.
+// Break queues faults, one for each of the next connections. Later connections have no fault.
 func (p *Proxy) Break(f ...Fault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.faults = append(p.faults, f...)
 }
 
-// Mend forgets the faults that no connection has met yet. It does not heal one that has happened: see Sever.
+// Mend cancels the faults that have not struck yet. It does not undo a fault that has struck: see Sever.
 func (p *Proxy) Mend() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -118,15 +123,15 @@ func (p *Proxy) Mend() {
 	}
 }
 
-// SetPace passes on at most piece bytes at once and waits for delay before each: a reader sees torn messages, or a slow
-// link.
+// SetPace makes the proxy pass on at most piece bytes at once, and wait for delay before each piece. A reader then sees
+// fragmented messages, or a slow link.
 func (p *Proxy) SetPace(piece int, delay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.piece, p.delay = min(max(piece, 1), chunkMax), delay
 }
 
-// Sever closes every connection of now; new ones are welcome.
+// Sever closes all current connections. New connections are still accepted.
 func (p *Proxy) Sever() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -135,7 +140,7 @@ func (p *Proxy) Sever() {
 	}
 }
 
-// BreakNow gives every connection of now a fault that counts its bytes from here on.
+// BreakNow gives every current connection the fault f, whose After counts from now.
 func (p *Proxy) BreakNow(f Fault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -151,14 +156,14 @@ func (p *Proxy) Passed(d Direction) int64 {
 	return p.passed[d]
 }
 
-// Accepted is how many connections there have been.
+// Accepted returns the number of connections relayed so far.
 func (p *Proxy) Accepted() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.accepted
 }
 
-// Open is how many connections there are.
+// Open returns the number of open connections.
 func (p *Proxy) Open() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -186,7 +191,7 @@ func (p *Proxy) relay(near *net.TCPConn) {
 	p.mu.Unlock()
 	conn, err := net.DialTimeout("tcp", target, dialMax)
 	if err != nil {
-		return // the one who connected sees a close, as from a host that is down
+		return // The client sees a close, as if the host were down.
 	}
 	far := conn.(*net.TCPConn)
 	defer func() { _ = far.Close() }()
@@ -204,8 +209,8 @@ func (p *Proxy) relay(near *net.TCPConn) {
 	p.links[l] = struct{}{}
 	p.mu.Unlock()
 	var both sync.WaitGroup
-	both.Go(func() { l.pass(near, far, Up) })   // ends with the link, as does the other
-	both.Go(func() { l.pass(far, near, Down) }) // one of them closes both connections
+	both.Go(func() { l.pass(near, far, Up) })   // Both goroutines end with the link.
+	both.Go(func() { l.pass(far, near, Down) }) // The first to end closes both connections.
 	both.Wait()
 	p.mu.Lock()
 	delete(p.links, l)

@@ -68,14 +68,14 @@ func TestPassesEverythingInPieces(t *testing.T) {
 	}
 }
 
-// TestCutsAtTheByte cuts at every byte: the one who connected gets those before it and then the end.
+// TestCutsAtTheByte cuts at every byte position. The client must get the bytes before the cut, and then EOF.
 func TestCutsAtTheByte(t *testing.T) {
 	p := proxy.New(t, echo(t))
 	const text = "0123456789"
 	for at := range len(text) + 1 {
 		p.Break(proxy.Fault{Kind: proxy.Cut, Dir: proxy.Down, After: int64(at)})
 		c := dial(t, p)
-		_, _ = io.WriteString(c, text) // cut already when at is 0
+		_, _ = io.WriteString(c, text) // When at is 0, the connection may be cut already.
 		got, err := io.ReadAll(c)
 		if string(got) != text[:at] {
 			t.Errorf("cut at %d: got %q, %v", at, got, err)
@@ -124,7 +124,7 @@ func TestOneWayCutKeepsTheConnection(t *testing.T) {
 }
 
 func TestTargetMoves(t *testing.T) {
-	p := proxy.New(t, "127.0.0.1:1") // nobody there
+	p := proxy.New(t, "127.0.0.1:1") // Nothing listens on this port.
 	if b, err := io.ReadAll(dial(t, p)); len(b) > 0 {
 		t.Error(b, err)
 	}
