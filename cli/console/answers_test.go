@@ -197,7 +197,7 @@ func TestAllConfirmationsAreAwaited(t *testing.T) {
 // primary.
 func TestRepeatedCommandsFollowThePrimary(t *testing.T) {
 	at := func(port string) []string {
-		const none = "*0\r\n" // The reply to SENTINEL MASTER, QUORUM STATUS and SENTINELS.
+		const none = "*0\r\n" // The reply to "SENTINEL MASTER", "QUORUM STATUS" and "SENTINELS".
 		address := fmt.Sprintf("*2\r\n$9\r\n127.0.0.1\r\n$%d\r\n%s\r\n", len(port), port)
 		return []string{"+PONG\r\n", none, address, none, none}
 	}
