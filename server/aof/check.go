@@ -276,7 +276,7 @@ func (c *checker) repair(file, name string, size, good int64, losesWrites bool) 
 		return c.fail("Aborting...")
 	}
 	if err := c.cut(file, good, losesWrites); err != nil {
-		return c.fail("Failed to truncate AOF %s", name)
+		return c.fail("Failed to truncate AOF %s: %v", name, err)
 	}
 	c.say("Successfully truncated AOF %s", name)
 	return nil
@@ -295,9 +295,7 @@ func (c *checker) cutAt(offset int64, file, name string, last bool) error {
 			"again.")
 	}
 	if err := c.cut(file, offset, true); err != nil {
-		// Matched by Valkey's tests: the whole text.
-		return c.fail("Failed to truncate AOF %s to timestamp %d to offset %d because it is not the last file.",
-			name, c.o.Until)
+		return c.fail("Failed to truncate AOF %s to timestamp %d: %v", name, c.o.Until, err)
 	}
 	c.say("Successfully truncated AOF %s to timestamp %d", name, c.o.Until)
 	return nil

@@ -36,6 +36,7 @@ func TestCheck(t *testing.T) {
 	set, open := wire("set foo hello"), wire("set foo hello", "multi", "set bar world")
 	stamped := "#TS:10\r\n" + set + "#TS:20\r\n" + set + "#TS:30\r\n"
 	const manifest = "file b seq 1 type b\nfile i seq 1 type i\n"
+	noRoom := func() error { return errors.New("no room") }
 	for _, c := range []struct {
 		what string
 		// main, base and i are the contents of the file passed to Check, of the base, and of the increment.
@@ -82,6 +83,10 @@ func TestCheck(t *testing.T) {
 			says: []string{"nothing before timestamp 9, aborting"}},
 		{what: "a time in the base", main: manifest, base: stamped, i: set, o: aof.CheckOptions{Until: 10},
 			says: []string{"Failed to truncate AOF b to timestamp 10 to offset 41 because it is not the last file"}},
+		{what: "a fix that fails", main: set + "!!!", o: aof.CheckOptions{Fix: true, BeforeCut: noRoom}, left: set + "!!!",
+			says: []string{"Failed to truncate AOF m: no room\n"}},
+		{what: "a cut at a time that fails", main: stamped, o: aof.CheckOptions{Until: 10, BeforeCut: noRoom}, left: stamped,
+			says: []string{"Failed to truncate AOF m to timestamp 10: no room\n"}},
 		{what: "no time", main: "#TS:x\r\n", o: aof.CheckOptions{Until: 10}, says: []string{"Invalid timestamp annotation"}},
 	} {
 		t.Run(c.what, func(t *testing.T) {
