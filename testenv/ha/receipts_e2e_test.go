@@ -4,6 +4,7 @@ package ha_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -231,7 +232,11 @@ func TestClientThatSendsEverythingFirstOutlastsACrash(t *testing.T) {
 	requests := []byte(strings.Repeat("GET v\r\nINCR n\r\nEXISTS "+padding+"\r\n", half))
 	_ = c.Send(requests) // The replies show a failure.
 	says(t, primary, fmt.Sprint(half), "GET", "n")
-	f.Crash(t, primary)
+	// The successor copies 16 MB of receipts for its replica under the engine lock. With Crash's short down-after, a busy
+	// machine could stretch that into a second failover.
+	if err := errors.Join(f.SetDownAfter(t.Context(), 10*time.Second), f.Kill(syscall.SIGKILL, primary)); err != nil {
+		t.Fatal(err)
+	}
 	_ = c.Send(requests)
 	for n := 1; n <= 2*half && !t.Failed(); n++ {
 		c.play("=> "+value, fmt.Sprint("=> ", n), "=> 0")
