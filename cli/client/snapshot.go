@@ -55,7 +55,8 @@ func (c *Conn) AwaitSnapshot(status func(line string)) (Snapshot, error) {
 	}
 }
 
-// Marked reports whether the snapshot ends with a mark. The primary then waits for an ACK before it sends its stream.
+// Marked reports whether the snapshot ends with an EOF mark, as in a diskless sync. The primary then waits for an ACK
+// before it sends its replication stream.
 func (p *Snapshot) Marked() bool { return p.mark != nil }
 
 // CopyTo copies the snapshot from r, which should be Conn.Raw, to w, and returns its length without the EOF mark.
