@@ -146,7 +146,7 @@ func (m *manager) moveAtOnce(from, to *node, slots *slotSet) error {
 			from.drop(slots)
 			return m.wait("the taking over of the slots", func() (bool, error) { return to.owns(slots) })
 		case err != nil:
-			// This can follow success: a source that gave up its last slot becomes a replica, and starts loading.
+			// The error can follow a successful move: a source that gave up its last slot becomes a replica, and starts loading.
 			if moved, _ := to.owns(slots); !moved {
 				return err
 			}

@@ -94,6 +94,7 @@ func TestAnAddedNodeIsReady(t *testing.T) {
 }
 
 // TestAReplicaIsGivenUpOnOnce moves slots from two sources to a primary whose replica does not report its sync state.
+// The tool must warn about that replica only once, not once for each source.
 func TestAReplicaIsGivenUpOnOnce(t *testing.T) {
 	t.Parallel()
 	c := testenv.StartCluster(t, 3, slices.Repeat([]testenv.Program{testenv.Ours}, 4))

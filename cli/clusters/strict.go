@@ -16,8 +16,8 @@ var insteadForStrict = map[string]string{
 	"del-node":  "Stop the server and use valkey-cli --sentinel ... forget-retired, or shard remove.",
 }
 
-// checkStrict refuses the subcommands of insteadForStrict if info, n's INFO cluster, shows a strict cluster. Every
-// subcommand dials its nodes, which runs this check, before it changes any of them.
+// checkStrict refuses the subcommands listed in insteadForStrict if node n belongs to a strict cluster. info is n's
+// reply to INFO cluster. The check runs whenever a node is dialed, so before a subcommand changes any node.
 func (m *manager) checkStrict(n *node, info resp.Value) error {
 	instead := insteadForStrict[m.command]
 	if instead == "" || infoField(info, "shard_state") == "" {
