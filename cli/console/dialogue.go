@@ -44,7 +44,7 @@ func (s *session) dialogue() error {
 	if s.conn == nil {
 		s.connect(false) // If this fails, each command tries again.
 	}
-	if s.lines == nil { // A restarted debugging session reuses its liner, to keep any type-ahead.
+	if s.lines == nil { // A restarted debugging session reuses its line reader, to keep any type-ahead.
 		s.lines = s.newLiner()
 	}
 	lines := s.lines

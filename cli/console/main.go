@@ -97,7 +97,8 @@ func run(name string, argv []string) error {
 	return choose(newSession(&set), append(words, taskOptions...))
 }
 
-// manageCluster runs --cluster. Only its tasks, restore and rolling, use rest, the remainder of the command line.
+// manageCluster runs --cluster. rest is the remainder of the command line, which only the tasks "restore" and "rolling"
+// use.
 func manageCluster(set *settings, rest []string) error {
 	for _, name := range []string{"VALKEYCLI_CLUSTER_YES", "REDISCLI_CLUSTER_YES"} {
 		set.clusters.Yes = set.clusters.Yes || os.Getenv(name) == "1"

@@ -48,10 +48,10 @@ type session struct {
 	shards      int
 	asking      bool
 	interactive bool
-	// lines is the input of the dialogue.
+	// lines reads the user's input in interactive mode.
 	lines   liner
 	noHints bool
-	// interrupts receives Ctrl-C during a dialogue. Otherwise it is nil, and Ctrl-C ends the program.
+	// interrupts receives Ctrl-C in interactive mode. Otherwise it is nil, and Ctrl-C ends the program.
 	interrupts chan os.Signal
 	// book caches the server's command syntax; see commands.
 	book syntax.Book
@@ -180,7 +180,7 @@ func (s *session) send(args []string, times int) (moved bool, err error) {
 	return false, nil
 }
 
-// read returns the next reply or push. In a dialogue, Ctrl-C makes it return errInterrupted.
+// read returns the next reply or push. In interactive mode, Ctrl-C makes it return errInterrupted.
 func (s *session) read() (resp.Value, error) {
 	if s.interrupts != nil && s.conn.Wait(s.interrupts) != nil {
 		return resp.Value{}, errInterrupted
@@ -218,9 +218,9 @@ func (s *session) isRedirection(v resp.Value) bool {
 // scriptCommands are the commands that run scripts, which can forge any error reply.
 var scriptCommands = []string{"eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro"}
 
-// serversOwn returns a redirection that is known to come from the server, or else a reply that is no redirection. A
-// script could forge one, to get the password sent to any address. So if the session has a password, a script command
-// is repeated with the same keys and an empty script.
+// serversOwn guards against a redirection forged by a script to get the password sent to any address. If the session
+// has a password and args runs a script, it repeats the command with the same keys and an empty script, and returns
+// that reply, which may not be a redirection. Otherwise it returns redirection unchanged.
 func (s *session) serversOwn(redirection resp.Value, args []string) resp.Value {
 	if !s.target.Auth || len(args) < 2 || !slices.Contains(scriptCommands, strings.ToLower(args[0])) {
 		return redirection
@@ -250,7 +250,7 @@ func (s *session) redirect(v resp.Value) bool {
 	return true
 }
 
-// prompt returns the dialogue's prompt, which shows the server and the connection's state.
+// prompt returns the interactive prompt, which shows the server and the connection's state.
 func (s *session) prompt() string {
 	switch {
 	case s.debugger != nil:
