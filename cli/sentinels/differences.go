@@ -28,7 +28,7 @@ type profile struct {
 	settings Row
 	// users holds the ACL rules by user name, or is nil if the server refuses ACL LIST.
 	users map[string]string
-	// hidden has a message for each part that the server refuses to show.
+	// hidden has a message for each kind of configuration, such as the ACL users, that the server refuses to show.
 	hidden []string
 }
 

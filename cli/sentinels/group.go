@@ -59,7 +59,7 @@ func (g *Group) Sentinels() []client.Target { return g.addrs }
 // Name returns the primary's name, or "" if none was given.
 func (g *Group) Name() string { return g.name }
 
-// Server returns the connection settings for the server in r, a sentinel's record of a primary or replica.
+// Server returns the connection settings for the primary or replica that r, a row of a SENTINEL reply, describes.
 func (g *Group) Server(r Row) client.Target {
 	t := g.server
 	t.Socket = ""

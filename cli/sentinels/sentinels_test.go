@@ -30,7 +30,8 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// TestSentinelsAreAsked finds the primary through a list whose first sentinel is unreachable, and checks the views.
+// TestSentinelsAreAsked finds the primary through a list whose first sentinel is unreachable, and checks the output of
+// topology, status and history.
 func TestSentinelsAreAsked(t *testing.T) {
 	server := testenv.Start(t)
 	host, port, _ := strings.Cut(server.Addr, ":")
@@ -57,7 +58,7 @@ func TestSentinelsAreAsked(t *testing.T) {
 }
 
 // TestViewsSayWhenNoFailoverIsPossible kills the replica, and then two of three sentinels. The survivor has
-// consistent-reads, so it gives its view only as LOCAL.
+// consistent-reads on, so without a majority it answers only through SENTINEL LOCAL.
 func TestViewsSayWhenNoFailoverIsPossible(t *testing.T) {
 	primary := testenv.Start(t, "--repl-diskless-sync-delay", "0")
 	host, port, _ := strings.Cut(primary.Addr, ":")

@@ -313,8 +313,8 @@ func (k *knowledge) status(w io.Writer) error {
 	return nil
 }
 
-// notes writes the other sentinels' problems and the replicas' differences. told holds the lines already written, which
-// are not repeated.
+// notes writes the other sentinels' problems, and how the replicas differ from their primaries. told holds the lines
+// already written, which are not repeated.
 func (k *knowledge) notes(w io.Writer, primaries []Row, told string) error {
 	k.warnOfOthers(w, told)
 	// Renew the deadline, which the wait for a silent sentinel may have used up.
