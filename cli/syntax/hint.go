@@ -69,8 +69,8 @@ func takeAll(args []Arg, words []string) (taken int, rest string) {
 	return taken, ""
 }
 
-// takeOptions matches optional arguments in any order. In rest, the remainder of the last matched argument comes before
-// the unused ones.
+// takeOptions matches optional arguments in any order. The hint rest shows what is still missing from the last matched
+// argument, followed by the unused arguments.
 func takeOptions(args []Arg, words []string) (taken int, rest string) {
 	used := make([]bool, len(args))
 	for found := true; found && taken < len(words); {
