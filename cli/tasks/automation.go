@@ -15,7 +15,7 @@ import (
 // plan and asks no question. It writes its progress to standard error, and a one-line result to standard output.
 type automation struct {
 	*runner
-	// name is the primary's name at the sentinels, or "" if they watch several and none was chosen.
+	// name is the name under which the sentinels monitor the primary, or "" if they monitor several and none was chosen.
 	name string
 	// subject is the server named by the task's argument, or nil if the task takes none.
 	subject *node
@@ -93,8 +93,8 @@ func (a *automation) shardOfSubject(names []string) (string, error) {
 	return "", fmt.Errorf("%s has the slot map of no shard, and %w", a.subject, errChoose(names))
 }
 
-// byFleet returns an automation for the chosen primary or, if none was chosen, one for each shard of the cluster. Each
-// shard's automation gets only the declared servers that belong to that shard.
+// byFleet returns just the receiver if a primary was chosen, and otherwise a separate automation for each shard of the
+// cluster. Each of those gets only the servers in --servers that belong to its shard.
 func (a *automation) byFleet() (within scope, all []*automation, err error) {
 	if a.name != "" {
 		return scope{names: []string{a.name}}, []*automation{a}, nil

@@ -71,9 +71,9 @@ func (r *runner) planBackup(ctx context.Context, args []string) (_ *plan, err er
 	return p, nil
 }
 
-// findFleets finds the fleet or the shards to back up. While no sentinel has answered, its error is retryable, because
-// a scheduled backup often starts in a new container that the network admits only after some seconds. After that, a
-// failure to find them is final. Moving slots also cause a retry.
+// findFleets finds the fleet or the shards to back up. Its error is retryable while no sentinel has answered, because a
+// scheduled backup often starts in a new container that gets network access only after some seconds. Once a sentinel
+// has answered, a failure to find the fleets is final. Slots that are being moved also cause a retry.
 func (b *backup) findFleets() (err error) {
 	b.scope, err = b.findScope()
 	answered := slices.ContainsFunc(b.sentinels, func(s *node) bool { return !s.suspect })
@@ -98,7 +98,7 @@ func (b *backup) chooseSources() error {
 	return nil
 }
 
-// origin names the source of the dump, for the plan.
+// origin names the server or shards that are dumped, for the plan shown to the user.
 func (b *backup) origin() string {
 	if len(b.picks) == 1 {
 		return b.picks[0].source.String()
@@ -278,8 +278,8 @@ func (b *backup) check(ctx context.Context) (err error) {
 	return b.compare(ctx)
 }
 
-// compare sets b.larger if the new dump is much smaller than the latest readable backup. This keeps a scheduled backup
-// after a FLUSHALL from destroying the file that could undo it. Damaged files are skipped.
+// compare records the latest readable backup in b.larger if the new dump is much smaller, so that the backup is kept.
+// Otherwise a scheduled backup after a FLUSHALL could destroy the file that can undo it. Damaged files are skipped.
 func (b *backup) compare(ctx context.Context) (err error) {
 	earlier := []string{b.destination}
 	if b.series != nil {

@@ -146,8 +146,8 @@ func (x *rehearsed) add(s *node, findings []sentinels.Row, err error) {
 	}
 }
 
-// addLinks adds a gap for each broken link in v that no rehearsal covers: the links to the other sentinels and, if no
-// sentinel can rehearse, those to the replicas.
+// addLinks records a failure for each broken link in v that the sentinels' failover rehearsal does not test: the links
+// to the other sentinels and, if no sentinel can rehearse, those to the replicas.
 func (x *rehearsed) addLinks(v view) {
 	rows := v.peerRows
 	if x.findings == nil {
@@ -171,7 +171,7 @@ func addressOf(row sentinels.Row) string { return net.JoinHostPort(row["ip"], ro
 func (x *rehearsed) addLead(row sentinels.Row) {
 	isOutage := func(other sentinels.Row) bool { return other["check"] == "loss" && other["problem"] == row["problem"] }
 	switch client.Code(row["code"]) {
-	case client.UnfitTarget: // This is not a gap, since some replicas may not be meant to become primary.
+	case client.UnfitTarget: // This does not count as a failure, since some replicas may not be meant to become primary.
 		x.unfit = append(x.unfit, row["problem"])
 	case client.WouldRefuseWrites, client.FewReplicas:
 		if !slices.ContainsFunc(x.findings, isOutage) {
@@ -190,7 +190,7 @@ func (x *rehearsed) addOutage(row sentinels.Row) {
 	x.outages = append(x.outages, g)
 }
 
-// addUnasked records a gap for a sentinel that returned err instead of findings.
+// addUnasked records a failure for a sentinel that answered the failover rehearsal with err instead of findings.
 func (x *rehearsed) addUnasked(err error) {
 	g := &gap{problem: err.Error()}
 	if !isFinal(err) && refusal(err) == "" {

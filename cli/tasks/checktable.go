@@ -11,11 +11,12 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// followedMax is the most servers that a COULD FOLLOW cell lists. Beyond that it shows a count, and the gaps name the
-// failures.
+// followedMax is the most servers that a cell of the table's COULD FOLLOW column lists. Beyond that it shows a count,
+// and the "Gap:" lines below the table name the failures.
 const followedMax = 3
 
-// print writes the table of a rehearsal, its gaps with their remedies, and what it could not try.
+// print writes the results of a failover rehearsal: the table of servers, the failures with their remedies, and what
+// could not be tried.
 func (x *rehearsed) print(w io.Writer) {
 	fmt.Fprintf(w, "%s: the primary is %s\n", x.name, x.primary)
 	x.printTable(w)
@@ -40,7 +41,8 @@ func printParagraph(w io.Writer, prefix string, lines []string) {
 	}
 }
 
-// printGaps writes one remedy for each run of gaps that share it.
+// printGaps prints the failures that a rehearsal has found. Consecutive failures with the same remedy are printed
+// together, followed by that remedy.
 func printGaps(w io.Writer, gaps []*gap) {
 	var run []string
 	for i, g := range gaps {
@@ -71,10 +73,10 @@ func (g *gap) String() string {
 // serverLine is one server's row in the table of rehearsal results.
 type serverLine struct {
 	address, lead, loss string
-	// targets is the number of servers that this one was tested as a replica of.
+	// targets is the number of other servers for which it was tested whether this one could become their replica.
 	targets int
 	follows []string
-	// unsure is set if some of the links to the targets could not be tested in full.
+	// unsure is set if some of this server's connections to the other servers could not be tested in full.
 	unsure bool
 }
 

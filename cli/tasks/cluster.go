@@ -218,16 +218,16 @@ func (c *cluster) checkNode(n *node, agreed []member) error {
 	return err
 }
 
-// keepOthersOut excludes concurrent tasks, in place of the lease, which needs the sentinels' log. A task names its
-// connection to each node, and then looks for another task's name in CLIENT LIST. So of two tasks, at least the later
-// one stops. The name disappears with the connection.
+// keepOthersOut excludes concurrent tasks. Without sentinels there is no task lease to do that. So a task names its
+// connection to each node, and then looks for another task's name in CLIENT LIST. Of two tasks, at least the later one
+// stops. The name disappears with the connection.
 func (c *cluster) keepOthersOut(n *node) error {
 	const prefix = "valkey-cli-task:"
 	if c.dryRun {
 		return nil
 	}
 	own := prefix + url.QueryEscape(c.holder)
-	// A task that has already found the cluster healthy does not give way.
+	// A task that has already found the cluster healthy (c.shards is set) does not stop for another task.
 	if err := n.order("CLIENT", "SETNAME", own); err != nil || c.shards != nil {
 		return err
 	}

@@ -106,7 +106,8 @@ func (s *shard) saved() savedNode {
 	return n
 }
 
-// keeps is the plan's health check. It also fails, for good, if the primaries or their slots differ from planned.
+// keeps is the restore plan's health check. It also fails, with an error that is not retried, if the primaries or their
+// slots differ from those in planned.
 func (c *cluster) keeps(planned []*shard) error {
 	if err := c.healthy(); err != nil {
 		return err

@@ -41,7 +41,7 @@ type change struct {
 	// trouble is why the fleet was unhealthy before the task began, or nil.
 	trouble error
 
-	// doubts lists the effects of the value that the operator must confirm.
+	// doubts lists the consequences of the new value that the operator must confirm.
 	doubts []string
 	// isWatched is set if the shard accepted writes before the task began, and so must continue to.
 	isWatched bool
@@ -175,9 +175,9 @@ func (c *change) addDoubts(p *plan) {
 	}
 }
 
-// checkWrites tests that the primary accepts writes. It makes the refusals that the value has likely caused final, so
-// that the value is undone at once. Others are retried: strict mode needs a moment to start, and a primary at its
-// memory limit refuses some writes whatever is being set.
+// checkWrites tests that the primary accepts writes. A refusal that the new value has likely caused is returned as a
+// finalError, so that the value is undone at once. Other refusals are retried: strict mode needs a moment to start, and
+// a primary at its memory limit refuses some writes whatever is being set.
 func (c *change) checkWrites() error {
 	err := c.fleet.checkWrites(probeKey)
 	codes := []client.Code{"MISCONF", "NOREPLICAS"}
@@ -190,8 +190,9 @@ func (c *change) checkWrites() error {
 	return err
 }
 
-// warnOfNextFailure rehearses a failover, to warn of a value that leaves the open connections working but breaks the
-// new ones that a failover would need. The value stays, since the operator may be midway through several changes.
+// warnOfNextFailure rehearses a failover, to warn of a configuration value that leaves the open connections working but
+// breaks the new ones that a failover would need. The value is not undone, since the operator may be midway through
+// several changes.
 func (c *change) warnOfNextFailure() {
 	if c.lacksPrimary() {
 		return
@@ -201,8 +202,8 @@ func (c *change) warnOfNextFailure() {
 	}
 }
 
-// healthy is the plan's health check, which stops a value that harms a healthy fleet. If the fleet was already
-// unhealthy, it checks only the primary, since the value may be the cure.
+// healthy is the plan's health check. It fails if the new configuration value has harmed a healthy fleet. If the fleet
+// was already unhealthy, it checks only the primary, since the value may be the cure.
 func (c *change) healthy() error {
 	switch {
 	case c.lacksPrimary():
@@ -301,8 +302,8 @@ func (c *change) set(ctx context.Context, n *node) error {
 	return nil
 }
 
-// awaitStrictSentinels waits until the sentinels can give the primary an in-sync set, so that it does not enter strict
-// mode too early.
+// awaitStrictSentinels waits until the sentinels can give the primary an in-sync set, so that the primary does not
+// enter strict mode too early.
 func (c *change) awaitStrictSentinels(ctx context.Context) error {
 	return c.settle(ctx, func() error {
 		f, err := c.locate(c.fleet.name)

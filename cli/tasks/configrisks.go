@@ -131,8 +131,8 @@ func memoryBytes(value string) int64 {
 	return n * units[strings.ToLower(unit)]
 }
 
-// checkFiles checks the disks of the servers whose writes the new value would make depend on persistence. A replica
-// that fails to save exits, so that harm could not be undone afterwards.
+// checkFiles checks the disk of each server that, with the new value, would refuse writes if persistence failed. A
+// replica that fails to save exits, so that harm could not be undone afterwards.
 func (c *change) checkFiles(ctx context.Context) error {
 	beginners := slices.DeleteFunc(slices.Clone(c.order), func(n *node) bool { return !c.beginsToNeedDisk(n) })
 	for _, n := range beginners {
@@ -165,13 +165,14 @@ func (c *change) beginsToNeedDisk(n *node) bool {
 	if partners[c.name] == "" {
 		return true
 	}
-	value, known, _ := n.directive(partners[c.name]) // If the server does not say, assume that it is on.
+	// If the server does not reveal the partner directive, assume that it is on.
+	value, known, _ := n.directive(partners[c.name])
 	return !known || !isOff(value)
 }
 
-// repeatedDumps returns the disk space needed under save points: room for two dumps, since each is written beside the
-// previous one. A server that has saved or loaded data may already have the first, but no reply tells. For such a
-// server, room for one passes with a caveat.
+// repeatedDumps returns the disk space needed with the save directive on: room for two dumps, since each is written
+// beside the previous one. A server that has saved or loaded data may already have the first on disk, but no command
+// reveals that. For such a server, room for one is accepted with a warning.
 func (c *change) repeatedDumps(dump need) need {
 	return func(n *node, free int64) int64 {
 		one := dump(n, free/2)

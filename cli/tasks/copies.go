@@ -78,8 +78,8 @@ func (u *upload) findLaggards() {
 	}
 }
 
-// obstacleOfLaggards returns the cause to wait on, or nil. It prefers that of a replica that is syncing, which extends
-// the wait. The error is final only if every laggard has a full disk.
+// obstacleOfLaggards returns why some replica still lacks the restored data, or nil. It prefers the error of a replica
+// that is syncing, which extends the wait. The error ends the wait only if all those replicas have full disks.
 func (u *upload) obstacleOfLaggards() error {
 	var hopeful, hopeless error
 	for _, l := range u.laggards {
@@ -114,13 +114,14 @@ func (u *upload) leaveOutLaggards() bool {
 func (u *upload) copies() int64 { return int64(len(u.fleet.replicas) - len(u.laggards)) }
 
 func (u *upload) copiesForWrites() int64 {
-	needed, _ := replicasForWrites(u.fleet.primary) // CONFIG may be switched off.
+	// CONFIG may be disabled on the server. An error then leaves only the number from INFO.
+	needed, _ := replicasForWrites(u.fleet.primary)
 	return max(needed, u.fleet.primary.info.Int("min_sync_replicas"))
 }
 
 // checkStranded fails if writes cannot resume after the restore, because they need replicas whose disks cannot hold the
 // data. A test write would prove nothing, as the primary counts such a replica as good for a moment after each full
-// sync. A strict fleet is never stranded, since its sentinels fail over to the former data.
+// sync. A fleet in strict mode always passes, since its sentinels fail over to the former data.
 func (u *upload) checkStranded() error {
 	full := slices.DeleteFunc(slices.Clone(u.laggards), func(l laggard) bool { return !l.isFull })
 	if len(full) == 0 || u.fleet.primary.info.Int("min_sync_replicas") > 0 {

@@ -109,7 +109,7 @@ func inspect(name string, from io.Reader) (*dump, error) {
 	return d, nil
 }
 
-// verify is inspect for an open file, with progress.
+// verify reads the dump in the open file f and checks its checksum, like [inspect], and also prints progress.
 func (r *runner) verify(ctx context.Context, name string, f io.ReaderAt) (*dump, error) {
 	d, err := inspect(name, &meter{r: r, ctx: ctx, from: whole(f), verb: "checked"})
 	if ctx.Err() != nil {

@@ -7,17 +7,18 @@ import (
 	"slices"
 )
 
-// This file makes a failed restore fall back to the former data in a fleet without strict mode, if writes need replicas
-// whose disks cannot hold the restored data. In a strict fleet, the sentinels do that themselves. Lowering
-// min-replicas-to-write would also let writes resume, but would acknowledge writes that the operator has chosen to
-// refuse.
+// This file makes a failed restore fall back to the pre-restore data, if writes need replicas whose disks cannot hold
+// the restored data. It applies only outside strict mode; in strict mode the sentinels fall back by themselves.
+// Lowering min-replicas-to-write would also let writes resume, but would acknowledge writes that the operator has
+// chosen to refuse.
 
 // logRoomMin is the free disk space below which a server with an AOF would refuse writes as soon as it became the
 // primary.
 const logRoomMin = 256 << 10
 
-// canFallBack reports whether a forced failover to the former data would restore service, and lose no acknowledged
-// write. Every replica must qualify, since the sentinels may choose any of them.
+// canFallBack reports whether, after a failed restore, a forced failover to a replica with the pre-restore data would
+// resume service and lose no acknowledged write. Every replica must qualify, since the sentinels may choose any of
+// them.
 func (u *upload) canFallBack() bool {
 	isHeld := u.owner != nil && u.refresh() == nil
 	mayBeChosen := func(n *node) bool { return n.kind == "server" && !n.isSilent() }
@@ -74,7 +75,7 @@ func (s *restore) forceFailover() error {
 
 // checkFallenBack fails until a replica has become the primary, with the replication history from before the restore.
 func (u *upload) checkFallenBack() error {
-	_ = u.refresh() // Keep the hold on writes alive until the failover closes its connection.
+	_ = u.refresh() // Keep the upload alive, so that writes stay blocked until the failover closes its connection.
 	f := u.fleet
 	if err := each(f.servers(), (*node).refresh); err != nil {
 		return err

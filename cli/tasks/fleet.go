@@ -106,7 +106,7 @@ func (r *runner) latestView(name string) (latest view, first error) {
 	return latest, nil
 }
 
-// noMajority begins the messages about a view that is not confirmed.
+// noMajority begins the messages that say that a sentinel's view of the primary is unconfirmed.
 const noMajority = "no majority of the sentinels confirms the primary"
 
 // hasMajority reports whether s is in contact with a majority, and so would know of a failover.
@@ -218,8 +218,8 @@ func (r *runner) settledBy(ctx context.Context, name string, look func(string) (
 	return f, err
 }
 
-// unchanged is a plan's health check. It surveys the fleet, and fails for good if a server has joined since planned was
-// read.
+// unchanged is the health check for a task's plan. It reads the fleet's state again, and returns an error that is not
+// retried if the fleet has a server that planned lacks.
 func (r *runner) unchanged(planned *fleet) (*fleet, error) {
 	f, err := r.survey(planned.name)
 	if err != nil {

@@ -18,7 +18,7 @@ type departure struct {
 	*automation
 	// patientUntil is when the task stops waiting for a successor that could take writes without this server.
 	patientUntil time.Time
-	// moved is set once the task has seen the server as the primary.
+	// moved is set once the task has seen the departing server as the primary, so that there is a role to hand over.
 	moved bool
 }
 

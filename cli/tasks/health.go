@@ -179,7 +179,8 @@ func (r *runner) checkSentinel(f *fleet, s *node) error {
 	case r.changesLinks && isRehearsalGap(refusal(err)):
 		return nil
 	case strings.Contains(verdict.Str, sentinels.AmongStock):
-		// This sentinel has no votes, though release 0.3.0 warns of them.
+		// This sentinel leaves failovers to stock sentinels and has no Raft votes. Ignore release 0.3.0's warning about
+		// votes.
 		return err
 	case err == nil && !r.majoritySuffices && client.VotesChanging.In(verdict.Str):
 		return fmt.Errorf("%s says that a vote is moving, or a voter is silent", s)
@@ -194,8 +195,8 @@ func isRehearsalGap(verdict string) bool {
 	return slices.ContainsFunc(codes, func(code client.Code) bool { return code.In(verdict) })
 }
 
-// errPaused returns the final error for a task that must not override an operator's pause of failovers, or run during
-// one.
+// errPaused returns the error for a task that must not override an operator's pause of failovers, or run during one.
+// The error is marked as not worth a retry.
 func (f *fleet) errPaused() error {
 	return final("failovers of %s are paused by the %s (%s): run SENTINEL RESUME %s first", f.name,
 		f.record["paused-by"], f.record["pause-reason"], f.name)

@@ -37,9 +37,9 @@ func (a *automation) findPrimary(ctx context.Context) (found string, err error) 
 	return found, err
 }
 
-// checkNoData fails if the sentinels name the empty founder as the primary while another declared server has data. The
-// founder has then lost its disk, and the sentinels have yet to replace it. A server that does not answer counts as
-// empty, because new servers wait in this task before they listen.
+// checkNoData fails if the sentinels name founder, an empty server that would begin a new fleet, as the primary while
+// another declared server has data. That means that founder has lost its disk, and the sentinels have yet to replace
+// it. A server that does not answer counts as empty, because new servers wait in this task before they listen.
 func (a *automation) checkNoData(founder *node) error {
 	for _, n := range a.declared {
 		if n == founder {

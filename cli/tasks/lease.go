@@ -39,7 +39,7 @@ type lease struct {
 	// held lists the primaries whose lease the task has had at some point.
 	held []string
 
-	// checks carries the requests of check to keep. Closing it ends keep.
+	// checks carries requests from [lease.check] to the goroutine that runs [lease.keep]. Closing it ends that goroutine.
 	checks chan chan error
 	ended  chan struct{}
 }

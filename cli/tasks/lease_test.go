@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// The sentinel's replies to TASK HOLD change during the first step, as when rolling has upgraded its machine.
+// The sentinel's replies to TASK HOLD change during the task's first step, as when the `rolling` task has upgraded that
+// sentinel's machine.
 func TestOnlyALostLeaseEndsATask(t *testing.T) {
 	const (
 		granted = "+OK\r\n"

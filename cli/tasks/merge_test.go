@@ -11,7 +11,8 @@ import (
 	"valkey/store/rdb"
 )
 
-// TestMergeGoesByTheMapsInTheDumps gives both shards a copy of c. The slots are 3300 for b, 7365 for c and 15495 for a.
+// TestMergeGoesByTheMapsInTheDumps merges two shards' dumps that both contain the key c, so the slot maps in the dumps
+// must decide which copy to keep. The keys b, c and a are in the slots 3300, 7365 and 15495.
 func TestMergeGoesByTheMapsInTheDumps(t *testing.T) {
 	const keeps, gave = "0-8191:owned:1", "0-6999:owned:1 7000-8191:given:2:s2"
 	const waits, took = "7000-8191:prepared:2:s1 8192-16383:owned:1", "7000-16383:owned:2"

@@ -146,7 +146,7 @@ func (n *node) repeatable(args ...string) (resp.Value, error) {
 	return v, err
 }
 
-// order is like repeatable, but discards the reply.
+// order sends a command that is safe to repeat, as [node.repeatable] does, and discards the reply.
 func (n *node) order(args ...string) error {
 	_, err := n.repeatable(args...)
 	return err

@@ -87,8 +87,8 @@ type runner struct {
 	// needsNoFailover relaxes the health check for a task that keeps the primary: it requires neither a majority nor a
 	// replica.
 	needsNoFailover bool
-	// changesLinks makes the health check ignore the gaps that failover rehearsals find, since the task itself may open or
-	// close them.
+	// changesLinks makes the health check ignore the connection failures that failover rehearsals find, since the task
+	// itself may cause or cure them.
 	changesLinks bool
 
 	// holder identifies this run to other tasks, as the holder of the lease.
@@ -105,7 +105,7 @@ type runner struct {
 	// files are closed when the task ends.
 	files []*os.File
 
-	// sparePassword becomes node.spare for every server.
+	// sparePassword is a second password to try on any server that refuses the first; see node.spare.
 	sparePassword string
 
 	// heartbeat, if not nil, is called on each poll of every wait. An error from it ends the wait.
@@ -310,8 +310,8 @@ func (r *runner) awaitWithin(ctx context.Context, patience time.Duration, obstac
 	return errInterrupted
 }
 
-// beat runs the checks that can end any wait: the write monitor and the heartbeat. It appends obstacle, the reason for
-// the wait, to an errStalled as its likely cause.
+// beat runs the checks that can end any wait: r.service, which monitors that clients can write, and r.heartbeat. If the
+// heartbeat returns errStalled, beat appends obstacle, the reason for the wait, as the likely cause.
 func (r *runner) beat(obstacle error) error {
 	if err := r.service.watch(); err != nil || r.heartbeat == nil {
 		return err

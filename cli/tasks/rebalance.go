@@ -14,7 +14,7 @@ import (
 // reshaping is the state of the tasks rebalance and shard remove.
 type reshaping struct {
 	*runner
-	// cluster is the cluster as awaitRest last read it. Moves do not update it.
+	// cluster is the cluster's state as last read by awaitRest, while no slot was moving. Slot moves do not update it.
 	cluster *strictCluster
 	// leaving is the name of the shard being removed, or "".
 	leaving string
@@ -56,8 +56,8 @@ func (t *reshaping) finish(ctx context.Context) error {
 	return nil
 }
 
-// newReshaping takes the lease on the cluster of the shard name, or on the only cluster if name is "". It then waits
-// until no slot is moving.
+// newReshaping takes the task lease (which keeps other tasks out) on the cluster that contains the named shard, or on
+// the only cluster if name is "". It then waits until no slot is moving.
 func (r *runner) newReshaping(ctx context.Context, name, leaving string) (*reshaping, error) {
 	c, err := r.findStrictCluster(name)
 	switch {
@@ -133,7 +133,8 @@ func (t *reshaping) readAtRest() (*strictCluster, error) {
 		return nil, err
 	}
 	for _, s := range c.shards {
-		// After an interrupted removal, some sentinels may no longer monitor the shard, which then has no lease.
+		// After an interrupted removal, some sentinels may no longer monitor the shard. Its primary then has no lease and
+		// cannot serve, so skip the checks.
 		if s.name == t.leaving && s.owned().Empty() && c.ownedSlots().Len() == slot.Count {
 			continue
 		}

@@ -9,8 +9,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// claimLead is added to the highest known slot version for a claim. It puts the claim above any version that a lost
-// shard's map may have reached, as each move adds only one.
+// claimLead is added to the highest known slot version when a shard claims slots that have no owner. The result is
+// above any version that a lost shard's slot map may have reached, as each move adds only one.
 const claimLead = 1_000_000
 
 // addClaims adds steps that assign the slots which no shard owns, and updates shares to match. A shard that still holds
@@ -67,7 +67,7 @@ func (c *strictCluster) highestVersion() (highest int64) {
 	return highest
 }
 
-// claim makes the shard name the owner of slots, and waits until that ownership would survive a failover.
+// claim assigns slots to the named shard with SLOTMAP CLAIM, and waits until that ownership would survive a failover.
 func (r *runner) claim(ctx context.Context, name string, slots *slot.Set, version int64) error {
 	return r.settle(ctx, func() error {
 		s, err := r.servingShard(name)

@@ -9,8 +9,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// clusterWithGap returns a cluster of two shards, in which no shard owns the slots from 200 on. The second shard has
-// hidden keys in 200-299.
+// clusterWithGap returns a cluster of two shards, in which no shard owns the slots from 200 on. The second shard still
+// holds keys in 200-299, hidden from clients.
 func clusterWithGap(knownShards string) *strictCluster {
 	shard := func(name string, runs ...slotRun) *strictShard {
 		speaker := &node{info: sentinels.Row{"shard_known_shards": knownShards}}

@@ -130,7 +130,8 @@ func (b *clusterBackup) inputFor(ctx context.Context, slots *slot.Set) (*input, 
 	return in, b.checkInput(ctx, in)
 }
 
-// inputsFor is inputFor for each of several sets of slots. It reads a single file only once for all of them.
+// inputsFor is like inputFor, for several sets of slots. If the backup is a single file, it is read only once for all
+// the sets.
 func (b *clusterBackup) inputsFor(ctx context.Context, shares []*slot.Set) (inputs []*input, err error) {
 	inputs = make([]*input, len(shares))
 	if len(b.dumps) > 1 || len(shares) == 1 {
@@ -219,7 +220,7 @@ func (b *clusterBackup) beginCut(to io.Writer, slots *slot.Set, sources []*shard
 	return c, errors.Join(c.out.Begin(), c.out.Seal(&head))
 }
 
-// fill copies the cut's keys from sources, and finishes the dump.
+// fill copies the keys of c's slots from sources, and finishes the dump.
 func (c *cut) fill(ctx context.Context, sources []*shardDump) error {
 	for i, d := range sources {
 		if err := c.backup.copyInto(ctx, []*cut{c}, d, i == 0); err != nil {
@@ -231,7 +232,7 @@ func (c *cut) fill(ctx context.Context, sources []*shardDump) error {
 
 // memoryOf estimates the memory that d's keys in slots take when loaded.
 func (d *shardDump) memoryOf(slots *slot.Set) int64 {
-	if d.slotBytes == nil { // merge takes whole dumps, and does not measure their slots.
+	if d.slotBytes == nil { // merge uses whole dumps, so slot sizes are not measured.
 		return d.memory()
 	}
 	var share, all int64
@@ -244,10 +245,11 @@ func (d *shardDump) memoryOf(slots *slot.Set) int64 {
 	return int64(float64(d.memory()) * float64(share) / float64(max(all, 1)))
 }
 
-// copyInto copies each item of d to the cuts that need it. Modules' data outside keys is copied only if first is set.
+// copyInto copies each item of d to the output dumps (cuts) that need it. Modules' data outside keys is copied only if
+// first is set.
 func (b *clusterBackup) copyInto(ctx context.Context, cuts []*cut, d *shardDump, first bool) error {
 	raw := bufio.NewReader(whole(d.file))
-	// Item offsets refer to the decoded bytes, so unwrap the file.
+	// Item offsets refer to the decompressed bytes, so decompress the file if necessary.
 	if head, _ := raw.Peek(headBytes); envelope.Begins(head) {
 		raw = bufio.NewReader(envelope.NewReader(raw))
 	}
@@ -271,8 +273,8 @@ func (b *clusterBackup) copyInto(ctx context.Context, cuts []*cut, d *shardDump,
 	})
 }
 
-// takerOf returns, as a slice, the one cut that takes the key it. It returns nil if no cut has the key's slot, or if
-// this copy is hidden or outdated.
+// takerOf returns, as a slice, the one output dump among cuts that gets the key in the item it. It returns nil if no
+// output has the key's slot, or if d's copy of the key is ignored (hidden) or outdated.
 func (b *clusterBackup) takerOf(cuts []*cut, d *shardDump, it *rdb.Item) []*cut {
 	n, later := slot.Of(it.Key), b.moved[keyName{it.DB, string(it.Key)}]
 	i := slices.IndexFunc(cuts, func(c *cut) bool { return c.slots.Has(n) })
@@ -282,8 +284,8 @@ func (b *clusterBackup) takerOf(cuts []*cut, d *shardDump, it *rdb.Item) []*cut 
 	return cuts[i : i+1]
 }
 
-// restate re-encodes an item that every cut needs: a database selector, or a function library that c does not have yet.
-// It ignores other items.
+// restate re-encodes an item that every output dump needs: a database selector, or a function library that c does not
+// have yet. It ignores other items.
 func (c *cut) restate(it *rdb.Item) error {
 	var draft rdb.Draft
 	switch line, _, _ := bytes.Cut(it.Text, []byte("\n")); {

@@ -88,7 +88,7 @@ func (s *restore) saveBy(ctx context.Context, copyAll func(context.Context) erro
 		case <-time.After(tendEvery):
 			if err := s.beat(noCopy); err != nil {
 				cancel()
-				return cmp.Or(err, <-done) // The copy's error only says that it was cancelled.
+				return cmp.Or(err, <-done) // Prefer err: the error of the cancelled save only says that it was cancelled.
 			}
 		}
 	}

@@ -18,7 +18,7 @@ func (c *change) checkReserve() error {
 	}
 	primary := c.fleet.primary
 	before, _ := primary.record("CONFIG", "GET", "maxclients", "maxclients-reserved", "priority-subnets")
-	if before.Int("maxclients") == 0 { // Redis 6 refuses a CONFIG GET of several names, and has no reserve anyway.
+	if before.Int("maxclients") == 0 { // Redis 6 refuses a multi-name CONFIG GET, and lacks maxclients-reserved.
 		return nil
 	}
 	after := maps.Clone(before)

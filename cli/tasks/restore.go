@@ -189,8 +189,8 @@ func (s *restore) onAll(do func(*upload, context.Context) error) func(context.Co
 	}
 }
 
-// guard monitors that clients can write, except while the task itself holds writes back. OOM after the commit is
-// accepted, since a dump that fills maxmemory has still been restored correctly.
+// guard keeps checking that clients can write, except while the task itself makes the primaries refuse writes. An OOM
+// error after LOADRDB COMMIT is accepted, since a dump that fills maxmemory has still been restored correctly.
 func (s *restore) guard(subject string, check func() error) {
 	s.guardWrites(subject, func() error {
 		if s.hold != nil {
@@ -209,7 +209,7 @@ func (s *restore) guard(subject string, check func() error) {
 	})
 }
 
-// lockData determines which primaries the task restores, and takes the lease on them.
+// lockData determines which primaries the task restores, and takes the task lease on them, which keeps other tasks out.
 func (s *restore) lockData(ctx context.Context) (scope, error) {
 	within, err := s.wholeScope(ctx)
 	if err != nil {
@@ -253,8 +253,8 @@ func (s *restore) preparePause(f *fleet) error {
 	})
 }
 
-// keepsPrimary is the plan's health check under sentinels. It fails for good if the primary changes while an upload is
-// open, but accepts a change before or after.
+// keepsPrimary is the restore's health check for a fleet under sentinels. It fails, with no retry, if the primary
+// changes while an upload is open, but accepts a change before or after.
 func (s *restore) keepsPrimary(u *upload) error {
 	f, err := s.unchanged(u.fleet)
 	switch {
@@ -288,8 +288,8 @@ func (s *restore) tend() error {
 	return nil
 }
 
-// pause pauses failovers. It continues without a pause if the group refuses because a sentinel that is down may be too
-// old to support one. A failover then fails the task.
+// pause pauses failovers. The sentinels refuse that if one of them is down and may be too old to support pauses. The
+// restore then continues without a pause, and fails if a failover happens.
 func (s *restore) pause(context.Context) error {
 	err := s.askForPause()
 	if client.OlderMembers.In(refusal(err)) {
@@ -305,7 +305,8 @@ func (s *restore) askForPause() error {
 	return s.orderForPauses("PAUSE", strconv.Itoa(pauseSeconds), pauseReason)
 }
 
-// orderForPauses sends a subcommand of SENTINEL for each paused primary, and returns the first error.
+// orderForPauses sends a subcommand of SENTINEL for each primary whose failovers are paused, and returns the first
+// error.
 func (s *restore) orderForPauses(subcommand string, args ...string) (first error) {
 	for _, name := range s.pauses {
 		command := append([]string{"SENTINEL", subcommand, name}, args...)

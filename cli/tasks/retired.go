@@ -55,7 +55,7 @@ func (a *automation) forgetRetired(ctx context.Context) (string, error) {
 	}
 }
 
-// forgetAtSentinels returns the addresses that the sentinels have forgotten for one primary.
+// forgetAtSentinels makes each sentinel forget the retired instances of one primary, and returns their addresses.
 func (a *automation) forgetAtSentinels(ctx context.Context) (forgotten []string, err error) {
 	for _, s := range a.sentinels {
 		var gone []sentinels.Row

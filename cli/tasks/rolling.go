@@ -28,15 +28,15 @@ type rolling struct {
 	fleets []*fleet
 	// left lists the machines that are not done yet.
 	left machines
-	// done lists the hosts that are finished or skipped, for the --skip advice.
+	// done lists the hosts that are finished or skipped. If the task fails, it suggests rerunning with --skip for them.
 	done []string
 
 	// unseen names the primaries whose servers refuse the task's login, and so are known only through the sentinels.
 	unseen       []string
 	commandEnded time.Time
 
-	// handBacks undo the hand-overs made since the last command, if the task aborts. Each does nothing if the new primary
-	// accepts writes.
+	// handBacks undo the planned failovers made since the operator's command last ran, if the task aborts. Each does
+	// nothing if the new primary accepts writes.
 	handBacks []func() error
 }
 
@@ -149,7 +149,7 @@ func (t *rolling) withoutSkipped(all machines) (machines, error) {
 	return left, nil
 }
 
-// ledFrom returns the fleets whose primary is on m.
+// ledFrom returns the fleets (each a primary with its replicas) whose primary runs on machine m.
 func (t *rolling) ledFrom(m *machine) []*fleet {
 	return slices.DeleteFunc(slices.Clone(t.fleets), func(f *fleet) bool { return !m.holds(f.primary) })
 }
@@ -329,7 +329,7 @@ func (t *rolling) visit(ctx context.Context, m *machine) error {
 
 // restart runs the command for a machine, and gives its servers a moment to go down.
 func (t *rolling) restart(ctx context.Context, m *machine, command, host string) error {
-	// Check writes first: a former primary can take over again only until it is stopped.
+	// Check first that writes succeed: a hand-over can be undone only until the former primary is stopped.
 	if err := t.awaitWrites(ctx); err != nil {
 		return err
 	}

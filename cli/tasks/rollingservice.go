@@ -26,7 +26,7 @@ func (t *rolling) checkDisks(ctx context.Context, p *plan, fleets []*fleet) erro
 	return nil
 }
 
-// prepareHandBack registers a failover back to the current primary of f, for use if its successor accepts no writes.
+// prepareHandBack registers a failover back to the current primary of f, for use if the next primary accepts no writes.
 func (t *rolling) prepareHandBack(f *fleet) {
 	t.addHandBack(f, probeKey, func() error { return t.orderReturn(f) })
 }

@@ -62,8 +62,9 @@ func (c *byteCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// dumpSize returns the need for one dump of f's data. It uses used_memory as an upper bound, which is usually enough to
-// pass. A dump is often much smaller, so if the bound does not fit, it fetches a dump to measure its size.
+// dumpSize returns a function that estimates the disk space for one dump of f's data. It uses used_memory as an upper
+// bound, which usually fits the free space. A dump is often much smaller, so if the bound does not fit, it fetches a
+// dump to measure its size.
 func (r *runner) dumpSize(ctx context.Context, f *fleet) need {
 	source := f.primary
 	if i := slices.IndexFunc(f.replicas, isLinked); i >= 0 {

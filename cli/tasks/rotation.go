@@ -32,7 +32,8 @@ func (r *runner) planRotation(ctx context.Context, _ []string) (*plan, error) {
 		return nil, err
 	}
 	if forSentinels == "" && r.SharedPassword && r.user == "" && r.sentinels[0].loggedIn {
-		// Otherwise the clients of other primaries still need the old password.
+		// The sentinels' shared password changes too, but only if the rotation includes every primary that they watch.
+		// Otherwise the clients of the other primaries would still need the old one.
 		if watched, err := r.watched(); err == nil && len(watched) == len(t.fleets) {
 			forSentinels = forServers
 		}

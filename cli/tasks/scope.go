@@ -84,14 +84,15 @@ func (r *runner) clusterOf(name string) (*strictCluster, error) {
 	return c, nil
 }
 
-// isKnownShard reports whether a sentinel's record, or the primary's last INFO, shows that the primary name is a shard.
+// isKnownShard reports whether the named primary is a shard of a strict cluster, according to a sentinel or to the
+// primary's last INFO.
 func (r *runner) isKnownShard(name string) bool {
 	f, err := r.locate(name)
 	return err == nil && (f.record["shard-id"] != "" || f.primary.info["shard_id"] != "")
 }
 
-// checkComplete is like checkWhole, but also fails if c lacks a watched shard that has no slots. Its servers need a new
-// password or setting like all others.
+// checkComplete fails if c lacks any watched shard. Unlike checkWhole, it also requires the shards that have no slots,
+// since their servers need a new password or setting like all others.
 func (r *runner) checkComplete(c *strictCluster) error {
 	if err := c.checkWhole(); err != nil {
 		return err
@@ -105,7 +106,7 @@ func (r *runner) checkComplete(c *strictCluster) error {
 	return err
 }
 
-// shardRecords returns a sentinel's records of the primaries that it knows to be shards.
+// shardRecords returns the rows of a sentinel's list of primaries that describe shards of a strict cluster.
 func (r *runner) shardRecords() (records []sentinels.Row, err error) {
 	err = r.anySentinel(func(s *node) error {
 		v, err := local(s, "MASTERS")
@@ -133,8 +134,8 @@ func (r *runner) wholeScope(ctx context.Context) (scope, error) {
 	return s, err
 }
 
-// lockScope takes the lease of every primary in before, and returns the scope as read afterwards. It fails if the
-// shards have changed meanwhile.
+// lockScope takes the task lease, which keeps other tasks out, on every primary in the given scope. It returns the
+// scope as read again afterwards, and fails if the shards have changed meanwhile.
 func (r *runner) lockScope(ctx context.Context, patience time.Duration, before scope) (scope, error) {
 	if err := r.lock(ctx, patience, before.names...); err != nil || before.cluster == nil {
 		return before, err
@@ -146,8 +147,9 @@ func (r *runner) lockScope(ctx context.Context, patience time.Duration, before s
 	return now, err
 }
 
-// chosenWithShards is like chosen, for a task that can cover several fleets but only whole clusters. If a shard is
-// missing, it returns the other names with the error.
+// chosenWithShards returns the names of the primaries to work on, for a task that can cover several fleets but only
+// whole clusters. A name given with --primary-name selects all shards of its cluster. If a shard is missing, it returns
+// the other names with the error.
 func (r *runner) chosenWithShards(ctx context.Context) ([]string, error) {
 	if r.Group.Name() != "" {
 		s, err := r.wholeScope(ctx)
@@ -185,8 +187,8 @@ func (c *strictCluster) checkOwners() error {
 	return fmt.Errorf("no shard owns %s, as during a move; status says more if that lasts", missing)
 }
 
-// checkShard fails if a failover of this shard now would delay cluster clients. It passes for a fleet that is not a
-// shard.
+// checkShard fails if cluster clients would be delayed by failing this shard over now. It passes for a fleet that is
+// not a shard.
 func (f *fleet) checkShard() error {
 	switch p := f.primary; {
 	case p.info["shard_id"] == "":

@@ -56,7 +56,8 @@ func (s *series) newDraft() (*draft, error) {
 	}
 }
 
-// keptName returns the name to which a file is renamed to take it out of its series, so that prune never deletes it.
+// keptName returns a new name for a dated backup file that no longer matches its [series], so that prune never deletes
+// it.
 func keptName(file string) string { return strings.TrimSuffix(file, ".rdb") + ".kept.rdb" }
 
 // files lists the series, the newest first.

@@ -44,7 +44,8 @@ func (r *runner) guardWrites(subject string, check func() error) {
 	r.checked("%s takes writes; the task gives up if they stall for %s", subject, r.maxStall)
 }
 
-// look tests a write, and returns why it fails. The error becomes final once writes have been failing for s.limit.
+// look makes a test write, and returns why it fails. Once writes have been failing for s.limit, the error is final: it
+// ends the task instead of being retried.
 func (s *service) look() error {
 	began := time.Now()
 	err := s.check()
@@ -62,8 +63,8 @@ func (s *service) look() error {
 	return err
 }
 
-// watch calls look at most once per probeEvery, from a wait for something else, and returns only a final error. s may
-// be nil.
+// watch tests that clients can write (see look), at most once per probeEvery. The task calls it while waiting for
+// something else. It returns an error only if the task must give up. s may be nil.
 func (s *service) watch() error {
 	if s == nil || time.Since(s.checkedAt) < probeEvery {
 		return nil
@@ -74,7 +75,7 @@ func (s *service) watch() error {
 	return nil
 }
 
-// awaitWrites waits until clients can write, if the task watches that.
+// awaitWrites waits until clients can write. It returns at once if the task does not monitor write availability.
 func (r *runner) awaitWrites(ctx context.Context) error {
 	if r.service == nil {
 		return nil

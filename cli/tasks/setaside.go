@@ -83,7 +83,7 @@ func (r *runner) keptItem(name string) (keptItem, error) {
 	return items[0], nil
 }
 
-// content says in a few words what an item holds.
+// content says in a few words what data the saved item holds.
 func (it keptItem) content() string {
 	what := "all data"
 	if it.Row["form"] == "tail" {

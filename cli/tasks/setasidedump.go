@@ -15,17 +15,18 @@ import (
 // second data set.
 const salvager = "valkey-check-aof"
 
-// keptDump is the state of the task set-aside dump, which converts a set-aside item into an RDB file.
+// keptDump is the state of the task "set-aside dump", which converts data that a server has set aside (saved before it
+// was replaced) into an RDB file.
 type keptDump struct {
 	*runner
 	item        keptItem
 	destination string
-	// salvager is the path of the salvager program.
+	// salvager is the path of valkey-check-aof.
 	salvager string
 
 	// scratch is the folder that holds all files until the dump is verified.
 	scratch string
-	// sources are the files and folders that the salvager replays, in order.
+	// sources are the files and folders that valkey-check-aof replays, in order.
 	sources []string
 	made    string
 	dump    *dump
@@ -66,7 +67,7 @@ func (r *runner) planKeptDump(_ context.Context, args []string) (_ *plan, err er
 	return p, nil
 }
 
-// findSalvager returns the path of the salvager, preferring the one beside this executable to one in PATH.
+// findSalvager returns the path of valkey-check-aof, preferring the one beside this executable to one in PATH.
 func findSalvager() (string, error) {
 	if self, err := os.Executable(); err == nil && exists(filepath.Join(filepath.Dir(self), salvager)) {
 		return filepath.Join(filepath.Dir(self), salvager), nil
@@ -104,7 +105,8 @@ func (d *keptDump) download(ctx context.Context) (err error) {
 		if err := writeNew(name, func(to io.Writer) error { return d.read(ctx, file, to) }); err != nil {
 			return err
 		}
-		// A lone file, discarded.aof, lacks the note that describes an item's folder, so pass the file itself.
+		// A lone file, discarded.aof, comes without the description that a folder of set-aside data has, so pass the file
+		// itself instead of the folder.
 		if len(d.item.files) == 1 {
 			d.sources = []string{name}
 		}
@@ -141,7 +143,7 @@ func (d *keptDump) fetchPresent(ctx context.Context) error {
 	if err := writeNew(name, func(to io.Writer) error { return d.fetch(ctx, d.item.primary, to) }); err != nil {
 		return err
 	}
-	_, err := d.verifyFile(ctx, name) // The salvager would silently accept a truncated dump.
+	_, err := d.verifyFile(ctx, name) // valkey-check-aof would silently accept a truncated dump.
 	return err
 }
 

@@ -186,9 +186,9 @@ func (t *addition) link(ctx context.Context) error {
 	})
 }
 
-// beginCluster makes the shard the first of a new cluster. SLOTMAP ADOPT takes all slots in a single record, so that no
-// interruption leaves a cluster without them. The claim then ends the state "adopted", which exists only for a fleet's
-// former clients.
+// beginCluster makes the shard the first of a new cluster. SLOTMAP ADOPT takes all slots in one atomic step, so that no
+// interruption leaves a cluster without them. SLOTMAP CLAIM then ends the state "adopted", which exists only to serve
+// the non-cluster clients of a converted fleet.
 func (t *addition) beginCluster(ctx context.Context) error {
 	if err := t.found(ctx, t.name, "ADOPT"); err != nil {
 		return err

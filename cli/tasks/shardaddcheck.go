@@ -76,8 +76,8 @@ func (t *addition) checkUnwatched() error {
 	return nil
 }
 
-// leaveOutReplaced lets a repeated run proceed without the shard's dead former servers, which the sentinels may still
-// list.
+// leaveOutReplaced excludes from the task any silent replicas that the sentinels still know but the command line does
+// not list. A repeated run can then proceed without the shard's dead former servers.
 func (t *addition) leaveOutReplaced() {
 	for _, n := range t.watched.replicas {
 		if !slices.Contains(t.listed, n) && n.isSilent() {

@@ -24,7 +24,7 @@ type watch struct {
 	// missing lists the sentinels that do not watch the shard yet.
 	missing []*node
 	// outsider lists the sentinels that have never had a reply from the shard, and so may lack its login. It includes
-	// missing.
+	// those in w.missing.
 	outsider []*node
 	// login holds the SENTINEL SET arguments for auth-user and auth-pass, where needed.
 	login []string
@@ -119,12 +119,13 @@ func tryLogin(n *node, user, password string) error {
 	return err
 }
 
-// userAtModel returns the user as which the sentinels log in to the model shard, or "".
+// userAtModel returns the user as which the sentinels log in to w.model, the existing shard that serves as a template,
+// or "".
 func (w *watch) userAtModel() string {
 	if w.model == nil {
 		return ""
 	}
-	clients, _ := w.model.speaker.otherClients() // The resulting login is tested anyway.
+	clients, _ := w.model.speaker.otherClients() // An error can be ignored: the resulting login is tested anyway.
 	for _, c := range clients {
 		if strings.HasPrefix(c["name"], "sentinel-") {
 			return c["user"]
@@ -173,8 +174,8 @@ func (w *watch) monitor(s *node) error {
 	return s.order(append([]string{"SENTINEL", "SET", w.name}, options...)...)
 }
 
-// optionsFor returns the SENTINEL SET arguments that copy the settings of s for the model shard. Those can differ
-// between sentinels.
+// optionsFor returns the SENTINEL SET arguments that give the new shard the settings that sentinel s has for w.model,
+// the existing shard that serves as a template. The settings can differ between sentinels.
 func (w *watch) optionsFor(s *node) (options []string) {
 	if w.model == nil {
 		return nil

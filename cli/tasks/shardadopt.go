@@ -70,7 +70,7 @@ func (r *runner) checkAdoption(ctx context.Context, p *plan, name string) error 
 	return err
 }
 
-// found creates the first slot map of the fleet name, unless it has one. words are the arguments of SLOTMAP.
+// found gives the fleet called name its first slot map, unless it has one. words are the arguments of SLOTMAP.
 func (r *runner) found(ctx context.Context, name string, words ...string) error {
 	return r.settle(ctx, func() error {
 		f, err := r.locate(name)

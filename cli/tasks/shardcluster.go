@@ -12,8 +12,8 @@ import (
 	"valkey/internal/slot"
 )
 
-// lockCluster takes the lease of every shard, and returns the cluster as it is then. Other tasks may have changed it
-// during the wait.
+// lockCluster takes every shard's task lease, which keeps other operator tasks out. It returns the cluster as it is
+// then, since other tasks may have changed it during the wait.
 func (r *runner) lockCluster(ctx context.Context, c *strictCluster) (*strictCluster, error) {
 	if err := r.lock(ctx, settleMax, c.names()...); err != nil {
 		return nil, err
@@ -68,8 +68,8 @@ func (s *strictShard) checkServes() error {
 	return nil
 }
 
-// checkAtRest fails if the shard's slot map may still change by itself: a move is under way or undecided, or the map is
-// not on every member's disk yet.
+// checkAtRest fails if the shard's slot map may still change by itself: a slot move is under way or undecided, or the
+// map is not yet on the disk of every in-sync server.
 func (s *strictShard) checkAtRest() error {
 	switch info := s.speaker.info; {
 	case info.Int("shard_exporting_slots")+info.Int("shard_importing_slots") > 0:
@@ -141,9 +141,9 @@ func (r *runner) answering(shards []*strictShard) (servers []*node) {
 	return servers
 }
 
-// leaveOutSilentSentinels lets a task that must update every sentinel proceed with a majority. It adds a note with
-// remedy for each one that does not answer. like, if not nil, is a fleet that all sentinels watch, and serves to detect
-// sentinels missing from --sentinel.
+// leaveOutSilentSentinels lets a task that should update every sentinel proceed with a majority. For each sentinel that
+// does not answer, it adds a note to p that advises remedy. The fleet like, if not nil, is one that all sentinels
+// watch; it is used to detect sentinels missing from --sentinel.
 func (r *runner) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) error {
 	r.majoritySuffices = true
 	for _, s := range r.sentinels {
@@ -169,8 +169,9 @@ func (r *runner) leaveOutSilentSentinels(p *plan, like *fleet, remedy string) er
 	return nil
 }
 
-// doubtAdopted asks for confirmation if s is still in the state "adopted", in which it also serves non-cluster clients.
-// The argument when says in words at what point that ends, such as "From the first move on".
+// doubtAdopted asks the operator for confirmation if s is still in the state "adopted", in which it also serves
+// non-cluster clients. when is a phrase for the message that says when those clients start to get MOVED, such as "From
+// the first move on".
 func (r *runner) doubtAdopted(p *plan, s *strictShard, when string) {
 	if s.speaker.info["shard_state"] != stateAdopted {
 		return

@@ -80,8 +80,8 @@ func listCounts(counts map[string]int64) string {
 	return strings.Join(parts, ", ")
 }
 
-// noteMultiKeyCommands approximates noteMisfits from the command statistics, for a fleet whose servers do not count
-// misfits yet.
+// noteMultiKeyCommands estimates from the command statistics which commands a cluster would refuse, and adds them to
+// the plan. It replaces noteMisfits for a fleet whose servers do not count such calls yet.
 func noteMultiKeyCommands(p *plan, f *fleet) {
 	calls := map[string]int64{}
 	for _, n := range f.servers() {

@@ -12,15 +12,15 @@ import (
 	"valkey/internal/slot"
 )
 
-// The values of shard_state in INFO that tasks act on. A fleet has no slot map yet. An adopted shard has all slots, and
-// still serves non-cluster clients.
+// The values of shard_state in INFO that tasks act on. In state "fleet" the servers have no slot map yet. In state
+// "adopted" the shard has all slots, and still serves non-cluster clients.
 const (
 	stateFleet   = "fleet"
 	stateAdopted = "adopted"
 )
 
-// The states of a slot range in a shard's map that tasks distinguish. A prepared range has arrived but is not confirmed
-// by its source yet, a given one has moved away, and a superseded one has a newer owner, so its keys are hidden.
+// The states of a slot range in a shard's map that tasks distinguish. "prepared": the range has arrived, but its source
+// has not confirmed that yet. "given": it has moved away. "superseded": it has a newer owner, so its keys are hidden.
 const (
 	slotOwned      = "owned"
 	slotPrepared   = "prepared"
@@ -64,7 +64,7 @@ func (m slotMap) slots(state string) *slot.Set {
 	return slot.SetOf(ranges...)
 }
 
-// strictShard is a fleet that is a shard of a strict cluster, at one moment.
+// strictShard is a point-in-time view of a fleet that is a shard of a strict cluster.
 type strictShard struct {
 	*fleet
 	// speaker is the server from which slotMap was read, and its info dates from the same time. It is the primary, unless

@@ -72,8 +72,8 @@ func checkStartedAsShard(servers []*node) error {
 	})
 }
 
-// checkBusPorts tries to connect to each server's cluster bus port. A failure only makes the plan ask, as a firewall
-// may open those ports to the servers alone.
+// checkBusPorts tries to connect to each server's cluster bus port. A failure only makes the task ask the operator for
+// confirmation, as a firewall may open those ports to the servers alone.
 func (r *runner) checkBusPorts(p *plan, servers []*node) {
 	var closed []string
 	for _, n := range servers {

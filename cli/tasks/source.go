@@ -14,12 +14,13 @@ import (
 // source is the server that a backup is taken from.
 type source struct {
 	*node
-	// since is the primary's replication position when the server was chosen, which the dump must reach. It is zero if the
-	// primary was unavailable.
+	// since is the primary's replication position when this source server was chosen. The dump must reach that position.
+	// It is zero if the primary was unavailable.
 	since streamPosition
 	// caveat says why the dump may lack acknowledged writes.
 	caveat string
-	// mayBeStale is set if a running primary may have the missing writes, so that a better dump may exist.
+	// mayBeStale is set if a running primary may have writes that this server lacks, so that a better dump may be
+	// possible.
 	mayBeStale bool
 }
 
@@ -30,8 +31,8 @@ type pick struct {
 	source source
 }
 
-// chooseSource sets p.source. It prefers an up-to-date replica, then the primary, then any replica with data. It falls
-// back from the first choice only after briefTrouble.
+// chooseSource sets p.source. It prefers an up-to-date replica, then the primary, then any replica with data. It waits
+// for the first choice until the duration briefTrouble has passed.
 func (p *pick) chooseSource() error {
 	f, err := p.locate(p.name)
 	if err != nil {
@@ -121,7 +122,7 @@ func (s source) vouchesFor(d *dump) error {
 	case s.since == streamPosition{}:
 		return nil
 	case s.info["role"] == "master" && s.info["repl_backlog_active"] == "0":
-		// The SYNC itself began a new replication history.
+		// The primary had no backlog, so the SYNC itself began a new replication history. Positions cannot be compared.
 		return nil
 	}
 	return d.reaches(s.since)

@@ -21,7 +21,8 @@ func (f *fleet) checkSpare() error {
 	return f.rehearseLoss()
 }
 
-// rehearseLoss makes a sentinel rehearse a failover, and then returns lossObstacle for the updated record.
+// rehearseLoss makes a sentinel do a dry run of a failover. It then rereads the primary's status, and fails if the
+// fleet could not survive the loss of a server (see lossObstacle).
 func (f *fleet) rehearseLoss() error {
 	if _, err := f.asked.repeatable("SENTINEL", "REHEARSE", f.name); refusal(err) != "" {
 		return nil // Valkey's sentinels and our older ones cannot rehearse.
@@ -36,7 +37,8 @@ func (f *fleet) rehearseLoss() error {
 	return f.lossObstacle()
 }
 
-// checkMachines is like checkSpare, for whole machines that fail without warning and take their sentinels with them.
+// checkMachines is like checkSpare, but fails if the fleet could not survive the sudden loss of a whole machine,
+// including the sentinels on it.
 func (f *fleet) checkMachines() error {
 	if err := f.checkSpare(); err != nil {
 		return err
@@ -62,8 +64,9 @@ func (f *fleet) checkSetIsWhole() error {
 	return nil
 }
 
-// lossObstacle fails if the primary's record shows that the fleet could not survive the loss of a server. It ignores
-// the risk of losing sentinels on the same machine, since a planned stop hands the primary over first.
+// lossObstacle fails if the sentinel's status for the primary shows that the fleet could not survive the loss of a
+// server. It ignores the risk of losing sentinels on the same machine, since a planned stop hands the primary over
+// first.
 func (f *fleet) lossObstacle() error {
 	switch why := f.record["loss-obstacle"]; {
 	case sentinels.Obstacle(f.record) != "":

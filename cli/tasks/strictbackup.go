@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 )
 
-// pickShards adds a pick for each shard that has slots. It fails unless the shards that answer own all slots between
-// them.
+// pickShards adds an entry to b.picks for each shard that has slots, so that the shard is backed up. It fails unless
+// the shards that answer own all slots between them.
 func (b *backup) pickShards() error {
 	if err := b.scope.cluster.checkOwners(); err != nil {
 		return err

@@ -21,8 +21,8 @@ func checkShardValue(name, value string) error {
 // changes holds one change for each shard of a strict cluster. They succeed or are undone together.
 type changes []*change
 
-// addSteps sets the value on the replicas of all shards in one first step, so that a refused or harmful value reaches
-// no primary.
+// addSteps adds the steps of the configuration change to p. The first sets the new value on the replicas of all shards,
+// so that a refused or harmful value reaches no primary.
 func (all changes) addSteps(p *plan) {
 	var before []string
 	for _, c := range all {
@@ -38,7 +38,8 @@ func (all changes) addSteps(p *plan) {
 	p.add(all.onEach((*change).rewriteAll), "rewrite the files of all servers")
 }
 
-// guardWrites monitors writes on the shards that accept them now. For the other shards, the value may be the cure.
+// guardWrites monitors writes on the shards that accept them now. It skips the other shards, since the new
+// configuration value may be what repairs them.
 func (all changes) guardWrites(r *runner) {
 	var watched changes
 	for _, c := range all {

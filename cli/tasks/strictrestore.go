@@ -133,7 +133,7 @@ func (s *restore) fleets() (all []*fleet) {
 // of s.uploads.
 func (s *restore) keepsShards(planned []*shard) error {
 	for i, u := range s.uploads {
-		// Tend the uploads as we go, since checking many shards could exceed their idle timeout.
+		// Keep the uploads alive as we go, since checking many shards could exceed their idle timeout.
 		if err := cmp.Or(s.tend(), s.keepsPrimary(u)); err != nil {
 			return err
 		}

@@ -8,8 +8,8 @@ import (
 	"valkey/cli/sentinels"
 )
 
-// forgetOnBus makes a strict cluster's nodes forget the retired servers of the shard a.name, and returns their
-// addresses. It does nothing for a fleet that is not a shard.
+// forgetOnBus sends every node of a strict cluster a CLUSTER FORGET for each retired server of the shard a.name, and
+// returns those servers' addresses. It does nothing for a fleet that is not a shard.
 func (a *automation) forgetOnBus(ctx context.Context) (forgotten []string, err error) {
 	c, err := a.clusterOf(a.name)
 	if c == nil {

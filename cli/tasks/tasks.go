@@ -215,7 +215,8 @@ func IsTask(words []string) bool {
 	return true
 }
 
-// IsSetAside tells whether the words of a command line mean a task on data that was set aside. Those need no sentinel.
+// IsSetAside tells whether the words of a command line mean a set-aside task, which works on data that a server saved
+// before a full sync or a start would have destroyed it. Those tasks need no sentinel.
 func IsSetAside(words []string) bool { return len(words) > 0 && words[0] == "set-aside" }
 
 var errSetAsideUsage = errors.New("usage: set-aside list, set-aside dump NAME FILE, or set-aside delete NAME")

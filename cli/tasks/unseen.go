@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// findUnseen adds to t.unseen the watched primaries that refuse the task's login. If all the chosen ones refuse it, the
-// password is wrong, and findUnseen fails.
+// findUnseen adds to t.unseen the watched primaries that refuse the task's login. If every primary in chosen refuses
+// it, the password is wrong, and findUnseen fails.
 func (t *rolling) findUnseen(watched, chosen []string) error {
 	var refusals []error
 	for _, name := range watched {
@@ -37,8 +37,8 @@ func (t *rolling) noteUnseen(p *plan) {
 	}
 }
 
-// look is like survey. For a fleet in t.unseen it relies on the sentinels instead, which must have seen each replica
-// linked since the last command ended.
+// look is like survey. If the fleet's servers refuse the task's login (t.unseen), it relies on the sentinels instead.
+// They must have seen each replica linked to its primary since the operator's last command ended.
 func (t *rolling) look(name string) (*fleet, error) {
 	if !slices.Contains(t.unseen, name) {
 		return t.survey(name)

@@ -68,7 +68,8 @@ func noteUpgrade(p *plan, servers []*node) {
 	}
 }
 
-// upgradeCheck collects what an upgrade changes on some servers. It only reads.
+// upgradeCheck collects the changes in behavior that an upgrade would bring to a set of servers. It modifies nothing on
+// them.
 type upgradeCheck struct {
 	asked int
 	// findings is in the order of first discovery.
@@ -219,7 +220,8 @@ func isEarly(n *node, m *configs.Module) (bool, error) {
 }
 
 // settingsOf returns the settings that this release would take from the arguments of n's loadmodule lines. It omits a
-// directive that n has at a non-default value: that was set under our own name, which still takes precedence.
+// directive that n has at a non-default value, since that was set under this server's own name for it, which still
+// takes precedence.
 func settingsOf(n *node, modules []configs.LoadedModule) (adopted []configs.Adopted, err error) {
 	var lines strings.Builder
 	for _, m := range modules {

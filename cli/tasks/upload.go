@@ -35,7 +35,7 @@ type upload struct {
 	// owner is the dedicated connection to the primary that owns the upload. It is nil before and after the upload.
 	owner  *node
 	status sentinels.Row
-	// heldAt is the primary's replication position while writes are held back.
+	// heldAt is the primary's replication position while the restore keeps clients from writing.
 	heldAt streamPosition
 
 	// laggards lists the replicas that lacked the restored data at the last check.
@@ -45,7 +45,7 @@ type upload struct {
 // prepare checks that the servers can take the file, and decides whether to restore in place.
 func (u *upload) prepare() error {
 	primary := u.fleet.primary
-	// Its replicas would get MISCONF too, and could not sync.
+	// If the primary answers MISCONF, its replicas would get that error too, and could not sync.
 	if err := primary.order("PING"); strings.HasPrefix(refusal(err), "MISCONF") {
 		return fmt.Errorf("%s cannot write its files, and its replicas could not take the new data: see its log", primary)
 	}
@@ -98,7 +98,7 @@ func databasesOf(n *node) int64 {
 	has, _ := n.record("CONFIG", "GET", "*databases")
 	switch {
 	case n.info["shard_state"] != "":
-		// A strict cluster's node keeps the databases of the fleet that it may once have been.
+		// A node of a strict cluster may once have been a standalone server, and keeps the databases it had then.
 		return max(has.Int("databases"), has.Int("cluster-databases"))
 	case n.info["cluster_enabled"] == "1":
 		return has.Int("cluster-databases")
@@ -193,8 +193,8 @@ func (u *upload) awaitState(ctx context.Context, state string) error {
 // inPlaceCost tells the operator what the primary does in a restore in place.
 const inPlaceCost = "drops its data before it loads the file, and serves nothing meanwhile"
 
-// load sends the file to the primary. The plan relies on a memory estimate, so if the file turns out not to fit beside
-// the data, load asks, and retries in place.
+// load sends the file to the primary. The plan relies on a memory estimate, so the file may turn out not to fit beside
+// the current data. load then asks the operator, and retries in place, dropping the current data first.
 func (u *upload) load(ctx context.Context) error {
 	err := u.transfer(ctx)
 	if u.staged || !u.canStage || !client.NoRoomBeside.In(refusal(err)) {

@@ -61,7 +61,7 @@ func (r *runner) askWitnesses(name string) (all witnesses, first error) {
 	return all, nil
 }
 
-// checkCandidate fails unless every witness sees the server with runID as a replica that is fit for promotion,
+// checkCandidate fails unless every sentinel in all sees the server with runID as a replica that is fit for promotion,
 // regardless of its priority. The run id distinguishes a restarted server from its predecessor, whose address DNS may
 // still have cached.
 func (all witnesses) checkCandidate(runID string) error {
@@ -88,7 +88,8 @@ func reaches(row sentinels.Row, runID string) bool {
 }
 
 // hasInSet reports whether replica is in strict mode's in-sync set. The set may spell hosts differently from the
-// records, so a set that is large enough for the primary and all known replicas counts as containing them all.
+// sentinel's list of replicas, so a set that is large enough for the primary and all known replicas counts as
+// containing them all.
 func (v view) hasInSet(replica sentinels.Row) bool {
 	members := strings.Split(v.record["sync-members"], ",")
 	return len(members) > len(v.replicaRows) || slices.Contains(members, net.JoinHostPort(replica["ip"], replica["port"]))
