@@ -177,7 +177,7 @@ func checkTarget(dump, log, logFolder string) (string, error) {
 	}
 	inLog := sameFile(dump, log)
 	for ; !inLog && folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
-		// Only a folder with a manifest belongs to the AOF; that of a single-file AOF is allowed.
+		// Only a folder with a manifest belongs to the AOF. The dump may go into the folder of a single-file AOF.
 		manifests, _ := filepath.Glob(filepath.Join(folder, "*.manifest"))
 		inLog = len(manifests) > 0 && sameFile(folder, logFolder)
 	}

@@ -79,7 +79,7 @@ func keepBeforeCut(log string) (item string, err error) {
 	if !folder.WasStrict() {
 		return "", nil
 	}
-	// On an error there is no manifest, so this is not taken for a server's AOF.
+	// If Glob fails, no manifest is found, and the file is then not treated as a server's AOF.
 	manifests, _ := filepath.Glob(filepath.Join(filepath.Dir(log), "*.manifest"))
 	if filepath.Ext(log) == ".manifest" {
 		manifests = []string{log}

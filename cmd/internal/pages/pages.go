@@ -16,7 +16,7 @@ var version = manual.Term{Names: []string{"--version", "-v"}, Text: "Print the v
 
 var help = manual.Term{Names: []string{"--help", "-h"}, Text: "Print this help."}
 
-// Server returns the page of valkey-server.
+// Server returns the manual page of valkey-server.
 func Server() manual.Page {
 	return manual.Page{
 		Name: "valkey-server", Alias: "redis-server", Summary: "an in-memory data store",
@@ -38,7 +38,7 @@ func Server() manual.Page {
 	}
 }
 
-// ServerModules returns the page of valkey-server-modules.
+// ServerModules returns the manual page of valkey-server-modules.
 func ServerModules() manual.Page {
 	return manual.Page{
 		Name: configs.HostProgram, Summary: "valkey-server, able to load modules from shared libraries",
@@ -74,7 +74,7 @@ func directives() (all []manual.Section) {
 	return all
 }
 
-// Sentinel returns the page of valkey-sentinel.
+// Sentinel returns the manual page of valkey-sentinel.
 func Sentinel() manual.Page {
 	s := manual.Section{Title: "Configuration", Text: "These lines configure the sentinel. The directives for ports, " +
 		"addresses, the log, TLS and ACL users are those of valkey-server."}
@@ -140,7 +140,7 @@ func frontOptions() manual.Section {
 	}}
 }
 
-// CheckAOF returns the page of valkey-check-aof.
+// CheckAOF returns the manual page of valkey-check-aof.
 func CheckAOF() manual.Page {
 	return manual.Page{
 		Name: "valkey-check-aof", Alias: "redis-check-aof", Summary: "check and repair an append-only file",
@@ -168,7 +168,7 @@ func CheckAOF() manual.Page {
 	}
 }
 
-// CheckRDB returns the page of valkey-check-rdb.
+// CheckRDB returns the manual page of valkey-check-rdb.
 func CheckRDB() manual.Page {
 	return manual.Page{
 		Name: "valkey-check-rdb", Alias: "redis-check-rdb", Summary: "check an RDB file",
