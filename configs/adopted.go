@@ -12,13 +12,14 @@ import (
 type Adopted struct {
 	Setting
 	Former string
-	// Ours is the directive of the built-in module that holds the value. It is nil for a setting of RedisTimeSeries,
-	// whose former value only the library knows.
+	// Ours is this server's own directive for the setting, in the built-in module. It is nil for a setting of
+	// RedisTimeSeries, whose value under earlier releases only that module's library knows.
 	Ours *Directive
 }
 
-// adopted returns the Adopted settings, once all lines are read. It leaves out a setting that a line sets by this
-// server's own name for it, which every release has applied.
+// adopted returns the settings of Redis's modules whose effective value differs from that in earlier releases (see
+// [Adopted]). Call it once all lines are read. It leaves out a setting that the configuration gives under this server's
+// own name for it, since every release has applied such lines.
 func (l *loader) adopted(c *Config) (all []Adopted) {
 	const scorerDefault = "BM25STD" // An empty search.default-scorer means this scorer.
 	defaults := Defaults()

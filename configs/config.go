@@ -24,8 +24,8 @@ type Config struct {
 	// Warnings are about lines that were skipped, or that probably do not mean what was intended.
 	Warnings []string
 
-	// Adopted lists, as of startup, the settings of Redis's modules whose values differ from those in releases up to
-	// 0.4.0.
+	// Adopted lists, as of startup, the settings of Redis's modules whose effective values differ from those under
+	// releases up to 0.4.0 of this server, which ignored such settings.
 	Adopted []Adopted
 
 	// UserLines returns the role and user lines for CONFIG REWRITE, each a complete line. If it is nil, a rewrite leaves
@@ -34,12 +34,13 @@ type Config struct {
 
 	// Libraries are the loadmodule lines that name no built-in module, in order.
 	Libraries []Library
-	// LoadedLibraries returns the libraries that are loaded now, for CONFIG REWRITE. It is nil in the static server.
+	// LoadedLibraries returns the module libraries that are loaded now, for CONFIG REWRITE. It is nil in the statically
+	// linked server, which cannot load any.
 	LoadedLibraries func() []Library
 
 	// unloaded lists the paths of libraries that were unloaded, whose lines a rewrite removes.
 	unloaded []string
-	// offered holds the settings for libraries that no library has taken yet.
+	// offered holds the configuration lines for directives that no module library has registered yet.
 	offered []offer
 	// foreign holds the directives that loaded libraries have registered.
 	foreign []*Directive
@@ -49,10 +50,10 @@ type Config struct {
 	// outsidePassword is the value of requirepass if an included file or the command line has set it, or else nil.
 	outsidePassword *string
 
-	// inherited holds the value that a directive has without a line in File, where that is not the table's default: an
-	// included file sets it, or this program has another default.
+	// inherited holds the value that a directive would have without a line in File, if that is not its usual default:
+	// either an included file sets it, or this program has its own default.
 	inherited map[*Directive]string
-	// included marks the directives in inherited that an included file sets.
+	// included marks those directives in the inherited map whose value comes from an included file.
 	included map[*Directive]bool
 
 	hooks   map[*Directive]*hook
@@ -62,8 +63,8 @@ type Config struct {
 // Changes counts the calls of Set that have succeeded.
 func (c *Config) Changes() uint64 { return c.changes }
 
-// NeedsDefaultUser reports whether File needs a line for the default user even if requirepass implies that user, in
-// order to override an included file or the command line.
+// NeedsDefaultUser reports whether the configuration file needs an explicit line for the default user, to override an
+// included file or the command line. That line is needed even if requirepass alone would describe the user.
 func (c *Config) NeedsDefaultUser() bool {
 	return c.includesDefaultUser || c.outsidePassword != nil && *c.outsidePassword != c.Requirepass
 }

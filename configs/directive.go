@@ -60,7 +60,8 @@ type Directive struct {
 	index []int
 }
 
-// topic is a heading of the sample file, and the directives under it. Its pending and module apply to all of its rows.
+// topic is a heading of the sample configuration file, and the directives under it. The fields pending and module apply
+// to all of those directives.
 type topic struct {
 	title   string
 	pending string
@@ -160,7 +161,7 @@ func Defaults() Server {
 	return s
 }
 
-// NoEffect is the warning for a directive of Server.Ineffective.
+// NoEffect returns the warning that d is set but has no effect; see [Server.Ineffective].
 func (d *Directive) NoEffect() string {
 	return "The directive " + d.Name + " is set but has no effect: " + cmp.Or(d.Inert, d.Pending+" is not supported")
 }

@@ -16,7 +16,7 @@ type lineKind interface {
 	lines(field any) []line
 }
 
-// kind is a lineKind that also supports CONFIG GET and SET.
+// kind is a type of directive that supports CONFIG GET and SET, in addition to parsing its line (lineKind).
 type kind interface {
 	lineKind
 	// reset sets the default.

@@ -24,8 +24,8 @@ type Library struct {
 	// chosen on purpose and may guard access.
 	Without string
 
-	// Beside is the built-in module that the same line has switched on, or nil. The two share their name. For a command
-	// that both have, the library's version runs only on keys of the library's types.
+	// Beside is the built-in module of the same name that the same configuration line has enabled, or nil. For a command
+	// that both the library and that module define, the library's version runs only on keys of the library's types.
 	Beside *Module
 
 	// included is set if the line is in an included file.

@@ -104,8 +104,8 @@ func TestLibraryDirectives(t *testing.T) {
 	}
 }
 
-// TestLibraryInPlaceOfABuiltInModule: a library that is loaded under another file name gets the settings that the
-// built-in module of the same name would have got.
+// TestLibraryInPlaceOfABuiltInModule checks that a module library with an unrecognized file name still gets the
+// settings of the built-in module whose name it registers.
 func TestLibraryInPlaceOfABuiltInModule(t *testing.T) {
 	c := loadFiles(t, "loadmodule /lib/real-bloom.so\nbf.bloom-capacity 5\n", "")
 	var capacity int64

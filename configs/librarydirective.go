@@ -92,8 +92,8 @@ func (c *Config) InitDirectives(module string, settings []Setting) (unused []Set
 	return unused, nil
 }
 
-// DefaultDirectives sets each directive of a library to its default. The library may then change the values, and
-// InitDirectives does not reset those that have no setting.
+// DefaultDirectives sets each directive of a module library to its default. The library may then change the values, and
+// InitDirectives keeps those changes unless the configuration sets the directive.
 func (c *Config) DefaultDirectives(module string) error {
 	for _, d := range c.foreign {
 		if d.library != module {
@@ -107,7 +107,7 @@ func (c *Config) DefaultDirectives(module string) error {
 	return nil
 }
 
-// takeOffer removes the lines for d from c.offered, and returns the last of them.
+// takeOffer removes the configuration lines that set d from c.offered, and returns the last of them.
 func (c *Config) takeOffer(d *Directive) (last offer, found bool) {
 	c.offered = slices.DeleteFunc(c.offered, func(o offer) bool {
 		mine := d.answersTo(o.Name)

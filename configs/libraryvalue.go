@@ -7,10 +7,11 @@ import (
 	"strings"
 )
 
-// Value is the type of a library's directive, together with the accessors for its value, which the library stores.
+// Value is the type of a module library's directive, together with the accessors for its value, which the library
+// stores.
 type Value interface {
 	kind
-	// start and startWithDefault set the first value.
+	// start and startWithDefault set the initial value: from the directive's arguments, or to the default.
 	start(args []string) error
 	startWithDefault() error
 	isList() bool
@@ -55,7 +56,7 @@ func ChoiceValue(def int32, choices []Choice, flags bool, a Access[int32]) Value
 	return keptValue[int32]{choice{def, choices, flags}, a}
 }
 
-// keptValue wraps a kind for a value that a library stores, instead of a field of Server.
+// keptValue adapts a directive type (kind) to a value that a module library stores, rather than a field of Server.
 type keptValue[T comparable] struct {
 	kind   kind
 	access Access[T]
@@ -94,7 +95,7 @@ func (v keptValue[T]) isList() bool {
 	return ok && k.flags
 }
 
-// unsigned is the kind of UnsignedValue.
+// unsigned implements kind for the directives that UnsignedValue makes.
 type unsigned struct {
 	def, min, max uint64
 	bytes         bool
@@ -126,7 +127,7 @@ func (k unsigned) lines(field any) []line {
 	return []line{{text, v != k.def}}
 }
 
-// choice is the kind of ChoiceValue.
+// choice implements kind for the directives that ChoiceValue makes.
 type choice struct {
 	def     int32
 	choices []Choice

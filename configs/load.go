@@ -87,11 +87,12 @@ func Load(src Source) (*Config, error) {
 
 // loader fills a Server from lines.
 type loader struct {
-	fs         vfs.FS
-	texts      Texts
-	server     *Server
-	inherited  map[*Directive]string // see Config
-	included   map[*Directive]bool   // see Config
+	fs        vfs.FS
+	texts     Texts
+	server    *Server
+	inherited map[*Directive]string // see Config
+	// included marks the directives in the inherited map whose value comes from an included file.
+	included   map[*Directive]bool
 	overruling overruling
 	// saved is set once a save line has replaced the default save points. Further save lines add to it.
 	saved bool

@@ -12,7 +12,8 @@ import (
 type Module struct {
 	// Name is the name in MODULE LIST. The names of its directives begin with it and a dot.
 	Name string
-	// File is the usual file name of Valkey's library that it stands in for. No file needs to exist.
+	// File is the usual file name of the Valkey module library that this built-in module stands in for. No such file needs
+	// to exist.
 	File string
 	// RedisFiles are the file names of Redis's library. Loaded under one of them, the module answers as Redis does; see
 	// Server.AsRedis.
@@ -92,7 +93,7 @@ func (s *Server) AsRedis(m *Module) bool {
 	return slices.ContainsFunc(s.Loadmodule, func(l LoadedModule) bool { return l.Module == m && l.AsRedis() })
 }
 
-// AsRedis reports whether the line names Redis's library.
+// AsRedis reports whether the loadmodule line names the library file of Redis's module, rather than Valkey's.
 func (l LoadedModule) AsRedis() bool { return l.isRedisFile(l.Path) }
 
 // has reports whether d exists in this server. A module's directive exists only while the module is on.

@@ -27,8 +27,8 @@ const (
 		NotifyEvicted | NotifyStream | NotifyModule
 )
 
-// notifyLetters pairs letters with flags in the order in which they are shown. n is shown only without A: Valkey leaves
-// it out beside A, and what CONFIG GET shows is part of the wire.
+// notifyLetters pairs letters with flags, in the order in which CONFIG GET shows them. The letter n is left out
+// whenever A is shown, because Valkey does so and the reply must match.
 var notifyLetters = []struct {
 	letter byte
 	flag   NotifyFlags

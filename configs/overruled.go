@@ -17,7 +17,7 @@ type setting struct {
 // cumulative are the directives whose lines add to each other.
 var cumulative = []string{"save", "client-output-buffer-limit"}
 
-// noteSetting warns if a line below the rewrite mark changes what an earlier line has set.
+// noteSetting warns if a line that CONFIG REWRITE has added (below [rewriteMark]) overrides an earlier line.
 func (l *loader) noteSetting(place SourceLine, name, value string) {
 	o := &l.overruling
 	generated := o.marked != "" && place.File == o.marked

@@ -19,15 +19,16 @@ var redisTuning = strings.Fields(`
 	hash-rdb-load-min-template-entries hash-rdb-load-template-disassembly-threshold
 	backupdirname backup-sealed-ttl slowlog-entry-max-argc slowlog-entry-max-string-len stream-stats`)
 
-// shortfall describes a directive of Redis that this server does not implement. It behaves as Redis does for at most
-// one value.
+// shortfall describes a directive of Redis that this server does not implement. This server behaves like Redis for at
+// most one value of the directive.
 type shortfall struct {
 	// same is the value with which Redis behaves like this server, or empty for none.
 	same string
-	// instead describes what this server does for any other value, and what to do about it.
+	// instead describes what this server does if the directive has a value other than [shortfall.same], and what the
+	// operator can do about it.
 	instead string
-	// refused makes any other value a startup error instead of a warning. It is false only for lines that an earlier
-	// release accepted, which must keep loading.
+	// refused makes any value other than [shortfall.same] a startup error instead of a warning. It is false only for lines
+	// that an earlier release accepted, which must keep loading.
 	refused bool
 }
 

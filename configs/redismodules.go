@@ -16,8 +16,8 @@ type redisSetting struct {
 	argument string
 	// ours is the directive of a built-in module with the same meaning, or empty if there is none.
 	ours string
-	// ceiling, unless 0, is the maximum of the directive ours. It replaces larger values, and Redis's 0, which means no
-	// limit.
+	// ceiling, unless 0, is the maximum value of the built-in directive named by the field ours. It replaces larger
+	// values, and also Redis's 0, which means no limit.
 	ceiling uint64
 }
 
@@ -63,8 +63,8 @@ var redisSettings = []redisSetting{
 	{directive: "vset-force-single-threaded-execution"},
 }
 
-// redisDefaults are the defaults that differ under the name of Redis's library. RedisBloom has no limit on the size of
-// a value, and allows a first filter of 2³⁰ items.
+// redisDefaults are the defaults that differ when a module is loaded under the file name of Redis's version. RedisBloom
+// has no limit on the size of a value, and allows a first filter of 2³⁰ items.
 var redisDefaults = []Setting{{"search.default-dialect", "1"}, {"bf.bloom-memory-usage-limit", "4294967296"}}
 
 // redisSettingNamed returns the setting whose directive is name, ignoring case, or nil.
@@ -76,8 +76,8 @@ func redisSettingNamed(name string) *redisSetting {
 	return &redisSettings[i]
 }
 
-// standIn returns the built-in module's directive that stands in for Redis's directive name. It finds one only if that
-// module was loaded under Redis's file name.
+// standIn returns the built-in module's equivalent of the Redis directive with the given name. It finds one only if
+// that module was loaded under Redis's file name.
 func (s *Server) standIn(name string) (*Directive, bool) {
 	if setting := redisSettingNamed(name); setting != nil {
 		if d, ok := Lookup(setting.ours); ok && s.AsRedis(d.Module) {
@@ -87,7 +87,8 @@ func (s *Server) standIn(name string) (*Directive, bool) {
 	return nil, false
 }
 
-// ourValue returns the value for the built-in directive that stands in for s, with the ceiling applied.
+// ourValue converts the value of s, a setting of a Redis module, for the equivalent built-in directive: it caps the
+// value at that directive's maximum.
 func (s Setting) ourValue() string {
 	if setting := redisSettingNamed(s.Name); setting != nil && setting.ceiling > 0 {
 		if n, err := strconv.ParseUint(s.Value, 10, 64); err == nil && (n == 0 || n > setting.ceiling) {
@@ -120,7 +121,8 @@ func (l *loader) redisArgs(place SourceLine, m *Module, args []string) (rest []s
 		err = l.redisLine(place, redisSettings[i].directive, args[1])
 		args = args[2:]
 	}
-	l.redisLines = append(l.redisLines, directives...) // A directive overrides an argument, wherever it stands.
+	// A directive overrides a loadmodule argument, whichever comes first in the file.
+	l.redisLines = append(l.redisLines, directives...)
 	return rest, err
 }
 
@@ -142,8 +144,9 @@ func (l *loader) finishRedisModules(c *Config) {
 	}
 }
 
-// setUnderOurs sets d from line, a setting under Redis's name, unless another line sets d by its own name. A rewrite
-// writes d's own name only once the value has changed, so that the file still works with Redis and earlier releases.
+// setUnderOurs sets the built-in directive d from line, which uses Redis's name for the setting, unless another line
+// sets d by its own name. CONFIG REWRITE writes d's own name only once the value has changed, so that the file still
+// works with Redis and earlier releases.
 func (l *loader) setUnderOurs(d *Directive, line offer) {
 	next := *l.server
 	if err := d.set(&next, []string{line.ourValue()}); err != nil {
@@ -175,7 +178,8 @@ func timeSeriesArgument(l Library, directive string) string {
 	return setting.argument
 }
 
-// ArgumentsOf returns the arguments that a library is started with: its own, and those that directives stand for.
+// ArgumentsOf returns the arguments with which a module library is loaded: those of its loadmodule line, and those
+// derived from equivalent directives.
 func (c *Config) ArgumentsOf(l Library) []string {
 	args := slices.Clone(l.Args)
 	for _, o := range c.offered {
@@ -205,7 +209,8 @@ func (l *loader) addRedisBloom(place SourceLine, file string, args []string) {
 	})
 }
 
-// HasLibraryBeside reports whether a library is to be loaded beside a built-in module.
+// HasLibraryBeside reports whether a shared library is to be loaded in addition to the built-in module m, under the
+// same name.
 func (c *Config) HasLibraryBeside(m *Module) bool {
 	return slices.ContainsFunc(c.Libraries, func(l Library) bool { return l.Beside == m })
 }

@@ -155,7 +155,8 @@ func sentinelChangedBy(d *SentinelDirective) string {
 	return "restart"
 }
 
-// valueForms describes the kinds whose values are neither numbers nor choices, by the name of their type.
+// valueForms describes, for the manual, the values of directives that take neither a number nor a choice. It is keyed
+// by the name of the Go type that parses the value.
 var valueForms = map[string]string{
 	"addresses":    "addresses",
 	"budget":       "failovers and seconds",

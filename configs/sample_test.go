@@ -24,7 +24,7 @@ const sampleHead = `# The configuration of valkey-server, with every directive a
 # role reader ~app:* +@read          defines a role, which role=reader gives to a user
 `
 
-// sample writes valkey.conf from the table.
+// sample generates the text of valkey.conf from the table of directives.
 func sample() string {
 	var b strings.Builder
 	b.WriteString(sampleHead)
@@ -92,8 +92,8 @@ func comment(text string) string {
 	return b.String() + line + "\n"
 }
 
-// TestSample keeps the sample file and the table equal, both ways: the file is what the table generates, and loading it
-// changes no value.
+// TestSample checks that the sample valkey.conf matches the table of directives: the file is what the table generates,
+// and loading it changes no value.
 func TestSample(t *testing.T) {
 	want := sample()
 	if *update {

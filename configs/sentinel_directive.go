@@ -30,11 +30,11 @@ type SentinelDirective struct {
 	refused error
 	// keeps makes a rewrite keep an existing line even if it has the default value.
 	keeps bool
-	// drops makes loading skip an unusable line, since the sentinel rediscovers what it says.
+	// drops makes loading skip the line if it is invalid, since the sentinel can rediscover that information.
 	drops bool
 
-	// mutable marks a directive of our own that SENTINEL CONFIG SET changes. Only the file remembers that change, so
-	// the line is added although stock Sentinel would refuse it.
+	// mutable marks a directive that stock Sentinel lacks and that SENTINEL CONFIG SET changes. Only the file remembers
+	// that change, so the line is added although stock Sentinel would refuse it.
 	mutable bool
 }
 
@@ -88,8 +88,9 @@ func lookupSentinel(name string) *SentinelDirective {
 // rewriteSentinel writes the sentinel lines to r in table order, with the lines about each primary grouped together.
 func (s *Sentinel) rewriteSentinel(r *rewriter) {
 	rows := SentinelDirectives()
-	// A directive of our own is written only to a file that already has it, and that stock Sentinel therefore refuses
-	// anyway. It is then written for every primary, so that one primary's line does not displace another's.
+	// A directive that stock Sentinel does not know is written only if the file already has it, since stock Sentinel
+	// cannot load that file anyway. It is then written for every primary, so that one primary's line does not displace
+	// another's.
 	inFile := map[*SentinelDirective]bool{}
 	for _, d := range rows {
 		inFile[d] = len(r.free[d.key()]) > 0

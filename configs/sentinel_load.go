@@ -92,8 +92,8 @@ func (l *loader) unless(drops bool, place SourceLine, err error) error {
 	return nil
 }
 
-// isKnown reports whether text, a line that cannot be split into words, has a directive that may be dropped, such as
-// known-replica.
+// isKnown reports whether text, a line that cannot be split into words, begins with a directive whose invalid lines may
+// be skipped, such as known-replica.
 func isKnown(text string) bool {
 	words := strings.Fields(text[:min(len(text), wordBytesMax)])
 	if len(words) < 2 || !strings.EqualFold(words[0], "sentinel") {

@@ -18,7 +18,7 @@ var sentinelServerLines = []Setting{{"port", "26379"}, {"protected-mode", "no"},
 	{"pidfile", "/var/run/valkey-sentinel.pid"}, {"loglevel", "notice"}, {"logfile", `""`}, {"dir", "/tmp"},
 	{"acllog-max-len", "128"}}
 
-// sentinelSample writes sentinel.conf from the table.
+// sentinelSample generates the text of sentinel.conf from the table of directives.
 func sentinelSample() string {
 	var b strings.Builder
 	heading := func(title string) { b.WriteString("\n" + strings.Repeat("#", 40) + "\n# " + title + "\n") }
@@ -67,8 +67,8 @@ func sentinelMute(d *SentinelDirective) string {
 	return "# "
 }
 
-// TestSentinelSample keeps the sample and the table equal, both ways: the file is what the table generates, loading it
-// changes no default, and each of its lines is valid.
+// TestSentinelSample checks that the sample sentinel.conf matches the table of directives: the file is what the table
+// generates, loading it changes no default, and each of its lines is valid.
 func TestSentinelSample(t *testing.T) {
 	want := sentinelSample()
 	if *update {

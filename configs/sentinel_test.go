@@ -270,7 +270,8 @@ func TestSentinelRewritten(t *testing.T) {
 	}
 }
 
-// TestSentinelOwnLines shows that no line is added that a stock sentinel would refuse, and one that is there is kept.
+// TestSentinelOwnLines checks the directives that a stock sentinel would refuse: a rewrite never adds their lines, but
+// keeps those already in the file.
 func TestSentinelOwnLines(t *testing.T) {
 	c, err := loadSentinelText(t, "sentinel monitor m 127.0.0.1 1 2\n")
 	if err != nil {

@@ -53,7 +53,7 @@ func (c *Config) Set(settings []Setting, at Situation) error {
 	for i, d := range rows {
 		before[i] = d.get(&c.Server)
 	}
-	next := c.Server // Set values on a copy. A library's values are not in it, and change at once.
+	next := c.Server // Set values on a copy. Those of module libraries are not in it, and change at once.
 	for i, d := range rows {
 		if err := d.set(&next, setArgs(d, &next, settings[i].ourValue())); err != nil {
 			rollback := c.restoreForeign(rows[:i+1], before)
@@ -173,8 +173,8 @@ func (c *Config) Get(patterns ...string) []Setting {
 	return all
 }
 
-// matching lists the names in the table that match pattern. Directives that Valkey 9.1 lacks are listed only if no
-// other matches, so that * yields Valkey's reply and hotkeys-* still works.
+// matching lists the directive names that match pattern. Directives that Valkey 9.1 lacks are listed only if none of
+// Valkey's own matches, so that * yields Valkey's reply and hotkeys-* still works.
 func (c *Config) matching(pattern string) []string {
 	var common, own []string
 	for name, d := range loadTable().byName {

@@ -264,7 +264,7 @@ func (events) lines(field any) []line {
 	v := *field.(*NotifyFlags)
 	text := v.String()
 	if v&NotifyAll == NotifyAll && v&NotifyNew != 0 {
-		text += "n" // String omits n beside A, but the file must not lose it.
+		text += "n" // String omits the flag n when A is set, but the file must keep it.
 	}
 	return []line{{quote(text), v != 0}}
 }

@@ -48,9 +48,9 @@ const (
 	queryTermsDefault, queryTermsMax     = 1000, 10_000
 )
 
-// SearchQueryBounds returns the effective limits on a query's bytes and terms, given the values of the two directives.
-// RediSearch has no such limits, and its client libraries send long lists of tags and whole passages, so the defaults
-// are wider if the module is loaded under its name.
+// SearchQueryBounds returns the effective limits on a query's bytes and terms, given the configured values. RediSearch
+// has no such limits, and its client libraries send long lists of tags and whole passages, so the defaults are wider if
+// the search module is loaded under RediSearch's file name.
 func (s *Server) SearchQueryBounds(bytes, terms int64) (bytesMax, termsMax int) {
 	asRedis := s.AsRedis(&SearchModule)
 	if asRedis && bytes == queryBytesDefault {

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// SearchInternals are the directives of valkey-search that tune or debug parts which ours does not have. They are kept
-// so that its users' files and scripts work.
+// SearchInternals are the directives that tune or debug parts of valkey-search that the built-in search module does not
+// have. They are accepted so that existing configuration files and scripts work.
 type SearchInternals struct {
 	SearchAsyncFanoutThreshold             int64
 	SearchClusterMapExpirationMs           int64

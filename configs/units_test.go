@@ -100,7 +100,7 @@ func readUnit(t *testing.T, file string) map[string]string {
 	return settings
 }
 
-// TestThreeVMs loads the configurations of the worked example.
+// TestThreeVMs loads the configuration files shown in docs/three-vms.md.
 func TestThreeVMs(t *testing.T) {
 	text, err := os.ReadFile("../docs/three-vms.md")
 	if err != nil {
