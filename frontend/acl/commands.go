@@ -58,7 +58,8 @@ func (b bitset) fill(on bool) {
 	}
 }
 
-// withholds reports whether any command lists category in its Spec.Withheld.
+// withholds reports whether any command is exempt from "+@category" although its flags imply that category; see
+// Spec.Withheld.
 func (c *Commands) withholds(category command.Category) bool {
 	for _, d := range c.byName {
 		if d.Withheld&category != 0 {

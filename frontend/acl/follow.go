@@ -26,8 +26,9 @@ type Login struct {
 	Owner    string
 	User     string
 	Password Fingerprint
-	// Commands are the commands that the peer runs, each as a full name and its arguments. A user who may not run
-	// Commands[0] is not protected as the peer's user, whatever a connection claims.
+	// Commands are the commands that the peer runs, each as a full name and its arguments. Commands[0] identifies the
+	// peer: a user who may not run it gets no protection from lockout, even if a connection of that user claims to be the
+	// peer.
 	Commands []string
 }
 
@@ -38,8 +39,8 @@ type Followed struct {
 	Differs  []string // one sentence for each user or role that does not match the text, saying why
 }
 
-// Follow replaces the roles and users, one by one, with those in text, which is another server's Text. It skips any
-// change that would lock out one of logins.
+// Follow replaces the roles and users, one by one, with those in text, the result of [Users.Text] on another server. It
+// skips any change that would lock out a peer that uses one of logins.
 func (us *Users) Follow(text string, logins []Login) (done Followed) {
 	named := make(map[string]bool, len(us.byName))
 	namedRoles := make(map[string]bool)
@@ -92,7 +93,7 @@ func (f *Followed) differs(keyword, name, format string, args ...any) {
 
 const notUnderstood = "is not taken over, as this server does not understand its rules (%s)"
 
-// followRole sets one role from its line of the text, and reports whether anything changed.
+// followRole sets one role from its line in another server's ACL text, and reports whether anything changed.
 func (us *Users) followRole(name, line string, logins []Login, done *Followed) (changed bool) {
 	old := us.roles[name]
 	if old != nil && old.line() == line {
@@ -116,7 +117,7 @@ func (us *Users) followRole(name, line string, logins []Login, done *Followed) (
 	return true
 }
 
-// followLine sets one user from its line of the text, and reports whether anything changed.
+// followLine sets one user from its line in another server's ACL text, and reports whether anything changed.
 func (us *Users) followLine(name, line string, logins []Login, done *Followed) (changed bool) {
 	reader := us.emptied()
 	reader.roles = us.roles

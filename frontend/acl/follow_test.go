@@ -54,7 +54,7 @@ func TestFollowKeepsLogins(t *testing.T) {
 		{before, "u on >new &c +@all", "u on >new >old &c +@all"},
 		{before, "u on >old &* +@all", "u on >old &* +@all"},
 		{"u on nopass +flushall", "u on >new +flushall", "u on nopass +flushall"},
-		{"u on >old &c +publish", "u off", "u off"}, // Not protected: u cannot run the login's first command.
+		{"u on >old &c +publish", "u off", "u off"}, // The change applies: u could not run FLUSHALL for the login anyway.
 	} {
 		us := usersWith(t, false, tt.before)
 		done := us.Follow(usersWith(t, false, tt.sent).Text(), logins)

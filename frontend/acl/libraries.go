@@ -104,10 +104,10 @@ func (us *Users) IsUnlisted(u *User) bool {
 	return ok
 }
 
-// Release deletes an unlisted user. The caller must close the user's connections.
+// Release deletes a user made by NewUnlisted. The caller must close the user's connections.
 func (us *Users) Release(u *User) { delete(us.unlisted, u) }
 
-// SetUnlisted is Set for an unlisted user.
+// SetUnlisted is like Set, for a user that is private to a module (see NewUnlisted).
 func (us *Users) SetUnlisted(u *User, words []string) (narrowed bool, err error) {
 	rules, unmatched := mergeSelectors(words)
 	if unmatched != "" {

@@ -84,8 +84,8 @@ func (s *selector) applyCategory(all *Commands, rule string) error {
 	lifts := on && slices.Contains(s.rules, "-"+strings.ToLower(rule[1:]))
 	s.note(rule[1:], on)
 	s.permitCategory(all, c, on)
-	// The earlier -@category also forbade the commands from which the category is withheld, and +@category does not allow
-	// those. Rebuild the set without the earlier rule.
+	// The earlier -@category also forbade the commands that +@category does not allow (Spec.Withheld), so this rule cannot
+	// simply undo it. Rebuild the set without the earlier rule.
 	if lifts && all.withholds(c) {
 		s.reapply(all)
 	}
