@@ -110,8 +110,8 @@ func (cs *Categories) Add(module, name string) (Category, error) {
 	return c, nil
 }
 
-// release ends module's ownership of its categories. It then deletes every ownerless library category for which needed
-// returns false.
+// release ends module's ownership of its ACL categories. It then deletes every module-defined category that has no
+// owner and for which needed returns false.
 func (cs *Categories) release(module string, needed func(c Category, name string) bool) {
 	for i := range categoriesMax {
 		if cs.owners[i] == module {
@@ -134,8 +134,8 @@ func (c Category) String() string {
 	return ""
 }
 
-// deriveCategories returns s.Categories plus the categories that its group and flags imply. A container runs nothing
-// itself, so its group implies no category.
+// deriveCategories returns s.Categories plus the categories that the command's group and flags imply. A container
+// command, such as CONFIG, only holds subcommands, so its group implies no category.
 func deriveCategories(s *Spec, container bool) Category {
 	c := s.Categories
 	if c&topics == 0 && !container {

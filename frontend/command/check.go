@@ -129,7 +129,7 @@ func (s *Spec) checkKeys() error {
 	return errors.Join(errs...)
 }
 
-// mayBeMissing reports whether the shortest call has no argument at the spec's index, by design.
+// mayBeMissing reports whether the shortest valid call of s is meant to have no argument at k's index.
 func (k *KeySpec) mayBeMissing(s *Spec) bool {
 	openEnd := k.Find == FindRange && k.LastKey < 0 && k.Index == max(s.Arity, -s.Arity)
 	return k.Index >= 1 && (openEnd || k.Flags&NotKey != 0 || s.Flags.Has(NoMandatoryKeys))

@@ -39,7 +39,8 @@ func (d *Decl) ArityOK(n int) bool {
 	return n >= -d.Arity
 }
 
-// Takes reports whether argv satisfies the arity, and the restriction of Spec.LastWord.
+// Takes reports whether argv satisfies the arity. If Spec.LastWord is set, that word is the only extra argument
+// allowed.
 func (d *Decl) Takes(argv [][]byte) bool {
 	return len(argv) == d.Arity || d.takesVarying(argv)
 }

@@ -66,7 +66,7 @@ func (s *Spec) AppendPresentKeys(argv [][]byte, dst []KeyRef) []KeyRef {
 	return dst
 }
 
-// begins reports whether the spec is a key range that starts at the fixed index at.
+// begins reports whether k is a key range that starts at a fixed argument index, and that index equals at.
 func (k *KeySpec) begins(at int) bool {
 	return k.Begin == BeginIndex && k.Find == FindRange && k.Index == at
 }

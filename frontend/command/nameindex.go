@@ -27,7 +27,8 @@ type nameKey struct {
 	id      int32
 }
 
-// wordsLen is the length up to which three words hold a whole name. Few names are longer.
+// wordsLen is the length in bytes of the longest name that fits in a nameKey's three 64-bit words. Few names are
+// longer.
 const wordsLen = 24
 
 // indexLoad is the minimum number of slots per name. Avoiding collisions is worth a few kilobytes.

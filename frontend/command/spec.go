@@ -31,7 +31,7 @@ type Spec struct {
 	Databases DatabaseArgs
 	Args      []Arg
 
-	// Summary is one sentence in our own words.
+	// Summary describes the command in one sentence, which is not copied from Valkey's documentation.
 	Summary    string
 	Complexity string
 	Since      string
@@ -66,7 +66,7 @@ type Command[H any] struct {
 // A DocFlag is a remark about a command in COMMAND DOCS.
 type DocFlag uint8
 
-// The remarks that COMMAND DOCS knows.
+// The documentation flags that COMMAND DOCS can show.
 const (
 	DocDeprecated DocFlag = 1 << iota // superseded, kept for old clients
 	DocSyscmd                         // internal: not for users

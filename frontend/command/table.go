@@ -66,7 +66,7 @@ func (t *Table[H]) Add(commands []Command[H]) error {
 	return nil
 }
 
-// Replace exchanges a library's command, with all its subcommands, for another declaration of the same name.
+// Replace exchanges a loaded module's command, with all its subcommands, for another declaration of the same name.
 func (t *Table[H]) Replace(c Command[H]) error {
 	old := t.ByFullName([]byte(c.Name))
 	if old == nil || !old.Library || old.Module != c.Module {

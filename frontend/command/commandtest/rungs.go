@@ -26,8 +26,8 @@ func Arity(d *command.Decl) int {
 	return n
 }
 
-// CheckArity reports a declared arity that differs from the derived one. A container's own arity says only that a
-// subcommand must, or need not, follow.
+// CheckArity returns an error if d's declared arity differs from the one that its arguments imply. For a container
+// command such as CLIENT, the arity says only whether a subcommand is required.
 func CheckArity(d *command.Decl) error {
 	if d.IsContainer() {
 		if d.Arity != -2 && d.Arity != -1 {
