@@ -16,14 +16,16 @@ var (
 	}}
 )
 
-// anchored is the encoding of a ticket and an anchor, which every later release must be able to read.
+// anchored is the wire encoding of a session's ticket (secret) and anchor (committed checkpoint). Every later release
+// must be able to read it.
 const anchored = "T\x00\x00\x00\x00\x00\x00\x00\x100123456789abcdef" + "W\x00\x00\x00\x00\x00\x00\x00\x05BLPOP" +
 	"D\x00\x00\x00\x00\x00\x00\x00\x07oldlate" +
 	"C\x00\x00\x00\x00\x00\x00\x00\x11\x00\x00\x00\x00\x00\x00\x01\x00\x60\x01\xac\x02\x02\x03\x04\x05\x06"
 
 func frame(kind keep.Kind, body string) []byte { return keep.AppendFrame(nil, kind, []byte(body)) }
 
-// inPieces decodes stream in pieces of every size, and requires holds to accept each result.
+// inPieces decodes stream in pieces of every size, and fails the test unless the predicate holds is true for each
+// result.
 func inPieces(t *testing.T, stream []byte, holds func(d keep.Decoder, data string, err error) bool) {
 	t.Helper()
 	for size := range len(stream) {
@@ -56,7 +58,7 @@ func TestTheLargestAnchorFits(t *testing.T) {
 	})
 }
 
-// TestARecoveryChangesOnlyAtACheckpoint cuts the stream at every byte. RecoveryOf must not change before the next
+// TestARecoveryChangesOnlyAtACheckpoint truncates the stream at every byte. RecoveryOf must not change before the next
 // checkpoint is complete.
 func TestARecoveryChangesOnlyAtACheckpoint(t *testing.T) {
 	next := keep.Checkpoint{Taken: 300, Flags: keep.Covered, Anchor: keep.Anchor{Receipts: 3}}

@@ -15,9 +15,9 @@ const (
 	LoggedIn
 	// Caches means that the client relies on invalidation messages, so it must not stay without a server for long.
 	Caches
-	// Listens means that the session would be Idle if it had no subscriptions.
+	// Listens means that every consumed request is answered, as for Idle, but the session has subscriptions.
 	Listens
-	// Covered means that the checkpoint includes an Anchor.
+	// Covered means that the checkpoint includes an [Anchor], so the session can recover from it after a crash.
 	Covered
 	// Waits means that the last consumed request is blocked, and that a KindWaiting frame has carried a copy of it.
 	Waits
@@ -36,21 +36,22 @@ type Checkpoint struct {
 }
 
 // Anchor is the extra part of a checkpoint from which the session can recover if its server crashes. All consumed
-// requests are answered and committed, and every later write has a receipt on the replicas.
+// requests are answered and committed. For every later write, the replicas get a receipt: a record that its request has
+// run.
 type Anchor struct {
-	// Point is a replication position that the committed data includes. No write of a later request precedes it.
+	// Point is a committed replication position. The writes of all requests that follow the checkpoint come after it.
 	Point Point
-	// Receipts is the number of receipts that the session has had so far.
+	// Receipts counts the receipts (records of which requests have run) that the server has made for the session so far.
 	Receipts uint64
 	// Output is the offset in the session's output, as the server counts it, at which the consumed requests' replies end.
 	Output uint64
 	// Ahead is the number of output bytes that were sent before this frame, but belong to later requests.
 	Ahead uint64
-	// Replay is the number of bytes at the end of Taken that belong to an open transaction. They must be sent again after
-	// the state to rebuild the session.
+	// Replay is how many of the last consumed request bytes (Checkpoint.Taken) belong to an open transaction. To rebuild
+	// the session, they must be sent again after the requests that restore its state.
 	Replay uint64
-	// WaitMs is the remaining timeout of the blocked command, or else of the next one. With 0, the command's own timeout
-	// applies.
+	// WaitMs is what remains of the timeout of the session's blocked command, or of one that moved here with the session
+	// and has yet to block again. With 0, the command's own timeout applies.
 	WaitMs uint64
 }
 
@@ -66,7 +67,7 @@ const (
 	anchorBytesMax  = anchorNumbers * binary.MaxVarintLen64
 )
 
-// numbers lists the anchor's fields in the order of the frame.
+// numbers returns pointers to a's fields, in the order in which a checkpoint frame encodes them.
 func (a *Anchor) numbers() [anchorNumbers]*uint64 {
 	return [...]*uint64{&a.Point.Tenure, &a.Point.Offset, &a.Receipts, &a.Output, &a.Ahead, &a.Replay, &a.WaitMs}
 }

@@ -5,23 +5,25 @@ import "encoding/binary"
 // Decoder parses a server's frames incrementally, from pieces of any size. A new State, Waiting or Ticket becomes
 // visible only with the next checkpoint, so the exported fields are always consistent with each other.
 type Decoder struct {
-	// Checkpoint is the latest checkpoint. Its flags Idle and Listens are cleared as soon as any byte follows it.
+	// Checkpoint is the server's latest progress report. Its flags Idle and Listens are cleared as soon as any further
+	// byte arrives, since the session may then no longer be idle.
 	Checkpoint Checkpoint
 	State      []byte
 	Waiting    []byte
 	// Ticket is zero until the server has sent one.
 	Ticket Ticket
 
-	// Unanchored is the number of client bytes decoded after the last anchor, or 0 if there is no anchor.
+	// Unanchored is the number of bytes for the client decoded since the last anchor (a checkpoint from which the session
+	// can recover), or 0 if there is no anchor.
 	Unanchored uint64
-	// Anchors counts the anchors received. It wraps around.
+	// Anchors counts the anchors (checkpoints from which the session can recover after a crash) received. It wraps around.
 	Anchors uint32
 
 	HasCheckpoint bool
 	Raw           bool
 	Lost          bool
 
-	// state, waiting and ticket hold the frames received since the last checkpoint.
+	// state, waiting and ticket hold the KindState, KindWaiting and KindTicket frames received since the last checkpoint.
 	state, waiting, ticket []byte
 
 	// head collects the current frame's header and, for a checkpoint, its body.

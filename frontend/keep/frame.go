@@ -10,7 +10,7 @@ const (
 	Resume  = "RESUME"
 	Link    = "LINK"
 	OK      = "+OK\r\n"
-	LinkOK  = "+OK " // The number of loops and the end of the line follow.
+	LinkOK  = "+OK " // followed by the number of the server's event loops and CRLF
 )
 
 // Kind is the first byte of a frame.
@@ -21,10 +21,10 @@ const (
 	KindData       Kind = 'D' // bytes to forward to the client
 	KindState      Kind = 'S' // the requests that rebuild the session on another server
 	KindWaiting    Kind = 'W' // a blocked request that was consumed, and that the next server must run
-	KindCheckpoint Kind = 'C' // a Checkpoint
+	KindCheckpoint Kind = 'C' // a progress report; see Checkpoint
 	KindRaw        Kind = 'R' // The client has become a replica; all further output is unframed.
-	KindTicket     Kind = 'T' // the Ticket for the anchors that follow
-	KindLost       Kind = 'L' // The server abandons the session; only its successor knows what ran after the anchor.
+	KindTicket     Kind = 'T' // the session's secret Ticket, needed to recover it after a crash
+	KindLost       Kind = 'L' // The server abandons the session; only the next primary can tell which requests ran.
 )
 
 const headerBytes = 1 + 8

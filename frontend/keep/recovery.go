@@ -10,24 +10,25 @@ import (
 // TicketBytes is the length of a Ticket.
 const TicketBytes = 16
 
-// Ticket is the secret by which a front port gets a session's receipts. Each server gives the session a new one.
+// Ticket is the secret with which a front port asks a new primary which of a session's requests have run. Each server
+// gives the session a new one.
 type Ticket [TicketBytes]byte
 
-// Terms are the last argument of the greeting of a session that supports receipts. They are JSON, so that later
-// releases can add fields.
+// Terms are the last argument of KEEPSESSION NEW or RESUME, for a session that can recover from a crash of its server.
+// They are JSON, so that later releases can add fields.
 type Terms struct {
 	// WaitMs is how long a request may wait for a primary that can serve it.
 	WaitMs int64 `json:"wait_ms"`
 
-	// Sent is how many bytes at the start of the coming input were already sent to a lost server, and so may have run
-	// there. A receipt can show that more have run.
+	// Sent is how many bytes at the start of the session's coming input were already sent to a lost server, and so may
+	// have run there. A receipt (the replicated record of which requests have run) can show that more have run.
 	Sent uint64 `json:"sent,omitempty"`
 
 	Recovery *Recovery `json:"recovery,omitempty"`
 }
 
-// Recovery asks a new primary what a session did after its last anchor. Most fields are copied from the anchor's
-// Checkpoint.
+// Recovery asks a new primary which of a session's requests have run since its last anchor (committed checkpoint). Most
+// fields are copied from that Checkpoint.
 type Recovery struct {
 	Ticket   Ticket `json:"ticket"`
 	Point    Point  `json:"point"`
@@ -41,7 +42,8 @@ type Recovery struct {
 	Idle bool `json:"idle,omitempty"`
 }
 
-// RecoveryOf returns the Recovery for the last anchor that d has decoded.
+// RecoveryOf returns the Recovery that continues a session from the last anchor (committed checkpoint) that d has
+// decoded.
 func RecoveryOf(d *Decoder) *Recovery {
 	c := d.Checkpoint
 	return &Recovery{
@@ -62,11 +64,14 @@ func ParseTerms(text []byte) (t Terms, ok bool) {
 	return t, err == nil && t.WaitMs >= 0
 }
 
-// Outcome answers a Recovery. It is zero if the session has written nothing after its anchor.
+// Outcome is a new primary's answer to a Recovery. It is zero if the session has made no write since its anchor (last
+// committed checkpoint).
 type Outcome struct {
-	// Ran is the number of input bytes that have already run. Their replies follow the handshake.
+	// Ran is the number of bytes of the session's requests that have already run. The replies to those requests follow the
+	// handshake.
 	Ran uint64
-	// StateBytes is the length of the session's state after those requests. The state follows the outcome's line.
+	// StateBytes is the length of the session's state as of the last request that has run. The state is sent right after
+	// the line that encodes the Outcome.
 	StateBytes uint64
 }
 
