@@ -17,16 +17,16 @@ const (
 	KindEnd    Kind = 'E' // the client has stopped sending, but may await replies; Value is an Ending
 	KindClose  Kind = 'X' // the sender has closed and forgotten the stream
 	KindAbort  Kind = 'A' // KindClose for a killed client, whose pending replies are to be discarded
-	KindRefuse Kind = 'R' // rejects a KindOpen, because the link accepts no more streams
+	KindRefuse Kind = 'R' // rejects a KindOpen, because this connection accepts no more streams
 
-	KindConfirm Kind = 'K' // Value is the number of anchors that the front port has received for the session
+	KindConfirm Kind = 'K' // Value counts the session's recovery checkpoints that the front port has received
 	KindNote    Kind = 'N' // the body is for the server itself; the stream ID is 0
 )
 
 // Ending says how a client's input has ended.
 type Ending uint32
 
-// The endings.
+// The ways in which a client's input can end.
 const (
 	Complete Ending = iota // EOF came right after the last request.
 	GivenUp                // EOF came after a silence, so the client may have timed out and be retrying elsewhere.
@@ -65,7 +65,7 @@ func appendOpen(b []byte, stream uint32, origin netip.AddrPort) []byte {
 	return binary.BigEndian.AppendUint16(b, origin.Port())
 }
 
-// Decoder parses a link's input into frames, from pieces of any size. It allocates nothing.
+// Decoder parses a multiplexed connection's input into frames, from pieces of any size. It allocates nothing.
 type Decoder struct {
 	frame Frame
 	head  [headerBytes + max(originBytes, NoteBytes)]byte

@@ -14,10 +14,10 @@ const (
 	// creditMax bounds the credit of a stream. It is far above windowMax, so that a later release can use larger windows.
 	creditMax = 1 << 30
 
-	// The share, between shareMin and shareMax, is how many bytes a stream may send in one turn. A batch is also complete
-	// once it holds that much. When the socket is full, the share is set to the send rate divided by batchesPerSecond. It
-	// grows by 1/shareGrowth after each batch that reaches it without filling the socket. A stream with more than shareMin
-	// to send counts as backlogged.
+	// A stream's share is how many bytes it may send before the next stream's turn. It lies between shareMin and shareMax,
+	// and also limits the size of a batch. When the socket is full, the share is set to the send rate divided by
+	// batchesPerSecond. It grows by 1/shareGrowth after each batch that reaches the share without filling the socket. A
+	// stream with more than shareMin to send counts as backlogged.
 	shareMin         = 4 << 10
 	shareMax         = 256 << 10
 	batchesPerSecond = 1000

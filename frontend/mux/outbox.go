@@ -30,8 +30,8 @@ func (o *Outbox) Open(s *Stream, origin netip.AddrPort) { o.buf = appendOpen(o.b
 // End tells the server that a stream's source has ended.
 func (o *Outbox) End(s *Stream, how Ending) { o.buf = appendHeader(o.buf, KindEnd, s.id, uint32(how)) }
 
-// Confirm tells the server that n anchors of a stream's session have arrived. The frame precedes the stream's next
-// bytes.
+// Confirm tells the server that n anchors (committed checkpoints) of a stream's session have arrived. The frame
+// precedes the stream's next bytes.
 func (o *Outbox) Confirm(s *Stream, n uint32) { o.buf = appendHeader(o.buf, KindConfirm, s.id, n) }
 
 // Note sends the server a message that belongs to no stream.
@@ -139,7 +139,8 @@ func (o *Outbox) Trim() {
 
 func (o *Outbox) share() int { return shareMin + o.extra }
 
-// fill builds the next batch. It always includes one backlogged stream, or the short streams could starve them all.
+// fill builds the next batch. It always includes one stream with much to send (o.backlogged), or the streams with
+// little to send could starve all of those.
 func (o *Outbox) fill() {
 	full := len(o.buf) + o.share()
 	for o.short.first != nil && len(o.buf) < full {

@@ -126,7 +126,7 @@ func TestStreamsArriveWholeBesideOneThatIsNotRead(t *testing.T) {
 func TestShortMessageOvertakesBacklogs(t *testing.T) {
 	p := newPair(t, 21)
 	short, bulks := p.flows[0], p.flows[1:]
-	for range 100 { // Small batches must not grow the share: they say nothing about the network's speed.
+	for range 100 { // Small batches must not raise the bytes allowed per turn: they say nothing about the network's speed.
 		p.produce(short, 10)
 		p.carry(math.MaxInt32)
 	}

@@ -4,7 +4,7 @@ package mux
 type Source interface {
 	// AppendNext appends up to limit bytes to b. Appending fewer means that there are no more for now.
 	AppendNext(b []byte, limit int) []byte
-	// Served is called after each turn of the stream. It may add frames to the outbox.
+	// Served is called each time the stream has had its turn to send. It may add frames to the outbox.
 	Served()
 }
 
