@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// accept takes new connections from a listener, a bounded number in one turn, and gives them to the loops in rotation.
+// accept takes new connections from a listener, a bounded number per loop iteration, and gives them to the loops in
+// rotation.
 func (s *Server) accept(l *Loop, fd int) {
 	ln, ok := s.listenerOf(fd)
 	if !ok {

@@ -29,7 +29,8 @@ type Conn struct {
 	notified atomic.Bool
 	pulled   atomic.Bool
 	source   atomic.Pointer[sourceBox]
-	// tap lets other loops write the Source's bytes. It is set together with the first Source.
+	// tap lets other event loops write this connection's [Source], such as the replication stream, to its socket. It is
+	// set together with the first Source.
 	tap    atomic.Pointer[tap]
 	limits atomic.Pointer[resp.Limits]
 
@@ -37,29 +38,29 @@ type Conn struct {
 	// see query.go.
 	in    []byte
 	start int
-	// loan is the handler's memory that backs in, or nil.
+	// loan is the memory borrowed from the handler that currently serves as the query buffer, or nil.
 	loan   *loan
 	parser resp.Parser
 	// taken is the number of input bytes that have been executed in the current round.
 	taken int
 	// passed is the number of input bytes that earlier rounds have executed or skipped.
 	passed uint64
-	// peak is the most bytes held in the query buffer since the last sweep.
+	// peak is the most bytes held in the query buffer since the loop's last periodic check of buffer sizes (sweep).
 	peak int
 	// activeAt is the value of Loop.sweeps when input last arrived.
 	activeAt uint32
 	// bufferPos is the connection's index in Loop.buffered, or -1.
 	bufferPos int32
-	// servedIn is the number of the pacer window in which the connection last had an event.
+	// servedIn is the number of the [pacer]'s measurement window in which the connection last had an event.
 	servedIn uint32
-	// heardMs is the value of Loop.wokeMs when input last arrived.
+	// heardMs is when input last arrived, as the start time of that loop iteration (Loop.wokeMs).
 	heardMs uint32
 
 	out outQueue
 	// tls is nil for a connection without TLS.
 	tls *secure
 
-	// stream is nil unless a link carries the connection, in which case fd is the link's socket.
+	// stream is nil unless the connection is multiplexed over a link, in which case fd is the link's socket.
 	stream *stream
 
 	// Buffer sizes and traffic counters, published for other goroutines.
@@ -110,7 +111,7 @@ func (c *Conn) SendShared(buf []byte, parts []resp.Shared) (empty []byte) {
 	}
 	at := 0
 	for i, p := range parts {
-		if len(p.Bytes) == 0 { // left over from a reply that was cut (resp.Writer.Cut)
+		if len(p.Bytes) == 0 { // left over from a reply that resp.Writer.Cut truncated
 			c.Discard(parts[i : i+1])
 			continue
 		}

@@ -10,9 +10,9 @@ import (
 )
 
 // Detach removes the connection from its loop once all replies are written. The handler is told that it is closed, and
-// the loop calls heir with a net.Conn for the socket; heir must not block. The connection is closed instead if it is a
-// stream of a link, or if its peer has gone or sends more before it has the reply. Call Detach only from the handler's
-// Run.
+// the loop calls heir with a net.Conn for the socket; heir must not block. The connection is closed instead if it is
+// multiplexed and so has no socket of its own, or if its peer has gone or sends more before it has the reply. Call
+// Detach only from the handler's Run.
 func (c *Conn) Detach(heir func(net.Conn)) { c.bequeath(func() { c.loop.release(c, heir) }) }
 
 // bequeath closes the connection after its replies, but calls heir to take over the socket instead of closing it.

@@ -14,7 +14,7 @@ const (
 	listenerEvent
 	wakeEvent
 	timerEvent  // edge-triggered, so the timer need not be read
-	mergedEvent // The event carries the index of a merged loop.
+	mergedEvent // The event carries the index of a loop that loop 0 now runs.
 )
 
 // newPoller creates an epoll instance, and an eventfd that it watches for wake-ups.

@@ -13,7 +13,8 @@ func (l *Loop) queueFlush(c *Conn) {
 	}
 }
 
-// flushAll writes the output of all connections and links that were queued during the round.
+// flushAll writes the output of all connections and multiplexed links that were queued during this iteration of the
+// loop.
 func (l *Loop) flushAll() {
 	for i, c := range l.flushes {
 		l.flushes[i] = nil

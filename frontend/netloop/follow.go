@@ -9,7 +9,8 @@ import (
 // This file carries out the decisions of package flow. Every change to a connection's flow or buffers leads to a call
 // of follow, either directly or through Loop.changed.
 
-// plan asks c's flow what to do next, and adds the back pressure of streams and links.
+// plan asks c's flow-control state what to do next. It also stops the intake of input if c is a multiplexed stream that
+// is full, or a multiplexing connection that has fallen behind.
 func (c *Conn) plan() flow.Plan {
 	plan := c.flow.Next(flow.Buffers{InputFull: c.queued()+c.parser.Want() >= readAheadMax, Unsent: !c.sentAll()})
 	streamIsFull := c.stream != nil && plan.Intake == flow.Queue && c.stream.isFull()
@@ -19,7 +20,8 @@ func (c *Conn) plan() flow.Plan {
 	return plan
 }
 
-// queueChanged schedules follow(c) for the end of the round, after the replies have been written.
+// queueChanged schedules [Loop.follow] for c, to run once the replies to the current batch of commands have been
+// written.
 func (l *Loop) queueChanged(c *Conn) {
 	if c.lists.add(inChanged) {
 		l.changed = append(l.changed, c)
@@ -98,16 +100,16 @@ func (l *Loop) watch(c *Conn, want uint32) {
 // it.
 func (l *Loop) endInput(c *Conn) {
 	how := flow.GivenUp
-	if c.flow.Held() && l.justHeard(c) { // Without a hold no request is waiting, so the kind of end does not matter.
+	if c.flow.Held() && l.justHeard(c) { // How the input ended matters only if requests are suspended.
 		how = flow.Complete
 	}
 	c.flow.EndInput(how)
 	l.follow(c)
 }
 
-// justHeard reports whether c's last request certainly arrived within the last silenceMsMax. It checks two clocks: the
-// loop's misses the time that the request spent in the socket during a stall, and the kernel's counts TLS's closing
-// alert as data.
+// justHeard reports whether c's last request certainly arrived within the last silenceMsMax. It checks two timestamps,
+// as neither suffices alone: the loop's ignores time that the request spent in the socket during a stall, and the
+// kernel's counts TLS's closing alert as data.
 func (l *Loop) justHeard(c *Conn) bool {
 	if l.wokeMs-c.heardMs > silenceMsMax {
 		return false

@@ -28,7 +28,8 @@ type Handler interface {
 	Tick() clock.Instant
 }
 
-// NoteHandler is a Handler that also receives the mux.KindNote frames of links. Any client can send such a frame.
+// NoteHandler is a Handler that also receives mux.KindNote frames, which a multiplexed link addresses to the server
+// itself rather than to a stream. Any client can send such a frame.
 type NoteHandler interface {
 	Note(note [mux.NoteBytes]byte)
 }
@@ -66,13 +67,13 @@ type Round struct {
 }
 
 // Take reports whether command i may be executed now and, if so, counts it as executed. The handler must call it
-// exactly once for each command that it executes, in order. It returns false if the connection is held or closing, or
-// if an earlier command of the connection was refused in this round; the command then returns in a later round, or
-// never.
+// exactly once for each command that it executes, in order. It returns false if the connection is suspended or closing,
+// or if an earlier command of the connection was refused in this Round. The command is then delivered again in a later
+// Round, or never.
 func (r *Round) Take(i int) bool {
 	cmd := &r.Commands[i]
 	c := cmd.Conn
-	// ErrQueryBuffer is reported even during a hold, since held connections are the ones that outgrow their query buffers.
+	// ErrQueryBuffer is reported even while the connection is suspended, since that is when query buffers overflow.
 	if !c.flow.Runs() && !errors.Is(cmd.Err, ErrQueryBuffer) {
 		c.flow.Refuse()
 		return false
@@ -96,8 +97,8 @@ func (r *Round) Last(i int) bool {
 	return i+1 == len(r.Commands) || r.Commands[i+1].Conn != r.Commands[i].Conn
 }
 
-// Postpone undoes Take for command i, which must be the last one taken of its connection, and holds the connection. The
-// command is delivered again when the hold ends.
+// Postpone undoes Take for command i, which must be the last one taken from its connection, and suspends the connection
+// for the reason why. The command is delivered again when the connection resumes.
 func (r *Round) Postpone(i int, why flow.Hold) {
 	cmd := &r.Commands[i]
 	c := cmd.Conn

@@ -32,7 +32,7 @@ func (b *inbox) notify(c *Conn) {
 	b.wake()
 }
 
-// pull adds a connection whose source may have more.
+// pull queues a connection whose [Source] may have more output to send, and wakes the loop.
 func (b *inbox) pull(c *Conn) {
 	b.mu.Lock()
 	b.mu.pulled = append(b.mu.pulled, c)
@@ -101,7 +101,7 @@ func (b *inbox) takeNotified(dst []*Conn) []*Conn {
 	return open
 }
 
-// takeFresh returns the connections to open.
+// takeFresh removes and returns the new connections that the event loop has yet to start serving.
 func (b *inbox) takeFresh() []*Conn {
 	if !b.full.Load() {
 		return nil

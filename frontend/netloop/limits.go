@@ -13,7 +13,7 @@ const (
 	// full, the requests in it are executed.
 	sharedBytes = 512 << 10
 
-	// readMax is how much one connection reads in one round.
+	// readMax is how much one connection reads in one loop iteration.
 	readMax = 64 << 10
 
 	// readBigMax replaces readMax in the middle of a big argument, and for a connection that has sent one before.
@@ -26,7 +26,7 @@ const (
 	// would keep the first clients of a deep pipeline waiting for their replies.
 	commandsMax = 1024
 
-	// commandsSyncedMax replaces commandsMax while each round ends with an fsync.
+	// commandsSyncedMax replaces commandsMax while each batch of requests ends with an fsync.
 	commandsSyncedMax = 8192
 
 	// carryMax is the longest incomplete request that is copied into the shared buffer, ahead of the next read. A longer
@@ -51,22 +51,23 @@ const (
 	// query buffer limit.
 	readAheadMax = 128 << 10
 
-	// streamAheadMax is how much is read ahead from a held stream that may apply back pressure (Conn.PushBack). It is well
-	// below what a session can carry to another server.
+	// streamAheadMax is how much input is read ahead from a multiplexed connection whose requests are on hold, if back
+	// pressure is allowed (Conn.PushBack). It is well below what a session can carry to another server.
 	streamAheadMax = 16 << 20
 
-	// linkReadMax is how much a link reads in one round.
+	// linkReadMax is how much a multiplexed link from a front port reads in one loop iteration.
 	linkReadMax = 256 << 10
 
-	// linkBacklogMax is the amount of unsent output at which the loop stops reading a link. Stream data alone never
-	// reaches it; only unread control frames do.
+	// linkBacklogMax is the amount of unsent output at which the loop stops reading a multiplexed link. The data of the
+	// link's streams never reaches it; only control frames that the peer leaves unread do.
 	linkBacklogMax = 1 << 20
 
 	// linkWarningEvery is the minimum interval between a loop's warnings about broken links.
 	linkWarningEvery = 10 * time.Second
 
-	// silenceMsMax is the longest gap between a peer's last bytes and its EOF for which the input counts as flow.Complete.
-	// It is longer than a sender takes between its last write and its shutdown, and shorter than clients' timeouts.
+	// silenceMsMax is the longest gap between a peer's last bytes and its EOF for which the peer is taken to have finished
+	// sending and to await replies (flow.Complete). It is longer than a sender takes between its last write and its
+	// shutdown, and shorter than clients' timeouts.
 	silenceMsMax = 20
 
 	// mappedMin is the size from which a query buffer is allocated with mmap instead of on the heap.
@@ -79,7 +80,7 @@ const (
 	// queryUnauthMax is the query buffer limit of an unauthenticated client.
 	queryUnauthMax = 1 << 20
 
-	// flushMax is how much is written to one socket in one round; see also Loop.sourceShare.
+	// flushMax is how much is written to one socket in one loop iteration; see also Loop.sourceShare.
 	flushMax = 1 << 20
 
 	// chunksPerWrite is the most chunks in one writev.

@@ -41,9 +41,9 @@ func (c *Conn) link() *link {
 // MayShare reports whether Share may be called: the connection has a TCP socket of its own.
 func (c *Conn) MayShare() bool { return c.stream == nil && !c.unix }
 
-// Share turns the connection into a link once its replies are written. The handler is told that the connection is
-// closed, and gets each stream of the link as a new connection. Links with consecutive numbers go to different loops.
-// Call Share only from the handler's Run.
+// Share turns the connection into a link, which carries many multiplexed connections (streams), once its replies are
+// written. The handler is told that the connection is closed, and gets each stream as a new connection. number selects
+// the link's event loop: consecutive numbers go to different loops. Call Share only from the handler's Run.
 func (c *Conn) Share(number uint32) {
 	c.bequeath(func() { c.loop.convert(c, number) })
 }
@@ -69,7 +69,7 @@ func (l *Loop) convert(old *Conn, number uint32) {
 	c.source.Store(&sourceBox{&k.outbox})
 	sockets.LimitUnsent(c.fd, mux.UnsentMax)
 	s.emptyLinks.Add(1)
-	// The hand-over is deferred to the end of the turn, when this loop no longer uses the TLS layer.
+	// Pass c to its new event loop only at the end of this loop's iteration, when this loop no longer uses the TLS layer.
 	l.done = append(l.done, func() { c.loop.inbox.adopt(c) })
 }
 
@@ -91,7 +91,8 @@ func (l *Loop) readLink(k *link) {
 		l.linkInput = make([]byte, linkReadMax)
 	}
 	piece := l.linkInput[:l.read(k.conn, l.linkInput)]
-	// A frame can fill the round and trigger its execution, which may close any connection, including this link.
+	// A frame can fill the current batch of requests and so make it run. That may close any connection, including this
+	// link.
 	for len(piece) > 0 && !k.conn.flow.Closed() {
 		frame, rest, err := k.frames.Next(piece)
 		if frame != nil {
@@ -199,8 +200,8 @@ func (l *Loop) sweepLinks() {
 	}
 }
 
-// admits reports whether the link may open new streams. That is so if its connection would still be accepted now: the
-// listener exists, the TLS configuration is unchanged, and the peer's certificate has not expired.
+// admits reports whether the multiplexed link may open new streams. That is so if its connection would still be
+// accepted now: the listener exists, the TLS configuration is unchanged, and the peer's certificate has not expired.
 func (k *link) admits() bool {
 	c, s := k.conn, k.conn.loop.server
 	if c.tls != nil && c.tls.config != s.tls.Load() || !k.validUntil.IsZero() && time.Now().After(k.validUntil) {

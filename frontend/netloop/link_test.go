@@ -14,7 +14,7 @@ import (
 	"valkey/frontend/resp"
 )
 
-// frontPort plays the other end of a link.
+// frontPort plays the proxy's end of a link, a socket that multiplexes many client connections.
 type frontPort struct {
 	*client
 	frames  mux.Decoder
@@ -158,7 +158,7 @@ func TestHeldStreamPushesBackOnlyIfItMay(t *testing.T) {
 		pings, sent := strings.Repeat("PING\r\n", 100_000), 0
 		for n := 1; n > 0 && sent < plenty; sent += n {
 			n = p.offer(1, pings)
-			for range 10 { // Each PING forces a turn of the loop, in which stream 1 reads its buffered input.
+			for range 10 { // Each PING forces a loop iteration, in which stream 1 reads its buffered input.
 				p.ask(2, "PING\r\n", "+PONG\r\n")
 			}
 		}
@@ -189,7 +189,7 @@ func TestLinkOfAnUnrulyPeerIsClosed(t *testing.T) {
 		})
 	}
 	c := dial(t, s)
-	c.send("KILL\r\n") // The stream that is held ForServer has outlived its link.
+	c.send("KILL\r\n") // Close the connection that is still on hold (ForServer), which has outlived its link.
 	c.expect("+OK")
 }
 
@@ -274,7 +274,8 @@ func FuzzLink(f *testing.F) {
 	})
 }
 
-// quietEcho turns the commands that depend on a test's preparations into PING.
+// quietEcho is an echo handler that runs every command but SHARE, HOLD and QUIT as a PING, since some of the others
+// need setup by a test.
 type quietEcho struct{ *echo }
 
 func (h *quietEcho) Run(r *Round) {

@@ -12,7 +12,8 @@ type loan struct {
 	giveBack func()
 }
 
-// borrow moves c's query buffer into a loan if a big argument has just begun to arrive.
+// borrow moves c's query buffer into memory borrowed from the handler (a loan) if a big argument has just begun to
+// arrive.
 func (l *Loop) borrow(c *Conn) {
 	if c.loan != nil || l.server.lend == nil || c.parser.Awaited() < loanMin || c.queued() > readBigMax {
 		return

@@ -22,31 +22,40 @@ type Loop struct {
 	server *Server
 	epfd   int
 	waiter sockets.Waiter
-	parker *parker // nil if its timer could not be created
+	// parker lets the loop wait in the Go runtime's poller. It is nil if its timer could not be created.
+	parker *parker
 	inbox  inbox
 	events []unix.EpollEvent
-	conns  []*Conn          // indexed by descriptor
-	heirs  map[*Conn]func() // See Conn.bequeath.
+	conns  []*Conn // indexed by descriptor
+	// heirs has, for a closing connection, the function that takes over its socket; see Conn.bequeath.
+	heirs map[*Conn]func()
 
-	// The state of the round that is being collected.
+	// The state of the round (batch of requests) that is being collected.
 	round      Round
 	shared     []byte // the read buffer of all connections, filled one after another
 	sharedUsed int
 	argv       [][]byte
-	argvUsedAt uint32 // value of sweeps when a round last used more than argvKept slots
+	// argvUsedAt is the value of l.sweeps when a batch of requests last used more than argvKept slots of argv.
+	argvUsedAt uint32
 	commands   []Command
-	roundMax   int // number of commands at which the round is executed at once
-	touched    []touch
-	notified   []*Conn
-	late       []*Conn // connections notified during Run
-	pulled     []*Conn // connections whose Source may have more
-	growing    []*Conn // connections whose query buffers grew before the current Run
-	grown      []*Conn // connections whose query buffers have grown since
+	// roundMax is the number of commands at which the batch being collected is executed at once.
+	roundMax int
+	touched  []touch
+	notified []*Conn
+	late     []*Conn // connections notified during Run
+	// pulled lists the connections whose Source may have more output to send.
+	pulled []*Conn
+	// growing lists the connections whose query buffers grew before the current Handler.Run.
+	growing []*Conn
+	// grown lists the connections whose query buffers have grown since the current Handler.Run began.
+	grown []*Conn
 
-	flushes   []*Conn // connections with output to write at the end of the round
-	changed   []*Conn // connections for which follow is due
-	backlog   []*Conn // connections with buffered requests that can run without a read
-	parsing   []*Conn // the previous backlog, while it is being parsed
+	flushes []*Conn // connections with output to write at the end of the round
+	// changed lists the connections whose state has changed, so that Loop.follow must decide their next step.
+	changed []*Conn
+	backlog []*Conn // connections with buffered requests that can run without a read
+	// parsing is the previous l.backlog, while its connections are being parsed.
+	parsing   []*Conn
 	rereads   []*Conn // connections with input in their TLS layer or stream, unseen by epoll
 	rereading []*Conn // the previous rereads, while they are being read
 	sealed    []byte  // scratch buffer for the ciphertext of one TLS read
@@ -54,15 +63,20 @@ type Loop struct {
 	waste     []byte  // scratch buffer for the discarded input of closing connections
 	iov       []unix.Iovec
 
-	links     []*link        // links that are open or still have streams
-	dueLinks  []*link        // links with output to write at the end of the round
-	linkInput []byte         // scratch buffer for one read from a link
-	blocks    bytequeue.Pool // memory for the input that streams cannot read yet
+	// links lists the multiplexed sockets from front ports that are open or still carry connections.
+	links []*link
+	// dueLinks lists the multiplexed sockets with output to write at the end of the current batch.
+	dueLinks []*link
+	// linkInput is the scratch buffer for one read from a multiplexed socket.
+	linkInput []byte
+	// blocks has the memory for input that multiplexed connections cannot read yet.
+	blocks bytequeue.Pool
 
 	nextLinkWarning time.Duration
 
-	spares     [][]byte // reply buffers for reuse
-	done       []func() // callbacks to run at the end of the turn, mostly to release shared chunks
+	spares [][]byte // reply buffers for reuse
+	// done has the callbacks to run at the end of this loop iteration, mostly to release shared output buffers.
+	done       []func()
 	spareBytes int
 
 	buffered  []*Conn // connections that have a query buffer
@@ -72,26 +86,35 @@ type Loop struct {
 	nextSweep time.Duration
 	nextTick  time.Duration // when Handler.Tick is due; loop 0 only
 	now       time.Duration // time of the last clock reading
-	wokeMs    uint32        // start of the current turn; wraps around
-	pacer     pacer
-	turns     [2]int // non-idle turns in the current and in the previous sweep interval
-	ready     int    // number of events in the last turn
+	// wokeMs is when the current loop iteration began. It wraps around.
+	wokeMs uint32
+	pacer  pacer
+	// turns counts the non-idle loop iterations in the current and in the previous period of sweepEvery.
+	turns [2]int
+	ready int // number of events in the last turn
 
-	turnBegan atomic.Int64 // loop time at which the current turn began, or 0 between turns
+	// turnBegan is the loop time at which the current loop iteration began, or 0 between iterations.
+	turnBegan atomic.Int64
 
 	// The state for merging into loop 0; see merge.go.
-	spent       atomic.Int64  // total duration of all turns so far, in nanoseconds
-	parted      chan struct{} // loop 0 sends one value to release this loop from the merge
-	ended       chan struct{} // closed after the last turn that the loop's goroutine runs
-	hasEvents   bool          // loop 0 has found this merged loop's epoll ready
-	keepsThread bool          // merging has failed, and is not tried again
+
+	// spent is the total duration of all loop iterations so far, in nanoseconds.
+	spent atomic.Int64
+	// parted gets one value when loop 0 stops running this loop, whose own goroutine then resumes.
+	parted chan struct{}
+	ended  chan struct{} // closed after the last turn that the loop's goroutine runs
+	// hasEvents says that loop 0, which runs this loop under a light load (see merge.go), has found this loop's epoll
+	// ready.
+	hasEvents bool
+	// keepsThread says that handing this loop to loop 0's goroutine has failed, and is not tried again.
+	keepsThread bool
 
 	tid        atomic.Int64 // ID of the thread on which the loop last ran; 0 before the first check
 	nextFollow time.Duration
 
 	tally  tally
 	totals totals
-	// receivedBefore holds tally.received as of the start of this turn and of the previous turn.
+	// receivedBefore holds tally.received as of the start of this loop iteration and of the previous one.
 	receivedBefore [2]uint64
 }
 
@@ -168,7 +191,7 @@ func (l *Loop) turn(n int) {
 	l.spent.Add(int64(now - woke))
 	if l.Index == 0 && (now >= l.nextTick || l.server.tickNow.Load()) {
 		l.server.tickNow.Store(false)
-		began := clock.Read() // read before l.now, so that the wait does not end early
+		began := clock.Read() // Read before l.now, so that the next tick is never early.
 		l.now = time.Since(l.started)
 		l.nextTick = l.now + began.Until(l.server.handler.Tick(), waitMax)
 	}
@@ -182,7 +205,8 @@ func (l *Loop) turn(n int) {
 	l.turnBegan.Store(0)
 }
 
-// wait waits for events and returns their number. It only polls if there is work that no event would announce.
+// wait waits for events and returns their number. It does not block if the loop has pending work that no event would
+// announce.
 func (l *Loop) wait() int {
 	timeout := waitMax
 	if l.Index == 0 {
@@ -220,7 +244,8 @@ func (l *Loop) maySleep() bool {
 	return !l.inbox.full.Load() && !l.server.stopping.Load()
 }
 
-// poll waits for events in the way that costs least under the current load: parked if idle, or else in a system call.
+// poll waits for events in the way that costs least under the current load: in the Go runtime's poller if the loop is
+// mostly idle, or else directly in a system call.
 func (l *Loop) poll(timeout time.Duration) int {
 	idle := l.server.park || max(l.turns[0], l.turns[1]) <= idleTurns
 	if idle && l.parker != nil && l.parker.enter() {
@@ -375,7 +400,8 @@ func (l *Loop) end() {
 			l.drop(c)
 		}
 	}
-	// The links are closed first, so that a front port sees no individual stream end, and keeps their sessions.
+	// The multiplexed sockets (links) are closed first. A front port then sees no single connection on them end, and so
+	// keeps the clients' sessions.
 	for _, k := range l.links {
 		for _, s := range k.streams {
 			l.drop(s.conn)

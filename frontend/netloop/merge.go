@@ -13,10 +13,10 @@ import (
 // into loop 0: their goroutines sleep, their epolls are added to its epoll, and it runs their turns. Connections stay
 // with their loops, and each loop still belongs to one goroutine at a time.
 
-// merger is loop 0's state for running merged loops.
+// merger is loop 0's state for running the other event loops on its own goroutine, which it does under a light load.
 type merger struct {
-	// invited asks the other loops to merge, which they do by sending themselves on arrivals. Only these two fields are
-	// shared between goroutines.
+	// invited asks the other loops to merge into loop 0. A loop does so by sending itself on the channel arrivals. Only
+	// invited and arrivals are shared between goroutines.
 	invited  atomic.Bool
 	arrivals chan *Loop
 
@@ -33,8 +33,8 @@ type loadGauge struct {
 	spent time.Duration
 }
 
-// due reports whether the current window is over. It is short under a light load, so that loops separate quickly and
-// merge slowly.
+// due reports whether the current measuring window is over. The window is short under a light load, so that merged
+// loops separate quickly when the load rises, and merge slowly when it falls.
 func (g *loadGauge) due(now time.Duration) bool {
 	if g.light {
 		return now-g.since >= partWindow
@@ -42,7 +42,8 @@ func (g *loadGauge) due(now time.Duration) bool {
 	return now-g.since >= mergeWindow
 }
 
-// judge ends a window, and sets light from the load during it. spent is the total busy time of all loops so far.
+// judge ends a measuring window, and sets g.light if the load during it was light. spent is the total busy time of all
+// loops so far.
 func (g *loadGauge) judge(now, spent time.Duration) {
 	busy, elapsed := spent-g.spent, now-g.since
 	if g.light {
@@ -63,7 +64,7 @@ func (l *Loop) merge() {
 	select {
 	case m.arrivals <- l:
 	default:
-		return // The next turn tries again.
+		return // The loop's next iteration tries again.
 	}
 	first.inbox.wake()
 	select {
@@ -72,8 +73,8 @@ func (l *Loop) merge() {
 	}
 }
 
-// tendMerged runs after each turn of loop 0. It runs the turns of the merged loops, admits newly arrived loops, and
-// releases all of them when the load rises.
+// tendMerged runs after each iteration of loop 0. It runs an iteration of each loop that has merged into loop 0 under a
+// light load, admits newly arrived loops, and releases all of them when the load rises.
 func (l *Loop) tendMerged() {
 	m, loops := &l.server.merger, l.server.Loops()
 	if len(loops) == 1 {
@@ -114,7 +115,7 @@ func (l *Loop) admit(other *Loop) {
 	l.server.merger.merged = append(l.server.merger.merged, other)
 }
 
-// turnMerged runs a turn of a merged loop, if it needs one.
+// turnMerged runs one iteration of a loop that has merged into loop 0, if it needs one.
 func (l *Loop) turnMerged(now time.Duration) {
 	l.inbox.waiting.Store(false)
 	switch {

@@ -29,5 +29,6 @@ func boundMonitorSleep(ctx context.Context) {
 	}
 }
 
-// wakeMonitor makes an ordinary system call, after which the monitor stays awake until every P is idle again.
+// wakeMonitor wakes the Go runtime's monitor thread (sysmon) with an ordinary system call. The thread then stays awake
+// until every P is idle again.
 func wakeMonitor() { _, _, _ = unix.Syscall(unix.SYS_GETPID, 0, 0, 0) }

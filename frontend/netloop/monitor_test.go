@@ -13,8 +13,9 @@ import (
 	"valkey/internal/sockets"
 )
 
-// TestTimersFireBesideABusyLoop makes a parked loop busy on the thread that was waiting for the runtime's timers.
-// The load and the deadline are timerfds, because scheduling any other goroutine would run the overdue timers.
+// TestTimersFireBesideABusyLoop checks that Go timers still fire when a parked event loop becomes busy on the very
+// thread that was waiting for them. The load and the deadline are timerfds, because scheduling any other goroutine
+// would run the overdue timers.
 func TestTimersFireBesideABusyLoop(t *testing.T) {
 	const busyAfter, dueAfter = 30 * time.Millisecond, 150 * time.Millisecond
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))

@@ -19,7 +19,7 @@ func (o *Offline) Open() *Conn {
 	return c
 }
 
-// Run makes the handler execute commands as one round. It discards the replies, and returns their length.
+// Run makes the handler execute commands as one batch (a [Round]). It discards the replies, and returns their length.
 func (o *Offline) Run(commands []Command) (replyBytes int) {
 	l := &o.loop
 	l.notified = l.inbox.takeNotified(l.notified[:0])

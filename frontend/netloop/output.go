@@ -9,22 +9,25 @@ import (
 // outQueue holds a connection's unwritten output, as a sequence of chunks. The first chunk, nearly always the only one,
 // has a separate field, so that most connections need no slice.
 type outQueue struct {
-	first   chunk
-	sent    int // bytes of first that are already written
-	rest    []chunk
-	bytes   int // total unsent bytes
-	shared  int // unsent bytes in shared chunks
-	offered int // shared bytes that the last write offered to the socket
+	first  chunk
+	sent   int // bytes of first that are already written
+	rest   []chunk
+	bytes  int // total unsent bytes
+	shared int // unsent bytes in shared chunks
+	// offered is how many bytes of shared chunks the last write passed to the socket.
+	offered int
 }
 
 // chunk is a run of output: either a whole buffer that the connection owns, or a piece of a reply, which must not be
 // appended to.
 type chunk struct {
-	bytes   []byte
-	done    func() // releases a piece that is not on the heap
-	piece   bool   // not a whole buffer, and so not recycled
-	shared  bool   // others hold the same bytes
-	message bool   // see resp.Shared.Message
+	bytes []byte
+	done  func() // releases a piece that is not on the heap
+	// piece marks a piece of a reply rather than a whole buffer. It is not recycled.
+	piece  bool
+	shared bool // others hold the same bytes
+	// message marks a Pub/Sub message, which output limits count only when it is next to be sent.
+	message bool
 }
 
 // append copies a short buf into the spare capacity of the last chunk, and reports whether it did. A slow reader of
@@ -89,7 +92,8 @@ func (q *outQueue) vectors(iov []unix.Iovec) []unix.Iovec {
 	return iov
 }
 
-// offer records in q.offered the shared bytes among the first n chunks, which are about to be written.
+// offer sets q.offered before the first n chunks are written. It counts their bytes that are shared with other holders,
+// rather than owned by this connection.
 func (q *outQueue) offer(n int) {
 	q.offered = 0
 	if q.shared == 0 {

@@ -82,8 +82,8 @@ func TestOutQueueCoalescesSmallReplies(t *testing.T) {
 	}
 }
 
-// TestPartOfSharedValue checks that all of a partly sent shared value counts for its reader, since none of it can be
-// freed yet.
+// TestPartOfSharedValue checks that a partly sent shared value still counts in full toward the connection's unsent
+// output, since none of it can be freed yet.
 func TestPartOfSharedValue(t *testing.T) {
 	var c Conn
 	c.out.push(chunk{bytes: make([]byte, 100), shared: true})

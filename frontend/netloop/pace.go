@@ -19,14 +19,14 @@ type pacer struct {
 	begun  time.Duration
 	busy   time.Duration // time spent in turns, not waiting
 	turns  int           // number of times that a connection had an event
-	conns  int           // number of distinct connections among them
+	conns  int           // number of distinct connections that had an event
 	window uint32        // the window's number, for Conn.servedIn
 
 	crowd int           // conns of the previous window
 	pause time.Duration // the pause computed from the previous window; 0 for none
 }
 
-// serve counts a connection that has something to read.
+// serve records in the current window's statistics that c has something to read.
 func (p *pacer) serve(c *Conn) {
 	p.turns++
 	if c.servedIn != p.window {

@@ -66,8 +66,8 @@ const (
 	// busyMax is the longest that a loop runs without parking. The runtime polls other goroutines' sockets only when a P
 	// has nothing to run, and there may be a single P.
 	busyMax = time.Millisecond
-	// idleTurns is the most turns between two sweeps for which a loop counts as idle. Beyond that, parking costs more than
-	// it saves.
+	// idleTurns is the most iterations that a loop may make between two of its periodic sweeps and still count as idle.
+	// For a busier loop, parking its goroutine in the runtime's poller costs more than it saves.
 	idleTurns = 8
 )
 
@@ -125,8 +125,8 @@ func (p *parker) enter() bool {
 	return err == nil
 }
 
-// leave undoes enter. While the epoll is registered, each request also wakes a runtime thread, which adds a quarter to
-// a busy loop's cost.
+// leave undoes enter: it removes the loop's epoll from the runtime's poller. While it is registered there, each request
+// also wakes a runtime thread, which adds a quarter to a busy loop's cost.
 func (p *parker) leave() {
 	if p == nil || p.file == nil {
 		return

@@ -5,9 +5,9 @@ import (
 	"net/netip"
 )
 
-// The streams of a link would all share the link's address, and CLIENT KILL of that address would end them all. So each
-// gets a made-up port that no other stream from its host has. Ports below Linux's ephemeral range are used first, to
-// avoid clashes with real connections.
+// The client streams of a multiplexed link would all share the link's address, and CLIENT KILL of that address would
+// end them all. So each gets a made-up port that no other stream from its host has. Ports below Linux's ephemeral range
+// are used first, to avoid clashes with real connections.
 const (
 	streamPortMin    = 1024
 	ephemeralPortMin = 32768

@@ -67,7 +67,8 @@ func (l *Loop) reserve(c *Conn, used, want int) bool {
 	return true
 }
 
-// mayMap reports whether Config.Allowance lets c's query buffer grow to size bytes.
+// mayMap reports whether Config.Allowance, the limit on memory-mapped buffers, lets c's query buffer grow to size
+// bytes.
 func (l *Loop) mayMap(c *Conn, size int) bool {
 	if size < mappedMin || l.server.allowance == nil {
 		return true
@@ -159,7 +160,7 @@ func (c *Conn) Retain(size int) (release func()) {
 	var released atomic.Bool // The caller and the loop each call release; the second call frees the buffer.
 	release = func() {
 		if released.Swap(true) {
-			l.server.group.Go(free) // owned by Run; ends by itself, after some 50 µs per MB
+			l.server.group.Go(free) // Server.Run waits for this goroutine, which takes some 50 µs per MB.
 		}
 	}
 	l.done = append(l.done, release)
@@ -179,7 +180,7 @@ func (l *Loop) publishQuery(c *Conn) {
 		c.queryUsed.Store(int64(used))
 	}
 	capacity := int64(cap(c.in))
-	if c.stream != nil { // A stream's unread input is in our memory, not in the kernel's.
+	if c.stream != nil { // A multiplexed connection buffers its unread input here, not in the kernel.
 		capacity += int64(c.stream.waiting.Unread())
 	}
 	if capacity != c.queryCap.Load() {

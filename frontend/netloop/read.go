@@ -7,7 +7,8 @@ import (
 	"valkey/internal/sockets"
 )
 
-// readable reads c's socket once, if its flow allows. The requests that the bytes complete join the round.
+// readable reads c's socket once, if the connection's state allows it. Requests that are then complete join the loop's
+// current batch ([Round]).
 func (l *Loop) readable(c *Conn) {
 	switch c.plan().Intake {
 	case flow.Ignore, flow.Defer:
@@ -47,14 +48,14 @@ func (l *Loop) readWaste(c *Conn) {
 		if l.read(c, l.waste) == 0 {
 			return
 		}
-		delete(l.heirs, c) // A detached connection would lack these bytes, so it is closed instead.
+		delete(l.heirs, c) // Cancel any handover of the socket (see Conn.bequeath): its new owner would miss these bytes.
 	}
 }
 
 // readShared reads into the loop's shared buffer, after first copying any incomplete request of c there.
 func (l *Loop) readShared(c *Conn) {
 	most := readMax
-	if c.hadBig { // Its next big argument may then arrive in one read, and need no copy.
+	if c.hadBig { // c has sent a big argument. With more room, its next may arrive in one read and need no copy.
 		most = readBigMax
 	}
 	if len(l.shared)-l.sharedUsed < carryMax+most {
@@ -128,7 +129,7 @@ func (l *Loop) readOnto(c *Conn) bool {
 	return true
 }
 
-// report adds cmd, which carries an Err, to the round as its connection's only command.
+// report adds cmd, which carries an Err, to the loop's current batch as its connection's only command.
 func (l *Loop) report(cmd Command) {
 	c := cmd.Conn
 	c.flow.BeginRound()
@@ -148,7 +149,7 @@ func (l *Loop) starve(c *Conn) {
 	l.discard(c)
 }
 
-// skip reads more of a request that starve has decided to discard.
+// skip reads and drops more of a request for which there is no memory; see [Loop.starve].
 func (l *Loop) skip(c *Conn) {
 	if cap(c.in)-len(c.in) < queryMin {
 		l.resize(c, c.queued()+readMax)
@@ -244,7 +245,7 @@ func (l *Loop) parse(c *Conn, data []byte, own bool) {
 		}
 		own := args[len(l.argv):len(args):len(args)]
 		l.argv = args
-		// The Command is filled in place, since copying one would stall on the stores that built it.
+		// The Command is filled in place, since copying a freshly built one would stall the CPU on its pending stores.
 		l.commands = append(l.commands, Command{})
 		cmd := &l.commands[len(l.commands)-1]
 		cmd.Conn = c

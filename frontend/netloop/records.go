@@ -34,7 +34,7 @@ func (r *records) pass(b []byte) (n int) {
 	return n + taken
 }
 
-// passAll moves past any number of records.
+// passAll advances past all of b, which may span any number of TLS records.
 func (r *records) passAll(b []byte) {
 	for len(b) > 0 {
 		b = b[r.pass(b):]
@@ -47,7 +47,7 @@ func (s *Server) SecureBytes() uint64 { return uint64(s.secureBytes.Load()) }
 // footprint estimates the memory of an open connection's TLS layer, in bytes.
 func (s *secure) footprint() int { return secureBaseBytes + s.records.longest + cap(s.out) }
 
-// countSecure sets t's contribution to Server.SecureBytes to bytes.
+// countSecure records that t, a connection's TLS layer, now takes the given bytes, and updates Server.SecureBytes.
 func (l *Loop) countSecure(t *secure, bytes int) {
 	if bytes != t.counted {
 		l.server.secureBytes.Add(int64(bytes - t.counted))

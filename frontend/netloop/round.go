@@ -6,14 +6,16 @@ import (
 	"valkey/internal/invariant"
 )
 
-// touch records one connection's input in the current round, so that carryOver can keep what was not executed.
+// touch records one connection's input in the current batch of requests, so that carryOver can keep what was not
+// executed.
 type touch struct {
-	conn   *Conn
-	data   []byte // the input given to the parser, from the first unexecuted byte
-	parsed int    // length of the commands that joined the round
-	seen   int    // like parsed, but including trailing empty requests
-	own    bool   // data is the connection's query buffer, not the shared one
-	again  bool   // there is more to parse without reading
+	conn *Conn
+	data []byte // the input given to the parser, from the first unexecuted byte
+	// parsed is the length in bytes of the commands that were added to the current batch.
+	parsed int
+	seen   int  // like parsed, but including trailing empty requests
+	own    bool // data is the connection's query buffer, not the shared one
+	again  bool // there is more to parse without reading
 }
 
 // run executes the collected round. It then writes the Sources' data and the replies, in that order, and closes the
@@ -95,7 +97,7 @@ func (l *Loop) queueBacklog(c *Conn) {
 	}
 }
 
-// parseBacklog parses the buffered requests of the connections in l.backlog that may run now.
+// parseBacklog parses the buffered requests of those connections in l.backlog that are free to run requests now.
 func (l *Loop) parseBacklog() {
 	l.backlog, l.parsing = l.parsing[:0], l.backlog
 	for i, c := range l.parsing {

@@ -41,7 +41,7 @@ type secure struct {
 	out  []byte
 	sent int
 
-	// divert receives the records in place of out while another loop writes through the connection's tap.
+	// divert receives the TLS records in place of out while another event loop writes to this connection (see [tap]).
 	divert *[]byte
 
 	records records
@@ -80,7 +80,7 @@ func (s *secure) Read(p []byte) (int, error) {
 	return 0, errNoMore
 }
 
-// Write takes records from tls.Conn.
+// Write receives the encrypted TLS records that tls.Conn wants to send.
 func (s *secure) Write(p []byte) (int, error) {
 	if s.heir != nil {
 		return s.heir.Write(p)
@@ -101,7 +101,8 @@ func (s *secure) Close() error {
 	return nil
 }
 
-// SetDeadline sets the deadline of a detached connection. On a loop no call blocks, so it does nothing there.
+// SetDeadline sets the deadline of a connection that has been detached from its event loop. On a loop no call blocks,
+// so it does nothing there.
 func (s *secure) SetDeadline(t time.Time) error { return s.deadline(t, (*os.File).SetDeadline) }
 
 // SetReadDeadline is SetDeadline for reads.
@@ -165,8 +166,8 @@ func (s *Server) refuse(c *Conn, err error) {
 // Secure reports whether the connection, or the link that carries it, speaks TLS. Any goroutine may call it.
 func (c *Conn) Secure() bool { return c.tls != nil || c.stream != nil && c.stream.link.conn.tls != nil }
 
-// PeerCertificate returns the peer's verified certificate, or nil. A stream does not inherit its link's certificate.
-// Any goroutine may call it.
+// PeerCertificate returns the peer's verified certificate, or nil. A stream of a multiplexed link does not inherit the
+// link's certificate. Any goroutine may call it.
 func (c *Conn) PeerCertificate() *x509.Certificate {
 	if c.tls == nil {
 		return nil
@@ -180,7 +181,7 @@ func (c *Conn) PeerCertificate() *x509.Certificate {
 // readSecure decrypts c's input into room, and returns the number of plaintext bytes. It reads the socket once, unless
 // ciphertext is left over from before.
 func (l *Loop) readSecure(c *Conn, room []byte) int {
-	if tap := c.hold(); tap != nil { // Reading can make TLS write.
+	if tap := c.hold(); tap != nil { // A TLS read may also write, so keep other loops from writing.
 		defer tap.letGo()
 	}
 	t := c.tls
@@ -191,7 +192,7 @@ func (l *Loop) readSecure(c *Conn, room []byte) int {
 		n, errno := sockets.Read(c.fd, l.sealed)
 		switch {
 		case errno == unix.EAGAIN || errno == unix.EINTR: // Records received earlier may still hold data.
-		case errno != 0: // The records that came before are still decrypted.
+		case errno != 0: // The TLS records received before the error are still decrypted.
 			t.ended = true
 			l.losePeer(c)
 			if c.flow.Closed() {
@@ -243,7 +244,8 @@ func (l *Loop) queueReread(c *Conn) {
 	}
 }
 
-// reread reads the connections that may have something in their TLS layer or their stream.
+// reread reads again from the connections that may have buffered input, in their TLS layer or their stream of a
+// multiplexed link.
 func (l *Loop) reread() {
 	l.rereads, l.rereading = l.rereading[:0], l.rereads
 	for i, c := range l.rereading {

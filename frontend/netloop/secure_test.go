@@ -403,7 +403,7 @@ func TestTLSIdleHandshakeEnds(t *testing.T) {
 	}
 }
 
-// TestAcceptTLSMax checks the limits on connections accepted per turn, with and without TLS.
+// TestAcceptTLSMax checks the limits on connections accepted per event-loop iteration, with and without TLS.
 func TestAcceptTLSMax(t *testing.T) {
 	refused := make(chan error, 8)
 	s, err := New(Config{

@@ -19,7 +19,8 @@ func TestPing(t *testing.T) {
 	c.expect("+PONG", "+PONG")
 }
 
-// New loops join the rotation while the server runs, and old ones leave it without losing their connections.
+// TestLoopsComeAndGo changes the number of event loops while the server runs. New loops must get new connections, and
+// retired loops must keep the ones that they have.
 func TestLoopsComeAndGo(t *testing.T) {
 	h := &echo{}
 	s := start(t, Config{}, h)
@@ -96,8 +97,8 @@ func TestMillionCommandPipeline(t *testing.T) {
 	}
 }
 
-// TestRoundsThatSyncAreLarger lets requests pile up while a round is blocked, and checks the size of the rounds with
-// and without Round.Synced.
+// TestRoundsThatSyncAreLarger lets requests pile up while the handler is blocked. It checks how many the loop then
+// passes in one batch (Round), with and without Round.Synced, which reports an fsync.
 func TestRoundsThatSyncAreLarger(t *testing.T) {
 	const clients, each = 8, commandsMax / 2
 	for synced, want := range map[bool]int{false: commandsMax, true: clients * each} {
@@ -261,7 +262,7 @@ func TestClientThatWaitsForTheServerIsSlowedNotClosed(t *testing.T) {
 		sent <- err
 	}()
 	awaitParked(t, h, "the server has read ahead", func(c *Conn) bool { return c.NetIn() >= readAheadMax })
-	for range 2 * requests { // Force rounds in which the loop could read further.
+	for range 2 * requests { // Make the event loop iterate, so that it has chances to read more from c.
 		other.send("PING\r\n")
 		other.expect("+PONG")
 	}

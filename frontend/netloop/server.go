@@ -28,7 +28,7 @@ type Config struct {
 	HandshakeMax   time.Duration // timeout of a TLS handshake; 10 s by default
 	Affinity       *Affinity     // nil leaves threads unpinned
 
-	// Lend, unless nil, is asked for the memory of requests with a big argument.
+	// Lend, unless nil, provides the query buffer for a request with a big argument; see [Lender].
 	Lend Lender
 	// Allowance, unless nil, says how many more bytes query buffers may map. A request beyond that becomes ErrNoMemory.
 	Allowance func() int
@@ -70,13 +70,14 @@ type Server struct {
 	handshakes   atomic.Int64 // TLS handshakes in progress
 	secureBytes  atomic.Int64 // See SecureBytes.
 	open         atomic.Int64 // sockets that the loops serve
-	emptyLinks   atomic.Int64 // See Loop.EmptyLinks.
-	connsMax     atomic.Int64 // See SetConnsMax.
-	reserve      atomic.Pointer[Reserve]
-	keepAlive    atomic.Int64
-	backlog      atomic.Int64
-	sweepPaused  atomic.Bool
-	active       atomic.Int64 // number of loops, counted from loop 0, that get new connections
+	// emptyLinks counts the multiplexed links that carry no stream; see [Loop.EmptyLinks].
+	emptyLinks  atomic.Int64
+	connsMax    atomic.Int64 // See SetConnsMax.
+	reserve     atomic.Pointer[Reserve]
+	keepAlive   atomic.Int64
+	backlog     atomic.Int64
+	sweepPaused atomic.Bool
+	active      atomic.Int64 // number of loops, counted from loop 0, that get new connections
 
 	handshakers []*handshaker // New creates one, and Run may add more
 
@@ -231,8 +232,8 @@ func (s *Server) Wake() {
 // Loops returns the event loops, whose State may be set before Run. Any goroutine may call it.
 func (s *Server) Loops() []*Loop { return *s.loops.Load() }
 
-// LongestTurn returns how long the slowest loop has been in its current turn, during which its other connections must
-// wait. Any goroutine may call it.
+// LongestTurn returns how long the slowest event loop has been in its current iteration, during which its other
+// connections must wait. Any goroutine may call it.
 func (s *Server) LongestTurn() (longest time.Duration) {
 	for _, l := range s.Loops() {
 		now := time.Since(l.started)
@@ -278,8 +279,8 @@ func (s *Server) SetConnsMax(n int) { s.connsMax.Store(int64(n)) }
 // Reserve returns how many connection slots must stay free for peers other than remote. It is called without any lock.
 type Reserve func(remote string) int64
 
-// SetReserve keeps a part of the SetConnsMax limit free of handshakes. Otherwise the handshakes of peers that
-// Handler.Open will reject could crowd out a peer that it would admit.
+// SetReserve keeps TLS handshakes from using the last few connections allowed by SetConnsMax; r says how many.
+// Otherwise the handshakes of peers that Handler.Open will reject could crowd out a peer that it would admit.
 func (s *Server) SetReserve(r Reserve) { s.reserve.Store(&r) }
 
 // SetKeepAlive changes the TCP keepalive of connections accepted from now on (tcp-keepalive).

@@ -53,9 +53,9 @@ func (l *Loop) flushPulled() {
 	}
 }
 
-// sourceShare returns how many bytes of a Source the loop may write to one socket in a round. It grows with the input
-// just received, all of which may have entered the replication stream. With a fixed budget, a replica would fall behind
-// large writes on any network.
+// sourceShare returns how many bytes of a Source the loop may write to one socket per iteration. The limit grows with
+// the input just received, all of which may have entered the replication stream. With a fixed limit, a replica would
+// fall behind large writes on any network.
 func (l *Loop) sourceShare() int { return flushMax + int(l.tally.received-l.receivedBefore[1]) }
 
 // flushSource writes up to budget bytes from c's Source. It returns false if the socket has failed.

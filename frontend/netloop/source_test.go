@@ -35,7 +35,7 @@ func (s *counter) Next(limit int) []byte {
 
 func (s *counter) Sent(n int) { s.at += int64(n) }
 
-// ordered is a counter that records how many bytes had been sent to other when it was read.
+// ordered is a counter that, whenever it yields bytes, records how many bytes had been sent on the connection other.
 type ordered struct {
 	*counter
 	other *Conn

@@ -10,7 +10,8 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// stream replaces the socket of a connection that is carried by a link.
+// stream stands in for the socket of a client connection that a front port (proxy) multiplexes with others over one
+// link.
 type stream struct {
 	account mux.Stream
 	conn    *Conn
@@ -20,10 +21,11 @@ type stream struct {
 	// Loop.linkInput. The flow-control window bounds both, as the kernel bounds a socket's buffer.
 	waiting  bytequeue.Queue
 	arriving []byte
-	// end says how the input ends after these bytes. It is 0 until the front port has ended or lost the stream.
+	// end says how the input ends after the bytes in waiting and arriving. It is 0 until the front port (the proxy) has
+	// ended or lost the stream.
 	end flow.End
 
-	// mayPushBack is set by Conn.PushBack.
+	// mayPushBack lets the loop stop reading while the connection is on hold; see Conn.PushBack.
 	mayPushBack bool
 	// confirmed is the value that Conn.Confirmed returns.
 	confirmed atomic.Uint32
@@ -33,8 +35,8 @@ type stream struct {
 	origin netip.AddrPort
 }
 
-// Origin returns the client address that a front port has reported, which is not verified. It is the zero value unless
-// the connection is a stream. Any goroutine may call it.
+// Origin returns the unverified client address that a front port (proxy) has reported. It is the zero value unless the
+// connection is one of the streams multiplexed on a front port's socket. Any goroutine may call it.
 func (c *Conn) Origin() netip.AddrPort {
 	if c.stream == nil {
 		return netip.AddrPort{}
@@ -42,13 +44,15 @@ func (c *Conn) Origin() netip.AddrPort {
 	return c.stream.origin
 }
 
-// IsStream reports whether a link carries the connection. Any goroutine may call it.
+// IsStream reports whether the connection is multiplexed on a front port's socket, instead of having its own. Any
+// goroutine may call it.
 func (c *Conn) IsStream() bool { return c.stream != nil }
 
-// Confirmed is the value of a stream's last mux.KindConfirm, or 0. Any goroutine may call it.
+// Confirmed returns, for a multiplexed connection, how many of its session's recovery points (anchors) the front port
+// has confirmed with mux.KindConfirm, or 0. Any goroutine may call it.
 func (c *Conn) Confirmed() uint32 { return c.stream.confirmed.Load() }
 
-// openStream offers the handler a new stream as a connection.
+// openStream offers the handler a client connection that a front port has just opened on the multiplexed link k.
 func (l *Loop) openStream(k *link, f *mux.Frame) error {
 	if f.Stream <= k.lastID {
 		return mux.ErrFrame
@@ -84,7 +88,8 @@ func (l *Loop) openStream(k *link, f *mux.Frame) error {
 	return nil
 }
 
-// closeStream is the counterpart of closeSocket for a stream. It tells the front port, and frees the stream.
+// closeStream is the counterpart of closeSocket for a multiplexed connection. It tells the front port (the proxy), and
+// frees the stream.
 func (l *Loop) closeStream(s *stream, killed bool) {
 	switch k := s.link; {
 	case k.conn.flow.Closed():
@@ -136,7 +141,7 @@ func (l *Loop) endStream(s *stream, how mux.Ending) {
 	if how == mux.Complete {
 		s.end = flow.Complete
 	}
-	l.readable(s.conn) // A blocked client has to be closed before a command of this round can serve it.
+	l.readable(s.conn) // A blocked client has to be closed before a command of this batch can serve it.
 	l.queueReread(s.conn)
 }
 
@@ -149,7 +154,7 @@ func (l *Loop) loseStream(s *stream) {
 	l.losePeer(s.conn)
 }
 
-// readStream is Loop.read for a stream.
+// readStream is the counterpart of Loop.read for a multiplexed connection.
 func (l *Loop) readStream(s *stream, room []byte) int {
 	c := s.conn
 	n := len(s.waiting.AppendNext(room[:0], len(room)))
@@ -183,9 +188,9 @@ func (l *Loop) readStream(s *stream, room []byte) int {
 // hasInput reports whether a read would return buffered bytes or EOF.
 func (s *stream) hasInput() bool { return s.waiting.Unread() > 0 || s.end != 0 }
 
-// PushBack sets whether the loop may stop reading a held connection, to slow its peer down. That must be off if the
-// hold can last forever, since the peer's EOF would never be seen. It affects only streams, whose sessions must stay
-// small enough to move to another server.
+// PushBack sets whether the loop may stop reading a connection whose requests are on hold (see Conn.Hold), to slow its
+// peer down. That must be off if the hold can last forever, since the peer's EOF would never be seen. It affects only
+// connections multiplexed by a front port, whose sessions must stay small enough to move to another server.
 func (c *Conn) PushBack(may bool) {
 	if s := c.stream; s != nil && s.mayPushBack != may {
 		s.mayPushBack = may
@@ -193,18 +198,20 @@ func (c *Conn) PushBack(may bool) {
 	}
 }
 
-// isFull reports whether a held stream has buffered so much that the loop should stop reading it.
+// isFull reports whether a multiplexed connection whose requests are on hold has buffered so much that the loop should
+// stop reading it.
 func (s *stream) isFull() bool {
 	return s.mayPushBack && s.conn.queued() >= streamAheadMax && s.end == 0
 }
 
-// flushStream schedules the stream's output for its link's next batch.
+// flushStream schedules a multiplexed connection's output for the next write to the shared socket (its link).
 func (l *Loop) flushStream(s *stream) {
 	s.link.outbox.Schedule(&s.account, s.conn.out.bytes)
 	l.queueLink(s.link)
 }
 
-// mustWait reports whether the stream's output will stay in its queue beyond this round.
+// mustWait reports whether the multiplexed connection's output cannot be sent in this batch, because flow control or
+// the shared socket holds it up.
 func (s *stream) mustWait() bool { return s.account.Stalled() || s.link.isBlocked() }
 
 // AppendNext implements mux.Source.

@@ -21,7 +21,7 @@ type tap struct {
 	pulls, served atomic.Uint64
 
 	// Only the connection's loop uses held and listed.
-	held   bool // The loop holds mu.
+	held   bool // The connection's loop holds mu.
 	listed bool // The tap is in Server.taps.
 
 	// mu guards the source, the writing side of the socket and of TLS, and the fields below.
@@ -32,8 +32,8 @@ type tap struct {
 	records []byte
 }
 
-// hold locks c's tap, to keep other loops from writing to c until letGo. It returns nil for a connection that has never
-// had a Source.
+// hold locks c's [tap], through which other event loops write to c's socket, until letGo. It returns nil if c has no
+// tap, because it has never had a [Source].
 func (c *Conn) hold() *tap {
 	t := c.tap.Load()
 	if t == nil || t.held {
@@ -54,7 +54,8 @@ func (t *tap) letGo() {
 		return
 	}
 	c := t.conn
-	alive := c.flow.Streams() && c.stream == nil // Only its own loop can write to a stream's link.
+	// A connection that is a stream of a multiplexed link can be written only by its own loop.
+	alive := c.flow.Streams() && c.stream == nil
 	t.open, t.held = alive && c.sentAll(), false
 	t.mu.Unlock()
 	if alive != t.listed {

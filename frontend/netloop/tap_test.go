@@ -69,7 +69,8 @@ func TestSourceOfABusyLoopGoesBeforeTheReply(t *testing.T) {
 			grow(100)
 			wantCount(t, clients[0].in, 0, 100)
 
-			// The connection's own loop continues where a full socket has stopped the other loop.
+			// Write enough to fill the socket. The loop that writes on the stalled loop's behalf then stops, and the
+			// connection's own loop must send the rest.
 			const rounds, each = 64, 128 << 10
 			for range rounds {
 				grow(each)

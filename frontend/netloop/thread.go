@@ -14,11 +14,11 @@ import (
 // name and CPU affinity there.
 
 const (
-	// followEvery is how often a loop checks its thread. It matches how often a busy loop yields, which is when it may
-	// move.
+	// followEvery is how often a loop checks which OS thread it runs on. It matches how often a busy loop yields, which is
+	// when it may move.
 	followEvery = 8 * time.Millisecond
-	// followLightEvery replaces followEvery under a light load without CPU affinity, where only the thread's name is at
-	// stake.
+	// followLightEvery replaces followEvery under a light load without CPU affinity, when a late check only leaves a
+	// thread wrongly named.
 	followLightEvery = time.Second
 	// unpinEvery is how often the affinity of all threads is reset, since a new thread may have inherited the loops' CPUs
 	// from its parent.

@@ -25,8 +25,8 @@ const (
 	// pressure.
 	ForServer
 	// ForPause is a wait that the peer has not asked for, such as CLIENT PAUSE, in which Valkey drops the requests of a
-	// peer that leaves. Here they still run if the input was Complete. They are dropped if it was GivenUp, since the peer
-	// may be retrying them.
+	// peer that leaves. Here they still run if EOF came right after them ([Complete]). They are dropped if the peer seems
+	// to have timed out ([GivenUp]), since it may be retrying them.
 	ForPause
 	// ForClient is a wait that the peer has asked for, such as BLPOP's. EOF cancels it, so that nothing is popped for a
 	// peer that has left.

@@ -42,9 +42,9 @@ type world struct {
 
 	// Counts of requests: sent by the peer, read from the socket, kept (read and not discarded), and begun by the handler.
 	sent, read, kept, begun int8
-	// ended says that the peer has carried out its farewell.
+	// ended says that the peer has ended the connection, in the way that w.farewell gives.
 	ended bool
-	// waits says that the request begun last has not finished.
+	// waits says that the most recently begun request has not finished.
 	waits    bool
 	finished int8
 
@@ -140,7 +140,8 @@ func (w *world) loopSeesReset() bool {
 	return true
 }
 
-// roundEnds may happen before all requests have been offered, since a round has a limited size.
+// roundEnds ends the current batch of requests. That may happen before the handler has been offered all of them, since
+// a batch has a limited size.
 func (w *world) roundEnds() bool {
 	if !w.flow.InRound() {
 		return false
@@ -272,8 +273,8 @@ func TestEveryOrderOfEventsKeepsTheInvariants(t *testing.T) {
 	}
 }
 
-// TestAWaitOfValkeyEndsWithItsClient covers cases that the model allows either way: the held requests of a blocked or
-// paused client that leaves must not run.
+// TestAWaitOfValkeyEndsWithItsClient checks that, as in Valkey, the pending requests of a blocked or paused client that
+// leaves do not run. The model test would accept either outcome.
 func TestAWaitOfValkeyEndsWithItsClient(t *testing.T) {
 	for name, leave := range map[string]func(*Flow){
 		"a blocked client closes":      func(f *Flow) { f.SetHold(ForClient); f.EndInput(Complete) },

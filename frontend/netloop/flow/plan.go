@@ -2,7 +2,8 @@ package flow
 
 // Buffers is what Flow.Next needs to know about a connection's buffers.
 type Buffers struct {
-	// InputFull says that the query buffer has reached the read-ahead limit for a ForServer hold.
+	// InputFull says that the query buffer has reached the limit on reading ahead while the server has suspended the
+	// requests ([ForServer]).
 	InputFull bool
 	// Unsent says that there is output which the socket has not taken.
 	Unsent bool
@@ -16,9 +17,10 @@ const (
 	Ignore Intake = iota
 	// Defer leaves the input in the socket until earlier requests have had their round. The socket stays watched.
 	Defer
-	// Execute reads the input, and adds its requests to the round.
+	// Execute reads the input, and adds its requests to the batch that the event loop runs in this round.
 	Execute
-	// Queue reads the input into the query buffer, where it waits for the end of a hold.
+	// Queue reads the input into the query buffer, where it waits until the connection's requests are no longer suspended
+	// (see [Hold]).
 	Queue
 	// Discard reads the input and throws it away, since a peer might not read its replies until it has sent everything.
 	Discard
@@ -48,7 +50,8 @@ func (f *Flow) intake(b Buffers) Intake {
 		return Discard
 	case f.hold == ForServer && b.InputFull:
 		return Ignore
-	case f.hold != NotHeld: // The other holds can last for ever, so the end of the input must be noticed.
+	case f.hold != NotHeld:
+		// Other reasons for suspending requests can last forever, so keep reading in order to notice EOF.
 		return Queue
 	case f.work == queued:
 		return Defer
