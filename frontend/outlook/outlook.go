@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// Field is the INFO field that carries a server's Outlook. Only sentinels are shown it.
+// Field is the INFO field that carries a server's [Outlook], its report of problems that a failover would expose. Only
+// sentinels see it.
 const Field = "failover_outlook"
 
 // NeedsRoom is the value of the INFO field replica_copy_needs on a replica that refuses a full sync because it cannot
@@ -31,19 +32,20 @@ type Outlook struct {
 	// one is rounded up, so it is 0 only if they are unknown.
 	FsyncLowerMs, FsyncUpperMs int64
 
-	// Rehearses says that the server supports rehearsals; see Order.
+	// Rehearses says that the server can test, on request, the replication links that a failover would need; see [Order].
 	Rehearses bool
 	// Changes increases whenever the process's settings or certificates change.
 	Changes uint64
 	// Refusal is DiskError or OutOfMemory if the server would refuse writes as a primary, however many replicas it had.
 	Refusal string
-	// Missed says that a replica shows priority 0 only because a command of its primary has failed on it.
+	// Missed says that a replica reports priority 0 only because it has failed to execute a command that its primary
+	// replicated.
 	Missed bool
 	// Restored says that the server's current replication history began with a restore, and so continues no earlier one.
 	Restored bool
 
 	Settings Settings
-	// Reach is reported only by sentinels.
+	// Reach says which servers the reporter can open new connections to. Only sentinels report it.
 	Reach Reach
 }
 

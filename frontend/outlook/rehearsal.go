@@ -14,18 +14,20 @@ import (
 // The order is a form of "SLAVEOF" because it discloses primaryauth to the addresses, and so needs the same permission.
 const (
 	orderPrefix = "rehearse:"
-	// Capability is the argument of "REPLCONF capa" that marks a rehearsal.
+	// Capability is the argument of "REPLCONF capa" that marks a login as a rehearsal: a test of whether replication would
+	// be allowed.
 	Capability = "rehearsal"
-	// TargetsMax is how many addresses an order may have.
+	// TargetsMax is how many addresses a rehearsal request ([Order]) may have.
 	TargetsMax = 8
-	// orderBytesMax limits the length of an order. It is enough for TargetsMax host names of the maximum length.
+	// orderBytesMax limits the length of a rehearsal request ([Order]). It is enough for TargetsMax host names of the
+	// maximum length.
 	orderBytesMax = 4 << 10
 )
 
-// The server answers an order with one string for each address: the run id of the server found there, a minus sign
-// followed by the error, Pending, or Unchecked.
+// The server answers a rehearsal request (see [Order]) with one string for each address: the run id of the server found
+// there, a minus sign followed by the error, Pending, or Unchecked.
 const (
-	// Pending says that the server is still trying.
+	// Pending says that the server is still trying to log in to the target address.
 	Pending = ""
 	// Unchecked says that the login works, but the target does not support rehearsals, so PSYNC's permission is unknown.
 	Unchecked = "?"
@@ -46,7 +48,8 @@ func Order(name string, addresses []string) []string {
 	return []string{"SLAVEOF", "SYNC", orderPrefix + name + ":" + strings.Join(addresses, ",")}
 }
 
-// IsOrder reports whether word, the last argument of "SLAVEOF SYNC", is a rehearsal order.
+// IsOrder reports whether word, the last argument of "SLAVEOF SYNC", asks the server to test replication links (see
+// [Order]).
 func IsOrder(word string) bool { return strings.HasPrefix(word, orderPrefix) }
 
 // ParseOrder returns the addresses in word, the last argument of a rehearsal order.
@@ -69,9 +72,11 @@ func ParseOrder(word string) ([]string, error) {
 // Reach is a sentinel's report to the other sentinels on which servers it can open new connections to. Servers are
 // named by Tag.
 type Reach struct {
-	// Unreached lists the servers that the last rehearsal could not use.
+	// Unreached lists the servers that the last rehearsal (a trial of the connections that a failover needs) could not
+	// use.
 	Unreached []string
-	// Reached lists the servers that the rehearsal could use, but that another sentinel reports as unreached.
+	// Reached lists the servers that this sentinel could open new connections to, but that another sentinel reports as
+	// unreached.
 	Reached []string
 }
 
@@ -81,7 +86,8 @@ const ReachMax = 512
 // Tag returns a short name for a server process: the last eight characters of its run id.
 func Tag(runID string) string { return runID[max(len(runID)-8, 0):] }
 
-// tagsItem encodes a list of tags as an item of Outlook.String, or returns "" for an empty list.
+// tagsItem encodes a list of short server names (see [Tag]) as an item of Outlook.String, or returns "" for an empty
+// list.
 func tagsItem(name string, tags []string) string {
 	if len(tags) == 0 {
 		return ""

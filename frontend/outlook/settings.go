@@ -15,7 +15,8 @@ var compared = [...]string{
 	"client-output-buffer-limit", "busy-reply-threshold",
 }
 
-// Settings holds a digest of each directive in compared, or 0 for one that the server does not report.
+// Settings holds a digest of each directive that should match across a failover (see [compared]), or 0 for one that the
+// server does not report.
 type Settings [len(compared)]uint32
 
 // SettingsOf computes the digests. value must return a directive's value as CONFIG GET shows it.
