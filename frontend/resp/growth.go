@@ -16,7 +16,7 @@ const (
 // forecast estimates the size of a long aggregate from its first strings. A buffer that keeps doubling leaves as much
 // garbage as it holds. One that is sized in advance leaves almost none, and its unused capacity is never touched.
 type forecast struct {
-	// left is the number of strings that may still come.
+	// left is how many more strings the aggregate reply may have.
 	left int
 	// seen is the number of strings written since len(Buf) was equal to from.
 	seen int
@@ -30,7 +30,7 @@ func (w *Writer) expect(n int) {
 	}
 }
 
-// reserve grows Buf for a string of n bytes and the headers around it. It returns false if Space has no memory.
+// reserve grows Buf for a string of n bytes and the headers around it. It returns false if w.Space refuses the memory.
 func (w *Writer) reserve(n int) bool {
 	const headers = 64
 	f, used := &w.long, len(w.Buf)

@@ -37,7 +37,7 @@ const (
 // the request is complete, a second pass over the headers collects the arguments.
 type Parser struct {
 	first int // length of the incomplete request's array header
-	count int // number of arguments that it announces
+	count int // argument count given in the array header
 	pos   int // bytes of the request that are already parsed
 	seen  int // bytes after pos already searched for the end of the line
 	left  int // arguments still to come; 0 between requests
@@ -200,7 +200,8 @@ func number(buf []byte, i int) (value, next int) {
 	return value, i + 2
 }
 
-// arrayHeader reads "*<count>" and sets p.left. n > 0 is an empty array, which is the whole request.
+// arrayHeader reads "*<count>" and sets p.left. The result n is 0 unless the array is empty; the request is then
+// complete, and n is its length in bytes.
 func (p *Parser) arrayHeader(buf []byte, lim *Limits) (n int, err error) {
 	cr, err := p.line(buf, lim, errBigCount)
 	if cr < 0 {

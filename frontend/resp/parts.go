@@ -5,7 +5,7 @@ package resp
 // moved, so that marks stay valid. The first and the last byte of a reply also stay in Buf, so that each part lies
 // strictly between the offsets of its own reply.
 
-// partMin is the minimum length of a part.
+// partMin is the minimum length of a piece of a long reply that is stored outside Buf.
 const partMin = longReply / 2
 
 // Space is where a Writer gets the memory for long replies.
@@ -20,9 +20,12 @@ type Space interface {
 
 // Terms are a Space's conditions for one reply. The zero value keeps the reply in Buf, however large it gets.
 type Terms struct {
-	Start     int  // offset of the reply in Buf
-	InParts   bool // parts are allowed: the reply goes straight to a connection, unread
-	Refusable bool // if memory runs out, Refused is set and the rest of the reply is dropped
+	Start int // offset of the reply in Buf
+	// InParts lets pieces of the reply be stored outside Buf, since it goes straight to a connection and no code in the
+	// server reads it.
+	InParts bool
+	// Refusable says that, if memory runs out, Writer.Refused is set and the rest of the reply is dropped.
+	Refusable bool
 }
 
 // HasRoom reports whether the process may allocate n bytes for building a reply.
@@ -37,7 +40,8 @@ func (w *Writer) Share(s Shared) {
 	w.Shared = append(w.Shared, s)
 }
 
-// through returns the running totals up to and including s.
+// through returns the total length of the entries of Writer.Shared up to and including s, and of those among them that
+// are marked Own.
 func (s *Shared) through() (all, own int) {
 	if s.Own {
 		return s.allBefore + len(s.Bytes), s.ownBefore + len(s.Bytes)
@@ -45,7 +49,8 @@ func (s *Shared) through() (all, own int) {
 	return s.allBefore + len(s.Bytes), s.ownBefore
 }
 
-// Outside returns the total length of the parts outside Buf, and of those among them that are marked Own.
+// Outside returns the total length of the output that lies outside Buf (in w.Shared), and how much of that is marked
+// Own.
 func (w *Writer) Outside() (all, own int) {
 	if len(w.Shared) == 0 {
 		return 0, 0
@@ -60,8 +65,8 @@ func (w *Writer) OwnLen() int {
 	return len(w.Buf) + own
 }
 
-// Cut discards all that was written from Buf[at] on. Discarded parts with a Done stay as empty entries, since Done may
-// take locks and cannot be called here.
+// Cut discards all that was written from Buf[at] on. A discarded entry of w.Shared that has a Done callback stays as an
+// empty entry, since Done may take locks and cannot be called here.
 func (w *Writer) Cut(at int) {
 	n := len(w.Shared)
 	for n > 0 && w.Shared[n-1].At > at {
@@ -78,8 +83,8 @@ func (w *Writer) Cut(at int) {
 	}
 }
 
-// Spill moves the tail of the current reply into a part, once many short elements have made it long. It returns false
-// if there is no memory for the part.
+// Spill moves the tail of the current reply out of Buf into a separate allocation, once many short elements have made
+// the reply long. It returns false if there is no memory for that.
 func (w *Writer) Spill() bool {
 	if len(w.Buf) < longReply || w.Space == nil {
 		return true
@@ -127,7 +132,7 @@ func (w *Writer) Stow() bool {
 	return true
 }
 
-// Long is Raw for a reply that may be long.
+// Long is like Raw, for bytes that may be so long that they are better stored outside Buf.
 func (w *Writer) Long(b []byte) {
 	if end := len(b) - 1; end >= partMin {
 		appendLong(w, b[:end])
@@ -136,8 +141,9 @@ func (w *Writer) Long(b []byte) {
 	w.Raw(b)
 }
 
-// movable returns the first offset in Buf from which bytes may move into a part. One byte stays after start and after
-// the last Mark, so that the parts after such an offset can be told from those before it.
+// movable returns the first offset from which bytes may be moved out of Buf into a separately stored part. One byte
+// stays after start, and after the last Mark (where a header is yet to be inserted), so that the parts after such an
+// offset can be told from those before it.
 func (w *Writer) movable(start int) int {
 	from := max(start, w.marked) + 1
 	if last := len(w.Shared) - 1; last >= 0 {
@@ -169,7 +175,8 @@ func appendLong[S []byte | string](w *Writer, text S) {
 	w.Buf, w.Refused = w.Buf[:min(from, len(w.Buf))], true
 }
 
-// spill makes a part of Buf[from:] and text.
+// spill moves Buf[from:], followed by text, into a separately allocated part of the reply. It returns false if there is
+// no memory.
 func spill[S []byte | string](w *Writer, from int, text S) bool {
 	part, free := w.Space.Part(len(w.Buf) - from + len(text))
 	if part == nil {

@@ -15,12 +15,14 @@ type Writer struct {
 	// Shared lists the parts of the output that lie outside Buf, in order.
 	Shared []Shared
 	Proto  int
-	// Late is set when a header is inserted after its elements (see Later). The owner clears it.
+	// Late is set when an aggregate's header is inserted after its elements were written (see [Writer.Later]). The Writer
+	// never clears it; its user does.
 	Late bool
 
 	// Space provides memory for long replies. If it is nil, every reply stays in Buf.
 	Space Space
-	// Refused says that Space had no memory, so the current reply is incomplete. The owner must Cut it.
+	// Refused says that Space had no memory, so the current reply is incomplete. The caller must discard it with
+	// [Writer.Cut].
 	Refused bool
 
 	// marked is the highest Mark that may still be open.
@@ -40,7 +42,7 @@ type Shared struct {
 	// Done releases Bytes. It is called once, and may take locks. It is nil if the connection owns Bytes.
 	Done func()
 
-	// allBefore and ownBefore are the total lengths of all earlier parts, and of those marked Own.
+	// allBefore is the total length of the earlier entries in Writer.Shared, and ownBefore that of the ones marked Own.
 	allBefore, ownBefore int
 }
 
@@ -48,10 +50,10 @@ type Shared struct {
 type Unsent struct {
 	// Bytes is the length of the output that is not shared.
 	Bytes int
-	// Offered is the length of the shared values included in the last write. They count in full, since they are held until
-	// completely sent.
+	// Offered is the length of the shared (uncopied) values that the last write to the socket included. They count in
+	// full, since their memory is held until they are completely sent.
 	Offered int
-	// Waiting is the length of the remaining shared values.
+	// Waiting is the length of the shared values that no write to the socket has included yet.
 	Waiting int
 	Chunks  int
 }
@@ -66,7 +68,8 @@ func (w *Writer) Len() int {
 	return len(w.Buf) + all
 }
 
-// Joined returns the output from Buf[from] on, including its parts, as one slice. It is for checks and tests.
+// Joined returns the output from Buf[from] on, including the pieces in w.Shared, as one slice. It is for checks and
+// tests.
 func (w *Writer) Joined(from int) []byte {
 	if len(w.Shared) == 0 {
 		return w.Buf[from:]
@@ -92,7 +95,7 @@ func (w *Writer) Split(at int) Writer {
 	return first
 }
 
-// Join appends the output of o from o.Buf[at] on, including its parts.
+// Join appends the output of o from o.Buf[at] on, including the pieces in o.Shared.
 func (w *Writer) Join(o *Writer, at int) {
 	for _, s := range o.Shared {
 		s.At += len(w.Buf) - at
