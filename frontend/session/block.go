@@ -39,10 +39,12 @@ type Block struct {
 	// Mark is the replication offset that strict mode must commit before the wait may end with a reply.
 	Mark int64
 
-	// Droppable says that Valkey has this wait too, and drops the command if its client leaves: see Client.Awaits.
+	// Droppable says that the command is dropped if its client leaves during the wait, as Valkey does for the same wait;
+	// see Client.Awaits.
 	Droppable bool
 
-	// Alone says that the command blocks on keys, and follows no write in its pipeline; see Call.WaitsAlone.
+	// Alone says that the command blocks on keys and that no write precedes it in its pipeline, so closing the connection
+	// hides no write's outcome; see Call.WaitsAlone.
 	Alone bool
 
 	// Uninterruptible says that CLIENT UNBLOCK cannot end the wait.

@@ -20,14 +20,14 @@ const (
 	// check.
 	guardStep   = 1 << 20
 	guardMargin = 4 * guardStep
-	// guardPeriodMs is the longest time between two checks.
+	// guardPeriodMs is the longest time between two checks of the process's free memory.
 	guardPeriodMs = 1000
 
 	// Replies are moved off the heap (see Stow) once a client has stowClientMin bytes unsent, or all clients together
 	// stowAllMin. Smaller amounts mostly wait only for the end of the round, in buffers that are reused.
 	stowClientMin = 1 << 20
 	stowAllMin    = 8 << 20
-	// stowMin is the shortest output that is worth stowing. The connection coalesces shorter ones.
+	// stowMin is the shortest output that is worth moving off the heap (see Stow). The connection coalesces shorter ones.
 	stowMin = 4 << 10
 )
 
@@ -76,8 +76,8 @@ func (f *Front) awaitsClosing() bool {
 	return len(f.memory.closed) > 0
 }
 
-// NoteRefusal records that a client was refused memory. Another client may be the cause, so the next batch begins with
-// a check of the margin.
+// NoteRefusal records that a client was refused memory. Another client may be the cause, so the next batch begins by
+// checking that guardMargin bytes are still free.
 func (f *Front) NoteRefusal() { f.memory.short, f.memory.refused = true, true }
 
 // ShortOfMemory reports whether the batch should defer its remaining commands to the next batch. The memory of closed
@@ -125,7 +125,8 @@ func (c *Client) mayBeClosedForMemory() bool {
 func (f *Front) freedBy(c *Client) int {
 	n := c.Memory - clientBaseBytes - c.ReplyCapacity
 	if shared := f.Budget.Abandoned() + int(f.memory.messages.Load()); shared < c.lent {
-		n -= c.lent - shared // The other lent values remain in the data set, and would not be freed.
+		// Other shared values that the client is being sent remain in the data set, and would not be freed.
+		n -= c.lent - shared
 	}
 	if c.Block != nil {
 		n += c.Block.KeyBytes
@@ -159,7 +160,9 @@ func (f *Front) Stow(c *Client) bool {
 	}
 	if f.memory.output < stowAllMin && c.Link.Unsent().Bytes < stowClientMin {
 		_, own := w.Outside()
-		return own > 0 && w.Stow() // Otherwise the short rest of a long reply would keep all of W.Buf from being reused.
+		// A long reply is already mostly outside W.Buf. Move its short rest too, or that would keep all of W.Buf from being
+		// reused.
+		return own > 0 && w.Stow()
 	}
 	f.AccountMemory(c)
 	f.GuardMemory()

@@ -49,7 +49,7 @@ const (
 // Class sorts clients for client-output-buffer-limit and CLIENT LIST TYPE.
 type Class uint8
 
-// The classes, in Valkey's order.
+// The client classes of client-output-buffer-limit, in Valkey's order.
 const (
 	ClassNormal Class = iota
 	ClassReplica
@@ -101,7 +101,8 @@ type Client struct {
 	lent int
 	// output is the part of Memory that is unsent replies beyond ReplyCapacity.
 	output int
-	// sending says that the client is in clientMemory.sending; see RecountSent.
+	// sending says that the client is listed in clientMemory.sending, because it had unsent output when its memory was
+	// last counted; see RecountSent.
 	sending bool
 
 	// Multi is the open transaction, or nil outside MULTI.
@@ -123,11 +124,12 @@ type Client struct {
 	Replica *Replica
 	// WriteOffset is the replication offset after the client's last write.
 	WriteOffset int64
-	// WriteMs is when the last write ran, or 0 once its pipeline is known to have ended.
+	// WriteMs is when the client's last write ran. It is reset to 0 once the pipeline that contained that write is known
+	// to have ended.
 	WriteMs clock.Instant
 	Held    Held
 
-	// Kept is nil unless a front port keeps the session across failovers.
+	// Kept is nil unless a front port (proxy) keeps this client's session alive across failovers.
 	Kept *Kept
 
 	// Tracking is nil unless CLIENT TRACKING is on.
@@ -161,9 +163,9 @@ type Client struct {
 	// Executing says that one of the client's commands is running. Pushes wait until its reply is complete.
 	Executing   bool
 	SoftLimitMs clock.Instant
-	// waiting is the value of waitingBytes at the cron's last visit.
+	// waiting is the size of the shared output not yet offered to the socket (waitingBytes) at the cron's last visit.
 	waiting int
-	// stuck counts the cron's visits since waiting last decreased.
+	// stuck counts the cron's visits since the client's backlog of shared output (the field waiting) last shrank.
 	stuck int
 	// traffic is the connection's byte count at the cron's last visit, or 0 if it was idle then.
 	traffic uint64

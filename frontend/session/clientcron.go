@@ -22,7 +22,7 @@ const clientsPerTickMin = 5
 
 func (f *Front) clientCron(c *Client) {
 	now := f.Now()
-	if c.transfers() || c.Pending() > 0 { // a reply that ends a wait may not have reached the link yet
+	if c.transfers() || c.Pending() > 0 { // A just-unblocked client is not idle, though its reply may be unsent.
 		c.ActiveMs = now
 	}
 	if t := f.Config.Timeout; t > 0 && c.Block == nil && c.Class() == ClassNormal && !c.IsMonitor &&

@@ -13,7 +13,8 @@ import (
 // that maxmemory-clients may evict.
 type clientMemory struct {
 	all, evictable int
-	// lent is the part of all that is shared: values of the data set, and messages, that are being sent.
+	// lent is the part of the field all that is shared rather than copied: values of the data set, and messages, that are
+	// being sent.
 	lent int
 	// queue is scratch space for EvictClients.
 	queue []*Client
@@ -23,22 +24,24 @@ type clientMemory struct {
 	// without the lock.
 	messages atomic.Int64
 
-	// output is the part of all that is unshared replies beyond the reply buffers.
+	// output is the part of the field all that consists of copied (not shared) replies beyond the reply buffers.
 	output int
-	// waits is the size of the tables of blocked clients, and is not part of all; see SetWaitBytes.
+	// waits is the size of the tables of blocked clients. It is not included in the field all; see SetWaitBytes.
 	waits int
-	// unguarded is used only in a Lane. It is the size of the replies that the batch has left on the heap.
+	// unguarded is used only in a Lane. It is the size of the replies that the batch has left on the heap, with no check
+	// of the process's free memory.
 	unguarded int
 
 	// checked is when the process's free memory was last checked.
 	checked clock.Instant
-	// grown is how many bytes clients have taken since that check.
+	// grown is how many bytes clients have taken since the process's free memory was last checked.
 	grown int
-	// shared is the memory that belonged to no single client at the last call of hasGrown.
+	// shared is the size of the memory that belongs to no single client, as of the last call of hasGrown.
 	shared int
 	// closed lists the ids of the clients that were closed for memory. Most of them are already gone.
 	closed []uint64
-	// short is set for ShortOfMemory, and refused by NoteRefusal.
+	// short is set while the batch should defer its remaining commands (see [Front.ShortOfMemory]), and refused once a
+	// client has been refused memory (see [Front.NoteRefusal]).
 	short, refused bool
 }
 
@@ -77,7 +80,8 @@ const (
 	clientBaseBytes = 1 << 10
 	// sliceBytes is what a slice header costs.
 	sliceBytes = 24
-	// subscriptionBytes is what a subscription costs in the tables of both sides, beside its name.
+	// subscriptionBytes is the memory that a subscription takes in the client's and the server's tables, not counting its
+	// name.
 	subscriptionBytes = 160
 	// prefixBytes is the memory counted for a CLIENT TRACKING prefix, as in Valkey. Bytes beyond the first prefixFree
 	// count extra.
@@ -103,7 +107,8 @@ func (f *Front) outputOf(c *Client) output {
 	}
 	o := output{buffered: min(n, c.ReplyCapacity)}
 	o.beyond = n - o.buffered
-	// Valkey keeps a reply with a deferred length in the reply list, not in the buffer.
+	// Valkey counts a reply whose length was written after its elements (c.W.Late) in its list of reply blocks, not in the
+	// fixed buffer.
 	if n > 0 && (f.replies.list || c.W.Late && o.beyond > 0) {
 		o.buffered, o.beyond = 0, max(n, replyBufferMax)
 	}
@@ -271,7 +276,8 @@ func (f *Front) EvictClients() {
 // keep any number of messages.
 const stuckMax = 10
 
-// noteProgress updates c.stuck, by checking whether the client's waiting shared values and messages have decreased.
+// noteProgress counts in c.stuck the consecutive calls at which the client's backlog of shared output (values and
+// Pub/Sub messages that are referenced instead of copied) has not shrunk.
 func (c *Client) noteProgress() {
 	was := c.waiting
 	c.waiting = c.waitingBytes()
@@ -288,8 +294,8 @@ func (f *Front) Shares(n int) bool {
 	return least > 0 && n >= max(int(least), resp.SharedMin)
 }
 
-// waitingBytes returns the size of the shared output that no write has offered to the socket yet, which OutputBytes
-// leaves out.
+// waitingBytes returns the size of the shared output (values and messages that are referenced instead of copied) that
+// no write has offered to the socket yet. OutputBytes leaves that out.
 func (c *Client) waitingBytes() (n int) {
 	n = c.W.Len() - c.W.OwnLen()
 	if c.Link != nil {
@@ -301,7 +307,8 @@ func (c *Client) waitingBytes() (n int) {
 // unauthenticatedOutputMax is the output limit of a client that has never authenticated.
 const unauthenticatedOutputMax = 1 << 10
 
-// CheckOutput enforces client-output-buffer-limit on a client that got output. Replay clients have no limit.
+// CheckOutput enforces client-output-buffer-limit on a client that got output. A client that replays the primary's
+// stream or the AOF has no limit.
 func (f *Front) CheckOutput(c *Client) {
 	if c.Replays {
 		return
@@ -326,8 +333,8 @@ func (f *Front) CheckOutput(c *Client) {
 	c.Kill() // Not Front.Kill, which unsubscribes: a caller may be iterating over subscribers.
 }
 
-// OutputLimit returns the client-output-buffer-limit of a client; a replay client has none. Class cannot index that
-// directive, as there are more classes than limits.
+// OutputLimit returns the client-output-buffer-limit of a client. A client that replays the primary's stream or the AOF
+// has none. The directive cannot be indexed by Class, as there are more classes than limits.
 func (f *Front) OutputLimit(c *Client) configs.OutputLimit {
 	switch limits := &f.Config.ClientOutputBufferLimit; c.Class() {
 	case ClassNormal:
@@ -392,8 +399,8 @@ func (f *Front) CloseForQuery(c *Client) {
 	c.CloseASAP = true
 }
 
-// The reply buffer's adaptive size, rbs in CLIENT LIST: it doubles when replies filled it, and shrinks to the peak
-// of the last period when that is less than half of it.
+// The limits of the reply buffer's adaptive size (rbs in CLIENT LIST). The size doubles when replies have filled the
+// buffer, and shrinks to the last period's peak use when that is less than half the size.
 const (
 	replyBufferMin = 1 << 10
 	replyBufferMax = 16 << 10

@@ -18,8 +18,9 @@ func comesFrom(subnets *configs.Subnets, remote string) bool {
 	return err == nil && subnets.Contains(ip)
 }
 
-// Reserve returns a function that counts the unused slots of maxclients-reserved that a peer may not take. The function
-// captures the current settings, so any goroutine may call it.
+// Reserve returns a function that counts the unused slots of maxclients-reserved, which a client from the address
+// remote may not take; it returns 0 for a priority client. The function captures the current settings, so any goroutine
+// may call it.
 func (f *Front) Reserve() func(remote string) int64 {
 	subnets := f.Config.PrioritySubnets
 	reserved := f.Config.MaxclientsReserved
@@ -33,7 +34,8 @@ func (f *Front) Reserve() func(remote string) int64 {
 }
 
 // HasRoom reports whether another client may connect. Priority clients may use all of maxclients; other clients must
-// leave maxclients-reserved to them. Each of emptyLinks, the front port links without a stream, counts as a client.
+// leave maxclients-reserved to them. emptyLinks is the number of multiplexed connections from front ports (proxies)
+// that carry no session; each counts as a client.
 func (f *Front) HasRoom(priority bool, emptyLinks int) bool {
 	c, all := f.Config, int64(f.Clients.Len()+emptyLinks)
 	if all >= c.Maxclients {
@@ -112,7 +114,7 @@ func (f *Front) AgeSeconds(c *Client) int64 { return f.Now().SecondsSince(c.Crea
 // IdleSeconds returns how long ago a client last sent or was sent anything, as a difference of whole seconds.
 func (f *Front) IdleSeconds(c *Client) int64 { return f.Now().SecondsSince(c.ActiveMs) }
 
-// AccountClient updates a client's memory usage and checks its output limits, after its share of a batch.
+// AccountClient updates a client's memory usage and checks its output limits, after its commands in a batch have run.
 func (f *Front) AccountClient(c *Client) {
 	f.AccountMemory(c)
 	if f.Config.Maxmemory > 0 || f.Config.MaxmemoryClients != 0 {

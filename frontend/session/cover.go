@@ -5,27 +5,35 @@ import "valkey/frontend/resp"
 // Coverage is the state that a kept session needs for receipts, the replicated records that let it survive a crash of
 // the primary (docs/adr/0025-receipts.md). Positions are byte offsets in the session's input since the handshake.
 type Coverage struct {
-	// WaitMs is keep.Terms.WaitMs, or 0 for a session that does not support receipts.
+	// WaitMs is how long a request may wait for a primary that can serve it (keep.Terms.WaitMs). It is 0 for a session
+	// that does not support crash recovery.
 	WaitMs int64
 
-	// Cover is non-nil while the session is live and each of its writes gets a receipt.
+	// Cover is non-nil while the session is live and can survive a crash, because each of its writes gets a receipt: a
+	// replicated record that the request has run.
 	Cover Cover
-	// Arrival is the pending handshake, or nil once that is over.
+	// Arrival is the front port's handshake for this session while it waits for an answer, and nil afterwards.
 	Arrival Arrival
 
-	// RequestStart and RequestEnd delimit the last request that ran under the exclusive lock.
+	// RequestStart and RequestEnd are the byte offsets, in the session's input, of the last request that ran under the
+	// exclusive lock.
 	RequestStart, RequestEnd uint64
-	// MultiStart is the position at which the open transaction, if any, begins, unless it began on an earlier server.
+	// MultiStart is the byte offset in the session's input at which the open transaction, if any, begins, unless it began
+	// on an earlier server.
 	MultiStart uint64
-	// Doubtful is the position up to which a lost server may already have run the requests.
+	// Doubtful is the byte offset in the session's input up to which a crashed or unreachable primary may already have run
+	// the requests.
 	Doubtful uint64
 
-	// Exposed says that a blocked command may have had effects without a receipt. The next anchor clears it.
+	// Exposed says that a blocked command may have had effects that no receipt (replicated record of the session's
+	// progress) reports. The session's next recovery point (anchor) clears it.
 	Exposed bool
 
-	// Anchors is the number of anchors that the session's earlier Covers have sent.
+	// Anchors is the number of anchors (recovery points) that the session's earlier [Cover] values have sent to the front
+	// port.
 	Anchors uint32
-	// Spent holds the reply parts that an earlier Cover retained, and that the connection must release.
+	// Spent holds shared reply buffers that an earlier [Cover] retained and no longer needs. The connection must release
+	// them.
 	Spent []resp.Shared
 }
 
@@ -38,29 +46,33 @@ type Cover interface {
 	Finished()
 	// Send is called with all output before it goes to the connection.
 	Send(w *resp.Writer)
-	// AppendAnchor appends the frames that end a batch to b. isDone is false if the session needs a checkpoint without an
-	// anchor instead.
+	// AppendAnchor appends to b the frames that end a batch, normally with an anchor (a point from which the session can
+	// recover after a crash). isDone is false if the caller must instead send a plain checkpoint, which only reports how
+	// much input was consumed.
 	AppendAnchor(b []byte, taken uint64) (frames []byte, isDone bool)
 	// Tend is called about once a second.
 	Tend()
-	// End stops covering the session, which can then no longer recover from its anchors.
+	// End stops the session's crash protection. It can then no longer recover from the recovery points (anchors) that it
+	// was sent.
 	End()
 }
 
-// Arrival is a handshake that may have to wait for the server.
+// Arrival is the handshake of a kept session that is arriving from a front port. It may have to wait until the server
+// is ready.
 type Arrival interface {
 	// Continue answers the session's greeting if the server is now ready to. It runs on the connection's loop.
 	Continue()
 }
 
-// Covered reports whether the client is a kept session with receipts. Such a session survives a crash, so its commands
-// may wait for a failover instead of failing.
+// Covered reports whether the client is a front port's session whose progress is replicated (as receipts). Such a
+// session survives a crash, so its commands may wait for a failover instead of failing.
 func (c *Client) Covered() bool { return c.Kept != nil && c.Kept.Cover != nil }
 
-// Description identifies the state that Front.KeptState has encoded, so that Fits can detect a change.
+// Description summarizes a session's state at the time when Front.KeptState encoded it, so that Fits can tell whether
+// that encoding is out of date.
 type Description struct {
 	settings settings
-	// multi is the open transaction, of which the state includes a prefix, or nil.
+	// multi is the open transaction, or nil. The encoded state has only the commands that were queued by then.
 	multi *Transaction
 }
 

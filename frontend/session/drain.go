@@ -15,15 +15,15 @@ import (
 const (
 	// drainRecentMs is how long after a write its client may still be in the same pipeline.
 	drainRecentMs = 250
-	// drainQuietMs is the silence that ends a drain.
+	// drainQuietMs is how long a client must send nothing for its pipeline to count as finished.
 	drainQuietMs = 25
-	// drainBusyMs is the age at which a drain stops waiting for silence, and ends between any two requests. Clients that
-	// share one connection among independent callers are never silent.
+	// drainBusyMs is how long a drain waits for its client to fall silent, before it settles for any gap between two
+	// requests. Clients that share one connection among independent callers are never silent.
 	drainBusyMs = 250
 	// FinishPipelinesMs is the longest that a failover waits for pipelines.
 	FinishPipelinesMs = 750
-	// drainToCloseMs is the longest that a client stays connected after Dismiss. It outlasts a command's wait for strict
-	// mode's lease.
+	// drainToCloseMs is the longest that a client stays connected after Dismiss. It is longer than a command may wait, in
+	// strict mode, for the primary's lease.
 	drainToCloseMs = 3000
 )
 
@@ -79,7 +79,8 @@ func (c *Client) hasInput() bool {
 func (f *Front) FinishPipelines() {
 	for c := range f.Clients.All {
 		switch {
-		case c.Executing, c.Draining(), c.Kept != nil: // A kept session carries the rest of its pipeline to the next primary.
+		case c.Executing, c.Draining(), c.Kept != nil:
+			// A kept session is moved to the next primary by its proxy, with the rest of its pipeline.
 		case f.MidPipeline(c):
 			f.startDrain(c, drainToPause)
 		default:

@@ -14,11 +14,12 @@ import (
 // Front is a server's client-facing state: its clients, users, subscriptions and statistics. The data engine and the
 // sentinel each contain one. All exported fields and methods are guarded by its lock.
 type Front struct {
-	// lock is the server's lock. Only a Lane takes it in shared mode.
+	// lock is the server's lock. Only an event loop that runs reads in parallel (see [Lane]) takes it in shared mode.
 	lock sync.RWMutex
-	// writers counts the lanes that wait for the exclusive lock. Other lanes give way to them.
+	// writers counts the event loops that are waiting for the exclusive lock. Loops that want the shared lock give way to
+	// them.
 	writers atomic.Int32
-	// merging serializes the lanes' writes to Stats and memory, which they make under the shared lock.
+	// merging serializes the writes to Stats and memory that event loops make under the shared lock; see [Lane].
 	merging sync.Mutex
 	Clock
 
@@ -32,8 +33,8 @@ type Front struct {
 	PubSub   PubSub
 	Trackers Trackers
 
-	// Listed are the built-in modules that are enabled. Libraries, unless nil, returns the modules loaded from libraries.
-	// See Modules.
+	// Listed holds the enabled built-in modules. Libraries, if not nil, returns the modules loaded from shared libraries.
+	// [Front.Modules] combines the two.
 	Listed    []Module
 	Libraries func() []Module
 
@@ -44,8 +45,8 @@ type Front struct {
 	ReplySpace func(*Client) resp.Space
 	// Generation returns a number below 2048 that distinguishes a primary from its predecessors. It is nil in a sentinel.
 	Generation func() uint64
-	// Budget guards the process's memory limit. It is nil in a sentinel and in a Lane, which never close clients for that
-	// limit.
+	// Budget guards the process's memory limit. It is nil in a sentinel, and in an event loop's private Front (see
+	// [Lane]); neither closes clients to stay within that limit.
 	Budget Budget
 
 	// Owner is the server that contains this Front.

@@ -6,22 +6,23 @@ import "valkey/frontend/netloop/flow"
 // Mark.
 type Hold struct {
 	From int
-	// To is the offset at which the one reply that depends on Mark ends, or OpenEnded.
+	// To is the output offset at which the withheld reply ends, or OpenEnded if the hold is not for a single reply.
 	To   int
 	Mark int64
 }
 
-// OpenEnded is the To of a hold that covers something other than one reply: keyspace events, MONITOR lines, or a
-// command whose reply is switched off. No error can replace those, so the connection is closed if the hold fails.
+// OpenEnded is the value of Hold.To when the withheld output is not a single reply: keyspace events, MONITOR lines, or
+// a command whose reply is switched off. No error can replace those, so the connection is closed if their write never
+// commits.
 const OpenEnded = -1
 
 // Held describes the withheld part of a client's output. Strict mode appends holds and releases the oldest first; the
 // code that sends the output adjusts their offsets.
 type Held struct {
-	// Holds are the pending holds, sorted by From.
+	// Holds are the ranges of output that still wait for their writes to be committed, sorted by From.
 	Holds []Hold
-	// Failed are the holds that will never commit; each of their replies is replaced by ErrUncommitted. They precede
-	// Holds.
+	// Failed are the withheld ranges of output whose writes will never commit; each reply in them is replaced by
+	// ErrUncommitted. In the output, they precede Holds.
 	Failed []Hold
 	drain  drain
 }
@@ -38,7 +39,8 @@ func (c *Client) HoldsTooMuch() bool { return c.Holding() && c.W.Len() > heldByt
 // Withholding reports whether any of the output cannot be sent as it is.
 func (c *Client) Withholding() bool { return c.Holding() || len(c.Held.Failed) > 0 || c.Draining() }
 
-// Owed reports whether strict mode or a drain has put off a reply or a command, and will answer soon.
+// Owed reports whether the server owes the client an answer that will come soon: strict mode or a drain has delayed a
+// reply or a command.
 func (c *Client) Owed() bool { return c.Withholding() || c.Block != nil && c.Block.Strict }
 
 // Awaits returns why the client's further commands must wait, or flow.NotHeld. A kind of wait that is not listed here
@@ -52,7 +54,8 @@ func (c *Client) Awaits() flow.Hold {
 	case b == nil:
 		return flow.NotHeld
 	case c.SlotLink == SlotImport:
-		// EOF on this connection cancels the import, so a waiting takeover must not run afterwards.
+		// EOF on this connection cancels the slot import, so a waiting command to take over the slots must not run
+		// afterwards.
 		return flow.ForClient
 	case b.Kind == BlockKeys, b.Kind == BlockReplicas, b.Kind == BlockShutdown, b.Kind == BlockLibrary:
 		return flow.ForClient

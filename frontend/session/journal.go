@@ -21,9 +21,10 @@ type journaled struct {
 }
 
 const (
-	// journalBytesMax is the size at which a journal is discarded. Subscribers that arrive after that are closed.
+	// journalBytesMax is the size at which a [Journal] of published messages is discarded. Subscribers that arrive from
+	// the old primary after that are disconnected, since they may have missed messages.
 	journalBytesMax = 32 << 20
-	// journaledBytes is what a message costs beside its text.
+	// journaledBytes is the overhead in bytes that is counted for each message in the journal.
 	journaledBytes = 96
 )
 

@@ -12,7 +12,8 @@ type Kept struct {
 	Phase KeptPhase
 	// Process is a random number that identifies this server process.
 	Process uint64
-	// Start is the number of input bytes that the handshake has consumed.
+	// Start is the number of input bytes that the front port's handshake has consumed, which do not count as the session's
+	// input.
 	Start uint64
 
 	// Origin is the real client's address, if the session has come over a front port's link. Any client can forge it, so
@@ -21,12 +22,13 @@ type Kept struct {
 
 	// Login is nil unless the client has logged in with a password.
 	Login *Login
-	// KnowsHello says that the client has used HELLO, so its state may reveal that command's name even if it is renamed.
+	// KnowsHello says that the client has used HELLO. The commands that rebuild its session may then include HELLO without
+	// revealing a secret name, if that command has been renamed.
 	KnowsHello bool
 
 	// Pinned says that the session has state that cannot move to another server.
 	Pinned bool
-	// Failed says that a command has failed, which matters only while the session resumes.
+	// Failed says that a command has failed. It matters only while the session's state is being rebuilt on a new server.
 	Failed bool
 	// Target says that another client has redirected its invalidations to this one.
 	Target bool
@@ -38,7 +40,8 @@ type Kept struct {
 	DeadlineMs   clock.Instant
 	DeadlineUsed bool
 
-	// Farewell holds the frames that hand the session over, in the phase KeptLeaving.
+	// Farewell holds, in the phase KeptLeaving, the frames that tell the front port to move the session to the next
+	// primary.
 	Farewell []byte
 
 	// described holds the settings of the state that was last sent to the front port.
@@ -47,21 +50,23 @@ type Kept struct {
 	Coverage
 }
 
-// KeptPhase is where a kept session stands on this server.
+// KeptPhase is the state, on this server, of a session that a front port carries over from one primary to the next.
 type KeptPhase uint8
 
-// The phases of a kept session.
+// The phases of a kept session: one that a front port carries over from one primary to the next.
 const (
 	KeptResuming KeptPhase = iota // The commands that rebuild its state are running, and their replies are dropped.
 	KeptLive
 	KeptLeaving // The session is handed over, and the front port has yet to be told.
-	// KeptLosing means that the session must recover from its last anchor, and the front port has yet to be told.
+	// KeptLosing means that the session must restart from its last recovery point (anchor), and the front port has yet to
+	// be told.
 	KeptLosing
 	KeptLeft
 )
 
-// Residue is the part of a session's state that no command can set. It is sent as JSON in the last request of the
-// state, so that later releases can add fields. Any client can forge one, so nothing in it may grant a permission.
+// Residue is the part of a session's state that no command can set. It is the last of the requests that rebuild a
+// session on another server, and is in JSON so that later releases can add fields. Any client can forge one, so nothing
+// in it may grant a permission.
 type Residue struct {
 	Process uint64    `json:"process"`
 	ID      uint64    `json:"id"`
@@ -73,7 +78,7 @@ type Residue struct {
 	// Redirect and Caching are the fields of Tracking with those names.
 	Redirect uint64 `json:"redirect,omitempty"`
 	Caching  bool   `json:"caching,omitempty"`
-	// Aborted is Transaction.Dirty.
+	// Aborted is true if a command was refused inside MULTI, so that EXEC must fail (Transaction.Dirty).
 	Aborted bool `json:"aborted,omitempty"`
 
 	HandOver
@@ -96,7 +101,7 @@ type settings struct {
 	tracking                  *Tracking
 	name, libName, libVersion string
 	db, proto                 int
-	// subscriptions is Subscriptions.changes.
+	// subscriptions is the counter Subscriptions.changes, so that any change of the subscriptions shows as a difference.
 	subscriptions uint32
 
 	noEvict, noTouch, importSource, readOnly, redirect bool
@@ -136,8 +141,8 @@ func (c *Client) Pin() {
 	}
 }
 
-// Movable reports whether a kept session can be handed over: KeptState captures all of it, and it is not about to be
-// closed.
+// Movable reports whether the client's session can be handed over to another primary: KeptState captures all of its
+// state, and it is not about to be closed.
 func (c *Client) Movable() bool {
 	return !c.Kept.Pinned && !c.IsMonitor && c.Replica == nil && !c.CloseAfter && !c.CloseASAP && !c.Draining()
 }
@@ -145,7 +150,8 @@ func (c *Client) Movable() bool {
 // HasLeft reports whether the client's session has been handed over, so that none of its requests may run here.
 func (c *Client) HasLeft() bool { return c.Kept != nil && c.Kept.Phase >= KeptLeaving }
 
-// KeptFlags returns the flags for a checkpoint of c's session, assuming that all of its output has been sent.
+// KeptFlags returns the flags that describe c's session to its front port in a checkpoint, such as whether it is logged
+// in or idle. It assumes that all of the session's output has been sent.
 func (f *Front) KeptFlags(c *Client) (flags keep.Flags) {
 	if !f.MustAuthenticate(c) {
 		flags |= keep.LoggedIn
@@ -162,14 +168,15 @@ func (f *Front) KeptFlags(c *Client) (flags keep.Flags) {
 	return flags | keep.Idle
 }
 
-// AppendCheckpoint appends the frames that end a batch of a kept session. taken is the number of input bytes that its
-// connection has consumed.
+// AppendCheckpoint appends the frames that tell a front port, after a batch of replies, how far a session that it keeps
+// has got. taken is the number of input bytes that the session's connection has consumed.
 func (f *Front) AppendCheckpoint(b []byte, c *Client, taken uint64) []byte {
 	k := c.Kept
 	if k.Cover != nil {
 		var isDone bool
 		if b, isDone = k.Cover.AppendAnchor(b, taken-k.Start); isDone {
-			// The Cover may have sent another state, so force the next plain checkpoint to send it again.
+			// The recovery point written by Cover may have described a different session state, so force the next ordinary
+			// checkpoint to send the state again.
 			k.described.residue.ID = 0
 			return b
 		}

@@ -2,7 +2,8 @@ package session
 
 import "slices"
 
-// Login holds the credentials with which a kept session has logged in. It is immutable.
+// Login holds the credentials with which a kept session (one that a proxy carries across failovers) has logged in. It
+// is immutable.
 type Login struct {
 	User, Password string
 	// ByHello says that the login used HELLO, not AUTH.
@@ -13,7 +14,7 @@ type Login struct {
 	former []Login
 }
 
-// LogIn notes a login with a password.
+// LogIn records a login with a password as the session's latest.
 func (k *Kept) LogIn(login Login) {
 	former := slices.DeleteFunc(k.logins(), func(l Login) bool { return l.User == login.User })
 	login.former = former[max(len(former)-formerLoginsMax, 0):]

@@ -9,10 +9,10 @@ import (
 	"valkey/frontend/resp"
 )
 
-// KeptState returns the requests that rebuild a kept session on another server. That server checks them like any
-// others, so they must be requests that the client could send itself: each command has its name after rename-command,
-// and follows a login that may run it. Any client can read its state, so a renamed command appears only if the client
-// has used it.
+// KeptState returns the requests that rebuild a front port client's session on another server. That server checks them
+// like any others, so they must be requests that the client could send itself: each command has the name that
+// rename-command gave it, and follows a login that may run it. Any client can obtain these requests for its own
+// session, so a renamed command appears only if the client has used it.
 func (f *Front) KeptState(c *Client, at HandOver) []byte {
 	s := c.settings()
 	state := f.newKeptScript(c)
@@ -53,11 +53,11 @@ type keptScript struct {
 	parts []scriptPart
 }
 
-// scriptPart holds the requests to run under one login.
+// scriptPart holds those of the requests that rebuild a session that must run under one login (AUTH).
 type scriptPart struct {
 	// login is nil for the default user of a new connection.
 	login *Login
-	// user is nil if the login no longer works.
+	// user is the ACL user of the login, or nil if the login's credentials no longer work.
 	user     *acl.User
 	requests resp.Writer
 }
@@ -78,16 +78,16 @@ func (f *Front) newKeptScript(c *Client) *keptScript {
 	return s
 }
 
-// add adds the request words if wanted is set. If no login may run it any longer, it goes under the current login, and
-// the next server decides.
+// add adds the request made of words, if wanted is true. If none of the session's logins may run it any longer, it is
+// placed after the current login, and the next server decides whether to allow it.
 func (s *keptScript) add(wanted bool, words ...string) {
 	if wanted && !s.addPermitted(words) {
 		s.parts[len(s.parts)-1].requests.Command(s.spell(words...))
 	}
 }
 
-// addLabel is add for a setting that only describes the client, such as its name. If no login may run it, it is dropped
-// rather than risk the session.
+// addLabel is add for a setting that only describes the client, such as its name. If none of the session's logins may
+// run the command, it is omitted, since its failure would end the session.
 func (s *keptScript) addLabel(wanted bool, words ...string) {
 	if wanted {
 		s.addPermitted(words)
@@ -113,8 +113,8 @@ func (s *keptScript) addPermitted(words []string) bool {
 	return false
 }
 
-// join encodes the parts, each as its login followed by its requests. It omits former logins without requests. If
-// greets is set, HELLO follows the first login.
+// join encodes the script: each login, followed by the requests to run under it. It omits former logins without
+// requests. If greets is set, HELLO follows the first login.
 func (s *keptScript) join(greets bool) []byte {
 	var w resp.Writer
 	proto := strconv.Itoa(s.client.W.Proto)

@@ -27,8 +27,8 @@ func (f *Front) NewLane(monotonic func() int64) *Lane {
 	}}
 }
 
-// spinMax is how long a lane spins for the lock before it sleeps. Waking a sleeper takes longer than most rounds, and
-// the lock is unused meanwhile, so one sleeping loop would put the others to sleep too.
+// spinMax is how long an event loop spins for the lock before it sleeps. Waking a sleeper takes longer than the lock is
+// usually held, and the lock is unused meanwhile, so one sleeping loop would put the others to sleep too.
 const spinMax = 300 * time.Microsecond
 
 // Lock takes the server's lock in shared mode. Unless wait is set, it fails rather than wait.
@@ -44,7 +44,8 @@ func (l *Lane) Lock(wait bool) bool {
 
 func (l *Lane) tryShared() bool { return l.main.writers.Load() == 0 && l.main.lock.TryRLock() }
 
-// LockExclusive takes the server's lock in exclusive mode. It spins first, and makes other lanes give way.
+// LockExclusive takes the server's lock in exclusive mode. It spins before it blocks, and makes the other event loops
+// give way.
 func (l *Lane) LockExclusive() {
 	l.main.writers.Add(1)
 	if !l.spin(l.main.lock.TryLock) {
@@ -74,7 +75,8 @@ func (l *Lane) Begin(now clock.Reading) {
 	l.Clock.Begin(now)
 }
 
-// Serialize runs f in mutual exclusion with the other lanes, so that it may write to the server's statistics.
+// Serialize runs f in mutual exclusion with the other event loops that share the lock, so that f may write to the
+// server's statistics.
 func (l *Lane) Serialize(f func()) {
 	l.main.merging.Lock()
 	defer l.main.merging.Unlock()
@@ -96,8 +98,9 @@ func (l *Lane) Unlock(loop, commands int) (overLimit bool) {
 	return overLimit
 }
 
-// Saturated reports whether c, or the whole batch, has queued too much output for the lane to continue. Further replies
-// must go through Stow and the check of the process's memory, which need the exclusive lock.
+// Saturated reports whether c, or the whole batch, has queued too much output to continue under the shared lock.
+// Further replies must go through Stow, which compacts waiting output, and the check of the process's memory. Both need
+// the exclusive lock.
 func (l *Lane) Saturated(c *Client) bool {
 	return c.output >= stowClientMin || l.memory.unguarded > guardMargin/2
 }

@@ -11,7 +11,7 @@ const (
 )
 
 // LogField is a named value that follows the constant message of a log line. It lets packages that import no logger
-// write the same fields as the shells do.
+// write structured fields too.
 type LogField struct{ Name, Value string }
 
 // LogText returns a field that holds text.

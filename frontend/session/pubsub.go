@@ -12,7 +12,8 @@ type PubSub struct {
 	Channels, Patterns, Shards Topics
 	// Clients counts the clients with any subscription.
 	Clients int
-	// Journal is nil except shortly after a planned failover with kept sessions.
+	// Journal keeps published messages for the subscribers that front ports are still moving over from the previous
+	// primary. It is nil except shortly after a planned failover.
 	Journal *Journal
 	// Recorder is nil unless the server keeps recent messages, for subscribers that recover from a crash.
 	Recorder Recorder

@@ -50,9 +50,11 @@ type Replica struct {
 	TakesUsers, AwaitsUsers bool
 	// KnowsRoles says that the replica understands ACL roles in the replicated users.
 	KnowsRoles bool
-	// TakesReceipts says that the receipts of kept sessions may come between the commands of the stream.
+	// TakesReceipts says that the replica accepts receipts, records of which session requests have run, between the
+	// commands of the stream.
 	TakesReceipts bool
-	// HasReceipts says that the replica has a table of receipts, which it would lose in a full sync.
+	// HasReceipts says that the replica holds receipts: records of which session requests have run. A full sync would
+	// erase them.
 	HasReceipts bool
 	// TakesStale says that the client accepts a snapshot from a replica whose link is down, if no stream is to follow it.
 	TakesStale bool

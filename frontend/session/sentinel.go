@@ -27,8 +27,8 @@ func (f *Front) OrderedBySentinel() bool {
 	return f.current != nil && f.current.Client.SentinelID() != ""
 }
 
-// DisconnectSentinels closes the sentinels' connections. They read INFO on every new connection, and so see a change
-// now instead of up to 10 s later.
+// DisconnectSentinels closes the connections from sentinels. A sentinel reads INFO whenever it reconnects, so it
+// notices a change in this server now instead of up to 10 s later.
 func (f *Front) DisconnectSentinels() {
 	for _, c := range slices.Collect(f.Clients.All) {
 		if c.SentinelID() != "" {

@@ -2,7 +2,7 @@ package session
 
 import "valkey/frontend/command"
 
-// The declarations of commands that both servers have, but with different handlers.
+// The declarations of commands that the data server and the sentinel both have, but with different handlers.
 var (
 	// InfoSpec declares INFO.
 	InfoSpec = command.Spec{

@@ -8,17 +8,18 @@ import (
 	"valkey/internal/clock"
 )
 
-// Stats are the server-wide counters behind INFO. They are plain fields, written under the lock. Both servers show the
-// same INFO fields, so the counters about data are here too, and stay zero in a sentinel.
+// Stats are the server-wide counters behind INFO. They are plain fields, written under the lock. The data server and
+// the sentinel show the same INFO fields, so the counters about data are here too, and stay zero in a sentinel.
 type Stats struct {
-	Connections             uint64
-	RejectedConnections     uint64
-	RejectedPriority        uint64 // rejected connections that came from priority-subnets
-	Commands                uint64
-	KeyspaceHits            uint64
-	KeyspaceMisses          uint64
-	ExpiredKeys             uint64
-	ExpiredFields           uint64 // hash fields
+	Connections         uint64
+	RejectedConnections uint64
+	RejectedPriority    uint64 // rejected connections that came from priority-subnets
+	Commands            uint64
+	KeyspaceHits        uint64
+	KeyspaceMisses      uint64
+	ExpiredKeys         uint64
+	// hash fields that have expired
+	ExpiredFields           uint64
 	ExpiredTimeCapped       uint64
 	ExpiredStalePerc        float64
 	ExpireCycleCPUNs        int64

@@ -43,9 +43,10 @@ func (f *Front) Track(c *Client, t *Tracking, prefixes []string) {
 	c.Tracking = t
 	if to := f.Clients.ByID(t.Redirect); to != nil && to.Kept != nil {
 		to.Kept.Target = true
-		to.Wake() // The target's front port needs its changed state.
+		to.Wake() // The redirect target's session state has changed, and must be sent to its front port.
 	} else if to != nil {
-		c.Pin() // The target cannot move along, and on another server its id would be another client's.
+		// Keep c on this server: the target cannot move with it, and elsewhere the target's id would be another client's.
+		c.Pin()
 	}
 	if !c.tracked {
 		c.tracked = true

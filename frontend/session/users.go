@@ -97,7 +97,7 @@ func (f *Front) DeleteUser(name []byte) bool {
 	return true
 }
 
-// SetUnlistedUser is SetUser for a module library's private user.
+// SetUnlistedUser is like SetUser, for a user that is private to a module library.
 func (f *Front) SetUnlistedUser(u *acl.User, rules []string) error {
 	narrowed, err := f.Users.SetUnlisted(u, rules)
 	if narrowed {
@@ -106,7 +106,7 @@ func (f *Front) SetUnlistedUser(u *acl.User, rules []string) error {
 	return err
 }
 
-// DeleteUnlistedUser is DeleteUser for a module library's private user.
+// DeleteUnlistedUser is like DeleteUser, for a user that is private to a module library.
 func (f *Front) DeleteUnlistedUser(u *acl.User) {
 	f.Users.Release(u)
 	f.expelAll(u)

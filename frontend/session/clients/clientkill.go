@@ -70,7 +70,7 @@ func kill(c *session.Call) error {
 		case cl == c.Client:
 			cl.CloseAfter = true // The caller must still get the reply.
 		case endsFailover(c) && cl.Kept != nil:
-			// A kept session stays connected: its front port moves it to the new primary.
+			// A kept session stays connected, as its front port (proxy) moves it to the new primary.
 		case endsFailover(c) && c.Client.SentinelID() != "" && c.Front.Owner.FindsPrimaryItself(cl):
 		case endsFailover(c) && c.Front.MidPipeline(cl):
 			c.Front.Dismiss(cl)

@@ -30,7 +30,8 @@ var clientFields = []Field[*Reading]{
 	{"paused_timeout_milliseconds", func(r *Reading) any { return r.Extra.PausedMs }},
 }
 
-// counted returns the Value function for a field that comes from the census of all clients. A Glance omits such fields.
+// counted returns the Value function for an INFO field that requires a pass over all clients. The constant-time report,
+// [Glance], omits such fields.
 func counted(value func(*census) int) func(*Reading) any {
 	return func(r *Reading) any { return Unless(r.glance, value(&r.clients)) }
 }

@@ -6,8 +6,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// Reading is the state from which one INFO report is made, as far as both servers share it. Each section gathers its
-// data when it is written, so only the requested sections cost anything.
+// Reading is the state from which one INFO report is made, as far as the data server and the sentinel share it. Each
+// section gathers its data when it is written, so only the requested sections cost anything.
 type Reading struct {
 	*session.Front
 	Extra Extra
@@ -16,7 +16,7 @@ type Reading struct {
 	usage   session.Usage
 	traffic session.Traffic
 	clients census
-	// glance says that no census is taken; see Glance.
+	// glance says that the figures that require visiting every client are omitted; see Glance.
 	glance bool
 }
 
@@ -37,13 +37,14 @@ type Extra struct {
 	LatestStallUs, Snapshots      int64
 	MigrationLinks                int
 	Moved, Stayed                 uint64 // allocations that activedefrag has moved, and has left in place
-	KeysMoved, KeysStayed         uint64 // the same two counts for keys
-	CompactingMs                  int64  // how long the current round of activedefrag has run
-	OwnDeadlines                  int    // keys that a writable replica must expire itself
-	ReadKeys, Readers             int    // keys tracked for client-side caching, and the sum of their clients
+	// keys that activedefrag has moved, and has left in place
+	KeysMoved, KeysStayed uint64
+	CompactingMs          int64 // how long the current round of activedefrag has run
+	OwnDeadlines          int   // keys that a writable replica must expire itself
+	ReadKeys, Readers     int   // keys tracked for client-side caching, and the sum of their clients
 }
 
-// Read begins a reading. The caller then fills in Extra.
+// Read captures the state from which one INFO report is made. The caller then fills in Extra.
 func Read(f *session.Front) Reading {
 	const none = "none"
 	return Reading{Front: f, Extra: Extra{PausedReason: none, PausedActions: none}}
