@@ -15,8 +15,8 @@ const (
 	// The runtime's share is runtimeShare plus 1/runtimeShareParts of the limit, but at most a quarter of the limit.
 	runtimeShare      = 48 << 20
 	runtimeShareParts = 16
-	// runtimeAddresses is reserved in addition under a limit on address space: the heap reserves 64 MiB at a time, and
-	// twice that to align it.
+	// runtimeAddresses is an additional reserve for the Go runtime when address space is limited: the heap reserves 64 MiB
+	// at a time, and twice that to align it.
 	runtimeAddresses = 128 << 20
 )
 
@@ -24,7 +24,8 @@ const (
 // strict overcommit. It is math.MaxInt without a limit, and may be negative.
 func DataAllowance() int { return allowance(1) }
 
-// BufferAllowance is DataAllowance for request buffers, which may also take half of the runtime's share.
+// BufferAllowance is like DataAllowance, but for request buffers, which may also use half of the memory reserved for
+// the Go runtime.
 func BufferAllowance() int { return allowance(2) }
 
 func allowance(divisor int) int {

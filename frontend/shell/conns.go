@@ -20,7 +20,8 @@ type Conns struct {
 	parser *parserLimits
 	// spare is a reply buffer for the next client that needs one. Idle clients have none.
 	spare []byte
-	// frames is a scratch buffer for the frames of kept sessions. It is empty between calls.
+	// frames is a scratch buffer for the frames sent to a proxy for its kept sessions (those it can move between
+	// primaries). It is empty between calls.
 	frames []byte
 }
 
@@ -34,11 +35,11 @@ func (k *Conns) Open(f *session.Front) {
 	k.SetLimits()
 }
 
-// ForLoop returns a Conns with its own spare buffer, for the rounds of one event loop.
+// ForLoop returns a Conns with its own spare buffer, for use by one event loop.
 func (k *Conns) ForLoop() Conns { return Conns{front: k.front, parser: k.parser} }
 
-// AccountTo switches k to f, whose lock the caller holds from now on. The Front of a session.Lane serves only clients
-// that are Plain.
+// AccountTo makes k account its clients to f, whose lock the caller holds from now on. If f belongs to a session.Lane,
+// k may serve only clients in the simple request-reply state ([session.Client.Plain]).
 func (k *Conns) AccountTo(f *session.Front) { k.front = f }
 
 // Connect creates the client for a new connection, or returns the error with which to reject it. The caller calls Limit
@@ -98,7 +99,8 @@ func (k *Conns) Limit(c *netloop.Conn, cl *session.Client) {
 	c.SetLimits(l)
 }
 
-// importLimits are for the source of a slot import, whose values were accepted under its own proto-max-bulk-len.
+// importLimits are the parser limits for the node that sends slots to this one. They ignore proto-max-bulk-len, since
+// that node has already accepted the values under its own setting.
 var importLimits = resp.Limits{BulkMax: math.MaxInt32}
 
 // Lend gives a client a recycled reply buffer, if it has none.
@@ -107,19 +109,20 @@ func (k *Conns) Lend(c *netloop.Conn, cl *session.Client) {
 	case cl.W.Buf != nil:
 	case k.spare != nil:
 		cl.W.Buf, k.spare = k.spare, nil
-	default: // Clients whose replies are held keep their buffers beyond the round.
+	default: // There is no spare, as clients with withheld replies keep their buffers.
 		cl.W.Buf = c.Recycled()
 	}
 }
 
-// After is called between two commands of a client in one round. It sends large replies early, and starts a close or a
-// hold that the command has caused.
+// After is called between two pipelined commands of a client. It sends large replies early, and closes or suspends the
+// connection if the command requires that.
 func (k *Conns) After(c *netloop.Conn, cl *session.Client) {
 	switch {
 	case cl.CloseASAP, cl.Block != nil && !cl.CloseAfter:
 	case cl.CloseAfter:
 		k.Send(c, cl)
-	case cl.Covered() && cl.W.Len() > replyChunk: // Its front port holds all output back until the next anchor.
+	case cl.Covered() && cl.W.Len() > replyChunk:
+		// The client's proxy holds back all output until it is sent a new resume point.
 		k.sendKept(c, cl)
 		k.front.CheckOutput(cl)
 	case cl.W.OwnLen() > replyChunk:
@@ -131,15 +134,15 @@ func (k *Conns) After(c *netloop.Conn, cl *session.Client) {
 	k.follow(c, cl)
 }
 
-// replyChunk is the size from which a reply is handed to the connection before the round ends, so that no buffer
-// grows by copying.
+// replyChunk is the size at which buffered replies are handed to the connection at once, without waiting for the rest
+// of the batch, so that no buffer grows by copying.
 const replyChunk = 64 << 10
 
 // spareMax is the largest reply buffer that is kept for another client.
 const spareMax = 2 * replyChunk
 
-// Flush queues a client's replies on its connection, accounts its memory, and updates the connection's hold and close
-// state.
+// Flush queues a client's replies on its connection and accounts its memory. It also suspends, resumes or closes the
+// connection as the client's state requires.
 func (k *Conns) Flush(c *netloop.Conn) {
 	cl, ok := c.State.(*session.Client)
 	if !ok {
@@ -154,7 +157,7 @@ func (k *Conns) Flush(c *netloop.Conn) {
 	cl.W.Late = false
 	switch {
 	case len(cl.W.Buf) > 0:
-	case cap(cl.W.Buf) > spareMax: // left over from a large reply that was stowed or cut
+	case cap(cl.W.Buf) > spareMax: // left over from a large reply that was moved or discarded
 		c.Recycle(cl.W.Buf)
 		cl.W.Buf = nil
 	case (cl.Subs.Count() > 0 || cl.Block != nil) && cl.MayKeepBuffer(sent):

@@ -7,8 +7,9 @@ import (
 	"valkey/frontend/session"
 )
 
-// announce must precede the sending of n bytes of output from w. For a kept session it queues the header of a data
-// frame, and shows the output to the session's Cover.
+// announce must be called before n bytes of output from w are sent. For a kept session (one that a proxy can move
+// between primaries) it queues the header of a data frame. If the session has crash protection, it also passes the
+// output to its Cover.
 func (k *Conns) announce(c *netloop.Conn, cl *session.Client, w *resp.Writer, n int) {
 	if cl.Covered() {
 		cl.Kept.Cover.Send(w)
@@ -22,7 +23,8 @@ func (k *Conns) announce(c *netloop.Conn, cl *session.Client, w *resp.Writer, n 
 // queued separately.
 const gatheredMax = 1 << 10
 
-// sendKept is Send for a kept session at the end of its batch. It follows the replies with a checkpoint.
+// sendKept is Send for a kept session (one that a proxy can move between primaries) at the end of its batch. It follows
+// the replies with a checkpoint, which tells the proxy how much input has been handled.
 func (k *Conns) sendKept(c *netloop.Conn, cl *session.Client) {
 	kept := cl.Kept
 	if kept.Arrival != nil {
@@ -44,7 +46,8 @@ func (k *Conns) sendKept(c *netloop.Conn, cl *session.Client) {
 	}
 	switch taken, exact := c.Taken(); {
 	case cl.Replica != nil:
-		// The client has become a replica. Its stream bypasses this code, so framing must end.
+		// The client has become a replica. The replication stream bypasses this code, so tell the proxy that unframed bytes
+		// follow.
 		if kept.Cover != nil {
 			kept.Cover.End()
 			k.discardSpent(c, kept)

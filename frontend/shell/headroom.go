@@ -15,7 +15,8 @@ const (
 	creditUsual = 8 << 20
 	creditParts = 32
 	creditMax   = 256 << 20
-	// A reserve of 1/reserveParts of a limit, between reserveMin and reserveMax bytes, is never granted.
+	// 1/reserveParts of each memory limit, clamped between reserveMin and reserveMax bytes, is kept in reserve: no
+	// allocation may use it.
 	reserveParts = 64
 	reserveMin   = 3 << 20
 	reserveMax   = 64 << 20
@@ -51,8 +52,9 @@ func (h *Headroom) Tight() bool { return h.tight.Load() }
 // Mappable returns how many more bytes may be mapped outside the heap; math.MaxInt without a limit.
 func (*Headroom) Mappable() int { return BufferAllowance() }
 
-// Age discards the credit from the last reading, as the data set may have grown since. It reports whether memory has
-// been short since the last call, in which case garbage should be collected soon.
+// Age discards the credit (the bytes that may be granted without reading the kernel's figures again), as the data set
+// may have grown since the last reading. It reports whether memory has been short since the last call, in which case
+// garbage should be collected soon.
 func (h *Headroom) Age() (strained bool) {
 	h.limitCredit(0)
 	if h.Tight() {
@@ -67,8 +69,8 @@ func (h *Headroom) read() room {
 	return r
 }
 
-// confine sets the garbage collector's memory limit while r is tight, and lifts it afterwards, since garbage grows
-// without asking the Headroom. GOMEMLIMIT takes precedence.
+// confine sets the garbage collector's memory limit while r shows that free memory is short, and lifts the limit
+// afterwards. It is needed because garbage accumulates without the Headroom's permission. GOMEMLIMIT takes precedence.
 func (h *Headroom) confine(r room) {
 	tight := r.free < r.limit/4
 	if was := h.tight.Swap(tight); !was && !tight || os.Getenv("GOMEMLIMIT") != "" {
@@ -84,7 +86,7 @@ func (h *Headroom) confine(r room) {
 	debug.SetMemoryLimit(int64(held + max(r.free-r.reserve(), garbageMin+held/garbageParts)))
 }
 
-// limitCredit caps both credits at most, since they draw on the same memory.
+// limitCredit caps heapCredit and pageCredit at most bytes each, since they draw on the same memory.
 func (h *Headroom) limitCredit(most int64) {
 	h.heapCredit.Store(min(h.heapCredit.Load(), most))
 	h.pageCredit.Store(min(h.pageCredit.Load(), most))

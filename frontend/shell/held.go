@@ -7,7 +7,8 @@ import (
 	"valkey/frontend/session"
 )
 
-// sendReleased is Send for a client with withheld output. It queues the output before the first hold.
+// sendReleased is Send for a client whose output is partly withheld until it is committed. It queues only the output
+// that precedes the first withheld reply.
 func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 	held, w := &cl.Held, &cl.W
 	if cl.Draining() || len(held.Failed) == 0 && held.Holds[0].From == 0 {
@@ -39,8 +40,8 @@ func (k *Conns) sendReleased(c *netloop.Conn, cl *session.Client) {
 	}
 }
 
-// replaceFailed copies w with ErrUncommitted in place of each failed reply. dropped lists the shared parts of those
-// replies. The copy ends at the first open-ended hold.
+// replaceFailed copies w with ErrUncommitted in place of each reply that a hold in failed withholds. dropped lists the
+// entries of w.Shared that belonged to those replies. The copy ends at the first hold that is session.OpenEnded.
 func replaceFailed(w resp.Writer, failed []session.Hold) (out resp.Writer, dropped []resp.Shared) {
 	out.Proto = w.Proto
 	at, parts := 0, w.Shared
@@ -53,13 +54,14 @@ func replaceFailed(w resp.Writer, failed []session.Hold) (out resp.Writer, dropp
 		out.Buf = append(out.Buf, w.Buf[at:end]...)
 	}
 	for _, h := range failed {
-		// A part exactly at From may be the event that this hold covers, so it is dropped.
+		// A shared part exactly at From may be the message, such as a keyspace event, that this hold withholds, so it is
+		// dropped.
 		if h.To == session.OpenEnded {
 			keepUpTo(h.From, h.From-1)
 			out.Error(session.ErrUncommitted.Error())
 			return out, append(dropped, parts...)
 		}
-		keepUpTo(h.From, h.From) // A part at either end of a reply is a separate message, and is kept.
+		keepUpTo(h.From, h.From) // A shared part at either end of a reply is a separate message, and is kept.
 		out.Error(session.ErrUncommitted.Error())
 		for ; len(parts) > 0 && parts[0].At < h.To; parts = parts[1:] {
 			dropped = append(dropped, parts[0])
@@ -70,8 +72,8 @@ func replaceFailed(w resp.Writer, failed []session.Hold) (out resp.Writer, dropp
 	return out, dropped
 }
 
-// dropFront removes the first n bytes of w.Buf, and adjusts the offsets of its parts and of holds. No part may lie
-// before n.
+// dropFront removes the first n bytes of w.Buf, and adjusts the offsets in w.Shared and in holds to match. No entry of
+// w.Shared may lie before n.
 func dropFront(w *resp.Writer, holds []session.Hold, n int) {
 	w.Buf = w.Buf[:copy(w.Buf, w.Buf[n:])]
 	for i := range w.Shared {
@@ -98,7 +100,8 @@ func (k *Conns) Discard(c *netloop.Conn, cl *session.Client) {
 	cl.Held.Failed = nil
 }
 
-// follow updates a connection's hold and close state to match its client.
+// follow makes a connection match its client's state: whether output is withheld, requests are suspended, or it must
+// close.
 func (k *Conns) follow(c *netloop.Conn, cl *session.Client) {
 	c.Withhold(cl.Withholding())
 	if cl.Kept != nil {
@@ -114,9 +117,9 @@ func (k *Conns) follow(c *netloop.Conn, cl *session.Client) {
 	}
 }
 
-// holdOf returns the hold for a client's connection. During a long pause, clients that send a request and leave would
-// use up maxclients and lock the operator out. So above half of maxclients, a paused client is dropped as soon as it
-// leaves.
+// holdOf returns the reason, if any, to suspend the requests of a client's connection. During a long pause, clients
+// that send a request and disconnect would use up maxclients and lock the operator out. So above half of maxclients, a
+// paused client is dropped as soon as it disconnects.
 func (k *Conns) holdOf(cl *session.Client) flow.Hold {
 	why := cl.Awaits()
 	if why == flow.ForPause && int64(k.front.Clients.Len()) > k.front.Config.Maxclients/2 {

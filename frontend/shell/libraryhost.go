@@ -49,8 +49,8 @@ func exists(dir, path string) bool {
 	return err == nil
 }
 
-// findHost searches for the build that loads libraries, next to this program and then on PATH. It skips a link to this
-// program, which would exec itself forever.
+// findHost searches for the server executable that can load module libraries, next to this program and then on PATH. It
+// skips a link to this program, which would exec itself forever.
 func findHost() string {
 	self, err := os.Executable()
 	if err != nil {
@@ -87,7 +87,8 @@ func passTexts(texts configs.Texts) (fd int, err error) {
 	return fd, err
 }
 
-// passedTexts returns the file of passTexts, or nil if BecomeHost has not started this process.
+// passedTexts returns the file in which passTexts handed the configuration to this process, or nil if this process was
+// not started by BecomeHost.
 func passedTexts() *os.File {
 	fd, err := strconv.Atoi(os.Getenv(textsVariable))
 	if err != nil {

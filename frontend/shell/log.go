@@ -20,7 +20,7 @@ import (
 	"valkey/frontend/session"
 )
 
-// Log is a server's log. Code logs structured events, which are written in the line format that log-format selects, so
+// Log is a server's log. Callers log structured events, which Log writes in the line format that log-format selects, so
 // that existing tools can parse them.
 type Log struct {
 	zerolog.Logger

@@ -18,7 +18,7 @@ type Pause struct {
 // Set enables or disables the pause.
 func (p *Pause) Set(on bool) { p.on.Store(on) }
 
-// Here stops the process if the pause is enabled.
+// Here suspends the process until it gets SIGCONT, if the pause is enabled.
 func (p *Pause) Here() {
 	if !p.on.Load() {
 		return
