@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Ancestry says which earlier claims a server's data descends from, like the timeline history of PostgreSQL.
+// Ancestry says which earlier claims a server's data descends from, like the timeline history of PostgreSQL. A claim is
+// a sentinel group's numbered right to issue in-sync sets; "set" below means an in-sync set.
 //
 // The in-sync sets of one claim form a chain, so their numbers show which data includes which. Across claims they do
 // not: a group that has seen only empty or restored servers claims a high number for data that lacks acknowledged
@@ -18,15 +19,16 @@ import (
 // Every server derives the ancestry from the set records in its stream, and stores it with the data. An Ancestry is
 // immutable. In its methods, last is the last set record in the data.
 type Ancestry struct {
-	// Floor is a claim below which all sets count as included, because an operator has forced that claim, or nothing
-	// earlier is known.
+	// Floor is the claim (a group's right to issue in-sync sets) at which the ancestry starts. The data is assumed to
+	// descend from all earlier in-sync sets, because an operator has forced that claim, or nothing earlier is known.
 	Floor Number
-	// Ends holds the position at which the data left each claim since Floor, oldest first.
+	// Ends holds, for each claim (a group's right to issue in-sync sets) since Floor, the position at which the data
+	// stopped following it, oldest first.
 	Ends []Position
 }
 
-// After returns the ancestry once the data has applied the set record next. Before that, the data's last record was
-// last, and the data ended at offset.
+// After returns the ancestry once the data has applied the record of the in-sync set next. Before that, its latest
+// in-sync set was last, and it ended at offset.
 func (a Ancestry) After(last Set, offset int64, next Set) Ancestry {
 	repeats := next.Number == last.Number
 	continues := len(next.Members) > 0 && next.Number.Claim() == last.Number.Claim() && !repeats
@@ -40,13 +42,13 @@ func (a Ancestry) After(last Set, offset int64, next Set) Ancestry {
 	return Ancestry{Floor: a.Floor, Ends: append(slices.Clip(kept), Position{Set: last.Number, Offset: offset})}
 }
 
-// HasLeft reports whether the data, whose last set record is last, has continued without that set's primary.
+// HasLeft reports whether the data has continued without the primary of last, the latest in-sync set recorded in it.
 func (a Ancestry) HasLeft(last Number) bool {
 	return len(a.Ends) > 0 && a.Ends[len(a.Ends)-1].Set == last
 }
 
-// Position returns how far the data has followed the primary of its last set. That is offset, the end of the data,
-// unless the data has left the set earlier.
+// Position returns how far the data has followed the primary of last, its latest in-sync set. That is offset, the end
+// of the data, unless the data diverged from that primary's stream earlier.
 func (a Ancestry) Position(last Number, offset int64) Position {
 	if a.HasLeft(last) {
 		offset = min(offset, a.Ends[len(a.Ends)-1].Offset)
@@ -54,28 +56,30 @@ func (a Ancestry) Position(last Number, offset int64) Position {
 	return Position{Set: last, Offset: offset}
 }
 
-// WasUnder reports whether the data, whose last set record is last, is known to have been under claim.
+// WasUnder reports whether the data is known to have been written under claim (a group's right to issue in-sync sets).
+// last is the latest in-sync set recorded in the data.
 func (a Ancestry) WasUnder(last, claim Number) bool {
 	ends := func(end Position) bool { return end.Set.Claim() == claim }
 	return !claim.IsZero() && (last.Claim() == claim || a.Floor == claim || slices.ContainsFunc(a.Ends, ends))
 }
 
-// Bypasses reports whether the data, whose last set record is last, is newer than claim and is known never to have been
-// under it.
+// Bypasses reports whether the data is newer than claim (a group's right to issue in-sync sets), but is known never to
+// have been written under it. last is the latest in-sync set recorded in the data.
 func (a Ancestry) Bypasses(last, claim Number) bool {
 	forgotten := len(a.Ends) == AncestorsMax && a.Ends[0].Set.Above(claim)
 	return last.Claim().Above(claim) && claim.Above(a.Floor) && !forgotten && !a.WasUnder(last, claim)
 }
 
-// Includes reports whether the data, whose last set record is last, descends from the data at the older position p. All
-// data descends from the zero Position.
+// Includes reports whether the data descends from the data at the older position p. last is the latest in-sync set
+// recorded in the data. All data descends from the zero Position.
 func (a Ancestry) Includes(last Number, p Position) bool {
 	reaches := func(end Position) bool { return end.Set.Claim() == p.Set.Claim() && !end.Older(p) }
 	return p.Set.IsZero() || p.Set.Claim() == last.Claim() || a.Floor.Above(p.Set) || slices.ContainsFunc(a.Ends, reaches)
 }
 
-// Precedes reports whether set is older than the first claim that the data was ever under. last is the data's last set
-// record. The result is false unless the ancestry is complete back to that first claim.
+// Precedes reports whether the in-sync set numbered set is older than the first claim (a group's right to issue in-sync
+// sets) that the data was written under. last is the latest in-sync set recorded in the data. The result is false
+// unless the ancestry is complete back to that first claim.
 func (a Ancestry) Precedes(last, set Number) bool {
 	first := last
 	if len(a.Ends) > 0 {
@@ -85,7 +89,7 @@ func (a Ancestry) Precedes(last, set Number) bool {
 	return complete && first.Claim().Above(set)
 }
 
-// String is the floor, then ";set@offset" for each end.
+// String returns Floor, followed by ";<in-sync set>@<offset>" for each element of Ends.
 func (a Ancestry) String() string {
 	parts := []string{a.Floor.String()}
 	for _, end := range a.Ends {
@@ -94,8 +98,9 @@ func (a Ancestry) String() string {
 	return strings.Join(parts, ";")
 }
 
-// ParseAncestry parses what [Ancestry.String] writes. last is the data's last set record. Empty text comes from a
-// release that keeps no ancestry; all earlier claims then count as included.
+// ParseAncestry parses what [Ancestry.String] writes. last is the number of the last in-sync set recorded in the data.
+// Empty text comes from a release that keeps no ancestry; the data is then assumed to descend from all earlier in-sync
+// sets.
 func ParseAncestry(text string, last Number) (Ancestry, error) {
 	if text == "" {
 		return Ancestry{Floor: last.Claim()}, nil

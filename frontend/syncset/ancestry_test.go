@@ -2,7 +2,7 @@ package syncset
 
 import "testing"
 
-// lineage simulates data that applies a series of set records.
+// lineage simulates a server's data as it applies a series of in-sync set records from the replication stream.
 type lineage struct {
 	Ancestry
 	last Set
@@ -24,7 +24,7 @@ func TestAncestryIncludesOnlyWhatTheDataPassedThrough(t *testing.T) {
 	l.reach(0, pair(5, 1))
 	l.reach(50, pair(5, 2))
 	l.reach(100, pair(7, 1))
-	l.reach(200, Set{Number: Number{7, 1, 1}}) // A record without members leaves strict mode.
+	l.reach(200, Set{Number: Number{7, 1, 1}}) // An empty in-sync set ends strict mode.
 	l.reach(300, pair(9, 1))
 	for _, c := range []struct {
 		round, count uint64

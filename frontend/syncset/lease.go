@@ -17,7 +17,8 @@ const (
 // FormatLease is the length of a lease in whole milliseconds, rounded down.
 func FormatLease(length time.Duration) string { return strconv.FormatInt(length.Milliseconds(), 10) }
 
-// LeaseOf converts a lease from milliseconds. ok is false unless it is above 0 and at most [Lease].
+// LeaseOf converts a lease's length from milliseconds to a Duration. ok is false unless the length is above 0 and at
+// most [Lease].
 func LeaseOf(ms int64) (length time.Duration, ok bool) {
 	if ms <= 0 || ms > Lease.Milliseconds() {
 		return 0, false

@@ -12,13 +12,15 @@ type Verb string
 const (
 	// Ask only requests the report.
 	Ask Verb = "ask"
-	// Named is Ask, and also tells the server that some sentinel gives clients its address as the primary's.
+	// Named is like Ask, and also tells the server that some sentinel names it to clients as the primary.
 	Named Verb = "named"
-	// Claim asks the server to pledge that it will lead no in-sync set of a lower claim.
+	// Claim asks the server to accept a claim (a group's numbered right to issue in-sync sets), and so to promise that it
+	// will lead no set issued under a lower claim.
 	Claim Verb = "claim"
 	// Lead tells the server to become the primary of an in-sync set. It implies REPLICAOF NO ONE.
 	Lead Verb = "lead"
-	// Renew tells a process to take its run id as its new data id, since another server has the same data id.
+	// Renew tells a process to take its run id as its new data id (the identity of its copy of the data), since another
+	// server has the same data id.
 	Renew Verb = "renew"
 
 	// Detach tells a replica to stop reading its primary's stream for DetachFor, while a successor is chosen.
@@ -34,19 +36,21 @@ const DetachFor = 2 * Lease
 // or repeated.
 type Order struct {
 	Verb Verb
-	// Claim is the claim to pledge to, for the verb Claim.
+	// Claim, for the verb Claim, is the number of the claim (the right to issue in-sync sets) that the server is asked to
+	// accept.
 	Claim Number
 	// Set is the in-sync set to lead, for Lead.
 	Set Set
-	// Run is the run id of the process that is to change its data id, for Renew.
+	// Run, for the verb Renew, is the run id of the process that must change its data id (see Report.Data).
 	Run string
-	// Last is the number of the last set that was issued, for Detach.
+	// Last, for the verb Detach, is the number of the last in-sync set that was issued.
 	Last Number
-	// Stake is the Report.Stake that the server is to give up, for Yield.
+	// Stake, for the verb Yield, is the position of the last writes that the server is to give up; see Report.Stake.
 	Stake Position
 
-	// Hint may come with Ask and Named, for a server whose report has TakesHints. It is how soon the sentinel can detect
-	// that a primary is down, and so the longest lease that would not delay a failover. 0 means no hint.
+	// Hint may come with the verbs Ask and Named, for a server whose report has TakesHints. It is how soon the sentinel
+	// can detect that a primary is down, and so the longest lease (a primary's right to serve data) that would not delay a
+	// failover. 0 means no hint.
 	Hint time.Duration
 }
 

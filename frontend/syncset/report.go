@@ -16,41 +16,46 @@ type State string
 const (
 	Following State = "following" // a replica
 	Idle      State = "idle"      // a primary without an in-sync set; in strict mode it serves nothing
-	Waiting   State = "waiting"   // told to lead a set, but waiting for its earlier lease grant to expire
+	Waiting   State = "waiting"   // told to lead an in-sync set once the lease that it has granted expires
 	Leading   State = "leading"   // the primary of the last in-sync set in its data
 )
 
-// Report is a server's answer to an order, taken after the order had its effect.
+// Report is a server's answer to a sentinel's strict-mode [Order], taken after the order had its effect.
 type Report struct {
 	// Run is the run id, which identifies the process.
 	Run string
-	// Data is the data id; see Member.Data.
+	// Data is the data id, which changes whenever the server may have lost some of its data.
 	Data string
 	// Min is min-sync-replicas. With 0 the server leads no in-sync set.
 	Min   int
 	State State
-	// Pledge is the highest claim that this process has accepted.
+	// Pledge is the number of the highest claim that this process has accepted. A claim is a sentinel group's request that
+	// the servers accept in-sync sets from no earlier group.
 	Pledge Number
 	// Last is the last in-sync set recorded in the server's data.
 	Last Set
 	// Offset is the server's replication offset.
 	Offset int64
-	// Next is the set that the server will lead, while it is Waiting.
+	// Next is the number of the in-sync set that the server will lead, while State is Waiting.
 	Next Number
-	// Leased says that every member has renewed a Leading server's lease within Lease, so it serves or is about to.
+	// Leased says that the server is Leading and every member of its in-sync set has renewed its lease within the last
+	// [Lease], so it serves clients or is about to.
 	Leased bool
-	// Silent lists, while Leading, the run ids of the members that have disconnected or been silent for a lease.
+	// Silent lists, while State is Leading, the run ids of the in-sync replicas that have disconnected or been silent for
+	// the length of a lease.
 	Silent []string
 
-	// HasAncestry is false for a release that reports neither Ancestry nor Stake, and does not know [Renew].
+	// HasAncestry is false if the server runs an older release, which reports neither Ancestry nor Stake and does not know
+	// the [Renew] order.
 	HasAncestry bool
 	Ancestry    Ancestry
-	// Stake is the position that the data of a full sync must descend from. It is zero if the server has no writes to
-	// protect.
+	// Stake is the position that the source of a full sync must have passed through, so that this server loses no writes
+	// by it. It is zero if the server has no writes to protect.
 	Stake Position
 
-	// Damaged is set if the server's data has failed a check, and therefore has no position. Noted is then the position of
-	// the last write according to the damaged file, or zero. Noted is a reason to wait, but never a proof.
+	// Damaged is set if the server's data has failed an integrity check, and therefore has no Position. The field Noted
+	// then has the position of the last write according to the damaged file, or zero. It can make a sentinel wait, but
+	// proves nothing.
 	Damaged bool
 	Noted   Position
 
@@ -58,22 +63,22 @@ type Report struct {
 	// otherwise 0.
 	Unprotected int64
 
-	// Stopped is set while the data id comes from the marker of a clean shutdown. The data is then exactly what the server
-	// had when it stopped, and not an earlier snapshot.
+	// Stopped is set while the data id (see Data) is the one that the server saved at a clean shutdown. The data is then
+	// exactly what the server had when it stopped, and not an earlier snapshot.
 	Stopped bool
 
-	// Yields is set by a release that knows [Yield].
+	// Yields says that the server's release is new enough to understand the [Yield] order.
 	Yields bool
 
-	// TakesHints is set by a release that knows [Order.Hint].
+	// TakesHints says that the server's release is new enough to understand [Order.Hint], a suggested lease length.
 	TakesHints bool
 
-	// Delays holds, while Leading, the recent acknowledgement delay of each of Last.Replicas, in whole milliseconds. It is
-	// empty until all are measured, and from servers of earlier releases.
+	// Delays holds the recent acknowledgement delay of each of Last.Replicas, in whole milliseconds, while State is
+	// Leading. It is empty until all are measured, and in reports from older releases.
 	Delays []time.Duration
 
-	// Slow lists, while Leading, the run ids of the replicas whose delay has stayed above [SlowAbove], whether or not they
-	// are in the in-sync set.
+	// Slow lists, while State is Leading, the run ids of the replicas whose acknowledgement delay has stayed above
+	// [SlowAbove], whether or not they are in the in-sync set.
 	Slow []string
 }
 
@@ -87,7 +92,7 @@ const (
 // SlowAbove returns the delay above which a replica is slow, given the fastest member's delay.
 func SlowAbove(fastest time.Duration) time.Duration { return max(SlowDelay, slowFactor*fastest) }
 
-// Position is how new the server's data is.
+// Position returns how far the server's data has advanced, for comparison with other servers.
 func (r Report) Position() Position { return r.Ancestry.Position(r.Last.Number, r.Offset) }
 
 // String is name=value pairs with spaces between them. Later versions may add pairs.

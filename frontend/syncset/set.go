@@ -8,11 +8,15 @@ import (
 	"strings"
 )
 
-// Number identifies and orders claims and in-sync sets. The zero Number is below all that a group issues.
+// Number identifies and orders in-sync sets, and the claims by which a group of sentinels gets the right to issue them.
+// The zero Number is below all that a group issues.
 type Number struct {
-	Round uint64 // the claim's round, which is higher for a later claim
-	Group uint64 // distinguishes sentinel groups that claim in the same round
-	Count uint64 // 0 for the claim itself, then 1, 2, ... for the sets issued under it
+	// Round is higher for each later claim (a sentinel group's right to issue in-sync sets).
+	Round uint64
+	// Group breaks ties between sentinel groups that use the same Round.
+	Group uint64
+	// Count is 0 for a claim (the right to issue in-sync sets), then 1, 2, ... for the sets issued under it.
+	Count uint64
 }
 
 // Compare orders by round, then group, then count.
@@ -23,13 +27,13 @@ func (n Number) Compare(o Number) int {
 // Above reports whether n is higher than o.
 func (n Number) Above(o Number) bool { return n.Compare(o) > 0 }
 
-// IsZero reports whether n stands for no claim or set.
+// IsZero reports whether n is the zero Number, which identifies nothing.
 func (n Number) IsZero() bool { return n == Number{} }
 
-// Claim is the number of the claim under which n was issued.
+// Claim is the number of the claim (the right to issue in-sync sets) under which n was issued.
 func (n Number) Claim() Number { return Number{Round: n.Round, Group: n.Group} }
 
-// Next is the number of the set that follows n under the same claim.
+// Next is the number of the in-sync set that follows n, with the same Round and Group.
 func (n Number) Next() Number { return Number{n.Round, n.Group, n.Count + 1} }
 
 // String is round.group.count, with the group in hexadecimal.
@@ -57,7 +61,7 @@ type Position struct {
 	Offset int64
 }
 
-// Compare orders by set, then offset.
+// Compare orders positions by in-sync set number, then by offset.
 func (p Position) Compare(o Position) int {
 	return cmp.Or(p.Set.Compare(o.Set), cmp.Compare(p.Offset, o.Offset))
 }
@@ -88,8 +92,8 @@ type Member struct {
 	Run string
 	// Data is the data id, which changes whenever the server may have lost some of its data.
 	Data string
-	// Since is the set with which the member joined. The member may be promoted only once its data has that set's record;
-	// zero requires none. See also [Set.Forced] and [Set.Settled].
+	// Since is the number of the in-sync set with which the member joined. The member may be promoted only once that set
+	// is recorded in its data; zero imposes no condition. See also [Set.Forced] and [Set.Settled].
 	Since Number
 }
 
@@ -103,7 +107,7 @@ type Set struct {
 	Members []Member // the primary first
 }
 
-// Primary is the member that leads the set, or the zero Member if there is none.
+// Primary returns the in-sync set's primary, or the zero Member if there is none.
 func (s Set) Primary() Member {
 	if len(s.Members) == 0 {
 		return Member{}
@@ -119,25 +123,25 @@ func (s Set) Index(run string) int {
 	return slices.IndexFunc(s.Members, func(m Member) bool { return m.Run == run })
 }
 
-// Forced reports whether the set shows that an operator has forced its claim. In the first set of such a claim, the
-// replicas' Since is the claim's number instead of the set's. That is safe for every release, since no record lies
-// between the two numbers.
+// Forced reports whether the in-sync set shows that an operator forced the claim (the right to issue in-sync sets)
+// under which it was issued. In the first set of a forced claim, the replicas' Since is the claim's number instead of
+// the set's. That is safe for every release, since no set has a number between the two.
 func (s Set) Forced() bool {
 	return slices.ContainsFunc(s.Replicas(), func(m Member) bool { return m.Since == s.Number.Claim() })
 }
 
-// Settled returns the oldest claim whose writes the group has accounted for, or zero. Any write since that claim which
-// the set's data lacks, though it was made in an ancestor of that data, was never acknowledged, or was given up by an
-// operator.
+// Settled returns the oldest claim (a group's right to issue in-sync sets) whose writes the group has accounted for, or
+// zero. Consider a write made since that claim, in an ancestor of the set's data. If that data lacks the write, then it
+// was never acknowledged, or an operator gave it up.
 //
-// The number is stored in the primary's Since. It is below the primary's last record, so every release still finds the
-// primary electable, as it does with zero.
+// The number is stored in the primary's Since. It is below the last set recorded in the primary's data, so every
+// release still finds the primary electable, as it does with zero.
 func (s Set) Settled() Number { return s.Primary().Since }
 
 // Equal reports whether two sets have the same number and members.
 func (s Set) Equal(o Set) bool { return s.Number == o.Number && slices.Equal(s.Members, o.Members) }
 
-// Check returns an error if the set has no text form that [ParseSet] accepts.
+// Check returns an error unless [ParseSet] would accept the in-sync set's text form.
 func (s Set) Check() error {
 	if len(s.Members) > MembersMax {
 		return errMembers
