@@ -16,7 +16,7 @@ func (m *Metrics) AddInfo(info string) {
 			m.addField(name, value, fields)
 		}
 	}
-	// redis_exporter also exports these two from CONFIG GET.
+	// redis_exporter gets these two settings from CONFIG GET, and exports them too.
 	for _, directive := range []string{"maxclients", "maxmemory"} {
 		if n, ok := number(fields[directive]); ok {
 			m.Gauge("config_"+directive, "The directive "+directive+".", n)

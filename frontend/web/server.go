@@ -21,10 +21,11 @@ type Options struct {
 	Config       *configs.Config
 	Log          *shell.Log
 	Certificates *shell.Certificates
-	// Locked runs a function under the program's lock, with its clock set.
+	// Locked runs a function under the lock of the server or sentinel, after updating the clock that the function may
+	// read.
 	Locked func(func())
-	// LongestTurn is netloop.Server.LongestTurn. It detects a loop that is stuck without holding the lock, as in a write
-	// to a hung disk.
+	// LongestTurn returns how long the slowest event loop has been in its current iteration. It reveals a loop that is
+	// stuck without holding the lock, as in a write to a hung disk.
 	LongestTurn func() time.Duration
 	// Open, unless nil, takes the place of net.Listen.
 	Open Opener
