@@ -24,7 +24,7 @@ func exp(x pair) (e estimate, exponent int) {
 	return e, n >> 8
 }
 
-// roundScaled is round for the estimate times 2^exponent.
+// roundScaled is like round, but rounds the estimate multiplied by 2^exponent.
 func (e estimate) roundScaled(exponent int) (float64, bool) {
 	if exponent > -1022 {
 		y, ok := e.round()

@@ -97,7 +97,7 @@ func pow(x, y float64) float64 {
 		return 0
 	}
 	e, exponent := exp(t)
-	e.err += 2 * math.Abs(y) * l.err // The error in the exponent is relative to the estimate, which is below 2.
+	e.err += 2 * math.Abs(y) * l.err // An error in the exponent is a relative error in the estimate, which is below 2.
 	if z, ok := e.roundScaled(exponent); ok {
 		return z
 	}

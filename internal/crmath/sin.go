@@ -17,7 +17,8 @@ type angle struct {
 	rest  pair
 }
 
-// restError bounds the absolute error of angle.rest, in addition to the relative error of a pair.
+// restError bounds the absolute error of angle.rest. It comes on top of the relative error of the double-double type
+// [pair].
 const restError = 0x1p-120
 
 // reduce splits a positive, finite angle in radians into steps and a remainder.
@@ -72,7 +73,8 @@ func sin(steps int, r pair) estimate {
 	linear := product(c.hi, r.hi)
 	head := orderedSum(s.hi, linear.hi)
 	head.lo += linear.lo + s.lo + (c.lo*r.hi + r.lo*(c.hi-s.hi*r.hi))
-	e := withTail(head, even+odd) // even is zero or at least three times odd, so they do not cancel
+	// The sum of the even terms is zero or at least three times that of the odd ones, so they do not cancel.
+	e := withTail(head, even+odd)
 	e.err += restError
 	return e
 }

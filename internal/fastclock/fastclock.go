@@ -13,7 +13,7 @@ const (
 	spanCycles = 1 << 19
 	// rateCyclesMax is the longest interval between two readings that is used to compute the counter's rate.
 	rateCyclesMax = 1 << 30
-	// readCyclesMax is the most that a reading of the system's clock takes unless the thread is interrupted.
+	// readCyclesMax is the most cycles that reading the system clock takes, unless the thread is interrupted.
 	readCyclesMax = spanCycles / 64
 	// rateShift is the number of fractional bits in Clock.rate.
 	rateShift = 24

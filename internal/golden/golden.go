@@ -60,7 +60,7 @@ func compare(all []sample, name string, version int, got []byte) error {
 		"internal/golden/%s:\n%s %d %x\nrecorded: %x", name, version, unreleased, name, version, got, want.data)
 }
 
-// find returns the latest form of a sample up to a version.
+// find returns the newest sample with the given name whose version is at most version.
 func find(all []sample, name string, version int) (found sample, ok bool) {
 	for _, s := range all {
 		if s.name == name && s.version <= version && s.version > found.version {

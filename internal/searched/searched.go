@@ -41,8 +41,9 @@ var info = map[string][]string{
 	"status=": nil, "address=": nil, "slaves=": nil, "sentinels=": nil,
 }
 
-// InInfo returns a searched word that text, an INFO field's name or value, contains although it is not one of Valkey's
-// fields with that word; it returns "" if there is none. Do not pass Valkey's own multi-value lines, such as "slave0".
+// InInfo checks text, an INFO field's name or value, for words that scripts search INFO for. It returns one such word,
+// or "" if there is none or if text is one of Valkey's own fields with that word. Do not pass Valkey's own multi-value
+// lines, such as "slave0".
 func InInfo(text string) string {
 	for word, fields := range info {
 		if strings.Contains(text, word) && !slices.Contains(fields, text) {
@@ -60,8 +61,8 @@ var sentinel = []string{
 	"role-reported", "OK", "NOQUORUM", "NOGOODSLAVE", "INPROG",
 }
 
-// InSentinel returns a searched word that text, an addition to a SENTINEL reply, contains; it returns "" if there is
-// none.
+// InSentinel checks text, which this project adds to a SENTINEL reply, for words that scripts search such replies for.
+// It returns one such word, or "" if there is none.
 func InSentinel(text string) string {
 	if n := slices.IndexFunc(sentinel, func(word string) bool { return strings.Contains(text, word) }); n >= 0 {
 		return sentinel[n]

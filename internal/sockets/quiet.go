@@ -82,8 +82,8 @@ func (c *QuietConn) Offer(b []byte) (n int) {
 	return n
 }
 
-// failed builds the error that package net would return: from wait, the poller's error, if set, and otherwise from
-// errno.
+// failed builds the error that package net would return. Its cause is wait (the error from the runtime's poller) if
+// that is set, and otherwise errno.
 func (c *QuietConn) failed(op string, wait error, errno unix.Errno) error {
 	cause := os.NewSyscallError(op, errno)
 	if e, ok := errors.AsType[*net.OpError](wait); ok {

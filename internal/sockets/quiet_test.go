@@ -14,7 +14,7 @@ import (
 	"valkey/internal/sockets"
 )
 
-// pair returns a quiet connection and its peer.
+// pair returns a connection wrapped by sockets.Quiet, and its peer.
 func pair(t *testing.T) (net.Conn, *net.TCPConn) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

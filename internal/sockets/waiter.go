@@ -22,7 +22,7 @@ const (
 // ready for use.
 type Waiter struct {
 	yielded time.Time
-	// active is when the first wait after the latest events began.
+	// active approximates the time of the latest events: it is when the first Wait after them began.
 	active    time.Time
 	hadEvents bool
 }

@@ -9,8 +9,8 @@ import (
 	"valkey/internal/sockets"
 )
 
-// TestWaitAfterAnEventEndsEarly checks that a wait soon after an event is cut short in order to yield. Otherwise the
-// test would hang until the 24-hour timeout.
+// TestWaitAfterAnEventEndsEarly checks that a wait soon after an event is cut short, so that the goroutine can yield to
+// the Go scheduler. Otherwise the test would hang until the 24-hour timeout.
 func TestWaitAfterAnEventEndsEarly(t *testing.T) {
 	epfd, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {

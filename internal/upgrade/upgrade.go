@@ -20,7 +20,7 @@ type Server struct {
 	Users    []string // Users has the lines of ACL LIST.
 	Indexes  []Index
 
-	// MayBe030 is true unless the release is known to be later than 0.3.0.
+	// MayBe030 is true unless the server's release is known to be later than 0.3.0.
 	MayBe030 bool
 }
 

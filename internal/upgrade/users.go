@@ -47,8 +47,8 @@ func parseAccount(line string) (a account, ok bool) {
 	return a, true
 }
 
-// allows reports whether the selector permits c in era e; the last matching rule decides. A rule that forbids a
-// category still applies to the commands that used to be in it.
+// allows reports whether the selector permits c, under the ACL categories from before or after the upgrade, as e says.
+// The last matching rule decides. A rule that forbids a category still applies to the commands that used to be in it.
 func (s selector) allows(c *command, e era) bool {
 	container, _, _ := strings.Cut(c.name, "|")
 	for _, rule := range slices.Backward(s) {
@@ -78,7 +78,7 @@ func (s selector) covers(other selector) bool {
 }
 
 // restoring returns the ACL rules that make s allow exactly the commands that it did before the upgrade. It skips a
-// command that some selector in granted allows in both eras.
+// command that some selector in granted allows both before and after the upgrade.
 func (s selector) restoring(commands []command, granted []selector) (rules []string) {
 	for _, m := range configs.Modules() {
 		var single []string

@@ -20,7 +20,8 @@ func (m *Mem) CrashClone(seed uint64) *Mem {
 	return &Mem{root: c.clone(m.root)}
 }
 
-// crash is the state of one CrashClone. Its map clones keeps a node that has two names (hard links) a single node.
+// crash is the state of one CrashClone. clones maps each node to its copy, so that a node with two names (hard links)
+// is copied only once.
 type crash struct {
 	// rng is nil if nothing unsynced survives.
 	rng    *rand.Rand
