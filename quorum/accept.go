@@ -56,7 +56,7 @@ func (l *loop) serve(in incoming) {
 	})
 }
 
-// greeted registers a as its peer's incoming stream, and closes any older one.
+// greeted registers a as the incoming connection from its peer, and closes any older one.
 func (l *loop) greeted(a *accepted) {
 	if old := l.incoming[a.id]; old != nil {
 		old.conn.Close()
@@ -97,7 +97,7 @@ func (l *loop) read(a *accepted) error {
 		return err
 	}
 	if tooNew || g.to != "" && g.to != l.g.opts.ID || g.from == l.g.opts.ID {
-		// The peer wants another member or version, or has this member's myid. The greeting has told it who is here.
+		// The peer wants another member or version, or has this member's myid. The greeting sent above tells it which.
 		return nil
 	}
 	silence := idleTimeout
@@ -144,7 +144,8 @@ func (l *loop) receive(peer greeting, r io.Reader, wanted func() bool) (err erro
 			l.refused(from, err)
 			return err
 		}
-		if taken && !noted && m.Announcement != nil { // Only an announcement distinguishes version 2 from version 1.
+		// Only an announcement shows that the peer speaks protocol version 2 rather than 1.
+		if taken && !noted && m.Announcement != nil {
 			noted = true
 			l.speaks(from, max(peer.version, WireLegacy))
 		}
@@ -162,7 +163,7 @@ func (l *loop) receive(peer greeting, r io.Reader, wanted func() bool) (err erro
 func (l *loop) readSnapshot(a *accepted, from string, conn net.Conn) error {
 	wanted := make(chan bool, 1)
 	if !l.call(func() { wanted <- l.receives(a, from) }) || !<-wanted {
-		return nil // The snapshot is left unread: it is large, and could come from anyone.
+		return nil // Leave an unwanted snapshot unread: it is large, and could come from anyone.
 	}
 	defer l.call(func() {
 		if l.receiving == a {
@@ -186,8 +187,8 @@ func (l *loop) readSnapshot(a *accepted, from string, conn net.Conn) error {
 	return err
 }
 
-// receives makes a the connection on which a snapshot is received, and closes any previous one. It returns false if
-// this member expects no snapshot from the sender.
+// receives selects the connection a for receiving a snapshot, and closes any previous such connection. It returns false
+// if this member expects no snapshot from the sender.
 func (l *loop) receives(a *accepted, from string) bool {
 	if !l.g.node.Awaits(from) {
 		return false

@@ -6,7 +6,7 @@ import (
 	"valkey/quorum/core"
 )
 
-// Events about links, which the shell logs in addition to the node's events.
+// Events about connections to peers. The I/O layer logs them in addition to the events of core.Node.
 const (
 	eventVersion  core.EventKind = "a sentinel of another version"
 	eventMismatch core.EventKind = "a sentinel of an incompatible version"

@@ -48,7 +48,7 @@ type fleet struct {
 	stranded bool
 	// dissolved marks the retired groups. One new group may form for each.
 	dissolved map[quorum.GroupID]bool
-	// replaced counts the stranded groups that a new group has replaced.
+	// replaced counts the groups that lost their majority for good and were replaced by a new group.
 	replaced int
 }
 
@@ -110,7 +110,8 @@ func (r *recorder) Restore(b []byte) error {
 	return nil
 }
 
-// Show and Yields use the simplest rule: the group that has applied fewer entries gives way.
+// Show returns the number of applied entries, for Yields to compare. When two groups have formed, the one with fewer
+// dissolves.
 func (r *recorder) Show() []byte { return fmt.Append(nil, len(r.have)) }
 
 func (r *recorder) Yields(shown []byte, first bool) bool {
@@ -244,7 +245,7 @@ func (n *node) dial() {
 	}
 }
 
-// act carries out the node's effects.
+// act does the work that the node's rules have asked for, such as sending messages.
 func (n *node) act(e core.Effects) {
 	f := n.f
 	for _, s := range e.Sends {
@@ -263,7 +264,8 @@ func (n *node) act(e core.Effects) {
 		}
 	}
 	for _, g := range n.Node.Announcement().Retired {
-		// Once a group is dissolved, a new one may form without the entries that only the silent member had applied.
+		// A retired group counts as dissolved. Its successor may lack the entries that only its unresponsive member had
+		// applied.
 		if f.formed[g] != "" && !f.dissolved[g] {
 			f.dissolved[g] = true
 			maps.DeleteFunc(f.acked, func(_ string, in quorum.GroupID) bool { return in == g })
@@ -278,8 +280,8 @@ func (n *node) act(e core.Effects) {
 	}
 }
 
-// recovered lets a survivor's new group take the place of one that is beyond repair. The new group has to keep every
-// acknowledged entry that a running survivor has applied.
+// recovered is called when n has formed a new Raft group. If the old group was beyond repair, it lets the new one take
+// its place. The new group must still keep every acknowledged entry that a running survivor of the old one has applied.
 func (f *fleet) recovered(n *node) {
 	survivors, beyondRepair := n.Survivors(func(id string) *virtual.Member {
 		if o := f.node(id); !o.left {
@@ -343,7 +345,7 @@ func (n *node) propose(name string, padding int, done func(core.Answer)) {
 		})
 }
 
-// leader returns the node that leads and is in contact, if there is exactly one.
+// leader returns the node that is the Raft leader and hears from a majority, if there is exactly one.
 func (f *fleet) leader() *node {
 	var found *node
 	for _, n := range f.nodes {
@@ -364,8 +366,8 @@ func (f *fleet) status(n *node) quorum.Status {
 	return n.Node.Status(f.Now)
 }
 
-// whole reports whether all remaining nodes are up and members of one group with a leader. Either all of them vote, or
-// an odd number does.
+// whole reports whether all remaining nodes are up and members of one group with a leader. It also requires that all of
+// them vote, or that the number of voters is odd.
 func (f *fleet) whole() bool {
 	l := f.leader()
 	if l == nil {

@@ -44,7 +44,8 @@ type Group struct {
 	// done is closed when Run's loop has ended.
 	done chan struct{}
 
-	// legacyUnsaved signals that the list of legacy members must be saved. Its capacity is 1.
+	// legacyUnsaved signals that the list of members that may still speak the old protocol (WireLegacy) must be saved. Its
+	// capacity is 1.
 	legacyUnsaved chan struct{}
 
 	status   atomic.Pointer[published]
@@ -304,7 +305,8 @@ func (g *Group) Accept(conn net.Conn) error {
 func (g *Group) Status() Status {
 	p := g.status.Load()
 	s := p.status
-	if time.Since(p.at) > core.ElectionTimeout { // The loop has stalled, so the status is too old to claim contact.
+	// The loop has stalled, so the status is too old to show that this member is in contact.
+	if time.Since(p.at) > core.ElectionTimeout {
 		s.InContact = false
 	}
 	return s

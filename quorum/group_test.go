@@ -342,8 +342,9 @@ func TestGroupBehindFirewalls(t *testing.T) {
 	})
 }
 
-// A member dials a stranger, which answers with an announcement that would end the group. On a dialled stream only
-// members are believed, unless the member has lost its leader and the stranger has proved the secret.
+// A member dials a non-member, which answers with an announcement that would end the group. On an outgoing connection
+// only members are believed, unless the dialler has lost its leader and the non-member has proved that it knows the
+// secret.
 func TestDialledStrangerIsNotHeard(t *testing.T) {
 	for name, c := range map[string]struct{ alone, secret, poses, heard bool }{
 		"with a leader":              {},
@@ -378,8 +379,8 @@ func TestDialledStrangerIsNotHeard(t *testing.T) {
 	}
 }
 
-// fenceByAnswer makes member id dial a stranger, which answers under the myid as with an announcement that replaces the
-// group. It reports whether the member has left its group.
+// fenceByAnswer makes member id dial a fake peer whose myid is the argument as. The peer answers by announcing a new
+// group that replaces the member's. fenceByAnswer reports whether the member has left its group.
 func (s *shell) fenceByAnswer(id, as string) bool {
 	g := s.procs[id].g
 	group := g.Status().Group
@@ -459,7 +460,7 @@ func TestGroupMembership(t *testing.T) {
 		s.procs["d"] = &proc{s: s, id: "d", fs: vfs.NewMem()}
 		d := s.procs["d"]
 		d.start()
-		for _, p := range s.procs { // Otherwise a single learner would get no vote.
+		for _, p := range s.procs { // Unless four sentinels are expected, the newcomer would not become a voter.
 			p.g.SetExpect(Expect{Sentinels: 4})
 		}
 		s.wait(30*time.Second, "a fourth voter", func() bool { return d.g.Status().Voter && s.leader() != nil })

@@ -76,7 +76,8 @@ func (g *Group) loadLegacy() (ids []string) {
 	return slices.Compact(ids)
 }
 
-// saveLegacy writes the current list of legacy members to its file. If that fails, keepLegacy tries again.
+// saveLegacy writes the current list of members that may still speak the old protocol (WireLegacy) to its file. If that
+// fails, keepLegacy tries again.
 func (g *Group) saveLegacy() (ok bool) {
 	name := path.Join(g.opts.Dir, legacyName)
 	err := vfs.Replace(g.opts.FS, name, encodeLegacy(g.boot, g.versions.Load().legacy), 0o600, false)
@@ -87,7 +88,8 @@ func (g *Group) saveLegacy() (ok bool) {
 	return err == nil
 }
 
-// keepLegacy saves the list of legacy members after every change, outside the loop, until Run ends.
+// keepLegacy saves the list of members that may still speak the old protocol (WireLegacy) after every change. It runs
+// outside the event loop, until Run ends.
 func (l *loop) keepLegacy() {
 	for {
 		select {

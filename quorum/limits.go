@@ -57,7 +57,8 @@ const (
 
 	// versionKept is how long a peer's version is remembered after its last connection.
 	versionKept = 10 * time.Second
-	// legacyBytesMax limits the size of the file that lists the legacy members.
+	// legacyBytesMax limits the size of the file that lists the members that may still speak the old protocol
+	// (WireLegacy).
 	legacyBytesMax = 1 << 20
 
 	// ticksAtOnce is how many ticks the node gets per wake-up: one heartbeat interval's worth. Wake-ups are most of what

@@ -113,9 +113,9 @@ func (l *loop) send(s core.Send) {
 	}
 }
 
-// outboxOf returns the outbox that reaches a peer: that of its link if it is up, or else that of the stream that the
-// peer dialled, or nil. This lets a sentinel behind a firewall or NAT take part, just as a stock one can be elected
-// from there.
+// outboxOf returns the outbox that reaches a peer: that of the connection dialled to the peer if it is up, or else that
+// of the connection that the peer dialled, or nil. This lets a sentinel behind a firewall or NAT take part, just as a
+// stock sentinel can be elected from there.
 func (l *loop) outboxOf(id string) *outbox {
 	if k := l.links[id]; k != nil && k.up.Load() {
 		return k.outbox
@@ -199,7 +199,7 @@ func (l *loop) stream(ctx context.Context, k *link) {
 		return
 	}
 	ended := make(chan struct{})
-	go func() { // The goroutine ends with the connection. This function closes that at the latest, and waits for ended.
+	go func() { // The goroutine ends when conn is closed. Before stream returns, it closes conn and waits for ended.
 		defer close(ended)
 		wanted := func() bool { return heeds(l.g.Status(), k.place.Load(), p.Addr) }
 		if err := l.receive(peer, bufio.NewReader(conn), wanted); errors.Is(err, errFrame) {
@@ -223,10 +223,10 @@ func (l *loop) stream(ctx context.Context, k *link) {
 	}
 }
 
-// heeds reports whether to accept messages on a stream that this member dialled. place is the peer's agreed address,
-// nil for a non-member. A forged hello can get any address dialled under any myid, and one message can end a group. So
-// without a secret, a member accepts only members at their agreed addresses. With a secret it accepts members anywhere,
-// and other sentinels while it has no leader.
+// heeds reports whether to accept messages on a connection that this member dialled. place is the peer's agreed
+// address, nil for a non-member. A forged hello can make this member dial any address under any myid, and a single
+// message can dissolve a group. So without a shared secret, a member accepts only members at their agreed addresses.
+// With a secret it accepts members anywhere, and other sentinels while it has no leader.
 func heeds(st Status, place *string, addr string) bool {
 	if st.Secret {
 		return place != nil || !st.InContact

@@ -327,7 +327,7 @@ func (l *diskLog) rewrite() (err error) {
 	return nil
 }
 
-// close closes the log, its mark and the lock file.
+// close closes the log file, the [mark] file beside it and the lock file.
 func (l *diskLog) close() error {
 	var err error
 	for _, f := range []vfs.File{l.file, l.mark.file, l.lock} {

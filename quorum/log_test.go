@@ -31,8 +31,8 @@ func snapshot(index, term uint64, data string) *pb.Snapshot {
 		Index: new(index), Term: new(term), ConfState: &pb.ConfState{Voters: []uint64{1<<62 | 7}, AutoLeave: new(false)}}}
 }
 
-// story returns a typical sequence of a member's writes: a pledge, a group's first state, entries, a new leader's
-// replacements for some of them, and a snapshot.
+// story returns a typical sequence of a member's writes: its promise to join a group, the group's first state, entries,
+// a new leader's replacements for some of them, and a snapshot.
 func story() [][]wire.Batch {
 	return [][]wire.Batch{
 		{{Meta: &wire.Meta{MyID: "me", Group: 5, Raft: 1<<62 | 7, Founder: "you", Retired: []wire.GroupID{3}}, Fresh: true}},
@@ -243,7 +243,8 @@ func TestLogRefusesALostEnd(t *testing.T) {
 	}
 }
 
-// The mark file stays bounded, and still has the last write's number after it starts over.
+// The [mark] file, which records the number of the last durable write, stays bounded in size, and still has that number
+// after the file starts over.
 func TestMarkIsBounded(t *testing.T) {
 	mem := vfs.NewMem()
 	var m mark
@@ -323,7 +324,7 @@ func TestLogOfAnother(t *testing.T) {
 	}
 }
 
-// Whichever file operation fails, all of story can still be written, and a crash loses no completed write.
+// Whichever file operation fails, all the writes of [story] can still be made, and a crash loses no completed write.
 func TestLogWithEveryOperationFailing(t *testing.T) {
 	want := states(t, 1)
 	for nth := 1; ; nth++ {
@@ -452,7 +453,7 @@ func read(t *testing.T, fsys vfs.FS) string {
 	return string(b)
 }
 
-// place replaces the log file with data. It removes the mark, which still describes the old log.
+// place replaces the log file with data. It removes the [mark] file, which still names the old log's last write.
 func place(t *testing.T, fsys vfs.FS, data string) {
 	t.Helper()
 	if err := fsys.Remove("q/" + markName); err != nil && !errors.Is(err, fs.ErrNotExist) {

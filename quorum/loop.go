@@ -10,7 +10,7 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// loop is the state that Run's goroutine owns, apart from the node.
+// loop is the state that Run's goroutine owns, apart from the Raft node.
 type loop struct {
 	g *Group
 	// ctx ends when Run does.

@@ -28,7 +28,7 @@ type (
 	Member = core.Member
 	// Expect says how many sentinels it takes to form a group.
 	Expect = core.Expect
-	// Disk says how the disks keep up.
+	// Disk says how well the members' disks keep up with writes.
 	Disk = core.Disk
 )
 

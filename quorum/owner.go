@@ -7,11 +7,11 @@ import (
 	"valkey/quorum/core"
 )
 
-// Owner is the member that has written a folder, as of the folder's last snapshot.
+// Owner identifies the member that a data folder belongs to, as of the last Raft snapshot in that folder.
 type Owner = core.Owner
 
-// ReadOwner reads a folder without changing it. ok is false unless the folder holds a group's state. Open reports why a
-// folder cannot be read.
+// ReadOwner returns the member that the data folder dir belongs to, without changing the folder. ok is false unless the
+// folder holds a group's state. To learn why a folder cannot be read, use Open.
 func ReadOwner(fsys vfs.FS, dir string) (o Owner, ok bool) {
 	name := path.Join(dir, logName)
 	data, err := vfs.ReadFile(fsys, name, logMax)

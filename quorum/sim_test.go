@@ -57,7 +57,8 @@ type sim struct {
 	padding   int
 	// quiet stops the load.
 	quiet bool
-	// wiped counts the disks or votes lost since the fleet was last whole. It stays a minority of the votes.
+	// wiped counts the disks or votes lost since all nodes last agreed on their group. It stays a minority of the
+	// votes.
 	wiped     int
 	lostAt    time.Duration
 	recreated int
@@ -67,7 +68,7 @@ func newSim(t *testing.T, seed uint64) *sim {
 	s := &sim{fleet: newFleet(t, seed, 0, quorum.Expect{})}
 	size := 3 + s.Rand.IntN(3)
 	s.expect.Sentinels = size/2 + 1 + s.Rand.IntN(size-size/2)
-	if s.Rand.IntN(2) == 0 { // Derive the expectation from a quorum of more than half, as a sentinel does.
+	if s.Rand.IntN(2) == 0 { // Derive the expected group size from a quorum, as a sentinel does.
 		s.expect = quorum.Expect{Sentinels: 2*s.expect.Sentinels - 1, Least: s.expect.Sentinels}
 	}
 	for i := range size {
@@ -191,7 +192,7 @@ func (s *sim) misfortune(kinds int) {
 			s.After(time.Duration(s.Rand.Int64N(int64(3*time.Second))), x.revive)
 		}
 	case 13:
-		if n.Up && !n.Stopped && s.whole() && s.lose() { // The removal costs a vote until the node is back.
+		if n.Up && !n.Stopped && s.whole() && s.lose() { // The removed node cannot vote until it has rejoined.
 			n.Ask(func(token any) core.Input { return core.Remove{Token: token, At: s.wall(), ID: other.id} },
 				func(core.Answer) {})
 		}
@@ -199,8 +200,8 @@ func (s *sim) misfortune(kinds int) {
 }
 
 // lose reports whether another disk or vote may be lost, and if so counts it. Fewer than half of the votes may be lost
-// since the fleet was last whole. None may be lost during a joint configuration, which needs a majority of the old
-// voters too.
+// since all nodes last agreed on their group. None may be lost during a joint configuration, which needs a majority
+// of the old voters too.
 func (s *sim) lose() bool {
 	if s.whole() && s.Now-s.lostAt > 10*time.Second { // After 10 s, a removal in progress would have shown.
 		s.wiped = 0
@@ -258,8 +259,9 @@ func (s *sim) recover() {
 	}
 }
 
-// TestSimForming simulates only the first seconds of many fleets, with every fault that can affect pledges: links are
-// cut and healed, messages are late, disks are slow, processes crash and pause, and latecomers have lower myids.
+// TestSimForming simulates only the first seconds of many fleets, with every fault that can affect how sentinels agree
+// to form a group: links are cut and healed, messages are late, disks are slow, processes crash and pause, and
+// latecomers have lower myids.
 func TestSimForming(t *testing.T) {
 	for seed := *simSeed; seed < *simSeed+2*uint64(*simSeeds); seed++ {
 		ok := t.Run(fmt.Sprint(seed), func(t *testing.T) {

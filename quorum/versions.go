@@ -18,7 +18,8 @@ const (
 	WireVersion = wire.Version
 	// WireUnknown stands for a newer version, whose greeting this version cannot read.
 	WireUnknown = 0
-	// WireLegacy is the last version whose greeting carries no version number. It sends no keepalives.
+	// WireLegacy is the last protocol version whose greeting carries no version number. Peers that speak it send no
+	// keepalives.
 	WireLegacy = 2
 )
 
@@ -71,7 +72,7 @@ type versions struct {
 	legacy map[string]time.Duration
 }
 
-// spoken is the version that a peer showed last.
+// spoken is the protocol version that a peer last announced.
 type spoken struct {
 	version int
 	refused *VersionError
@@ -82,15 +83,16 @@ type spoken struct {
 // versionReport is the copy of versions that the loop publishes for other goroutines.
 type versionReport struct {
 	others []PeerVersion
-	// legacy lists the myids of versions.legacy, sorted.
+	// legacy lists, sorted, the myids of the members that may still speak the protocol version WireLegacy.
 	legacy []string
 }
 
 // OtherVersions lists the peers that speak another version, sorted by address. It never waits.
 func (g *Group) OtherVersions() []PeerVersion { return g.versions.Load().others }
 
-// HasLegacyMember reports whether a member of the group may still speak WireLegacy. After an upgrade that holds for
-// every member until it is heard in a later version; the answer survives restarts. It never waits.
+// HasLegacyMember reports whether a member of the group may still speak the protocol version WireLegacy. After an
+// upgrade, every member is presumed to, until it is heard speaking a later version. The answer survives restarts. The
+// call never blocks.
 func (g *Group) HasLegacyMember() bool { return len(g.versions.Load().legacy) > 0 }
 
 // speaks notes a peer's version. Any goroutine may call it.
@@ -131,7 +133,7 @@ func (l *loop) reviewVersions() {
 		switch {
 		case now-s.linked > versionKept:
 			delete(v.spoken, id)
-		case s.refused != nil: // A refused peer is unauthenticated, so it must not change the list.
+		case s.refused != nil: // A refused peer is unauthenticated, so it must not change v.legacy.
 		case s.version > WireLegacy:
 			delete(v.legacy, id)
 		case l.g.node.IsMember(id):

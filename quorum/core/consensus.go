@@ -24,7 +24,8 @@ type services struct {
 	out       *Effects
 }
 
-// consensus runs raft under one identity in one group. It is discarded whenever the sentinel's pledge changes.
+// consensus runs raft under one identity in one group. It is discarded whenever the sentinel's group or Raft identity
+// changes.
 //
 // Raft is etcd's RawNode with asynchronous storage. A message that depends on a write, such as a vote or an
 // acknowledgement, waits in the disk queue until that write is durable. Ticks and heartbeats never wait for the disk.
@@ -43,7 +44,7 @@ type consensus struct {
 	leader uint64
 	// lead is nil unless this member leads.
 	lead *leadership
-	// reads is the highest ReadIndex position that this leader has sent in a heartbeat; see readPosition.
+	// reads is the highest count of begun ReadIndex requests that this leader has sent in a heartbeat; see readPosition.
 	reads uint64
 
 	// lastLeader is the last leader that this member has known, and its term.
@@ -65,13 +66,14 @@ type consensus struct {
 type leadership struct {
 	planner *membership.Planner
 	race    diskRace
-	// changeAt and yieldAt are the earliest times at which the leader may next propose a membership change, and that the
-	// group give way to a rival.
+	// changeAt is the earliest time at which the leader may next propose a membership change. yieldAt is the same for a
+	// proposal that this group give way to a rival group.
 	changeAt, yieldAt time.Duration
 }
 
-// newConsensus resumes raft from the state on disk. It restores the machine from the snapshot, unless founded says that
-// the snapshot was just taken from that machine to found the group. A founder or a sole voter campaigns at once.
+// newConsensus resumes raft from the state on disk. It restores the state machine from the snapshot, unless founded is
+// set: the snapshot was then just taken from that state machine to create the group. The group's creator or a sole
+// voter campaigns at once.
 func newConsensus(s services, machine Machine, disk wire.State, founded bool) (c *consensus, err error) {
 	meta := disk.Meta
 	c = &consensus{services: s, group: meta.Group, term: disk.Hard.GetTerm(), vote: disk.Hard.GetVote(),
@@ -241,7 +243,7 @@ func (c *consensus) persist(m *pb.Message) {
 	}
 	if b.Snapshot != nil {
 		if err := c.state.restore(b.Snapshot, true); err != nil {
-			// Nothing has been written yet, so the disk stays as it was for a version that can read the snapshot.
+			// Nothing has been written yet, so a release that can read the snapshot will find the disk unchanged.
 			c.state.halt(err)
 			return
 		}

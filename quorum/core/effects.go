@@ -30,7 +30,7 @@ type Effects struct {
 	Sends   []Send
 	Answers []Answer
 	Events  []Event
-	// Applied says that the machine has changed.
+	// Applied says that log entries or a snapshot have changed the state machine.
 	Applied bool
 }
 

@@ -124,7 +124,7 @@ func converse(t *testing.T, script []byte) {
 			in = r.message(d.disk)
 		}
 		d.node.Step(d.now, in)
-		if r.roll(3) > 0 { // Otherwise the next input finds a write pending.
+		if r.roll(3) > 0 { // Sometimes skip this, so that the next input finds a disk write pending.
 			d.act()
 		}
 		d.node.Members(d.now)

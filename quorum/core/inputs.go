@@ -102,7 +102,7 @@ func (in Moved) happen(n *Node) {
 	}
 }
 
-// Secret says whether, from now on, every linked peer has proved that it knows a secret.
+// Secret says whether, from now on, every connected peer has authenticated with a shared secret.
 type Secret bool
 
 func (in Secret) happen(n *Node) { n.policy.Secret = bool(in) }

@@ -38,7 +38,7 @@ func (c *consensus) tick(paused bool) {
 	c.requests.fail(func(r *request) bool { return now >= r.deadline+4*c.disk.took })
 }
 
-// outpaced reports whether this leader's disk is stuck, or holds up a group that is much quicker without it.
+// outpaced reports whether this leader's disk is stuck, or is slow while the other members store entries much sooner.
 func (c *consensus) outpaced() bool {
 	durable, _ := c.state.LastIndex()
 	lost, age := c.lead.race.lost(c.table.Now, c.last, durable, c.rn.BasicStatus().GetCommit()), c.disk.age(c.table.Now)
@@ -88,8 +88,9 @@ func (c *consensus) succeeds(leader uint64) bool {
 	return first >= 0 && c.table.Members[first].Raft == c.state.self
 }
 
-// hurry acts like linkDown if the leader has been silent for hurryAfter. It does nothing once another term has begun,
-// or while this member's disk is slow, since it would then disturb an election that is under way.
+// hurry starts an election early, as linkDown does, if the leader has been silent for hurryAfter. It does nothing once
+// another term has begun, or while this member's disk is slow, since it would then disturb an election that is under
+// way.
 func (c *consensus) hurry() {
 	last := c.lastLeader
 	silent := func(m peers.Member) bool { return m.Raft == last.id && m.Silence >= hurryAfter }
@@ -112,8 +113,8 @@ func (c *consensus) campaign() {
 	}
 }
 
-// changeMembers proposes the planner's next change, once the last one is applied or has timed out. A leader that is to
-// be removed hands over first.
+// changeMembers proposes the next planned change of the Raft membership, once the last one is applied or has timed out.
+// A leader that is to be removed transfers its leadership first.
 func (c *consensus) changeMembers() {
 	if c.state.roster.Joint() {
 		return
@@ -137,9 +138,9 @@ func (c *consensus) changeMembers() {
 	}
 }
 
-// yield proposes that this group give way to a rival group, if the machine accepts the rival's claims. Two groups can
-// form if their sentinels did not see each other at first. A group yields by an entry in its own log, so it cannot
-// decide anything afterwards.
+// yield proposes that this group dissolve in favour of a rival group, if the state machine decides so from the list of
+// primaries that the rival claims. Two groups can form if their sentinels did not see each other at first. A group
+// dissolves by an entry in its own log, so it cannot decide anything afterwards.
 func (c *consensus) yield() {
 	for _, p := range c.table.Live {
 		if !c.table.InRivalGroup(p) || c.table.Now < c.lead.yieldAt {
@@ -155,9 +156,9 @@ func (c *consensus) yield() {
 	}
 }
 
-// answerOutsider handles a peer that announces this group but an identity that is not in the roster. If that identity
-// has left, or believes that it is a member, the peer is told to start over. If the peer shares its myid with an active
-// member, that is logged.
+// answerOutsider handles a peer that claims to belong to this group, but whose Raft identity is not among the members.
+// If that identity has left the group, or the peer believes that it is a member, the peer is told to start over. If the
+// peer shares its myid with an active member, that is logged.
 func (c *consensus) answerOutsider(p *peers.Peer) {
 	notice := c.state.roster.Departed(p.Said.Raft)
 	switch {

@@ -18,7 +18,8 @@ const (
 	electionTicks  = 10
 	heartbeatTicks = 2
 
-	// hurryAfter is the silence after which a leader is given up when a decision is urgent: three heartbeats.
+	// hurryAfter is how long a leader may be silent before a member that urgently needs a decision gives up on it: three
+	// heartbeats.
 	hurryAfter = 3 * heartbeatTicks * TickEvery
 )
 
@@ -51,15 +52,16 @@ const (
 	readsMax = 4096
 
 	// diskSlow and diskStuck are the write durations beyond which a disk counts as slow or stuck. A slow disk is probed
-	// every diskProbeEvery. A leader hands over if the others commit diskRatio times as quickly as it writes. Equal disks
-	// differ by less than that, even when a write has to wait for the previous one.
+	// every diskProbeEvery. A leader transfers its leadership if its own writes take diskRatio times as long as the other
+	// members need to commit. Equally fast disks differ by less than that, even when a write has to wait for the previous
+	// one.
 	diskSlow       = ElectionTimeout
 	diskStuck      = 10 * time.Second
 	diskProbeEvery = 10 * time.Second
 	diskRatio      = 5
 
-	// rolledBackAfter is how long all heartbeats must show that this log has lost acknowledged entries, before the member
-	// gives up its identity.
+	// rolledBackAfter is how long the leader's heartbeats must keep showing that this member's log has lost entries that
+	// it had acknowledged, before the member gives up its Raft identity.
 	rolledBackAfter = time.Second
 	// pruneAfter is how long a member must have been silent for RESET to remove it.
 	pruneAfter = 5 * time.Second

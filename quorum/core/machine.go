@@ -15,11 +15,12 @@ type Machine interface {
 
 // Yielder is a Machine whose group may dissolve in favour of another group, when two have formed for the same fleet.
 type Yielder interface {
-	// Show returns this group's claims, a short summary that other groups pass to their Yields.
+	// Show returns a short summary of this group's state. Another group passes it to its own Yields, to decide which of
+	// the two dissolves.
 	Show() []byte
-	// Yields reports whether a group in this state gives way to the group whose claims are shown. first breaks a tie in
-	// favour of the other group. Like Apply, it must depend only on the state and its arguments. At most one of any two
-	// groups may yield to the other, and the one that stays must never change into one that would yield.
+	// Yields reports whether a group in this state dissolves in favour of the group whose Show returned shown. first
+	// breaks a tie in favour of the other group. Like Apply, it must depend only on the state and its arguments. At most
+	// one of any two groups may yield to the other, and the one that stays must never change into one that would yield.
 	Yields(shown []byte, first bool) bool
 }
 

@@ -52,8 +52,8 @@ type Node struct {
 	// log is nil unless the lifecycle's state is Pledged, Joining or Member.
 	log *consensus
 
-	// applied is the last index that the machine applied in an earlier group. It is used until this sentinel has the
-	// current group's state.
+	// applied is the last log index that the state machine applied while this sentinel was in an earlier group. It is used
+	// until this sentinel has the current group's state.
 	applied uint64
 	// knewLeader is set once this process has known any leader.
 	knewLeader bool
@@ -107,7 +107,8 @@ func (n *Node) Take() Effects {
 // Announcement returns what this sentinel currently tells its peers about itself.
 func (n *Node) Announcement() wire.Announcement { return n.life.Announcement(n.logView()) }
 
-// announce sends an announcement, with the machine's claims if the peer belongs to another group.
+// announce sends an announcement. If the peer belongs to another group, it adds the state machine's claims, from which
+// the two groups decide which of them gives way.
 func (n *Node) announce(to string, a wire.Announcement) {
 	if p := n.table.Get(to); a.Formed && p != nil && p.Said.Formed && !n.table.InGroup(p) {
 		a.Claims = n.log.state.claims()
@@ -158,7 +159,8 @@ func (n *Node) followLog(log *consensus) {
 	case exit == lifecycle.Halt:
 		n.halt(log.state.fault)
 	case exit == lifecycle.Remove && !n.knewLeader:
-		// The removal may predate this process. A restart ends a removal, so rejoin.
+		// The removal from the group may predate this process. A removed sentinel may rejoin once it has restarted, so
+		// rejoin.
 		n.transit(lifecycle.Transition{Cause: lifecycle.Evict}, nil)
 	case exit != lifecycle.None:
 		n.transit(lifecycle.Transition{Cause: exit}, nil)
@@ -179,7 +181,8 @@ func (n *Node) decide() {
 	}
 }
 
-// transit makes a lifecycle transition that changes the pledge, and answers token once the change is durable.
+// transit makes a lifecycle transition that changes which group this sentinel has promised to be in (its pledge). It
+// answers the request identified by token once the change is durable.
 func (n *Node) transit(t lifecycle.Transition, token any) {
 	from := n.life.Meta.Group
 	meta, first, ok := n.life.Begin(t, n.logView().Applied)
@@ -208,7 +211,7 @@ func (n *Node) transit(t lifecycle.Transition, token any) {
 	}}})
 }
 
-// resume starts raft if the lifecycle's state is one that follows a log.
+// resume starts raft if this sentinel has promised to join a group, is joining one, or is a member.
 func (n *Node) resume(disk wire.State, founded bool) (err error) {
 	if n.life.Is(lifecycle.Pledged | lifecycle.Joining | lifecycle.Member) {
 		n.log, err = newConsensus(n.services, n.machine, disk, founded)
@@ -217,7 +220,7 @@ func (n *Node) resume(disk wire.State, founded bool) (err error) {
 	return err
 }
 
-// leaveLog discards the raft instance of the current identity, and fails its pending requests.
+// leaveLog discards the raft instance of this sentinel's current Raft id, and fails its pending requests.
 func (n *Node) leaveLog() {
 	if log := n.log; log != nil {
 		log.requests.fail(func(*request) bool { return true })

@@ -328,8 +328,9 @@ func TestStaticPeers(t *testing.T) {
 	}
 }
 
-// A member sees another group even if a static list excludes that group's members. Only a group that has replaced this
-// one ends it, and a forced new group replaces only its founder's own group.
+// A member detects a rival group even if its static peer list excludes that group's members. The member's own group
+// ends only if the rival has replaced it. A group that is founded by force replaces only the group that its founder was
+// in.
 func TestAnotherGroup(t *testing.T) {
 	for _, static := range [][]Peer{nil, {{Addr: "b"}, {Addr: "c"}}} {
 		d := newDesk(t, stateOf(t), static...)
@@ -393,8 +394,8 @@ func TestForgottenPeersAreStrangers(t *testing.T) {
 	}
 }
 
-// A sentinel that pledged itself to a formed group is released if that group vanishes before admitting it. A sentinel
-// that pledged itself to an unformed group stays bound, since the group may form with its pledge.
+// A sentinel that promised to join a formed group is released if that group vanishes before admitting it. A promise to
+// a group that has not formed yet stays binding, since the group may form by counting on it.
 func TestLatePledge(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for _, formed := range []bool{true, false} {
@@ -469,8 +470,9 @@ func TestNewLeaderKeepsQuestions(t *testing.T) {
 	t.Fatal("b has no answer")
 }
 
-// When a member's messages stop reaching the leader, the leader announces that at once and not a second later. The
-// member uses no relay until it knows, so none of its answers gets through.
+// When a member's messages stop reaching the leader, the leader announces that at once and not a second later. Only
+// after that announcement does the member send its messages through another member, so until then all its answers are
+// lost.
 func TestSilenceIsToldAtOnce(t *testing.T) {
 	d := at(t, leading)
 	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true})
@@ -501,7 +503,8 @@ func TestSilenceIsToldAtOnce(t *testing.T) {
 	}
 }
 
-// A member that was paused reads stale announcements. It must not report Steady, as a voter may have died meanwhile.
+// A member that was paused reads stale announcements. It must not report Steady (all voters are present), as a voter
+// may have died meanwhile.
 func TestWokenMemberIsNotSteady(t *testing.T) {
 	d := at(t, following)
 	announcements := func() {
@@ -528,7 +531,7 @@ func TestWokenMemberIsNotSteady(t *testing.T) {
 	}
 }
 
-// When an operator forces a new group after a removal, the machine continues from its current state.
+// When an operator forces a new group on a member that was removed, the state machine continues from its current state.
 func TestForceAfterARemoval(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	removed := wire.Notice{Group: 5, Raft: idA, Final: true, Term: math.MaxUint64}
@@ -562,8 +565,8 @@ func TestForceAfterARemoval(t *testing.T) {
 	}
 }
 
-// If all members that a sentinel knew were replaced while it was away, none that it trusts can tell it so. It rejoins
-// as a new member, unless the strangers still name a member that it knows.
+// If all members that a sentinel knew were replaced while it was away, no peer that it trusts can tell it so. It then
+// rejoins as a new member, unless the unknown peers still list a member that it knows.
 func TestAllWereReplaced(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for _, named := range []bool{true, false} {

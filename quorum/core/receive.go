@@ -38,7 +38,7 @@ func (c *consensus) receiveRaft(from string, m *pb.Message) error {
 		}
 		return nil
 	case isRequest(m) && m.GetTerm() == 0 && r.Has(from) && !r.Is(m.GetFrom(), from):
-		return nil // A former leader of an earlier release has forwarded the request. Its author will resend it.
+		return nil // Forwarded by an older release's ex-leader. The author will resend it.
 	case notice != nil:
 		c.transport.Send(from, wire.Message{Notice: notice})
 		return nil

@@ -71,7 +71,7 @@ func TestOnlyMembersSpeak(t *testing.T) {
 				raft uint64
 			}{{"x", idX}, {"x", idB}, {"b", idC}} {
 				if kind == pb.MsgTransferLeader && by.from == "b" {
-					continue // Any member may ask for any other to lead.
+					continue // Any member may request a leadership transfer on behalf of another.
 				}
 				d := at(t, where)
 				d.hear("x", wire.Announcement{ID: "x", Addr: "x", Group: 5, Raft: idX, Formed: true,
@@ -98,7 +98,8 @@ func TestOnlyMembersSpeak(t *testing.T) {
 	}
 }
 
-// An announcement also names sentinels that its sender merely hears. That gives them no right to remove a member.
+// An announcement also lists sentinels that its sender can merely hear, and that are not members. Being listed gives
+// such a sentinel no right to remove a member.
 func TestStrangerRemovesNobody(t *testing.T) {
 	d := at(t, following)
 	d.hear("b", wire.Announcement{ID: "b", Addr: "b", Group: 5, Raft: idB, Formed: true,
@@ -125,8 +126,8 @@ func TestFollowerPassesNothingOn(t *testing.T) {
 	}
 }
 
-// A former leader of an earlier release (5c2ac6d) forwards proposals and reads under their author's identity. They are
-// dropped, but not reported as invalid.
+// A former leader that runs an earlier release (5c2ac6d) forwards proposals and reads under the identity of the member
+// that made them. Such messages are dropped, but not reported as invalid.
 func TestForwardedRequestsAreDropped(t *testing.T) {
 	for _, where := range []stage{following, leading} {
 		for _, kind := range []pb.MessageType{pb.MsgProp, pb.MsgReadIndex} {
@@ -165,7 +166,8 @@ func forged() map[string]wire.Message {
 	}
 }
 
-// Reserved identities and the member's own are refused at every stage, and the member's disk stays readable.
+// Messages that use a reserved identity, or the receiver's own, are refused at every stage of a node's lifecycle, and
+// the receiver's disk stays readable.
 func TestForgedIdentitiesAreRefused(t *testing.T) {
 	cryptotest.SetGlobalRandom(t, 1)
 	for name, m := range forged() {

@@ -132,7 +132,7 @@ func (s *replicated) applyProposal(index uint64, p roster.Entry, done func(seq u
 	case roster.KindPrune:
 		s.roster.Prune(p.Data)
 	case roster.KindYield:
-		if s.yields(p.Data) { // Check again, because the machine may have changed since the proposal.
+		if s.yields(p.Data) { // Check again, because the state machine may have changed since the proposal.
 			s.exit = lifecycle.Yield
 		}
 	}
@@ -159,7 +159,8 @@ func removal(byOperator bool) lifecycle.Cause {
 	return lifecycle.Evict
 }
 
-// yields reports whether this group gives way to the rival described by data, the payload of a KindYield entry.
+// yields reports whether this Raft group gives way to the rival group described by data, the payload of a KindYield
+// entry.
 func (s *replicated) yields(data []byte) bool {
 	var other wire.GroupID
 	c := wire.Reader(data)
@@ -168,7 +169,8 @@ func (s *replicated) yields(data []byte) bool {
 	return ok && c.Err == nil && other != s.roster.Group && y.Yields(c.Buf, other < s.roster.Group)
 }
 
-// claims returns the machine's claims for other groups to see, or "" if it has none or they are too long.
+// claims returns what the state machine shows to rival groups, so that they can decide which group gives way (see
+// [Yielder]). It returns "" if there is nothing to show, or it is too long.
 func (s *replicated) claims() string {
 	if y, ok := s.machine.(Yielder); ok {
 		if b := y.Show(); len(b) <= wire.ClaimsMax {

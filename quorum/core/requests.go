@@ -10,7 +10,7 @@ import (
 	"valkey/quorum/core/roster"
 )
 
-// request is a proposal or a confirmed read that a caller waits for.
+// request is a proposal, or a read that the leader must confirm (ReadIndex), for which a caller waits.
 type request struct {
 	token    any
 	deadline time.Duration
@@ -47,7 +47,8 @@ type requests struct {
 	tryAgain time.Duration
 }
 
-// full reports whether the next proposal would push the oldest out of the window that the roster remembers.
+// full reports whether one more proposal would push the oldest pending one out of the window of sequence numbers that
+// the roster remembers to detect duplicates.
 func (r *requests) full() bool {
 	return len(r.proposals) > 0 && r.seq+1-r.proposals[0].seq >= roster.WindowSize
 }

@@ -26,7 +26,7 @@ type screen struct {
 	leader uint64
 	// last is the last index of the log, durable or not.
 	last uint64
-	// reads is, on a leader, the highest ReadIndex position that a heartbeat of this term has carried.
+	// reads is, on a leader, the highest count of begun ReadIndex requests that a heartbeat of this term has carried.
 	reads uint64
 }
 

@@ -14,7 +14,7 @@ import (
 // Status is what a member knows of its group now.
 type Status struct {
 	Group GroupID
-	// Pledged is set while this sentinel is bound to Group but does not have its state yet.
+	// Pledged is set while this sentinel is bound to Group but does not have the group's state yet.
 	Pledged bool
 	// Formed is set once this sentinel is a member, and has the group's state.
 	Formed bool
@@ -22,7 +22,7 @@ type Status struct {
 	Removed bool
 	// Halted is set if the log holds data that this version cannot read, so this sentinel takes no part.
 	Halted bool
-	// Need is the minimum number of pledges that a new group would need.
+	// Need is how many sentinels must pledge (bind themselves) to a new group for it to form.
 	Need int
 	// Known counts the sentinels seen that could be members, including this one.
 	Known int
@@ -48,7 +48,7 @@ type Status struct {
 	Changing bool
 	// Steady is set if all voters are present and the configuration is not changing, so that it is safe to replace one.
 	Steady bool
-	// Secret is set if every linked peer has proved that it knows a secret.
+	// Secret is set if every connected peer has proved that it knows a password.
 	Secret bool
 	// Unwelcome is set if learners are denied votes because untrusted addresses would then have a majority.
 	Unwelcome bool
@@ -129,7 +129,7 @@ func (n *Node) Members(now time.Duration) (out []Member) {
 	return out
 }
 
-// Group returns the group that this sentinel belongs or is pledged to, or 0 if there is none.
+// Group returns the group that this sentinel belongs to or has pledged to join, or 0 if there is none.
 func (n *Node) Group() GroupID { return n.life.Meta.Group }
 
 // IsMember reports whether a peer belongs to this member's group.

@@ -13,8 +13,8 @@ import (
 
 const (
 	// settleMin is how long the set of live peers must be stable before a sentinel joins a group, or founds one while some
-	// known peers are missing. It is also how long live peers have to pledge themselves before the group forms without
-	// them.
+	// known peers are missing. It is also how long a founder waits for live peers to promise to join, before it forms the
+	// group without them.
 	settleMin = time.Second
 	// settleFew is how long no new sentinel must have appeared before Expect.Least sentinels are enough to form a group.
 	settleFew = 5 * time.Second
@@ -38,8 +38,8 @@ func (e Expect) String() string {
 // bootstrap forms a group without a list of peers, from announcements alone.
 //
 // When enough sentinels see each other, the one that ranks first draws a group id and becomes its founder. The others
-// pledge themselves to it. When enough pledges are announced, the founder writes the group's first state, in which the
-// pledgers are the voters.
+// pledge themselves to it: they promise to join. When enough pledges are announced, the founder writes the group's
+// first state, in which the pledgers are the voters.
 //
 // No two groups count the same pledge, because
 //
@@ -53,8 +53,9 @@ type bootstrap struct {
 	table  *peers.Table
 	expect Expect
 
-	// founderSeen and founderAddr are used while Pledged. They are the last time at which the founder could still have
-	// formed the group, and its address, which is kept even after the peer table drops the founder.
+	// founderSeen and founderAddr are used while this sentinel waits for a group that it has promised to join. founderSeen
+	// is the last time at which the founder could still have formed the group. founderAddr is the founder's address, which
+	// is kept even after the peer table drops the founder.
 	founderSeen time.Duration
 	founderAddr string
 }
@@ -98,8 +99,9 @@ func outranks(a, b *wire.Announcement) bool {
 	return cmp.Or(cmp.Compare(b.Applied, a.Applied), cmp.Compare(a.ID, b.ID)) < 0
 }
 
-// whileUnbound returns the next transition for an Unbound sentinel. It joins a formed group if there is one. Otherwise
-// it pledges itself to the highest-ranking founder, or founds a group if it ranks first itself.
+// whileUnbound returns the next transition for a sentinel that is committed to no group. It joins a formed group if
+// there is one. Otherwise it promises to join the highest-ranking founder of a group, or founds one if it ranks first
+// itself.
 func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 	t := b.table
 	switch best, undecided := b.groupToJoin(); {
@@ -137,10 +139,10 @@ func (b *bootstrap) whileUnbound(own *wire.Announcement) Transition {
 
 // groupToJoin picks one of the formed groups that live peers announce, or returns nil.
 //
-// A sentinel that starts at a reused address gets announcements from a fleet that is not its own. So it joins only a
-// group of which discovery has shown it a member, and is undecided about others until discovery has had time. The
-// exception is a sentinel that has reached no server and knows no peer: it joins a group that has a member at its
-// address.
+// A sentinel that starts at a reused address gets announcements from a fleet that is not its own. So it joins a group
+// only if its own discovery has found one of that group's members, and is undecided about other groups until discovery
+// has had time. The exception is a sentinel that has reached no server and knows no peer: it joins a group that lists a
+// member at this sentinel's address.
 func (b *bootstrap) groupToJoin() (best *wire.Announcement, undecided bool) {
 	t := b.table
 	var formed []*wire.Announcement
@@ -184,15 +186,15 @@ func (b *bootstrap) hasEnded(g wire.GroupID) bool {
 	return slices.Contains(b.table.Self.Retired, g) || slices.ContainsFunc(b.table.Live, knows)
 }
 
-// whileFounding returns the next transition for a founder. It forms the group once enough sentinels have pledged
-// themselves, and abandons it for a formed group or a founder of higher rank.
+// whileFounding returns the next transition for the sentinel that is founding a group. It forms the group once enough
+// sentinels have promised to join, and abandons it for a formed group or a founder of higher rank.
 func (b *bootstrap) whileFounding(own *wire.Announcement) Transition {
 	t := b.table
 	formed, undecided := b.groupToJoin()
 	if formed != nil {
 		return Transition{Cause: Abandon, Peer: formed.ID}
 	}
-	awaited := false // Waiting is worthwhile: a peer that pledges itself before the group forms is a voter at once.
+	awaited := false // Waiting is worthwhile: a peer that promises to join before the group forms is a voter at once.
 	for _, p := range t.Live {
 		if p.Said.IsFounder && !p.Said.Formed && outranks(&p.Said, own) {
 			return Transition{Cause: Abandon, Peer: p.ID}
@@ -205,7 +207,7 @@ func (b *bootstrap) whileFounding(own *wire.Announcement) Transition {
 	return Transition{Cause: Form}
 }
 
-// pledgers returns this sentinel and the live peers that are pledged to its group.
+// pledgers returns this sentinel and the live peers that have promised to join its group.
 func (b *bootstrap) pledgers() []*roster.Member {
 	t := b.table
 	members := []*roster.Member{{Raft: t.Self.Raft, ID: t.Self.MyID, Addr: t.Addr}}
@@ -218,8 +220,8 @@ func (b *bootstrap) pledgers() []*roster.Member {
 	return members
 }
 
-// whileWaiting returns the transition that withdraws the pledge of a Pledged or Joining sentinel, once that pledge can
-// no longer lead to membership.
+// whileWaiting returns the transition by which a Pledged or Joining sentinel withdraws its promise to join a group,
+// once that promise can no longer lead to membership.
 func (b *bootstrap) whileWaiting() Transition {
 	t := b.table
 	elsewhere := 0
@@ -233,8 +235,8 @@ func (b *bootstrap) whileWaiting() Transition {
 			elsewhere++
 		}
 	}
-	// A founder that is merely silent may have formed the group with others. That is ruled out only once the founder, or
-	// another sentinel at its address, announces that it does not know the group.
+	// The founder (the sentinel that started the group) may be silent and yet have formed the group with others. That is
+	// ruled out only once the founder, or another sentinel at its address, announces that it does not know the group.
 	founder := t.Get(t.Self.Founder)
 	if founder != nil {
 		b.founderAddr = founder.Addr
@@ -256,7 +258,7 @@ func (b *bootstrap) whileWaiting() Transition {
 	return Transition{}
 }
 
-// seesMember reports whether a live peer holds the state of the group that this sentinel is pledged to.
+// seesMember reports whether a live peer is already a member of the group that this sentinel has promised to join.
 func (b *bootstrap) seesMember() bool {
 	return slices.ContainsFunc(b.table.Live, func(p *peers.Peer) bool { return p.Said.Formed && b.table.InGroup(p) })
 }

@@ -8,13 +8,14 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// Life is a sentinel's lifecycle state machine. A transition that changes the pledge has two steps: [Life.Begin]
-// returns what must be written and enters Switching, and [Life.Commit] enters the new state once that is durable.
+// Life is a sentinel's lifecycle state machine. A transition that changes which group the sentinel has promised to
+// belong to has two steps. [Life.Begin] returns what must be written and enters Switching, and [Life.Commit] enters the
+// new state once that is durable.
 type Life struct {
 	State State
 	// Target equals State, except while Switching, when it is the state that follows.
 	Target State
-	// Meta is the pledge as it is on disk.
+	// Meta is the state on disk, mainly the sentinel's promise to belong to a group.
 	Meta wire.Meta
 
 	table     *peers.Table
@@ -67,8 +68,8 @@ func (l *Life) Enter(c Cause) {
 	}
 }
 
-// Begin starts a transition, if [Rules] allows it. It returns the Meta to write and, if this sentinel forms a group,
-// that group's first roster.
+// Begin starts a transition, if [Rules] allows it. It returns the Meta to write to disk and, if this sentinel forms a
+// group, that group's first roster (member list).
 func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roster.Roster, ok bool) {
 	rule, old := Rules[t.Cause], l.Meta
 	if !l.Is(rule.From) {
@@ -80,8 +81,8 @@ func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roste
 		meta.Retired = slices.Concat(old.Retired[max(0, len(old.Retired)+1-wire.HistoryMax):], []wire.GroupID{old.Group})
 	case t.Cause == Form:
 		meta, first = old, roster.New(old.Group, l.bootstrap.pledgers()...)
-		// A group founded on earlier state replaces the retired groups. That ends a dissolved group for its silent voter too,
-		// which may trust none of the other members.
+		// A group that inherits applied entries declares that it replaces the retired groups. A voter that was unreachable
+		// when its group dissolved thus learns of that too, even if it trusts none of the other members.
 		if applied > 0 {
 			first.Replaces = old.Retired
 		}
@@ -106,8 +107,8 @@ func (l *Life) Begin(t Transition, applied uint64) (meta wire.Meta, first *roste
 	return meta, first, true
 }
 
-// successor returns the roster of a group with only this sentinel, which replaces the group that it belongs or is
-// pledged to.
+// successor returns the roster (member list) of a new group with only this sentinel. It replaces the group that the
+// sentinel belongs to, or has promised to join.
 func (l *Life) successor(meta wire.Meta) *roster.Roster {
 	t := l.table
 	r := roster.New(meta.Group, &roster.Member{Raft: meta.Raft, ID: meta.MyID, Addr: t.Addr})
@@ -128,7 +129,7 @@ func (l *Life) successor(meta wire.Meta) *roster.Roster {
 func (l *Life) Commit(meta wire.Meta) {
 	l.Meta, l.State = meta, l.Target
 	l.bootstrap.founderSeen, l.bootstrap.founderAddr = l.table.Now, ""
-	if l.State == Founding { // The peers' time to pledge themselves starts now.
+	if l.State == Founding { // The time that the peers get to promise to join starts now.
 		l.table.ChangedAt = l.table.Now
 	}
 }
@@ -142,10 +143,11 @@ func (l *Life) SetExpect(e Expect) {
 	}
 }
 
-// Need is how many pledges a group would need now.
+// Need is how many sentinels would have to promise to join, for a group to be formed now.
 func (l *Life) Need() Expect { return l.bootstrap.need() }
 
-// Recovered reports whether this process formed the current group by the transition Recover.
+// Recovered reports whether this process formed the current group to replace one that had lost its majority for good
+// (the transition Recover).
 func (l *Life) Recovered() bool { return l.Is(Member) && l.recovery.recovered == l.Meta.Group }
 
 // Waiting reports whether this sentinel is trying to become a member.

@@ -27,11 +27,12 @@ import (
 type recovery struct {
 	table *peers.Table
 
-	// rank is this member's applied index while it finds the quorum lost, and otherwise 0. The highest rank recovers.
+	// rank is this member's applied index while it finds the quorum lost, and otherwise 0. The survivor with the highest
+	// rank forms the replacement group.
 	rank uint64
 	// recovered is the last group that this process formed by recovery.
 	recovered wire.GroupID
-	// replaced is the roster of the group whose quorum was lost in that recovery.
+	// replaced is the roster of the group that lost its quorum, and that the group in recovered was formed to replace.
 	replaced *roster.Roster
 }
 
@@ -77,15 +78,16 @@ func (r *recovery) leftBehind(log Log) Transition {
 			unfamiliar = true
 		}
 	}
-	// All members that this one knows were replaced while it was away, so no peer that it trusts can tell it so.
+	// The group replaced every member that this sentinel knows while it was away, so no trusted peer is left to tell it.
 	if unfamiliar && !familiar && !log.Leading && t.Now-t.Started >= peers.RecentFor {
 		return Transition{Cause: Estranged}
 	}
 	return Transition{}
 }
 
-// quorumLost reports whether the voters that are neither lost nor given up are no majority. A sentinel that answers at
-// an address stands for one vote, however many voters had that address.
+// quorumLost reports whether the voters that remain are no majority, after leaving out those replaced by a newcomer and
+// those silent for too long. A sentinel that answers at an address stands for one vote, however many voters had that
+// address.
 func (r *recovery) quorumLost(voters []uint64) bool {
 	lost, givenUp := map[string]bool{}, 0
 	for _, m := range r.table.Members {
@@ -120,8 +122,9 @@ func (r *recovery) givenUp(m peers.Member) bool {
 	return silent && !slices.ContainsFunc(t.Live, hearsIt) && t.Self.Roster.HasQuorum(seatTaken)
 }
 
-// overtaken reports whether a sentinel at the address of a member of old belongs to another group that has a leader.
-// That group was formed while no survivor was there, or while the survivor was paused before it had added any voter.
+// overtaken reports whether a sentinel at the address of a member of old, the group that lost its quorum, belongs to
+// another group that has a leader. That other group was formed while no survivor of old was present, or while the
+// recovering survivor was stalled and had not yet added any voter.
 func (r *recovery) overtaken(old *roster.Roster) bool {
 	return slices.ContainsFunc(r.table.Live, func(p *peers.Peer) bool {
 		inItsPlace := func(m *roster.Member) bool { return p.At(m.Addr) }
@@ -129,8 +132,9 @@ func (r *recovery) overtaken(old *roster.Roster) bool {
 	})
 }
 
-// firstSurvivor reports whether this member is the one to recover the group. Every other member must be lost, given up
-// or present. Every present one must also find the quorum lost, know this member, and rank below it.
+// firstSurvivor reports whether this member is the one to form the replacement group. Every other member must be
+// present, lost, or silent for so long that it counts as lost. Every present one must also find the quorum lost, know
+// this member, and rank below it.
 func (r *recovery) firstSurvivor() bool {
 	t := r.table
 	here := func(p *peers.Peer) bool { return p != nil && p.Status == peers.Present && t.InGroup(p) }
@@ -160,13 +164,14 @@ func (r *recovery) dissolve(least int) Transition {
 		all[c.Addr] = true
 	}
 	for _, p := range t.Live {
-		// Members of other groups count only once a restart cannot explain the silence.
+		// Members of other groups count only once the voter has been silent for longer than a restart would explain.
 		counts := t.InGroup(p) || p.Said.Group != 0 && gone.Silence >= peers.RecentFor
 		if counts && p.Settled && p.Addr != "" {
 			present[p.Addr] = true
 		}
 	}
-	delete(present, gone.Addr) // A newcomer at that address makes the voter Lost, which Recover handles.
+	// Ignore a newcomer at the silent voter's address: the voter then counts as Lost, and the Recover transition applies.
+	delete(present, gone.Addr)
 	if len(present) > len(all)/2 && len(present) >= least {
 		return Transition{Cause: Dissolve, Peer: gone.ID}
 	}

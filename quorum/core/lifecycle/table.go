@@ -15,21 +15,26 @@ import "valkey/quorum/core/wire"
 type State uint8
 
 const (
-	// Unbound has no pledge. It looks for a group to join or to found.
+	// Unbound is the state of a sentinel that is committed to no group. It looks for a group to join or to create.
 	Unbound State = 1 << iota
-	// Founding has drawn a group's id and collects pledges. It alone can form that group.
+	// Founding is the state of a sentinel that has chosen a new group's id and collects its peers' promises to join. It
+	// alone can form that group.
 	Founding
-	// Pledged has promised its vote to a founder. The founder may count the pledge at any time, so it is binding.
+	// Pledged is the state of a sentinel that has promised to be a voter in the group that a peer is forming. That peer
+	// may count on the promise at any time, so it is binding.
 	Pledged
-	// Joining has pledged itself to a group that was already formed, and waits to be admitted.
+	// Joining is the state of a sentinel that has committed itself to an already formed group, and waits to be admitted.
 	Joining
-	// Member holds its group's state, as a voter or a learner.
+	// Member is the state of a sentinel that belongs to a group and holds its replicated state, as a voter or a learner.
 	Member
-	// Removed was taken out by an operator. It is Unbound on disk, and stays out until its process restarts.
+	// Removed is the state of a sentinel that an operator has taken out of the group. It is stored on disk as Unbound, and
+	// the sentinel stays out until its process restarts.
 	Removed
-	// Halted has met a log that this version cannot read, and takes no part until its process restarts.
+	// Halted is the state of a sentinel that has met a log which this version cannot read. It takes no part until its
+	// process restarts.
 	Halted
-	// Switching waits for a transition to be durable. It announces nothing and takes no part in raft.
+	// Switching is the state of a sentinel that waits for a transition to be durable. It announces nothing and takes no
+	// part in raft.
 	Switching
 )
 
@@ -66,8 +71,8 @@ const (
 // Rule is one row of the transition table.
 type Rule struct {
 	From, To State
-	// Retires says that the group which the sentinel leaves has ended, or will never be formed. The sentinel remembers
-	// and announces that, which frees the others.
+	// Retires says that the group which the sentinel leaves has ended, or will never be formed. The sentinel remembers and
+	// announces that, so that its peers can leave the group too.
 	Retires bool
 	// Reason explains the transition in the operator's log.
 	Reason string
@@ -105,23 +110,25 @@ var Rules = [...]Rule{
 	Halt:    {From: Unbound | Founding | bound | Removed | Switching, To: Halted},
 }
 
-// Transition is a cause and its particulars. The zero value means that nothing is to be done.
+// Transition is a requested change of state: its cause, with details. The zero value means that nothing is to be done.
 type Transition struct {
 	Cause Cause
 	// Peer is the myid of the sentinel to name in the logged event.
 	Peer string
-	// Group and Founder say which group to pledge to, where the rule leads to Pledged or Joining.
+	// Group and Founder identify the group that the sentinel commits to, and that group's creator, if the transition leads
+	// to Pledged or Joining.
 	Group   wire.GroupID
 	Founder string
 }
 
 // Log summarizes what a member knows from its own Raft log and clock.
 type Log struct {
-	// Applied is the last index that the machine applied: in this group, or else in the one before.
+	// Applied is the last log index applied to the state machine: in this group or, failing that, in the member's previous
+	// group.
 	Applied uint64
 	Leading bool
 	// InContact is set while the member is in contact with a leader that a majority answers.
 	InContact bool
-	// Awake is set once the process has run without a pause for long enough to know which peers are present.
+	// Awake is set once the process has run long enough, without a stall, to know which peers are present.
 	Awake bool
 }

@@ -55,7 +55,8 @@ func TestDesignShowsTheRules(t *testing.T) {
 	}
 }
 
-// lifeIn returns the Life of sentinel b in the given state, in group 5 unless that state has no group.
+// lifeIn returns the Life of a sentinel named "b" that is in the given state. Its group id is 5, unless that state has
+// no group.
 func lifeIn(state State) *Life {
 	self := peers.Self{Meta: wire.Meta{MyID: "b", Boot: 3}}
 	if state&(Unbound|Removed) == 0 {

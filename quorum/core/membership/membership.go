@@ -21,8 +21,8 @@ const (
 	// succeedAfter is how long a voter must be silent before the learner that has replaced it gets its vote. A new leader
 	// waits as long before it judges silence at all: as a follower it heard the others only once a second.
 	succeedAfter = time.Second
-	// stableAfter is how long a learner that replaces no voter must keep up before it may get a vote on its own. It is
-	// also how long a member must keep a new address before the roster records it.
+	// stableAfter is how long a learner that replaces no voter must keep up with the log before it may get a vote without
+	// a second learner. It is also how long a member must keep a new address before the roster (member list) records it.
 	stableAfter = 10 * time.Second
 	// silentVoter is how long a voter may be silent before it can lose its vote. silentEven applies instead if the number
 	// of voters is even, since that tolerates no more failures than one voter fewer. A learner is dropped after
@@ -30,7 +30,7 @@ const (
 	silentEven    = 2 * time.Second
 	silentVoter   = 5 * time.Second
 	silentLearner = time.Minute
-	// votersMin is the number of voters below which silence never shrinks the group.
+	// votersMin is the fewest voters that may remain after unresponsive voters lose their votes.
 	votersMin = 3
 )
 
@@ -46,9 +46,9 @@ type Policy struct {
 
 // Planner plans the membership changes of one leader, one at a time.
 //
-// A sentinel that has pledged itself to the group is admitted as a learner. [Planner.Voters] then says who should vote,
-// and the difference from the current voters is proposed as one change, through a joint configuration if it has several
-// parts.
+// A sentinel that has promised to join the group is admitted as a learner. [Planner.Voters] then says who should vote.
+// The difference from the current voters is proposed as one change, through a joint configuration if it affects several
+// members.
 type Planner struct {
 	table  *peers.Table
 	policy *Policy
@@ -91,7 +91,8 @@ func (p *Planner) Next() pb.ConfChangeI {
 		addr, since := m.Addr, t.Now
 		if m.Raft == t.Self.Raft {
 			addr, since = t.Addr, t.MovedAt
-		} else if m.Peer != nil && m.Peer.Status == peers.Present { // Hellos alone never change a member's address.
+		} else if m.Peer != nil && m.Peer.Status == peers.Present {
+			// Take a new address only from a peer that is being heard, never from a Pub/Sub hello alone.
 			addr, since = m.Peer.Addr, m.Peer.MovedAt
 		}
 		if addr != "" && addr != m.Addr && t.Now-since >= stableAfter {
@@ -195,8 +196,8 @@ func (p *Planner) patience(limit time.Duration) time.Duration {
 	return max(peers.ActiveFor, min(limit, cmp.Or(p.policy.Forget, limit)))
 }
 
-// learners lists the matching learners that are not leaving. Those at trusted addresses come first, because untrusted
-// ones may be allowed a vote only after them.
+// learners lists the learners that satisfy match and are not leaving. Those at trusted addresses come first, because an
+// untrusted learner may be refused a vote until enough trusted ones have theirs.
 func (p *Planner) learners(match func(peers.Member) bool) []uint64 {
 	var trusted, untrusted []uint64
 	for _, m := range p.table.Members {
@@ -246,8 +247,8 @@ func (p *Planner) permits(voters, learners []uint64) bool {
 	return p.policy.Secret || !takeover
 }
 
-// Blocked reports whether learners lack votes only because they are untrusted. It works on any member, not just the
-// leader.
+// Blocked reports whether learners lack votes only because their addresses are untrusted (see [Planner.permits]). It
+// works on any member, not just the leader.
 func Blocked(table *peers.Table, policy *Policy) bool {
 	p := Planner{table: table, policy: policy}
 	learners := p.learners(func(m peers.Member) bool { return m.Silence < silentVoter })

@@ -11,12 +11,13 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// group describes a test's group as its leader a has seen it for a while. Each letter in a string is one sentinel.
+// group describes the Raft group of a test case, as its leader, sentinel "a", has seen it for a while. Each letter in a
+// string is one sentinel.
 type group struct {
 	voters, learners string
 	silent, leaving  string
 	untrusted        string
-	// moved maps a learner to the other member's address at which it was reached.
+	// moved maps a learner to the address at which it was reached, which is that of another member.
 	moved  map[rune]string
 	policy Policy
 	since  time.Duration

@@ -84,8 +84,9 @@ func (t *Table) displaced(m *roster.Member) bool {
 	return m.Addr == t.Addr
 }
 
-// IsActive reports whether the identity raft is Active. It need not be in the roster: the leader may have joined after
-// the last configuration change applied here, and an outgoing voter has already left the roster.
+// IsActive reports whether the Raft node id raft is this member's own, or has sent a raft message within ActiveFor. It
+// need not be in the roster: the leader may have joined after the last configuration change applied here, and an
+// outgoing voter has already left the roster.
 func (t *Table) IsActive(raft uint64) bool {
 	id := t.identities[raft]
 	return raft == t.Self.Raft || id.heard && t.Now-id.heardAt < ActiveFor
@@ -101,7 +102,7 @@ func (t *Table) foreign(g wire.GroupID) bool {
 	return g != 0 && g != t.Self.Group && !slices.Contains(t.Self.Roster.Replaces, g)
 }
 
-// foreignFor is how long another group is reported after it was last seen.
+// foreignFor is how long Foreign keeps reporting another sentinel group after it was last seen.
 const foreignFor = 30 * time.Second
 
 // Foreign returns another formed group that this member sees, even among peers that a static list excludes, or 0 if
@@ -127,9 +128,9 @@ func (t *Table) Vouches(a *wire.Announcement) bool {
 	})
 }
 
-// Owns reports whether the peer with the myid id may use the identity raft in this group. The roster decides. For an
-// identity that is not in it yet, a member's announcement does. A sentinel without a roster believes its founder, and
-// any peer that has the group's state.
+// Owns reports whether the peer with the myid id may use the Raft node id raft in this group. The roster decides. For a
+// node id that is not in the roster yet, a member's announcement decides. A sentinel without a roster believes the
+// group's founder, and any peer that has the group's state.
 func (t *Table) Owns(id string, raft uint64) bool {
 	r := t.Self.Roster
 	if m := r.Member(raft); m != nil {

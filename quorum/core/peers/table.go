@@ -36,12 +36,12 @@ type Contact struct {
 	Group wire.GroupID
 }
 
-// Self is the local member's own pledge, roster and leader.
+// Self is what the local member knows of itself: the group that it is bound to, and that group's roster and leader.
 type Self struct {
 	wire.Meta
 	// Roster is nil until this sentinel has the group's state.
 	Roster *roster.Roster
-	// Leader is the leader's identity, or 0 if unknown.
+	// Leader is the leader's Raft node id, or 0 if unknown.
 	Leader uint64
 }
 
@@ -52,9 +52,10 @@ type Peer struct {
 	Said wire.Announcement
 
 	// Status, Direct and Settled are computed by Observe.
-	Status  Status // Absent, Recent or Present, by the age of its last announcement
-	Direct  bool   // The peer is heard without a relay.
-	Settled bool   // The peer has been Present under the same identity for LostAfter.
+	Status Status // Absent, Recent or Present, by the age of its last announcement
+	Direct bool   // The peer is heard without a relay.
+	// Settled is set if the peer has been Present under the same Raft node id for LostAfter.
+	Settled bool
 
 	// Discovered says that discovery or the static list has shown the peer. Otherwise it has only introduced itself, or
 	// was introduced by another peer.
@@ -125,8 +126,8 @@ type Table struct {
 	Now     time.Duration
 	Started time.Duration
 
-	// Live are the peers that are at least Recent, in the order of their myids. Members are those of Self.Roster, in
-	// its order and including this one. Observe rebuilds both.
+	// Live are the peers that were heard within RecentFor, in the order of their myids. Members are the members in
+	// Self.Roster, in the roster's order and including this one. Observe rebuilds both lists.
 	Live    []*Peer
 	Members []Member
 
@@ -197,7 +198,7 @@ func (t *Table) add(id, addr string, speaks bool) *Peer {
 		return p
 	}
 	_, forgotten := t.forgotten[id]
-	forgotten = forgotten && !t.Self.Roster.Has(id) // An earlier pledge may have made the peer a member.
+	forgotten = forgotten && !t.Self.Roster.Has(id) // A forgotten peer may have become a member since.
 	badName := id == "" || id == t.Self.MyID || max(len(id), len(addr)) > wire.NameMax
 	alike := t.count(func(p *Peer) bool { return p.excluded == excluded })
 	if forgotten || badName || excluded && alike >= excludedMax {
@@ -303,8 +304,8 @@ func (t *Table) Announced(a *wire.Announcement) *Peer {
 // Heard records a valid raft message from the peer id under the identity raft.
 func (t *Table) Heard(id string, raft uint64) { t.note(raft, identity{id, t.Now, true}) }
 
-// note stores what is known of an identity. If the map is full it first drops all non-members, which return with their
-// next message.
+// note stores what is known of a Raft node id. If the map is full it first drops all non-members, which are added again
+// with their next message.
 func (t *Table) note(raft uint64, who identity) {
 	if len(t.identities) >= identitiesMax {
 		maps.DeleteFunc(t.identities, func(raft uint64, _ identity) bool { return t.Self.Roster.Member(raft) == nil })
@@ -312,7 +313,7 @@ func (t *Table) note(raft uint64, who identity) {
 	t.identities[raft] = who
 }
 
-// NameOf returns the myid of an identity in the group, or "".
+// NameOf returns the myid of the sentinel with the Raft node id raft in this group, or "" if it is unknown.
 func (t *Table) NameOf(raft uint64) string {
 	if m := t.Self.Roster.Member(raft); m != nil {
 		return m.ID
@@ -320,7 +321,7 @@ func (t *Table) NameOf(raft uint64) string {
 	return t.identities[raft].name
 }
 
-// InGroup reports whether a peer belongs or is pledged to this member's group.
+// InGroup reports whether a peer belongs to this member's group, or has pledged to join it.
 func (t *Table) InGroup(p *Peer) bool { return p.Said.Group != 0 && p.Said.Group == t.Self.Group }
 
 // related reports whether p announces the same group as this member, or may yet end up in it because neither of the two

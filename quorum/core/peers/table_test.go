@@ -68,7 +68,8 @@ func TestTableIsBounded(t *testing.T) {
 	}
 }
 
-// A sentinel that was forgotten while its pledge was on its way still becomes a member, and must be heard.
+// A sentinel that was forgotten while its promise to join the group was in flight still becomes a member, so its
+// announcements must be accepted.
 func TestForgottenMemberIsHeard(t *testing.T) {
 	table := NewTable("a", nil, 0)
 	table.Forget("b")

@@ -117,9 +117,9 @@ func (tr *Transport) Receive(link string, m wire.Message, deliver func(from stri
 	}
 }
 
-// accept reports whether to accept a message that the peer from sent through the relay via. A member trusts only
-// members as relays, including one that is not in its roster yet: the message may hold the very entry by which the
-// relay joined.
+// accept reports whether to accept a message that the peer from has sent through the relay via. A member trusts only
+// other members as relays. That includes a member that is not in its roster yet, since the message may hold the very
+// entry by which that relay joined.
 func (tr *Transport) accept(from string, via *Peer) bool {
 	t := tr.Table
 	if r := t.Self.Roster; r != nil && !r.Is(via.Said.Raft, via.ID) && !t.Vouches(&via.Said) {

@@ -8,8 +8,8 @@ import (
 	"valkey/quorum/core/wire"
 )
 
-// The announcement in which b says that it hears c may be lost. A message from c that b relays proves the same, for a
-// while.
+// TestReplyTakesTheRelayThatBroughtTheMessage checks that once member b has relayed a message from c, replies to c go
+// through b for a while. They must, since b's announcement that it hears c may have been lost.
 func TestReplyTakesTheRelayThatBroughtTheMessage(t *testing.T) {
 	table := tableOfA()
 	tr := &Transport{Table: table}

@@ -73,14 +73,14 @@ func (r *Roster) DecodeChange(e *pb.Entry) (*pb.ConfChangeV2, error) {
 }
 
 // ApplyChange updates the roster for the change cc, which gave raft the configuration conf. It calls report for each
-// member that joins, gets a vote or leaves. Trust follows a sentinel to its new address, and to the identity that takes
-// over its vote.
+// member that joins, gets a vote or leaves. If a sentinel's address is trusted (may get a vote without a password), its
+// new address becomes trusted too, as does that of a new Raft id that takes over its vote.
 func (r *Roster) ApplyChange(cc *pb.ConfChangeV2, conf *pb.ConfState, report func(pb.ConfChangeType, *Member)) {
 	var id, addr string
 	context := wire.Reader(cc.GetContext())
 	context.Name(&id)
 	context.Name(&addr)
-	var promoted []*Member // A leader lists promotions before the removal.
+	var promoted []*Member // The Raft leader lists new voters before the removal.
 	for _, change := range cc.GetChanges() {
 		raft, kind := change.GetNodeId(), change.GetType()
 		switch m := r.Member(raft); {

@@ -12,10 +12,11 @@ const (
 	KindData = 1
 	// KindRemove is an operator's removal of the member whose myid is the data.
 	KindRemove = 2
-	// KindPrune is an operator's removal of the members whose identities are the data. The other members' addresses become
-	// trusted.
+	// KindPrune is an operator's removal of the members whose Raft identities are listed in the entry's data. The
+	// addresses of the remaining members become trusted.
 	KindPrune = 3
-	// KindYield makes the group give way to another. The data is that group's id and claims.
+	// KindYield makes the group give way to another group. The entry's data is that group's id and the primaries that it
+	// claims.
 	KindYield = 4
 )
 

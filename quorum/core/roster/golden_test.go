@@ -27,7 +27,8 @@ func TestGoldenRoster(t *testing.T) {
 	}
 }
 
-// Entries change the roster, so they share its version number.
+// TestGoldenEntries checks the encoding of log entries. They change the roster (the member list), so they share its
+// format version.
 func TestGoldenEntries(t *testing.T) {
 	names := map[byte]string{KindData: "data", KindRemove: "remove", KindPrune: "prune", KindYield: "close"}
 	for kind := range 256 {

@@ -38,7 +38,7 @@ type Roster struct {
 	Group wire.GroupID
 	// Replaces lists the earlier groups that this group has replaced.
 	Replaces []wire.GroupID
-	// Members is sorted by identity.
+	// Members is sorted by Raft id.
 	Members []*Member
 	// Conf is raft's view of the same members, and is stored by raft. A voter that a joint change removes is not in
 	// Members any more, but its vote counts among Conf.VotersOutgoing until the change is complete.
@@ -70,7 +70,7 @@ const (
 	Pruned          // RESET removed the member because it was silent. It may rejoin at once.
 )
 
-// departed is an identity that has left the group. It is remembered so that its sentinel can be sent a notice.
+// departed is a Raft id that has left the group. It is remembered so that its sentinel can be told of the removal.
 type departed struct {
 	raft  uint64
 	final bool
@@ -89,7 +89,7 @@ func New(group wire.GroupID, members ...*Member) *Roster {
 	return r
 }
 
-// Member returns the member with the identity raft, or nil if there is none.
+// Member returns the member whose Raft id is raft, or nil if there is none.
 func (r *Roster) Member(raft uint64) *Member {
 	for i := 0; r != nil && i < len(r.Members); i++ {
 		if r.Members[i].Raft == raft {
@@ -106,18 +106,18 @@ func (r *Roster) add(m *Member) {
 	}
 }
 
-// Has reports whether a sentinel is a member under any identity.
+// Has reports whether the sentinel with the given myid is a member, under any Raft id.
 func (r *Roster) Has(id string) bool {
 	return r != nil && slices.ContainsFunc(r.Members, func(m *Member) bool { return m.ID == id })
 }
 
-// Is reports whether the identity raft is a member and belongs to the sentinel with the myid id.
+// Is reports whether the Raft id raft is a member and belongs to the sentinel whose myid is id.
 func (r *Roster) Is(raft uint64, id string) bool {
 	m := r.Member(raft)
 	return m != nil && m.ID == id
 }
 
-// Departed returns the removal notice for an identity that has left, or nil.
+// Departed returns the removal notice for a Raft id that has left the group, or nil.
 func (r *Roster) Departed(raft uint64) *wire.Notice {
 	if r == nil || r.Member(raft) != nil {
 		return nil
@@ -128,7 +128,7 @@ func (r *Roster) Departed(raft uint64) *wire.Notice {
 	return nil
 }
 
-// Votes reports whether an identity is a voter.
+// Votes reports whether the member with the given Raft id is a voter.
 func (r *Roster) Votes(raft uint64) bool { return slices.Contains(r.Conf.GetVoters(), raft) }
 
 // Joint reports whether the group is in a joint configuration, in which decisions also need a majority of the outgoing
@@ -199,8 +199,8 @@ func (r *Roster) Remove(id string) error {
 	return nil
 }
 
-// Prune applies an entry of KindPrune. It marks the named members as Pruned, as long as enough voters remain, and
-// trusts the addresses of the others.
+// Prune applies an entry of KindPrune. It marks the named members as Pruned, as long as enough voters remain. The other
+// members' addresses become trusted, which lets them vote without a password.
 func (r *Roster) Prune(data []byte) {
 	named := map[uint64]bool{}
 	for c := wire.Reader(data); len(c.Buf) > 0; {

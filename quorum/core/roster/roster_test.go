@@ -44,7 +44,8 @@ func FuzzDecodeEntry(f *testing.F) {
 	})
 }
 
-// A Window must agree with a plain set of all numbers taken, for the numbers that it still covers.
+// TestWindow checks a Window against a plain set of all sequence numbers passed to Take, for the numbers that are still
+// within the window.
 func TestWindow(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 200 {

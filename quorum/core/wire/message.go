@@ -36,25 +36,27 @@ type Announcement struct {
 	IsFounder bool
 	Retired   []GroupID
 
-	// Need is how many pledges the sender requires to form a group at once, or 0 if it expects no group yet. Least is how
-	// many suffice once no new sentinel has appeared for a while. Known counts the sentinels that the sender has seen,
-	// including itself.
+	// Need is how many sentinels must agree (pledge) to join before the sender forms a group at once, or 0 if it expects
+	// no group yet. Least is how many suffice once no new sentinel has appeared for a while. Known counts the sentinels
+	// that the sender has seen, including itself.
 	Need, Least, Known uint64
-	// Applied ranks the sentinels that could found a group. It is the last index that the sender applied in a group
-	// that it has left or, if Formed, in one whose quorum it finds lost. Otherwise it is 0.
+	// Applied ranks the sentinels that could found a group. It is the last Raft index that the sender applied in a group
+	// that it has left or, if Formed is set, in its current group once it finds that group's majority lost. Otherwise it
+	// is 0.
 	Applied uint64
 	// Peers lists the other members of the sender's group, and the sentinels that it hears and that may become members.
 	Peers []Neighbor
 
-	// Formed says that the sender has Group's state; otherwise it is only pledged to Group. The fields below are set only
-	// if Formed is.
+	// Formed says that the sender has Group's Raft state; otherwise it has only promised to join Group. The fields below
+	// are set only if Formed is.
 	Formed  bool
 	Leading bool
 	// InContact says that the sender is in contact with a leader that a majority answers.
 	InContact bool
 	// Replaces lists the earlier groups that Group has replaced.
 	Replaces []GroupID
-	// Claims is the output of the machine's Show. It is sent only to members of other groups.
+	// Claims lists the primaries that the sender's group claims, as encoded by the state machine's Show. It is sent only
+	// to members of other groups, which use it to decide whether their group should dissolve.
 	Claims string
 }
 
@@ -152,7 +154,7 @@ type Message struct {
 	Relay  *Relay
 }
 
-// The first byte of a message.
+// The message kinds. The kind is the first byte of an encoded message.
 const (
 	kindAnnouncement = 1 + iota
 	kindRaft

@@ -8,25 +8,26 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 )
 
-// Meta holds the durable state that raft does not know about, mainly the sentinel's pledge to a group. Package
-// lifecycle decides every change of it.
+// Meta holds the durable state that raft does not know about, mainly which group the sentinel has pledged (bound)
+// itself to. Package lifecycle decides every change of it.
 type Meta struct {
 	MyID string
 	// Boot counts how often the folder was opened. It keeps proposal numbers unique across restarts.
 	Boot uint64
 
-	// Group is the one group that this sentinel is pledged to or belongs to; 0 is no group. The next four fields are
+	// Group is the one group that this sentinel belongs to or has pledged to join; 0 is no group. The next four fields are
 	// set together with it.
 	Group GroupID
-	// Raft is this sentinel's identity (its Raft node id) in Group. An identity is drawn with the pledge and never used
-	// again.
+	// Raft is this sentinel's identity (its Raft node id) in Group. It is chosen at random when the sentinel pledges
+	// (binds) itself to Group, and never used again.
 	Raft uint64
-	// Founder is the myid of the sentinel that drew Group's id.
+	// Founder is the myid of the sentinel that chose Group's random id.
 	Founder string
-	// IsFounder says that Group's id was drawn with this disk. A founder that lost its disk keeps its myid, but not this
-	// flag.
+	// IsFounder says that this sentinel chose Group's id while it had this disk. A founder that lost its disk keeps its
+	// myid, but not this flag.
 	IsFounder bool
-	// Late says that Group was already formed at the time of the pledge, so the pledge did not count for forming it.
+	// Late says that Group was already formed when this sentinel pledged (durably bound) itself to it, so the pledge did
+	// not count toward forming it.
 	Late bool
 
 	// Retired are groups that have ended or will never be formed, newest last.
@@ -114,7 +115,7 @@ func (s *State) Whole() Batch {
 // its version: the file that holds it does.
 const BatchVersion = 2
 
-// A batch begins with a mask of the parts that follow, in this order.
+// An encoded Batch begins with a mask of these bits, which says which of its fields follow, in this order.
 const (
 	hasMeta = 1 << iota
 	hasFresh
