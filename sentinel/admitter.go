@@ -78,7 +78,8 @@ func (s *Sentinel) readsConsistently(cl *session.Client) bool {
 	return s.config.Sentinel.ConsistentReads && cl.SentinelID() == ""
 }
 
-// namesAddress reports whether the reply to a query would contain an address, which takes a watched primary.
+// namesAddress reports whether the reply to a query would contain an address, which it does only if this sentinel
+// watches the primary in question (or any, if the query names none).
 func (a *admitter) namesAddress(args [][]byte) bool {
 	if len(args) < 3 {
 		return len(a.s.monitor.Names()) > 0
@@ -87,9 +88,9 @@ func (a *admitter) namesAddress(args [][]byte) bool {
 	return watched
 }
 
-// premature reports whether a command would be refused only because the group cannot decide yet. request is false for
-// CKQUORUM, and true for commands that propose a log entry. Those need no quorum of down reports, so contact with a
-// leader and a primary that the ledger knows are enough.
+// premature reports whether a command would be refused only because the sentinel group cannot decide yet. request is
+// false for CKQUORUM, and true for commands that propose a log entry. Such a proposal needs no quorum of down reports:
+// it is enough to be in contact with a leader, and for the ledger to know the primary.
 func (a *admitter) premature(name string, request bool) bool {
 	s := a.s
 	if request && s.standing.InContact && s.ledger.Primary(name) != nil {
@@ -116,7 +117,7 @@ func (a *admitter) step() {
 	}
 }
 
-// wake is called by the timer.
+// wake is the timer's callback: it lets the admission controller take its next step.
 func (a *admitter) wake() {
 	a.s.enter()
 	defer a.s.leave()
@@ -127,7 +128,7 @@ func (a *admitter) wake() {
 }
 
 // ask asks the group to confirm, as a read barrier, that every agreed entry is applied here. It reports the outcome to
-// the controller under the number question.
+// the admission controller, with question as the identifier.
 func (a *admitter) ask(question uint64) {
 	a.s.inGroup(func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, admission.ConfirmMax)

@@ -29,7 +29,8 @@ func (s *Sentinel) MyID() string {
 	return s.config.Sentinel.MyID
 }
 
-// Templated reports whether the sentinel has found its file replaced by a template.
+// Templated reports whether the sentinel found at startup that its configuration file had lost its saved state, as when
+// a deployment tool regenerates the file from a template.
 func (s *Sentinel) Templated() bool {
 	s.enter()
 	defer s.leave()

@@ -18,7 +18,7 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// checkQuorum answers CKQUORUM, from a recent rehearsal.
+// checkQuorum answers CKQUORUM, based on a recent test of the connections that a failover would need (a rehearsal).
 func checkQuorum(c *call) error {
 	s, name := c.s, string(c.Argv[2])
 	return c.afterRehearsal(monitor.RehearseNow{Name: name, IfStale: true}, func(w *resp.Writer) error {
@@ -103,7 +103,8 @@ func failover(c *call) error {
 	return c.request(numbered(wish))
 }
 
-// numbered wraps wish in the callback that ask and request take, which fills in the request number.
+// numbered returns a callback, for the methods ask and request, that fills in the request number of wish and returns it
+// as an event.
 func numbered(wish monitor.StartFailover) func(req uint64) monitor.Event {
 	return func(req uint64) monitor.Event {
 		wish.Req = req

@@ -13,9 +13,10 @@ const (
 	// forcePatience is how long the sentinel must have been out of contact with a majority before FAILOVER FORCE replaces
 	// the group. It allows for a few elections.
 	forcePatience = 2 * time.Second
-	// forceSettle is how long FAILOVER FORCE waits for the new group to register the primary and claim its in-sync set.
+	// forceSettle is how long FAILOVER FORCE waits for the new group to register the primary and claim the right to issue
+	// its in-sync sets.
 	forceSettle = 3 * time.Second
-	// forcePoll is the polling interval during both waits.
+	// forcePoll is how often FAILOVER FORCE polls while it waits for up to forcePatience or forceSettle.
 	forcePoll = 20 * time.Millisecond
 )
 
@@ -56,7 +57,7 @@ func (s *Sentinel) regroup(ctx context.Context, name string, patience time.Durat
 			return err
 		}
 	}
-	// After a timeout, the retried FAILOVER reports what is missing.
+	// A timeout is ignored: FAILOVER is then retried, and reports what is missing.
 	s.await(ctx, forceSettle, func() bool { return s.monitor.Settled(name) })
 	return ctx.Err()
 }

@@ -143,7 +143,8 @@ func (m machine) Restore(data []byte) error {
 	return nil
 }
 
-// Show returns the encoded list of primaries that this group claims. Another group compares it with its own in Yields.
+// Show returns the encoded list of primaries for which this group has a quorum of watchers. Another group compares it
+// with its own in Yields, to decide which group gives way.
 func (m machine) Show() []byte {
 	s := m.s
 	s.enter()
@@ -160,7 +161,8 @@ func (m machine) Show() []byte {
 	})
 }
 
-// Yields reports whether this group gives way to another one.
+// Yields reports whether this group should give way to another group of sentinels. claims is the result of that group's
+// Show.
 func (m machine) Yields(claims []byte, first bool) bool {
 	m.s.enter()
 	defer m.s.leave()

@@ -82,8 +82,8 @@ func TestOperatorWaitsForGroup(t *testing.T) {
 	}
 }
 
-// TestQuorumRightAfterMeeting: as in Valkey, CKQUORUM is OK as soon as the sentinels know each other. A stall of the
-// machine can outlast the command's wait for the group, so another pair is tried then.
+// TestQuorumRightAfterMeeting checks that, as in Valkey, CKQUORUM is OK as soon as two sentinels know each other. A
+// stall of the test machine can outlast the command's wait for the group to form, so the test retries with a new pair.
 func TestQuorumRightAfterMeeting(t *testing.T) {
 	testenv.Eventually(t, patience, "the first CKQUORUM of a pair is OK", func() bool {
 		line := fmt.Sprintf("sentinel monitor m 127.0.0.1 %d 2\nsentinel bootstrap-expect 2", newInstance(t, 0).port)
@@ -144,8 +144,8 @@ func TestTemplateKeepsIdentity(t *testing.T) {
 	}
 }
 
-// TestTemplateWithPinnedID checks that a sentinel can tell a template that includes its myid from a file that it saved
-// itself.
+// TestTemplateWithPinnedID checks that a sentinel can tell a configuration file generated from an operator's template
+// from one that it saved itself, even if the template includes its myid.
 func TestTemplateWithPinnedID(t *testing.T) {
 	t.Parallel()
 	all, line := group(t, 3)

@@ -62,7 +62,7 @@ func (o owner) Unpause() { o.s.admitter.Unpause(o.s.now()) }
 // Unblock always returns false: a sentinel has no blocking commands for CLIENT UNBLOCK to end.
 func (owner) Unblock(*session.Client, error) bool { return false }
 
-// FindsPrimaryItself implements session.Owner.
+// FindsPrimaryItself implements session.Owner. It is always false, since a sentinel redirects no clients.
 func (owner) FindsPrimaryItself(*session.Client) bool { return false }
 
 // Role returns "", because HELLO shows no role for a sentinel.

@@ -5,17 +5,17 @@ import "slices"
 // switchChannel is where client libraries listen for a new primary.
 const switchChannel = "+switch-master"
 
-// closesWhenIsolated reports whether close-when-isolated is in effect. Even without the directive it is, while this
-// sentinel cannot apply its log. Stock Sentinel stops answering when its disk hangs, which also sends clients to the
-// next sentinel.
+// closesWhenIsolated reports whether close-when-isolated is in effect: either it is configured, or this sentinel cannot
+// apply its Raft log. The second case mirrors stock Sentinel, which stops answering when its disk hangs, and so sends
+// clients to the next sentinel.
 func (s *Sentinel) closesWhenIsolated() bool {
 	return s.config.Sentinel.CloseWhenIsolated || s.standing.Behind
 }
 
-// releaseListeners disconnects the subscribers of switchChannel when this sentinel becomes isolated for a primary. Some
-// client libraries ask for the address again only after a disconnect, and would otherwise wait for an event that this
-// sentinel cannot get. It happens once per isolation, because subscribers that reconnect may care about another
-// primary.
+// releaseListeners disconnects the subscribers of switchChannel when this sentinel is cut off from the group's
+// decisions about a primary. Some client libraries ask for the address again only after a disconnect, and would
+// otherwise wait for an event that this sentinel cannot get. They are disconnected only when the isolation begins,
+// because subscribers that reconnect may care about another primary.
 func (s *Sentinel) releaseListeners() {
 	before := s.isolated
 	s.isolated = nil

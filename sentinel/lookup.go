@@ -44,8 +44,9 @@ func local(c *call) error {
 	return q.run(&inner)
 }
 
-// primaryRecord returns the fields of SENTINEL PRIMARY. As in Valkey, the driver of a failover keeps the old primary in
-// its record until the replicas follow. A consistent read must not send clients there, so it gets the agreed address.
+// primaryRecord returns the fields of SENTINEL PRIMARY. As in Valkey, the sentinel that runs a failover reports the old
+// primary until the replicas follow the new one. A client that reads consistently must not be sent there, so it gets
+// the address that the group has agreed on.
 func (c *call) primaryRecord(name string) ([]monitor.Field, bool) {
 	fields, ok := c.s.monitor.Record(name)
 	if !c.s.readsConsistently(c.Client) {
@@ -146,8 +147,8 @@ func myID(c *call) error {
 	return nil
 }
 
-// decisions returns the entries of HISTORY for a primary, oldest first: the group's decisions and this sentinel's own
-// remarks.
+// decisions returns the entries of SENTINEL HISTORY for a primary, oldest first: the group's decisions and the warnings
+// that this sentinel has logged.
 func (s *Sentinel) decisions(name string) (list []ledger.Decision, known bool) {
 	remarks, watched := s.monitor.Remarks(name)
 	if s.ledger.Primary(name) == nil && !watched {

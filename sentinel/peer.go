@@ -32,7 +32,7 @@ var (
 // credentials are what this sentinel uses to log in to another sentinel.
 type credentials struct {
 	user, pass, myid string
-	// guarded is set if this sentinel requires its own peers to log in before they get a link.
+	// guarded is set if this sentinel itself requires its peers to log in before they may send Raft traffic.
 	guarded bool
 }
 
@@ -123,8 +123,8 @@ func (l *logins) logIn(conn net.Conn, p quorum.Peer, purpose link.Purpose) (net.
 	return conn, begin(conn, purpose)
 }
 
-// begin sends QUORUM LINK if purpose is ForLog, on a connection that has not used link.Login. It reads nothing past the
-// reply.
+// begin turns conn into a connection for Raft traffic, by sending QUORUM LINK, if purpose is ForLog. It is for
+// connections that have not used link.Login. It reads nothing past the reply.
 func begin(conn net.Conn, purpose link.Purpose) error {
 	if purpose != link.ForLog {
 		return nil
@@ -136,8 +136,8 @@ func begin(conn net.Conn, purpose link.Purpose) error {
 	return err
 }
 
-// beginLegacy is begin for a connection that passed the legacy proof. Only links of the log are then encrypted with
-// seal; command connections are not.
+// beginLegacy is like begin, for a connection that has logged in with the older password proof ([link.LegacyProof]).
+// Only a connection for Raft traffic is then encrypted with seal; command connections are not.
 func (l *logins) beginLegacy(conn net.Conn, seal *link.Seal, purpose link.Purpose) (net.Conn, error) {
 	if err := begin(conn, purpose); err != nil {
 		return nil, err
@@ -169,8 +169,8 @@ func answersStrangers(conn net.Conn) bool {
 }
 
 // mayReveal reports whether a peer that has only the password's hash may be sent the password, inside TLS. The hash is
-// no secret, so the address must be a member's or one that the operator listed. This sentinel must also accept some
-// other password for links: otherwise every genuine peer already knows this one.
+// no secret, so the address must be a member's or one that the operator listed. This sentinel must also accept a second
+// password from its peers: if it accepted only this one, every genuine peer would know it already.
 func (l *logins) mayReveal(addrs []string) bool {
 	trusted := slices.ContainsFunc(l.s.config.Sentinel.QuorumPeers, func(p configs.HostPort) bool {
 		return slices.Contains(addrs, net.JoinHostPort(p.Host, strconv.FormatInt(p.Port, 10)))
@@ -184,8 +184,9 @@ func (l *logins) mayReveal(addrs []string) bool {
 	})
 }
 
-// name adds the sender's address from a hello to l.named, if the client logged in with AUTH and its user has this
-// sentinel's password. Sending the password to that address then tells the sender nothing new.
+// name adds the sender's address from a hello to l.named, the addresses that may be sent the password with AUTH. It
+// does so if the client logged in with AUTH and its user has this sentinel's password, since the password then tells
+// the sender nothing new.
 func (l *logins) name(c *call, hello string) {
 	pass := l.s.global().Pass
 	if pass == "" || l.peers[c.Client] != nil || !c.Client.Authenticated ||
@@ -198,13 +199,13 @@ func (l *logins) name(c *call, hello string) {
 	}
 	addr := net.JoinHostPort(fields[0], fields[1])
 	if len(l.named) >= namedMax && !l.named[addr] {
-		clear(l.named) // Live sentinels return with their next hello, within two seconds.
+		clear(l.named) // Live sentinels are added again by their next hello, within two seconds.
 	}
 	l.named[addr] = true
 }
 
-// unname removes addresses from l.named once the proof has worked there, so that no later peer at those addresses can
-// get the password itself. It takes the lock itself.
+// unname removes addresses from l.named once the peers there have proved that they know the password, so that no later
+// peer at those addresses is sent the password itself. It takes the lock itself.
 func (l *logins) unname(addrs []string) {
 	l.s.enter()
 	defer l.s.leave()

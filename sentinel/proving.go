@@ -58,7 +58,7 @@ var proveSub = func() sentinelCommand {
 	return c
 }()
 
-// prove answers PROVE.
+// prove answers PROVE, with which another sentinel logs in by proving that it knows the password.
 func prove(c *call) error {
 	l, p := c.s.logins, c.s.logins.peers[c.Client]
 	switch n := len(c.Argv); {
@@ -135,7 +135,8 @@ func (l *logins) serve(origin *netloop.Conn, conn net.Conn, account link.Account
 // provedLogin is the outcome of a login: the user, and the hash of the proved password ("" if none was proved).
 type provedLogin struct{ user, hash string }
 
-// userOf returns the user that a login has proved to be, or nil. The user may have changed since the login began.
+// userOf returns the ACL user that login has authenticated, or nil. It checks again, since the user may have been
+// changed after the login began.
 func (l *logins) userOf(login provedLogin) *acl.User {
 	u := l.s.front.Users.Find([]byte(login.user))
 	if login.hash == "" || u == nil || !u.Enabled() || !slices.Contains(l.hashesOf(u), login.hash) {
@@ -187,7 +188,8 @@ func (l *logins) hashesOf(u *acl.User) []string {
 	return u.Passwords()
 }
 
-// needsNoProof reports whether a user has no password that could be proved, and needs none.
+// needsNoProof reports whether another sentinel may log in as user without proving a password: the user is nopass, and
+// has no password to check a proof against.
 func (l *logins) needsNoProof(user string) bool {
 	u := l.s.front.Users.Find([]byte(user))
 	return u != nil && u.Enabled() && u.NoPass() && len(l.hashesOf(u)) == 0
@@ -242,8 +244,8 @@ func isForPeers(c *call) bool {
 	return false
 }
 
-// admit checks a command against the ACL and the restrictions on clients that logged in by a proof. It returns nil if
-// the command may run.
+// admit checks a command against the ACL, and against the restrictions on sentinels that logged in with PROVE. It
+// returns nil if the command may run.
 func (l *logins) admit(c *call) error {
 	p := l.peers[c.Client]
 	proved := p != nil && p.proved

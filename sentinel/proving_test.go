@@ -51,8 +51,8 @@ func (s *subject) logIn(user, password string, purpose link.Purpose) (net.Conn, 
 	return link.Login{User: user, Password: password, Purpose: purpose, Reveal: true}.Run(s.dial())
 }
 
-// TestProve checks that a sentinel that logs in by a proof may run the commands that sentinels send each other, and no
-// others.
+// TestProve checks that a sentinel that logs in by proving that it knows the password may run the commands that
+// sentinels send each other, and no others.
 func TestProve(t *testing.T) {
 	t.Parallel()
 	s := start(t, "requirepass secret")
@@ -158,8 +158,8 @@ func TestLoginsUnderWayHaveALimit(t *testing.T) {
 	})
 }
 
-// upgraded is a file system that seeds a new sentinel's folder with only the log file from the folder from, as the
-// previous release would leave it.
+// upgraded is a file system that copies only the log file from u.from into a new sentinel's folder, which then looks as
+// the previous release would leave it.
 type upgraded struct {
 	vfs.OS
 	from string
@@ -206,7 +206,8 @@ func TestLegacyProofEndsWithTheUpgrade(t *testing.T) {
 	}
 }
 
-// TestNoDowngrade has a sentinel dial a stranger that pretends to know only the legacy proof.
+// TestNoDowngrade has a sentinel dial a peer that pretends not to support SCRAM. The sentinel must not fall back to the
+// legacy password proof.
 func TestNoDowngrade(t *testing.T) {
 	t.Parallel()
 	port, heard := stock(t, "-ERR syntax error")
@@ -327,9 +328,9 @@ func TestPasswordIsShownToNobodyUnknown(t *testing.T) {
 	testenv.Eventually(t, patience, "the password is shown", func() bool { return <-heard == "AUTH secret" })
 }
 
-// TestOpenStrangerGetsNoLink has a sentinel dial a stranger that requires no password. The sentinel's default user
-// needs no password either, but may not open a link. The stranger must not gain by being dialled what it could not get
-// by dialling.
+// TestOpenStrangerGetsNoLink has a sentinel dial an unknown peer that requires no password. The sentinel's default user
+// needs no password either, but may not open a Raft link. The peer must not get such a link by being dialled, since it
+// could not get one by dialling.
 func TestOpenStrangerGetsNoLink(t *testing.T) {
 	t.Parallel()
 	port, heard := stock(t, "+PONG")

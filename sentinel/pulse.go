@@ -11,7 +11,8 @@ import (
 	"valkey/sentinel/monitor"
 )
 
-// Compile-time check that the pulse beats at least as often as the admission controller requires.
+// Compile-time check that the process's ticker (see pulse) fires at least as often as the admission controller
+// requires.
 const _ = uint(admission.RunEvery - quorum.TickEvery)
 
 // pulse drives all periodic work of the process from one ticker, because wake-ups are most of what an idle sentinel
@@ -19,11 +20,12 @@ const _ = uint(admission.RunEvery - quorum.TickEvery)
 type pulse struct {
 	s      *Sentinel
 	ticker *sockets.Ticker
-	// ticks forwards each beat to the group's log. Its capacity is 1, and a beat that finds it full is dropped.
+	// ticks forwards each tick of the ticker to the Raft group. Its capacity is 1, and a tick that finds it full is
+	// dropped.
 	ticks chan time.Time
 	beats int64
 
-	// timer fires at the monitor's exact deadline. It is set only in the last beat before that deadline, because the Go
+	// timer fires at the monitor's exact deadline. It is set only in the last tick before that deadline, because the Go
 	// runtime wakes an extra thread for each pending timer.
 	timer *time.Timer
 	// deadline is when the monitor must next be ticked, or 0 for never.
@@ -83,7 +85,7 @@ func (p *pulse) wakeAt(deadline time.Duration) {
 	}
 }
 
-// beatSlack is how late a beat may come without making the monitor miss its deadline.
+// beatSlack is how late a tick of the process's ticker may come without making the monitor miss its deadline.
 const beatSlack = 20 * time.Millisecond
 
 // expire is called by the timer at the monitor's deadline.

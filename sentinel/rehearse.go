@@ -9,7 +9,7 @@ import (
 var rehearseSub = sub("rehearse", 3, "9.1.0",
 	"Makes the connections that a failover would need, and returns the outcome.", rehearse, primaryName)
 
-// rehearse answers REHEARSE once a new rehearsal has ended.
+// rehearse answers REHEARSE once a new rehearsal (a dry run of a failover) has ended.
 func rehearse(c *call) error {
 	s, name := c.s, string(c.Argv[2])
 	return c.afterRehearsal(monitor.RehearseNow{Name: name}, func(w *resp.Writer) error {
@@ -25,8 +25,8 @@ func rehearse(c *call) error {
 	})
 }
 
-// afterRehearsal asks the monitor for a rehearsal, and calls write for the reply once the monitor answers. That may be
-// at once, for example if a recent rehearsal is good enough.
+// afterRehearsal asks the monitor for a failover rehearsal (a dry run), and calls write for the reply once the monitor
+// answers. That may be at once, for example if a recent rehearsal is good enough.
 func (c *call) afterRehearsal(wish monitor.RehearseNow, write func(*resp.Writer) error) error {
 	req, _, answered := c.s.ask(func(req uint64) monitor.Event {
 		wish.Req = req
@@ -41,13 +41,13 @@ func (c *call) afterRehearsal(wish monitor.RehearseNow, write func(*resp.Writer)
 	return nil
 }
 
-// visit opens a rehearsal's trial connection to a server.
+// visit opens a trial connection to a server, for a failover rehearsal (a dry run).
 func (s *Sentinel) visit(a monitor.Rehearse) {
 	s.links.SetDialer(s.dialer())
 	s.links.Rehearse(link.Target{Link: a.ID, Host: a.Addr.Host, Port: a.Addr.Port}, a.Opening, a.Queued)
 }
 
-// visited passes the outcome of a rehearsal's trial connection to the monitor.
+// visited tells the monitor the outcome of a trial connection made for a failover rehearsal.
 func (s *Sentinel) visited(e link.Event) {
 	outcome := monitor.Rehearsed{ID: e.Link, Failure: e.Text}
 	for _, a := range e.Answers {

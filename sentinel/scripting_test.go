@@ -37,7 +37,7 @@ func newScripted(t *testing.T, programs map[string]string) *scripted {
 	return s
 }
 
-// queue queues scripts in one hold of the lock, as a step of the monitor does.
+// queue queues all the scripts under one acquisition of the lock, as a step of the monitor does.
 func (s *scripted) queue(scripts ...monitor.Script) {
 	s.enter()
 	defer s.leave()

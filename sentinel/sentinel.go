@@ -68,7 +68,8 @@ type Sentinel struct {
 	localIP string
 
 	group *quorum.Group
-	// caught is set once the ledger has every entry that was agreed before this process started.
+	// caught is set once the ledger (the group's replicated state) has caught up with every entry that was agreed before
+	// this process started.
 	caught bool
 	// catching is set while catchUp awaits the group's confirmation.
 	catching bool
@@ -89,7 +90,7 @@ type Sentinel struct {
 	wishes   map[uint64]*waiter
 	waiting  map[*session.Client]*waiter
 	admitter admitter
-	// isolated lists the primaries to which close-when-isolated applied at the last beat.
+	// isolated lists the primaries to which close-when-isolated applied at the last periodic check.
 	isolated []string
 
 	logins   *logins

@@ -37,7 +37,7 @@ func (r *renewals) lapsed(name string, now time.Time) bool {
 	return min(now.Sub(r.since), now.Sub(r.last[name])) > taskTerm
 }
 
-// task answers TASK once the group has agreed to it.
+// task answers SENTINEL TASK once the Raft group has agreed to it.
 func task(c *call) error {
 	record, err := parseTask(c)
 	if err != nil {

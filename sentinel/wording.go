@@ -54,7 +54,7 @@ func (s *Sentinel) sayGroup(st quorum.Status) string {
 		s.placeOf(st.Leader)) + sayVotes(st)
 }
 
-// sayVotes warns if votes are withheld or changing.
+// sayVotes warns if new sentinels are denied Raft votes, or if the voters are changing or not all present.
 func sayVotes(st quorum.Status) (text string) {
 	if st.Unwelcome {
 		text += clause("", warning.VotesWithheld.With().String())
