@@ -27,7 +27,7 @@ const (
 // Verdict is the controller's decision on a command.
 type Verdict uint8
 
-// The verdicts.
+// What the controller can decide about a command.
 const (
 	Pass   Verdict = iota
 	Hold           // The command waits until Effects.Release names its client.
@@ -39,24 +39,27 @@ const (
 type Controller[C comparable] struct {
 	// formed is set once this sentinel has belonged to a group, and inContact while it is in contact with a majority.
 	formed, inContact bool
-	// groupDue is the time until which a group that cannot decide is expected to form or recover.
+	// groupDue is the time by which the Raft group is expected to have formed or recovered. Until then, commands that need
+	// the group wait instead of failing.
 	groupDue time.Duration
 	// ranAt is the time of the last call of Running, or 0 before the first.
 	ranAt    time.Duration
 	pauseEnd time.Duration
 	pauseAll bool
-	// catchUp holds back all Address commands after a start or a stall.
+	// catchUp delays all commands of kind [Address] after a start or a stall, until this sentinel has caught up with the
+	// Raft log.
 	catchUp wait
 
 	// asked and confirmed are the numbers of the last question (read barrier) put to the group, and of the last one
 	// confirmed. Invariant: confirmed <= asked <= wanted.question <= asked+1.
 	asked, confirmed uint64
-	// wanted is the latest question that any command needs, and until when it is needed.
+	// wanted is the latest read barrier that any waiting command needs from the group, and until when it is needed.
 	wanted wait
-	// askAt is the earliest time for the next question. It delays the retry of a failed one.
+	// askAt is the earliest time at which to ask the group for the next read barrier. It delays the retry of a failed one.
 	askAt time.Duration
 
-	// waits holds what each held Confirmed or Premature command waits for. A client has one such command at a time.
+	// waits holds what each delayed command of kind [Confirmed] or [Premature] is waiting for. A client has one such
+	// command at a time.
 	waits map[C]wait
 	held  []C
 	// releaseAt is the earliest time at which the verdict on a held command may change. It is unused while none is held.
@@ -71,7 +74,8 @@ type wait struct {
 
 // Effects are what the shell has to do after a step.
 type Effects[C comparable] struct {
-	// Ask is the number of a question to put to the group, or 0 for none. The outcome goes to Answered.
+	// Ask is the number of a read barrier to request from the Raft group, or 0 for none. Report the outcome to
+	// [Controller.Answered].
 	Ask uint64
 	// Release lists the clients whose held commands must go through Admit again.
 	Release []C
@@ -126,7 +130,7 @@ func (c *Controller[C]) admitConfirmed(now time.Duration, client C) Verdict {
 func (c *Controller[C]) admitPremature(now time.Duration, client C) Verdict {
 	w, waiting := c.waits[client]
 	if !waiting {
-		// Each command has its own limit, because new sentinels can keep extending groupDue.
+		// Each command has its own timeout, because every new sentinel extends c.groupDue.
 		w = wait{until: now + FormingMax}
 	}
 	if now >= w.until {
@@ -152,7 +156,8 @@ func (c *Controller[C]) hold(client C, until time.Duration) Verdict {
 	return Hold
 }
 
-// need requests a new question to the group, and returns a wait for it that ends at until at the latest.
+// need schedules a new read barrier with the Raft group. It returns a wait that ends when that barrier is confirmed, or
+// at the time until.
 func (c *Controller[C]) need(until time.Duration) wait {
 	c.wanted = wait{question: c.asked + 1, until: max(c.wanted.until, until)}
 	return wait{question: c.wanted.question, until: until}
@@ -177,7 +182,8 @@ func (c *Controller[C]) Step(now time.Duration) (e Effects[C]) {
 	return e
 }
 
-// Answered records the group's answer to a question. A failed question is asked again while any command waits for it.
+// Answered records whether the group has confirmed the read barrier numbered question. A failed one is retried while
+// any command waits for it.
 func (c *Controller[C]) Answered(now time.Duration, question uint64, confirmed bool) {
 	switch {
 	case confirmed:
@@ -187,7 +193,8 @@ func (c *Controller[C]) Answered(now time.Duration, question uint64, confirmed b
 	}
 }
 
-// Started notes the start of the process, which may have missed entries of the group that it belongs to.
+// Started notes that the process has started. If it belongs to a Raft group (formed), it may have missed log entries,
+// so address queries wait until it has caught up.
 func (c *Controller[C]) Started(now time.Duration, formed bool) {
 	c.formed = formed
 	c.fallBehind(now)
@@ -211,8 +218,8 @@ func (c *Controller[C]) fallBehind(now time.Duration) {
 	}
 }
 
-// Stands records this sentinel's status in its group. A sentinel that was removed for being silent still misses that
-// group's entries, so formed is never cleared.
+// Stands records this sentinel's status in its Raft group. c.formed is never cleared: the group goes on deciding after
+// it has removed a silent sentinel, whose view may therefore be stale.
 func (c *Controller[C]) Stands(now time.Duration, s monitor.Standing) {
 	if c.inContact && !s.InContact {
 		c.groupDue = max(c.groupDue, now+ElectionMax)
@@ -220,8 +227,8 @@ func (c *Controller[C]) Stands(now time.Duration, s monitor.Standing) {
 	c.formed, c.inContact = c.formed || s.Formed, s.InContact
 }
 
-// Emitted watches the monitor's events. After a new sentinel or primary appears, a group may be about to form, or to
-// register that primary.
+// Emitted is told each event that the monitor emits. After a new sentinel or primary appears, the Raft group may be
+// about to form or to register that primary, so commands that need the group may wait a little longer.
 func (c *Controller[C]) Emitted(now time.Duration, e monitor.Emit) {
 	if e.Name == "+sentinel" || e.Name == "+monitor" {
 		c.groupDue = max(c.groupDue, now+FormingMax)

@@ -18,6 +18,6 @@ const (
 	// ElectionMax is how long a group takes to replace a leader whose connections have broken.
 	ElectionMax = 500 * time.Millisecond
 
-	// retryEvery is the delay before a failed question is asked again, and the polling interval while a group is forming.
+	// retryEvery is the delay before a failed read barrier is retried, and the polling interval while a group is forming.
 	retryEvery = 50 * time.Millisecond
 )
