@@ -11,32 +11,34 @@ import (
 // checkpoint up to which every request is answered and committed. The session confirms anchors to the server, which can
 // then free the replies and receipts that it keeps for a recovery.
 type anchoring struct {
-	// held buffers the replies that follow the last anchor. The client must not see them yet: after a crash, the next
-	// primary could answer the same requests differently.
+	// held buffers the replies that follow the last anchor (committed checkpoint). The client must not see them yet: after
+	// a crash, the next primary could answer the same requests differently.
 	held bytequeue.Queue
-	// charged is the number of bytes that this session contributes to loop.surplus.
+	// charged is this session's share of loop.surplus, the reply bytes that sessions buffer beyond their allowance.
 	charged int
 
-	// anchors is the last seen value of keep.Decoder.Anchors, the count of anchors from the current server.
+	// anchors is the last seen value of keep.Decoder.Anchors: how many anchors (committed checkpoints) the current server
+	// has sent.
 	anchors uint32
-	// anchoredAt is when the last anchor arrived.
+	// anchoredAt is when the last anchor (committed checkpoint) arrived from the server.
 	anchoredAt time.Duration
 
 	confirmed confirmation
-	// confirmAt is when to confirm the last anchor if no request has carried the confirmation by then. It is 0 if the
-	// confirmation can wait for the next request.
+	// confirmAt is when to confirm the last anchor (committed checkpoint) to the server, if no request has carried the
+	// confirmation by then. It is 0 if the confirmation can wait for the next request.
 	confirmAt time.Duration
 }
 
-// confirmation describes the last anchor that the session has confirmed to the server: its number, and its
-// keep.Anchor.Receipts and Output.
+// confirmation describes the last committed checkpoint (anchor) that the session has confirmed to the server: its
+// number, and the values of keep.Anchor.Receipts and keep.Anchor.Output at that point.
 type confirmation struct {
 	anchors          uint32
 	receipts, output uint64
 }
 
-// deliver writes the replies up to the last anchor to the client, and holds the later ones back. If those exceed the
-// memory limits, it delivers everything, and the session cannot survive a crash until its next anchor.
+// deliver writes the replies up to the last anchor (committed checkpoint) to the client, and holds the later ones back.
+// If those exceed the memory limits, it delivers everything, and the session cannot survive a crash until its next
+// anchor.
 func (s *session) deliver(replies []byte) {
 	all, unanchored := s.held.Unread()+len(replies), s.frames.Unanchored
 	due := all
@@ -67,8 +69,9 @@ func (s *session) deliverHeld(limit int) (n int) {
 	return n
 }
 
-// account updates the session's share of loop.surplus. Held replies do not count against the flow-control window, so
-// they can pile up beyond it. They stay charged until the client's socket has taken them.
+// account updates the session's share of loop.surplus, the reply bytes buffered beyond each session's allowance.
+// Replies withheld until their writes commit do not count against the flow-control window, so they can pile up beyond
+// it. They stay in the total until the client's socket has taken them.
 func (s *session) account() {
 	if s.charged == 0 && s.held.Unread() == 0 {
 		return
@@ -78,14 +81,15 @@ func (s *session) account() {
 	s.charged = charge
 }
 
-// isRecoverable reports whether the session could survive a crash now: its last checkpoint is an anchor, and the client
-// has seen no reply that follows it.
+// isRecoverable reports whether the session could survive a crash of the primary now: every request up to its last
+// checkpoint is answered and committed, and the client has seen no later reply.
 func (s *session) isRecoverable() bool {
 	return s.frames.Checkpoint.Flags.Has(keep.Covered) && s.frames.Unanchored == uint64(s.held.Unread())
 }
 
-// followAnchor records a new anchor, if one has arrived. Its confirmation normally goes with the next request. If the
-// servers are keeping receipts or much output until then, it is sent within confirmAfter.
+// followAnchor records a newly arrived anchor: a checkpoint up to which all requests are answered and committed. The
+// session normally confirms it to the server with the next request. If the servers must retain recovery records
+// (receipts) or much output until then, it confirms within confirmAfter.
 func (s *session) followAnchor() {
 	if s.anchors == s.frames.Anchors {
 		return
@@ -99,8 +103,9 @@ func (s *session) followAnchor() {
 	}
 }
 
-// takeConfirmation returns the number of the last anchor if its confirmation should be sent now, and marks it as
-// confirmed. hasCompany means that other frames are going to the server anyway, so the confirmation costs no write.
+// takeConfirmation returns the number of the last anchor (committed checkpoint) if it should be confirmed to the server
+// now, and marks it as confirmed. hasCompany means that other frames are going to the server anyway, so the
+// confirmation costs no write.
 func (s *session) takeConfirmation(hasCompany bool) (anchors uint32, isDue bool) {
 	if s.phase != live || s.anchors == s.confirmed.anchors {
 		return 0, false
@@ -113,7 +118,8 @@ func (s *session) takeConfirmation(hasCompany bool) (anchors uint32, isDue bool)
 	return s.anchors, true
 }
 
-// release tells the servers to drop the receipts stored under ticket. A zero ticket is ignored.
+// release tells the servers to drop their records of which requests have run (receipts) for the session identified by
+// ticket. A zero ticket is ignored.
 func (s *session) release(ticket keep.Ticket) {
 	if ticket != (keep.Ticket{}) && s.carrier != nil {
 		s.carrier.release(ticket)

@@ -10,8 +10,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// SessionTLS supplies the TLS configurations of kept sessions, whose TLS ends at the front port. Each function behaves
-// like Options.TLS, and a single goroutine calls both.
+// SessionTLS supplies the TLS configurations of kept sessions (those that survive a failover), whose TLS ends at the
+// front port. Each function behaves like Options.TLS, and a single goroutine calls both.
 type SessionTLS struct{ ToClients, ToServers func() (*tls.Config, error) }
 
 // certificates holds the current configurations from SessionTLS: serving for clients, and certified and anonymous for
@@ -53,7 +53,8 @@ func (c *certificates) renew(o *Options) {
 	serving, servingErr := o.SessionTLS.ToClients()
 	dialing, dialingErr := o.SessionTLS.ToServers()
 	c.serving.Store(serving)
-	// Links are keyed by the configuration's pointer, so store new ones only after a change.
+	// Multiplexed server connections are keyed by the configuration's pointer, so store new configurations only after a
+	// change.
 	if dialing != c.certified.Load() {
 		anonymous := dialing.Clone()
 		anonymous.Certificates, anonymous.GetClientCertificate = nil, nil

@@ -24,10 +24,10 @@ type dispatcher struct {
 	turn        atomic.Uint64
 	warnOfOlder sync.Once
 
-	// firstNumber is the lowest link number; a link's number selects the server's event loop. It is random, so that front
-	// ports with few links do not all pick the same loops of a server.
+	// firstNumber is the lowest number given to a multiplexed link. A link's number selects the server's event loop, so
+	// firstNumber is random: otherwise front ports with few links would all pick the same loops of a server.
 	firstNumber uint32
-	// serverLoops is the number of event loops reported by the last server that accepted a link.
+	// serverLoops is the number of event loops reported by the last server that accepted a multiplexed link.
 	serverLoops atomic.Int32
 }
 
@@ -68,7 +68,7 @@ func (d *dispatcher) close() {
 
 // support caches whether a route's primary supports kept sessions.
 type support struct {
-	// keeps is set if the primary supports kept sessions.
+	// keeps is set if the primary supports kept sessions: client connections that survive a change of primary.
 	keeps   bool
 	askedAt time.Time
 }
@@ -100,8 +100,8 @@ func (d *dispatcher) admit(client net.Conn) (taken bool) {
 	return true
 }
 
-// probe returns errNoSessions if the primary does not support kept sessions. That must be known before the client's TLS
-// handshake, because a relay passes the client's TLS through to such a server undecrypted.
+// probe returns errNoSessions if the primary does not support kept sessions, which survive a failover. That must be
+// known before the client's TLS handshake, because the port passes TLS through to such a server undecrypted.
 func (d *dispatcher) probe(r *route, from entry, limit time.Duration) error {
 	known := r.support.Load()
 	if known == nil || !known.keeps && time.Since(known.askedAt) > probeEvery {

@@ -6,9 +6,9 @@ import (
 	"valkey/frontend/keep"
 )
 
-// farewell is the state of a live session whose route has ended, while it waits for the former primary to hand it over.
-// The session sends that server no more requests. The hand-over arrives after all pending replies, so a slow network or
-// a slow client can delay it.
+// farewell is the state of a live session whose server the sentinels no longer name, while it waits for that former
+// primary to hand it over. The session sends that server no more requests. The hand-over arrives after all pending
+// replies, so a slow network or a slow client can delay it.
 type farewell struct {
 	// began is when the wait for the server started. It is reset while a slow client is the cause of the delay.
 	began time.Duration
@@ -16,8 +16,9 @@ type farewell struct {
 	stuckSince time.Duration
 }
 
-// beginFarewell starts the wait for a hand-over when a live session's route ends. A session that can recover from its
-// anchor moves at once if the server has fallen silent, since a dead server is most likely why the route ended.
+// beginFarewell starts the wait for the old primary to hand over a live session, once the sentinels stop naming it. A
+// session that can recover from a crash moves at once if the server has fallen silent, since the server has then most
+// likely died.
 func (s *session) beginFarewell() {
 	now := s.loop.now
 	s.farewell = &farewell{began: now}
@@ -33,14 +34,15 @@ func (s *session) beginFarewell() {
 // usual window, until the hand-over that follows them arrives.
 func (s *session) mustHoldReplies() bool { return s.farewell != nil && s.requests.Unread() >= aheadMax }
 
-// mustHoldRequests reports whether to read requests beyond aheadMax during the wait for a hand-over. That is needed
-// once the reply buffer is full too: the client may read no reply until it has finished sending.
+// mustHoldRequests reports whether to keep reading and buffering requests beyond the usual limit, aheadMax, while the
+// session waits to be handed over. That is needed once the reply buffer is full too: the client may read no reply until
+// it has finished sending.
 func (s *session) mustHoldRequests() bool {
 	return s.farewell != nil && s.isBackedUp() && s.requests.Unread() < s.carriedMax()
 }
 
-// tickFarewell enforces the timeouts of the wait for a hand-over. It stops waiting for a server that makes no progress,
-// and abandons a session that is deadlocked with its client.
+// tickFarewell enforces the timeouts while the session waits for its former primary to hand it over. It stops waiting
+// for a server that makes no progress, and abandons a session that is deadlocked with its client.
 func (s *session) tickFarewell() {
 	f, now := s.farewell, s.loop.now
 	if s.isBackedUp() {
@@ -50,8 +52,8 @@ func (s *session) tickFarewell() {
 	}
 	f.stuckSince = 0
 	quietSince := f.began
-	// Progress does not extend the wait of an idle session: it has no backlog of replies, and loses little without a
-	// hand-over.
+	// Output from the server does not extend an idle session's wait to be handed over: such a session has no backlog of
+	// replies, and loses little by moving without a hand-over.
 	if !s.isAtRest(keep.Idle) {
 		quietSince = max(quietSince, s.carrier.progress().at)
 	}

@@ -25,15 +25,17 @@ type route struct {
 	ctx context.Context
 	end context.CancelFunc
 
-	// support says whether the primary supports kept sessions. It is nil until the dispatcher has asked.
+	// support says whether the primary supports sessions that survive a failover. It is nil until the dispatcher has asked
+	// the primary.
 	support atomic.Pointer[support]
-	// refusedLinkAt is when the primary last refused a shared link as unsupported, or nil if it never has.
+	// refusedLinkAt is when the primary last refused a multiplexed connection as unsupported, or nil if it never has.
 	refusedLinkAt atomic.Pointer[time.Time]
 }
 
 // Sequence numbers of the commands sent to a sentinel: the login, and the three queries of one polling round. While a
-// stock or older sentinel drives a failover, the record that has the epoch still shows the old primary, so the address
-// needs a separate query. It is asked before and after the epoch; equal answers show that the two belong together.
+// stock or older sentinel drives a failover, its reply to "SENTINEL MASTER", which has the epoch, still shows the old
+// primary. So the address is queried separately, before and after the epoch; equal answers show that address and epoch
+// belong together.
 const (
 	askLogin = iota
 	askBefore
@@ -61,8 +63,8 @@ type source struct {
 	refusal string
 }
 
-// follower keeps the route up to date by polling every sentinel: periodically, and at once when one announces a new
-// primary. One goroutine runs it; any goroutine may read the route.
+// follower keeps the route (the current primary's address) up to date by polling every sentinel: periodically, and at
+// once when one announces a new primary. One goroutine runs it; any goroutine may read the route.
 type follower struct {
 	options *Options
 	log     zerolog.Logger
@@ -287,7 +289,8 @@ func (f *follower) conclude(n int, address string) {
 	}
 }
 
-// publish replaces the route if the sentinels' views yield another primary, or another reason for having none.
+// publish replaces f.route, the destination of new connections, if the sentinels' views yield another primary, or
+// another reason for having none.
 func (f *follower) publish(ctx context.Context) {
 	old, next := f.route.Load(), &route{}
 	if old == nil {

@@ -49,7 +49,8 @@ type Options struct {
 	Log     zerolog.Logger
 
 	KeepSessions bool
-	// SessionTLS configures TLS for kept sessions. It is nil if clients and servers use no TLS.
+	// SessionTLS configures TLS for kept sessions, the client connections that survive a failover. It is nil if clients
+	// and servers use no TLS.
 	SessionTLS *SessionTLS
 	// HTTP serves health checks and metrics. It is nil if they are disabled.
 	HTTP *web.Server
@@ -81,8 +82,8 @@ type port struct {
 	stopping atomic.Bool
 }
 
-// coveredWait returns how long a session that can survive a crash may wait for a primary. Unless the operator has set
-// Options.Wait, that is long enough for the sentinels to detect the crash and fail over.
+// coveredWait returns how long a session that can survive a crash of the primary may wait for a new one. Unless the
+// operator has set Options.Wait, that is long enough for the sentinels to detect the crash and fail over.
 func (f *port) coveredWait() time.Duration {
 	if f.options.WaitIsSet {
 		return f.options.Wait

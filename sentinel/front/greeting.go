@@ -31,16 +31,17 @@ const (
 	awaitsInvitation awaited = iota
 	// awaitsOutcome expects the keep.Outcome of a recovery: how many request bytes the lost server has run.
 	awaitsOutcome
-	// awaitsState expects the session state that the outcome has announced.
+	// awaitsState expects the session's saved state, whose length the preceding keep.Outcome has given.
 	awaitsState
 	// awaitsAcceptance expects the OK with which the server accepts the session.
 	awaitsAcceptance
-	// awaitsCheckpoint expects the first checkpoint, which completes a handshake that had keep.Terms.
+	// awaitsCheckpoint expects the server's first report of consumed input (checkpoint), which completes a handshake that
+	// asked for crash recovery (keep.Terms).
 	awaitsCheckpoint
 )
 
-// newHandshake returns a handshake whose KEEPSESSION greeting is ready to send. hasTerms adds keep.Terms, which ask for
-// receipts; every server that supports links understands them.
+// newHandshake returns a handshake whose KEEPSESSION greeting is ready to send. hasTerms adds keep.Terms, which ask the
+// server to make the session recoverable after a crash. Every server that supports multiplexed links understands them.
 func (s *session) newHandshake(hasTerms bool) handshake {
 	h, word := handshake{hasTerms: hasTerms}, keep.Resume
 	if s.frames.State == nil {
@@ -132,8 +133,9 @@ func (s *session) takeOutcome(answer string) error {
 	return nil
 }
 
-// takeState collects the session state that the server found in the last receipt. Once the state is complete, it is
-// queued to be sent back, so that the server runs it.
+// takeState collects from b the session's state, which the new server found in the session's last receipt (replicated
+// progress record). The state is a script of commands such as SELECT. Once complete, it is queued to be sent back for
+// the server to run.
 func (h *handshake) takeState(b []byte) (rest []byte) {
 	n := min(len(b), int(h.outcome.StateBytes)-len(h.answer))
 	h.answer = append(h.answer, b[:n]...)
@@ -155,7 +157,8 @@ func (s *session) takeFirstFrames(piece []byte) error {
 	case frames.HasCheckpoint:
 		s.arrive(replies)
 	case s.held.Unread() > 2*keep.CarriedMax:
-		// A receipt's replies plus a subscriber's missed messages are never this large.
+		// A valid recovery never sends this much: it has only the replies saved for the session, and a subscriber's missed
+		// messages.
 		return keep.ErrFrame
 	default:
 		s.held.Push(&s.loop.blocks, replies)

@@ -18,8 +18,8 @@ import (
 
 // This file has the code that blocks on a server, which therefore runs on goroutines outside the event loops.
 
-// connect runs dial on a new goroutine, and then calls done with the result on loop l. A dial ends at the latest when
-// its route does.
+// connect runs dial on a new goroutine, and then calls done with the result on loop l. A dial is cancelled when its
+// route (the choice of primary to forward to) ends.
 func (d *dispatcher) connect(l *loop, dial func() (*wire, error), done func(*wire, error)) {
 	if d.ctx.Err() != nil { // The loop is closing its sessions.
 		return
@@ -65,7 +65,8 @@ func (d *dispatcher) introduce(conn net.Conn, config *tls.Config, greet func(io.
 	return conn, err
 }
 
-// dialLink opens a shared link. If the server does not support links, it records that in r and returns errNoLinks.
+// dialLink opens a link: one connection that carries many clients. If the server does not support links, dialLink
+// records that in r and returns errNoLinks.
 func (d *dispatcher) dialLink(r *route, key linkKey, limit time.Duration) (*wire, error) {
 	return d.dialWire(r, key.entry, key.config, limit, func(server io.ReadWriter) error {
 		answer, err := request(server, resp.AppendCommand(nil, keep.Command, keep.Version, keep.Link, fmt.Sprint(key.number)))
@@ -85,14 +86,15 @@ func (d *dispatcher) dialLink(r *route, key linkKey, limit time.Duration) (*wire
 	})
 }
 
-// takesLinks reports whether a link to the route's primary is worth trying.
+// takesLinks reports whether it is worth trying to open a link (one connection that carries many clients) to the
+// route's primary.
 func (r *route) takesLinks() bool {
 	at := r.refusedLinkAt.Load()
 	return at == nil || time.Since(*at) > probeEvery
 }
 
-// askForSessions uses a throwaway connection to find out whether the primary of r supports kept sessions. It returns
-// nil if so, and errNoSessions if not.
+// askForSessions uses a throwaway connection to find out whether the primary of r supports kept sessions (client
+// connections that survive a failover). It returns nil if so, and errNoSessions if not.
 func (d *dispatcher) askForSessions(r *route, from entry, limit time.Duration) error {
 	config := d.certificates.toServer(true)
 	w, err := d.dialLink(r, linkKey{entry: from, config: config}, limit)

@@ -11,11 +11,11 @@ import (
 type stats struct {
 	// clients counts the clients that are being forwarded or are waiting for a primary.
 	clients atomic.Int64
-	// sessions counts the clients that are kept sessions.
+	// sessions counts the clients that are kept sessions, whose connections survive a failover.
 	sessions atomic.Int64
-	// detached counts the kept sessions that currently have no server.
+	// detached counts the kept sessions (client connections that survive a failover) that currently have no server.
 	detached atomic.Int64
-	// links counts the open shared links.
+	// links counts the open connections to servers that each carry many clients.
 	links atomic.Int64
 
 	refused, moved, recovered, closed, switches atomic.Int64

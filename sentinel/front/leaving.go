@@ -21,8 +21,8 @@ func (s *session) isOver() bool {
 	return s.client.failed && s.ended && hasSentAll
 }
 
-// isAtRest reports whether the server had consumed every request sent as of the last checkpoint, and that checkpoint
-// has any of flags.
+// isAtRest reports whether the server's last checkpoint (progress report) shows that it has consumed every request
+// sent, and has any of flags set.
 func (s *session) isAtRest(flags keep.Flags) bool {
 	point := s.frames.Checkpoint
 	return point.Flags.Has(flags) && (s.phase != live || point.Taken == s.sent)
@@ -71,8 +71,8 @@ func (s *session) finish() {
 	s.ended = s.ended && !s.isDismissed // After a drain the client may still be sending; see linger.
 }
 
-// linger closes the connection of a finished session once the replies are sent. A socket that is closed with unread
-// input is reset, which may destroy them. So the input is discarded until the client has closed, for a moment at most.
+// linger closes the connection of a finished session once the replies are sent. Closing a socket with unread input
+// resets it, which may destroy those replies. So input is discarded until the client closes, for at most lingerMax.
 func (s *session) linger() {
 	switch c := s.client; {
 	case c.isBehind():

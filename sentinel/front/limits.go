@@ -29,13 +29,14 @@ const (
 
 	// lingerMax is how long a connection that is being closed stays open, so that the client can read the last reply.
 	lingerMax = time.Second
-	// lingeringMax limits how many refused clients linger at a time. Further ones are closed at once.
+	// lingeringMax limits how many refused clients at a time stay connected (for lingerMax) to read the error. Further
+	// ones are closed at once.
 	lingeringMax = 64
 	// reservedFiles is the number of file descriptors set aside in addition to the two for each client.
 	reservedFiles = 256
 )
 
-// Limits of kept sessions. See also keep.CarriedMax.
+// Limits of kept sessions, which the front port carries over from one primary to the next. See also keep.CarriedMax.
 const (
 	// readMax is the most bytes read from one socket, or flushed to it, in one turn of a loop.
 	readMax = 256 << 10
@@ -46,26 +47,30 @@ const (
 	// refusalBytesMax is the most bytes read of a server's error reply during a handshake.
 	refusalBytesMax = 2 << 10
 
-	// heldAnywayMax is how many bytes of replies any session may hold back while it waits for an anchor. It may hold more
-	// only while the excess of all sessions on its loop is within surplusMax.
+	// heldAnywayMax is how many bytes of replies any session may hold back while it waits for a recovery point (anchor).
+	// It may hold more only while the excess of all sessions on its loop is within surplusMax.
 	heldAnywayMax = 256 << 10
 	surplusMax    = 256 << 20
-	// confirmAfter is the longest delay before an anchor is confirmed to the server, if since the last confirmation the
-	// session has run a write or received more than unconfirmedMax bytes.
+	// confirmAfter is the longest delay before a session confirms its latest recovery point (anchor) to the server, which
+	// can then free what it keeps for a recovery. It applies if, since the last confirmation, the session has run a write
+	// or received more than unconfirmedMax bytes.
 	confirmAfter   = 100 * time.Millisecond
 	unconfirmedMax = 4 << 10
 	// failoverAllowance is added to the sentinels' down-after-milliseconds to get the time that a session which can
 	// survive a crash waits for a primary, unless --wait-milliseconds is set.
 	failoverAllowance = 3 * time.Second
 
-	// looksMax is the most extra polls for ready sockets that a turn of a loop makes before it writes to the links.
+	// looksMax is the most extra polls for ready sockets that one iteration of a loop makes before it writes to the
+	// multiplexed server connections.
 	looksMax = 4
-	// linksMax limits the number of a server's event loops over which sessions are spread.
+	// linksMax limits the number of a server's event loops over which sessions are spread, each reached by its own
+	// multiplexed connection.
 	linksMax = 128
-	// resumingMax is the number of concurrent resume handshakes on a loop at which sessions without a waiting client are
-	// queued.
+	// resumingMax is how many of an event loop's sessions may be in the handshake to resume on a server at once. Beyond
+	// that, sessions whose client is not waiting for a reply are queued.
 	resumingMax = 64
-	// dialingMax replaces resumingMax if the server has no links, so that each session has to dial it.
+	// dialingMax replaces resumingMax if the server does not support multiplexed connections, so that each session has to
+	// dial it.
 	dialingMax = 8
 
 	// farewellMax is how long a session waits for a former primary to hand it over. The timeout restarts with each
@@ -73,10 +78,11 @@ const (
 	farewellMax   = time.Second
 	progressBytes = 16 << 10
 	backlogMax    = time.Minute
-	// coveredFarewellMax replaces farewellMax for a session that can recover from its anchor without a hand-over.
+	// coveredFarewellMax replaces farewellMax, the wait for a former primary to hand a session over, if the session could
+	// also resume without that, from its last recovery point (anchor).
 	coveredFarewellMax = 10 * time.Millisecond
-	// silentAfter is how long a former primary must have been silent for a recoverable session to skip the wait for a
-	// hand-over.
+	// silentAfter is how long a former primary must have been silent before a session that can recover without it stops
+	// waiting to be handed over.
 	silentAfter = 150 * time.Millisecond
 
 	// handshakeMax limits a client's TLS handshake.
@@ -89,7 +95,8 @@ const (
 	silenceMax = 50 * time.Millisecond
 	// idlePauseMax caps the retry delay of an idle session that has no server.
 	idlePauseMax = 5 * time.Second
-	// probeEvery is the interval after which a primary that did not support sessions, or links, is asked again.
+	// probeEvery is the interval after which a primary that did not support kept sessions, or multiplexed connections, is
+	// asked again.
 	probeEvery = time.Minute
 	// renewEvery is the interval between checks of the certificate files for changes.
 	renewEvery = time.Second

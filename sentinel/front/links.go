@@ -17,15 +17,16 @@ type linkKey struct {
 // links is the set of shared links from one loop to the servers.
 type links struct {
 	loop *loop
-	// open holds the links that take new sessions. All of them go to the primary of the loop's current route.
+	// open holds the multiplexed links that accept new sessions. All of them go to the primary to which the loop currently
+	// routes clients.
 	open map[linkKey]*sharedLink
-	// due lists the links to flush at the end of the loop's turn.
+	// due lists the links to flush at the end of this event loop iteration.
 	due []*sharedLink
 	// turn rotates through the link numbers, to assign sessions to links round-robin.
 	turn int
 }
 
-// carry returns a carrier to the primary for s: a stream of a shared link if takesLinks is set, and otherwise a
+// carry opens a path to the primary for s: a stream of a multiplexed link if takesLinks is set, and otherwise a
 // dedicated connection.
 func (all *links) carry(s *session, takesLinks bool) carrier {
 	l := all.loop
@@ -61,8 +62,8 @@ func (all *links) retireAll() {
 	}
 }
 
-// queue schedules k to be flushed at the end of the loop's turn, so that one write carries the data of all its
-// sessions.
+// queue schedules the link k to be flushed at the end of this event loop iteration, so that one write carries the data
+// of all the sessions that share k.
 func (all *links) queue(k *sharedLink) {
 	if !k.isDue {
 		k.isDue = true

@@ -22,12 +22,13 @@ type loop struct {
 
 	route   *route
 	started time.Time
-	// now is the start of the current turn, measured from started. All times in the loop and its sessions use this origin.
+	// now is the start of the current loop iteration, as the time since l.started. All times in the loop and its sessions
+	// use this origin.
 	now time.Duration
 
 	// wires holds the loop's sockets, indexed by file descriptor.
 	wires []*wire
-	// rereads lists the wires that may have input that epoll will not report, such as bytes buffered by TLS.
+	// rereads lists the sockets that may have input that epoll will not report, such as bytes buffered by TLS.
 	rereads []*wire
 	links   links
 	mover   mover
@@ -38,7 +39,8 @@ type loop struct {
 	// drain is nil until a drain begins.
 	drain *drainPlan
 
-	// surplus is the total of the reply bytes that sessions buffer in excess of heldAnywayMax each; see session.account.
+	// surplus is the total, over all sessions, of the reply bytes that each buffers beyond its own allowance
+	// (heldAnywayMax); see session.account.
 	surplus int
 	blocks  bytequeue.Pool
 	// input is the read buffer that all of the loop's wires share.
@@ -80,7 +82,7 @@ func (l *loop) run(ctx context.Context) {
 	for {
 		ready := events[:waiter.Wait(l.epoll, events[:], l.patience())]
 		l.now = time.Since(l.started)
-		l.followRoute() // The route is checked first, so that nothing more is sent on one that has ended.
+		l.followRoute() // Check for a new primary first, so that nothing more is sent to the old one.
 		l.serveRereads()
 		hasRung := l.dispatchAll(ready)
 		// Serving several sockets takes long enough for more requests to arrive. Polling again, without waiting, lets them
@@ -148,7 +150,7 @@ func (l *loop) add(w *wire, owner wireOwner) {
 	w.loop, w.owner, l.wires[w.fd] = l, owner, w
 }
 
-// reread schedules w to be served in the next turn, even if epoll reports nothing for it.
+// reread schedules w to be served in the next loop iteration, even if epoll reports nothing for it.
 func (l *loop) reread(w *wire) {
 	if !w.again {
 		w.again = true

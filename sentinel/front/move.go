@@ -8,8 +8,8 @@ import (
 	"valkey/internal/bytequeue"
 )
 
-// reroute reacts to a change of route. A session without a server starts over with the new primary, and a live one
-// begins to wait for its hand-over.
+// reroute reacts to a change of primary. A session without a server starts over with the new primary, and a live one
+// begins to wait for its old server to hand it over.
 func (s *session) reroute() {
 	switch {
 	case s.search != nil:
@@ -43,7 +43,8 @@ func (s *session) serverLost(why error) {
 }
 
 // move detaches a live session from its server, and starts the search for the next primary. That is possible if the
-// session was handed over, is idle, or can recover from its anchor. Any other session ends.
+// server handed the session over, or if the session is idle or has a checkpoint to recover from (an anchor). Any other
+// session ends.
 func (s *session) move() {
 	point, isStale := s.frames.Checkpoint, s.farewell != nil
 	untaken, handedOver := s.sent-point.Taken, point.Flags.Has(keep.Moved)
@@ -69,7 +70,8 @@ func (s *session) move() {
 	if !isIdle || point.Flags.Has(keep.Caches) || s.isBusy() {
 		s.search.waitsSince = s.loop.now
 	}
-	// If the server gave the session up while the route still names it, the sentinels are about to name its successor.
+	// If the server gave the session up while it is still listed as the primary, the sentinels are about to name its
+	// successor.
 	if (handedOver || s.frames.Lost) && !isStale {
 		s.search.due = s.loop.now + askPeriod
 		s.loop.keepTime(s)
@@ -78,8 +80,8 @@ func (s *session) move() {
 	}
 }
 
-// lose ends a session that cannot move to the next primary. The reason is logged only if the session has a ticket,
-// because only then was it expected to survive a crash.
+// lose ends a session that cannot move to the next primary. The reason is logged only if the session has a recovery
+// ticket, because only then was it expected to survive a crash.
 func (s *session) lose() {
 	switch {
 	case s.frames.Ticket == keep.Ticket{}:
@@ -92,22 +94,23 @@ func (s *session) lose() {
 	}
 }
 
-// recovery is what a session needs to resume from its last anchor on another server.
+// recovery is what a session needs to resume on another server after a crash, from its last recoverable checkpoint (its
+// anchor).
 type recovery struct {
 	question keep.Recovery
-	// replay holds the requests of the transaction that was open at the anchor. They are sent after the session's state,
-	// to complete it.
+	// replay holds the requests of the transaction that was open at the checkpoint being resumed from. They are sent after
+	// the session's state, to complete that state.
 	replay []byte
 	// suspect is the number of leading request bytes that were outstanding in two crashes, and may have caused them.
 	// Unless the next server reports that they have run, the session is closed.
 	suspect uint64
 }
 
-// newRecovery prepares to resume from the last anchor, and discards the replies that arrived after it. s.requests must
-// already be rewound.
+// newRecovery prepares to resume from the last recoverable checkpoint (anchor), and discards the replies that arrived
+// after it. s.requests must already be rewound.
 func (s *session) newRecovery(isIdle bool) *recovery {
 	blocks, sent := &s.loop.blocks, s.behindCheckpoint(s.sent)
-	// Requests that follow a blocked command have most likely not started, so the crash does not count against them.
+	// Requests that follow a blocked command have most likely not started, so they are not suspected of causing the crash.
 	// sendable holds them back from now on.
 	struck := sent
 	if s.frames.Checkpoint.Flags.Has(keep.Waits) && s.requests.Unread() < aheadMax {

@@ -2,16 +2,19 @@ package front
 
 import "valkey/frontend/keep"
 
-// mover resumes the sessions whose clients are not waiting for a reply. It starts only a few handshakes at a time, so
-// that they never delay a session whose client is waiting.
+// mover reconnects to the new primary the sessions whose clients are not waiting for a reply. It starts only a few
+// handshakes at a time, so that they never delay a session whose client is waiting.
 type mover struct {
 	loop *loop
-	// listeners and idle are the queues of sessions to resume. listeners has subscribers, clients with a client-side cache
-	// and others that were not idle. It goes first, since the new primary keeps missed messages only for a short time.
+	// listeners and idle are the queues of sessions to resume on a new primary. listeners holds subscribers, clients with
+	// a client-side cache, and other sessions that were not idle. That queue goes first, since the new primary keeps
+	// missed messages only for a short time.
 	listeners, idle []*session
-	// resuming counts the loop's sessions that are in a handshake to resume, including those that were never queued.
+	// resuming counts the event loop's sessions that are in the handshake to resume on a server, including those that
+	// skipped the queues.
 	resuming int
-	// trouble is the error of the latest attempt by any of the loop's sessions. Success or a new route resets it to nil.
+	// trouble is the error of the latest attempt by any of the loop's sessions to reach the primary. Success or a new
+	// primary address resets it to nil.
 	trouble error
 }
 

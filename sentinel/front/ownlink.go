@@ -6,9 +6,10 @@ import (
 	"valkey/frontend/keep"
 )
 
-// ownLink is a carrier that gives one session a dedicated connection, for a server that does not support shared links.
+// ownLink connects one session to its server over a dedicated connection. It is the [carrier] for a server that does
+// not support multiplexed links.
 type ownLink struct {
-	// session is nil once the session has left this carrier.
+	// session is the session that uses this connection, or nil once it has stopped using it.
 	session *session
 	// wire is nil until the connection is established.
 	wire  *wire

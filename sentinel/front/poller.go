@@ -27,7 +27,8 @@ func newPoller() (p poller, err error) {
 
 // wake interrupts the loop's epoll wait. Any goroutine may call it.
 func (p poller) wake() {
-	_, _ = unix.Write(p.bell, []byte{1, 0, 0, 0, 0, 0, 0, 0}) // A full counter wakes the loop as well.
+	// If the write fails because the eventfd is full, the loop wakes anyway.
+	_, _ = unix.Write(p.bell, []byte{1, 0, 0, 0, 0, 0, 0, 0})
 }
 
 // hasRung reports whether events include a wake-up through bell, and if so resets the eventfd.

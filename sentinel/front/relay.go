@@ -93,14 +93,14 @@ func (r *relay) adopt(client, server net.Conn, via *route) error {
 func (r *relay) run(ctx context.Context) {
 	var waiter sockets.Waiter
 	var events [eventsMax]unix.EpollEvent
-	var via *route // via is the route of all current pairs.
+	var via *route // via identifies the primary to which all current clients are relayed.
 	for {
 		patience := time.Hour
 		if d := r.drain.Load(); d != nil {
 			patience = r.sweep(d)
 		}
 		ready := events[:waiter.Wait(r.epoll, events[:], patience)]
-		// Wake-ups are handled first, so that nothing more is sent on a route that has ended.
+		// Wake-ups are handled first, so that nothing more is sent to a primary that has been replaced.
 		if r.hasRung(ready) {
 			via = r.review(via)
 			if ctx.Err() != nil {
@@ -115,8 +115,8 @@ func (r *relay) run(ctx context.Context) {
 	}
 }
 
-// review closes all pairs if their route via has ended, and registers newly adopted pairs. It returns the route of the
-// pairs that remain.
+// review closes all relayed connections if via, their route to the primary, has ended. It also registers the
+// connections that adopt has handed in. It returns the route of the connections that remain.
 func (r *relay) review(via *route) *route {
 	for {
 		var client *end
@@ -124,8 +124,8 @@ func (r *relay) review(via *route) *route {
 		case client = <-r.handed:
 		default:
 		}
-		// Only one route is alive at a time. So if the new pair's route is alive here, any other route has already ended, and
-		// the next check drops its pairs.
+		// Only one route (primary address) is alive at a time. So if the new client's route is alive here, any other route
+		// has already ended, and the next check closes the connections that used it.
 		alive := client != nil && client.via.ctx.Err() == nil
 		if via != nil && via.ctx.Err() != nil {
 			r.dropAll()

@@ -7,26 +7,30 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sweepEvery is the interval between sweeps: of a relay's pairs during a drain, and of a loop's sessions with
-// deadlines. A pair is quiet if no byte has passed between two sweeps.
+// sweepEvery is the interval between two periodic checks (sweeps). One kind checks a relay's client-server connection
+// pairs during a drain; the other, a loop's sessions with deadlines. A pair is quiet if no byte has passed between two
+// sweeps.
 const sweepEvery = 20 * time.Millisecond
 
-// drain is the period over which the relays close their pairs: its start and its length.
+// drain is the period over which the relays close their client connections: its start and its length.
 type drain struct {
 	began time.Time
 	over  time.Duration
 }
 
-// leaving tracks the activity of one socket of a pair, so that a drain can find a quiet moment to close it.
+// leaving tracks the activity of one socket of a relayed client-server pair, so that a drain can find a quiet moment to
+// close it.
 type leaving struct {
 	// spoke is set if this side has sent something since the last sweep.
 	spoke bool
-	// spokeLast is set if this side sent the pair's most recent bytes.
+	// spokeLast is set if this side, rather than its peer, sent the most recent bytes.
 	spokeLast bool
 
 	// dismissed and due are used only on the client's side.
-	dismissed bool          // Further input from the client is discarded.
-	due       time.Duration // When to end the pair, from drain.began; 0 before the first sweep.
+	dismissed bool // Further input from the client is discarded.
+	// due is when to close this connection and its peer, counted from drain.began. It is 0 until the drain first checks
+	// them.
+	due time.Duration
 }
 
 // sweep dismisses the clients that are due to be closed, and returns the time until the next sweep.
@@ -65,9 +69,9 @@ func (d *drain) releases(client *end, elapsed time.Duration) bool {
 	}
 }
 
-// dismiss cuts off a client's input. The server answers the complete requests that it has received and closes, which
-// ends the pair. The client is still read, because closing a socket with unread input resets it, and may destroy those
-// replies.
+// dismiss stops forwarding a client's input. The server answers the complete requests that it has received and closes,
+// which ends both connections. The client's socket is still read, because closing it with unread input would reset it,
+// and might destroy those replies.
 func (r *relay) dismiss(client *end) {
 	client.dismissed = true
 	client.peer.unsent = nil

@@ -19,10 +19,10 @@ type search struct {
 	pause time.Duration
 	// trouble is the error of the last failed attempt.
 	trouble error
-	// isListed is set while the session is in one of the mover's queues.
+	// isListed is set while the session is in one of the queues of sessions to reconnect (see [mover]).
 	isListed bool
 
-	// recovery is nil unless the session can resume from an anchor of its last server.
+	// recovery is nil unless the session can resume from a recovery checkpoint (keep.Anchor) of its last server.
 	recovery *recovery
 
 	handshake
@@ -54,8 +54,8 @@ func (s *session) wait() time.Duration {
 	return port.options.Wait
 }
 
-// hurry is called when an idle session without a server gets a request. It starts the timeout, and skips the mover's
-// queue or the delay after a failed attempt.
+// hurry is called when an idle session without a server gets a request. It starts the timeout, and connects at once
+// rather than wait in the queue of sessions to reconnect, or for the delay after a failed attempt.
 func (s *session) hurry() {
 	search := s.search
 	search.waitsSince, search.pause = s.loop.now, dialPause
@@ -64,7 +64,8 @@ func (s *session) hurry() {
 	}
 }
 
-// seek starts a handshake at once if the client is waiting, and otherwise queues the session with the mover.
+// seek starts a handshake at once if the client is waiting, and otherwise adds the session to the queue of sessions to
+// reconnect (see [mover]).
 func (s *session) seek() {
 	if s.isBusy() {
 		s.try()
@@ -75,7 +76,7 @@ func (s *session) seek() {
 	s.loop.keepTime(s)
 }
 
-// try begins a handshake with the route's primary.
+// try begins a handshake with the primary to which the loop currently routes clients.
 func (s *session) try() {
 	l, search := s.loop, s.search
 	l.keepTime(s)
@@ -95,7 +96,8 @@ func (s *session) try() {
 	s.carrier = l.links.carry(s, search.hasTerms)
 }
 
-// endTry detaches the session from its server, aborting any handshake, and leaves it resting.
+// endTry detaches the session from its server, aborting any handshake. The session then waits for its next attempt to
+// connect.
 func (s *session) endTry() {
 	if s.phase == greeting && s.isCounted {
 		s.loop.mover.resuming--
@@ -138,7 +140,8 @@ func (s *session) arrive(replies []byte) {
 	s.followCheckpoint()
 }
 
-// skip drops the given number of bytes from the start of the requests, because the lost server has already run them.
+// skip drops the given number of bytes from the start of the client's buffered requests, because the server that the
+// session has lost already ran them.
 func (s *session) skip(bytes uint64) {
 	s.doubtful -= min(s.doubtful, bytes)
 	s.struck -= min(s.struck, bytes)
@@ -151,7 +154,8 @@ func (s *session) skip(bytes uint64) {
 	s.requests.Retain(&s.loop.blocks, 0)
 }
 
-// enter switches to the phase next (live or closing), and discards the search and the last server's frames.
+// enter switches to the phase next (live or closing). It ends the search for a primary, and discards any partial frame
+// from the previous server.
 func (s *session) enter(next phase) {
 	s.phase = next
 	s.search = nil
@@ -171,7 +175,7 @@ func (s *session) fail(why error) {
 	l, search := s.loop, s.search
 	s.endTry()
 	if errors.Is(why, errNoSessions) {
-		l.route.support.Store(nil) // The server may have been replaced by an older one.
+		l.route.support.Store(nil) // The server may now run an older release, so ask again what it supports.
 	}
 	switch {
 	case errors.Is(why, errNoLinks), errors.Is(why, errRetired) && !errors.Is(search.trouble, errRetired):
@@ -200,7 +204,8 @@ func (s *session) tickSearch() {
 		s.carrier.distrust()
 		s.fail(errSilent)
 	}
-	// A session times out only after a failed attempt, never just from waiting in the mover's queue.
+	// A session times out only after a failed attempt to connect, never just from waiting in the queue of sessions to
+	// reconnect.
 	trouble := cmp.Or(search.trouble, l.mover.trouble)
 	switch {
 	case s.search == nil:

@@ -25,8 +25,8 @@ type session struct {
 	entry   entry
 	// carrier connects the session to its server. It is nil unless the phase is greeting or live.
 	carrier carrier
-	// frames decodes the output of the server on which the session was last live, and holds its last checkpoint, session
-	// state and ticket.
+	// frames decodes the output of the server that last served the session. It keeps that server's latest checkpoint
+	// (progress report), session state and ticket (the secret needed to recover the session).
 	frames keep.Decoder
 
 	// requests buffers the client's input. Its unread bytes have yet to be sent. Its retained bytes were sent, and are
@@ -40,8 +40,8 @@ type session struct {
 	// struck is the number of leading request bytes that were outstanding when a server crashed, and may have caused the
 	// crash.
 	struck uint64
-	// blockedEnd is the end of a resent blocking command that doubtful requests follow, or 0 if there is none; see
-	// sendable.
+	// blockedEnd is the input offset at which a resent blocking command ends, if it is followed by requests that a lost
+	// server may have run. Otherwise it is 0. See sendable.
 	blockedEnd uint64
 
 	anchoring
@@ -55,7 +55,7 @@ type session struct {
 	heardAt time.Duration
 	// closesAt is the deadline for closing the client's socket, or 0 if there is none.
 	closesAt time.Duration
-	// leavesAt is the time from which a drain may end the session, or 0 if there is no drain.
+	// leavesAt is the time from which the front port, while draining, may end the session. It is 0 if there is no drain.
 	leavesAt time.Duration
 	// ending tells the server whether the client hung up right after its last request, or gave up waiting.
 	ending mux.Ending
@@ -68,7 +68,8 @@ type session struct {
 	// paused is set while the client is not read because the request buffer is full.
 	paused   bool
 	loggedIn bool
-	// wasIdle is the keep.Idle flag of the last checkpoint before any hand-over. It selects the mover's queue.
+	// wasIdle says that all requests were answered (keep.Idle) at the last checkpoint before any hand-over. It selects the
+	// queue in which the session waits to be moved to a new primary.
 	wasIdle bool
 	// isCounted is set once a server has accepted the session, which from then on counts in stats.sessions.
 	isCounted bool
@@ -95,9 +96,10 @@ type carrier interface {
 	settle()
 	// leave closes the carrier, which then makes no more calls to the session.
 	leave()
-	// release tells the server that it can drop the receipts stored under the ticket.
+	// release tells the server that it can drop its crash-recovery records of the session that the ticket identifies.
 	release(keep.Ticket)
-	// distrust keeps new sessions off the carrier's link, after a handshake on it has timed out.
+	// distrust keeps new sessions off the multiplexed connection that this carrier uses, after a handshake on that
+	// connection has timed out.
 	distrust()
 	// progress returns when the server last sent anything, and when it last made progress on a backlog of replies.
 	progress() progressMeter
@@ -181,8 +183,8 @@ func (s *session) appendNext(b []byte, limit int) []byte {
 	return b
 }
 
-// carriedMax returns how many bytes of requests, and of replies, the session may buffer in order to move to another
-// server.
+// carriedMax returns how many bytes the session may buffer so that it can move to another server. The limit applies to
+// requests and to replies separately.
 func (s *session) carriedMax() int {
 	switch {
 	case s.frames.Raw:

@@ -12,8 +12,9 @@ import (
 	"valkey/frontend/resp"
 )
 
-// linkless is a fake server that supports kept sessions but not links. It echoes its input, and hands a session over
-// after consuming takes bytes. Like a real server, it keeps reading while its replies are queued.
+// linkless is a fake server that supports kept sessions (which survive a failover) but not multiplexed links. It echoes
+// its input, and hands a session back once it has read as many bytes as the field takes says. Like a real server, it
+// keeps reading while its replies are queued.
 type linkless struct {
 	takes uint64
 	// handOver is called before each hand-over.

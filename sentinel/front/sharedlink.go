@@ -157,7 +157,7 @@ func (k *sharedLink) close() {
 	k.isClosed = true
 }
 
-// stream is the carrier of one session on a shared link.
+// stream carries one session's traffic on a connection that many sessions share.
 type stream struct {
 	account mux.Stream
 	link    *sharedLink

@@ -26,12 +26,13 @@ type wire struct {
 	failed bool
 	// ending means that the sending side is shut down once unsent is empty.
 	ending bool
-	// again is set while the wire is in loop.rereads.
+	// again is set while the wire is in loop.rereads, because it may have input that epoll will not report.
 	again   bool
 	dropped bool
 }
 
-// wireOwner handles a wire's events. A session owns its client's wire; a sharedLink or an ownLink owns a server's.
+// wireOwner handles the events of a wire (a non-blocking socket). A session owns the wire to its client; a sharedLink
+// or an ownLink owns a wire to a server.
 type wireOwner interface {
 	// serve is called when the wire may have input, or has flushed pending output. A spurious call is harmless.
 	serve(readable bool)

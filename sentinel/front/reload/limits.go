@@ -5,7 +5,8 @@ import "time"
 const (
 	// readyMax is how long a new process may take to learn the primary's address.
 	readyMax = 10 * time.Second
-	// retiredMax limits how many former processes may keep serving their clients. Older ones are told to drain.
+	// retiredMax limits how many processes that a reload has replaced may keep serving their clients. Older ones are told
+	// to drain.
 	retiredMax = 16
 
 	// socketsMax is the most descriptors that Linux passes in one message.

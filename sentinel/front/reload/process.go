@@ -33,7 +33,8 @@ type Options struct {
 	Ready func()
 }
 
-// Process is the running program, as the parent or as a child.
+// Process is the running front port program: either the original process (the parent), or a child that a reload has
+// started.
 type Process struct {
 	// parent is a child's channel to its parent. It is nil in the parent itself.
 	parent *channel
