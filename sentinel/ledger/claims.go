@@ -24,16 +24,16 @@ const (
 	digestBytes  = 8
 )
 
-// claim is what another group says about one primary.
+// claim is what another sentinel group says about one primary, when two groups meet and one must give way.
 type claim struct {
 	epoch Epoch
-	// digests are the hashes of the primary's address and then of its replication ids; empty if the sender's release sends
-	// no identity.
+	// digests are the hashes of the primary's address and then of its replication ids; empty if the sender runs an older
+	// release that does not send them.
 	digests []string
 }
 
-// Claims encodes the primaries that this group claims, for another group's [Ledger.Yields]. enough reports whether the
-// given number of watchers reaches a primary's quorum; only such primaries are claimed.
+// Claims encodes the primaries that this sentinel group claims as its own, for another group's [Ledger.Yields]. enough
+// reports whether the given number of watching sentinels reaches a primary's quorum; only such primaries are claimed.
 func (l *Ledger) Claims(enough func(name string, watchers int) bool) []byte {
 	c := &codec{}
 	for _, p := range l.Primaries() {
@@ -48,8 +48,9 @@ func (l *Ledger) Claims(enough func(name string, watchers int) bool) []byte {
 	return c.buf
 }
 
-// Yields reports whether this ledger's group gives way to the group that sent claims. first says whether the other
-// group wins if all epochs are equal. A group that is failing a primary over does not give way.
+// Yields reports whether this group of sentinels gives way to another that it has met. claims lists the other group's
+// primaries with their config epochs, and first says whether that group wins if all epochs are equal. A group that is
+// failing a primary over does not give way.
 func (l *Ledger) Yields(claims []byte, first bool) bool {
 	theirs, mine := parseClaims(claims), l.Primaries()
 	behind := false
@@ -63,7 +64,8 @@ func (l *Ledger) Yields(claims []byte, first bool) bool {
 	return behind || first && len(mine) > 0
 }
 
-// parseClaims returns the claims by name, or nil if they are damaged.
+// parseClaims decodes what another sentinel group says about its primaries, by primary name. It returns nil if data is
+// malformed.
 func parseClaims(data []byte) map[string]claim {
 	claims, previous := map[string]claim{}, ""
 	for c := (&codec{buf: data, reading: true}); len(c.buf) > 0; {
@@ -88,8 +90,8 @@ func parseClaims(data []byte) map[string]claim {
 	return claims
 }
 
-// isAbout reports whether c is provably about the primary p: they share a replication id or, if either side knows none,
-// the address.
+// isAbout reports whether another group's claim c is provably about the primary p: the two share a replication id or,
+// if either knows none, the address.
 func (c claim) isAbout(p *Primary) bool {
 	own := p.digests()
 	switch {

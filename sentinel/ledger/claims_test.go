@@ -72,7 +72,8 @@ func TestYieldsOnlyToTheSamePrimary(t *testing.T) {
 	}
 }
 
-// Whatever two groups have, and whatever comes as claims, they do not both give way.
+// Of two rival groups of sentinels, at most one yields to the other, whatever primaries and epochs each claims. Corrupt
+// claims do not cause a panic.
 func TestTwoNeverYieldToEachOther(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	draw := func() map[string]Epoch {

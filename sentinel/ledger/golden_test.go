@@ -65,7 +65,7 @@ func goldenRecords() map[int]map[string]Record {
 
 func TestGoldenRecords(t *testing.T) {
 	task := &Task{Ref: Ref{Name: "m", Incarnation: 1}, Step: TaskEnds, Holder: "a", Outcome: "done", Lapsed: "b"}
-	golden.Check(t, "task/record", 1, Encode(task)) // A Task record belongs to no level.
+	golden.Check(t, "task/record", 1, Encode(task)) // A Task record belongs to none of the ledger's format levels.
 	sampled := map[kind]bool{task.kind(): true}
 	for level, records := range goldenRecords() {
 		for name, r := range records {
@@ -83,7 +83,8 @@ func TestGoldenRecords(t *testing.T) {
 	}
 }
 
-// goldenLedger returns a ledger at the given level that has completed one failover and is in the middle of the next.
+// goldenLedger returns a ledger that has completed one failover and is in the middle of the next. It uses the record
+// types up to the given format level (see [LevelMax]).
 func goldenLedger(t *testing.T, level int) *Ledger {
 	t.Helper()
 	l := New()
@@ -133,8 +134,8 @@ func goldenLedger(t *testing.T, level int) *Ledger {
 	return l
 }
 
-// A snapshot includes the hash chain, so this test also pins the effect of each entry, on which members of different
-// releases must agree.
+// TestGoldenSnapshots pins the encoding of a ledger snapshot. A snapshot includes the ledger's hash chain, so this also
+// pins the effect of each entry, on which sentinels of different releases must agree.
 func TestGoldenSnapshots(t *testing.T) {
 	for level := 1; level <= LevelMax; level++ {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {

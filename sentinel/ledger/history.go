@@ -27,9 +27,10 @@ func (l *Ledger) remember(name string, d Decision) {
 // timesBytes is the space reserved at the end of a decision's Detail for the suffix " (n times)".
 const timesBytes = 24
 
-// fold merges a failover attempt that the abort d ends into the previous attempt, if both have the same texts, and
-// reports whether it did. The merged abort ends in " (n times)". Otherwise an outage with no replica to promote would
-// fill the history with attempts. Level 1 keeps every attempt, so that replaying its logs gives the same history.
+// fold merges the failover attempt that the abort d ends into the previous attempt, if both have the same texts, and
+// reports whether it did. The merged abort ends in " (n times)". Without merging, an outage with no replica to promote
+// would fill the history. A ledger at format level 1 keeps every attempt, so that replaying old logs gives the same
+// history.
 func (l *Ledger) fold(name string, d Decision) bool {
 	if l.level < 2 {
 		return false

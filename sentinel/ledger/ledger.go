@@ -49,7 +49,8 @@ type Failover struct {
 	Kind  Kind
 	// Driver is the id of the sentinel that carries the failover out.
 	Driver string
-	// Fence is the index of the entry that named Driver. The ledger refuses a step with any other fence.
+	// Fence is a fencing token: the index of the log entry that named Driver. The ledger refuses a failover step with any
+	// other fence.
 	Fence uint64
 	// From is the primary that is being replaced.
 	From Addr
@@ -84,7 +85,7 @@ type Primary struct {
 	// Failover is nil unless a failover is in progress.
 	Failover *Failover
 
-	// RunID, Durable, Synced and Deposed are kept from level 2 on.
+	// RunID, Durable, Synced and Deposed exist only from level 2 of the record format on; see [LevelMax].
 
 	// RunID is the run id of the process at Addr; "" if it is not known.
 	RunID string
@@ -95,7 +96,7 @@ type Primary struct {
 	// Deposed are the former primaries that have not been seen to follow this one, the latest last.
 	Deposed []Deposed
 
-	// Sync, Paused and Automatic are kept from level 3 on.
+	// Sync, Paused and Automatic exist only from level 3 of the record format on; see [LevelMax].
 
 	Sync Sync
 	// Paused is the pause in force; nil if automatic failovers may begin.
@@ -121,11 +122,11 @@ type Change struct {
 	At     time.Time
 	By     string
 	Record Record
-	// Was is the primary's address before the record; zero if the record opened the primary.
+	// Was is the primary's address before the record; zero if the record added the primary to the ledger.
 	Was Addr
 	// Primary is the state after the record.
 	Primary *Primary
-	// Closed is set if the last watcher has left, so that the ledger has dropped the primary.
+	// Closed is set if no sentinel watches the primary any more, so that the ledger has dropped it.
 	Closed bool
 }
 
@@ -147,8 +148,8 @@ type Ledger struct {
 	// level is the highest record level that all members are known to read.
 	level int
 	epoch Epoch
-	// closed is the highest config epoch of any primary that has lost its last watcher. A newly opened primary starts from
-	// it.
+	// closed is the highest config epoch of any primary that was dropped because no sentinel watched it any more. A newly
+	// added primary starts from it.
 	closed    Epoch
 	primaries map[string]*Primary
 	history   map[string][]Decision
@@ -226,7 +227,7 @@ func (l *Ledger) Hash() string { return hex.EncodeToString(l.hash[:]) }
 // Epoch is the highest epoch that was agreed.
 func (l *Ledger) Epoch() Epoch { return l.epoch }
 
-// Level returns the highest record level that all members are known to read.
+// Level returns the highest version of the record format that all members are known to read.
 func (l *Ledger) Level() int { return l.level }
 
 // Primary returns what is agreed about the named primary, or nil if no sentinel watches it.
@@ -257,7 +258,7 @@ func (p *Primary) HasDeposed(a Addr) bool {
 	return slices.ContainsFunc(p.Deposed, func(d Deposed) bool { return d.Addr == a })
 }
 
-// move changes the primary's address to the server at to, and lists the old address as deposed in epoch e.
+// move changes the primary's address to the given one, and lists the old address as deposed in epoch e.
 func (p *Primary) move(l *Ledger, to Addr, runID string, e Epoch) {
 	if l.level >= 2 {
 		p.Deposed = slices.DeleteFunc(slices.Clone(p.Deposed), func(d Deposed) bool {
@@ -303,8 +304,8 @@ func refuse(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrRefused, fmt.Sprintf(format, args...))
 }
 
-// store makes next the state of its primary, and adds the Change to e. A primary without watchers is dropped, together
-// with its history.
+// store replaces the state of the primary next.Name with next, and adds the resulting Change to e. A primary that no
+// sentinel watches is dropped, together with its history.
 func (l *Ledger) store(e *entry, r Record, was Addr, next *Primary) {
 	closed := len(next.Watchers) == 0
 	if closed {

@@ -15,7 +15,7 @@ const (
 	SyncedMax       = 16        // synced replicas remembered for one primary
 	BudgetMax       = 32        // automatic failovers remembered for one primary, and so the largest failover budget
 	ReasonBytesMax  = 256       // bytes of a pause's reason, and of a task's holder or outcome
-	deposedMax      = 4         // former primaries remembered as deposed, for one primary
+	deposedMax      = 4         // former primaries that may not know they were replaced, for one primary
 	primariesMax    = 16384     // primaries watched at one time
 	historyMax      = 1000      // decisions kept in one primary's history
 	historyBytesMax = 64 << 20  // bytes of all primaries' histories together

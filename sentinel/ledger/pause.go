@@ -15,11 +15,12 @@ type Stamp struct {
 
 // Terms say how long a pause of automatic failovers lasts, and why.
 type Terms struct {
-	// For is the length of the pause, counted from its entry; 0 means until an operator resumes.
+	// For is the length of the pause, counted from the time of its log entry; 0 means until an operator resumes.
 	For    time.Duration
 	Reason string
-	// Budget is 0 for an operator's pause. For a pause caused by a spent failover budget, it is the entry index of the
-	// oldest promotion that counts against the budget. The pause ends when that promotion leaves the budget's window.
+	// Budget is 0 for an operator's pause. If the pause began because the failover budget (the limit on automatic
+	// failovers per time window) was spent, it is the log index of the oldest promotion in that window. The pause ends
+	// when that promotion leaves the window.
 	Budget uint64
 }
 
@@ -36,14 +37,17 @@ type Pause struct {
 	Terms
 }
 
-// Resume ends a pause. An operator's Resume also resets the count of failovers against the budget.
+// Resume ends a pause of a primary's automatic failovers. An operator's Resume also resets the count of failovers that
+// are charged to the failover budget.
 type Resume struct {
 	Ref
-	// Expired is the entry index of the pause whose time is over; 0 if an operator asks to resume.
+	// Expired is the log index of the entry that began the pause, if its time is over. It is 0 if an operator asks to
+	// resume.
 	Expired uint64
 }
 
-// openControl is like [Ledger.open], but also refuses the record while the ledger is below LevelControl.
+// openControl is like [Ledger.open], which finds the primary that r refers to. It also refuses the log record while the
+// ledger's format level is below LevelControl, since older members could not read it.
 func (l *Ledger) openControl(e *entry, r Ref) (*Primary, error) {
 	if l.level < LevelControl {
 		return nil, refuse("not all members are known to read it")
@@ -93,8 +97,8 @@ func (r *Resume) apply(l *Ledger, e *entry) error {
 	next, detail := p.clone(), "requested by an operator"
 	next.Paused, next.Automatic = nil, nil
 	if r.Expired != 0 {
-		// The promotion that caused the pause is forgotten. Otherwise a sentinel whose clock is a little behind would find
-		// the same budget spent again.
+		// Forget the failover whose expiry from the budget's window ends the pause. Otherwise a sentinel whose clock is a
+		// little behind would still count it, and find the failover budget spent again.
 		outlived := func(s Stamp) bool { return s.Index <= p.Paused.Budget }
 		next.Automatic, detail = slices.DeleteFunc(slices.Clone(p.Automatic), outlived), "the time of the pause is over"
 	}
@@ -102,7 +106,7 @@ func (r *Resume) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// count records the promotion in e as one by an automatic failover, for the failover budget.
+// count records the promotion in the log entry e as an automatic failover, which counts against the failover budget.
 func (p *Primary) count(e *entry) {
 	p.Automatic = append(slices.Clone(p.Automatic[max(0, len(p.Automatic)+1-BudgetMax):]), Stamp{e.index, e.at})
 }
@@ -128,7 +132,8 @@ func (c *codec) stamp(s *Stamp) {
 	c.time(&s.At)
 }
 
-// control encodes or decodes the fields that LevelControl adds to a primary.
+// control encodes or decodes the fields that the format level LevelControl adds to a primary: its pause, its recent
+// automatic failovers and its failover target.
 func (c *codec) control(p *Primary) {
 	optional(c, &p.Paused, func(v *Paused) {
 		c.stamp(&v.Stamp)

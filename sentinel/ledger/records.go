@@ -33,7 +33,7 @@ func (a Addr) Compare(b Addr) int {
 // again is another primary.
 type Ref struct {
 	Name string
-	// Incarnation is the index of the Watch entry that opened the name.
+	// Incarnation is the log index of the Watch entry that added the primary to the ledger.
 	Incarnation uint64
 }
 
@@ -73,7 +73,7 @@ type Report struct {
 	Silence time.Duration
 }
 
-// Withdraw takes the proposer's report back.
+// Withdraw retracts the proposing sentinel's Report that the primary is down.
 type Withdraw struct{ Ref }
 
 // Down declares the primary objectively down (odown): the sentinels in Counted, the proposer among them, report it down
@@ -95,7 +95,7 @@ const (
 	Automatic   Kind = iota // The primary is agreed to be down.
 	Manual                  // SENTINEL FAILOVER: a switchover if the primary can, else a promotion
 	Coordinated             // SENTINEL FAILOVER COORDINATED: a switchover, or else an abort
-	Forced                  // SENTINEL FAILOVER FORCE: a promotion, even without proof of the data; level 2
+	Forced                  // SENTINEL FAILOVER FORCE: a promotion, even if writes may be lost (record level 2)
 )
 
 // TriesSwitchover tells whether the old primary is asked to hand over to the candidate first.
@@ -111,11 +111,12 @@ type Intent struct {
 	Ref
 	Kind      Kind
 	EpochSeen Epoch
-	// Target is the only candidate that the operator allows; zero allows any. A target needs level 3.
+	// Target is the only candidate that the operator allows; zero allows any. A target needs level 3 of the record format;
+	// see [LevelMax].
 	Target Addr
 }
 
-// Takeover makes the proposer the driver of the failover, in place of the sentinel that holds Fence.
+// Takeover makes the proposing sentinel the driver of the failover, in place of the one whose fencing token is Fence.
 type Takeover struct {
 	Ref
 	Fence uint64
@@ -193,17 +194,18 @@ type Lineage struct {
 	ID   string
 }
 
-// LevelMax is the newest level of records that this version reads. Level 1 is every record up to Lineage; level 2 adds
-// Upgrade and Synced, the kind Forced, and what Primary keeps of Synced and Deposed; level 3 adds Claim, Issue,
-// Release, Pause and Resume, the target of an Intent, and what Primary keeps of them.
+// LevelMax is the newest level (version of the record format) that this release reads. Level 1 has the records up to
+// Lineage. Level 2 adds Upgrade and Synced, the failover kind Forced, and the fields Primary.Synced and
+// Primary.Deposed. Level 3 adds Claim, Issue, Release, Pause and Resume, Intent.Target, and the fields of Primary that
+// these set.
 const LevelMax = 3
 
-// LevelStrict is the level that strict mode needs. A group without strict servers stays below it, so that its sentinels
-// can go back to a release that does not read it.
+// LevelStrict is the level of the record format that strict mode needs. A group without strict servers stays below it,
+// so that its sentinels can go back to a release that does not read it.
 const LevelStrict = 3
 
-// LevelControl is the level that pauses, failover budgets and targets need. A group that uses none of them stays below
-// it, so that its sentinels can be downgraded.
+// LevelControl is the level of the record format that pauses, failover budgets and failover targets need. A group that
+// uses none of them stays below it, so that its sentinels can be downgraded.
 const LevelControl = 3
 
 // Upgrade says that every member of the group reads the records of Level. Records and fields of that level are used

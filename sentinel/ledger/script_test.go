@@ -11,9 +11,9 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestScripts runs testdata: each line of an `apply` is one record, "sentinel: verb name arguments", lines joined by
-// "&" are one entry, and the output is what changed or why not. The incarnation and the fence of a record are those of
-// the moment, unless written as inc=N or fence=N.
+// TestScripts runs the scripts in testdata. Each line of an `apply` step is one log entry, "sentinel: verb name
+// arguments", in which "&" joins several records. The output is what changed, or why nothing did. A record gets the
+// ledger's current incarnation and fence (the numbers that expose stale records), unless it has inc=N or fence=N.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		l, index := New(), uint64(0)
@@ -129,8 +129,8 @@ func unhex(t *testing.T, s string) []byte {
 	return b
 }
 
-// parseRecord parses one record of a script. index is the index of its entry, which is the incarnation or fence if an
-// earlier record of the same entry creates that.
+// parseRecord parses one record of a script. index is the log index of its entry. It serves as the record's Incarnation
+// or Fence if an earlier record of the same entry starts the watch or the failover.
 func parseRecord(t *testing.T, l *Ledger, index uint64, text string) Record {
 	t.Helper()
 	var words []string

@@ -9,7 +9,8 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// roundMax is the bound on the round that a Claim may propose or build on, so that raising a round cannot overflow.
+// roundMax bounds the Round of a number that a [Claim] proposes or builds on, so that the ledger cannot overflow when
+// it raises it.
 const roundMax = 1 << 62
 
 // Sync is what is agreed about a primary's in-sync set. It is zero for a primary that was never in strict mode.
@@ -20,8 +21,8 @@ type Sync struct {
 	Claim *Canvass
 }
 
-// Top returns the number of the pending claim, or else of the last in-sync set: the highest that the ledger has
-// assigned.
+// Top returns the highest number that the ledger has assigned: that of the pending [Claim], or else that of the last
+// in-sync set.
 func (s Sync) Top() syncset.Number {
 	if s.Claim != nil {
 		return s.Claim.Number
@@ -36,29 +37,33 @@ func (s Sync) InForce() bool { return len(s.Set.Members) > 0 }
 // sets. By its pledge, a server promises to lead no set of a lower claim.
 type Canvass struct {
 	Number syncset.Number
-	// Base is the number of the newest in-sync set that any server had reported when the claim was made.
+	// Base is the number of the newest in-sync set that any server had reported when the group made this claim to issue
+	// further sets.
 	Base syncset.Number
-	// Incumbent is the run id of the preferred primary for the claim's first set: the primary of the set Base, or the
-	// server whose data the fleet goes back to. It is "" if there is none.
+	// Incumbent is the run id of the preferred primary for the claim's first in-sync set: the primary of the set numbered
+	// Base, or the server whose data the fleet is to return to. It is "" if there is none.
 	Incumbent string
-	// Asked are the processes that must pledge before a set is issued.
+	// Asked are the server processes that must accept the claim before an in-sync set is issued under it.
 	Asked []Copy
-	// Doubt says why acknowledged writes may be lost; "" if none can be.
+	// Doubt says why this claim may lose acknowledged writes, or is "" if it can lose none.
 	Doubt string
-	// Forced is set if an operator's FORCE has passed over the servers that do not answer.
+	// Forced is set if an operator has used FORCE, so that the claim does not wait for the servers that do not answer.
 	Forced bool
 }
 
-// Claim starts a Canvass, and replaces any that is pending. Its Number is only a proposal: the ledger raises the round
-// above every round that it has assigned, and to at least the entry's Unix time in milliseconds.
+// Claim is the ledger record by which a group asks for the right to issue in-sync sets. It starts a [Canvass], and
+// replaces any that is pending. Its Number is only a proposal: the ledger raises Number.Round above every round that it
+// has assigned, and to at least the entry's Unix time in milliseconds.
 type Claim struct {
 	Ref
-	// After is Sync.Top as the proposer knew it. The record is refused if that has changed.
+	// After is the number of the latest claim or in-sync set ([Sync.Top]) as the proposer knew it. The ledger refuses this
+	// Claim if that has changed.
 	After syncset.Number
 	Canvass
 }
 
-// Issue records the next in-sync set: the first under the pending claim, or else the successor of the last set.
+// Issue is the ledger record of the next in-sync set: the first one of the pending [Claim], or else the successor of
+// the last set.
 type Issue struct {
 	Ref
 	Set syncset.Set
@@ -68,12 +73,14 @@ type Issue struct {
 // Release says that the servers have left strict mode.
 type Release struct {
 	Ref
-	// After is Sync.Top as the proposer knew it. The record is refused if that has changed.
+	// After is the number of the latest claim or in-sync set ([Sync.Top]) as the proposer knew it. The ledger refuses this
+	// Release if that has changed.
 	After syncset.Number
 }
 
-// openSync is like [Ledger.open], for Claim, Issue and Release. It also refuses the record below LevelStrict, or if
-// after, the number that the record builds on, is not the latest.
+// openSync returns the primary that a Claim, Issue or Release record refers to, as [Ledger.open] does. It also refuses
+// the record if the ledger's format level is below LevelStrict, or if the parameter after, the number that the record
+// builds on, is not [Sync.Top].
 func (l *Ledger) openSync(e *entry, r Ref, after syncset.Number) (*Primary, error) {
 	p, err := l.open(e, r)
 	switch {

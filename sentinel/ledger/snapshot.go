@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// snapshotVersion is the newest snapshot format that this ledger reads. Version n has the state that the records of
-// level n add, and a ledger is written in the version of its level.
+// snapshotVersion is the newest snapshot format that this ledger reads. Formats match record levels (see LevelMax):
+// format n adds the state of the record types introduced at level n, and a ledger is written in the format of its
+// current level.
 const snapshotVersion = LevelMax
 
 // Decision is one line of a primary's history, as SENTINEL HISTORY shows it.
@@ -27,8 +28,8 @@ type Decision struct {
 	Detail string
 }
 
-// History is what was decided about a primary, oldest first: the last 1,000 decisions of its incarnation,
-// or fewer where the histories of all primaries together reach their limit.
+// History returns what was decided about a primary since the group last began to watch it, oldest first. It keeps the
+// last 1,000 decisions, or fewer if the histories of all primaries together reach their limit.
 func (l *Ledger) History(name string) []Decision { return slices.Clone(l.history[name]) }
 
 // errSnapshot is returned for a snapshot that cannot be read.

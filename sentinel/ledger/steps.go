@@ -28,8 +28,8 @@ func (l *Ledger) open(e *entry, r Ref) (*Primary, error) {
 	return p, nil
 }
 
-// drive is like [Ledger.open], for a record that advances a failover. It also refuses the record unless the proposer is
-// the driver, fence is current, and the failover is in one of states.
+// drive is like [Ledger.open], for a record that advances a failover. It also refuses the record unless its proposer is
+// the sentinel that runs the failover, fence is the current fencing token, and the failover is in one of states.
 func (l *Ledger) drive(e *entry, r Ref, fence uint64, states ...State) (*Primary, error) {
 	p, err := l.open(e, r)
 	switch {
@@ -50,7 +50,7 @@ func (l *Ledger) note(e *entry, r Record, was Addr, next *Primary, what string, 
 	before := l.primaries[next.Name]
 	l.store(e, r, was, next)
 	if len(next.Watchers) == 0 {
-		return // The primary was closed, and its history dropped.
+		return // No sentinel watches the primary any more, so its history has been dropped.
 	}
 	d := Decision{Index: e.index, At: e.at, By: e.by, What: what, Detail: detail[:min(len(detail), nameBytesMax)]}
 	switch {
@@ -79,8 +79,9 @@ func (r *Watch) apply(l *Ledger, e *entry) error {
 		return refuse("%q has %d watchers, which is the limit", r.Name, listMax)
 	}
 	if p == nil {
-		// A reopened name starts at the highest config epoch of any closed primary. Otherwise a sentinel that was away could
-		// return with the earlier incarnation's configuration, and have it pass for newer.
+		// A primary that is monitored again under an old name starts at the highest config epoch of any primary that was
+		// removed. Otherwise a sentinel that was away could return with the name's earlier configuration, and have it pass
+		// for newer.
 		next := &Primary{
 			Ref: Ref{Name: r.Name, Incarnation: e.index}, Addr: r.Addr, ConfigEpoch: max(r.ConfigEpoch, l.closed),
 			Watchers: []string{e.by},
@@ -89,7 +90,7 @@ func (r *Watch) apply(l *Ledger, e *entry) error {
 		l.note(e, r, Addr{}, next, "open", r.Addr.String())
 		return nil
 	}
-	// A higher config epoch means that a failover outside the group has moved the primary.
+	// A higher config epoch means that a failover that this group did not run has moved the primary.
 	newer := r.ConfigEpoch > p.ConfigEpoch && p.Failover == nil
 	next := p.clone()
 	what := "watch"
@@ -274,7 +275,7 @@ func (r *Down) apply(l *Ledger, e *entry) error {
 	return nil
 }
 
-// account describes the reports of the sentinels in counted, for the decision history.
+// account describes, for the decision history, the reports about p from the sentinels listed in counted.
 func (p *Primary) account(counted []string) string {
 	var parts []string
 	for _, s := range p.evidence {

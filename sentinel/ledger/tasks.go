@@ -25,10 +25,11 @@ const (
 // Task records a step of an operator's task, such as a fleet upgrade. A primary has one task lease, so that tasks run
 // one after the other.
 //
-// It is the only record that needs no level, because the task that upgrades a fleet must not rule out a downgrade.
-// Members of older releases skip it. That is safe because it changes only the decision history, whose format they know
-// and on which no other record depends. For the same reason it must be alone in its entry, and enters the hash chain as
-// a refused entry does. A member that got its snapshot from an older member learns of a lease at the next renewal.
+// It is the only record that needs no raised format version (level), because the task that upgrades a fleet must not
+// rule out a downgrade. Members of older releases skip it. That is safe because it changes only the decision history,
+// whose format they know and on which no other record depends. Because they skip it, it must be alone in its log entry,
+// and it enters the ledger's hash chain as a refused entry does. A member that got its snapshot from an older member
+// learns of a lease at the next renewal.
 type Task struct {
 	Ref
 	Step TaskStep
@@ -103,8 +104,8 @@ func (l *Ledger) TaskHolder(name string) string {
 	return ""
 }
 
-// TaskEnded reports whether holder has had the lease and lost it or given it up. It never gets the lease again, since
-// another task may have run meanwhile.
+// TaskEnded reports whether holder has had the task lease (the exclusive right to change the fleet) and lost it or
+// given it up. Such a holder never gets the lease again, since another task may have run meanwhile.
 func (l *Ledger) TaskEnded(name, holder string) bool {
 	prefix := holder + ": "
 	return slices.ContainsFunc(l.history[name], func(d Decision) bool {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestTaskLease also checks that members of older releases can skip Task records: the level and the hash stay equal to
-// those of a ledger that cannot read them.
+// TestTaskLease checks the lease that lets only one task run at a time. It also checks that members of older releases
+// can skip Task records: the format version and the hash stay equal to those of a ledger that cannot read them.
 func TestTaskLease(t *testing.T) {
 	l, older := goldenLedger(t, 2), goldenLedger(t, 2)
 	before := len(l.History("m"))
