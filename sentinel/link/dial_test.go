@@ -22,7 +22,7 @@ func TestDialInsists(t *testing.T) {
 	}{
 		{0, time.Millisecond, time.Minute, nil, time.Millisecond},
 		{0, time.Millisecond, time.Minute, refused, time.Millisecond},
-		// Only the first attempt lasts long enough for this round trip.
+		// The retries time out sooner than this round trip, so only the first attempt can succeed.
 		{0, 300 * time.Millisecond, time.Minute, nil, 300 * time.Millisecond},
 		{10*time.Second + 1, time.Millisecond, time.Minute, nil, 10*time.Second + 51*time.Millisecond},
 		{10*time.Second + 1, time.Millisecond, time.Minute, refused, 10*time.Second + 51*time.Millisecond},

@@ -2,7 +2,7 @@ package link
 
 import "encoding/hex"
 
-// Insist is exported for the tests outside of the package.
+// Insist exports insist, which dials with fast retries, to the tests outside of the package.
 var Insist = insist
 
 // OfDialler returns the HMAC that a dialler with password sends.
@@ -10,7 +10,7 @@ func (p LegacyProof) OfDialler(password string) string {
 	return hex.EncodeToString(p.sum(HashOf(password), byDialler))
 }
 
-// Seals returns the seals of both ends of a connection that was proved with password.
+// Seals returns the encryption keys of both ends of a connection that was authenticated with password.
 func (p LegacyProof) Seals(password string) (dialler, callee *Seal) {
 	key := HashOf(password)
 	a, b := p.sum(key, fromDialler), p.sum(key, fromCallee)

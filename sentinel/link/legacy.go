@@ -74,8 +74,8 @@ func (p LegacyProof) Check(keys []string, proof string) (answer string, s *Seal,
 	}, true
 }
 
-// ProveLegacy runs the dialler's side of the legacy proof. wanted is the myid that the peer must have, or "" if
-// unknown. A refusal leaves the connection usable.
+// ProveLegacy runs the dialler's side of the old challenge-response login between sentinels; see [LegacyProof]. wanted
+// is the myid that the peer must have, or "" if unknown. A refusal leaves the connection usable.
 func ProveLegacy(conn net.Conn, user, password, myid, wanted string) (*Seal, error) {
 	p := LegacyProof{User: user, Dialler: myid, Dialled: NewNonce()}
 	line, err := Ask(conn, "SENTINEL", "PROVE", p.User, p.Dialler, p.Dialled)

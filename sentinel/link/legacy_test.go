@@ -46,7 +46,7 @@ func prove(t *testing.T, password string, alter func(string) string) (near, far 
 	a, b := net.Pipe()
 	t.Cleanup(func() { _, _ = a.Close(), b.Close() })
 	theirs := make(chan *link.Seal, 1)
-	go func() { theirs <- callee(b, password, alter) }() // The goroutine ends with the proof.
+	go func() { theirs <- callee(b, password, alter) }() // The goroutine ends when the handshake does.
 	ours, err := link.ProveLegacy(a, "default", "secret", here, there)
 	if err != nil {
 		return nil, nil, err
@@ -71,7 +71,8 @@ func TestProofs(t *testing.T) {
 	}
 }
 
-// TestProofIsForOnePair checks that a proof fails if any value that it covers is changed.
+// TestProofIsForOnePair checks that a password proof is rejected if the user, either sentinel's id or either nonce is
+// changed.
 func TestProofIsForOnePair(t *testing.T) {
 	keys := []string{link.HashOf("older"), link.HashOf("secret")}
 	p := link.LegacyProof{User: "u", Dialler: here, Callee: there, Dialled: "1", Replied: "2"}
@@ -96,7 +97,7 @@ func TestProofIsForOnePair(t *testing.T) {
 	}
 }
 
-// TestSeal sends records of all sizes.
+// TestSeal checks that writes of various sizes arrive intact over a connection whose ends have proved the password.
 func TestSeal(t *testing.T) {
 	near, far, err := prove(t, "secret", same)
 	if err != nil {
@@ -125,7 +126,7 @@ type wire struct {
 func (w *wire) Write(b []byte) (int, error) { return w.Buffer.Write(b) }
 func (w *wire) Read(b []byte) (int, error)  { return w.Buffer.Read(b) }
 
-// TestSealIsBroken checks that a sealed connection detects a changed byte, a repeated record and a missing record.
+// TestSealIsBroken checks that an encrypted connection detects a changed byte, a repeated frame and a missing frame.
 func TestSealIsBroken(t *testing.T) {
 	p := link.LegacyProof{User: "u", Dialler: here, Callee: there, Dialled: "1", Replied: "2"}
 	ends := func() (near, far net.Conn, way *wire) {

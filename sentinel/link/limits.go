@@ -5,7 +5,7 @@ import "time"
 const (
 	// dialTimeout is how long a connection may take to open, TLS and login included.
 	dialTimeout = 5 * time.Second
-	// dialogueMax is how long the TLS handshake and the replies of a rehearsal may take.
+	// dialogueMax is how long the TLS handshake and the replies may take on the temporary connection of [Links.Rehearse].
 	dialogueMax = 3 * time.Second
 	// dialAgain is how long insist waits for an answer to a SYN before it starts another attempt.
 	dialAgain = 50 * time.Millisecond
@@ -30,7 +30,7 @@ const (
 	// scramIterations is the PBKDF2 iteration count, as in RFC 7677. Every login pays that cost at both ends, even during
 	// a failover.
 	scramIterations = 4096
-	// recordMax is how many bytes one record of a sealed connection carries.
+	// recordMax is how many bytes one record of an encrypted (sealed) connection carries.
 	recordMax = 64 << 10
 	// readerBytes is the size of a connection's read buffer. It is small because there may be very many connections; long
 	// replies bypass it.

@@ -55,7 +55,8 @@ const (
 	Message
 	// Resolved is the answer to Resolve. Text is the IP address, or empty if there is none.
 	Resolved
-	// Rehearsed is the outcome of Rehearse. Text says why replies are missing, if any are.
+	// Rehearsed is the outcome of [Links.Rehearse], a trial of commands on a temporary connection. Text says why replies
+	// are missing, if any are.
 	Rehearsed
 )
 
@@ -74,7 +75,7 @@ type Event struct {
 	// Host is the name that was passed to Resolve.
 	Host string
 
-	// Answers holds the replies of a rehearsal.
+	// Answers holds the replies to the commands sent by [Links.Rehearse].
 	Answers []Answer
 
 	from *conn
@@ -209,7 +210,8 @@ func (l *Links) Close() {
 // errSource is returned if Dialer.Source is not an IP address.
 var errSource = errors.New("bind-source-addr is no address")
 
-// Dial opens a connection, with TLS if configured. For insisting, see Target.Insist.
+// Dial opens a connection, with TLS if configured. With insisting, it starts further attempts while the peer does not
+// answer; see Target.Insist.
 func (d Dialer) Dial(ctx context.Context, host string, port int, insisting bool) (net.Conn, error) {
 	dialer := net.Dialer{Control: d.control}
 	if d.Source != "" {

@@ -41,9 +41,9 @@ const (
 // Purpose is what a connection is used for after the login.
 type Purpose string
 
-// The purposes.
+// The uses of a connection between sentinels.
 const (
-	ForLog      Purpose = "LINK"     // The connection becomes a link of the group's log.
+	ForLog      Purpose = "LINK"     // The connection carries the group's Raft traffic.
 	ForCommands Purpose = "COMMANDS" // The connection carries the commands that a sentinel sends as a client.
 )
 
@@ -53,7 +53,7 @@ var (
 	ErrNoProof = errors.New("the peer wants a password, and cannot prove that it knows it")
 	// ErrOpen says that the peer wants no password.
 	ErrOpen = errors.New("the peer wants no password")
-	// ErrLegacy says that the peer knows only the legacy proof.
+	// ErrLegacy says that the peer knows only the older way to prove a password ([LegacyProof]), and not SCRAM.
 	ErrLegacy = errors.New("the peer knows only the legacy proof")
 )
 
@@ -142,9 +142,10 @@ func (l Login) prove(ch *channel, word, secret string) error {
 	return nil
 }
 
-// scramClient derives keys from a secret. The prefix keeps the two kinds of secret apart, and it is needed for another
-// reason: HMAC replaces a key of more than 64 bytes by its SHA-256, so without it the hash that ACL LIST shows would
-// be as good as a long password. Passwords are bytes, so SASLprep is not applied.
+// scramClient derives keys from a secret, which is a password or a password's hash, as word says. Prefixing word keeps
+// the two apart. The prefix is also needed because HMAC replaces a key of more than 64 bytes by its SHA-256: without
+// it, the hash that ACL LIST shows would be as good as a long password. Passwords are bytes, so SASLprep is not
+// applied.
 func scramClient(user, word, secret string) (*scram.Client, error) {
 	client, err := scram.SHA256.NewClientUnprepped(user, "sentinel "+word+" "+secret, "")
 	if err != nil {

@@ -154,7 +154,8 @@ func serveTLS(conn net.Conn) (*channel, error) {
 	return handshake(tls.Server(conn, config))
 }
 
-// A man in the middle terminates TLS toward both sides, and relays every message unchanged. The proof must fail.
+// TestRelayedProofFails has a man in the middle terminate TLS toward both sides, and relay every message unchanged. The
+// proof of the password must fail.
 func TestRelayedProofFails(t *testing.T) {
 	g, err := meet(Login{User: "u", Password: "secret"}, Account{User: "u", Passwords: []string{"secret"}},
 		func(callee net.Conn) net.Conn {

@@ -15,14 +15,15 @@ import (
 
 var errSilence = errors.New(outlook.Silence)
 
-// Answer is one reply of a rehearsal, in the form of an Event's Text and Items.
+// Answer is one reply received by [Links.Rehearse], in the form of an Event's Text and Items.
 type Answer struct {
 	Text  string
 	Items []string
 }
 
-// Rehearse opens a temporary connection, sends the commands in opening and queued, and closes it. queued is sent only
-// if the last reply to opening is QUEUED, which shows an open transaction. One Rehearsed event follows, with t.Link.
+// Rehearse opens a temporary connection, sends the commands in opening and then those in queued, and closes the
+// connection. queued is sent only if the last reply to opening is QUEUED, which shows an open transaction. The result
+// arrives as one Rehearsed event, tagged with t.Link.
 func (l *Links) Rehearse(t Target, opening, queued [][]string) {
 	dialer := l.dialer
 	l.running.Go(func() { // The goroutine ends within the timeouts of converse, or with Close.
@@ -38,7 +39,8 @@ func (l *Links) Rehearse(t Target, opening, queued [][]string) {
 	})
 }
 
-// converse runs a rehearsal's connection. It returns the replies that arrived, and an error if any are missing.
+// converse runs the temporary connection of [Links.Rehearse]. It returns the replies that arrived, and an error if any
+// are missing.
 func (d Dialer) converse(ctx context.Context, t Target, opening, queued [][]string) (answers []Answer, err error) {
 	secured := d.TLS
 	d.TLS = nil

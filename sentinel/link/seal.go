@@ -13,8 +13,8 @@ import (
 
 var errSeal = errors.New("a frame was not sealed by the peer")
 
-// Seal holds the encryption keys of a connection after the legacy proof, one for each direction. A man in the middle
-// that only relayed the proofs has neither.
+// Seal holds a connection's encryption keys, one for each direction, after a login with the older password proof
+// ([LegacyProof]). A man in the middle that only relayed the proofs has neither key.
 type Seal struct{ out, in []byte }
 
 // Conn wraps conn with authenticated encryption, so that a third party cannot read, change, replay or drop its data.
