@@ -10,7 +10,8 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// The types that the monitor's parts share with the shell. They are documented where they are declared.
+// The types that the monitor's parts share with the shell, the code that does its I/O. They are documented where they
+// are declared.
 //
 //nolint:revive // aliases
 type (
@@ -41,7 +42,7 @@ type (
 	Timings        = env.Timings
 )
 
-// The constants that the monitor's parts share with the shell.
+// The constants that the monitor's parts share with the shell, the code that does its I/O.
 const (
 	Commands     = env.Commands
 	PubSub       = env.PubSub
@@ -68,7 +69,7 @@ type Config struct {
 	// ID is this sentinel's id (myid).
 	ID           string
 	CurrentEpoch ledger.Epoch
-	// Level is the newest ledger record level that this sentinel reads.
+	// Level is the newest version of the ledger's record format that this sentinel can read.
 	Level     int
 	Global    Global
 	Primaries []Settings
@@ -87,7 +88,8 @@ type State struct {
 	Primaries []Settings
 }
 
-// The reasons for which an operator's request is refused. The shell maps them to the error replies that clients see.
+// The reasons for which an operator's request is refused. The code that runs the monitor maps them to the error replies
+// that clients see.
 var (
 	ErrNoSuchPrimary  = errors.New("no primary has that name")
 	ErrDuplicate      = errors.New("a primary has that name already")
@@ -128,8 +130,8 @@ type Reply struct {
 	Items []string
 }
 
-// Rehearsed answers a Rehearse. Failure is the error of the connection, "" if every command that was sent has its
-// reply.
+// Rehearsed is the result of a Rehearse, a test connection. Failure is the connection's error, or "" if every command
+// that was sent has its reply.
 type Rehearsed struct {
 	ID      uint64
 	Replies []RehearsalReply
@@ -142,7 +144,7 @@ type Standing env.Standing
 // Trouble returns why the group could decide nothing now, with the remedy; "" if it could.
 func (s Standing) Trouble() string { return env.Standing(s).Obstacle().String() }
 
-// Tick says that Deadline has come.
+// Tick says that the time returned by [Monitor.Deadline] has come.
 type Tick struct{}
 
 // LinkUp says that a connection is ready for commands. LocalIP is its local address.
@@ -176,7 +178,7 @@ type Resolved struct {
 type Applied struct {
 	// Epoch is the ledger's epoch after the entry.
 	Epoch ledger.Epoch
-	// Level is the ledger's record level after the entry.
+	// Level is the version of the ledger's record format after the entry.
 	Level   int
 	Changes []ledger.Change
 }
@@ -191,7 +193,8 @@ type Restored struct {
 	At time.Time
 }
 
-// Outcome answers a Propose. No error means that the entry was applied, whether or not the ledger refused a part.
+// Outcome is the result of a Propose. A nil Err means that the log entry was applied, even if the ledger refused some
+// of its records.
 type Outcome struct {
 	ID  uint64
 	Err error
@@ -204,7 +207,7 @@ type Confirmed struct {
 	Err error
 }
 
-// The requests of operators. Req is a number of the shell's choice, which the Answer repeats.
+// The requests of operators. Req is a number that the caller chooses, and that the Answer repeats.
 type (
 	// WatchPrimary begins to watch a primary.
 	WatchPrimary struct {
@@ -229,7 +232,7 @@ type (
 		Name    string
 		Options []Option
 	}
-	// SetGlobal changes settings of the sentinel itself, which the shell has checked.
+	// SetGlobal changes settings of the sentinel itself, which the caller has validated.
 	SetGlobal struct {
 		Req    uint64
 		Global Global
@@ -269,7 +272,8 @@ type (
 		Req  uint64
 		Name string
 	}
-	// RecordTask proposes a step of an operator's task to the group. The monitor fills in the primary's incarnation.
+	// RecordTask proposes to record a step of an operator's task, such as an upgrade, in the sentinels' Raft log. The
+	// monitor fills in the primary's incarnation (the log index at which watching it began).
 	RecordTask struct {
 		Req  uint64
 		Task ledger.Task

@@ -75,7 +75,8 @@ type recentSlots struct {
 	next  int
 }
 
-// add records the slots that one check found at fault, and returns the slots that all recent checks have found.
+// add records the hash slots that one check found faulty (with no owner, or with two). It returns the slots that were
+// faulty in every recent check.
 func (r *recentSlots) add(slots *slot.Set) *slot.Set {
 	r.looks[r.next] = *slots
 	r.next = (r.next + 1) % looksCompared
@@ -145,8 +146,8 @@ func isUnprotected(s shard) bool {
 }
 
 // checkOwners warns of slots that have no owner, or two. A slot may belong to a shard that does not answer, or be in
-// the middle of a move. So it counts as unowned only while every shard is watched, has current INFO, and has no
-// prepared slots.
+// the middle of a move. So it counts as unowned only while every shard is watched, has current INFO, and has no import
+// awaiting its outcome (prepared slots).
 func (c *cluster) checkOwners(shards []shard) (unowned, contested warning.Warning) {
 	var owned, twice, missing slot.Set
 	conclusive := len(unwatched(shards)) == 0

@@ -88,8 +88,8 @@ func TestClusterWarnsOfWhatLasts(t *testing.T) {
 	}
 }
 
-// TestSeriesOfMovesIsNoFault sees one end of each slot move one check later than the other, so that every check finds
-// some slots unowned or contested, but never the same ones.
+// TestSeriesOfMovesIsNoFault has the source and the target of each slot move report it one check apart, so that every
+// check finds some slots unowned or contested, but never the same ones. That must cause no warning.
 func TestSeriesOfMovesIsNoFault(t *testing.T) {
 	for _, lag := range []int{-10, 10} {
 		s := newStagedShards(t)

@@ -220,7 +220,7 @@ func TestTargetIsPromotedOrRefused(t *testing.T) {
 		linkLost:           "is unfit: it is not linked to the primary",
 	} {
 		e, _ := controlled(t)
-		// The sentinel sees this change only when the driver asks for fresh INFO.
+		// The sentinel sees this change only when the failover asks for fresh INFO.
 		e.infos[third] += info
 		e.step(StartFailover{Name: "m", Target: address(third)})
 		e.advance(time.Second)
@@ -274,8 +274,8 @@ func TestHandOverNamesTheReplicaAsThePrimaryDoes(t *testing.T) {
 	}
 }
 
-// TestFailoverEndsBeforeItsOutcome covers an operator's failover that is already over when the sentinel receives the
-// outcome of its Intent.
+// TestFailoverEndsBeforeItsOutcome covers an operator's failover that is already over when the sentinel learns that the
+// ledger has accepted its proposal to start it (the Intent record).
 func TestFailoverEndsBeforeItsOutcome(t *testing.T) {
 	e, w := controlled(t)
 	e.lateOutcome = true

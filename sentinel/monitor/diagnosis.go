@@ -40,11 +40,12 @@ type diagnosis struct {
 	census       *census
 	lookAt       time.Duration
 
-	// hasOwnObstacle is set if the last check found an obstacle to a failover while the group itself could decide.
+	// hasOwnObstacle is set if the last check found an obstacle to a failover, although the group was able to make
+	// decisions.
 	hasOwnObstacle bool
 }
 
-// noAuthority is why the group could not decide about the primary now.
+// noAuthority returns why the group could not decide on a failover of the primary now, or the zero Warning if it could.
 func (d *diagnosis) noAuthority() warning.Warning {
 	f := d.fleet
 	switch w := f.Standing.Obstacle(); {

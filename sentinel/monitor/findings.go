@@ -62,7 +62,7 @@ func (w *watch) findings() (records [][]Field) {
 	return records
 }
 
-// visitFinding says whether this sentinel could use a server over a new connection.
+// visitFinding returns the result of the check whether this sentinel could use s over a new connection.
 func (w *watch) visitFinding(s *observe.Server) finding {
 	gap, extent := w.rehearsal.Visit(s)
 	x := finding{check: "sentinel", server: s, problem: gap.Warning()}
@@ -78,7 +78,7 @@ func (w *watch) visitFinding(s *observe.Server) finding {
 	return x
 }
 
-// leadFinding says whether a replica could replace the primary.
+// leadFinding returns the result of the check whether replica s could replace the primary.
 func (w *watch) leadFinding(s *observe.Server) finding {
 	x := finding{check: "lead", server: s, target: w.fleet.Primary}
 	if choice := w.chooser.Choose(0, false).Only(s.Addr); choice.Best == nil {
@@ -89,7 +89,7 @@ func (w *watch) leadFinding(s *observe.Server) finding {
 	return x
 }
 
-// followFinding says whether a server could become another's replica.
+// followFinding returns the result of the check whether s could become a replica of target.
 func (w *watch) followFinding(s, target *observe.Server) finding {
 	gap, extent := w.rehearsal.Link(s, target)
 	x := finding{check: "follow", server: s, target: target, problem: gap.Warning()}
@@ -105,7 +105,7 @@ func (w *watch) followFinding(s, target *observe.Server) finding {
 	return x
 }
 
-// lossFinding says whether writes would resume without a server's machine.
+// lossFinding returns the result of the check whether writes would resume if the machine of s were lost.
 func (w *watch) lossFinding(s *observe.Server) finding {
 	if primary := w.fleet.Primary; s != primary && (primary.Down() || !primary.Answers()) {
 		return finding{check: "loss", server: s, untried: "the loss of its machine, since the primary does not answer"}

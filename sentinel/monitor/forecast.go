@@ -23,7 +23,7 @@ type forecast struct {
 	rehearsal *rehearsal.Rehearsal
 }
 
-// risks appends the forecast's warnings to list.
+// risks appends to list the warnings about problems that would do harm only if the primary failed.
 func (c forecast) risks(list []warning.Warning) []warning.Warning {
 	logins, links := c.gaps()
 	list = append(list, c.unfitReplicas()...)
@@ -75,7 +75,8 @@ func (c forecast) certificates(expired bool) (findings []string) {
 	return findings
 }
 
-// gaps describes what failed in the last rehearsal: the refused logins, and all other failures.
+// gaps describes what failed in the last rehearsal (a test of the connections that a failover would need): the refused
+// logins, and all other failures.
 func (c forecast) gaps() (logins, others []string) {
 	for _, g := range c.rehearsal.Gaps() {
 		switch {
@@ -159,8 +160,8 @@ func (c forecast) zoneOfHost(host string) (zone string) {
 	return zone
 }
 
-// zoneOfCopies returns a finding for the primary's availability zone, unless a replica that could be promoted is in
-// sync in another zone.
+// zoneOfCopies returns the text of a warning that the primary's availability zone holds every up-to-date copy of the
+// data. It returns nil if a replica that could be promoted is in sync in another zone.
 func (c forecast) zoneOfCopies() []string {
 	f := c.fleet
 	zone := f.Primary.Profile.Zone

@@ -20,14 +20,14 @@ func (w *watch) isolated() bool {
 	return !w.hasMajority() && !w.seesService()
 }
 
-// namesSuccessor reports whether a peer's hello has another primary, of a later epoch.
+// namesSuccessor reports whether another sentinel's hello message names a different primary, with a later epoch.
 func (w *watch) namesSuccessor(p *observe.Peer) bool {
 	f := w.fleet
 	return p.Announcing() && p.Hello.ConfigEpoch > f.Config.ConfigEpoch && !f.Same(p.Hello.Primary, f.Address())
 }
 
-// hasMajority reports whether this sentinel is in contact with its group, or reaches a majority of the known sentinels.
-// Stock sentinels count too, since their hellos would bring a new address.
+// hasMajority reports whether this sentinel is in contact with its Raft group, or reaches a majority of the known
+// sentinels. Stock Valkey sentinels count too, since their hello messages would tell it of a new primary.
 func (w *watch) hasMajority() bool {
 	f, reachable := w.fleet, 1
 	for _, p := range f.Peers {

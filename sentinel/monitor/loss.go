@@ -48,7 +48,7 @@ func (l losses) outage(lost rehearsal.Loss) (none warning.Warning) {
 	if !w.Found() || servesNothing {
 		return none
 	}
-	// Among equally ranked replicas, one that would serve is preferred, unless another has more data by then.
+	// A failover would prefer an equally ranked replica that can serve writes, unless another has more data by then.
 	if slices.ContainsFunc(choice.Equals(), func(s *observe.Server) bool { return !r.Obstacle(s, lost).Found() }) {
 		return none
 	}
@@ -77,8 +77,8 @@ func (l losses) ofMachine(s *observe.Server) warning.Warning {
 	return l.lacksSentinels(s, lost(l.fleet.Primary))
 }
 
-// ofAnyMachine returns the first outage that the loss of any one machine would cause. An outage for lack of servers
-// takes precedence over one for lack of sentinels, which does not stand in the way of a planned restart.
+// ofAnyMachine returns a warning if losing any single machine would stop writes. It prefers a warning about a lack of
+// servers to one about a lack of sentinels, since the latter does not prevent a planned restart.
 func (l losses) ofAnyMachine() (sentinels warning.Warning) {
 	f := l.fleet
 	if f.Failover() != nil || !present(f.Primary) || l.rehearsal.Obstacle(f.Primary, rehearsal.NoLoss).Found() {

@@ -44,8 +44,8 @@ type Monitor struct {
 
 	// deadline is when the next timer is due, as of the last Step; 0 means none.
 	deadline time.Duration
-	// standingSeen is set once the first Standing has arrived. Until then this sentinel may have a group without knowing
-	// it.
+	// standingSeen is set once the first report of this sentinel's status in its group ([Standing]) has arrived. Until
+	// then this sentinel may have a group without knowing it.
 	standingSeen bool
 	tiltSince    time.Duration
 	// tiltEnd wakes the monitor when TILT is over.
@@ -147,7 +147,7 @@ func (m *Monitor) inOrder() []*watch {
 	return slices.SortedFunc(maps.Values(m.watches), byName)
 }
 
-// touchAll schedules a run of the stages for every primary, in the current Step.
+// touchAll schedules the monitor's checks of every primary to run in the current Step.
 func (m *Monitor) touchAll() {
 	for _, w := range m.watches {
 		w.fleet.Timer.Touch()
@@ -167,7 +167,7 @@ func (m *Monitor) endTilt() {
 	}
 }
 
-// heard routes a hello to the fleet on whose server it was heard, and to the one that it names.
+// heard passes a hello message both to the fleet of the server that delivered it, and to the fleet that it names.
 func (m *Monitor) heard(ev HelloHeard) {
 	l := m.world.Links[ev.Link]
 	if l != nil {
@@ -271,8 +271,8 @@ func (m *Monitor) applied(ev Applied) {
 		if m.watches[name] != nil {
 			m.watches[name].applied(ch)
 		} else {
-			// The primary is not watched here. If it was removed while the group was unreachable, the ledger still lists this
-			// sentinel.
+			// The primary is not watched here. The ledger may still list this sentinel as its watcher, if the primary was
+			// removed while the group was unreachable.
 			r.leave(name, nil)
 		}
 	}

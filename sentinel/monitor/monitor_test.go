@@ -58,8 +58,8 @@ func TestUnusedHostsAreForgotten(t *testing.T) {
 	}
 }
 
-// TestEvidenceFitsAnEntry checks that the Candidate entry stays within its size limit with more replicas than it can
-// list, all with the longest host names.
+// TestEvidenceFitsAnEntry checks that the ledger's Candidate record, which lists the replicas considered for promotion,
+// stays within its size limit. It uses more replicas than the record can list, all with the longest host names.
 func TestEvidenceFitsAnEntry(t *testing.T) {
 	var names []string
 	for n := range 270 {
@@ -136,7 +136,7 @@ func TestReplicaThatRefusesInfoIsNoCandidate(t *testing.T) {
 }
 
 // TestOnlyTheAgreedPrimaryHasHistories checks that a server's replication id proves nothing about a replica if only an
-// old configuration file names that server as the primary. It may be back without its data.
+// old configuration file names that server as the primary. That server may have restarted without its data.
 func TestOnlyTheAgreedPrimaryHasHistories(t *testing.T) {
 	m := New(Config{ID: "S1"}, time.Second)
 	agreed := func(host string) *ledger.Primary {

@@ -66,7 +66,7 @@ func (m *Monitor) operate(ev Event) {
 	m.world.Do(answer)
 }
 
-// with calls change for the watch with the given name, or returns ErrNoSuchPrimary.
+// with calls change on the state of the monitored primary with the given name, or returns ErrNoSuchPrimary.
 func (m *Monitor) with(name string, change func(*watch) error) error {
 	if m.watches[name] == nil {
 		return ErrNoSuchPrimary
@@ -84,7 +84,8 @@ func (m *Monitor) add(ev WatchPrimary) error {
 		return ErrBadValue
 	}
 	w := m.watch(Settings{Name: ev.Name, Addr: ev.Addr, Quorum: ev.Quorum})
-	// As in stock Sentinel, the operator's address holds against a newer epoch until the next hello.
+	// As in stock Sentinel, the address given by the operator takes precedence, even over one with a newer epoch, until
+	// the next hello.
 	w.registration.toldUntil = m.world.Now + m.world.Timings.PublishPeriod
 	m.world.Do(Save{})
 	return nil
@@ -95,7 +96,8 @@ func (m *Monitor) remove(w *watch) error {
 	f := w.fleet
 	f.Primary.Event(Warning, "-monitor", "")
 	var absent []string
-	// Absent watchers are listed only while in contact, since all seem absent to a sentinel that is cut off.
+	// List the other watchers that are absent only while this sentinel is in contact with its group, since all seem absent
+	// to a sentinel that is cut off.
 	if p := w.registration.record(); p != nil && f.Standing.InContact {
 		absent = slices.DeleteFunc(slices.Clone(p.Watchers), func(id string) bool {
 			return id == f.ID || f.Peer(id) != nil && !f.Peer(id).Down()
@@ -129,9 +131,10 @@ func (m *Monitor) setGlobal(g Global) {
 	m.world.Do(Save{})
 }
 
-// vote answers stock Sentinel's IS-PRIMARY-DOWN-BY-ADDR, and gives at most one vote per epoch. A sentinel that has a
-// group, or may have one, votes only for itself: a stock sentinel that could win an election would be a second
-// authority. The exception is a group that is out of contact and can decide nothing without this sentinel.
+// vote answers stock Sentinel's IS-PRIMARY-DOWN-BY-ADDR, and gives at most one vote per epoch. A sentinel that is or
+// may be in a Raft group votes only for itself, since a stock sentinel that won an election could fail over
+// independently of the group. The exception is a sentinel that has lost contact with its group, if the group can decide
+// nothing without it.
 func (m *Monitor) vote(ev AskVote) env.Vote {
 	all := m.inOrder()
 	n := slices.IndexFunc(all, func(w *watch) bool { return m.world.Same(w.fleet.Primary.Addr, ev.Addr) })
@@ -221,8 +224,8 @@ func (w *watch) setOne(o Option) error {
 	return nil
 }
 
-// warnUnsaved warns that a setting which stock Sentinel does not know will not be added to the configuration file, if
-// it has just been switched on. was is its previous value.
+// warnUnsaved warns, if setting has just been switched on, that it will not be added to the configuration file because
+// stock Sentinel does not know it. was is the setting's previous value.
 func warnUnsaved[T comparable](f *observe.Fleet, name string, setting *T, was T) {
 	if off := *new(T); was == off && *setting != off {
 		f.Log(warning.NotSaved.With(strings.ToLower(name), f.Name))

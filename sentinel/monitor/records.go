@@ -49,7 +49,7 @@ func ageMs(now, t time.Duration) int64 {
 	return max(1, (now - t).Milliseconds())
 }
 
-// newRecord begins a record with the flags that all instances have.
+// newRecord begins an instance's description for a SENTINEL reply, with the flags that all instances have.
 func newRecord(i *observe.Instance, kind string) *record {
 	r := &record{now: i.Fleet.Now}
 	r.flag("s_down", i.Down())
@@ -83,7 +83,7 @@ func (r *record) head(i *observe.Instance, name, runID string, users int, state 
 	r.duration("down-after-milliseconds", f.Config.DownAfter)
 }
 
-// end adds the last field, link-trouble, and returns the record's fields.
+// end adds the last field of an instance's description, link-trouble, and returns all the fields.
 func (r *record) end(i *observe.Instance) []Field {
 	r.optional("link-trouble", i.Troubles.First().String())
 	return r.fields
@@ -103,7 +103,8 @@ func (w *watch) peerRecord(p *observe.Peer) []Field {
 	return r.end(&p.Instance)
 }
 
-// serverRecord begins the record of a server. fo is the failover in progress, for a primary.
+// serverRecord begins the description of a server for a SENTINEL reply. fo is the failover in progress if s is the
+// primary, and otherwise nil.
 func (w *watch) serverRecord(s *observe.Server, kind, name string, fo *ledger.Failover) *record {
 	r := newRecord(&s.Instance, kind)
 	stage := w.driver.Stage(s)

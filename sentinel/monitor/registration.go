@@ -34,14 +34,17 @@ type registration struct {
 	registry *registry
 	proposer *env.Proposer
 
-	// incarnation is that of the ledger's primary that the fleet last followed; 0 if none. A conflict is possible only
-	// while it is 0.
+	// incarnation identifies the ledger's primary that this sentinel last followed; 0 if none. An address conflict is
+	// possible only while it is 0.
 	incarnation uint64
-	// accepted is the incarnation for which this sentinel has proposed Watch. No conflict arises with it afterwards.
+	// accepted is the incarnation of the ledger's primary for which this sentinel has proposed Watch. inConflict is false
+	// for that incarnation from then on.
 	accepted uint64
-	// toldUntil is the time until which the address from SENTINEL MONITOR holds against a newer agreed epoch.
+	// toldUntil is the time until which the address given by SENTINEL MONITOR takes precedence over an agreed address with
+	// a newer epoch.
 	toldUntil time.Duration
-	// probe is a hidden server at the agreed address, which is asked for INFO during a conflict; else nil.
+	// probe is the server at the agreed address, which is asked for INFO while that address conflicts with this
+	// sentinel's; else nil. It is Hidden from replies and events.
 	probe *observe.Server
 	// templated is set if the configuration file has lost its saved state; see Config.Templated.
 	templated bool
@@ -50,7 +53,8 @@ type registration struct {
 // record returns the ledger's state of this primary's name, or nil if no sentinel watches it.
 func (r *registration) record() *ledger.Primary { return r.registry.primaries[r.fleet.Name] }
 
-// leaving reports whether this sentinel's earlier Unwatch of the name has yet to be applied.
+// leaving reports whether this sentinel has proposed to stop watching the primary (Unwatch), and the ledger has not
+// applied that yet.
 func (r *registration) leaving() bool { return r.registry.leaving[r.fleet.Name] != nil }
 
 // refresh sets Fleet.Agreed.
@@ -69,8 +73,8 @@ func (r *registration) follow(by string) {
 	r.refresh()
 	f, p := r.fleet, r.fleet.Agreed
 	if p == nil {
-		// This driver will not see the end of its failover, so it completes the switch to the address that it already gives
-		// to clients.
+		// This sentinel drives a failover whose end it will no longer see in the ledger. It completes the switch to the
+		// address that it already gives to clients.
 		if f.Deferred {
 			f.SwitchTo(f.Current().Addr)
 		}
@@ -95,7 +99,8 @@ func (r *registration) follow(by string) {
 	case same:
 		f.Primary.Addr = p.Addr
 		if len(p.Lineages) == 0 {
-			r.survey.Hear() // Use the replication id that the primary showed before it was agreed.
+			// Use the replication id from the primary's last INFO, which arrived before the group agreed on this primary.
+			r.survey.Hear()
 		}
 	default:
 		if peer := f.Peer(by); peer != nil {
@@ -114,8 +119,8 @@ func (r *registration) follow(by string) {
 }
 
 // recall starts watching the servers that the ledger remembers and this sentinel does not know, as after RESET or the
-// loss of its configuration file. These are the deposed primaries, and the synced replicas until the primary has
-// answered INFO.
+// loss of its configuration file. It adds the deposed primaries and, as long as the primary has not answered INFO, the
+// synced replicas.
 func (r *registration) recall() {
 	f, p := r.fleet, r.fleet.Agreed
 	inspect := func(a ledger.Addr) {
@@ -135,7 +140,8 @@ func (r *registration) recall() {
 	}
 }
 
-// run probes the agreed address during a conflict, and registers this sentinel when it can.
+// run registers this sentinel in the ledger as a watcher of the primary, when it can. While its configured address
+// conflicts with the agreed one, it probes the server at the agreed address.
 func (r *registration) run() {
 	f, p := r.fleet, r.record()
 	if r.probe != nil && (r.incarnation != 0 || p == nil || r.probe.Addr != p.Addr) {
@@ -162,8 +168,8 @@ func (r *registration) run() {
 	}
 	r.toldUntil = 0
 	if p != nil {
-		// From here on no conflict may arise, even if the address moves before Watch is applied. Otherwise the ledger would
-		// list a watcher that uses another address.
+		// Once Watch is proposed, inConflict must stay false, even if the agreed address changes before Watch is applied.
+		// Otherwise the ledger would list this sentinel as a watcher while it keeps to another address.
 		r.accepted = p.Incarnation
 	}
 	if r.orphaned(p) {
@@ -200,8 +206,9 @@ func (r *registration) dropProbe() {
 	}
 }
 
-// orphaned reports whether the ledger has a failover that no driver will end, because a failover outside the group has
-// overtaken it. The ledger adopts no address during a failover, so the name has to be closed and opened again.
+// orphaned reports whether the ledger has a failover that no sentinel will finish, because a failover outside the group
+// has overtaken it. The ledger accepts no new address during a failover, so the primary has to be dropped from the
+// ledger (Unwatch) and added again (Watch).
 func (r *registration) orphaned(p *ledger.Primary) bool {
 	if !r.registry.watches(r.fleet.Name) || p.Failover == nil || !r.proposer.Stuck() {
 		return false
@@ -209,8 +216,8 @@ func (r *registration) orphaned(p *ledger.Primary) bool {
 	return p.Failover.Driver == r.fleet.ID || r.fleet.InContact(p.Failover.Driver) == 0
 }
 
-// inConflict reports whether this sentinel was configured with another address than the agreed one, and keeps to its
-// own.
+// inConflict reports whether this sentinel was configured with another primary address than the group has agreed on,
+// and does not adopt the agreed one.
 func (r *registration) inConflict() bool {
 	f := r.fleet
 	p := r.record()
@@ -218,8 +225,8 @@ func (r *registration) inConflict() bool {
 	if r.incarnation != 0 || p == nil || p.Incarnation == r.accepted || f.Same(own.Addr, p.Addr) {
 		return false
 	}
-	// There is no conflict if the same process answers at both addresses. The same data would not be enough: seen from
-	// here, 127.0.0.1 may be another server, or none.
+	// There is no conflict if the same process answers at both this sentinel's address for the primary and the agreed one.
+	// Having the same data is not enough: from this machine, 127.0.0.1 may lead to another server, or to none.
 	probed := r.probe != nil && r.probe.Addr == p.Addr && own.RunID != ""
 	if probed && r.probe.RunID == own.RunID {
 		return false
@@ -227,22 +234,23 @@ func (r *registration) inConflict() bool {
 	// If the two addresses belong to separate fleets, neither follows the other, whichever has the higher epoch.
 	separate, inUse := len(p.Lineages) > 0 && r.unrelated(p), own.Keys > 0
 	for s := range f.Servers {
-		// A hidden server is ignored, since it may belong to the other fleet.
+		// A server that this sentinel knows only secondhand (Hidden) is ignored, since it may belong to the other fleet.
 		separate = separate && (s.Hidden || s.HistoryIn(p.Lineages) == classify.None)
 		inUse = inUse || len(f.Replicas) > 0 && (s.InfoAt != 0 || !r.asked(s))
 	}
 	if p.ConfigEpoch < f.Config.ConfigEpoch || separate && inUse {
 		return separate
 	}
-	// The other sentinels may have been given a replica of this sentinel's primary, and report it down. This sentinel then
-	// has to join them, since only it knows the server to promote.
+	// The other sentinels may be configured with a replica as their primary, and so report it down. This sentinel then has
+	// to join them, since only it knows the real primary, which is the server to promote.
 	needed := probed && len(p.Reports) > 0 && r.probe.Role == observe.RoleReplica && f.Replica(p.Addr) != nil
 	mistaken := own.Down() || own.Role == observe.RoleReplica
 	return !needed && !mistaken && !r.outdated(p)
 }
 
-// outdated reports whether a failover explains why the agreed address differs from this sentinel's. A newer epoch alone
-// does not: the log may be all that is left of a fleet that was rebuilt with new addresses and new files.
+// outdated reports whether this sentinel has the wrong primary address because it missed a failover that the group's
+// ledger p records. A newer epoch in p is not proof enough: the fleet may have been rebuilt with new addresses and
+// config files, leaving only a stale Raft log.
 func (r *registration) outdated(p *ledger.Primary) bool {
 	f := r.fleet
 	alive := r.probe != nil && r.probe.Addr == p.Addr && slices.Contains(p.Lineages, r.probe.ReplID) && r.asked(f.Primary)
@@ -294,8 +302,9 @@ func (r *registration) nameless(p *ledger.Primary) bool {
 	return r.incarnation == 0 && own.InfoAt == 0 && unresolved && fits
 }
 
-// contest acts on an address conflict. It withdraws this sentinel as a watcher of the agreed primary p and, once most
-// members have been given this sentinel's address, reopens the name there with watch.
+// contest acts when this sentinel is configured with another address than the agreed primary p. It withdraws this
+// sentinel as a watcher of p. Once most members are configured with this sentinel's address, it proposes watch to
+// register the primary's name anew at that address.
 func (r *registration) contest(p *ledger.Primary, watch *ledger.Watch) {
 	f := r.fleet
 	f.Timer.Due(r.toldUntil)
@@ -318,7 +327,7 @@ func (r *registration) contest(p *ledger.Primary, watch *ledger.Watch) {
 		}
 	}
 	if alike > len(f.Standing.Members)/2 && p.Failover == nil {
-		// The first Watch is needed because only a watcher can close a name.
+		// The first Watch is needed because only a watcher can drop a primary from the ledger.
 		r.proposer.Offer(watch, &ledger.Unwatch{Ref: p.Ref, Absent: p.Watchers}, watch)
 	}
 }

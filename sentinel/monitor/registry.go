@@ -17,9 +17,10 @@ import (
 type registry struct {
 	world     *observe.World
 	primaries map[string]*ledger.Primary
-	// leaving has, by primary name, the proposer of each Unwatch by this sentinel that has not been applied yet.
+	// leaving holds, by primary name, this sentinel's pending proposals to stop watching that primary (ledger.Unwatch),
+	// until they are applied.
 	leaving map[string]*env.Proposer
-	// level is the newest ledger record level that this sentinel reads.
+	// level is the newest version (level) of the ledger's record format that this sentinel can read.
 	level int
 
 	// upgrading is set while a proposed Upgrade awaits its outcome.
@@ -34,8 +35,9 @@ func (r *registry) watches(name string) bool {
 	return r.primaries[name] != nil && r.primaries[name].Watches(r.world.ID)
 }
 
-// leave removes this sentinel from the watchers of name, as soon as the group can be reached. absent are the watchers
-// that it cannot hear; the name is closed if only they would remain.
+// leave removes this sentinel from the watchers of the named primary, as soon as the group can be reached. absent lists
+// the watchers that this sentinel cannot hear; if only they would remain, the group stops watching the primary
+// altogether.
 func (r *registry) leave(name string, absent []string) {
 	if r.leaving[name] != nil || !r.watches(name) {
 		return
@@ -49,7 +51,8 @@ func (r *registry) leave(name string, absent []string) {
 	p.Timer.Touch()
 }
 
-// endLeaving stops proposing Unwatch for the names that the ledger no longer lists this sentinel as watching.
+// endLeaving stops proposing to leave (ledger.Unwatch) each primary that the ledger no longer lists this sentinel as
+// watching.
 func (r *registry) endLeaving() {
 	for name, p := range r.leaving {
 		if !r.watches(name) {
@@ -59,7 +62,8 @@ func (r *registry) endLeaving() {
 	}
 }
 
-// forgetFormerMembers proposes Forget for each watcher that has left the group. Only the Raft leader does that.
+// forgetFormerMembers proposes a ledger.Forget for each sentinel that has left the group but is still listed as
+// watching a primary. Only the Raft leader does that.
 func (r *registry) forgetFormerMembers() {
 	w := r.world
 	if !w.Leads() || len(w.Standing.Members) == 0 {
@@ -75,16 +79,16 @@ func (r *registry) forgetFormerMembers() {
 	}
 }
 
-// upgrade raises the ledger to level 2, which every fleet uses; higher levels wait until a feature needs them. Only the
-// Raft leader does that.
+// upgrade raises the ledger's record format to level 2, which every fleet uses; higher levels wait until a feature
+// needs them. Only the Raft leader does that.
 func (r *registry) upgrade() {
 	if r.world.Leads() {
 		r.upgradeTo(ledger.LevelStrict - 1)
 	}
 }
 
-// upgradeTo proposes to raise the ledger's level to wanted, or to the highest level below it that every member has
-// shown that it reads.
+// upgradeTo proposes to raise the ledger's level (its record format version) to wanted, or as far toward it as every
+// member is known to support.
 func (r *registry) upgradeTo(wanted int) {
 	w, level := r.world, min(r.level, wanted)
 	for _, id := range w.Standing.Members {
@@ -113,12 +117,13 @@ func (r *registry) unsupported(feature string, level int) (none warning.Warning)
 	return warning.OlderMembers.With(feature, warning.List(older, ", ", strings.Clone))
 }
 
-// reviewCoverage schedules checkCoverage in a second, so that one check covers all the entries of a sentinel that
-// joins.
+// reviewCoverage schedules the check that all members watch the same primaries (checkCoverage). It waits a second, so
+// that one check suffices for all the log entries that a joining sentinel proposes.
 func (r *registry) reviewCoverage() { r.coverage.At(r.world.Now + time.Second) }
 
-// checkCoverage warns if the members do not watch the same primaries: a member that is absent from a fleet still counts
-// towards the majority. A difference has to last, as operators add a primary to one sentinel after the other.
+// checkCoverage warns if the members do not all watch the same primaries, because a member that does not watch a
+// primary still counts towards the majority. It warns only once a difference has lasted a minute, as operators add a
+// primary to one sentinel after the other.
 func (r *registry) checkCoverage() {
 	w := r.world
 	var gaps []string

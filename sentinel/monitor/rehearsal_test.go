@@ -21,7 +21,7 @@ const (
 	dropped       = "-dial tcp: i/o timeout"
 )
 
-// script sets what the instances of a stage answer. It has the same keys as stage.infos.
+// script holds the answers that the simulated servers of a test stage give. It has the same keys as stage.infos.
 type script map[string]string
 
 // rehearsing stages three servers that support rehearsals and have min-replicas-to-write set to minReplicas, and lets
@@ -56,7 +56,7 @@ func TestVerdictFollowsTheRehearsal(t *testing.T) {
 		return script{fmt.Sprintf(key, serverB): text, fmt.Sprintf(key, serverC): text}
 	}
 	preferredIsCut := script{link(serverC, serverB): dropped, serverB: "\r\nslave_priority:1"}
-	walled := between(dropped) // This sentinel shares a machine with B.
+	walled := between(dropped) // This sentinel shares a machine with B, so it cannot reach C either.
 	walled["visit "+serverC] = "i/o timeout"
 	renames := script{"refuse " + serverB + " CONFIG": renamed}
 	fullWithTLS := both("%s", "\r\nconnected_clients:95\r\nmaxclients:100")

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// questionWaitMax is how long CKQUORUM waits for a rehearsal. It is below the one-second timeout of common checks,
-	// and above the time in which a server notices a firewall.
+	// questionWaitMax is how long CKQUORUM waits for a dry run of a failover. It is below the one-second timeout of common
+	// health checks, and above the time that a server needs to notice a firewall.
 	questionWaitMax = 900 * time.Millisecond
 	// rehearsalWaitMax is how long REHEARSE waits. It is long enough for both a name lookup and a dial to time out.
 	rehearsalWaitMax = 8 * time.Second
@@ -43,8 +43,8 @@ func (r request) cutOff() bool { return r.fleet.Agreed == nil || !r.fleet.Standi
 
 func (r request) noQuorum() { r.answer(ErrNoQuorum, r.diagnosis.noAuthority().String()) }
 
-// conclude answers the request with the outcome of its entry. taken says whether the entry had its effect; if it was
-// applied without effect, the answer is refusal.
+// conclude answers the request with the outcome of the log entry proposed for it. taken says whether the entry had its
+// effect; if it was applied without effect, conclude answers with the error refusal.
 func (r request) conclude(outcome error, taken bool, refusal error) {
 	switch {
 	case outcome == nil && !taken:
@@ -72,8 +72,8 @@ func (r request) then(next func()) func(error) {
 	}
 }
 
-// upgrade raises the ledger to the level that pauses and targets need, and then calls the function again. Raising the
-// level cannot be undone, so it is left to the first command that needs it.
+// upgrade raises the ledger's format level to the one that failover pauses and targeted failovers need, and then calls
+// again. Raising the level cannot be undone, so it is left to the first command that needs it.
 func (r request) upgrade(feature string, again func()) {
 	if w := r.registration.registry.unsupported(feature, ledger.LevelControl); w.Found() {
 		r.answer(ErrUnsupported, w.String())
@@ -82,8 +82,8 @@ func (r request) upgrade(feature string, again func()) {
 	r.fleet.Propose(r.then(again), &ledger.Upgrade{Level: ledger.LevelControl})
 }
 
-// rehearse starts a rehearsal, and answers when it has ended or the wait has timed out. With ifStale, recent results
-// are enough.
+// rehearse starts a dry run of a failover, and answers when it has ended or the wait has timed out. With ifStale,
+// recent results are enough.
 func (r request) rehearse(ifStale bool) {
 	done := func() { r.answer(nil, "") }
 	if ifStale {
@@ -93,8 +93,8 @@ func (r request) rehearse(ifStale bool) {
 	}
 }
 
-// startFailover begins a failover. A planned one is rehearsed first, so that the operator gets its refusal as the
-// reply.
+// startFailover begins a failover. A planned one gets a dry run first, so that a refusal reaches the operator as the
+// command's reply.
 func (r request) startFailover(ev StartFailover, rehearsed bool) {
 	f := r.fleet
 	kind := ledger.Manual
@@ -160,9 +160,9 @@ func (r request) proposeFailover(kind ledger.Kind, choice candidate.Choice, targ
 	}, intent)
 }
 
-// forceClaim carries out FAILOVER FORCE in strict mode: it claims the in-sync set with only the servers that answer. If
-// the newest data among them is not the primary's, a failover follows by itself. A non-zero target becomes the primary
-// whether or not its data is the newest.
+// forceClaim carries out FAILOVER FORCE in strict mode: the group claims the right to issue in-sync sets from only the
+// servers that answer. If the newest data among them is not the primary's, a failover follows by itself. A non-zero
+// target becomes the primary whether or not its data is the newest.
 func (r request) forceClaim(target ledger.Addr) {
 	if r.fleet.Agreed == nil {
 		r.noQuorum()
@@ -230,8 +230,8 @@ func (r request) recordTask(t ledger.Task) {
 	r.enter(&t)
 }
 
-// enter proposes record and answers the request. The record is assumed to have had its effect if this sentinel still
-// watches the same incarnation of the primary afterwards.
+// enter proposes record to the group's log and answers the request. The record is assumed to have taken effect if this
+// sentinel still watches the same registration ([ledger.Ref]) of the primary afterwards.
 func (r request) enter(record ledger.Record) {
 	f, ref := r.fleet, r.fleet.Agreed.Ref
 	f.Propose(func(err error) { r.conclude(err, f.Agreed != nil && f.Agreed.Ref == ref, ErrNoSuchPrimary) }, record)

@@ -16,7 +16,7 @@ func TestReturningSentinelFollowsStock(t *testing.T) {
 		templated, peersLogIn, viaServer bool
 		// replicaOf is the host that the known replica follows; "" means that the replica is gone.
 		replicaOf string
-		// agreedHistory is the replication id in the ledger, for a group that has returned as a whole.
+		// agreedHistory is the replication id that the sentinels' Raft state holds, if their whole group has restarted.
 		agreedHistory string
 		want          string
 	}{

@@ -61,7 +61,8 @@ type stage struct {
 	queue  []Event
 	leader string
 	log    []entry
-	// hold makes the answers to Confirm go into held.
+	// hold delays the answers to the monitor's Confirm actions: they are stored in the held field instead of being
+	// delivered.
 	hold bool
 	// held are the events that are withheld from the monitor.
 	held []Event
@@ -72,7 +73,7 @@ type stage struct {
 	// visits has every Rehearse action so far.
 	visits []Rehearse
 
-	// lateOutcome makes the outcome of the next proposal go into held.
+	// lateOutcome delays the outcome of the next proposal: it is stored in the held field instead of being delivered.
 	lateOutcome bool
 }
 
@@ -207,8 +208,9 @@ func (e *stage) sent(a Send) {
 	}
 }
 
-// probed answers a rehearsal's order to a server, and prints nothing. The results come only when the order is repeated.
-// `info link <from> <to>` sets what one server reports about its connection to another.
+// probed answers the sentinel's order that a server test its connections to other servers, and prints nothing. The
+// results come only when the order is repeated. `info link <from> <to>` sets what one server reports about its
+// connection to another.
 func (e *stage) probed(a Send, addr string) {
 	word, r := a.Commands[0][2], Reply{Link: a.Link, Seq: a.Seq}
 	targets, _ := outlook.ParseOrder(word)
@@ -408,7 +410,7 @@ func (e *stage) command(d *datadriven.TestData) {
 	}
 }
 
-// agree runs the script commands that act as the group.
+// agree runs the test-script commands that simulate the sentinels' Raft group.
 func (e *stage) agree(d *datadriven.TestData, words []string, opts map[string]string) {
 	switch d.Cmd {
 	case "join":

@@ -8,8 +8,9 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// setAside warns of servers that have set data aside, or refuse a full sync because they cannot. A server that is down
-// counts with its last INFO, since its items are still on its disk.
+// setAside warns of servers that have set data aside (saved a copy on disk before it was replaced), or that refuse a
+// full sync because they cannot. A server that is down is judged by its last INFO, since its copies are still on its
+// disk.
 func setAside(f *observe.Fleet) (list []warning.Warning) {
 	var kept, blocked []string
 	for s := range f.Servers {

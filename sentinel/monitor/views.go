@@ -22,7 +22,7 @@ func (m *Monitor) Names() []string { return slices.Sorted(maps.Keys(m.watches)) 
 // Timings returns the periods that SENTINEL DEBUG shows.
 func (m *Monitor) Timings() Timings { return m.world.Timings }
 
-// view returns the result of read for the watch with the given name; ok is false if there is none.
+// view calls read on the state of the monitored primary with the given name; ok is false if there is no such primary.
 func view[T any](m *Monitor, name string, read func(*watch) T) (value T, ok bool) {
 	if w := m.watches[name]; w != nil {
 		return read(w), true
@@ -92,16 +92,17 @@ type Quorum struct {
 	Usable int
 	// Quorum is set if the usable sentinels are enough to declare the primary down.
 	Quorum bool
-	// Majority is set if the usable sentinels are a majority of all known ones, or the group is in contact.
+	// Majority is set if the sentinels that answer are a majority of all known ones, or if this sentinel is in contact
+	// with its Raft group.
 	Majority bool
 	// Group is set if nothing keeps the group from deciding on a failover, or the servers from obeying it.
 	Group bool
-	// Paused is set if a pause is the only reason why Group is false.
+	// Paused is set if Group is false only because automatic failovers are paused.
 	Paused bool
-	// Steady is set if all voters of the group are present, and no vote is moving to another member.
+	// Steady is set if all voters of the group are present, and no voter is being replaced by another member.
 	Steady bool
-	// Why is the obstacle if Group is false. Otherwise it names the outside sentinels that a failover would wait for, if
-	// any.
+	// Why says what prevents a failover if Group is false. Otherwise it names the sentinels outside the group that a
+	// failover would wait for, if any.
 	Why string
 	// Uncounted describes the sentinels that send hellos but cannot be asked who they are, and so are not counted.
 	Uncounted string
@@ -109,8 +110,8 @@ type Quorum struct {
 	Warnings string
 }
 
-// Usable returns what CKQUORUM reports. As with stock Sentinel, a lack of servers is only a warning, and no failure,
-// while the primary serves.
+// Usable returns what CKQUORUM reports. As with stock Sentinel, having too few replicas for a failover is only a
+// warning, not a failure, while the primary serves.
 func (m *Monitor) Usable(name string) (Quorum, bool) {
 	return view(m, name, func(w *watch) Quorum {
 		f := w.fleet
@@ -165,9 +166,9 @@ func (m *Monitor) Usable(name string) (Quorum, bool) {
 	})
 }
 
-// Settled reports whether a newly formed group is ready for FAILOVER FORCE on the named primary: it lists this sentinel
-// as a watcher, has reached the level that FORCE needs, and has claimed the in-sync set, unless only an operator can
-// make that possible.
+// Settled reports whether a newly formed group is ready for FAILOVER FORCE on the named primary. The group must list
+// this sentinel as a watcher, and all members must understand the log records that FORCE needs. In strict mode it must
+// also have gained the right to issue in-sync sets, unless only an operator can make that possible.
 func (m *Monitor) Settled(name string) bool {
 	settled, _ := view(m, name, func(w *watch) bool {
 		f, o := w.fleet, w.owner
@@ -187,7 +188,7 @@ type Control struct {
 	// Left is the remaining time of the pause; 0 if it has no limit.
 	Left time.Duration
 
-	// Budget is this sentinel's failover budget; zero for none.
+	// Budget is this sentinel's limit on automatic failovers per time window; zero for none.
 	Budget Budget
 	// Spent is how many automatic failovers count against Budget.
 	Spent int

@@ -18,8 +18,8 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// watch is the pipeline of one watched primary. Events only record what was observed and touch the fleet's timer;
-// decisions are made in run, which passes through the stages in one direction.
+// watch monitors one primary, as a pipeline of stages. Events only record what was observed and schedule the fleet's
+// timer. Decisions are made in run, which passes through the stages in one direction.
 type watch struct {
 	fleet        *observe.Fleet
 	survey       *classify.Survey
@@ -63,8 +63,8 @@ func newWatch(s Settings, r *registry, c *census, crashes *failover.Crashes, pac
 	return w
 }
 
-// run passes through all stages once, and does whatever is due. Each stage asks the fleet's timer for the next run that
-// it needs.
+// run makes one pass through the stages of monitoring a primary, and does whatever is due. Each stage sets the fleet's
+// timer for when it next needs to run.
 func (w *watch) run() {
 	f := w.fleet
 	w.survey.Update()
@@ -76,8 +76,8 @@ func (w *watch) run() {
 	w.poll()
 	w.outsiders.Update()
 
-	// Follow and registration.run may change the primary. If they do, the survey is out of date, and the pipeline starts
-	// again.
+	// Follow and registration.run may change the primary. If they do, the servers' classification (w.survey) is out of
+	// date, and the pipeline starts again.
 	primary, agreed := f.Primary, f.Agreed
 	deciding := f.Failover() != nil && f.Standing.InContact || w.proposer.Pending()
 	if !deciding && !w.registration.leaving() {
@@ -126,10 +126,10 @@ func (w *watch) poll() {
 	}
 }
 
-// welcomes reports whether to send hellos to the sentinel that now answers at the address of p under another id. It may
-// be another fleet's, and a stock sentinel would believe them. So it must watch a server of this fleet. Or else it must
-// have lost its primary, as after a start from an old file, and either be a stock sentinel or have replaced a member of
-// the group.
+// welcomes reports whether to send hellos to the sentinel that now answers at the address of p under another id. That
+// sentinel may belong to another fleet, and a stock sentinel would believe the hellos. So it gets them only in two
+// cases. Either it watches a server of this fleet. Or it has lost its primary, as after a start from an old file, and
+// is a stock sentinel or has replaced a member of the Raft group.
 func (w *watch) welcomes(p *observe.Peer) bool {
 	lost := p.View.Down || p.View.Disconnected
 	return w.fleet.Includes(p.View.Addr) || lost && (p.Stock() || w.fleet.Standing.Has(p.ID))
@@ -140,8 +140,9 @@ func (w *watch) welcomes(p *observe.Peer) bool {
 func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	f, degraded := w.fleet, min(w.fleet.Timings.InfoPeriod, time.Second)
 	if s.IsPrimary() && !f.Deferred {
-		// A primary gets a new replication id with its first replica, and the ledger must have that id before the primary
-		// dies. Likewise, an id that was heard before an entry recorded another is proposed only once it is heard again.
+		// Poll often while the ledger (the sentinels' Raft-replicated state) may lack the primary's replication id, which it
+		// must have before the primary dies. A primary gets a new id with its first replica. And an id that was heard before
+		// the ledger recorded another is proposed only once it is heard again.
 		unrecorded := s.NoReplicas || w.survey.Excludes(s.Server)
 		// While a replica calls itself a primary, an operator may be swapping roles and point the primary at it at any
 		// moment. That has to be seen soon, so that it is not undone by a correction.
@@ -162,13 +163,13 @@ func (w *watch) infoPeriod(s *classify.Server) time.Duration {
 	return w.driver.InfoPeriod(s.Server, f.Timings.InfoPeriod)
 }
 
-// challenges reports whether a replica has turned primary since the last failover.
+// challenges reports whether the replica s has made itself a rival primary since the last failover.
 func (w *watch) challenges(s classify.Server) bool {
 	return s.Role == observe.RolePrimary && s.InfoAsked > w.fleet.MovedAt && !s.Hidden && !s.Down() && !s.Deposed
 }
 
-// applied handles one change to the ledger's state of the primary: it updates the stages, emits the events, and follows
-// a new address.
+// applied handles one change to the primary's state in the ledger (the sentinels' Raft-replicated state). It updates
+// the monitor's stages, emits the events, and follows a new address.
 func (w *watch) applied(ch ledger.Change) {
 	f := w.fleet
 	before := w.fleet.Failover()
@@ -207,10 +208,11 @@ func (w *watch) applied(ch ledger.Change) {
 	w.registration.follow(ch.By)
 }
 
-// restored resets the stages after the ledger was replaced as a whole.
+// restored resets the monitoring of this primary after the ledger (the sentinels' Raft-replicated state) was replaced
+// as a whole.
 func (w *watch) restored() {
 	if !w.registration.registry.watches(w.fleet.Name) {
-		// The ledger may be another group's, in which the remembered incarnations mean nothing.
+		// The ledger may now be another group's, where the remembered ids of the primary's entry (incarnations) mean nothing.
 		w.registration.incarnation, w.registration.accepted = 0, 0
 	}
 	w.proposer.Changed()
@@ -232,7 +234,7 @@ func (w *watch) heard(h observe.Hello, via *classify.Server) {
 		return
 	}
 	if h.ConfigEpoch > f.Config.ConfigEpoch && !p.Member() && f.Now-p.View.Asked >= f.Timings.AskPeriod {
-		p.View.Asked = 0 // The outsider may have failed the primary over, so ask for its view at once.
+		p.View.Asked = 0 // This non-member may have failed the primary over, so ask for its view at once.
 		f.Timer.Touch()
 	}
 	if fo := w.driver.Driving(); fo != nil && fo.State == ledger.Following || w.outsiders.AnnouncesFailover(p) {
@@ -240,15 +242,15 @@ func (w *watch) heard(h observe.Hello, via *classify.Server) {
 	}
 }
 
-// admits reports whether the hello h may add an unknown sentinel to the fleet. Any hello heard on a server of a watched
-// fleet (via) may. A hello that was sent directly may be meant for an earlier owner of this sentinel's address, so it
-// must name a server of this fleet or come from a member. The exception is when this sentinel knows only a dead address
-// from before a failover: it then has no other way to find its fleet.
+// admits reports whether the hello h may add an unknown sentinel to the fleet. It may if it was heard on via, one of
+// the fleet's servers. A hello that was sent directly may be meant for an earlier owner of this sentinel's address, so
+// it must name a server of this fleet or come from a member of the Raft group. The exception is when this sentinel
+// knows only a dead address from before a failover: it then has no other way to find its fleet.
 func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	f, primary := w.fleet, w.fleet.Primary
 	if via != nil {
-		// Another server may have taken the address of via, and its hellos can arrive on a new subscription while the old
-		// server's INFO still counts. A server that refuses INFO may be any fleet's. In both cases the hello must name a
+		// The server via may not be this fleet's. Another server may have taken its address, and deliver hellos on a new
+		// subscription while the old server's INFO still counts. Or via may refuse INFO. In both cases the hello must name a
 		// server of this fleet.
 		current := via.IsPrimary() || via.Informed() && via.LastGood >= via.SubscribedSince()
 		return via.CarriesHellos() && (current || f.Includes(h.Primary))
@@ -259,8 +261,8 @@ func (w *watch) admits(h observe.Hello, via *classify.Server) bool {
 	return f.Includes(h.Primary) || f.Standing.Has(h.ID) || lost
 }
 
-// dropForeign hides s permanently if it is another fleet's server. The evidence is the hello h, heard on s, from
-// another fleet's sentinel that watches s or the primary of s.
+// dropForeign hides s permanently if it belongs to another fleet. The evidence is the hello message h, received through
+// s: it comes from another fleet's sentinel, and names s or the primary of s as its primary.
 func (w *watch) dropForeign(s *classify.Server, h observe.Hello) {
 	f, head := w.fleet, s.Addr
 	if !s.Attached || s.IsPrimary() || s.Hidden {
@@ -279,7 +281,7 @@ func (w *watch) dropForeign(s *classify.Server, h observe.Hello) {
 	}
 }
 
-// reset forgets everything that was discovered, but not what is agreed.
+// reset forgets everything that this sentinel has discovered, but not what the Raft group has agreed.
 func (w *watch) reset() {
 	f, a := w.fleet, w.fleet.Address()
 	f.DropAll()
@@ -293,7 +295,7 @@ func (w *watch) reset() {
 		w.registration.recall()
 	}
 	for s := range f.Servers {
-		s.Rest() // Delay the first dial, so that a script that checks its RESET finds the lists empty.
+		s.Rest() // Delay the first dial, so that a script that checks after SENTINEL RESET finds nothing rediscovered yet.
 	}
 	f.Timer.Touch()
 }

@@ -37,8 +37,8 @@ const (
 	incomplete   = "it could not run a command of the primary"
 )
 
-// plain rewords an exclusion for a SENTINEL reply or an error, so that it contains none of stock Sentinel's flags.
-// Scripts search replies for those flags, and would take a replica's flag for the primary's.
+// plain rewords the reason for a replica's exclusion for a SENTINEL reply or an error, so that it contains none of
+// stock Sentinel's flags. Scripts search replies for those flags, and would take a replica's flag for the primary's.
 func plain(excluded string) string {
 	switch excluded {
 	case down:
@@ -60,7 +60,7 @@ type Chooser struct {
 
 	// failures counts the failovers in a row that promoted no replica.
 	failures int
-	// failedAt is when the last such failover ended.
+	// failedAt is when the last failover that promoted no replica ended.
 	failedAt time.Duration
 	retryAt  time.Duration
 	// thenBest was the best candidate at failedAt. The backoff is cut short when another becomes the best.
@@ -83,13 +83,13 @@ type Choice struct {
 	// replication id.
 	Unsure bool
 
-	// Unfit, after Only, is why the target cannot be promoted.
+	// Unfit is set by [Choice.Only] to the reason why the operator's target cannot be promoted.
 	Unfit string
 
 	fleet  *observe.Fleet
 	ballot []entry
-	// admitted is the exclusion shared by the replicas among which Best was chosen. It is eligible, unless a last resort
-	// was needed.
+	// admitted is the reason for exclusion shared by the replicas among which Best was chosen. It is the constant
+	// eligible, unless Best had to be taken from excluded replicas as a last resort.
 	admitted string
 }
 
@@ -114,7 +114,8 @@ func (c *Chooser) Choose(since time.Duration, force bool) (choice Choice) {
 	for n := range replicas {
 		s := &replicas[n]
 		if s.Hidden && (!s.Remembered || s.Stranger && s.LinkUp) {
-			// This hidden server is not a remembered replica, or is linked to another fleet.
+			// Skip a server that SENTINEL replies leave out, if the group does not remember it as a synced replica or it is
+			// linked to another fleet.
 			continue
 		}
 		why := cmp.Or(c.unavailable(s, since), c.exclude(s, furthest, force))
@@ -182,8 +183,9 @@ func (c Choice) Furthest() Choice {
 	return c
 }
 
-// Fittest chooses again if Best could not hold the primary's data (see [observe.Profile.Shortfall]) and a replica among
-// Equals could. It is meant for a switchover, in which the candidate catches up, so that its offset does not matter.
+// Fittest chooses again if Best could not hold the primary's data (see [observe.Profile.Shortfall]) and a replica in
+// [Choice.Equals] could. It is meant for a planned failover, in which the candidate catches up first, so that its
+// offset does not matter.
 func (c Choice) Fittest() Choice {
 	fits := func(s *observe.Server) bool { return s.Profile.Shortfall(&s.Fleet.Primary.Profile) == "" && s.LinkUp }
 	equals, primary := c.Equals(), &c.Best.Fleet.Primary.Profile
@@ -203,7 +205,7 @@ func (c Choice) Fittest() Choice {
 	return c
 }
 
-// Without excludes the candidates that match, for a reason that HISTORY shows, and chooses again.
+// Without excludes the candidates for which matches is true, and chooses again. SENTINEL HISTORY shows reason for them.
 func (c Choice) Without(reason string, matches func(*observe.Server) bool) Choice {
 	c.Best = nil
 	for n, e := range c.ballot {
@@ -276,7 +278,7 @@ func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) strin
 	if p := f.Primary; p.Down() {
 		outage = f.Now - p.DownSince
 		if p.Role == observe.RoleReplica {
-			// A primary that turned replica stopped serving long before it was marked down for that.
+			// A primary that has turned into a replica stopped serving at that moment, long before it was marked down for it.
 			outage = max(outage, f.Now-p.RoleSince)
 		}
 	}
@@ -296,7 +298,7 @@ func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) strin
 	case unproven && !(force && (s.Follows || s.Remembered)):
 		return "another history"
 	case f.Failover() != nil && s.RoleEpoch > f.Failover().Epoch:
-		return "it obeyed a newer epoch" // The next attempt gets an epoch above the server's.
+		return "it obeyed a newer epoch" // The next failover attempt gets an epoch above this server's.
 	case !force && f.Config.MaxLagBytes != 0 && lag > f.Config.MaxLagBytes:
 		return "it lags"
 	case s.Priority == 0:
@@ -305,13 +307,14 @@ func (c *Chooser) exclude(s *classify.Server, furthest uint64, force bool) strin
 	return eligible
 }
 
-// restoreHasSpread reports whether a replica is known to have received the data of the last restore. Until then the
-// restore has not succeeded, and a replica that was running may take over with the former data.
+// restoreHasSpread reports whether a replica is known to have received the data of the last restore from a backup.
+// Until then the restore has not succeeded, and a replica that kept running may take over with the data from before it.
 func (c *Chooser) restoreHasSpread() bool {
 	return c.fleet.Agreed != nil && len(c.fleet.Agreed.Synced) > 0
 }
 
-// best returns the highest-ranked replica among those whose exclusion equals excluded, or nil.
+// best returns the highest-ranked replica among those whose reason for exclusion is excluded (which may be the constant
+// eligible), or nil.
 func (c *Chooser) best(excluded string) (best *classify.Server) {
 	for _, e := range c.ballot {
 		if e.excluded == excluded && (best == nil || compare(e.Server, best) < 0) {
@@ -331,7 +334,7 @@ func compare(a, b *classify.Server) int {
 		byKeys = cmp.Or(last(!a.Remembered, !b.Remembered), cmp.Compare(b.Keys, a.Keys))
 	}
 	if a.NeverLinked && b.NeverLinked {
-		// After a power cut all run ids are new, so the address breaks the tie.
+		// After a power cut every server has a new random run id, so break the tie by address instead.
 		byAddress = a.Addr.Compare(b.Addr)
 	}
 	return cmp.Or(
@@ -362,8 +365,8 @@ func last(a, b bool) int {
 	return -1
 }
 
-// rank returns the strength of the proof that s has the primary's data, the lower the better: the latest replication
-// id, older ids, the group's memory of the server, no proof.
+// rank grades the evidence that s has the primary's data; lower is better. From best to worst: s has the latest
+// replication id, s has an older id, the sentinels have other grounds to trust its data, there is no evidence.
 func rank(s *classify.Server) int {
 	if s.Proof == classify.None {
 		return ledger.HistoryLost + 1
@@ -371,8 +374,9 @@ func rank(s *classify.Server) int {
 	return s.Proof
 }
 
-// nothingIsLeft reports whether promoting an empty replica loses nothing: all replicas that the group remembers have
-// come back empty, and the primary kept nothing on its disk. If it remembers none, the primary must have been empty.
+// nothingIsLeft reports whether promoting an empty replica loses nothing: all replicas that the group remembers as
+// synced have come back empty, and the primary kept nothing on its disk. If the group remembers no replica, the primary
+// must have been empty.
 func (c *Chooser) nothingIsLeft() bool {
 	f, p := c.fleet, c.fleet.Agreed
 	if p == nil || p.Durable {
@@ -392,7 +396,7 @@ func (c Choice) Evidence() (list []ledger.Seen) {
 		if c.Best != nil && e.excluded == c.admitted {
 			e.excluded = outranked(e.Server, c.Best)
 			if e.excluded == eligible && compare(e.Server, c.Best) < 0 {
-				e.excluded = "it is behind" // Only Furthest passes over a replica that compare prefers.
+				e.excluded = "it is behind" // compare prefers this replica, so it lost in Choice.Furthest, by its offset.
 			}
 		}
 		seen := ledger.Seen{
@@ -448,9 +452,9 @@ func (c *Chooser) Spoiled() bool {
 	return choice.Best == nil && slices.ContainsFunc(choice.ballot, func(e entry) bool { return e.excluded == incomplete })
 }
 
-// Failed records a failover that promoted no replica, and doubles the backoff before the next. Without any candidate
-// the backoff grows to twice failover-timeout, since a new candidate ends it. tried is false if another sentinel drove
-// and found no candidate: this sentinel's candidate then counts as new.
+// Failed records a failover that promoted no replica, and doubles the backoff before the next. Without any candidate,
+// the backoff may grow to twice failover-timeout, since a new candidate cuts it short. tried is false if another
+// sentinel ran the failover and found no candidate: this sentinel's candidate then counts as new.
 func (c *Chooser) Failed(tried bool) {
 	f := c.fleet
 	best := c.Choose(0, false).Best

@@ -15,7 +15,7 @@ import (
 	"valkey/sentinel/monitor/observe"
 )
 
-// None is the Lineage, or the Proof, of a server that is not shown to hold the primary's data.
+// None is the value of [Class.Lineage] or [Class.Proof] for a server that is not known to hold the primary's data.
 const None = -1
 
 // Class is what a server's last INFO shows about its data and its relation to the fleet.
@@ -27,13 +27,16 @@ type Class struct {
 	// Lineage is the index of the server's replication id in Survey.Histories, or None. Offsets can be compared only
 	// between servers with the same Lineage.
 	Lineage int
-	// Proof ranks the evidence that the server has the primary's data. It is Lineage if that is known; else
-	// ledger.HistoryLost if the group vouches for the server, for example as a remembered replica; else None.
+	// Proof ranks the evidence that the server has the primary's data. It is Lineage if that is known. Otherwise it is
+	// ledger.HistoryLost if the group has other grounds to trust the data, such as having seen the server in sync.
+	// Otherwise it is None.
 	Proof int
 
-	// Follows is set if the server is a replica of the agreed primary, whether or not its link is up.
+	// Follows is set if the server is a replica of the primary that the sentinels have agreed on, whether or not its link
+	// is up.
 	Follows bool
-	// Remembered is set if the ledger lists the server's address as that of a synced replica.
+	// Remembered is set if the group's replicated state (the ledger) lists the server's address as that of a synced
+	// replica.
 	Remembered bool
 	// Synced is set if the server follows the primary, has its link up, and has one of the primary's replication ids.
 	Synced bool
@@ -52,19 +55,20 @@ type Class struct {
 	// MissedRestore is set if the server has data from before an operator restored the primary from a file.
 	MissedRestore bool
 
-	// Foreign is set if the server has data of another history, or follows a primary that is not watched. The group must
-	// remove it from the synced replicas before it is told to follow, since it then looks like a replica that has merely
-	// lost its replication id.
+	// Foreign is set if the server has data of another replication history, or follows a primary that is not watched. The
+	// group must remove it from the list of synced replicas before telling it to follow the primary, since afterwards it
+	// looks like a replica that has merely lost its replication id.
 	Foreign bool
 	// Stranger is set if the server may be part of another fleet: it has none of this fleet's replication ids, and follows
 	// none of its servers. No hello is published on it and no sentinel is discovered through it, so the two fleets'
 	// sentinels stay apart.
 	Stranger bool
-	// Attached is set for a stranger that has a primary or a replica outside this fleet. A primary without replicas is not
-	// attached: that is how a server of this fleet looks after a restart, even to a sentinel that was restarted with it.
+	// Attached is set for a [Class.Stranger] that has a primary or a replica outside this fleet. A primary without
+	// replicas is not attached: that is how a server of this fleet looks after a restart, even to a sentinel that was
+	// restarted with it.
 	Attached bool
-	// Contested is set for an attached stranger until the sentinels of its fleet, if any, have had time to publish hellos
-	// on it. It gets no order meanwhile.
+	// Contested is set for a server that seems to belong to another fleet (see Attached), until that fleet's sentinels, if
+	// any, have had time to publish hellos on it. It is not reconfigured meanwhile.
 	Contested bool
 	// KeepsOtherData is set for a replica in strict mode whose link is down and which has data of another history. It may
 	// belong to another fleet and refuse every full sync, so no sentinel is discovered through it, whichever primary it
@@ -89,7 +93,8 @@ func (v *Survey) classify(s *observe.Server) Server {
 	f, c := v.fleet, Class{Lineage: s.HistoryIn(v.Histories), Stranger: v.isStranger(s)}
 	heard, isPrimary := s.InfoAt != 0, s.Role == observe.RolePrimary
 	if len(v.Histories) == 0 && s.Offset > 0 && f.Same(s.Upstream, f.Primary.Addr) {
-		// No sentinel has heard the primary's replication id, but this server has replicated something from its address.
+		// No sentinel has learned the primary's replication id, but this server has replicated something from the primary's
+		// address.
 		c.Lineage = 0
 	}
 	known := c.Lineage != None
@@ -121,16 +126,18 @@ func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 	runID, remembered := p.Copied(s.Addr)
 	c.Remembered, c.Alias = remembered, c.Alias || s.RunID != "" && s.RunID == p.RunID
 
-	// The group vouches for a remembered replica that follows the primary, if it is still the same process, or has
-	// restarted with data and has not been linked since. A server that took the address later was seen to name another
-	// primary first, and is no longer remembered. The proof stays with the process until it follows another server.
+	// The group trusts the data of a replica that the ledger lists as synced and that follows the primary, if it is still
+	// the same process, or has restarted with data and has not connected since. A different server that took over the
+	// address was seen to follow another primary first, and so was taken off the list. The trust stays with the process
+	// until it follows another server.
 	restartedWithData := s.Keys > 0 && s.NeverLinked && s.ForkOffset <= 0
 	vouched := remembered && (runID == s.RunID || restartedWithData)
-	// The group also vouches for a replica that has refused an emptied primary (KeepsData), and for a deposed primary that
-	// has reloaded its keys from disk. Having keys is not enough: one that came back empty may have taken a few writes.
+	// The group also trusts the data of a replica that has refused to sync from an emptied primary (KeepsData), and of a
+	// deposed primary that has reloaded its keys from disk. Having keys is not enough: a server that restarted empty may
+	// have taken a few writes.
 	reloaded := f.HasDeposed(s) && restartedWithData && s.StartedWithKeys && (s.AOF || !s.BegunEmpty)
-	// A replica that is linked has its data from the primary's address, even if no sentinel has heard that history: the
-	// primary may refuse INFO, or die before the next one.
+	// A replica whose link is up has its data from the primary's address, even if no sentinel has seen that replication
+	// id: the primary may refuse INFO, or die before the next INFO.
 	copying := s.LinkUp && !v.isStranger(f.Primary)
 	vouched = c.Follows && !s.Loading && (vouched || reloaded || s.KeepsData || copying)
 	if vouched {
@@ -142,20 +149,22 @@ func (v *Survey) classifyByLedger(s *observe.Server, c *Class) {
 		c.Proof = ledger.HistoryLost
 	}
 
-	// A replica that became a primary while the agreed primary still answered was not promoted to replace it.
+	// A replica that became a primary while the real primary was still answering does not count as an operator's
+	// replacement for that primary.
 	defied := f.Primary.InfoAt != 0 && s.RoleSince < f.Primary.LastGood
 	c.ByHand = isPrimary && p.Down != nil && !f.HasDeposed(s) && !defied && c.Proof != None
 
 	beingPromoted := p.Failover != nil && p.Failover.State == ledger.Promoting && f.Same(p.Failover.Candidate, s.Addr)
 	stillWrites := isPrimary && !s.IsPrimary() && s.InfoAsked >= f.MovedAt && !beingPromoted
-	// A hidden server is known only from the ledger, and another server may have its address by now.
+	// A hidden server's address is known only from the ledger, and another server may have it by now. So its replication
+	// id must show that it is the same server.
 	sameServer := !s.Hidden || c.Lineage != None
 	c.Deposed = f.HasDeposed(s) && stillWrites && sameServer
 }
 
-// isStranger computes Class.Stranger. The server at the primary's address is a stranger only if it is a new process and
-// a replica, since a restarted primary has a new replication id too. While no replication id is known, a replica is
-// judged only by the server that it follows.
+// isStranger reports whether s may belong to another fleet (Class.Stranger). The server at the primary's address may do
+// so only if it is a new process and a replica, since a restarted primary has a new replication id too. While no
+// replication id is known, a replica is judged only by the server that it follows.
 func (v *Survey) isStranger(s *observe.Server) bool {
 	f := v.fleet
 	if s.Role == observe.RolePrimary {
@@ -165,8 +174,8 @@ func (v *Survey) isStranger(s *observe.Server) bool {
 	return s.InfoAt != 0 && unrelated && !f.Includes(s.Upstream) && (!s.IsPrimary() || f.PrimaryRestarted())
 }
 
-// linkedLately is how long a replica's link may have been down for it to count as just linked. It is far less than the
-// time for which a primary without replicas keeps its replication id (repl-backlog-ttl).
+// linkedLately is how long a replica's link may have been down for the replica to count as recently connected. It is
+// far less than the time for which a primary without replicas keeps its replication id (repl-backlog-ttl).
 const linkedLately = time.Minute
 
 // lostData reports whether the restarted primary has less data than a replica that could replace it.
@@ -177,8 +186,8 @@ func (v *Survey) lostData() bool {
 	if primary.Loading {
 		return false
 	}
-	// held is how much of its old stream the primary still has: up to ForkOffset, or nothing if it began empty. shown is
-	// false if its INFO does not tell.
+	// held is how much of its old replication stream the primary still has: up to ForkOffset, or nothing if it started
+	// empty. shown is false if the primary's INFO does not reveal this.
 	held, shown := uint64(0), beganEmpty(primary)
 	if n := slices.Index(agreed, primary.ReplID2); primary.ForkOffset > 0 && n >= 0 {
 		held, shown = uint64(primary.ForkOffset-1), true
@@ -209,8 +218,9 @@ func beganEmpty(primary *observe.Server) bool {
 // overwritten.
 func (v *Survey) RebornEmpty() bool { return v.Reborn && beganEmpty(v.fleet.Primary) }
 
-// Survey is the classification of one fleet. Update recomputes it at the start of each run, and every change of its
-// inputs causes a run in the same Step. So later stages, callbacks and accessors all read the same, current classes.
+// Survey is the classification of one fleet's servers. Update recomputes it each time the monitor processes the fleet,
+// which happens in the same Step as any change of its inputs. So later stages, callbacks and accessors all read the
+// same, current classes.
 type Survey struct {
 	Primary Server
 	// Replicas is in the order of Fleet.Replicas. Pointers into it are valid until the next Update.
@@ -219,29 +229,31 @@ type Survey struct {
 	// Histories are the replication ids that the primary has had, the latest first: News, then the agreed ones. They are
 	// in the ledger so that a driver that started after the primary had died knows them too.
 	Histories []string
-	// News are the first elements of Histories, which the ledger does not have yet.
+	// News are the primary's replication ids that the ledger does not have yet. They are the first elements of Histories.
 	News []string
 
-	// Reborn is set if the primary has restarted with less data than a replica has. It is then down.
+	// Reborn is set if the primary has restarted with less data than a replica has. The primary then counts as down.
 	Reborn bool
-	// Unproven is set while a restarted primary's new replication id is kept out of Histories: the primary is Reborn, or
-	// no replica has synced from it yet.
+	// Unproven is set while a restarted primary's new replication id is kept out of Histories, because the primary has
+	// lost data (Reborn), or no replica has synced from it yet.
 	Unproven bool
 
 	fleet *observe.Fleet
-	// current is Fleet.Current as of the last Update.
+	// current is the server that counted as the primary (Fleet.Current) at the last Update.
 	current *observe.Server
-	// heard is the replication id in the agreed primary's INFO, if one has arrived since the last Lineage record.
+	// heard is the replication id in the primary's INFO, if an INFO has arrived since the ledger last recorded the
+	// primary's ids (a ledger.Lineage record).
 	heard string
-	// restored is set if the history heard began with an operator's restore.
+	// restored is set if the replication id in v.heard was created when an operator restored the primary from a file.
 	restored bool
 }
 
 // New makes the survey of a fleet. It is empty until the first Update.
 func New(f *observe.Fleet) *Survey { return &Survey{fleet: f} }
 
-// Update classifies every server. It also reveals a hidden server whose new INFO shows that it follows the primary.
-// When the primary's INFO arrives, it drops the hidden servers that are no longer needed.
+// Update classifies every server. A hidden server (watched, but left out of events and replies) becomes an ordinary
+// replica once its INFO shows that it follows the primary. When the primary's INFO arrives, Update drops the hidden
+// servers that are no longer needed.
 func (v *Survey) Update() {
 	f := v.fleet
 	if v.current != f.Current() {
@@ -257,8 +269,8 @@ func (v *Survey) Update() {
 		if s == f.Answered && c.Follows {
 			s.Reveal()
 		}
-		// A hidden server stays watched until the primary has listed its replicas, and for as long as an in-sync set or the
-		// ledger's lists still need it.
+		// A hidden server (left out of events and replies) stays watched until the primary has listed its replicas, and for
+		// as long as an in-sync set or the ledger's lists of deposed and synced servers still need it.
 		named := s.Named || f.HasDeposed(s) || c.Remembered && c.Stranger
 		needed := !s.Hidden || f.Answered != f.Primary || c.Follows || named
 		if needed {
@@ -268,17 +280,19 @@ func (v *Survey) Update() {
 	})
 }
 
-// Hear takes the replication id from the agreed primary's last INFO, so that it is proposed to the ledger if it is new.
-// A primary that follows another server shows that server's id. A server that only this sentinel's old configuration
-// file names as the primary does not count, as it may be back without its data. Nor does one that is loading, since no
-// replica has the id that it shows.
+// Hear takes the replication id from the last INFO of the primary that the group has agreed on, so that it is proposed
+// to the ledger if it is new. If that primary follows another server, it shows that server's id.
+//
+// Hear ignores a server that only this sentinel's old configuration file names as the primary, as it may be back
+// without its data. It also ignores a server that is loading, since no replica has the id that it shows.
 func (v *Survey) Hear() {
 	f, s := v.fleet, v.fleet.Current()
 	named := !s.Loading && s.ReplID != "" && len(s.ReplID) <= ledger.LineageBytesMax
 	if !named || f.Agreed == nil || !f.Same(f.Agreed.Addr, s.Addr) {
 		return
 	}
-	// While the driver defers its switch, the new primary is still listed as a replica. It counts unless it has restarted.
+	// While the failover delays "+switch-master", the new primary is still listed as a replica. Its replication id is
+	// accepted all the same, unless it has restarted.
 	isPromoted := f.Failover() != nil && f.Failover().RunID == s.RunID
 	v.trace()
 	if isPromoted || s.IsPrimary() && !v.isStranger(s) {
@@ -286,7 +300,8 @@ func (v *Survey) Hear() {
 	}
 }
 
-// Outdate forgets the replication id that Hear took, because the ledger may have a newer one.
+// Outdate forgets the primary's replication id as last read from its INFO (see Hear), because the ledger may have a
+// newer one.
 func (v *Survey) Outdate() { v.heard = "" }
 
 // Servers yields the primary, then the replicas.
@@ -296,7 +311,7 @@ func (v *Survey) Servers(yield func(*Server) bool) {
 	}
 }
 
-// Of returns a server with its class. One that is not in the fleet is a stranger.
+// Of returns s with its [Class]. A server that is not in the fleet is classified as a [Class.Stranger].
 func (v *Survey) Of(s *observe.Server) *Server {
 	for c := range v.Servers {
 		if c.Server == s {
@@ -328,7 +343,8 @@ func (v *Survey) Successor() *observe.Server {
 	return nil
 }
 
-// trace recomputes Histories, News, Reborn and Unproven.
+// trace recomputes the primary's replication ids (Histories, News), and whether it may have lost data in a restart
+// (Reborn, Unproven).
 func (v *Survey) trace() {
 	f := v.fleet
 	p := v.fleet.Agreed

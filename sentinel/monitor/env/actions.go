@@ -5,7 +5,7 @@ import "valkey/sentinel/ledger"
 // LinkID identifies a link: the connections to one server or sentinel. An id is never reused.
 type LinkID uint64
 
-// Conn is one of the connections of a link.
+// Conn selects one of a sentinel's connections to an instance: the one for commands or the one for Pub/Sub.
 type Conn uint8
 
 // The connections of a link. A link to a sentinel has only Commands.

@@ -54,7 +54,7 @@ type Env struct {
 	number  uint64
 	// awaited has the callback of each unanswered Propose and Confirm, by ID.
 	awaited map[uint64]func(error)
-	// visits has the callback of each unanswered Rehearse, by ID.
+	// visits has the callback of each unanswered Rehearse (a request for a test connection), by ID.
 	visits map[uint64]func([]Reply, string)
 }
 
@@ -70,7 +70,7 @@ func New(id string, g Global, now time.Duration) *Env {
 const (
 	// lateMin is how late a Step must be for the process to count as starved of CPU.
 	lateMin = 50 * time.Millisecond
-	// catchUpMax limits the extra time that a starved process gets to read the replies that have piled up.
+	// catchUpMax limits the extra time that a CPU-starved sentinel gets to read the replies that have piled up.
 	catchUpMax = 500 * time.Millisecond
 )
 

@@ -21,7 +21,8 @@ const (
 	confirmFresh = 500 * time.Millisecond
 )
 
-// Standing is this sentinel's status in its group, the sentinels that share one Raft log. The shell reports it.
+// Standing is this sentinel's status in its group, the sentinels that share one Raft log. The I/O code in package
+// sentinel supplies it.
 type Standing struct {
 	// Formed is set if a group exists, and this sentinel holds its state.
 	Formed bool
@@ -29,7 +30,8 @@ type Standing struct {
 	Leader string
 	// InContact is set if a leader with a majority was heard lately, so that the group can decide.
 	InContact bool
-	// Steady is set if all voters are present and no vote is moving to another member, so that one may be replaced.
+	// Steady is set if all voters are present and no vote is moving to another member, so that a voter may safely be
+	// replaced.
 	Steady bool
 	// Needed is set if the group has no majority without this sentinel.
 	Needed bool
@@ -138,14 +140,14 @@ func (e *Env) Answered(id uint64, err error) {
 // observe, and offer the difference. So an entry that was lost, refused or overtaken needs no handling but a pause.
 type Proposer struct {
 	Env *Env
-	// Timer is touched when the outcome of an entry is known, so that its owner runs again.
+	// Timer is fired when the outcome of a proposed entry is known, so that the code that uses this Proposer runs again.
 	Timer *Timer
 	// Name is the primary's name.
 	Name string
 
 	pending bool
-	// changes counts the records applied to the primary. If it has not grown when an entry's outcome arrives, the ledger
-	// refused that entry.
+	// changes counts the ledger records applied to this primary. If it has not grown by the time a proposed entry's
+	// outcome arrives, the ledger refused that entry.
 	changes int
 	// refusals counts the entries in a row that the ledger has refused.
 	refusals int

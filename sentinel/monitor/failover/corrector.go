@@ -24,7 +24,7 @@ import (
 // address is agreed. A sentinel that is out of contact may have an outdated address, and corrects nothing.
 type Corrector struct {
 	Judge *verdict.Judge
-	// confirming are the servers whose correction is waiting for the group's confirmation.
+	// confirming are the servers whose correction waits until the sentinels' Raft group confirms the primary's address.
 	confirming []*observe.Server
 }
 
@@ -45,8 +45,8 @@ func (c *Corrector) Run() {
 	}
 }
 
-// confirmed calls act for s once the group has confirmed that this sentinel's ledger is up to date. Time passes until
-// then, so act must check again that its order is still needed.
+// confirmed calls act for s once the Raft group has confirmed that this sentinel has applied all its decisions. That
+// takes time, so act must check again that the correction is still needed.
 func (c *Corrector) confirmed(s *observe.Server, act func(*classify.Server)) {
 	f := c.Judge.Fleet
 	if slices.Contains(c.confirming, s) {
@@ -69,8 +69,8 @@ func (c *Corrector) needs(s *classify.Server) string {
 	justOrdered := s.OrderedAt != 0 && f.Now < s.OrderedAt+orderAgain
 	sane := primary.Role == observe.RolePrimary && !primary.Down() && !f.AgreedDown()
 	fresh := primary.InfoAt != 0 && f.Now-primary.InfoAt < 2*f.Timings.InfoPeriod
-	// lasted reports whether a fault that began at since has outlasted the grace period patience, so that it is not part
-	// of a failover, and the server has been up all that time.
+	// lasted reports whether a fault that began at time since is older than patience, and the server has been up
+	// throughout that period. A younger fault may just be part of a failover.
 	lasted := func(since, patience time.Duration) bool {
 		return f.Now-since > patience && !s.Down() && (s.LastDown == 0 || f.Now-s.LastDown > patience)
 	}
@@ -93,10 +93,12 @@ func (c *Corrector) needs(s *classify.Server) string {
 	return ""
 }
 
-// correct tells s to follow the agreed primary, unless sentinels outside the group are in charge. While there are such
-// rivals, only a deposed primary is corrected. A server that has obeyed an epoch above the ledger's knows of a decision
-// that this group does not, such as one that was lost before FORCE-NEW-GROUP. It is not corrected; if it is a primary
-// with the fleet's data, the group adopts it.
+// correct tells s to follow the agreed primary. While rival sentinels outside the Raft group are in charge, only a
+// deposed primary is corrected.
+//
+// If s got its role in a later epoch than the group has agreed on, it knows of a decision that the group does not, such
+// as one that was lost before FORCE-NEW-GROUP. Such a server is not corrected; if it is a primary with the fleet's
+// data, the group adopts it.
 func (c *Corrector) correct(s *classify.Server) {
 	f := c.Judge.Fleet
 	outsiders := c.Judge.Outsiders
@@ -111,11 +113,11 @@ func (c *Corrector) correct(s *classify.Server) {
 		f.Adopt(s.Server, s.RoleEpoch)
 	case ahead:
 		f.WarnAbout(s.Server, warning.NewerEpoch.With(fmt.Sprint(s.RoleEpoch), fmt.Sprint(f.AgreedEpoch)))
-	case c.Judge.Disown(s): // The ledger must first drop s from the synced replicas; its next INFO retries.
+	case c.Judge.Disown(s): // The group must first stop listing s as synced; this is retried at its next INFO.
 	case order(s.Server, &to, f.AgreedEpoch, nil):
 		s.Reveal()
 		s.Event(env.Notice, event, "")
-		// The grace periods restart, so that the order is not repeated at each INFO.
+		// Restart the grace periods, so that the server is not reconfigured again at each INFO.
 		s.OrderedAt = f.Now
 		s.RoleSince = f.Now
 		s.UpstreamSince = f.Now
@@ -123,9 +125,9 @@ func (c *Corrector) correct(s *classify.Server) {
 	}
 }
 
-// demoted reports whether a late order has made the agreed primary a replica. It still has all the data, but would lose
-// it when the server that it was told to follow comes back. A primary that is running a FAILOVER command does not
-// count, since it has given its role away itself.
+// demoted reports whether a delayed REPLICAOF from a sentinel has made the agreed primary a replica. It still has all
+// the data, but would lose it when the server that it was told to follow comes back. A primary that is running a
+// FAILOVER command does not count, since it has given its role away itself.
 func (c *Corrector) demoted() bool {
 	f := c.Judge.Fleet
 	p := c.Judge.Fleet.Agreed
@@ -139,7 +141,8 @@ func (c *Corrector) demoted() bool {
 	return intact && sameProcess && (other == nil || other.Down())
 }
 
-// reinstate makes a demoted primary a primary again, unless sentinels outside the group are in charge.
+// reinstate promotes the agreed primary again after it was wrongly made a replica, unless sentinels outside the Raft
+// group are in charge.
 func (c *Corrector) reinstate(s *classify.Server) {
 	f, outsiders := c.Judge.Fleet, c.Judge.Outsiders
 	inCharge := !outsiders.Asking() && !outsiders.Rival().Found()

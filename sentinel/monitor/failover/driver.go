@@ -70,20 +70,20 @@ const (
 // later epoch it creates a second primary that no sentinel names, which the Corrector turns back into a replica. A
 // server that knows epochs refuses such an order.
 type Driver struct {
-	// Judge also gives access to the fleet and the earlier stages.
+	// Judge decides when the primary is down. It also gives access to the fleet and the monitor's other state.
 	Judge     *verdict.Judge
 	Rehearsal *rehearsal.Rehearsal
 	Crashes   *Crashes
-	// Requested is set while this sentinel's Intent for a planned failover awaits its outcome.
+	// Requested is set while this sentinel's proposal to start a planned failover (an Intent) awaits its outcome.
 	Requested bool
-	// Begun is the last failover that began with this sentinel as its driver. It may be over before the proposer hears
-	// the outcome of its Intent.
+	// Begun is the last failover that began with this sentinel as its driver. It is kept because the failover may already
+	// be over when this sentinel hears that its proposal to start it (Intent) was accepted.
 	Begun *ledger.Failover
 
 	state    step
 	takeover verdict.Turn
-	// handOverEpoch is the epoch of a failover in which this driver chose a higher offset over a better priority; 0 for
-	// none. See handOver.
+	// handOverEpoch is the epoch of a failover in which this sentinel promoted the replica with a higher offset instead of
+	// the one with a better priority; 0 for none. handOver later switches to the latter.
 	handOverEpoch ledger.Epoch
 	// forcedUntil is the time until which an operator's FORCE may still start a failover; see FinishForce.
 	forcedUntil time.Duration
@@ -100,9 +100,10 @@ type step struct {
 	volunteered bool
 	// confirming is set while the group is being asked whether this sentinel still drives.
 	confirming bool
-	// detached is set, in Choosing, once the in-sync replicas were told to stop reading the old primary's stream.
+	// detached is set, during the step Choosing, once the in-sync replicas were told to stop reading the old primary's
+	// stream.
 	detached bool
-	// detaching counts the replicas that have yet to answer that order to detach.
+	// detaching counts the in-sync replicas that have yet to answer the order to stop reading the old primary's stream.
 	detaching int
 	// sentAt is when the order to promote or to switch over was last sent; 0 if it has not been.
 	sentAt time.Duration
@@ -112,10 +113,10 @@ type step struct {
 	refusal string
 	// calledOff is set once the old primary was told to abort the switchover.
 	calledOff bool
-	// killed is set, in Following, once the clients were disconnected after a switchover, or need not be.
+	// killed is set, during the step Following, once the clients were disconnected after a switchover, or need not be.
 	killed bool
 
-	// progress tracks, in Following, how far each server has got in following the new primary.
+	// progress tracks, during the step Following, how far each server has got in replicating from the new primary.
 	progress map[*observe.Server]progress
 }
 
@@ -141,8 +142,9 @@ func (d *Driver) Run() {
 	if fo == nil || !d.Judge.Proposer.Ready() {
 		return
 	}
-	// No client is waiting for a planned failover that has not touched a server yet. If its driver has crashed or stopped
-	// watching, an operator may be about to rearrange the servers, so the failover rests for driverSilence.
+	// No client is waiting for a planned failover that has not touched a server yet. If the sentinel driving it has
+	// crashed or stopped watching, an operator may be about to rearrange the servers, so nobody resumes it until
+	// driverSilence has passed.
 	urgent := f.AgreedDown() || f.Primary.Down() || f.Primary.Stopping
 	harmless := fo.State == ledger.Choosing && fo.Kind.TriesSwitchover() && !urgent
 	switch {
@@ -176,8 +178,8 @@ func (d *Driver) driverFault(fo *ledger.Failover) string {
 	case p == nil && f.Timer.Due(d.state.since+driverSilence):
 		return "it is not known here"
 	case !f.Timer.Due(d.state.since + driverBroken), !d.couldDrive(fo):
-		// There is no takeover yet: the driver's recent entry shows that it is alive, even if this sentinel cannot reach it,
-		// or this sentinel could not do better.
+		// Do not take over yet. Either the driver's recent ledger entry shows that it is alive, even if it is unreachable
+		// from here, or this sentinel cannot reach the server that the next step needs.
 	case p != nil && p.LostAt != 0 && f.Timer.Due(p.LostAt+driverBroken),
 		p != nil && p.PingSince != 0 && f.Timer.Due(p.PingSince+driverSilence):
 		return "no contact"
@@ -223,8 +225,8 @@ func (d *Driver) stillAt(fo *ledger.Failover) bool {
 	return now != nil && now.Fence == fo.Fence && now.State == fo.State && now.Way == fo.Way
 }
 
-// Applied handles a record about the primary that the ledger has applied: it emits stock Sentinel's events, and begins
-// the next state. before is the failover as it was until that record.
+// Applied reacts to a record about this primary that the ledger has just applied: it emits stock Sentinel's events, and
+// enters the failover's next state. before is the failover as it was until that record.
 func (d *Driver) Applied(r ledger.Record, before *ledger.Failover) {
 	f, driving := d.Judge.Fleet, d.Driving() != nil
 	switch r := r.(type) {
@@ -326,7 +328,8 @@ func (d *Driver) aborted(fo *ledger.Failover, why string) {
 			f.Log(warning.FailoverAborted.With(f.Primary.Label(), cause))
 		}
 	}
-	// A candidate that has refused one driver would refuse the others too, so each sentinel notes it.
+	// A candidate that has refused one sentinel's order would refuse the others' too, so each sentinel records the
+	// refusal.
 	if _, refusal, found := strings.Cut(cause, observe.RefusedOrder+": "); found && f.Candidate != nil {
 		refusal, _, _ = strings.Cut(refusal, "; ")
 		f.Candidate.NoteRefusal(refusal, true)
@@ -340,7 +343,7 @@ func (d *Driver) Restart() {
 	d.state, d.takeover = step{since: d.Judge.Fleet.Now, progress: map[*observe.Server]progress{}}, verdict.Turn{}
 }
 
-// Forget clears what exists only during a failover.
+// Forget clears the state that the driver and the fleet keep only during a failover.
 func (d *Driver) Forget() {
 	d.Restart()
 	d.Judge.Fleet.FreshAfter, d.Judge.Fleet.Candidate = 0, nil

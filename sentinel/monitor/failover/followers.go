@@ -14,7 +14,7 @@ import (
 // Stage is how far a server has got in following the new primary.
 type Stage uint8
 
-// The stages, in their order.
+// The stages that a server passes through, in order, as it is made to follow the new primary.
 const (
 	Untold  Stage = iota
 	Sent          // The server has been told to follow the new primary.
@@ -28,19 +28,20 @@ type progress struct {
 	since time.Duration
 }
 
-// deferMax is how long a driver holds "+switch-master" back, so that it is the last event, as with stock Sentinel. The
-// limit is short, since clients that wait for that event must not wait for a slow replica.
+// deferMax is how long the sentinel that runs a failover delays "+switch-master", so that it is the last event, as with
+// stock Sentinel. The limit is short, since clients that wait for that event must not wait for a slow replica.
 const deferMax = 250 * time.Millisecond
 
 // Stage returns how far s has got in following the new primary, in the failover that this sentinel drives.
 func (d *Driver) Stage(s *observe.Server) Stage { return d.state.progress[s].stage }
 
-// reconfigure is the work of the state Following: it tells every other server to follow the new primary, parallel-syncs
-// at a time, and then proposes End.
+// reconfigure runs the last phase of a failover (state Following): it tells every other server to follow the new
+// primary, parallel-syncs at a time, and then proposes the ledger.End record.
 func (d *Driver) reconfigure(fo *ledger.Failover) {
 	f, p := d.Judge.Fleet, d.Judge.Fleet.Agreed
 	if !d.state.killed {
-		// Clients that are disconnected ask any sentinel for the primary, so the others have to know it first.
+		// The clients that are about to be disconnected will ask any sentinel for the primary, so wait until the other
+		// sentinels know the new one.
 		uninformed := slices.ContainsFunc(f.Peers, func(peer *observe.Peer) bool {
 			return p.Watches(peer.ID) && !peer.Down() && peer.Ready() && peer.Hello.ConfigEpoch < p.ConfigEpoch
 		})
@@ -71,7 +72,7 @@ func (d *Driver) reconfigure(fo *ledger.Failover) {
 		unfinished = unfinished || d.Stage(s.Server) != Done && !s.Gone()
 		hasTurn := running < f.Config.ParallelSyncs || f.Same(s.Addr, fo.From) || timedOut
 		waiting := d.Stage(s.Server) == Untold && !s.Gone() && s.Identified()
-		// In strict mode the SetUpdater may have told the server to follow already.
+		// In strict mode the SetUpdater, which distributes in-sync sets, may already have told the server to follow.
 		gathered := d.Judge.Owner.Taken() && s.OrderedAt >= d.Judge.Owner.ChangedAt && s.OrderedAt != 0
 		if waiting && (gathered || hasTurn && order(s.Server, &p.Addr, fo.Epoch, nil)) {
 			d.advance(s, Sent, map[bool]string{false: "+slave-reconf-sent", true: "+slave-reconf-sent-be"}[timedOut])
@@ -110,8 +111,8 @@ func (d *Driver) track(s *classify.Server) Stage {
 	return d.Stage(s.Server)
 }
 
-// advance sets the stage of s and emits event. The old primary gets no event while it is still Fleet.Primary, since
-// these events are about replicas.
+// advance records how far s has got in following the new primary, and emits event. The old primary gets no event while
+// it is still Fleet.Primary, since these events are about replicas.
 func (d *Driver) advance(s *classify.Server, stage Stage, event string) {
 	d.state.progress[s.Server] = (progress{stage, s.Fleet.Now})
 	if !s.IsPrimary() {
@@ -120,8 +121,8 @@ func (d *Driver) advance(s *classify.Server, stage Stage, event string) {
 }
 
 // endSwitchover disconnects the clients of the old and the new primary and ends the write pause, if the failover was a
-// switchover. The two have swapped roles without an order, so a server that knows epochs is also told the epoch of its
-// new role.
+// switchover. In a switchover the two servers swap roles between themselves, not on a sentinel's command. So each is
+// now also told the epoch of its new role, if it supports epochs.
 func (d *Driver) endSwitchover(fo *ledger.Failover) {
 	f := d.Judge.Fleet
 	d.state.killed = true

@@ -15,16 +15,17 @@ import (
 // acknowledged writes.
 
 const (
-	// handOverAfter is how long after the promotion that switchover begins, so that clients have settled on the new
-	// primary.
+	// handOverAfter is how long after a promotion the follow-up failover to the best-priority replica begins (see
+	// handOver). The delay lets clients settle on the new primary.
 	handOverAfter = 5 * time.Second
-	// handOverWithin is how long after the promotion it may still begin. After that the new primary stays.
+	// handOverWithin is how long after a promotion the follow-up failover to the best-priority replica may still begin.
+	// After that the new primary stays.
 	handOverWithin = time.Minute
 )
 
-// detachMembers tells the in-sync replicas to stop reading from the old primary, which may still be feeding them. Their
-// offsets are then final, and INFO is requested again. It acts once per Choosing state, and not if a switchover may
-// follow.
+// detachMembers tells the in-sync replicas to stop reading from the old primary, which may still be feeding them. The
+// replicas' offsets are then final, and their INFO is requested again. It acts once each time the failover enters the
+// Choosing state, and not if the old primary may still hand over in a coordinated failover.
 func (d *Driver) detachMembers(fo *ledger.Failover) {
 	f, o := d.Judge.Fleet, d.Judge.Owner
 	mayHandOver := fo.Kind == ledger.Coordinated || fo.Kind == ledger.Manual && !f.Primary.Down()
@@ -57,8 +58,9 @@ func (d *Driver) furthest(fo *ledger.Failover, c candidate.Choice) candidate.Cho
 	return furthest
 }
 
-// handOver begins one coordinated failover to the replica with the best priority, if furthest passed it over and the
-// fleet is healthy again. That plan is not in the ledger: if this sentinel dies, the new primary stays.
+// handOver begins one coordinated failover to the replica with the best priority, once the fleet is healthy again, if
+// the last failover promoted another replica for its higher offset (see furthest). The intent is not in the replicated
+// ledger: if this sentinel dies, the new primary stays.
 func (d *Driver) handOver() {
 	j, f := d.Judge, d.Judge.Fleet
 	if d.handOverEpoch == 0 || f.Agreed == nil {

@@ -11,14 +11,17 @@ import (
 )
 
 const (
-	// RequestRehearsalMax is how long an operator's FAILOVER waits for its rehearsal before it is answered.
+	// RequestRehearsalMax is how long an operator's FAILOVER waits for a dry run (rehearsal) of the failover before it is
+	// answered.
 	RequestRehearsalMax = 1500 * time.Millisecond
-	// rehearsalValid is how much older than the Intent a rehearsal may be and still count for a planned failover.
+	// rehearsalValid is how long before the start of a planned failover a rehearsal (dry run) may have run and still
+	// count.
 	rehearsalValid = RequestRehearsalMax + 500*time.Millisecond
-	// secondRehearsalAfter is when the driver repeats a failed rehearsal, before it aborts or gives up the switchover. The
-	// fault may be brief, and a promotion without a switchover can lose writes.
+	// secondRehearsalAfter is when the driver repeats a failed dry run, before it aborts the failover or gives up the
+	// switchover. The fault may be brief, and a promotion without a switchover can lose writes.
 	secondRehearsalAfter = time.Second
-	// rehearsalMax is how long the driver waits for a rehearsal. It is below the time after which a driver is replaced.
+	// rehearsalMax is how long the driver waits for a dry run (rehearsal) of the failover. It is shorter than the time
+	// after which another sentinel takes over.
 	rehearsalMax = 3500 * time.Millisecond
 )
 
@@ -37,9 +40,9 @@ type Plan struct {
 	NoSwitchover warning.Warning
 }
 
-// NewPlan narrows c, which must have a Best, by the results of r. It drops the replicas that would take no writes,
-// unless the primary takes none either. It also drops those that the primary could not follow, unless none would
-// remain.
+// NewPlan narrows the candidates c, which must have a Best, by the results of r, a dry run of the failover. It drops
+// the replicas that would accept no writes once promoted, unless the primary accepts none either. It also drops those
+// from which the old primary could not replicate, unless none would remain.
 func NewPlan(r *rehearsal.Rehearsal, c candidate.Choice) Plan {
 	primary := c.Best.Fleet.Primary
 	obstacle := func(s *observe.Server) warning.Warning { return r.Obstacle(s, rehearsal.NoLoss) }
@@ -61,8 +64,8 @@ func NewPlan(r *rehearsal.Rehearsal, c candidate.Choice) Plan {
 	return Plan{Choice: c.Without(failedRehearsal, unreachable)}
 }
 
-// plan rehearses the planned failover fo, and reports whether it can proceed now. It aborts a failover that cannot
-// succeed.
+// plan uses a dry run (rehearsal) of the planned failover fo to choose its candidates, and reports whether it can
+// proceed now. It aborts a failover that cannot succeed.
 func (d *Driver) plan(fo *ledger.Failover, c candidate.Choice) (plan Plan, ready bool) {
 	r, began := d.Rehearsal, d.state.since
 	if !r.Covers(began-rehearsalValid, began+rehearsalMax) {

@@ -61,11 +61,12 @@ func (d *Driver) choose(fo *ledger.Failover) {
 	if next.Way == ledger.Promote && d.Judge.Owner.Promised() {
 		c = d.furthest(fo, c)
 	}
-	// The ledger requires the target's own spelling, and this sentinel may know it by another name.
+	// Use the failover target's address exactly as requested, as the ledger requires. This sentinel may know the server by
+	// another name.
 	next.Addr = cmp.Or(fo.Target, c.Best.Addr)
 	next.RunID, next.Considered = c.Best.RunID, c.Evidence()
-	// If the ledger has no replication id yet, the candidate's is recorded as the first. Without one, servers are judged
-	// by the primary that they name, which proves nothing once they have been told to follow it.
+	// If the group has recorded no replication id yet, record the candidate's. Without one, the only sign that a server
+	// has the primary's data is that it names that primary, which proves nothing once it has been told to follow it.
 	id, copied := c.Best.ReplID, c.Best.Role == observe.RoleReplica && !c.Best.NeverLinked
 	if len(p.Lineages) == 0 && copied && id != "" && len(id) <= ledger.LineageBytesMax {
 		d.Judge.Proposer.Offer(&ledger.Lineage{Ref: p.Ref, Addr: p.Addr, ID: id}, next)
@@ -177,8 +178,8 @@ func (d *Driver) switchOver(fo *ledger.Failover, s *observe.Server) {
 	}
 }
 
-// hasGivenUp reports whether the primary old, told to hand over at toldAt, has aborted that by itself, as it does when
-// the candidate refuses it. Its writers stay paused until the driver releases them.
+// hasGivenUp reports whether the primary old, sent FAILOVER at toldAt, has aborted it by itself, as it does when the
+// candidate refuses to take over. Its writers stay paused until the sentinel running the failover unpauses them.
 func hasGivenUp(old *observe.Server, toldAt time.Duration) bool {
 	return old.InfoAsked > toldAt && old.Role == observe.RolePrimary && !old.InFailover
 }
@@ -199,7 +200,8 @@ func (d *Driver) giveUpSwitchover(fo *ledger.Failover, why string) {
 	running, staysPrimary := d.state.refusal == "", fo.Kind == ledger.Coordinated
 	switch {
 	case begun && (running || staysPrimary) && old.Up() && !d.state.calledOff:
-		// The order is fenced, since a later driver may be in the middle of its own switchover.
+		// Confirm with the group first that this sentinel still runs the failover, since another may have taken over and be
+		// in the middle of its own switchover.
 		d.fenced(fo, old.Up, func() {
 			d.state.calledOff = true
 			if d.state.refusal == "" {
@@ -247,8 +249,9 @@ func roleCommand(s *observe.Server, follow *ledger.Addr, epoch ledger.Epoch) []s
 	return command
 }
 
-// killClients completes the transaction begun with commands that save the server's configuration and disconnect its
-// clients, so that they ask for the primary again. The commands in last come just before EXEC.
+// killClients completes begun, the first commands of a MULTI transaction. It appends commands that save the server's
+// configuration and disconnect its clients, so that they look up the primary again. The commands in last come just
+// before EXEC.
 func killClients(begun [][]string, last ...[]string) [][]string {
 	begun = append(begun, []string{"CONFIG", "REWRITE"},
 		[]string{"CLIENT", "KILL", "TYPE", "normal"}, []string{"CLIENT", "KILL", "TYPE", "pubsub"})

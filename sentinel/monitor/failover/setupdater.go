@@ -22,22 +22,25 @@ const (
 	stalledPeriod = 20 * time.Millisecond
 	// candidatePeriod replaces reportPeriod for the candidate of a switchover.
 	candidatePeriod = 4 * time.Millisecond
-	// stalledFor is how long after a new claim or set stalledPeriod may apply.
+	// stalledFor limits how long stalledPeriod applies, counted from the latest in-sync set or claim (the right to issue
+	// such sets).
 	stalledFor = 2 * syncset.Lease
 	// hurryPeriod is the time between two [env.Hurry] actions.
 	hurryPeriod = 10 * time.Millisecond
-	// hurryFor is how long after the primary went down the group is hurried. By then any election timeout has passed.
+	// hurryFor is how long after the primary went down the sentinel keeps urging its group ([env.Hurry]) to replace a
+	// silent Raft leader at once. By then any election timeout has passed.
 	hurryFor        = time.Second
 	driverHeadStart = 200 * time.Millisecond
 	// answerKept is how long a silent sentinel is assumed to keep giving clients the address in its last hello.
 	answerKept = time.Minute
 )
 
-// SetUpdater carries out what [insync.Owner] finds due in strict mode: it proposes claims and in-sync sets, sends them
-// to the servers, and tells the set's members to follow its primary.
+// SetUpdater carries out the decisions of [insync.Owner] in strict mode. It proposes in-sync sets and claims (the
+// group's numbered right to issue such sets), sends them to the servers, and tells each in-sync replica to follow its
+// primary.
 //
-// Claims and sets are sent without the group's confirmation: a server judges them by their number, so a late one is
-// harmless.
+// Claims and in-sync sets are sent without first confirming with the group that they are current: a server judges them
+// by their number, so a late one is harmless.
 type SetUpdater struct {
 	Judge     *verdict.Judge
 	Driver    *Driver
@@ -47,7 +50,7 @@ type SetUpdater struct {
 	hurriedAt            time.Duration
 }
 
-// Run does what is due. It does nothing for a fleet without strict servers.
+// Run proposes and sends whatever in-sync set changes are due. It does nothing for a fleet without strict servers.
 func (u *SetUpdater) Run() {
 	j, o := u.Judge, u.Judge.Owner
 	f := j.Fleet
@@ -93,8 +96,8 @@ func (u *SetUpdater) hurry() {
 	}
 }
 
-// turn reports whether it is this sentinel's turn, by t, to do something that is needed. The driver of a failover goes
-// first.
+// turn reports whether this sentinel should now make a needed proposal that any sentinel could make; t staggers them.
+// The sentinel that drives a failover goes first.
 func (u *SetUpdater) turn(t *verdict.Turn, needed bool) bool {
 	f, delay := u.Judge.Fleet, time.Duration(0)
 	if f.Failover() != nil {
@@ -119,8 +122,8 @@ func (u *SetUpdater) orderFor(s *insync.Server) syncset.Order {
 	return u.question(s)
 }
 
-// question returns the order that only asks s for a report. Its verb tells s whether any sentinel may be sending
-// clients to it as the primary.
+// question returns an order that changes nothing and only asks s for its strict-mode report. The order's verb tells s
+// whether any sentinel may be naming it to clients as the primary.
 func (u *SetUpdater) question(s *insync.Server) syncset.Order {
 	f := u.Judge.Fleet
 	namesIt := func(p *observe.Peer) bool { return f.Now-p.LastHello < answerKept && f.Same(p.Hello.Primary, s.Addr) }
@@ -157,8 +160,8 @@ func (u *SetUpdater) period(s *insync.Server) time.Duration {
 }
 
 // strays reports whether s should be told to follow the primary of the in-sync set. That applies to a member, to a
-// server that could join, and to any strict server while the set does not serve. No grace period is needed, since a
-// strict server refuses a full sync that is older than its data.
+// server that could join, and to any server in strict mode while that primary is not serving. No grace period is
+// needed, since such a server refuses a full sync that is older than its data.
 func (u *SetUpdater) strays(s *observe.Server) bool {
 	f, o := u.Judge.Fleet, u.Judge.Owner
 	if !o.Owns() || o.Outbid() || !o.Taken() || !o.Primary.Answers || !s.Reported() {
@@ -177,8 +180,9 @@ func (u *SetUpdater) strays(s *observe.Server) bool {
 	return needed && (s.OrderedAt == 0 || f.Timer.Due(s.OrderedAt+orderAgain))
 }
 
-// gather tells s to follow the primary of the in-sync set, if it still strays. The set is the authority for that, so
-// the order carries at least the server's own epoch, in case it has a higher one from another group.
+// gather tells s to replicate from the primary of the in-sync set, if it does not yet. The in-sync set is the authority
+// on who is the primary, so the order carries at least the server's own epoch, in case another sentinel group has given
+// it a higher one.
 func (u *SetUpdater) gather(s *classify.Server) {
 	f := u.Judge.Fleet
 	if u.strays(s.Server) && order(s.Server, &u.Judge.Owner.Primary.Addr, max(f.AgreedEpoch, s.RoleEpoch), nil) {

@@ -11,13 +11,13 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Canvass returns the claim that the group could propose now, with the servers that must pledge, or the obstacle that
-// prevents a claim. force passes over the servers that do not answer or cannot lead. With force, leader is the server
-// whose data an operator has chosen, or nil.
+// Canvass returns the claim (a bid for the right to issue in-sync sets) that the group could propose now, with the
+// servers that must accept it, or else the obstacle that prevents a claim. force ignores the servers that do not answer
+// or cannot become the primary. With force, leader is the server whose data an operator has chosen, or nil.
 func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obstacle warning.Warning) {
 	base := v.Newest()
 	if v.isReleased(base.Number) {
-		// An operator has ended strict mode, so the claim need not wait for the members of that set.
+		// An operator has ended strict mode, so there is no need to wait for the members of the newest in-sync set.
 		base.Members = nil
 	}
 	c = ledger.Canvass{
@@ -26,7 +26,8 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	}
 	var r roll
 	v.call(&r, base)
-	// The ledger's last set never reached a server's data, or its members are away or have lost it. They must pledge too.
+	// The ledger's last in-sync set never reached a server's data, or its members are away or have lost it. Those members
+	// must accept the claim too.
 	if v.lacksAgreedSet() {
 		v.call(&r, v.Agreed.Set)
 	}
@@ -68,8 +69,8 @@ func (v *Situation) Canvass(force bool, leader *Server) (c ledger.Canvass, obsta
 	return c, obstacle
 }
 
-// lacksAgreedSet reports whether the newest data that any server reports has never been under the ledger's last in-sync
-// set: that data is older, or belongs to a history that bypassed the set's claim.
+// lacksAgreedSet reports whether the newest data that any server reports does not descend from the last in-sync set in
+// the sentinels' ledger. Either that data is older, or its history skipped the claim under which that set was issued.
 func (v *Situation) lacksAgreedSet() bool {
 	newest, agreed := v.Newest().Number, v.Agreed.Set.Number
 	return agreed.Above(newest) || v.find(func(s *Server) bool {
@@ -77,22 +78,25 @@ func (v *Situation) lacksAgreedSet() bool {
 	}) != nil
 }
 
-// roll is the roll call for a claim: it sorts the servers that the claim depends on by what has become of them.
+// roll is the roll call for a claim (a group's bid to issue in-sync sets): it classifies the servers that the claim
+// depends on by whether they answer and have kept their data.
 type roll struct {
-	// holders are the servers that answer and have kept a member's data.
+	// holders are the servers that answer and still have the data of a member of the in-sync set.
 	holders []*Server
-	// named are the servers at the members' addresses; an element is nil where no server is known.
+	// named are the servers at the addresses of the in-sync set's members; an element is nil where no server is known.
 	named []*Server
-	// missing are the addresses of the servers that do not answer, and that the claim must wait for.
+	// missing are the addresses of the servers that do not answer, and that the group must wait for before it claims the
+	// right to issue in-sync sets.
 	missing []string
-	// forgetful are the addresses of members that answer with another data id, and so may have lost writes.
+	// forgetful are the addresses of in-sync set members that answer with a changed data id, which means that they may
+	// have lost writes in a restart.
 	forgetful []string
-	// retired are the addresses of silent non-members that the claim has stopped waiting for.
+	// retired are the addresses of servers outside the in-sync set that do not answer, and that are no longer waited for.
 	retired []string
 }
 
-// call looks for the server behind each member of the in-sync set x, and files it in r as a holder, forgetful or
-// missing.
+// call looks for the server behind each member of the in-sync set x, and files it in the roll call r: as a holder (it
+// has kept its data), as forgetful (it may have lost writes), or as missing (it does not answer).
 func (v *Situation) call(r *roll, x syncset.Set) {
 	heirs, kept := v.heirs(x)
 	for n, m := range x.Members {
@@ -108,12 +112,14 @@ func (v *Situation) call(r *roll, x syncset.Set) {
 	}
 }
 
-// mayPassOver reports whether a claim can do without the pledges of the members in r.missing, as after a power cut.
+// mayPassOver reports whether a claim (a sentinel group's bid to issue in-sync sets) can succeed without the consent of
+// the absent servers in r.missing, as after a power cut.
 //
-// That is safe if all of the following hold. This group issued the newest set and sees no other claim, so it knows that
-// no absent member was promoted. The absent members are too few to have formed a set under another group. A witness
-// shows that the servers that answer have every acknowledged write. That witness has restarted, which ends the set for
-// good: by the time the fleet is Settled, the set's lease has expired.
+// That is safe if all of the following hold. This group issued the newest in-sync set and sees no other claim, so it
+// knows that no absent member was promoted. The absent members are too few to have formed a set under another group. A
+// witness (a member that has provably kept its data) answers, so every acknowledged write is available. That witness
+// has restarted, which ends the set for good: by the time the fleet is Settled, the lease of the set's primary has
+// expired.
 func (v *Situation) mayPassOver(r *roll) bool {
 	returning := slices.ContainsFunc(r.named, func(s *Server) bool { return s != nil && s.Loading })
 	if !v.issuedNewest() || !v.Settled || returning || len(r.forgetful) > 0 {
@@ -126,12 +132,13 @@ func (v *Situation) mayPassOver(r *roll) bool {
 	})
 }
 
-// callOthers adds the other silent servers to r, since they may have been members of a set that was forgotten.
+// callOthers adds to the roll call r the other servers that do not answer, since they may have been members of an
+// in-sync set that was forgotten.
 //
-// They normally count as missing. But a group that issued the last set knows its members, so it gives non-members only
-// the time to start, and then lists them as retired. Even that group waits indefinitely if no server reports any set
-// although the fleet has append-only files, because it would start from nothing. Without such files, any restart may
-// leave the fleet empty.
+// They normally count as missing, so they are waited for. But the sentinel group that issued the last set knows its
+// members, so it waits for non-members only as long as a server needs to start, and then lists them as retired. Even
+// that group waits indefinitely if no server reports any set although the fleet has append-only files, because it would
+// otherwise start without the data. Without such files, any restart may leave the fleet empty.
 func (v *Situation) callOthers(r *roll, base syncset.Set) {
 	last := v.Agreed.Set.Number
 	mayBeEmpty := base.Number.IsZero() && v.find(func(s *Server) bool { return s.Answers && s.AOF }) == nil
@@ -147,9 +154,9 @@ func (v *Situation) callOthers(r *roll, base syncset.Set) {
 	}
 }
 
-// withThoseAhead returns members, plus each eligible server whose position is beyond that of all members. A member may
-// have been restored from a disk snapshot, which its data id does not show. Nothing is added if the process with the
-// run id incumbent, the last primary, is still among members.
+// withThoseAhead returns members, plus each eligible server whose data is newer than that of all members. A member may
+// be behind because it was restored from a disk snapshot, which leaves its data id unchanged. Nothing is added if the
+// last primary's process, whose run id is incumbent, is still among members.
 func (v *Situation) withThoseAhead(members []*Server, incumbent string) []*Server {
 	if slices.Contains(members, v.process(incumbent)) {
 		return members
@@ -164,7 +171,8 @@ func (v *Situation) withThoseAhead(members []*Server, incumbent string) []*Serve
 	return list
 }
 
-// answering returns the servers that answer and know strict mode, and so can pledge to a claim.
+// answering returns the servers that answer and support strict mode. Only they can accept a group's claim to issue
+// in-sync sets.
 func (v *Situation) answering() (able []*Server) {
 	for n := range v.Servers {
 		if s := &v.Servers[n]; s.Answers && s.Report.Run != "" {
@@ -174,7 +182,8 @@ func (v *Situation) answering() (able []*Server) {
 	return able
 }
 
-// forceDoubt returns the Doubt of a forced claim: a text for operators that says which servers and data FORCE gives up.
+// forceDoubt returns the text for [ledger.Canvass.Doubt] when an operator uses FORCE. It tells the operator which
+// servers and data are given up.
 func (v *Situation) forceDoubt(r *roll, leader *Server) string {
 	text := "FORCE has voided the promise, and passed over " +
 		cmp.Or(listed(slices.Concat(r.missing, r.retired)), "no absent server")
@@ -196,22 +205,25 @@ func distinct(addresses []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(addresses)))
 }
 
-// Asks reports whether this group's pending claim still needs the pledge of s.
+// Asks reports whether s has yet to accept (pledge to) this group's pending claim to issue in-sync sets, and is one of
+// the servers that must.
 func (v *Situation) Asks(s *Server) bool {
 	c := v.Agreed.Claim
 	asked := func(a ledger.Copy) bool { return a.RunID == s.Report.Run }
 	return c != nil && c.Number.Group == v.Group && c.Number.Above(s.Report.Pledge) && slices.ContainsFunc(c.Asked, asked)
 }
 
-// Spoiled reports whether the pending claim can never succeed: it is another group's, a server knows a higher claim, or
-// a server reports a newer in-sync set than the one that the claim builds on.
+// Spoiled reports whether the pending claim (a bid for the right to issue in-sync sets) can never succeed: it is
+// another group's, a server knows a higher claim, or a server reports a newer in-sync set than the one that the claim
+// builds on.
 func (v *Situation) Spoiled() bool {
 	c := v.Agreed.Claim
 	return c.Number.Group != v.Group || v.Outbid() || v.Newest().Number.Above(c.Base)
 }
 
-// Open returns the first in-sync set under the pending claim. ok is false until every process that was asked has
-// pledged, and if the claim is spoiled or no server may lead.
+// Open returns the first in-sync set of the pending claim (the group's bid to issue such sets). ok is false until every
+// process that was asked has accepted the claim, and also if the claim can no longer succeed or no server may be the
+// primary.
 func (v *Situation) Open() (x syncset.Set, ok bool) {
 	c := v.Agreed.Claim
 	var pledged []*Server
@@ -231,7 +243,8 @@ func (v *Situation) Open() (x syncset.Set, ok bool) {
 	}
 	since := x.Number
 	if c.Forced {
-		// Replicas whose Since is the claim itself mark the set as forced; see [syncset.Set.Forced].
+		// Normally a replica's Since is the number of the in-sync set that it joins. Using the claim's number instead marks
+		// the set as forced; see [syncset.Set.Forced].
 		since = c.Number
 	}
 	// A server that has writes which the primary lacks would refuse the full sync, and stall the set. It is left out if
@@ -247,8 +260,9 @@ func (v *Situation) Open() (x syncset.Set, ok bool) {
 	return x, true
 }
 
-// elect chooses the primary of the first in-sync set under the claim c, or returns why there can be no set. among are
-// the servers that pledge. The incumbent is preferred, and then the newest data.
+// elect chooses the primary of the first in-sync set under c, a group's claim to issue such sets, or returns why there
+// can be no set. The candidates, among, are the servers that accept the claim. c.Incumbent is preferred, and then the
+// server with the newest data.
 func (v *Situation) elect(c *ledger.Canvass, among []*Server) (*Server, warning.Warning) {
 	if w := tooFew(among); w.Found() {
 		return nil, w
@@ -286,7 +300,8 @@ func (v *Situation) compareData(c *ledger.Canvass, a, b *Server) int {
 	case order != 0:
 		return order
 	case a.Report.Last.Number.IsZero() && (a.Report.Damaged || b.Report.Damaged):
-		// Damaged data reports no set but was under one, so it is newer than data that never was.
+		// A server with damaged data reports no in-sync set although it was in one, so its data is newer than that of a
+		// server that never was.
 		return cmp.Or(prefer(a.Report.Damaged, b.Report.Damaged), a.Report.Noted.Compare(b.Report.Noted),
 			cmp.Compare(a.Keys, b.Keys))
 	case nothingPromised:
@@ -298,9 +313,9 @@ func (v *Situation) compareData(c *ledger.Canvass, a, b *Server) int {
 		prefer(hasLeft(a) && a.fit(), hasLeft(b) && b.fit()))
 }
 
-// compareAsynchronous is compareData for data outside strict mode. There the primary has the fleet's data, whatever
-// sets the servers report, so they tie. The exception is a replica that has found that the primary lost data
-// (KeepsData): it wins, and between two such replicas the offset decides.
+// compareAsynchronous is compareData for data outside strict mode. In that case the current primary has the fleet's
+// data, regardless of which in-sync sets the servers report, so a and b tie. The exception is a replica that has found
+// that the primary lost data (KeepsData): it wins, and between two such replicas the offset decides.
 func compareAsynchronous(a, b *Server) int {
 	if a.KeepsData && b.KeepsData {
 		return cmp.Compare(a.Report.Offset, b.Report.Offset)
@@ -309,7 +324,7 @@ func compareAsynchronous(a, b *Server) int {
 }
 
 // unprotected returns the offset of the last write that s took after it left strict mode. It returns 0 if there is
-// none, or if s may not lead.
+// none, or if s may not become the primary.
 func unprotected(s *Server) int64 {
 	if !s.fit() {
 		return 0
@@ -318,8 +333,8 @@ func unprotected(s *Server) int64 {
 }
 
 // offset returns how far s has followed the primary of its last in-sync set, for ranking. A non-member that may not
-// join a set gets 0: it may be ahead only by the primary's PINGs, and the lead gate protects any real writes that it
-// has.
+// join a set gets 0: it may be ahead only by the primary's PINGs, and [Situation.gate] refuses any new primary that
+// would lose real writes of s.
 func (v *Situation) offset(s *Server) int64 {
 	if members, _ := v.heirs(s.Report.Last); !s.fit() && !slices.Contains(members, s) {
 		return 0
@@ -327,7 +342,8 @@ func (v *Situation) offset(s *Server) int64 {
 	return s.Report.Position().Offset
 }
 
-// hasLeft reports whether a server's data has left strict mode, and may have writes from since then.
+// hasLeft reports whether a server's data records that strict mode was switched off, so that it may have writes made
+// outside strict mode.
 func hasLeft(s *Server) bool {
 	return !s.Report.Last.Number.IsZero() && len(s.Report.Last.Members) == 0
 }

@@ -79,7 +79,8 @@ func TestCopyOfAFolderRenewsItsID(t *testing.T) {
 	}
 }
 
-// forked returns a fleet with two histories: a, b and c have started from nothing, while d still has an earlier set.
+// forked returns a fleet with two histories: a, b and c have started from nothing, while d still has an earlier in-sync
+// set.
 func forked() *scene {
 	v := newScene()
 	for n := range v.Servers {

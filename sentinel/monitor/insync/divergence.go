@@ -7,8 +7,8 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// Diverged returns the servers that keep writes from which the fleet's newest data does not descend. They refuse a full
-// sync from the fleet, so two histories exist until an operator chooses one.
+// Diverged returns the servers that hold writes which are not in the history of the fleet's newest data. These servers
+// refuse a full sync from the fleet, so two histories exist until an operator chooses one.
 func (v *Situation) Diverged() (list []*Server) {
 	newest := v.Newest().Number
 	holder := v.find(func(s *Server) bool { return s.Report.Last.Number == newest })
@@ -21,13 +21,14 @@ func (v *Situation) Diverged() (list []*Server) {
 	return list
 }
 
-// lacks reports whether other has a stake from which the data of s does not descend, so that other would refuse a full
-// sync from s.
+// lacks reports whether the history of s does not include the last writes of other (Report.Stake), so that other would
+// refuse a full sync from s.
 func (s *Server) lacks(other *Server) bool {
 	return !s.Report.Ancestry.Includes(s.Report.Last.Number, cmp.Or(other.Unrelated, &other.Report).Stake)
 }
 
-// Divergence returns the warning that names the servers of [Situation.Diverged], if there are any.
+// Divergence returns a warning that names the servers holding writes that the fleet's newest data lacks
+// ([Situation.Diverged]), if there are any.
 func (v *Situation) Divergence() (w warning.Warning) {
 	list := v.Diverged()
 	if len(list) == 0 {
@@ -40,8 +41,8 @@ func addresses(list []*Server) string {
 	return warning.List(list, ", ", func(s *Server) string { return s.Addr.String() })
 }
 
-// survivor returns the server whose data the fleet goes back to without an operator, or nil. There is one if the fleet
-// started from nothing while that server was away, and is still empty, so that going back loses nothing.
+// survivor returns the diverged server whose data the fleet may adopt without an operator, or nil. There is one if the
+// fleet restarted empty while that server was away, and is still empty, so that adopting the older data loses nothing.
 func (v *Situation) survivor() *Server {
 	p := v.Primary
 	if !v.isEmpty(p) {
@@ -60,7 +61,7 @@ func (v *Situation) survivor() *Server {
 	return best
 }
 
-// isEmpty reports whether s is under the newest in-sync set and has no data to lose.
+// isEmpty reports whether the last in-sync set that s knows is the newest one, and s has no data to lose.
 func (v *Situation) isEmpty(s *Server) bool {
 	blank := s != nil && s.Answers && s.strict() && s.Report.HasAncestry && s.Report.Stake.Set.IsZero()
 	return blank && s.Report.Last.Number == v.Newest().Number

@@ -21,8 +21,9 @@ const (
 	lacksWrites objection = "another server has more"
 )
 
-// gate is the lead gate: it answers "May this server lead?" for every choice of a primary in strict mode. claim is the
-// pending claim whose first in-sync set s would lead, or nil if s would lead the next set under the current claim.
+// gate returns the objection, if any, to making s the primary. Every choice of a primary in strict mode goes through
+// it. claim is the group's pending claim (a bid for the right to issue in-sync sets) whose first set s would lead, or
+// nil if s would lead the next set under the current claim.
 func (v *Situation) gate(s *Server, claim *ledger.Canvass) objection {
 	switch {
 	case claim == nil && !v.Owns():
@@ -45,9 +46,10 @@ func (v *Situation) gate(s *Server, claim *ledger.Canvass) objection {
 	return noObjection
 }
 
-// ledBy returns the next in-sync set, with the primary s as its only member so far; ok is false if the lead gate
-// objects to s. A server serves only under a set, and tools/tidy allows no other code to create one. settled becomes
-// [syncset.Set.Settled], unless it is above the last set in the data of s.
+// ledBy returns the next in-sync set, with the primary s as its only member so far; ok is false if [Situation.gate]
+// forbids s to become the primary. That check cannot be bypassed: a server serves only under an in-sync set, and the
+// tools/tidy linter allows no other code to create one. settled becomes the set's [syncset.Set.Settled], unless it is
+// above the number of the last set in the data of s.
 func (v *Situation) ledBy(s *Server, settled syncset.Number) (x syncset.Set, ok bool) {
 	if v.gate(s, v.Agreed.Claim) != noObjection {
 		return x, false
@@ -58,12 +60,12 @@ func (v *Situation) ledBy(s *Server, settled syncset.Number) (x syncset.Set, ok 
 	return syncset.Set{Number: v.Agreed.Top().Next(), Members: []syncset.Member{s.member(settled)}}, true
 }
 
-// Electable reports whether s may be promoted without a new claim: this group owns the last in-sync set, and s is in
-// sync as one of its members.
+// Electable reports whether s may be promoted directly, without the group first claiming the right to issue in-sync
+// sets: this group owns the last in-sync set, and s is in sync as one of its members.
 func (v *Situation) Electable(s *Server) bool { return v.gate(s, nil) == noObjection }
 
 // inSync reports whether s is known to have every write that was acknowledged up to the last in-sync set: its process
-// is a member, and its data contains the record of the set with which it joined.
+// is a member of that set, and its data reaches the point in the replication stream at which it became one.
 func (v *Situation) inSync(s *Server) bool {
 	if s == nil {
 		return false
@@ -85,17 +87,19 @@ func (s *Server) isAheadOf(other *Server) bool {
 	case ours.Unprotected == 0:
 		return theirs.Position().Older(ours.Stake)
 	case theirs.Ancestry.Floor.Above(ours.Last.Number):
-		// The other data comes from a later FORCE, by which an operator gave up these writes.
+		// The other server's data comes from a later forced failover, by which an operator gave up the writes of s.
 		return false
 	case !slices.Contains(theirs.Ancestry.Ends, ours.Position()):
-		// The other data did not leave strict mode at the same position, so it cannot have the later writes.
+		// The other server's history did not leave strict mode at the position where s did, so it cannot have the writes that
+		// s made afterwards.
 		return true
 	}
 	return theirs.Last.Number == ours.Last.Number && theirs.Offset < ours.Unprotected
 }
 
 // mayBeNewest reports whether s may have acknowledged writes that all other servers lack, although it reports no
-// position because its file is damaged or was edited. A witness among the other servers normally rules that out.
+// replication position because its file is damaged or was edited. That is normally ruled out if another server is a
+// witness: a member of the last in-sync set that has provably kept its data.
 func (v *Situation) mayBeNewest(s *Server) bool {
 	newest, noted := v.Newest(), s.Report.Noted
 	if !s.Answers || s.Keys == 0 || !s.Report.Last.Number.IsZero() || newest.Number.IsZero() {

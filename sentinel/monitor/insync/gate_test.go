@@ -7,7 +7,7 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// afterPowerCut is a scene in which all servers have restarted with their data.
+// afterPowerCut returns a test situation in which all servers have restarted with their data.
 func afterPowerCut() *scene {
 	v := newScene()
 	for n := range v.Servers {
@@ -61,7 +61,8 @@ func TestGateOfAClaim(t *testing.T) {
 	}
 }
 
-// enter makes primary and replica report the first in-sync set under claim, and returns that set.
+// enter makes primary and replica report the first in-sync set that is numbered under claim (a group's right to issue
+// sets), and returns that set.
 func enter(claim syncset.Number, forced bool, primary, replica *Server) syncset.Set {
 	x := syncset.Set{Number: claim.Next(), Members: []syncset.Member{primary.member(claim), replica.member(claim.Next())}}
 	if forced {
@@ -78,7 +79,8 @@ func TestLaterClaimDoesNotUndoForce(t *testing.T) {
 	for name, c := range map[string]struct {
 		change     func(v *scene)
 		alsoForced bool
-		// want is the incumbent of the next claim, or the code of the obstacle to that claim.
+		// want is the server that the group prefers as the primary when it next claims the fleet, or the code of the obstacle
+		// that prevents the claim.
 		want string
 	}{
 		"the group that was forced": {change: func(*scene) {}, want: "c'"},

@@ -13,11 +13,11 @@ func (s *Server) holds(m syncset.Member) bool {
 	return s.Answers && (s.Report.Run == m.Run || s.Report.Data == m.Data)
 }
 
-// heirs returns, for each member of x, the server that stands for it now: the one that has its data, else the one at
-// its address, else nil. kept[n] reports whether heirs[n] has the data of member n.
+// heirs returns, for each member of the in-sync set x, the server that stands for it now: the one that has its data,
+// else the one at its address, else nil. kept[n] reports whether heirs[n] has the data of member n.
 //
-// A copy of a data folder has the data id of the original. So each server is matched to the data of one member at most:
-// first by run id, then at the member's address, and only then at any other address.
+// Data is recognized by its data id, which a copy of a data folder shares with the original. So each server is matched
+// to the data of one member at most: first by run id, then at the member's address, and only then at any other address.
 func (v *Situation) heirs(x syncset.Set) (heirs []*Server, kept []bool) {
 	heirs, kept = make([]*Server, len(x.Members)), make([]bool, len(x.Members))
 	for _, fits := range []func(*Server, syncset.Member) bool{
@@ -40,8 +40,9 @@ func (v *Situation) heirs(x syncset.Set) (heirs []*Server, kept []bool) {
 	return heirs, kept
 }
 
-// MustRenew reports whether s has to replace its data id, because another running server has the same id and a better
-// right to it. Otherwise a stale copy of a member's folder could pass for that member while it is away.
+// MustRenew reports whether s has to replace the id that identifies its data, because another running server has the
+// same id and a better right to it. Otherwise a stale copy of an in-sync member's data folder could pass for that
+// member while it is away.
 func (v *Situation) MustRenew(s *Server) bool {
 	if !s.Answers || !s.Report.HasAncestry || s.Report.Data == s.Report.Run {
 		return false
@@ -54,8 +55,9 @@ func (v *Situation) MustRenew(s *Server) bool {
 	}) != nil
 }
 
-// ownsID reports whether a has the better right to the data id that it shares with b. The process whose run id it is
-// wins, then the heir of the earlier member of the newest set, then the lower address.
+// ownsID reports whether a has the better right to the data id that it shares with b. The process whose run id equals
+// the data id wins. Next comes the one with the data of the earlier member of the newest in-sync set, and then the one
+// with the lower address.
 func (v *Situation) ownsID(a, b *Server) bool {
 	x := v.Newest()
 	heirs, kept := v.heirs(x)

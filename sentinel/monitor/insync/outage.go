@@ -8,7 +8,8 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// retryMin is the least time for which the successor of a stranded primary keeps its role if it cannot commit either.
+// retryMin is the least time that a new primary keeps its role if, like the primary it replaced, it is reachable but
+// cannot commit writes.
 const retryMin = time.Minute
 
 // outage is what a sentinel remembers about stranded primaries while no primary serves.
@@ -17,13 +18,14 @@ const retryMin = time.Minute
 // answer too. It then counts as down. Only promoting one of the others shows whether they reach each other. So that the
 // role does not keep rotating, each attempt after the first waits for as long as the outage has lasted.
 type outage struct {
-	// began is when the first primary of this outage was found stranded.
+	// began is when a primary was first found stranded (reachable, but unable to commit) in this outage.
 	began time.Duration
-	// since is when the current primary began to look stranded; 0 if it does not.
+	// since is when the current primary began to look stranded (reachable, but unable to commit); 0 if it does not.
 	since time.Duration
-	// stranded is the current primary's run id once it has looked stranded for long enough to count as down.
+	// stranded is the current primary's run id once it has been reachable but unable to commit for long enough to count as
+	// down.
 	stranded string
-	// tried are the run ids of all primaries that were found stranded in this outage.
+	// tried are the run ids of all primaries that were found stranded (reachable, but unable to commit) in this outage.
 	tried []string
 }
 
@@ -36,7 +38,7 @@ func (o *Owner) watchOutage() {
 		*u = outage{}
 		return
 	case o.Observed(o.Primary).Server != f.Current():
-		// A successor is being promoted, so the old primary stays marked as stranded.
+		// A successor is being promoted, so the old primary stays marked as stranded (reachable, but unable to commit).
 		u.since = 0
 		return
 	case !o.cannotCommit() || !o.othersCouldServe():
@@ -45,7 +47,7 @@ func (o *Owner) watchOutage() {
 	}
 	run := o.Primary.Report.Run
 	u.since = cmp.Or(u.since, f.Now)
-	// The primary reports members as silent only after a lease, so that much of down-after has passed already.
+	// The primary reports a replica as silent only after one lease period, so that much of down-after has passed already.
 	wait := max(f.Config.DownAfter-syncset.Lease, syncset.Lease)
 	if slices.ContainsFunc(u.tried, func(other string) bool { return other != run }) {
 		wait = max(wait, retryMin, u.since-u.began)
@@ -59,16 +61,16 @@ func (o *Owner) watchOutage() {
 	}
 }
 
-// cannotCommit reports whether the primary has accepted its in-sync set but cannot serve under it or under any next
-// one: too few members acknowledge, or it has been waiting to begin for over two leases.
+// cannotCommit reports whether the primary has accepted its in-sync set but cannot serve with that set or any later
+// one: too few replicas acknowledge, or it has been waiting to start serving for over two lease periods.
 func (v *Situation) cannotCommit() bool {
 	p := v.Primary
 	cannotBegin := p.Report.State == syncset.Waiting && p.AskedAt > p.SeenSince+2*syncset.Lease
 	return p.Answers && v.Owns() && v.Taken() && (v.lacksMembers() || cannotBegin)
 }
 
-// lacksMembers reports whether the primary leads the last in-sync set, and fewer than min-sync-replicas of its replicas
-// are sound.
+// lacksMembers reports whether the primary leads the latest in-sync set, and fewer than min-sync-replicas of its
+// replicas are promotable and fit to stay in that set.
 func (v *Situation) lacksMembers() bool { return v.Leads() && len(v.sound()) < v.Primary.Report.Min }
 
 // othersCouldServe reports whether an in-sync set could be formed without the primary. A server in a full sync does not

@@ -6,12 +6,13 @@ import (
 	"valkey/frontend/syncset"
 )
 
-// overrule disqualifies the servers whose in-sync sets are the newest by number only, and belong to a history that has
-// lost. That happens when an operator's FORCE has passed over a site, and the site's own sentinels have claimed its
-// servers since.
+// overrule disqualifies the servers whose in-sync sets have the highest numbers, but belong to a history that has been
+// rejected. That happens when an operator has forced a failover without an unreachable site, and that site's own
+// sentinels have issued sets for its servers since.
 //
-// The report of such a server moves to Unrelated, so that it counts as a server without data. Its claim is kept as a
-// pledge and still outbids this group's, so that the group's next claim is numbered above it.
+// The report of such a server moves to Server.Unrelated, so that it counts as a server without data. The number of its
+// claim (the other group's right to issue sets) is kept in Report.Pledge, so that this group's next claim is numbered
+// above it.
 func (v *Situation) overrule() {
 	var list []*Server
 	for n := range v.Servers {
@@ -29,15 +30,15 @@ func (v *Situation) overrule() {
 	}
 }
 
-// outranks reports whether the history of t beats that of s, although s has the higher set number. It does if t has
-// been under a claim that the data of s bypassed: the ledger's claim, or a later one that an operator forced. Between
-// two forced histories the later FORCE wins.
+// outranks reports whether the data of t is preferred to that of s, although s has the higher in-sync set number. It is
+// if t's data has been under a claim (a group's series of sets) that the data of s skipped: the claim in the ledger, or
+// a later one that an operator forced. If both histories were forced, the later FORCE wins.
 func (v *Situation) outranks(t, s *Server) bool {
 	ours, theirs := &t.Report, &s.Report
 	claim := v.Agreed.Set.Number.Claim()
 	if forced := ours.Ancestry.Floor; forced.Above(claim) {
 		if theirs.Ancestry.Precedes(theirs.Last.Number, forced) {
-			// The history of s began after that FORCE, so the operator cannot have rejected it.
+			// The history of s began after the operator's forced failover, so the operator cannot have rejected it.
 			return false
 		}
 		claim = forced
@@ -47,8 +48,9 @@ func (v *Situation) outranks(t, s *Server) bool {
 	return wasUnder && !forcedLater && theirs.Ancestry.Bypasses(theirs.Last.Number, claim)
 }
 
-// undoesRelease reports whether s reports an in-sync set, without this fleet's primary, that another group issued after
-// this fleet had left strict mode. A fleet leaves the mode in that way when FORCE continues with a single server.
+// undoesRelease reports whether s reports an in-sync set that excludes this fleet's primary, and that another sentinel
+// group issued after this fleet had left strict mode. That can happen after an operator's FORCE has continued with a
+// single server, which ends strict mode.
 func (v *Situation) undoesRelease(s *Server) bool {
 	released := !v.Agreed.InForce() && !v.Agreed.Set.Number.IsZero() && v.Primary != nil && !v.Primary.strict()
 	last := s.Report.Last
@@ -56,7 +58,8 @@ func (v *Situation) undoesRelease(s *Server) bool {
 	return released && len(last.Members) > 0 && last.Number.Above(v.Agreed.Set.Number) && !hasPrimary
 }
 
-// isChosen reports whether the pending claim is a forced one that keeps the data of the process with the given run id.
+// isChosen reports whether a forced claim (an operator's takeover of the in-sync sets with FORCE) is pending, and keeps
+// the data of the process with the given run id.
 func (v *Situation) isChosen(run string) bool {
 	c := v.Agreed.Claim
 	return c != nil && c.Forced && c.Incumbent == run

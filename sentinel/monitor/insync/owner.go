@@ -16,18 +16,20 @@ import (
 )
 
 const (
-	// claimPatience is how long a claim waits for its pledges before the group claims again.
+	// claimPatience is how long the group waits for the servers to accept its claim (to the right to issue in-sync sets)
+	// before it makes a new claim.
 	claimPatience = 3 * syncset.Lease
-	// claimPause is the least time between a claim or set and the next claim.
+	// claimPause is the least time from a claim (to the right to issue in-sync sets) or a new in-sync set to the next
+	// claim.
 	claimPause = syncset.Lease / 4
-	// handOverWait is how long a primary that has turned replica gets no new set. An operator's FAILOVER command may be
-	// the cause, and its target needs time to show up as a primary.
+	// handOverWait is how long a primary that has turned replica gets no new in-sync set. An operator's FAILOVER command
+	// may be the cause, and that command's target needs time to show up as a primary.
 	handOverWait = syncset.Lease / 2
-	// unservedAfter is how long the primary may lack its lease before CKQUORUM fails. It is more than one lease, since a
-	// new primary first waits for the old one's to expire.
+	// unservedAfter is how long the primary may lack its lease (its right to serve data) before CKQUORUM fails. It exceeds
+	// a lease's duration, since a new primary first waits for the old primary's lease to expire.
 	unservedAfter = 2 * syncset.Lease
-	// lapseNoticed is how long the primary may lack its lease before -sync-lease is emitted. A short gap is normal, since
-	// each new set begins without a lease.
+	// lapseNoticed is how long the primary may lack its lease (its right to serve data) before -sync-lease is emitted. A
+	// short gap is normal, since the primary begins each new in-sync set without a lease.
 	lapseNoticed = syncset.Lease / 2
 	// settlesAfter is how long no server may have started or changed its role for [Situation.Settled] to be set.
 	settlesAfter = 10 * time.Second
@@ -45,9 +47,10 @@ const (
 // counts as down, and an ordinary failover replaces it with a server that is.
 type Owner struct {
 	Situation
-	// Active is set if a server is in strict mode, or the ledger has an in-sync set or a pending claim.
+	// Active is set if a server is in strict mode, or the ledger has an in-sync set or a pending claim to the right to
+	// issue one.
 	Active bool
-	// ChangedAt is when this sentinel applied the last claim or set.
+	// ChangedAt is when this sentinel last applied an in-sync set, or a claim to the right to issue one.
 	ChangedAt time.Duration
 
 	fleet  *observe.Fleet
@@ -150,7 +153,7 @@ func (o *Owner) list() {
 	o.overrule()
 }
 
-// copied returns how many bytes c has of the replication stream with the primary's latest replication id.
+// copied returns the offset up to which c has the primary's current replication stream, or 0 if it has none of it.
 func (o *Owner) copied(c *classify.Server) uint64 {
 	switch histories := o.survey.Histories; {
 	case c.HistoryIn(histories) != 0:
@@ -174,10 +177,10 @@ func (o *Owner) meant() *observe.Server {
 	return f.Current()
 }
 
-// foreign reports whether the in-sync sets that c reports are another fleet's. They are if c has another replication
-// history, and its last set is not this group's and contains neither a member of this group's set nor the primary's
-// address. Other addresses prove nothing, since they are reused. Nor does the primary that c follows: c may have been
-// told to follow this fleet, and be refusing the full sync.
+// foreign reports whether the in-sync sets that c reports are another fleet's. That is so if c has another replication
+// history, and its last set was not issued by this group and contains neither a member of this group's set nor the
+// primary's address. Other addresses prove nothing, since they are reused. Nor does the primary that c follows: c may
+// have been told to follow this fleet, and be refusing the full sync.
 func (o *Owner) foreign(c *classify.Server) bool {
 	last := c.Report.Last
 	ours := func(m syncset.Member) bool {
@@ -186,16 +189,18 @@ func (o *Owner) foreign(c *classify.Server) bool {
 		return o.Same(a, o.fleet.Address()) && !o.Same(a, c.Addr) || slices.ContainsFunc(o.Agreed.Set.Members, sameData)
 	}
 	related := len(last.Members) > 0 && last.Number.Group == o.Group || slices.ContainsFunc(last.Members, ours)
-	// Servers[0] is the primary. Sharing a claim with it proves the relation, since no two fleets have a claim in common.
+	// Servers[0] is the primary. If c has been under the same claim (a group's right to issue in-sync sets) as the
+	// primary, c is of this fleet, since no two fleets share a claim.
 	if len(o.Servers) > 0 {
 		led := o.Servers[0].Report.Last
 		related = related || led.Index(c.Report.Run) >= 0 || c.Report.Ancestry.WasUnder(last.Number, led.Number.Claim())
 	}
 	chosen := o.Agreed.Set.Index(c.Report.Run) == 0 || o.isChosen(c.Report.Run)
-	// A process that has lost data reports another run id than its INFO shows. It is still the same process if both
-	// replies came over the current connection.
+	// A process that has lost data puts another run id in its strict-mode report than in its INFO. It is still the same
+	// process if both replies came over the current connection.
 	sameProcess := c.Report.Run == c.RunID || c.Informed() && c.Reported()
-	// If the report and INFO are from different processes, the class of c says nothing about the reported set.
+	// If the strict-mode report and INFO are from different processes, the classification of c, which rests on INFO, says
+	// nothing about the reported in-sync set.
 	replaced := len(last.Members) > 0 && !sameProcess
 	otherHistory := replaced || c.Stranger || c.Role == observe.RoleReplica && o.survey.Excludes(c.Server)
 	return otherHistory && !related && !chosen && (c.Attached || len(last.Members) > 0)
@@ -239,7 +244,8 @@ func (o *Owner) of(s *observe.Server) *Server {
 	return nil
 }
 
-// changed records that a new claim or set was applied, and which replicas of the previous set, before, have left.
+// changed notes the time at which a new in-sync set, or a claim to the right to issue one, was applied. It also notes
+// which replicas of the previous set, before, have left.
 func (o *Owner) changed(before syncset.Set) {
 	now := o.fleet.Now
 	o.ChangedAt = now
@@ -285,7 +291,8 @@ func (o *Owner) watchLease() {
 	}
 }
 
-// Applied emits the events for an applied Claim, Issue or Release. before is the ledger's state until that record.
+// Applied emits the events for an applied ledger record of strict mode: a [ledger.Claim], [ledger.Issue] or
+// [ledger.Release]. before is the ledger's state just before that record.
 func (o *Owner) Applied(r ledger.Record, before ledger.Sync) {
 	f := o.fleet
 	label := f.Current().LabelAsPrimary()
@@ -317,8 +324,8 @@ func (o *Owner) Exclusion(replica *observe.Server) string {
 	return string(o.gate(s, nil))
 }
 
-// LeftBehind reports whether replica is still in strict mode and has missed the fleet's exit from it, so that it lacks
-// every write since.
+// LeftBehind reports whether replica missed the fleet's exit from strict mode and is still in that mode, so that it
+// lacks every write made since.
 func (o *Owner) LeftBehind(replica *observe.Server) bool {
 	s := o.of(replica)
 	return s != nil && replica.MinSync > 0 && o.isLeftBehind(s)
@@ -363,8 +370,8 @@ func (o *Owner) handedOver() bool {
 		s.Report.State == syncset.Idle
 }
 
-// Due returns the Claim, Issue or Release that the group should agree on next, or nil. defers is set while another
-// group comes first; no claim is made then.
+// Due returns the ledger record that the group should agree on next, or nil: a claim to the right to issue in-sync
+// sets, a new set, or the end of strict mode. defers is set while another group has precedence; no claim is made then.
 func (o *Owner) Due(defers bool) ledger.Record {
 	f, claim := o.fleet, o.Agreed.Claim
 	switch {
@@ -394,9 +401,9 @@ func (o *Owner) Due(defers bool) ledger.Record {
 	return nil
 }
 
-// primaryIsCertain reports whether a claim can rely on the choice of the primary. Until a fleet has an in-sync set,
-// nothing else says who has the data, and the first set goes to the primary. So it must then be a healthy primary with
-// a proven history, and no failover may be running.
+// primaryIsCertain reports whether the primary is known well enough for the group to claim the right to issue in-sync
+// sets. Until a fleet has such a set, nothing else says who has the data, and the first set goes to the primary. So it
+// must then be a healthy primary with a proven history, and no failover may be running.
 func (o *Owner) primaryIsCertain() bool {
 	f := o.fleet
 	sane := f.Failover() == nil && !f.Primary.Down() && f.Primary.Role == observe.RolePrimary && !o.survey.Unproven
@@ -415,13 +422,14 @@ func (o *Owner) handingOver() bool {
 	return p.Report.State == syncset.Following && (o.handedOver() || !f.Timer.Due(p.StateSince+handOverWait))
 }
 
-// Claim returns the ledger record for the claim that [Situation.Canvass] finds, and any obstacle to proposing it.
+// Claim returns the ledger record with which the group claims the right to issue in-sync sets (see
+// [Situation.Canvass]), and any obstacle to proposing it.
 func (o *Owner) Claim(force bool) (*ledger.Claim, warning.Warning) {
 	return o.claim(o.Canvass(force, nil))
 }
 
-// ForceTo returns the forced claim for FAILOVER FORCE TO, by which an operator keeps the data of the server at a and
-// gives up all other data.
+// ForceTo returns the forced [ledger.Claim] record for FAILOVER FORCE TO, by which an operator keeps the data of the
+// server at a and gives up all other data.
 func (o *Owner) ForceTo(a ledger.Addr) (ledger.Record, warning.Warning) {
 	s := o.find(func(s *Server) bool { return o.Same(s.Addr, a) })
 	// The operator's choice overrides the suspicion that the server's data is unrelated to the fleet.
@@ -442,8 +450,9 @@ func (o *Owner) claim(c ledger.Canvass, obstacle warning.Warning) (*ledger.Claim
 	return &ledger.Claim{Ref: o.fleet.Agreed.Ref, After: o.Agreed.Top(), Canvass: c}, obstacle
 }
 
-// Force returns the record for FAILOVER FORCE, by which an operator passes over the servers that do not answer. It is a
-// forced Claim, or a Release if no server that answers is in strict mode.
+// Force returns the ledger record for FAILOVER FORCE, by which an operator skips the servers that do not answer. That
+// is a forced [ledger.Claim] to the right to issue in-sync sets or, if no server that answers is in strict mode, a
+// [ledger.Release], which ends that mode.
 func (o *Owner) Force() (ledger.Record, warning.Warning) {
 	anyStrict := o.find(func(s *Server) bool { return s.Answers && s.strict() }) != nil
 	anyAnswers := o.find(func(s *Server) bool { return s.Answers }) != nil
@@ -494,14 +503,15 @@ func (o *Owner) Unserved() (w warning.Warning) {
 }
 
 // Keeps reports whether server must not be told to follow the primary yet. It has taken writes outside strict mode that
-// the primary lacks, and the claim that chooses between the two is still to come.
+// the primary lacks, and the group has yet to choose between the two, which it does when it next claims the right to
+// issue in-sync sets.
 func (o *Owner) Keeps(server *observe.Server) bool {
 	s := o.of(server)
 	return s != nil && s.Report.Unprotected > 0 && o.Promised() && o.MustClaim() && s.isAheadOf(o.Primary)
 }
 
-// Unready returns what would keep the primary from serving if it switched to strict mode now, as some of its replicas
-// already have.
+// Unready returns what would keep the primary from serving if it switched to strict mode now. It applies only when some
+// of its replicas are in that mode already.
 func (o *Owner) Unready() (w warning.Warning) {
 	if !o.Active || o.fleet.Agreed == nil || o.Wanted() {
 		return w

@@ -9,8 +9,9 @@ import (
 	"valkey/sentinel/monitor/observe"
 )
 
-// TestASetIsJudgedByTheProcessThatHasShownIt covers an address that returns to this fleet from a neighbouring one: its
-// INFO is from our server, while its last strict-mode report is still from the neighbour's.
+// TestASetIsJudgedByTheProcessThatHasShownIt covers an address that was briefly used by a server of another primary,
+// and is now ours again. Its INFO is from our server, while its last reported in-sync set is still from the other
+// server.
 func TestASetIsJudgedByTheProcessThatHasShownIt(t *testing.T) {
 	v := newScene()
 	o := &Owner{Situation: v.Situation, fleet: &observe.Fleet{Agreed: &ledger.Primary{Addr: v.a.Addr}}}

@@ -34,7 +34,7 @@ func (v *Situation) spares() []*Server {
 }
 
 // Slow warns about the in-sync replicas whose late acknowledgements delay every write, and about the servers that are
-// kept out of the set because theirs would.
+// kept out of the in-sync set for being that slow.
 func (v *Situation) Slow() (w warning.Warning) {
 	if !v.serves() {
 		return w
@@ -60,5 +60,6 @@ func (v *Situation) Slow() (w warning.Warning) {
 	return warning.SyncSlow.With(listed(slow), strconv.FormatInt(syncset.SlowDelay.Milliseconds(), 10))
 }
 
-// serves reports whether the primary has lately reported that it leads the last in-sync set and holds its lease.
+// serves reports whether the primary has recently reported that it leads the last in-sync set and holds its lease (the
+// right to serve data).
 func (v *Situation) serves() bool { return v.Leads() && v.Primary.Answers && v.Primary.Report.Leased }

@@ -17,16 +17,17 @@ type Server struct {
 	// Answers is set if the server has lately sent a report, or replied that it does not know strict mode.
 	Answers bool
 
-	// Unrelated holds the report, in place of Report, if the server's in-sync sets look like another fleet's or are
-	// overruled. It counts only for [Situation.Diverged], so that an operator hears of the server and decides.
+	// Unrelated holds the server's strict-mode report, in place of Report, if its in-sync sets seem to be another fleet's,
+	// or belong to a history that was rejected ([Situation.overrule]). Only [Situation.Diverged] uses it, so that an
+	// operator hears of the server and decides.
 	Unrelated *syncset.Report
 
 	// SeenSince is when the process first reported its current state, and AskedAt is when its last report was requested.
 	// The process has run at least between these times.
 	SeenSince, AskedAt time.Duration
 
-	// Copied and Keys rank servers whose data has never been under an in-sync set. Copied is how many bytes the server has
-	// of the primary's latest replication stream, and Keys is its number of keys.
+	// Copied and Keys rank servers whose data has never belonged to an in-sync set. Copied is how many bytes of the
+	// primary's latest replication stream the server has, and Keys is its number of keys.
 	Copied, Keys uint64
 
 	// Gone is set if the server is down by silence or a crash. That can be known while Answers is still set.
@@ -35,7 +36,8 @@ type Server struct {
 	AOF bool
 	// Loading is set while the server loads its data. It sends no report until that ends.
 	Loading bool
-	// Optional is set if nothing shows that the server belongs to this fleet, so no claim waits for it.
+	// Optional is set if nothing shows that the server belongs to this fleet, so the group does not wait for its consent
+	// when it claims the right to issue in-sync sets.
 	Optional bool
 	// Shunned is set for a replica with replica-priority 0, which may not be promoted and so may not be in a set.
 	Shunned bool
@@ -44,7 +46,8 @@ type Server struct {
 	KeepsUp bool
 	// Copying is set while the server waits for a full sync or receives one.
 	Copying bool
-	// Stranded is set if the server could not commit as the primary, and no primary has served since.
+	// Stranded is set if the server was made the primary but could commit no writes, and no other primary has served
+	// since.
 	Stranded bool
 	// KeepsData is set for a replica that refuses to sync from a primary that came back with less data.
 	KeepsData bool
@@ -56,8 +59,9 @@ func (s *Server) strict() bool { return s.Report.Min > 0 }
 // fit reports whether the server is eligible for an in-sync set: it is in strict mode, and may be promoted.
 func (s *Server) fit() bool { return s.strict() && !s.Shunned }
 
-// member returns the entry for s in an in-sync set; since becomes its Since. A data id that s has kept over an orderly
-// stop lasts only until s receives that set's record, so the entry names its next data id, which is the run id.
+// member returns the entry for s in an in-sync set; since becomes its Since. A server keeps its data id over a clean
+// shutdown only until it receives that set, and then uses its run id instead. So for such a server the entry names the
+// run id as the data id.
 func (s *Server) member(since syncset.Number) syncset.Member {
 	m := syncset.Member{Address: s.Addr.String(), Run: s.Report.Run, Data: s.Report.Data, Since: since}
 	if s.Report.Stopped {
@@ -93,7 +97,8 @@ func (s *Server) member(since syncset.Number) syncset.Member {
 //
 // Reports may be arbitrarily old. That is safe because a process's position and pledge never decrease.
 type Situation struct {
-	// Group is the id of this sentinel's group, as it appears in the numbers of claims and sets.
+	// Group is the id of this sentinel's group, as it appears in the numbers of in-sync sets and of claims (the right to
+	// issue them).
 	Group  uint64
 	Agreed ledger.Sync
 	// Servers lists each known server process once.
@@ -128,8 +133,8 @@ func (v *Situation) find(match func(*Server) bool) *Server {
 	return nil
 }
 
-// Newest returns the newest in-sync set that any server reports. The record that ends strict mode repeats the last
-// set's number without members, and counts as newer than that set.
+// Newest returns the newest in-sync set that any server reports. The end of strict mode is recorded as a set with the
+// last set's number and no members, which counts as newer than that set.
 func (v *Situation) Newest() (x syncset.Set) {
 	for n := range v.Servers {
 		last := v.Servers[n].Report.Last
@@ -140,7 +145,8 @@ func (v *Situation) Newest() (x syncset.Set) {
 	return x
 }
 
-// top returns the highest number among all servers' pledges and last sets.
+// top returns the highest number that any server reports, either as its last in-sync set or as its pledge (the number
+// below which it accepts no set).
 func (v *Situation) top() (top syncset.Number) {
 	for n := range v.Servers {
 		r := &v.Servers[n].Report
@@ -149,15 +155,16 @@ func (v *Situation) top() (top syncset.Number) {
 	return top
 }
 
-// Promised reports whether writes may have been acknowledged in strict mode, with its promise that none is lost. Only
-// electable members are then promoted.
+// Promised reports whether writes may have been acknowledged in strict mode, which promises that none is lost. Only
+// in-sync replicas that provably have them ([Situation.Electable]) are then promoted.
 func (v *Situation) Promised() bool {
 	x := v.Newest()
 	shown := len(x.Members) > 0 && x.Number.Above(v.Agreed.Set.Number)
 	return v.Agreed.InForce() || shown && v.find((*Server).strict) != nil
 }
 
-// Wanted reports whether the fleet needs an in-sync set: it is Promised, or its primary is in strict mode.
+// Wanted reports whether the fleet needs an in-sync set: writes may have been acknowledged in strict mode
+// ([Situation.Promised]), or its primary is in strict mode now.
 func (v *Situation) Wanted() bool { return v.Promised() || v.Primary != nil && v.Primary.strict() }
 
 // Ended reports whether an operator has switched strict mode off. A primary that has merely restarted without
@@ -175,18 +182,20 @@ func (v *Situation) Ended() bool {
 	return wasLeading || wentOn || !v.Promised() || !unheard && v.find((*Server).strict) == nil
 }
 
-// Owns reports whether this group may issue the next in-sync set without a new claim: the last set was issued under its
-// claim, and no other claim is pending.
+// Owns reports whether this group may issue the next in-sync set without first claiming the right to do so again: the
+// last set was issued under its own claim, and no other claim is pending.
 func (v *Situation) Owns() bool {
 	return v.Agreed.InForce() && v.Agreed.Claim == nil && v.Agreed.Set.Number.Group == v.Group
 }
 
-// Outbid reports whether a server knows a higher claim than the ledger's latest. A later set under the same claim does
-// not count, since it only shows that this sentinel's ledger lags.
+// Outbid reports whether a server knows a higher claim (a sentinel group's numbered right to issue in-sync sets) than
+// the ledger's latest. A later in-sync set under the same claim does not count, since it only shows that this
+// sentinel's ledger lags.
 func (v *Situation) Outbid() bool { return v.top().Claim().Above(v.Agreed.Top().Claim()) }
 
-// MustClaim reports whether the group needs a new claim before it can issue an in-sync set: it is outbid, its ledger
-// lacks a set, no electable member answers, or the fleet has to go back to a survivor's data.
+// MustClaim reports whether the group has to claim the right to issue in-sync sets anew. That is so if a server knows a
+// higher claim, or an in-sync set that the ledger lacks; if no member that could be promoted answers; or if the fleet
+// has to go back to a non-member's data ([Situation.survivor]).
 func (v *Situation) MustClaim() bool {
 	mayLead := func(s *Server) bool { return s.Answers && v.Electable(s) && !s.Shunned }
 	if v.Outbid() || v.behind() || v.find(mayLead) == nil {
@@ -196,9 +205,9 @@ func (v *Situation) MustClaim() bool {
 	return s != nil && !v.Electable(s)
 }
 
-// behind reports whether a server reports an in-sync set that the ledger lacks. If this sentinel's copy merely lags,
-// the ledger refuses the claim that it then proposes. Otherwise the group's log was restored from a snapshot, and the
-// members that it lists are out of date.
+// behind reports whether a server reports an in-sync set that the ledger lacks. This sentinel then proposes a new claim
+// (the right to issue sets). If its copy of the ledger merely lags, that proposal is refused. Otherwise the group's log
+// was restored from a snapshot, and the in-sync members that it lists are out of date.
 func (v *Situation) behind() bool { return v.Newest().Number.Above(v.Agreed.Top()) }
 
 // Leads reports whether the primary has reported that it leads the ledger's last in-sync set.
@@ -218,8 +227,8 @@ func (v *Situation) isLeader(s *Server) bool {
 	return s != nil && v.Agreed.InForce() && s.Report.Run == v.Agreed.Set.Primary().Run
 }
 
-// Next returns the in-sync set that should follow the last one under the same claim, with the reason for HISTORY. why
-// is "" if no new set is due or allowed, and x must then be ignored.
+// Next returns the in-sync set that should follow the last one without a new claim (the right to issue sets), and the
+// reason that the HISTORY command shows. why is "" if no new set is due or allowed, and x must then be ignored.
 func (v *Situation) Next() (x syncset.Set, why string) {
 	last, p := v.Agreed.Set, v.Primary
 	if !v.Owns() || v.behind() {
@@ -264,8 +273,8 @@ func (v *Situation) Next() (x syncset.Set, why string) {
 	return x, strings.Join(reasons, ", ")
 }
 
-// mayJoin reports whether s can be added to the in-sync set without delaying writes: it is no member yet, has received
-// the last set's record, and keeps up with the primary.
+// mayJoin reports whether s can be added to the in-sync set without delaying writes: it is not a member yet, has
+// replicated the stream past the start of the last set, and keeps up with the primary.
 func (v *Situation) mayJoin(s *Server) bool {
 	current := v.Leads() && s.Report.Last.Number == v.Agreed.Set.Number
 	outside := v.Agreed.Set.Index(s.Report.Run) < 0
@@ -279,7 +288,7 @@ func (v *Situation) isSlow(run string) bool {
 }
 
 // doesWithout reports whether the in-sync set is better off without the replica with the given run id: it is slow, and
-// at least min-sync-replicas sound members are not.
+// at least min-sync-replicas healthy in-sync replicas are not.
 func (v *Situation) doesWithout(run string) bool {
 	return v.isSlow(run) && len(slices.DeleteFunc(v.sound(), v.isSlow)) >= v.Primary.Report.Min
 }
@@ -296,13 +305,13 @@ func (v *Situation) fault(m syncset.Member) string {
 	case !v.Leads() && (s == nil || !s.Answers || s.Gone):
 		return "is gone"
 	case s != nil && s.Stranded && s.Report.Last.Primary().Run == m.Run:
-		// The member was stranded as the primary, and has not received a successor's set yet.
+		// The member failed to commit as the primary, and has not yet received a successor's in-sync set.
 		return "could not serve"
 	}
 	return ""
 }
 
-// sound returns the run ids of the members, other than the primary, that are electable and have no fault.
+// sound returns the run ids of the in-sync replicas that could be promoted and have no reason to leave the in-sync set.
 func (v *Situation) sound() (runs []string) {
 	for _, m := range v.Agreed.Set.Members {
 		if s := v.process(m.Run); s != v.Primary && v.Electable(s) && v.fault(m) == "" {

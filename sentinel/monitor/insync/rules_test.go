@@ -11,13 +11,13 @@ import (
 
 const ourGroup = 7
 
-// number returns the number of the in-sync set with the given count under our group's claim of round 5.
+// number returns the number of the count-th in-sync set that the test's sentinel group has issued in round 5.
 func number(count uint64) syncset.Number {
 	return syncset.Number{Round: 5, Group: ourGroup, Count: count}
 }
 
 // scene is a fleet of the servers a to d. Its last in-sync set, number 2, has the primary a and the replicas b and c; c
-// joined with that set. All four servers have received its record.
+// was not in the set before. All four servers have received the record of set 2.
 type scene struct {
 	Situation
 	a, b, c, d *Server
@@ -129,8 +129,9 @@ func TestMustClaim(t *testing.T) {
 	}
 }
 
-// claim makes a group with an empty ledger claim the fleet, and calls meanwhile before the servers pledge. It returns
-// the members of the first set and whether writes may be lost, or the code of the obstacle.
+// claim makes a sentinel group with an empty ledger ask the servers for the sole right to issue in-sync sets. It calls
+// meanwhile before the servers agree. It returns the members of the first in-sync set and whether writes may be lost,
+// or the code of the obstacle.
 func (v *scene) claim(force bool, meanwhile func(*scene)) string {
 	v.Agreed = ledger.Sync{}
 	c, obstacle := v.Canvass(force, nil)

@@ -7,11 +7,12 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// witnesses returns the members of x that provably have every write that was acknowledged up to the end of that set.
+// witnesses returns the members of the in-sync set x that provably have every write that was acknowledged up to the end
+// of that set.
 //
-// A witness has kept a member's data id, and its data contains the record of x. A restored disk snapshot keeps the data
-// id too, so an older record is enough only after an orderly stop: the member then stopped before x reached it, so
-// nothing was acknowledged under x.
+// Such a witness still has the data id under which it was a member, and its data contains the stream record that began
+// x. A restored disk snapshot keeps the data id too, so the record of an older set is enough only after an orderly
+// stop: the member then stopped before x reached it, so nothing was acknowledged under x.
 func (v *Situation) witnesses(x syncset.Set) (list []*Server) {
 	heirs, kept := v.heirs(x)
 	for n, s := range heirs {
@@ -27,8 +28,8 @@ func (v *Situation) witnesses(x syncset.Set) (list []*Server) {
 	return list
 }
 
-// issuedNewest reports whether this group has issued the newest in-sync set, and the highest claim that any server
-// knows is this group's too.
+// issuedNewest reports whether this group has issued the newest in-sync set, and also holds the highest claim (numbered
+// right to issue such sets) that any server knows.
 func (v *Situation) issuedNewest() bool {
 	last, newest := v.Agreed.Set, v.Newest()
 	known := newest.Equal(last) || last.Number.Above(newest.Number) && len(newest.Members) > 0
@@ -48,8 +49,9 @@ func (v *Situation) isLeftBehind(s *Server) bool {
 	return v.isReleased(last.Number) && (len(last.Members) > 0 || s.Report.Run == "")
 }
 
-// settledBy returns [syncset.Set.Settled] for the first set under c: the oldest claim from which on any write that the
-// new primary lacks was never acknowledged, or was given up. It is zero if the group cannot tell, or c is forced.
+// settledBy returns [syncset.Set.Settled] for the first in-sync set under c, a pending claim (numbered right to issue
+// such sets). If the new primary lacks a write made under the returned claim or a later one, that write was never
+// acknowledged, or was given up. The result is zero if the group cannot tell, or c is forced.
 func (v *Situation) settledBy(c *ledger.Canvass) syncset.Number {
 	last := v.Agreed.Set
 	switch {
@@ -62,10 +64,10 @@ func (v *Situation) settledBy(c *ledger.Canvass) syncset.Number {
 	return syncset.Number{}
 }
 
-// MustYield reports whether s should be told to give up its stake. That is due if s refuses the primary's data to
-// protect writes that the group does not need: a witness has shown that they were never acknowledged, or an operator
-// has ended strict mode without them. The server still sets them aside on disk, since a restored disk can pass for a
-// witness.
+// MustYield reports whether s should be told to give up its stake: the writes that it protects by refusing the
+// primary's data. That is due if the group does not need those writes: a witness (a server that provably has every
+// acknowledged write) has shown that they were never acknowledged, or an operator has ended strict mode without them.
+// The server still saves them to disk, since a server with a restored disk can pass for a witness.
 func (v *Situation) MustYield(s *Server) bool {
 	p, stake := v.Primary, s.Report.Stake.Set
 	switch {

@@ -7,8 +7,8 @@ import (
 	"valkey/sentinel/ledger"
 )
 
-// outcome makes the group claim the fleet with its current ledger, and returns the members of the first in-sync set, or
-// the code of the obstacle. The members then report that set.
+// outcome makes the group claim the right to issue in-sync sets, and returns the members of its first set, or the code
+// of the obstacle that prevents the claim. The members then report that set.
 func (v *scene) outcome(force bool) string {
 	c, obstacle := v.Canvass(force, nil)
 	if obstacle.Found() {
@@ -32,7 +32,7 @@ func (v *scene) outcome(force bool) string {
 	return runs(x)
 }
 
-// miss makes servers report set 1, as if the last in-sync set had never reached them.
+// miss makes servers report in-sync set number 1, as if the latest set had never reached them.
 func miss(servers ...*Server) {
 	for _, s := range servers {
 		s.Report.Last.Number, s.Report.Stake.Set = number(1), number(1)

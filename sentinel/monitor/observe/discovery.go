@@ -177,8 +177,8 @@ func (f *Fleet) meet(id string, a ledger.Addr) *Peer {
 	return p
 }
 
-// vacate forgets, for all primaries, the other sentinels that were known at a, which the sentinel newcomer now
-// announces. It reports false if one of them still answers there.
+// vacate frees the address a for the sentinel newcomer, which now announces it: all other sentinels known at a are
+// forgotten, for all primaries. It reports false if one of them still answers there.
 func (f *Fleet) vacate(a ledger.Addr, newcomer string) bool {
 	for _, id := range slices.Sorted(maps.Keys(f.Sentinels)) {
 		s := f.Sentinels[id]
@@ -197,8 +197,8 @@ func (f *Fleet) vacate(a ledger.Addr, newcomer string) bool {
 	return true
 }
 
-// neverAnswered returns the peer to evict when the limit is reached: the oldest that is known from hellos alone, or
-// nil.
+// neverAnswered returns the peer to evict when the limit on peers is reached: the oldest that is known from hellos
+// alone, or nil.
 func (f *Fleet) neverAnswered() *Peer {
 	return find(f.Peers, func(p *Peer) bool { return p.proven.Port == 0 && !p.Genuine() && !p.Member() })
 }

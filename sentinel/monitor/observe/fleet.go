@@ -31,17 +31,17 @@ type Fleet struct {
 	// Config.Replicas and Config.Sentinels are unused.
 	Config env.Settings
 
-	// Agreed is the ledger's state of the primary while this sentinel is registered as its watcher, and else nil. Package
-	// monitor sets it. Primary is at Agreed.Addr, except while Deferred is set.
+	// Agreed is the primary's state in the ledger (the sentinels' Raft-replicated state) while this sentinel is registered
+	// as its watcher, and else nil. Package monitor sets it. Primary is at Agreed.Addr, except while Deferred is set.
 	Agreed *ledger.Primary
-	// DownAgreedAt is when this sentinel applied Agreed.Down.
+	// DownAgreedAt is when this sentinel applied the sentinels' agreed verdict that the primary is down (Agreed.Down).
 	DownAgreedAt time.Duration
 	// Voted is the id of the sentinel that drives the failover of Config.LeaderEpoch, or got this one's vote in that
 	// epoch.
 	Voted string
 
 	Primary *Server
-	// Replicas includes the hidden servers.
+	// Replicas includes the servers that are watched but not shown to clients (see [Server.Hidden]).
 	Replicas []*Server
 	Peers    []*Peer
 	// Previous is the primary's address before the last SwitchTo.
@@ -51,9 +51,10 @@ type Fleet struct {
 
 	// Candidate is the replica that the failover in progress has chosen, or nil.
 	Candidate *Server
-	// Deferred is set while the driver of a failover has promoted Candidate, but has not yet made it Primary. Replies to
-	// clients already name Candidate. This mimics stock Sentinel's leader, which keeps the old primary until the replicas
-	// follow and publishes "+switch-master" last. The driver keeps that order only if they follow at once.
+	// Deferred is set while this sentinel drives a failover and has promoted Candidate, but has not yet made it Primary.
+	// Replies to clients already name Candidate. This mimics stock Sentinel's leader, which keeps the old primary until
+	// the replicas follow and publishes "+switch-master" last. This sentinel keeps that sequence only if the replicas
+	// follow at once.
 	Deferred bool
 
 	// FreshAfter is the time before which a replica's INFO is too old for choosing a candidate. A replica that has not
@@ -65,12 +66,12 @@ type Fleet struct {
 	Warnings warning.Log
 	// Unresolved is a replica's host name in the primary's INFO that is ignored because resolve-hostnames is off.
 	Unresolved string
-	// twin tracks hellos from another sentinel with this one's id, and echo those from one with this one's address.
+	// twin tracks hellos from another sentinel that uses this one's id. echo does the same for this one's address.
 	twin, echo sighting
 }
 
-// Watch creates the fleet for the settings s. run is the callback of the fleet's Timer, which the caller must touch to
-// start it.
+// Watch creates the fleet (a primary, its replicas and their sentinels) for the settings s. run is the callback of the
+// fleet's Timer; the caller must call Timer.Touch to schedule the first run.
 func (w *World) Watch(s env.Settings, run func()) *Fleet {
 	f := &Fleet{World: w, Name: s.Name, Timer: w.NewTimer(run), Config: s}
 	c := &f.Config
@@ -95,7 +96,7 @@ func (w *World) Watch(s env.Settings, run func()) *Fleet {
 	return f
 }
 
-// Failover returns the failover that the ledger has in progress, or nil.
+// Failover returns the failover in progress according to the ledger (the sentinels' Raft-replicated state), or nil.
 func (f *Fleet) Failover() *ledger.Failover {
 	if f.Agreed == nil {
 		return nil
@@ -106,7 +107,8 @@ func (f *Fleet) Failover() *ledger.Failover {
 // AgreedDown reports whether the primary is agreed to be down (odown).
 func (f *Fleet) AgreedDown() bool { return f.Agreed != nil && f.Agreed.Down != nil }
 
-// HasDeposed reports whether s is a former primary that the group has replaced, and has not seen follow the new one.
+// HasDeposed reports whether s is a former primary that a failover has replaced, and that has not yet been seen to
+// replicate the new one.
 func (f *Fleet) HasDeposed(s *Server) bool {
 	return f.Agreed != nil && (s.deposed || f.Agreed.HasDeposed(s.Addr))
 }
@@ -124,7 +126,8 @@ func (f *Fleet) Address() ledger.Addr {
 	return f.Primary.Addr
 }
 
-// Current returns the server at [Fleet.Address]. That is Primary, except while Deferred is set.
+// Current returns the server that clients are told is the primary. That is f.Primary, except late in a failover (while
+// f.Deferred is set), when it is the promoted replica.
 func (f *Fleet) Current() *Server {
 	if f.Deferred && f.Candidate != nil {
 		return f.Candidate
@@ -192,7 +195,8 @@ func (f *Fleet) EnsureReplica(a ledger.Addr) *Server {
 	return s
 }
 
-// Inspect returns the replica at a. If there is none it adds one as hidden, or returns nil if the limit is reached.
+// Inspect returns the replica at a. If there is none, it adds a hidden one (see [Server.Hidden]), or returns nil if the
+// fleet already has too many replicas.
 func (f *Fleet) Inspect(a ledger.Addr) *Server {
 	s := f.Replica(a)
 	if s == nil && f.hasRoom(len(f.Replicas), replicasMax) {
@@ -248,8 +252,8 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 			s.Event(env.Notice, "+slave", "")
 		}
 	}
-	// The new primary's silence restarts now, since other sentinels have just seen it alive. Otherwise a sentinel that has
-	// not reached it since restarting would fail it over again at once.
+	// Measure the new primary's silence from now, since other sentinels have just seen it alive. Otherwise a sentinel that
+	// has not reached it since restarting would fail it over again at once.
 	next.LastGood = f.Now
 	if next.PingSince != 0 {
 		next.PingSince = f.Now
@@ -263,8 +267,8 @@ func (f *Fleet) SwitchTo(to ledger.Addr) {
 	f.Do(env.Save{})
 }
 
-// Adopt makes s the primary, because a failover outside the group has promoted it in epoch e. This sentinel is then
-// ahead of the ledger, until its Watch record moves the agreed address too.
+// Adopt makes s the primary, because a failover outside the Raft group has promoted it in epoch e. This sentinel then
+// differs from the group's agreed address, until its ledger.Watch record moves that address too.
 func (f *Fleet) Adopt(s *Server, e ledger.Epoch) {
 	f.Config.ConfigEpoch, f.Agreed = e, nil
 	f.RaiseEpoch(e, f)
@@ -272,8 +276,8 @@ func (f *Fleet) Adopt(s *Server, e ledger.Epoch) {
 	f.Reconfigure("observer", f.Previous, s.Addr)
 }
 
-// Vote records that the sentinel with the given id acts in epoch e, and emits and saves that as stock Sentinel does its
-// vote.
+// Vote records that the sentinel with the given id leads the failover of epoch e, or has this one's vote to do so. Like
+// stock Sentinel, it emits +vote-for-leader and saves the configuration.
 func (f *Fleet) Vote(id string, e ledger.Epoch) {
 	f.Voted, f.Config.LeaderEpoch = id, e
 	f.Emit(env.Warning, "+vote-for-leader", fmt.Sprintf("%s %d", id, e))

@@ -31,7 +31,7 @@ type Info struct {
 	Role  Role
 	// ReplID is the server's current replication id.
 	ReplID string
-	// ReplID2 is its previous replication id.
+	// ReplID2 is the server's previous replication id.
 	ReplID2 string
 	// ReplOffset is the server's offset in the stream ReplID ("master_repl_offset").
 	ReplOffset uint64

@@ -63,7 +63,8 @@ func (i *Instance) published(r Reply) {
 	}
 }
 
-// request sends commands, calls then with the reply, and makes the fleet's stages run afterwards.
+// request sends commands and passes the reply to the callback then. Afterwards it has the state of the instance's
+// primary and replicas reevaluated.
 func (i *Instance) request(then func(Reply), commands ...[]string) {
 	i.send(func(r Reply) {
 		then(r)

@@ -26,9 +26,9 @@ type endpoint interface {
 	// ponged is called with each reply to PING. For a valid reply, gap is the time since the previous valid one; for any
 	// other it is 0.
 	ponged(text string, gap time.Duration)
-	// touch schedules a run of the stages for each primary that uses the link.
+	// touch schedules a re-evaluation of each monitored primary that uses the link.
 	touch()
-	// Users counts the primaries that use the link.
+	// Users counts the monitored primaries that share the link.
 	Users() int
 	// Event emits one of Sentinel's events about the other end.
 	Event(level env.Level, name, detail string)
@@ -97,7 +97,7 @@ type Link struct {
 type connection struct {
 	// wanted is set while the connection is being dialled or is up.
 	wanted bool
-	// urgent is set if the connection was dialled with pace.urgent.
+	// urgent is set if the connection was dialled in fast-redial mode; see pace.urgent.
 	urgent bool
 	up     bool
 	// informed is set once INFO has been answered on this connection.
@@ -165,10 +165,11 @@ func (l *Link) Diagnose(failure, why string) warning.Warning {
 	return kind.With(failure, text)
 }
 
-// Review makes the link check its dials and PINGs in the current Step, because its pace may have changed.
+// Review makes the link check in the current Step whether a dial or PING is due, because the wanted intervals (see
+// [pace]) may have changed.
 func (l *Link) Review() { l.timer.Touch() }
 
-// Rest delays the first dial of a new link, briefly enough that the instance is not marked down for it.
+// Rest delays the first dial of a new link. The delay is short enough not to get the instance marked down.
 func (l *Link) Rest() { l.restUntil = l.env.Now + min(restMax, l.to.pace().downAfter/4) }
 
 // Reconnect closes the connections and makes them again at once: with other credentials, or to another address.

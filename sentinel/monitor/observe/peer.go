@@ -20,7 +20,7 @@ import (
 type Sentinel struct {
 	ID string
 	Identity
-	// Level is the newest ledger record level that the sentinel reads; 0 until it has said so.
+	// Level is the newest format level of ledger records that the sentinel can read; 0 until it has said so.
 	Level int
 
 	// Zone, Expiry and Reach are from the sentinel's last status reply. Unlike Identity, they are kept across connections.
@@ -33,7 +33,7 @@ type Sentinel struct {
 	peers []*Peer
 	// proven is the address at which the sentinel last answered SENTINEL MYID with ID.
 	proven ledger.Addr
-	// namedAt is when a hello of the sentinel last gave the link's address.
+	// namedAt is when the sentinel last announced, in a hello, the address that link connects to.
 	namedAt time.Duration
 	// verifying is set while the sentinel is being asked for its address; see Fleet.verify.
 	verifying bool
@@ -52,12 +52,13 @@ type Identity struct {
 	// Status is the error reply to SENTINEL QUORUM STATUS, if there was one.
 	Status string
 
-	// refreshAt is when to ask for the status again, to refresh the outlook in it. It is 0 if the sentinel sends no
-	// outlook, or is being asked.
+	// refreshAt is when to ask for the status again, to update the sentinel's Zone, Expiry and Reach. It is 0 if the
+	// sentinel does not send those, or is being asked.
 	refreshAt time.Duration
 }
 
-// Peer is another sentinel as a watcher of one primary.
+// Peer is another sentinel in its role as a watcher of one primary. A sentinel that watches several has a Peer for
+// each.
 type Peer struct {
 	Instance
 	*Sentinel
@@ -67,8 +68,8 @@ type Peer struct {
 	LastHello time.Duration
 	// ReportedAt is when the peer's last Report about the primary was applied here.
 	ReportedAt time.Duration
-	// View is how the peer sees the primary. Members of the group are asked for it only while this sentinel has an address
-	// conflict.
+	// View is how the peer sees the primary. A member of the group is asked for it only while this sentinel disagrees with
+	// the group about the primary's address.
 	View View
 	// Shared is set once the peer has been seen to watch this fleet's primary.
 	Shared bool
@@ -103,17 +104,19 @@ func (s *Sentinel) Genuine() bool {
 	return s.link.Answers() && (s.MyID == s.ID || unknownCommand(s.MyID))
 }
 
-// Users counts the primaries that share the link.
+// Users returns the number of watched primaries that share the connection to this sentinel.
 func (s *Sentinel) Users() int { return len(s.peers) }
 
-// Event emits an event about the sentinel, as a peer of the first primary that shares it.
+// Event emits an event about the sentinel. An event names one primary, so it uses the first of those that both
+// sentinels watch.
 func (s *Sentinel) Event(level env.Level, name, detail string) { s.peers[0].Event(level, name, detail) }
 
 func unknownCommand(reply string) bool {
 	return strings.HasPrefix(reply, "-ERR unknown") || strings.HasPrefix(reply, "-ERR Unknown")
 }
 
-// Member reports whether the peer belongs to the group, and is not a stock one that was started in a member's place.
+// Member reports whether the peer belongs to this sentinel's Raft group, and is not a stock sentinel that was started
+// in a member's place.
 func (p *Peer) Member() bool { return p.Fleet.Standing.Has(p.ID) && !p.Stock() }
 
 // Announcing reports whether the peer's hellos are being heard.
@@ -162,7 +165,7 @@ func (p *Peer) AskStatus() {
 }
 
 // RefreshOutlook asks for the peer's status again when that is due, to update Zone, Expiry and Reach. It sets no timer,
-// since the fleet's next run is soon enough.
+// since it is soon enough to ask when the fleet is next examined anyway.
 func (p *Peer) RefreshOutlook() {
 	if p.refreshAt != 0 && p.Fleet.Now >= p.refreshAt && p.Up() && !p.Full() {
 		p.refreshAt = 0
@@ -204,11 +207,11 @@ func (p *Peer) viewed(r Reply) {
 	}
 }
 
-// The methods below implement endpoint.
+// The methods below implement the interface [endpoint], through which a link sees the process at its other end.
 
 func (s *Sentinel) setup(c env.Conn) [][]string { return [][]string{setName(s.link.env.ID, c)} }
 
-// Renamed returns the command, since sentinels rename none.
+// Renamed returns command unchanged, since rename-command does not apply to sentinels.
 func (s *Sentinel) Renamed(command []string) []string { return command }
 
 func (s *Sentinel) authProblem() *warning.Kind { return warning.SentinelPass }

@@ -26,7 +26,8 @@ type Profile struct {
 
 	clients, maxclients uint64
 
-	// countsReplicas is set if min-replicas-to-write is in use. A stock server shows only that, and not the value.
+	// countsReplicas is set if min-replicas-to-write is in use. A stock Valkey or Redis shows only whether it is, not its
+	// value.
 	countsReplicas bool
 
 	// KeptItems is how many items the server has set aside: copies on disk of data that would have been destroyed.
@@ -35,7 +36,8 @@ type Profile struct {
 	KeptLatest string
 	// KeptWhy is the reason for the newest set-aside item, as a sentence.
 	KeptWhy string
-	// KeptObstacle is what keeps the server from setting its data aside, and so makes it refuse a full sync.
+	// KeptObstacle is what keeps the server from saving a safety copy of its data on disk, and so makes it refuse a full
+	// sync.
 	KeptObstacle string
 
 	Shard Shard

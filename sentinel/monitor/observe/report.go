@@ -11,9 +11,9 @@ import (
 // Strict holds a server's strict-mode reports: its replies to "SLAVEOF SYNC" about in-sync sets. A server is asked only
 // while some server of its fleet is in strict mode.
 type Strict struct {
-	// Report is the server's last report. Report.Run is "" if there is none.
+	// Report is the server's last strict-mode report. Report.Run is "" if there is none.
 	Report syncset.Report
-	// ReportAsked is when the order that Report answers was sent.
+	// ReportAsked is when the sentinel sent the strict-mode order that Report answers.
 	ReportAsked time.Duration
 	// PriorOffset is the replication offset in the report before Report.
 	PriorOffset int64
@@ -21,7 +21,8 @@ type Strict struct {
 	StateSince time.Duration
 
 	sentAt time.Duration
-	// sent is the number of the claim or set in the last order; zero if the order had none.
+	// sent is the number of the in-sync set, or of the claim (the right to issue such sets), in the last order sent to the
+	// server; zero if the order had neither.
 	sent     syncset.Number
 	awaiting bool
 }
@@ -30,8 +31,8 @@ type Strict struct {
 // even from another fleet's.
 func (s *Server) Reported() bool { return s.ReportAsked >= s.UpSince() }
 
-// Instruct sends the strict-mode order o, which the server answers with a report. A new claim or set is sent at once;
-// anything else is sent once per period, after the previous reply.
+// Instruct sends the strict-mode order o, which the server answers with a report. A new in-sync set, or a new claim to
+// the right to issue such sets, is sent at once; anything else is sent once per period, after the previous reply.
 func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	f, number := s.Fleet, o.Set.Number
 	if o.Verb == syncset.Claim {
@@ -51,8 +52,8 @@ func (s *Server) Instruct(o syncset.Order, period time.Duration) {
 	s.request(func(r Reply) { s.reported(r, asked) }, o.Command())
 }
 
-// Detach tells an in-sync replica to stop reading its primary's stream; last is the number of the last set. then is
-// called on any reply: a server of an earlier release refuses the order, which does no harm.
+// Detach tells an in-sync replica to stop reading its primary's stream; last is the number of the last in-sync set. The
+// callback then runs on any reply: a server of an earlier release refuses the order, which does no harm.
 func (s *Server) Detach(last syncset.Number, then func()) {
 	s.request(func(Reply) { then() }, syncset.Order{Verb: syncset.Detach, Last: last}.Command())
 }

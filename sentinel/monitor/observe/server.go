@@ -19,9 +19,9 @@ type Server struct {
 	Info
 	Strict
 
-	// Hidden is set for a server that only the ledger or another sentinel has named, and for a server of another fleet. A
-	// hidden server is watched, but events, SENTINEL replies and the configuration file leave it out, and it gets no order
-	// unless it is a deposed primary.
+	// Hidden is set for a server that is known only from the group's records or from another sentinel, and for one that
+	// belongs to another primary. A hidden server is watched, but events, SENTINEL replies and the configuration file
+	// leave it out, and it is not reconfigured unless it is a deposed primary.
 	Hidden bool
 	// Named is set if an in-sync set names the server, so that it stays watched even if hidden. Package insync sets it.
 	Named bool
@@ -67,14 +67,15 @@ type Server struct {
 	OrderedAt time.Duration
 	// RefusedPromotion is set if the last order that the server refused was its promotion.
 	RefusedPromotion bool
-	// VouchedRunID is the run id of the process that the group's records show to have the primary's data, although it
-	// lacks the replication id. Package classify sets it.
+	// VouchedRunID is the run id of a server process that lacks the primary's replication id, but has its data according
+	// to the sentinel group's records. Package classify sets it.
 	VouchedRunID string
 
 	// Avoided says whether the server should rank lower as a candidate. Package rehearsal sets it.
 	Avoided Avoidance
 
-	// deposed marks a replaced primary while the ledger is at level 1, which has no Deposed list.
+	// deposed marks a replaced primary while the group still uses the oldest record format (level 1), which cannot list
+	// deposed primaries.
 	deposed bool
 	// refusedAt is when Troubles[Ordering] was last set.
 	refusedAt time.Duration
@@ -86,7 +87,7 @@ type Server struct {
 // Avoidance says how strongly the choice of a candidate avoids a replica that would take no writes after its promotion.
 type Avoidance uint8
 
-// The degrees of avoidance.
+// The values of Avoidance: how strongly the choice of a failover candidate avoids a replica.
 const (
 	NotAvoided         Avoidance = iota
 	AvoidedAmongEquals           // The replica loses only to one with the same priority and offset.
@@ -212,8 +213,8 @@ func (s *Server) NoteRefusal(why string, wasPromotion bool) {
 	s.refusedAt, s.RefusedPromotion = s.Fleet.Now, wasPromotion
 }
 
-// Refuses reports whether the server has refused an order within the last refusedFor. After that it is tried again,
-// since nothing else would show that an operator has granted the permission.
+// Refuses reports whether the server has refused a reconfiguration command within the last refusedFor. After that time
+// the sentinel tries again, since nothing else would show that an operator has granted the missing permission.
 func (s *Server) Refuses() bool {
 	return s.Troubles[Ordering].Found() && s.Fleet.Now < s.refusedAt+refusedFor
 }
@@ -329,8 +330,8 @@ func (s *Server) Cause(why string) (kind *warning.Kind, text string) {
 	return Cause(why, s.authProblem())
 }
 
-// AddressFor returns the address of s to put in an order to follower. If follower is the primary, that is the text
-// which s has announced to it, since FAILOVER TO compares the text.
+// AddressFor returns the address of s to use in a REPLICAOF or FAILOVER sent to follower. If follower is the primary,
+// it is the address exactly as s announced it to the primary, since FAILOVER TO compares it as text.
 func (s *Server) AddressFor(follower *Server) ledger.Addr {
 	f := s.Fleet
 	if !follower.IsPrimary() {
@@ -346,7 +347,8 @@ func (s *Server) AddressFor(follower *Server) ledger.Addr {
 
 // The methods below implement endpoint.
 
-// Users is 1: primaries do not share the links to servers.
+// Users returns how many watched primaries share the connection to s. That is always 1, as only connections to
+// sentinels are shared.
 func (s *Server) Users() int { return 1 }
 
 func (s *Server) touch() { s.Fleet.Timer.Touch() }
@@ -383,9 +385,9 @@ func (s *Server) authProblem() *warning.Kind {
 	return warning.AuthPassWrong
 }
 
-// pace asks for urgent redials where a server that comes back could take writes that would be lost: for a primary whose
-// connection broke, until it is marked down, and for a deposed primary. When a partition ends, a new connection gets
-// through at once, whereas TCP takes seconds to retry the old one.
+// pace returns how urgently to redial and PING the server. Redials are urgent if a server that comes back could take
+// writes that would be lost: a primary whose connection broke, until it is marked down, and a deposed primary. When a
+// partition ends, a new connection gets through at once, whereas TCP takes seconds to retry the old one.
 //
 // Silence is counted from a PING, so the PING period adds to the time of every failover. In strict mode a failover
 // loses nothing and costs only time, so the primary gets frequent PINGs once an operator has lowered down-after.

@@ -4,7 +4,8 @@ import "valkey/internal/slot"
 
 // Shard is what a server's INFO says of its part in a strict cluster. It is zero for any other server.
 type Shard struct {
-	// State is "fleet" until the server has a slot map, and then "adopted" or "shard".
+	// State is "fleet" until the server has a slot map. It is then "adopted" while it still serves non-cluster clients
+	// too, and otherwise "shard".
 	State string
 	// Cluster and ID identify the cluster and the shard. Both are empty without a slot map.
 	Cluster, ID string

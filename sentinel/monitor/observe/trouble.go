@@ -18,8 +18,9 @@ type Reply struct {
 // Failed reports whether the reply is an error.
 func (r Reply) Failed() bool { return strings.HasPrefix(r.Text, "-") }
 
-// Refusal returns the error with which an order was refused. It returns "" if the order was accepted, or is already
-// being carried out for an earlier driver. An error inside a transaction is preferred, since it says more than EXEC's.
+// Refusal returns the error with which a server refused a sentinel's command. It returns "" if the command was
+// accepted, or is already being carried out for a sentinel that drove the failover earlier. An error inside a
+// transaction is preferred, since it says more than EXEC's.
 func (r Reply) Refusal() string {
 	for _, text := range append(slices.Clone(r.Items), r.Text) {
 		begun := strings.Contains(text, "already in progress") || strings.Contains(text, "when server is a replica")
@@ -39,12 +40,13 @@ func (r Reply) fields() map[string]string {
 	return out
 }
 
-// Forbidden reports whether a refusal will repeat: the sentinels' user lacks a permission, or the server a command.
+// Forbidden reports whether the error reply why is permanent: the sentinels' user lacks a permission, or the server
+// does not know the command.
 func Forbidden(why string) bool {
 	return strings.Contains(why, "NOPERM") || strings.Contains(why, "unknown command")
 }
 
-// Operation is something that can fail on a link.
+// Operation is something that can fail on the connections to a server or to another sentinel.
 type Operation uint8
 
 // The operations, in the order in which their troubles are reported.
@@ -101,7 +103,7 @@ func Cause(why string, auth *warning.Kind) (kind *warning.Kind, text string) {
 	if kind == warning.ProtectedMode { // Only the first sentence is kept, since a page of advice follows.
 		why, _, _ = strings.Cut(why, ". ")
 	}
-	// Go's "local->remote: " is cut out, as the local port differs from one try to the next.
+	// Cut "local->remote: " out of Go's network errors, as the local port differs from one try to the next.
 	why = strings.TrimPrefix(why, "-")
 	if before, after, found := strings.Cut(why, "->"); found {
 		if _, rest, found := strings.Cut(after, ": "); found {

@@ -19,10 +19,10 @@ type World struct {
 	Links map[env.LinkID]*Link
 	// Sentinels has the other sentinels, by id.
 	Sentinels map[string]*Sentinel
-	// LevelHeard is called when another sentinel has said which ledger record level it reads.
+	// LevelHeard is called when another sentinel has said which level (format version) of ledger records it can read.
 	LevelHeard func()
 
-	// fileBytes is the most bytes that the lines of all known instances can take in the configuration file.
+	// fileBytes is an upper bound on the size of the configuration file's lines for all known servers and sentinels.
 	fileBytes int
 	// saver saves the configuration file after discoveries, at most once per savePeriod.
 	saver   *env.Timer

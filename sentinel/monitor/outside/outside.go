@@ -19,18 +19,21 @@ import (
 )
 
 const (
-	// viewWait is how long a failover waits for the outsiders to answer after the primary was marked down.
+	// viewWait is how long a failover waits for the sentinels outside the group to answer, after the primary was marked
+	// down.
 	viewWait = 500 * time.Millisecond
-	// rivalIdle is how long a rival gets to find the primary down too: a little more than a PING period.
+	// rivalIdle is how long the group waits for outside sentinels with precedence to find the primary down too: a little
+	// more than a PING period.
 	rivalIdle = 3 * time.Second / 2
-	// rivalElection is how long a rival that finds the primary down gets to begin a failover.
+	// rivalElection is how long the group waits for outside sentinels with precedence to begin a failover, if they find
+	// the primary down.
 	rivalElection = 3 * time.Second
-	// rivalPromotion is how long a rival that has begun a failover gets to promote a replica.
+	// rivalPromotion is how long the group waits for outside sentinels that have begun a failover to promote a replica.
 	rivalPromotion = 3 * time.Second / 2
-	// rivalAsk is how often the outsiders are asked for their view while the group waits for them.
+	// rivalAsk is how often the sentinels outside the group are asked for their view while the group waits for them.
 	rivalAsk = 100 * time.Millisecond
-	// rivalStagger is added to the wait for each rival after the first, up to staggersMax times, since that rival takes
-	// over from the first before this group does.
+	// rivalStagger is added to the wait for each rival (outside sentinels that get to fail over first) beyond the first,
+	// up to staggersMax times. If one rival does not act, the next one's turn comes before this group's.
 	rivalStagger = 500 * time.Millisecond
 	staggersMax  = 5
 )
@@ -56,7 +59,7 @@ type Outsiders struct {
 
 	// watching are the outsiders that watch this primary and could act, sorted by group, with stock sentinels first.
 	watching []*observe.Peer
-	// idle are the non-stock outsiders that watch this primary, but whose group cannot decide.
+	// idle are the non-stock sentinels outside this group that watch this primary, but whose own group cannot decide.
 	idle   []*observe.Peer
 	rivals []rival
 	// asking is set while an outsider has yet to answer since the primary was marked down, for viewWait at most.
@@ -67,12 +70,12 @@ type Outsiders struct {
 // before this group does.
 type rival struct {
 	peers []*observe.Peer
-	// able is set if the party has the numbers and the precedence to fail the primary over. If not, it is a rival only
-	// because it says that it has begun.
+	// able is set if these outside sentinels are numerous enough, and have the precedence, to fail the primary over. If
+	// not, the group waits for them only because they say that they have begun.
 	able bool
 }
 
-// New makes the outsiders of a fleet.
+// New returns a tracker of the sentinels outside the group that watch the fleet f.
 func New(f *observe.Fleet, v *classify.Survey) *Outsiders { return &Outsiders{fleet: f, survey: v} }
 
 // Ask asks a peer how it sees the primary, when that is due.
@@ -96,7 +99,8 @@ func (o *Outsiders) Ask(p *observe.Peer) {
 	}
 }
 
-// Update sorts the outsiders into parties (the stock sentinels, and each other group), and finds the rivals among them.
+// Update sorts the sentinels outside the group into parties (the stock sentinels, and each other group), and finds the
+// rivals: the parties that get to fail the primary over first.
 func (o *Outsiders) Update() {
 	f, downSince := o.fleet, o.fleet.Primary.DownSince
 	o.watching = o.watching[:0]
@@ -132,7 +136,8 @@ func (o *Outsiders) Update() {
 }
 
 // mayBeSuccessor reports whether the primary that p names may be this fleet's new primary, although p was never seen to
-// watch the former one. A group that was away as a whole can check that by the replication ids in its ledger.
+// watch the former one. A group whose members all missed the failover can verify that by the replication ids in its
+// ledger.
 func (o *Outsiders) mayBeSuccessor(p *observe.Peer) bool {
 	f := o.fleet
 	_, named := f.NamedByServer(p.View.Addr)
@@ -150,7 +155,8 @@ func (o *Outsiders) blind() bool {
 	return true
 }
 
-// consider adds party to the rivals if it could fail the primary over ahead of this group, or has begun to.
+// consider adds party, a set of sentinels outside the group, to the rivals that the group waits for. It does so if
+// party could fail the primary over ahead of this group, or has begun to.
 func (o *Outsiders) consider(party []*observe.Peer) {
 	f := o.fleet
 	able := false
@@ -159,8 +165,8 @@ func (o *Outsiders) consider(party []*observe.Peer) {
 		v := &p.View
 		begun = begun || v.FailingSince != 0 && f.Now-v.FailingSince < f.Config.FailoverTimeout
 		if p.Stock() {
-			// Whatever number a stock sentinel reports, it knows the sentinels that send it hellos. One is subtracted for a
-			// sentinel that it may not have heard yet.
+			// A stock sentinel knows at least the sentinels that send it hellos, even if it reports fewer. One is subtracted for
+			// a sentinel that it may not have heard yet.
 			known := max(v.Known, len(party)+f.InContact(f.Agreed.Watchers...)-1)
 			able = able || len(party) >= max(v.Quorum, known/2+1)
 		} else {
@@ -196,9 +202,9 @@ func (o *Outsiders) Rival() (w warning.Warning) {
 	return warning.GroupFirst.With(names(party), party[0].Group, o.fleet.Name)
 }
 
-// Overtaken returns a warning if the group leaves the primary to a rival without a time limit. That happens when the
-// rival says that it has promoted one of the primary's replicas, and this sentinel can neither adopt that server nor
-// disprove the promotion.
+// Overtaken returns a warning if the group leaves the primary to outside sentinels without a time limit. That happens
+// when they say that they have promoted one of the primary's replicas, and this sentinel can neither adopt that server
+// nor disprove the promotion.
 func (o *Outsiders) Overtaken() (w warning.Warning) {
 	f := o.fleet
 	for _, r := range o.rivals {
@@ -257,7 +263,7 @@ func (o *Outsiders) lostSince() time.Duration {
 	return max(o.fleet.Primary.DownSince, o.fleet.DownAgreedAt)
 }
 
-// PassOver warns that an automatic failover has begun in spite of the rivals.
+// PassOver warns that an automatic failover has begun in spite of outside sentinels that had precedence.
 func (o *Outsiders) PassOver() {
 	for _, r := range o.rivals[:min(len(o.rivals), staggersMax)] {
 		o.fleet.Warn(warning.PassedOver.With(o.fleet.Primary.Label(), names(r.peers)))
@@ -283,8 +289,8 @@ func (o *Outsiders) Witnesses() (all, down int) {
 	return len(list), down
 }
 
-// Follow adopts the primary that an outsider has promoted. One outsider's word is enough, as it is among stock
-// sentinels: the sentinels that elected it may be gone, or may be this group's own members from before it formed.
+// Follow adopts the primary that a sentinel outside the group has promoted. That sentinel's report is enough, as among
+// stock sentinels: those that elected it may be gone, or may have joined this group since.
 func (o *Outsiders) Follow() {
 	f, epoch := o.fleet, o.fleet.Config.ConfigEpoch
 	var ahead *observe.Peer
@@ -324,7 +330,8 @@ func (o *Outsiders) AnnouncesFailover(p *observe.Peer) bool {
 }
 
 // follow adopts the server at a, which p names as the primary of epoch e, once its INFO shows a primary with this
-// fleet's data. Until then the server stays hidden, so that another fleet's primary is never told to follow this one.
+// fleet's data. Until then the server is not listed as part of the fleet, so that another fleet's primary is never made
+// a replica of this one.
 func (o *Outsiders) follow(p *observe.Peer, a ledger.Addr, e ledger.Epoch) {
 	f := o.fleet
 	if !f.Accepts(a.Host) || a.Port < 1 || a.Port > 65535 || f.Same(a, f.Primary.Addr) {

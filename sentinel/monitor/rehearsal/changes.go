@@ -9,15 +9,16 @@ import (
 	"valkey/sentinel/monitor/observe"
 )
 
-// changes polls the fleet for changes that may invalidate the results of the last rehearsal round.
+// changes polls the fleet for changes that may invalidate the results of the last failover rehearsal.
 type changes struct {
 	lookAt time.Duration
-	// last has the servers' marks from the last poll. buffer is reused for the next, so that a poll allocates nothing.
+	// last has the servers' state as of the last poll. buffer is reused for the next poll, so that polling allocates
+	// nothing.
 	last, buffer []mark
 	// own is Standing.Certificates at the last poll, which changes when this sentinel reloads its certificates.
 	own        uint64
 	ownExpired bool
-	// pending is set if the last poll found a change, for which no round has been scheduled yet.
+	// pending is set if the last poll found a change, for which no rehearsal has been scheduled yet.
 	pending bool
 }
 
@@ -36,7 +37,8 @@ type mark struct {
 }
 
 // settled polls the fleet if that is due. It reports true if the previous poll found a change and this one finds no
-// further change. So a series of changes, such as a failover or a new password on each server, costs one round.
+// further change. So a series of changes, such as a failover or a new password on each server, triggers only one
+// rehearsal.
 func (c *changes) settled(f *observe.Fleet) bool {
 	if !f.Timer.Due(c.lookAt) {
 		return false

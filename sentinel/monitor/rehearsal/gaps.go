@@ -24,7 +24,7 @@ type Gap struct {
 	doubtful bool
 }
 
-// Found reports whether there is a gap.
+// Found reports whether g describes a failure, rather than being the zero Gap.
 func (g Gap) Found() bool { return g.Kind != nil }
 
 // cause returns g.Kind, refined by the server's INFO: a hang-up by a nearly full server is put down to maxclients,
@@ -36,11 +36,12 @@ func (g Gap) cause() *warning.Kind {
 	return g.Kind
 }
 
-// certain reports whether a real failover would run into the gap too. A full server does not count, since a promotion
-// disconnects the clients that fill maxclients.
+// certain reports whether a real failover would run into this failure too. A server at maxclients does not count, since
+// a promotion disconnects the clients that fill it.
 func (g Gap) certain() bool { return g.Found() && !g.doubtful && g.cause() != warning.MaxClients }
 
-// after returns g, marked as doubtful if it is a missing reply and the previous round's result, before, had no gap.
+// after returns g, marked as doubtful if it is a missing reply and the previous rehearsal had no such failure. before
+// is that rehearsal's Gap.
 func (g Gap) after(before Gap) Gap {
 	g.doubtful = g.Error == outlook.Silence && !before.Found()
 	return g
@@ -75,7 +76,7 @@ func (g Gap) Warning() (none warning.Warning) {
 
 func name(s *observe.Server) string { return s.Fleet.Shown(s.Addr).String() }
 
-// result is what the rehearsal rounds have found out about one server process.
+// result is what the failover rehearsals have found out about one server process.
 type result struct {
 	runID string
 	visited
@@ -93,8 +94,8 @@ type link struct {
 // untried stands in for the result of a server that has not been visited.
 var untried = &result{}
 
-// resultOf returns the last result for the current process of s, or untried. A server that has stopped answering counts
-// as untried: being down explains its gaps, and is reported elsewhere.
+// resultOf returns the last rehearsal result for the current process of s, or the placeholder untried. A server that
+// has stopped answering counts as untried: being down explains its failures, and is reported elsewhere.
 func (r *Rehearsal) resultOf(s *observe.Server) *result {
 	if found := r.results[s]; found != nil && found.runID == s.RunID && s.Informed() && s.Answers() && !s.Down() {
 		return found
@@ -138,14 +139,16 @@ func (r *Rehearsal) Visit(s *observe.Server) (Gap, Extent) {
 	}
 }
 
-// HandOverOrder returns the gap if the primary refuses the commands of a switchover. It is zero if the last round did
-// not try them.
+// HandOverOrder returns the failure, if any, with which the primary refused the commands of a switchover in the last
+// rehearsal. It is zero if they were not tried.
 func (r *Rehearsal) HandOverOrder() Gap { return r.resultOf(r.fleet.Primary).handOver }
 
-// Targets returns the servers that the others try to connect to in a round: the primary and the likeliest candidates.
+// Targets returns the servers that the other servers try to connect to in a rehearsal: the primary and the replicas
+// most likely to be promoted.
 func (r *Rehearsal) Targets() []*observe.Server { return targetsAmong(r.cast()) }
 
-// Gaps lists this sentinel's own gaps, and then those between the servers.
+// Gaps lists the failures found by the rehearsal: first those of this sentinel's own connections, then those between
+// the servers.
 func (r *Rehearsal) Gaps() (list []Gap) {
 	for s := range r.fleet.Servers {
 		if gap, _ := r.Visit(s); gap.Found() {
@@ -174,8 +177,8 @@ func (found *result) hasBrokenLink() bool {
 	return false
 }
 
-// AddReach adds to reach, which this sentinel reports to the others, the servers that it could not use on a new
-// connection, and those that it could use although another sentinel could not.
+// AddReach adds the rehearsal's findings to reach, which this sentinel reports to the others: the servers that it could
+// not use on a new connection, and those that it could use although another sentinel could not.
 func (r *Rehearsal) AddReach(reach *outlook.Reach) {
 	for s := range r.fleet.Servers {
 		switch found := r.resultOf(s); {

@@ -20,22 +20,24 @@ const (
 	inquiryMax = 12 * time.Second
 )
 
-// inquiry tells one server to test its connections to the targets of a round, and repeats that order until all results
-// are in. It uses the sentinel's existing link, so it works even if this sentinel cannot open a new connection to that
-// server.
+// inquiry tells one server to test its connections to the possible primaries of a rehearsal, and repeats that order
+// until all results are in. It uses the sentinel's existing link, so it works even if this sentinel cannot open a new
+// connection to that server.
 type inquiry struct {
 	server *observe.Server
 	result *result
 	order  []string
-	// connectedAt is the UpSince of the connection that carries the order. The inquiry ends if the link reconnects.
+	// connectedAt is when the connection that carries the inquiry came up (Server.UpSince). The inquiry ends if the
+	// sentinel reconnects.
 	connectedAt time.Duration
 	endsAt      time.Duration
 
-	// targets are the run ids of the order's addresses, in the same sequence. Each becomes "" when its result has arrived.
+	// targets are the run ids of the servers to test, in the same sequence as their addresses in q.order. Each becomes ""
+	// when its result has arrived.
 	targets []string
 	askAt   time.Duration
 	pause   time.Duration
-	// waiting is set while the order is unanswered.
+	// waiting is set while the request to the server is unanswered.
 	waiting bool
 }
 
@@ -59,13 +61,13 @@ func newInquiry(s *observe.Server, targets []*observe.Server, into *result) *inq
 	if len(addresses) == 0 {
 		return nil
 	}
-	// The order's name includes the time, so that a restarted sentinel does not reuse an earlier name.
+	// The request's name includes the time, so that a restarted sentinel does not reuse an earlier name.
 	name := outlook.Tag(f.ID) + "-" + strconv.FormatInt(int64(f.Now), 36)
 	q.order = outlook.Order(name, addresses)
 	return q
 }
 
-// advance sends the order when that is due, and reports whether the inquiry is over.
+// advance tells the server to test its connections whenever that is due, and reports whether the inquiry is over.
 func (q *inquiry) advance() (over bool) {
 	s, f := q.server, q.server.Fleet
 	isOpen := func(runID string) bool { return runID != "" }

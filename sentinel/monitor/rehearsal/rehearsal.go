@@ -27,40 +27,41 @@ import (
 )
 
 const (
-	// periodMin is the time between the rounds of a fleet in which nothing changes. It keeps their cost small compared
+	// periodMin is the time between rounds of connection tests while nothing changes. It keeps their cost small compared
 	// with that of the PINGs.
 	periodMin = 2 * time.Minute
-	// periodPerFleet, times the number of watched primaries, replaces periodMin if it is longer. The PINGs of many
-	// primaries share their wake-ups and cost less each, so rounds have to be rarer to stay cheap in comparison.
+	// periodPerFleet, times the number of watched primaries, is the time between rounds of connection tests if that
+	// exceeds periodMin. With many primaries, PINGs share wake-ups and cost less each, so the tests must be rarer to stay
+	// cheap in comparison.
 	periodPerFleet = 6 * time.Second
-	// retryMin is the delay after the first round that finds a gap. It doubles with each further such round, up to
-	// periodMin.
+	// retryMin is the delay before connection tests are repeated after they first find a fault. It doubles with each
+	// further failing round, up to periodMin.
 	retryMin = 2 * time.Second
-	// lookEvery is the time between two polls for changes. After a change, a round follows the first poll that finds no
-	// further change.
+	// lookEvery is the time between two polls for changes of the servers. After a change, the connection tests run at the
+	// first poll that finds no further change.
 	lookEvery = time.Second
-	// spacing is the least time between the routine rounds of all fleets of one sentinel, which would otherwise come in
-	// bursts.
+	// spacing is the least time between two routine rounds of connection tests, across all watched primaries, so that they
+	// do not come in bursts.
 	spacing = 100 * time.Millisecond
-	// recent is how old a round may be and still answer a question such as CKQUORUM. It is also the least time between two
-	// rounds that questions start.
+	// recent is how old the connection tests may be and still answer a query such as CKQUORUM. It is also the least time
+	// between two rounds of tests that such queries start.
 	recent = 3 * time.Second
 )
 
-// Pacer spreads out the rehearsal rounds of all fleets of one sentinel.
+// Pacer spreads the rounds of connection tests for all of a sentinel's primaries over time.
 type Pacer struct {
 	// Fleets is the number of watched primaries. Package monitor sets it.
 	Fleets int
 
-	// freeAt is the earliest time for the next routine round of any fleet.
+	// freeAt is the earliest time at which the next routine round of connection tests may begin, for any watched primary.
 	freeAt time.Duration
-	// askedAt is when a question such as CKQUORUM last started a round.
+	// askedAt is when a query such as CKQUORUM last started a round of connection tests.
 	askedAt time.Duration
 }
 
-// Rehearsal runs the rounds of one fleet, one at a time, and keeps their results. A round is due after a period, after
-// a change of any server's process, settings, users or certificates, when the primary falls silent, and when an
-// operator or a planned failover asks.
+// Rehearsal tests the connections that a failover of one primary would need. It runs these tests in rounds, one at a
+// time, and keeps the results. A round is due periodically, after a change of any server's process, settings, users or
+// certificates, when the primary falls silent, and when an operator or a planned failover asks.
 type Rehearsal struct {
 	fleet  *observe.Fleet
 	survey *classify.Survey
@@ -68,48 +69,51 @@ type Rehearsal struct {
 	pacer  *Pacer
 
 	results map[*observe.Server]*result
-	// running is the round in progress; nil between rounds.
+	// running is the round of connection tests in progress; nil between rounds.
 	running *round
-	// began is when the last completed round began.
+	// began is the start time of the last completed round of connection tests.
 	began time.Duration
-	// reason is why the last completed round ran.
+	// reason is why the last completed round of connection tests ran.
 	reason reason
-	// nextAt is when the next routine round is due; 0 if none is scheduled.
+	// nextAt is when the next routine round of connection tests is due; 0 if none is scheduled.
 	nextAt time.Duration
-	// turnAt is when the pacer lets that routine round begin; 0 until the round is due.
+	// turnAt is when the Pacer lets the next routine round of connection tests begin; 0 until that round is due.
 	turnAt time.Duration
-	// retry is the current delay between rounds that find a gap; 0 if the last round found none.
+	// retry is the current delay between rounds of connection tests that find a fault; 0 if the last round found none.
 	retry   time.Duration
 	waiters []waiter
 
 	changes changes
 }
 
-// reason is why a round runs. A round for a higher reason does everything that one for a lower reason does.
+// reason is why a round of connection tests runs. A round for a higher value does everything that one for a lower value
+// does.
 type reason uint8
 
 const (
 	routine reason = iota
-	// question is for a command such as CKQUORUM that waits for the result. The round also waits for fresh INFO.
+	// question is the reason for connection tests that a command such as CKQUORUM waits for. Such a round also waits for
+	// fresh INFO.
 	question
-	// order is for REHEARSE and planned failovers, and also tries the commands of a hand-over. A fleet may run without
-	// permission for those, and each refusal adds an entry to the server's ACL LOG, so monitoring that polls CKQUORUM must
-	// not try them.
+	// order is the reason for connection tests requested by REHEARSE or a planned failover. Only these also try the
+	// commands of a hand-over. The sentinel may lack permission for those, and each refusal adds an entry to the server's
+	// ACL LOG, so monitoring that polls CKQUORUM must not try them.
 	order
 )
 
-// round is a rehearsal in progress. cast are the servers that take part.
+// round is a run of connection tests in progress. cast are the servers that take part.
 type round struct {
 	began time.Duration
 	cast  []*observe.Server
-	// inquiries has the inquiries that still lack results.
+	// inquiries holds the unfinished requests to servers that they test their connections to each other.
 	inquiries []*inquiry
-	// visiting counts the visits that have no result yet.
+	// visiting counts this sentinel's test connections to servers that have no result yet.
 	visiting int
 	reason   reason
 }
 
-// waiter is a pending call of Await or Ask. It waits for a round that began at or after since, but not beyond until.
+// waiter is a pending call of Await or Ask. It waits for a round of connection tests that began no earlier than the
+// time since, and gives up at the deadline until.
 type waiter struct {
 	reason       reason
 	since, until time.Duration
@@ -121,8 +125,8 @@ func New(f *observe.Fleet, v *classify.Survey, o *insync.Owner, p *Pacer) *Rehea
 	return &Rehearsal{fleet: f, survey: v, owner: o, pacer: p, results: map[*observe.Server]*result{}}
 }
 
-// Update ends a round that has all its results, begins one that is due, and marks the replicas that could not serve as
-// the primary.
+// Update ends a round of connection tests that has all its results, begins one that is due, and marks the replicas that
+// could not serve as the primary.
 func (r *Rehearsal) Update() {
 	f := r.fleet
 	r.advance()
@@ -136,9 +140,9 @@ func (r *Rehearsal) Update() {
 	r.markAvoided()
 }
 
-// choiceIsNear reports whether the primary has stopped answering since the last round, in a fleet where a new round may
-// change which replica is promoted. That round runs while the sentinels wait for down-after, so it delays nothing, and
-// whichever sentinel drives the failover has current results.
+// choiceIsNear reports whether the primary has stopped answering since the last round of connection tests, in a fleet
+// where a new round may change which replica is promoted. That round runs while the sentinels wait for down-after, so
+// it delays nothing, and whichever sentinel drives the failover has current results.
 func (r *Rehearsal) choiceIsNear() bool {
 	f, primary := r.fleet, r.fleet.Primary
 	needsReplicas := func(s *observe.Server) bool { return s.MinSync > 0 || s.Profile.ReplicasNeeded() > 0 }
@@ -146,13 +150,14 @@ func (r *Rehearsal) choiceIsNear() bool {
 	return fellSilent && len(f.Replicas) > 1 && slices.ContainsFunc(f.Replicas, needsReplicas)
 }
 
-// Outdate makes a new round due now, because the last results may no longer hold.
+// Outdate makes a new round of connection tests due now, because the last results may no longer hold.
 func (r *Rehearsal) Outdate() {
 	r.nextAt = r.fleet.Now
 	r.fleet.Timer.Touch()
 }
 
-// turn returns the time at which the pacer lets the next routine round begin, and reserves it on the first call.
+// turn returns when the next routine round of connection tests may begin, given those of other primaries. The first
+// call reserves that time with the Pacer.
 func (r *Rehearsal) turn() time.Duration {
 	if r.turnAt == 0 {
 		r.turnAt = max(r.fleet.Now, r.pacer.freeAt)
@@ -161,9 +166,9 @@ func (r *Rehearsal) turn() time.Duration {
 	return r.turnAt
 }
 
-// Covers reports whether the results are from a round that began at or after since, and starts such a round if they are
-// not. The caller asks again on each run. Covers also reports true once the deadline until has come, or if a server has
-// fallen silent; the caller must then make do with older results.
+// Covers reports whether the results are from a round of connection tests that began no earlier than the time since. If
+// not, it starts such a round, and the caller must keep polling. Covers also reports true once the deadline until has
+// passed, or if a server has fallen silent; the caller must then make do with older results.
 func (r *Rehearsal) Covers(since, until time.Duration) bool { return r.covers(order, since, until) }
 
 func (r *Rehearsal) covers(why reason, since, until time.Duration) bool {
@@ -178,8 +183,8 @@ func (r *Rehearsal) covers(why reason, since, until time.Duration) bool {
 	return r.fleet.Timer.Due(until) || slices.ContainsFunc(r.running.cast, isSilent)
 }
 
-// Await requests a new round. [Rehearsal.Answer] calls then once a round that begins from now on has ended, or after
-// limit.
+// Await requests a new round of connection tests. [Rehearsal.Answer] runs the callback then as soon as a round begun
+// after this call has ended, or once limit has passed.
 func (r *Rehearsal) Await(limit time.Duration, then func()) { r.await(order, limit, then) }
 
 func (r *Rehearsal) await(why reason, limit time.Duration, then func()) {
@@ -201,9 +206,9 @@ func (r *Rehearsal) Answer() {
 	}
 }
 
-// Ask is like Await, for a question such as CKQUORUM, but calls then at once if the last round is recent or the primary
-// is down or failing over. Questions start at most one round per recent period across all fleets, so a script that asks
-// about a hundred primaries waits for only one round.
+// Ask is like Await, for a query such as CKQUORUM. But it runs the callback then at once if the connection tests have
+// run recently, or if the primary is down or failing over. Across all primaries, queries start at most one round of
+// tests per interval (the constant recent), so a script that asks about a hundred primaries waits for only one round.
 func (r *Rehearsal) Ask(limit time.Duration, then func()) {
 	f, p := r.fleet, r.pacer
 	isRecent := func(t time.Duration) bool { return t != 0 && f.Now < t+recent }
@@ -215,7 +220,8 @@ func (r *Rehearsal) Ask(limit time.Duration, then func()) {
 	r.await(question, limit, then)
 }
 
-// begin starts a round: a visit and an inquiry for every server that takes part.
+// begin starts a round of connection tests. This sentinel opens a new connection to every server that takes part, and
+// asks each to test its connections to the candidates for primary.
 func (r *Rehearsal) begin(why reason) {
 	f := r.fleet
 	now := &round{began: f.Now, cast: r.cast(), reason: why}
@@ -248,7 +254,7 @@ func (r *Rehearsal) begin(why reason) {
 	r.advance()
 }
 
-// cast lists the servers that a round would visit now.
+// cast lists the servers that a round of connection tests would connect to now.
 func (r *Rehearsal) cast() (list []*observe.Server) {
 	for s := range r.survey.Servers {
 		if takesPart(s) {
@@ -263,8 +269,8 @@ func takesPart(s *classify.Server) bool {
 	return s.Informed() && s.Answers() && !s.Down() && !s.Hidden && !s.Stranger && (s.IsPrimary() || !s.Alias)
 }
 
-// targetsAmong returns the servers that the others try to follow: the primary, and the replicas with the best
-// priorities. The limit keeps the work linear in the number of servers.
+// targetsAmong returns the servers to which the others test a replication connection: the primary, and the replicas
+// with the best priorities. Their number is capped, to keep the work linear in the number of servers.
 func targetsAmong(cast []*observe.Server) []*observe.Server {
 	rank := func(s *observe.Server) int {
 		if s.IsPrimary() {
@@ -277,7 +283,8 @@ func targetsAmong(cast []*observe.Server) []*observe.Server {
 	return list[:min(len(list), outlook.TargetsMax)]
 }
 
-// advance moves the running round forward. Once all results are in, it ends the round and schedules the next.
+// advance moves the running round of connection tests forward. Once all results are in, it ends the round and schedules
+// the next.
 func (r *Rehearsal) advance() {
 	now := r.running
 	if now == nil {

@@ -14,15 +14,16 @@ import (
 // Loss is a failure scenario: it reports whether a server is assumed to be lost.
 type Loss func(*observe.Server) bool
 
-// NoLoss is the Loss of a planned failover, after which the old primary follows the new one.
+// NoLoss is the failure scenario in which no server is lost: a planned failover, after which the old primary replicates
+// from the new one.
 func NoLoss(*observe.Server) bool { return false }
 
-// PrimaryLoss is the Loss of the primary alone.
+// PrimaryLoss is the failure scenario in which only the primary is lost.
 func PrimaryLoss(s *observe.Server) bool { return s.IsPrimary() }
 
-// Obstacle returns why leader would take no writes as the primary once the servers in lost are gone. For a replica that
-// covers its promotion and the new connections to it; the current primary keeps the connections that it has. Anything
-// that was not tested is assumed to work, as a stock sentinel assumes.
+// Obstacle returns why leader would take no writes as the primary once the servers in lost are gone. If leader is a
+// replica, the check includes its promotion and the new connections to it; the current primary keeps the connections
+// that it has. Anything that was not tested is assumed to work, as in stock Sentinel.
 func (r *Rehearsal) Obstacle(leader *observe.Server, lost Loss) warning.Warning {
 	if !leader.IsPrimary() {
 		if w := cmp.Or(r.PassedOver(leader), r.refusesWrites(leader)); w.Found() {
@@ -37,8 +38,8 @@ func (r *Rehearsal) Obstacle(leader *observe.Server, lost Loss) warning.Warning 
 func (r *Rehearsal) PassedOver(candidate *observe.Server) (none warning.Warning) {
 	found := r.resultOf(candidate)
 	refused := found.refused
-	// In strict mode the order to lead a set promotes the server, and needs only the `SLAVEOF` command, with no
-	// transaction.
+	// In strict mode the command that makes the server lead an in-sync set also promotes it, and needs only permission for
+	// `SLAVEOF`, with no transaction.
 	promotedBySet := r.owner.Promised() && refused.Command != "SLAVEOF"
 	switch {
 	case refused.Found() && !promotedBySet && refused.Kind == warning.Renamed:
@@ -100,8 +101,8 @@ func noNewLinks(gaps []Gap) warning.Warning {
 	return warning.NoNewLinks.With(warning.List(gaps, ", ", Gap.String))
 }
 
-// followers counts, up to needed, the servers that would follow leader, and lists the gaps of those that would not.
-// Only servers that are not lost, and for which counts returns true, are considered.
+// followers counts, up to needed, the servers that could replicate from leader, and lists what prevents the others. It
+// skips the servers for which lost returns true or counts returns false.
 func (r *Rehearsal) followers(
 	leader *observe.Server, lost Loss, needed int, counts func(*observe.Server) bool,
 ) (able int, gaps []Gap) {
@@ -126,7 +127,8 @@ func (r *Rehearsal) followingGap(s *classify.Server, leader *observe.Server) Gap
 	if leader.IsPrimary() {
 		return Gap{}
 	}
-	// A refusal by the current primary does not matter, since a switchover makes it a replica without that order.
+	// It does not matter if the current primary refuses REPLICAOF, since a hand-over makes it a replica without that
+	// command.
 	if refused := r.resultOf(s.Server).refused; refused.Found() && !s.IsPrimary() {
 		return refused
 	}

@@ -11,30 +11,32 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// purpose says what a command of a visit is needed for, and so what its refusal would mean.
+// purpose says why a failover needs one of the commands that a [visit] tests, and so what its refusal would mean.
 type purpose uint8
 
 const (
-	// A refused login means nothing by itself: the server may admit the sentinel without AUTH, as it does on a link.
+	// A refused login means nothing by itself: the server may admit the sentinel without AUTH, and the sentinel's regular
+	// connections ignore that refusal too.
 	forLogin purpose = iota
 	// A refusal means that the server would take no order to change its role.
 	forPromotion
-	// A refusal means that the sentinel could not PING the server, or hear hellos on it, once its connections are closed.
+	// A refusal means that on a new connection the sentinel could not PING the server or subscribe to its hellos.
 	forWatching
 	// A refusal means that the primary cannot be told to hand over.
 	forHandOver
 )
 
-// step is one command of a visit.
+// step is one command of a visit, the test connection that checks whether a server would accept failover commands.
 type step struct {
 	purpose purpose
 	words   []string
 }
 
-// The commands of a visit. It first runs an empty transaction, and then begins a second one that is discarded when the
-// connection closes. The commands in promotion and handOver are sent only after the server has answered QUEUED. A
-// server checks names and permissions when it queues a command, so it refuses these as it would refuse the real ones.
-// Even if they ran, their arguments would change no role and close no client.
+// The commands of a visit, which tests whether a server would accept a failover's commands. It first runs an empty
+// transaction, and then begins a second one that is discarded when the connection closes. The commands in promotion and
+// handOver are sent only after the server has answered QUEUED. A server checks names and permissions when it queues a
+// command, so it refuses these as it would refuse the real ones. Even if they ran, their arguments would change no role
+// and close no client.
 var (
 	transactions = []step{
 		{forPromotion, []string{"MULTI"}},
@@ -82,10 +84,12 @@ func (v *visit) commands(steps []step) [][]string {
 	return commands
 }
 
-// visited is what a visit has found. Each Gap is zero if that part works.
+// visited is the result of a test connection to a server ([visit]). Each Gap describes a failure, and is zero if there
+// was none.
 type visited struct {
 	done bool
-	// answersDispute is set if another sentinel had reported, before this visit began, that it could not use the server.
+	// answersDispute is set if another sentinel had reported, before this test connection was made, that it could not use
+	// the server.
 	answersDispute bool
 
 	// unreached is set if this sentinel could not watch the server over new connections.
@@ -96,8 +100,8 @@ type visited struct {
 	handOver Gap
 }
 
-// read evaluates the replies of the visit. failure is the connection's error if some replies are missing, and before is
-// the previous visit's result.
+// read evaluates the replies on the test connection. failure is the connection's error if some replies are missing, and
+// before is the previous test's result.
 func (v *visit) read(replies []env.Reply, failure string, before visited) visited {
 	now := visited{done: true, answersDispute: v.disputed}
 	loginError := ""
@@ -124,7 +128,8 @@ func (v *visit) read(replies []env.Reply, failure string, before visited) visite
 	return now
 }
 
-// noteRefusal records in now that the server refused the step s. Only the first refusal for each purpose is kept.
+// noteRefusal records in the result named now that the server refused the step s. Only the first refusal for each
+// purpose is kept.
 func (v *visit) noteRefusal(s step, why string, now *visited) {
 	kept := &now.refused
 	if s.purpose == forWatching {

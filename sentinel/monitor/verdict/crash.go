@@ -38,7 +38,7 @@ func (j *Judge) crashed(s *observe.Server) bool {
 		case follows && r.LinkUp:
 			return false
 		case follows && !r.NeverLinked:
-			// A replica that was never linked proves nothing: in a fleet that is starting, the primary may merely be the last.
+			// A replica that was never linked proves nothing: in a fleet that is starting up, the primary may just start last.
 			lost = true
 		}
 	}

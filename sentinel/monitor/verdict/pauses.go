@@ -22,13 +22,13 @@ import (
 type Pauses struct {
 	Fleet *observe.Fleet
 
-	// began has the time, by entry index, of the agreed pause and of each counted promotion. A time from before the start
-	// of the process may be negative.
+	// began maps a log entry's index to its time, for the pause in force and for each promotion that counts against the
+	// failover budget. A time from before the start of the process may be negative.
 	began map[uint64]time.Duration
 }
 
-// Applied records the time of the change ch if it is a pause or a counted promotion, and forgets the times that are no
-// longer needed.
+// Applied records the time of ch if it pauses automatic failovers, or is a promotion that counts against the failover
+// budget. It forgets the times that are no longer needed.
 func (p *Pauses) Applied(ch ledger.Change) {
 	stamps := slices.Clip(ch.Primary.Automatic)
 	if paused := ch.Primary.Paused; paused != nil {

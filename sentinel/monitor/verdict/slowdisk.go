@@ -7,12 +7,12 @@ import (
 	"valkey/sentinel/warning"
 )
 
-// slowDiskRest is how long a slow primary keeps its role after any failover, completed or not. The slowness may come
-// with being the primary, and the role must not keep rotating then.
+// slowDiskRest is how long a primary with a slow disk keeps its role after any failover, completed or not. The
+// primary's load may be what makes a disk slow, and the role must not then keep moving from server to server.
 const slowDiskRest = 5 * time.Minute
 
-// slowDisk is the state for handing over from a primary whose slow disk delays every write in strict mode. As a replica
-// it can then be dropped from the in-sync set.
+// slowDisk is the state for a planned failover away from a primary whose slow disk delays every write in strict mode.
+// Once that server is a replica, it can be dropped from the in-sync set.
 type slowDisk struct {
 	turn       Turn
 	restsUntil time.Duration

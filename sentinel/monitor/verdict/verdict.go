@@ -21,10 +21,11 @@ import (
 const (
 	// standbyDelay is how long a sentinel waits for each sentinel whose turn to propose comes before its own.
 	standbyDelay = 500 * time.Millisecond
-	// syncedSettle delays a Synced record, so that replicas that start together share one entry.
+	// syncedSettle delays the log entry that lists the synced replicas, so that replicas that start together share one
+	// entry.
 	syncedSettle = 200 * time.Millisecond
-	// epochRoom is how many epochs an Intent skips, because sentinels outside the group may have used them since they were
-	// last heard.
+	// epochRoom is how many epochs a new failover skips, because sentinels outside the group may have used those epochs
+	// since they were last heard.
 	epochRoom = 15
 )
 
@@ -55,7 +56,8 @@ type Judge struct {
 // no harm: the ledger refuses the second.
 type Turn struct{ since time.Duration }
 
-// Come reports whether it is this sentinel's turn. The wait starts when needed is first true, and is at least delay.
+// Come reports whether it is this sentinel's turn to propose. The wait starts when needed is first true, and lasts at
+// least delay.
 func (t *Turn) Come(f *observe.Fleet, needed bool, delay time.Duration) bool {
 	if !needed {
 		t.since = 0
@@ -79,10 +81,11 @@ func (j *Judge) Examine() {
 		f.FreshAfter = f.Now
 	}
 	for _, s := range f.Replicas {
-		// The driver lists the new primary among the replicas until its deferred switch, so PrimaryFault applies here too.
+		// The sentinel that runs a failover lists the new primary as a replica until it switches over, so PrimaryFault
+		// applies to replicas too.
 		fault := cmp.Or(j.absence(s), j.Owner.PrimaryFault(s))
 		if s.Judge(fault != "", fault) && f.Primary.CrashDue() != 0 {
-			// The primary is examined again, since the evidence of its crash may have been waiting for this replica.
+			// Examine the primary again: declaring it crashed may have been waiting for this replica's state to change.
 			f.Timer.Touch()
 		}
 	}
@@ -173,8 +176,8 @@ func (j *Judge) proposeInTurn(s *observe.Server) {
 		j.Proposer.Offer(r)
 		return
 	}
-	// A new primary may die before its replicas follow, so its replication id is recorded without waiting for End. The
-	// delay lets the driver's entries and orders go first.
+	// A new primary may die before its replicas follow, so its replication id is recorded without waiting for the failover
+	// to end. The delay lets the failover's own log entries and commands go first.
 	healthy := !s.Down() && p.Down == nil
 	calm := p.Failover == nil
 	delay := time.Duration(0)
@@ -201,8 +204,8 @@ func (j *Judge) proposeInTurn(s *observe.Server) {
 	}
 }
 
-// lineageNews returns the Lineage records for the primary's new replication id. After a restore it adds a Synced record
-// with an empty list, since no replica has the restored data yet.
+// lineageNews returns the log records that tell the group the primary's new replication id. After a restore it adds a
+// record with an empty list of in-sync replicas, since no replica has the restored data yet.
 func (j *Judge) lineageNews() (records []ledger.Record) {
 	f, p := j.Fleet, j.Fleet.Agreed
 	for _, name := range slices.Backward(j.Survey.News) {
@@ -214,8 +217,8 @@ func (j *Judge) lineageNews() (records []ledger.Record) {
 	return records
 }
 
-// tally counts the reports that the primary s is down, and returns the records that follow from them: Down, Intent or
-// Up.
+// tally counts the sentinels' reports that the primary s is down, and returns the log records that follow from them:
+// Down (a quorum agrees), Intent (a failover begins) or Up (the quorum is gone).
 func (j *Judge) tally(s *observe.Server) (records []ledger.Record) {
 	f, p := j.Fleet, j.Fleet.Agreed
 	counted := slices.DeleteFunc(slices.Clone(p.Reports), func(id string) bool { return f.InContact(id) == 0 })
@@ -273,7 +276,8 @@ func (j *Judge) Intent(kind ledger.Kind) *ledger.Intent {
 
 // syncedNews returns the Synced record that brings the ledger's list of synced replicas up to date. It returns nil if
 // the list is current, or cannot be determined. After a power cut, a RESET or the loss of a configuration file, that
-// list is all that is known of the replicas. A replica that is down stays on it; one that has strayed is removed.
+// list is all that is known of the replicas. A replica that is down stays on it; one that no longer follows the primary
+// or has an unknown replication id is removed.
 func (j *Judge) syncedNews() *ledger.Synced {
 	f := j.Fleet
 	p := j.Fleet.Agreed
@@ -302,9 +306,9 @@ func (j *Judge) syncedNews() *ledger.Synced {
 	return &ledger.Synced{Ref: p.Ref, Addr: p.Addr, RunID: s.RunID, Durable: s.Durable, Replicas: slices.Clone(list)}
 }
 
-// Disown proposes to remove the foreign ones among servers from the ledger's list of synced replicas. It reports
-// whether any is still listed. Such a server must get no order yet, or it would pass for a replica with the primary's
-// data.
+// Disown proposes to remove from the ledger's list of synced replicas each of the given servers that has unrelated data
+// or follows an unwatched primary. It reports whether any of those is still listed. Such a server must not be
+// reconfigured yet, or it would pass for a replica with the primary's data.
 func (j *Judge) Disown(servers ...*classify.Server) bool {
 	f, p := j.Fleet, j.Fleet.Agreed
 	rest := slices.DeleteFunc(slices.Clone(p.Synced), func(c ledger.Copy) bool {
