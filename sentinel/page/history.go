@@ -29,7 +29,8 @@ type decision struct {
 	Detail string       `json:"detail"`
 	Text   string       `json:"text"`
 
-	// Code and Problem come from the warning in a remark. The warning's remedy is left out, since it may be outdated.
+	// Code and Problem are set for a "remark", a history entry that records a warning. The warning's suggested remedy is
+	// left out, since it may be outdated.
 	Code    string `json:"code,omitempty"`
 	Problem string `json:"problem,omitempty"`
 }
@@ -120,8 +121,8 @@ func lastFailover(all []ledger.Decision) *timeline {
 	return t
 }
 
-// evidence returns the "odown" entry that is still in force at the end of all, preceded by the reports that led to it.
-// It returns nil if there is none.
+// evidence returns the "odown" entry that is still in force after the last of the given decisions, preceded by the
+// reports that led to it. It returns nil if there is none.
 func evidence(all []ledger.Decision) []ledger.Decision {
 	var reports, agreed []ledger.Decision
 	for _, d := range all {

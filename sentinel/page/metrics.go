@@ -47,7 +47,7 @@ func (s site) metrics(r web.Request) web.Reply {
 	return m.Reply()
 }
 
-// past is what the metrics take from a primary's history.
+// past is what the metrics take from a primary's HISTORY: its last failover and the time of its last backup.
 type past struct {
 	failover *timeline
 	backup   time.Time

@@ -11,7 +11,7 @@ import (
 type problem struct {
 	Code   string `json:"code,omitempty"`
 	Blocks bool   `json:"blocks-failover,omitempty"`
-	// Summary is the first clause of the first finding.
+	// Summary is a short title: the first clause of Findings[0].
 	Summary  string   `json:"summary"`
 	Findings []string `json:"findings"`
 	Remedy   string   `json:"remedy,omitempty"`
@@ -48,7 +48,8 @@ func (f *fleet) serving() bool {
 // problemList merges warnings that have the same code and remedy.
 type problemList struct {
 	all []problem
-	// serving suppresses advice to use FORCE, which could lose writes that the working primary still holds.
+	// serving is true while the primary works. It suppresses the advice to use FAILOVER FORCE, which could lose writes
+	// that the primary still holds.
 	serving bool
 }
 

@@ -234,8 +234,9 @@ func (v *views) fleet(g *Group) fleet {
 	return f
 }
 
-// servers returns the primary whose address clients are given, and the other servers. The driver of a failover keeps
-// the old primary in its record until the replicas follow, so the roles may differ from those in the records.
+// servers returns the primary whose address clients are given, and the other servers. The sentinel that runs a failover
+// still lists the old primary in SENTINEL PRIMARY until the replicas follow the new one, so the roles may differ from
+// those in its replies.
 func (v *views) servers(primary record) (server, []server) {
 	members := strings.Split(primary["sync-members"], ",")
 	describe := func(r record) server {
