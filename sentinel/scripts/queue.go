@@ -30,7 +30,7 @@ type lane struct {
 
 // Queue holds a sentinel's waiting and running scripts. All times are the monitor's: durations since its start.
 type Queue struct {
-	// lanes holds the reconfigurations at index 0, and the notifications at index 1.
+	// lanes holds the client reconfiguration scripts at index 0, and the notification scripts at index 1.
 	lanes   [2]lane
 	timings monitor.Timings
 	report  func(monitor.Emit)

@@ -121,7 +121,8 @@ func TestTimeout(t *testing.T) {
 	}
 }
 
-// TestFullQueue: the oldest notification that does not run is dropped, and reconfigurations are unaffected.
+// TestFullQueue checks that a full queue drops the oldest notification script that is not running, and never a
+// reconfiguration script.
 func TestFullQueue(t *testing.T) {
 	b := newBench()
 	b.Add(monitor.Script{Path: "retried", Reconfig: true}, b.now)
