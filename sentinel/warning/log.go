@@ -54,7 +54,8 @@ func (l *Log) Lasts(w Warning, now, after, every time.Duration) bool {
 	return due
 }
 
-// Sweep forgets the warnings that were not passed to Lasts at now, unless they were logged within the last minute.
+// Sweep forgets the warnings whose condition has ended, meaning that [Log.Lasts] was not called for them with this
+// value of now. It keeps those logged within the last minute.
 func (l *Log) Sweep(now time.Duration) {
 	maps.DeleteFunc(l.lasting, func(_ Warning, s span) bool {
 		return s.seen != now && (s.written == 0 || now-s.written >= time.Minute)

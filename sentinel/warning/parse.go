@@ -58,8 +58,9 @@ func (w Warning) ForShard() Warning {
 	return w
 }
 
-// parse splits the text of a warning of kind k into problem and remedy. It finds the remedy by the fixed words with
-// which k.Remedy begins. Only the first clause is used, since WithoutForce may have removed later ones.
+// parse splits the text of a warning of kind k into problem and remedy. It finds the remedy by searching for the fixed
+// words with which the template k.Remedy begins. It takes those words only from the first clause, since WithoutForce
+// may have removed later clauses from the text.
 func (k *Kind) parse(text string) Parts {
 	opening, _, _ := strings.Cut(k.Remedy, "<")
 	opening, _, _ = strings.Cut(opening, "; ")
