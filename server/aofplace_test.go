@@ -32,7 +32,7 @@ func relaunch(t *testing.T, stop func() error, dir string, between func(), args 
 	return socket, stop
 }
 
-// stockAppends appends text to the AOF's last increment as stock Valkey would, without a note of the replication
+// stockAppends appends text to the AOF's last incremental file as stock Valkey would, without recording the replication
 // offset.
 func stockAppends(t *testing.T, dir, text string) (name string) {
 	t.Helper()
@@ -103,7 +103,8 @@ func TestPrimaryRestartsFromLog(t *testing.T) {
 		t.Errorf("the stream goes on with %q", words)
 	}
 
-	// More than a batch after the last note cannot be a torn write, so replicas cannot resume.
+	// If more than one batch of commands follows the last replication position recorded in the AOF, a torn write cannot
+	// explain it, so replicas cannot resume.
 	id = replicationField(t, socket, "master_replid")
 	offset = replicationOffset(t, socket)
 	socket, stop = relaunch(t, stop, dir, func() {
@@ -118,8 +119,8 @@ func TestPrimaryRestartsFromLog(t *testing.T) {
 	}
 }
 
-// TestEditedLogIsNoHistory: an operator takes a FLUSHALL out of the file. Replicas that have run it must get a full
-// sync.
+// TestEditedLogIsNoHistory removes a FLUSHALL from the AOF by hand, as an operator might. After the restart, replicas
+// that had run the FLUSHALL must get a full sync.
 func TestEditedLogIsNoHistory(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -212,7 +213,8 @@ func replicationOffset(t *testing.T, socket string) int64 {
 	return n
 }
 
-// TestSlowScriptsAreReplayed: scripts that yield, alone and in a transaction, end before what follows them in the file.
+// TestSlowScriptsAreReplayed loads an AOF with scripts slow enough to yield, both alone and in a transaction. Each must
+// finish before the next command in the file runs.
 func TestSlowScriptsAreReplayed(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)

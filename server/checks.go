@@ -19,7 +19,8 @@ type checks struct {
 	probe *lagProbe
 }
 
-// health passes while the server executes commands. It ignores what a restart would not cure, such as a full disk.
+// health is the liveness check, which succeeds while the server executes commands. It ignores what a restart would not
+// cure, such as a full disk.
 func (c *checks) health() web.Verdict {
 	e := c.s.engine
 	switch _, actions, leftMs := e.Pauses.Info(); {
@@ -75,7 +76,7 @@ func (c *checks) clusterDown() bool {
 	return v != nil && !v.OK && len(v.Runs) > 0
 }
 
-// primary passes on a primary that serves data and accepts writes.
+// primary is the health check that succeeds if this server is a primary that serves data and accepts writes.
 func (c *checks) primary() web.Verdict {
 	if c.s.replica.On() {
 		return web.Failed("this server is a replica")
@@ -94,7 +95,8 @@ func (c *checks) primary() web.Verdict {
 	return web.Verdict{}
 }
 
-// replica passes on a replica that serves data and executes its primary's stream.
+// replica is the health check that succeeds if this server is a replica that serves data and executes its primary's
+// stream.
 func (c *checks) replica() web.Verdict {
 	link := c.s.replica.Link()
 	if link == nil {

@@ -70,16 +70,16 @@ func (s *Server) openCluster() error {
 	return nil
 }
 
-// followRole tells the shard of a strict cluster, if there is one, that the server's role or in-sync set may have
-// changed.
+// followRole tells s.shard, which exists only in a strict cluster (one led by sentinels), that the server's role or
+// in-sync set may have changed.
 func (s *Server) followRole() {
 	if s.shard != nil {
 		s.shard.Follow()
 	}
 }
 
-// awaitsReplicas reports whether the server is a cluster primary that has restarted, and makes its clients wait until
-// its replicas have seen a full sync.
+// awaitsReplicas reports whether the server is a restarted cluster primary that holds off clients until the replicas
+// that are ahead of it have accepted or refused a full sync.
 func (s *Server) awaitsReplicas() bool { return s.cluster != nil && s.cluster.AwaitsReplicas() }
 
 // replicasOfTarget counts the replicas that could be promoted in place of the node to which MIGRATE sends key.

@@ -18,8 +18,8 @@ const (
 	// growth of the heap.
 	collectorFloor = 16 << 20
 
-	// The further allowance for garbage is what is allocated in garbagePeriod, clamped between garbageMin and garbageMax
-	// bytes, and at least 1/garbageParts of the live heap.
+	// Beyond the ballast, the heap may hold as much garbage as is allocated in garbagePeriod. That amount is clamped
+	// between garbageMin and garbageMax bytes, but is at least 1/garbageParts of the live heap.
 	garbageMin    = 2 << 20
 	garbageMax    = 8 << 20
 	garbageParts  = 16

@@ -43,8 +43,8 @@ func (h *handler) Run(r *netloop.Round) {
 		r.Loop.State = l
 	}
 	reads := l.resolve(h.s.engine, r)
-	// If there are no reads to run, the shared lock would only move prefetching out of the exclusive lock, which is not
-	// worth waiting for.
+	// Take the shared lock only if there are reads to run. Otherwise it would merely move prefetching out of the exclusive
+	// lock, which is not worth the wait.
 	shared := l.parallel && len(r.Commands) > 0 && l.reader.Enter(reads, clock.Read)
 	afterDue := shared && h.share(r, l)
 	if !shared || afterDue || len(l.rest)+len(r.Notified)+len(r.Grown) > 0 {
@@ -56,16 +56,16 @@ func (h *handler) Run(r *netloop.Round) {
 	h.s.storage.Commit()
 }
 
-// share runs the part of a round that needs only the shared lock, and releases that lock. afterDue reports that clients
-// hold too much memory, so that the round must take the exclusive lock to run Engine.After.
+// share runs the part of an event-loop round that needs only the shared lock, and releases that lock. afterDue reports
+// that clients hold too much memory, so that the round must take the exclusive lock to run Engine.After.
 func (h *handler) share(r *netloop.Round, l *lane) (afterDue bool) {
 	defer h.s.reportCrash()
 	l.read(r, !h.s.shutdown.Done && h.s.strict.Steady())
 	return l.reader.Leave(r.Loop.Index, len(r.Commands)-len(l.rest))
 }
 
-// execute runs the part of a round that needs the exclusive lock, and releases that lock. If shared is set, it runs
-// only the commands that share has left; otherwise it runs them all.
+// execute runs the part of an event-loop round that needs the exclusive lock, and releases that lock. If shared is set,
+// handler.share has already run some commands under the shared lock, and execute runs only the rest.
 func (h *handler) execute(r *netloop.Round, l *lane, shared bool) {
 	e := h.s.engine
 	defer e.Unlock()
@@ -115,7 +115,7 @@ func (h *handler) runAt(r *netloop.Round, l *lane, i int) {
 	if l.requests[i].Client.HasLeft() {
 		cmd.Conn.Hold(flow.ForClient)
 	} else if h.s.engine.Front.ShortOfMemory() && r.Ready(i) {
-		cmd.Conn.Hold(flow.ForServer) // The Flush below ends this hold.
+		cmd.Conn.Hold(flow.ForServer) // Suspend its requests until the Flush below.
 	}
 	if r.Take(i) {
 		h.run(&l.conns, cmd, &l.requests[i])
@@ -125,7 +125,7 @@ func (h *handler) runAt(r *netloop.Round, l *lane, i int) {
 	}
 }
 
-// run executes a command, unless another client's command of the same round has killed its client.
+// run executes a command, unless an earlier command of the same event-loop round has killed the client that sent it.
 func (h *handler) run(conns *shell.Conns, cmd *netloop.Command, p *engine.Prepared) {
 	cl := p.Client
 	switch {
@@ -158,7 +158,8 @@ func (h *handler) Closed(c *netloop.Conn) {
 	c.State = nil
 }
 
-// Note handles a front port's notice that it no longer needs the kept session with this ticket.
+// Note handles a front port's notice that it will not need to recover a session. ticket is the secret that identifies
+// the session.
 func (h *handler) Note(ticket [mux.NoteBytes]byte) {
 	h.s.engine.Lock()
 	defer h.s.engine.Unlock()

@@ -77,5 +77,6 @@ func (d debugging) PauseSweep(on bool) { d.s.loops.PauseSweep(on) }
 // instead.
 func (d debugging) StopAtCopies(on bool) { d.s.pause.Set(on) }
 
-// KeepStreams is DEBUG DELAY-RDB-CLIENT-FREE-SECONDS.
+// KeepStreams implements DEBUG DELAY-RDB-CLIENT-FREE-SECONDS: it sets how long the stream is kept for a dual-channel
+// replica after its snapshot connection has closed.
 func (d debugging) KeepStreams(t time.Duration) { d.s.primary.KeepStreams(t) }

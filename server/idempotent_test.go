@@ -8,8 +8,8 @@ import (
 	"valkey/testenv"
 )
 
-// TestRepeatedMessagesAreRecognizedAfterAnyEvent uses a stream key that is large enough to be saved and loaded in
-// pieces.
+// TestRepeatedMessagesAreRecognizedAfterAnyEvent checks that XADD IDMP still detects duplicates after restarts, a
+// failover and an AOF rewrite. The stream is large enough to be saved and loaded in pieces.
 func TestRepeatedMessagesAreRecognizedAfterAnyEvent(t *testing.T) {
 	const messages = 9000
 	for _, args := range [][]string{

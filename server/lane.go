@@ -12,7 +12,7 @@ import (
 
 // lane is the handler's state for one event loop. It is stored in the loop's State field.
 type lane struct {
-	// requests holds the round's commands, after their lookup in the command table.
+	// requests holds the commands of the loop's current iteration, after their lookup in the command table.
 	requests []engine.Prepared
 	// rest holds the indexes of the requests that are left for the exclusive lock.
 	rest  []int
@@ -39,8 +39,8 @@ func (l *lane) lockExclusive(e *engine.Engine) {
 	}
 }
 
-// resolve looks up the commands of a round, without a lock. It reports whether the first command of any connection is a
-// read that can run in parallel.
+// resolve looks up, without a lock, the commands that one iteration of the event loop has received. It reports whether
+// the first command of any connection is a read that can run in parallel.
 func (l *lane) resolve(e *engine.Engine, r *netloop.Round) (reads bool) {
 	l.requests = slices.Grow(l.requests[:0], len(r.Commands))[:len(r.Commands)]
 	for i := range l.requests {
@@ -98,7 +98,8 @@ func (l *lane) tryRead(r *netloop.Round, i int) (done bool) {
 	return true
 }
 
-// countPrefetch counts what Valkey's I/O threads would have prefetched: the batches of all loops but the first.
+// countPrefetch updates the prefetch statistics. Only loops other than the first count, as they stand for Valkey's I/O
+// threads.
 func countPrefetch(stats *session.Stats, r *netloop.Round, window []engine.Prepared) {
 	if r.Loop.Index > 0 {
 		stats.PrefetchBatches++

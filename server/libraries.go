@@ -52,8 +52,8 @@ func (s *Server) openModulesAndUsers(attach AttachLibraries) error {
 }
 
 // whyNotLoaded replaces the library loader in the static build, and returns why l cannot be loaded. The error normally
-// advises installing the server that can load libraries. For an optional library whose file is missing that would not
-// help, as the static server does not look for the other server in that case.
+// advises installing configs.HostProgram, the build that can load libraries. It does not if l is optional and its file
+// is missing, since the server would not switch to that build for such a library.
 func whyNotLoaded(l configs.Library) error {
 	if _, err := os.Stat(l.Path); err != nil && l.Without != "" {
 		return fmt.Errorf("%s: %s", l.Path, configs.Strerror(err))

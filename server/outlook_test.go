@@ -7,7 +7,8 @@ import (
 	"valkey/frontend/outlook"
 )
 
-// outlookFor runs commands, which must reply OK, and returns the outlook that the server then reports to a sentinel.
+// outlookFor runs commands, which must reply OK, and returns the outlook (the facts that predict failover problems)
+// that the server then reports to a sentinel.
 func outlookFor(t *testing.T, socket string, commands ...string) outlook.Outlook {
 	t.Helper()
 	commands = append(commands, "CLIENT SETNAME sentinel-0123abcd-cmd")

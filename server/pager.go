@@ -8,9 +8,9 @@ import (
 	"valkey/store"
 )
 
-// The pager faults in prefaultBytes ahead of a big data set. That covers a tick of 100 ms at 160 MB/s of growth, which
-// is faster than one loop fills memory. While the data grows, it runs every prefaultPause, so that each step stays
-// short.
+// The pager keeps prefaultBytes of memory faulted in beyond the end of a big data set. That lasts for a tick of 100 ms
+// at 160 MB/s of growth, which is faster than one event loop fills memory. While the data grows, the pager runs every
+// prefaultPause, so that each step stays short.
 const (
 	prefaultPause = 10 * time.Millisecond
 	prefaultBytes = 16 << 20
@@ -26,7 +26,7 @@ type pager struct {
 	wake  chan struct{}
 }
 
-// tend wakes the pager if the arena has grown.
+// tend wakes the pager, which faults in memory ahead of use, if the store's arena has grown.
 func (p pager) tend() {
 	if p.store.Prefaultable(prefaultBytes) {
 		wake.Up(p.wake)

@@ -46,7 +46,8 @@ var parallelOptions = []string{
 	"--maxmemory-policy", "allkeys-lfu", "--lfu-log-factor", "0", "--lfu-decay-time", "0",
 }
 
-// fillForReads makes the keys of parallelReads, and returns those calls for both sizes.
+// fillForReads creates the keys that parallelReads uses, in a small and a large size, and returns those reads for both
+// sizes.
 func fillForReads(c *testenv.Client) (calls [][]any) {
 	for _, size := range []int{3, 600} {
 		lines := []string{`JSON.SET j# $ {"s":"text","a":[]}`}

@@ -35,7 +35,7 @@ type copying struct {
 	// last is sent at the end of the stream.
 	last string
 
-	// resumes makes the primary send last after a partial resync too.
+	// resumes makes the primary send the field last after a partial resync too.
 	resumes bool
 
 	// applied and durable are the offsets in the replica's last REPLCONF ACK.
@@ -153,8 +153,8 @@ func logIsOn(t *testing.T, socket string) bool {
 	return true
 }
 
-// restartEvery limits the restart check to every n-th fault, since each server keeps a terabyte of address space for
-// good.
+// restartEvery limits the restart check to every n-th fault, since each server that is started reserves a terabyte of
+// address space and never releases it.
 const restartEvery = 2
 
 // TestReplicaWhoseDiskFails fails the N-th file operation of a replica, N = 1, 2, …, during a full sync. The replica
@@ -220,7 +220,7 @@ func TestReplicaWhoseDiskFails(t *testing.T) {
 				t.Errorf("%d copies without a fault", p.asked)
 			}
 		})
-		if !hit { // The fault came after the full sync, if at all: every operation is covered.
+		if !hit { // The fault came after the full sync, if at all, so every operation has been tested.
 			if n < 30 {
 				t.Errorf("only %d operations", n)
 			}

@@ -24,7 +24,8 @@ func (s *Server) follow(address configs.HostPort, handover func(accepted bool)) 
 	s.replica.Follow(address, handover)
 	s.replica.Begin()
 	s.followRole()
-	if handover == nil { // A FAILOVER may still be aborted, so failoverAnswered does this once the target accepts.
+	// A FAILOVER may still be aborted, so failoverAnswered runs this block's steps once the target accepts.
+	if handover == nil {
 		s.sessions.HandOver()
 		s.engine.EndWaits(s.engine.Front.OrderedBySentinel())
 	}
@@ -52,7 +53,8 @@ func (s *Server) promote() {
 	s.engine.Observers.Announce(observe.Announcement{Kind: observe.RoleChanged})
 }
 
-// runningSession identifies the kept session whose command is running, for strict.Options.Running.
+// runningSession identifies the kept session (a client connection that survives failovers) whose command is running,
+// for strict.Options.Running.
 func (s *Server) runningSession() (r strict.Running) {
 	r.Session, r.Number = s.sessions.Coverage.Running()
 	return r
@@ -104,7 +106,7 @@ func (h host) Synchronize(cl *session.Client, y engine.Sync) error {
 func (s *Server) requestTakeover(cl *session.Client, y engine.Sync) (waits bool, err error) {
 	s.log.Info().Str("history", y.ID).Msg("The primary asks this replica to take over")
 	switch {
-	case s.strict.Awaited(): // The sentinels' order has promoted this server already.
+	case s.strict.Awaited(): // The sentinels have already promoted this server, in strict mode.
 		s.strict.Release(y.Ended)
 		return false, nil
 	case !s.replica.On():

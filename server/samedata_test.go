@@ -26,7 +26,7 @@ type condition struct {
 	name string
 	// args are extra arguments for the server.
 	args []string
-	// every is the number of batches between two runs of say.
+	// every is how many batches of writes pass between two runs of the command in the field say.
 	every int
 	// say is a command to run periodically.
 	say []any

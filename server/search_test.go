@@ -125,7 +125,8 @@ func TestSearchEvictsOnlyTheExcess(t *testing.T) {
 		const freed = keys * 100 // more than the keys take without their index
 		c.Do("CONFIG", "SET", "maxmemory", infoNumber(t, c, "used_memory")-freed)
 		left := c.Do("DBSIZE").(int64)
-		// A numeric index keeps 35 % of its keys, or 30 % if its worker reports meanwhile that its arrays did not shrink.
+		// With a numeric index, 35 % of the keys survive eviction, or 30 % if the index's worker reports meanwhile that its
+		// arrays did not shrink.
 		if left == keys || left < keys/5 {
 			t.Errorf("%s: %d of %d keys are left", field, left, keys)
 		}
@@ -302,8 +303,8 @@ func TestSearchDefinitionsInFiles(t *testing.T) {
 	}
 }
 
-// TestSearchDefinitionsAsStored loads the first format of the AUX field search-indexes. A limit that has been lowered
-// since the save does not apply.
+// TestSearchDefinitionsAsStored loads index definitions from the oldest format of the AUX field search-indexes. They
+// must load even if they exceed a limit that has been lowered since the save.
 func TestSearchDefinitionsAsStored(t *testing.T) {
 	const stored = "*2\r\n$6\r\nSELECT\r\n$1\r\n1\r\n" +
 		"*7\r\n$9\r\nFT.CREATE\r\n$3\r\nidx\r\n$6\r\nSCHEMA\r\n$1\r\nn\r\n$7\r\nNUMERIC\r\n$1\r\nt\r\n$3\r\nTAG\r\n"
@@ -317,8 +318,8 @@ func TestSearchDefinitionsAsStored(t *testing.T) {
 	wantReply(t, c.Pipeline(words("SELECT 1"), words("FT.SEARCH idx @n:[7,7]")), "[OK [1 k [n 7]]]")
 }
 
-// TestSearchVersionsAsStored loads the entries that follow the index definitions in the AUX field search-indexes, in a
-// cluster.
+// TestSearchVersionsAsStored checks that a cluster node loads the change times, tombstones and word lists that follow
+// the index definitions in the AUX field search-indexes.
 func TestSearchVersionsAsStored(t *testing.T) {
 	var stored []byte
 	for _, command := range [][]string{
@@ -372,7 +373,8 @@ func TestSearchLeavesTheCoreAlone(t *testing.T) {
 	wantReply(t, replica.Do(countAll...), "[1]")
 }
 
-// TestSearchServesWhileAGraphIsBuilt: after a load, writes and complete queries do not wait for the graph.
+// TestSearchServesWhileAGraphIsBuilt checks that while an HNSW graph is rebuilt after a load, writes and queries do not
+// wait for it, and queries still find every document.
 func TestSearchServesWhileAGraphIsBuilt(t *testing.T) {
 	const keys = 5000
 	_, c := startSearch(t, "--dir", t.TempDir())

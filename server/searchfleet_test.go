@@ -191,7 +191,8 @@ func (f *searchFleet) check(t *testing.T, m model, when string) (matches int) {
 	return matches
 }
 
-// TestSearchDefinitionsLast: added fields, aliases and the deletions of a drop outlast whatever happens to a fleet.
+// TestSearchDefinitionsLast checks that added fields, aliases and the key deletions of a dropped index survive
+// restarts, a failover and an AOF rewrite.
 func TestSearchDefinitionsLast(t *testing.T) {
 	const keys = 1000 // enough to take several time slices
 	for _, args := range [][]string{

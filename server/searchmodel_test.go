@@ -160,7 +160,8 @@ func (m model) filter(depth int, near []float32) (string, func(*record) bool) {
 	return "(" + a + " | " + b + ")", func(r *record) bool { return f(r) || g(r) }
 }
 
-// wordsFilter is filter for one condition on the tags or the text.
+// wordsFilter returns a random query condition on the tags or the text, and a function that evaluates the same
+// condition on a record.
 func (m model) wordsFilter() (string, func(*record) bool) {
 	hasTag := func(match func(tag, part string) bool, part string) func(*record) bool {
 		return func(r *record) bool {
@@ -192,7 +193,8 @@ func (m model) wordsFilter() (string, func(*record) bool) {
 	return word, hasText(word)
 }
 
-// rangeFilter is filter for one condition on the number, the location or the vector.
+// rangeFilter returns a random query condition on the number, the location or the vector, and a function that evaluates
+// the same condition on a record.
 func (m model) rangeFilter(near []float32) (string, func(*record) bool) {
 	n := float64(m.IntN(50))
 	switch m.IntN(5) {
@@ -319,7 +321,7 @@ func (m model) check(t *testing.T, what string, c *testenv.Client, index string)
 		r.check(got[2], len(want), 3, 4, byTags)
 		r.check(got[3], len(want), 1, 6, byText)
 		r.want = slices.DeleteFunc(want, func(r *record) bool { return r.V == nil })
-		// At this size and EF, a graph misses nothing.
+		// With this few documents and this EF, an HNSW search misses nothing.
 		r.check(got[4], min(k, len(r.want)), 0, k, func(r *record) float64 { return r.distance(near) })
 	}
 	ranked.check(t, what, replies[len(commands)], all)

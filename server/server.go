@@ -108,7 +108,7 @@ type Server struct {
 	stop context.CancelFunc
 	// ready is closed when the data is loaded.
 	ready chan struct{}
-	// ballast is never touched; see collectorFloor.
+	// ballast is an unused allocation that makes the garbage collector run less often on a tiny heap; see collectorFloor.
 	ballast []byte
 	heap    heapTrimmer
 }

@@ -31,7 +31,7 @@ type shutdown struct {
 	// signal is the number of the signal that has requested a shutdown, or 0.
 	signal  atomic.Int32
 	options engine.ShutdownOptions
-	// held is set once the log has said that a script which has changed data delays the shutdown.
+	// held is set once it has been logged that the shutdown is waiting for a script that has changed data.
 	held bool
 }
 
@@ -72,7 +72,7 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 		d.options = o
 		return true, nil
 	}
-	d.succession = core.Succession{} // A shutdown without FAILOVER overrides the wait.
+	d.succession = core.Succession{} // Without FAILOVER, stop waiting for a successor.
 	step := d.Begin(s.ending(), timeoutMs, s.engine.Now())
 	if step == core.Serve {
 		return true, nil
@@ -82,7 +82,8 @@ func (s *Server) prepareShutdown(o engine.ShutdownOptions, by string) (waits boo
 	if step == core.Finish {
 		return false, s.finishShutdown()
 	}
-	// A former primary keeps applying its successor's stream, since a strict one waits for that.
+	// A former primary keeps applying the new primary's stream, since in strict mode the new primary waits for its
+	// acknowledgements.
 	if s.replica.On() && len(s.engine.Repl.Replicas()) == 0 && !s.movesSlots() {
 		s.log.Info().Msg("Shutdown: waiting for front ports and clients to turn to the new primary")
 		return true, nil

@@ -53,7 +53,8 @@ func randomRules(rng *rand.Rand) string {
 	return strings.Join(rules, " ")
 }
 
-// Under Valkey's names the modules have the categories that release 0.4.0 gave them under every name.
+// A server whose modules are loaded under Valkey's names stands in for release 0.4.0, which gave them those ACL
+// categories under every name.
 func TestTheAdvisedRulesRestoreEveryUser(t *testing.T) {
 	former, now := testenv.Connect(t, start(t, valkeyNames...)), testenv.Connect(t, start(t, redisNames...))
 	config, err := configs.Load(configs.Source{FS: vfs.OS{}, Dir: t.TempDir(), Args: redisNames})

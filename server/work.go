@@ -61,8 +61,8 @@ func (s *Server) endBatch() {
 	s.tickBy(s.after())
 }
 
-// batch runs do under the engine lock, like Storage.Locked, but ends the batch itself instead of waking a loop. It
-// suits small, frequent batches.
+// batch runs do under the engine lock, like Storage.Locked. But it does the end-of-batch work itself, instead of waking
+// an event loop for that. It suits small, frequent batches.
 func (s *Server) batch(do func()) {
 	s.storage.Lock(false)
 	do()
