@@ -24,7 +24,8 @@ type Options struct {
 	Config *configs.Config
 	Engine *engine.Engine
 	Log    *shell.Log
-	// Announce schedules Message to be sent to the replicas, ahead of anything that is appended to the stream from now on.
+	// Announce schedules the ACL users ([Sync.Message]) to be sent to the replicas, ahead of anything that is appended to
+	// the replication stream from now on.
 	Announce func()
 }
 
@@ -33,7 +34,7 @@ type Sync struct {
 	Options
 	on state.Set
 
-	// key is the secret that the digest is keyed with.
+	// key is the secret with which the digest of the ACL users is keyed.
 	key string
 	// digest caches the result of UsersDigest; it is empty when out of date.
 	digest string
@@ -46,7 +47,7 @@ type Sync struct {
 
 	// wanted is the ACL text that the primary sent last, or empty for none.
 	wanted string
-	// differs lists why this server's users differ from wanted, as last logged.
+	// differs lists the reasons, as last logged, why this server's users differ from the primary's (the field wanted).
 	differs []string
 	// retryMs is when to retry adopting the users that differ, or a save that has failed.
 	retryMs clock.Instant
@@ -195,7 +196,8 @@ func (s *Sync) save() {
 	s.saveFailure, s.unsaved = failure, failure != "" && hasFile
 }
 
-// Offer returns the key of the digest for a replica's handshake, and whether the server shares its users.
+// Offer returns, for a replica's handshake, the secret with which the digest of the ACL users is keyed, and whether
+// this server shares its users.
 func (s *Sync) Offer() (key string, shares bool) { return s.key, s.Config.ReplicateAcl }
 
 // Message returns the REPLCONF USERS command for a replica. Its text is empty if the server does not share its users.
@@ -216,7 +218,8 @@ func (s *Sync) Message(knowsRoles bool) []byte {
 	return *message
 }
 
-// UsersDigest returns the value for INFO: a fingerprint of the key, a dash, and the digest.
+// UsersDigest returns the value by which INFO lets servers' ACL users be compared: a fingerprint of the digest's secret
+// key, a dash, and the digest of the users.
 func (s *Sync) UsersDigest() string {
 	if s.digest == "" {
 		name := sha256.Sum256([]byte(s.key))
