@@ -19,7 +19,7 @@ type Archive struct {
 	generations []*generation
 }
 
-// generation is a base and its increments.
+// generation is one AOF, current or replaced: a base file and its incremental files.
 type generation struct {
 	// name is the path of the manifest, or of the file if the AOF is a single file.
 	name  string
@@ -28,7 +28,7 @@ type generation struct {
 	until int64
 }
 
-// Extent is the first Size bytes of an open part.
+// Extent is the first Size bytes of an open file of the AOF.
 type Extent struct {
 	Sized
 	File vfs.File

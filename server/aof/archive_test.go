@@ -148,7 +148,7 @@ func TestReplacedPartsAreKeptForATime(t *testing.T) {
 		if _, _, err := openArchive(t, fsys, folder).At(began.Unix()); err == nil {
 			t.Error("the first files are still there")
 		}
-		for at, want := range had { // The archive that was opened earlier must still reach every time.
+		for at, want := range had { // The archive opened before the removal must still reach every point in time.
 			if p, _, err := archive.At(at + 1); err != nil || int64(len(commandsAt(p))) != want {
 				t.Errorf("at %d: %v (%v), want %d numbers", at, commandsAt(p), err, want)
 			}

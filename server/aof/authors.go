@@ -9,38 +9,44 @@ import (
 	"valkey/frontend/resp"
 )
 
-// Author is the kind of server that appended a stretch of an AOF, as far as its annotations show. A server continues
-// the increment that it finds, so one file can have commands from Redis and from several of our releases.
+// Author is the kind of server that appended a run of commands to an AOF, as far as the annotations show. A server
+// appends to the incremental file that it finds, so one file can have commands from Redis and from several of our
+// releases.
 type Author uint8
 
 // The authors.
 const (
-	// Anyone is Redis, Valkey, or a release before 0.5.0 without replicas. None of them writes notes or checksums.
+	// Anyone is Redis, Valkey, or one of our releases before 0.5.0 running without replicas. None of them writes
+	// replication positions or checksums into the AOF.
 	Anyone Author = iota
-	// Early is a release before 0.5.0, which writes position notes but no checksums.
+	// Early is one of our releases before 0.5.0, which annotates the AOF with replication positions but writes no
+	// checksums.
 	Early
 	// Summing is release 0.5.0 or later, which writes checksums.
 	Summing
 )
 
-// Stretch is a run of commands that have one author.
+// Stretch is a run of commands in an AOF that one kind of server (an [Author]) wrote.
 type Stretch struct {
-	// Part is the index of the AOF part, from 0 in the order of loading.
+	// Part is the index of the AOF file (base or incremental), from 0 in the order of loading.
 	Part int
-	// Start is the byte offset of the first command in that part.
+	// Start is the byte offset of the first command in that AOF file.
 	Start  int64
 	Author Author
 
-	// Heir is the first of our releases that is known to have loaded the stretch. It is Anyone if none has left a trace.
+	// Heir is the first of our releases that is known to have loaded these commands. It is Anyone if none has left a trace
+	// in the file.
 	Heir Author
-	// Reading is the word of the "#MEANING:" line that covers the stretch, or "". A covered stretch has no Heir.
+	// Reading is how a load interpreted these commands, as recorded by a later "#MEANING:" line in the AOF, or "". If it
+	// is set, Heir is not.
 	Reading string
 }
 
-// Authors are the stretches of a log, in order.
+// Authors divides an AOF into stretches, runs of commands that one kind of server wrote, in order.
 type Authors []Stretch
 
-// At returns the stretch that contains the command at byte offset start of the given part.
+// At returns the stretch (run of commands by one author) that contains the command at byte offset start of the AOF file
+// with the index part.
 func (a Authors) At(part int, start int64) Stretch {
 	next, _ := slices.BinarySearchFunc(a, start, func(s Stretch, start int64) int {
 		if s.Part < part || s.Part == part && s.Start <= start {
@@ -54,7 +60,7 @@ func (a Authors) At(part int, start int64) Stretch {
 	return a[next-1]
 }
 
-// Last returns the stretch that ends the log, and false if the log has no command.
+// Last returns the AOF's last run of commands by one author, and false if the AOF has no command.
 func (a Authors) Last() (Stretch, bool) {
 	if len(a) == 0 {
 		return Stretch{}, false
@@ -63,16 +69,17 @@ func (a Authors) Last() (Stretch, bool) {
 }
 
 // NoteMeaning makes the AOF write a "#MEANING:" line before its next append. The line records how this load interpreted
-// the commands without a known author, so that later loads do the same. It must be called before Start.
+// the commands for which it is unknown what kind of server wrote them, so that later loads do the same. It must be
+// called before Start.
 func (l *Log) NoteMeaning(reading string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.meaningNote = resp.MeaningNote + reading + "\r\n"
 }
 
-// FindAuthors works out from an AOF's annotations who wrote its commands. It stops at damage, which the load reports.
-// summing means that the base comes from a release that writes checksums, which is then also the author of a first
-// increment that has none yet.
+// FindAuthors works out from an AOF's annotations what kind of server wrote each command. It stops at damage, which the
+// load reports. summing means that the base file comes from a release that writes checksums. That release is then also
+// taken to have written the first incremental file, even if it has no checksum yet.
 func FindAuthors(parts []Extent, summing bool) Authors {
 	t := tracer{fresh: summing}
 	for i, p := range parts {
@@ -82,32 +89,35 @@ func FindAuthors(parts []Extent, summing bool) Authors {
 	return t.stretches
 }
 
-// tracer tracks the author while an AOF is read. Every process begins its commands with SELECT, so only at a SELECT can
-// the author change without an annotation.
+// tracer works out, while an AOF is read, which kind of server (the [Author]) wrote each command. Every process begins
+// its commands with SELECT, so only at a SELECT can the author change without an annotation.
 type tracer struct {
 	stretches Authors
 	part      int
 
-	// running is the author of the last command or note.
+	// running is the kind of server that wrote the last command or annotation.
 	running Author
 	// fresh is true if a process that writes checksums has just begun, and has appended no command yet.
 	fresh bool
 
 	// summed, noted, heired and covered are indexes into stretches.
 
-	// summed is the first stretch that the next checksum covers.
+	// summed is the first stretch (run of commands by one author) that the next checksum in the AOF covers.
 	summed int
-	// noted is the first stretch after the last position note of an Early author, or -1 if this part has no such note.
+	// noted is the first stretch (run of commands) after the last replication-position annotation that an [Early] release
+	// wrote, or -1 if this AOF file has no such annotation.
 	noted int
-	// heired is the first stretch that has neither an Heir nor a Reading yet.
+	// heired is the first stretch (run of commands) for which no later load is known yet: it has neither an Heir nor a
+	// Reading.
 	heired int
-	// covered is the first stretch that the last "#MEANING:" line covers.
+	// covered is the first stretch (run of commands) to which the last "#MEANING:" line of the AOF applies.
 	covered int
 
 	// correctable is true if no command has followed the last "#MEANING:" line, so another such line replaces it.
 	correctable bool
 
-	// position is true if the last annotation is a position note. Unless a checksum follows, its author is Early.
+	// position is true if the last annotation recorded a replication position. Unless a checksum follows, an [Early]
+	// release wrote it.
 	position bool
 }
 
@@ -175,7 +185,8 @@ func (t *tracer) noteMeaning(reading string) {
 	t.inherit(Anyone, reading)
 }
 
-// endPosition handles a pending position note that no checksum has followed, which shows an Early author.
+// endPosition handles a replication-position annotation that no checksum has followed. That shows that an [Early]
+// release wrote it.
 func (t *tracer) endPosition() {
 	if !t.position {
 		return
@@ -189,8 +200,8 @@ func (t *tracer) endPosition() {
 	t.noted = len(t.stretches)
 }
 
-// attribute assigns the stretches from index from onward to author. It merges them, so that memory does not grow with
-// each note.
+// attribute credits author with all stretches (runs of commands) starting at the index from. It merges them, so that
+// memory does not grow with each annotation in the file.
 func (t *tracer) attribute(from int, author Author) {
 	if from >= len(t.stretches) {
 		return
@@ -205,7 +216,8 @@ func (t *tracer) attribute(from int, author Author) {
 	t.summed = min(t.summed, len(t.stretches))
 }
 
-// inherit sets Heir and Reading on all stretches that have neither yet.
+// inherit records, on all stretches (runs of commands) that have neither yet, which release has loaded them (Heir) and
+// how it interpreted them (Reading).
 func (t *tracer) inherit(heir Author, reading string) {
 	for ; t.heired < len(t.stretches); t.heired++ {
 		s := &t.stretches[t.heired]

@@ -15,9 +15,9 @@ import (
 
 // CheckOptions say which repairs Check makes.
 type CheckOptions struct {
-	// Fix truncates a bad end of the last part, if Confirm allows it.
+	// Fix truncates the damaged end of the last AOF file, if Confirm allows it.
 	Fix bool
-	// Until truncates the last part at its first timestamp after this Unix time. 0 turns that off.
+	// Until truncates the last AOF file at its first timestamp after this Unix time. 0 turns that off.
 	Until int64
 	// Confirm asks the operator whether to truncate.
 	Confirm func() bool
@@ -58,7 +58,8 @@ type checker struct {
 	whole bool
 	// baseBytes is the size of the base, or 0 without one.
 	baseBytes int64
-	// strict is true if the last position note so far has an in-sync set.
+	// strict is true if the last replication position annotation read so far names an in-sync set, which means strict
+	// mode.
 	strict bool
 }
 
@@ -100,7 +101,7 @@ func isSnapshot(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("REDIS")) || rdb.IsSnapshot(head)
 }
 
-// parts checks all parts of a manifest.
+// parts checks all the files that a manifest lists.
 func (c *checker) parts(name string) error {
 	c.say("Start checking Multi Part AOF")
 	m, err := ReadManifest(c.fs, name)
@@ -244,7 +245,7 @@ func (c *checker) preamble(f vfs.File, file string, size int64) (int64, error) {
 // tornBytesMax is the longest bad end that a repair examines. A longer one is assumed to hold whole writes.
 const tornBytesMax = 64 << 20
 
-// onlyTorn reports whether the bad end of a part is what a crash leaves of one unfinished batch.
+// onlyTorn reports whether the damaged end of an AOF file is just what a crash leaves of one unfinished batch.
 func onlyTorn(f io.ReaderAt, from, to int64) bool {
 	end, err := io.ReadAll(io.NewSectionReader(f, from, min(to-from, tornBytesMax)))
 	return err == nil && len(end) < tornBytesMax && !HidesWrites(end, true) &&
@@ -252,8 +253,9 @@ func onlyTorn(f io.ReaderAt, from, to int64) bool {
 		!bytes.Contains(end, []byte("\n"+checksumPrefix))
 }
 
-// cut truncates the last part to size. An AOF of strict mode that loses whole writes is marked as damaged. Otherwise
-// its position notes would show the server as still having all that it acknowledged.
+// cut truncates the last AOF file to size. In strict mode, an AOF that thereby loses whole writes is marked as damaged.
+// Otherwise the replication positions recorded in it would show the server as still having every write that it
+// acknowledged.
 func (c *checker) cut(file string, size int64, losesWrites bool) error {
 	if c.o.BeforeCut != nil {
 		if err := c.o.BeforeCut(); err != nil {
@@ -268,7 +270,7 @@ func (c *checker) cut(file string, size int64, losesWrites bool) error {
 	return spoil(c.fs, file)
 }
 
-// repair asks for confirmation, and then truncates the file to its first good bytes.
+// repair asks for confirmation, and then truncates the file to the length good, where its valid part ends.
 func (c *checker) repair(file, name string, size, good int64, losesWrites bool) error {
 	c.say("This will shrink the AOF %s from %d bytes, with %d bytes, to %d bytes", name, size, size-good, good)
 	_, _ = fmt.Fprint(c.out, "Continue? [y/N]: ")
@@ -282,7 +284,7 @@ func (c *checker) repair(file, name string, size, good int64, losesWrites bool) 
 	return nil
 }
 
-// cutAt truncates the file at offset, where its first timestamp after CheckOptions.Until is.
+// cutAt truncates the file at offset, the position of its first timestamp later than CheckOptions.Until.
 func (c *checker) cutAt(offset int64, file, name string, last bool) error {
 	switch {
 	case offset == 0:

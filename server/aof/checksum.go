@@ -21,8 +21,8 @@ const (
 	checksumRestart = checksumPrefix + "\r\n"
 )
 
-// checksumEvery is the most bytes that an AOF without position notes leaves without a checksum at the end of a batch.
-// Where there are position notes, a checksum follows each.
+// checksumEvery is the most bytes that may lack a checksum at the end of a batch, in an AOF without annotations of the
+// replication position. In an AOF with such annotations, a checksum follows each of them.
 const checksumEvery = 4 << 10
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -46,24 +46,24 @@ func (c *checksum) appendNote(b []byte) []byte {
 // sums is the state of a Log's checksums. Its offsets count all bytes ever appended, like Log.mu.appended.
 type sums struct {
 	sum checksum
-	// added is the offset up to which sum covers the increment. All later bytes are still in the buffer.
+	// added is the offset up to which sum covers the incremental file. All later bytes are still in the buffer.
 	added int64
 	// noted is the offset at which the last checksum line ends.
 	noted int64
-	// reopened is true if the increment has earlier content and nothing has been appended yet, so the sum must be
-	// restarted.
+	// reopened is true if the incremental file has earlier content and nothing has been appended yet, so the checksum must
+	// be restarted.
 	reopened bool
 }
 
 // The methods of Log in this file need its lock.
 
-// beginSums starts the sum of an increment.
+// beginSums starts the checksum of an incremental AOF file. reopened says that the file already has content.
 func (l *Log) beginSums(reopened bool) {
 	l.mu.sums = sums{added: l.mu.appended, noted: l.mu.appended, reopened: reopened}
 }
 
-// continueSums must precede every append. The first time in a reopened increment, it writes any "#MEANING:" line and
-// restarts the checksum.
+// continueSums must precede every append. At the first append to a reopened incremental file, it writes any pending
+// "#MEANING:" annotation (see NoteMeaning) and restarts the checksum.
 func (l *Log) continueSums() {
 	if m := &l.mu; m.sums.reopened {
 		m.buf = append(append(m.buf, m.meaningNote...), checksumRestart...)
@@ -73,7 +73,8 @@ func (l *Log) continueSums() {
 	}
 }
 
-// sumBuffer adds the new part of the buffer to the sum. One pass over a batch costs far less than one for each command.
+// sumBuffer adds the newly buffered bytes to the checksum. One pass over a batch costs far less than one for each
+// command.
 func (l *Log) sumBuffer() {
 	m := &l.mu
 	m.sums.sum.add(m.buf[len(m.buf)-int(m.appended-m.sums.added):])
@@ -93,11 +94,13 @@ func (l *Log) noteSum() {
 	m.sums.added, m.sums.noted = m.appended, m.appended
 }
 
-// basePrefix begins the annotation in an increment that records the size of its base. A base's own checksums are at its
-// end and are lost with it, so only this shows that the base was emptied, cut short or left out of the manifest.
+// basePrefix begins the annotation in an incremental file that records the size of its base file. A base's own
+// checksums are at its end and are lost with it, so only this shows that the base was emptied, cut short or left out of
+// the manifest.
 const basePrefix = resp.BaseNote
 
-// noteBase appends the "#BASE:" annotation, if the base's size is still to be recorded.
+// noteBase appends the "#BASE:" annotation, which records the size of the AOF's base file, unless that has been done
+// already.
 func (l *Log) noteBase() {
 	m := &l.mu
 	if m.unnotedBase == 0 {
@@ -109,14 +112,14 @@ func (l *Log) noteBase() {
 	m.unnotedBase = 0
 }
 
-// Mismatch is the first stretch of a part that fails its checksum: it is damaged, or has been edited.
+// Mismatch is the first byte range of an AOF file that fails its checksum: it is damaged, or has been edited.
 type Mismatch struct{ From, To int64 }
 
 func (m *Mismatch) String() string {
 	return fmt.Sprintf("the bytes from offset %d to %d do not match their checksum", m.From, m.To)
 }
 
-// verifier compares the checksums of a part with its content.
+// verifier compares the checksum lines in one AOF file with its content.
 type verifier struct {
 	sum checksum
 	// verified is the offset at which the last checksum line ends.
@@ -136,15 +139,16 @@ func (v *verifier) check(line []byte, start int64) {
 	v.verified = start + int64(len(line))
 }
 
-// Mismatch returns the first stretch read so far that fails its checksum, or nil. The part must have been read from its
-// start.
+// Mismatch returns the first byte range read so far that fails its checksum, or nil. The file must have been read from
+// its start.
 func (r *Reader) Mismatch() *Mismatch { return r.sums.mismatch }
 
-// BaseBytes returns the base's size according to the part's first "#BASE:" line, or 0 if none has been read.
+// BaseBytes returns the size of the AOF's base file according to this file's first "#BASE:" line, or 0 if none has been
+// read.
 func (r *Reader) BaseBytes() int64 { return r.baseBytes }
 
-// verify reads a part between two offsets only to verify its checksums. It ignores other errors, which the caller has
-// found in an earlier pass.
+// verify reads an AOF file between two offsets only to verify its checksums. It ignores other errors, which the caller
+// has found in an earlier pass.
 func verify(part io.ReaderAt, from, to int64) *Reader {
 	r := NewReader(io.NewSectionReader(part, from, to-from), from)
 	for b := new(Batch); r.Mismatch() == nil && r.Next(b) == nil; {

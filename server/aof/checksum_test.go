@@ -55,7 +55,8 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	if !intact(part) {
 		t.Fatalf("%q fails as it was written", part)
 	}
-	// Without the line feed before it, the last checksum and its note are unreadable, as after a torn write.
+	// Stop at the line feed before the last checksum. Damage there makes that checksum and the position before it
+	// unreadable, which looks like a torn write.
 	for at := range bytes.LastIndex(part, []byte("\n#CK:")) {
 		flipped := slices.Clone(part)
 		flipped[at] ^= 1 << (at % 8)

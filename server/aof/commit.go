@@ -78,8 +78,8 @@ func (l *Log) postpone(told *event) bool {
 	return false
 }
 
-// writeOnce writes the buffer and fsyncs it if the policy says so, or else carries out a pending switch of increments.
-// It reports whether it succeeded. The lock is held, and released during the I/O.
+// writeOnce writes the buffer and fsyncs it if the policy says so, or else carries out a pending switch to a new
+// incremental file. It reports whether it succeeded. The caller holds the lock, which is released during the I/O.
 func (l *Log) writeOnce(told *event) bool {
 	l.mu.busy = true
 	var ok bool
@@ -186,7 +186,8 @@ func (l *Log) writeFailed(err error, told *event) {
 	}
 }
 
-// syncedUpTo records a successful fsync of the appended bytes up to position, which reach the replication offset mark.
+// syncedUpTo records a successful fsync. position is how far the appended bytes are now synced, and mark is the
+// corresponding replication offset.
 func (l *Log) syncedUpTo(position, mark int64, told *event) {
 	m := &l.mu
 	m.synced = max(m.synced, position)
@@ -205,7 +206,8 @@ func (l *Log) Hurry() {
 	l.mu.hurryTo = l.mu.appended
 }
 
-// Insist is like Hurry, but works under every policy and despite SetQuiet.
+// Insist asks for everything appended so far to be fsynced as soon as it is written. Unlike [Log.Hurry], it works under
+// every fsync policy, and even while SetQuiet has suspended fsyncs.
 func (l *Log) Insist() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -240,7 +242,8 @@ func (l *Log) wake() {
 	wake.Up(l.kick)
 }
 
-// background is the goroutine that runs fsyncs, postponed writes and switches of increments, until the log is closed.
+// background is the goroutine that runs fsyncs, postponed writes and switches to a new incremental file, until the log
+// is closed.
 func (l *Log) background() {
 	defer close(l.ended)
 	for range l.kick {

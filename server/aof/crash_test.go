@@ -40,7 +40,8 @@ type rig struct {
 	// mu guards lines and the fields below, which the log's background goroutine reads too.
 	mu       sync.Mutex
 	appended int64
-	// kept is the last number on disk when the log was turned off. A restart finds it until there is a new base.
+	// kept is the last number on disk when the log was turned off. A restart loads the numbers up to it, until a rewrite
+	// has written a new base file.
 	kept int64
 	now  time.Time
 }
@@ -247,8 +248,8 @@ func manifest(fsys vfs.FS) string {
 	return fmt.Sprintf("%s%v", text, names)
 }
 
-// scenario runs a log's whole life. It starts from an old single file or from nothing, and is written, rewritten,
-// turned off and on, and rewritten with its replaced parts kept for a while.
+// scenario takes a log through its whole life. The log starts from an old single-file AOF or from nothing. It is
+// written, rewritten, turned off and on, and then rewritten so that the replaced files are kept for a while.
 func (r *rig) scenario() error {
 	if err := r.start(); err != nil {
 		return err
@@ -380,7 +381,8 @@ func TestFailAtEveryStep(t *testing.T) {
 	}
 }
 
-// failing runs the scenario, and retries each step that fails, as a server does.
+// failing drives a log through writes and rewrites while file operations fail. Like a server, it carries on after a
+// failure, and retries a failed start.
 func failing(r *rig) (promised, all int64, ended bool) {
 	const old = 3
 	defer func() {

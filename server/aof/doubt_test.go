@@ -11,7 +11,7 @@ import (
 	"valkey/server/aof"
 )
 
-// flaky is a disk on which the next sync of an increment can be made to fail, once.
+// flaky is a disk on which the next fsync of an incremental AOF file can be made to fail, once.
 type flaky struct {
 	*vfs.Mem
 	fails atomic.Bool

@@ -22,9 +22,9 @@ const (
 // Options are what a log needs to know.
 type Options struct {
 	FS vfs.FS
-	// Folder is the directory of the parts, until Move changes it.
+	// Folder is the directory of the AOF's files, until Move changes it.
 	Folder string
-	// Name is the prefix of the parts' names. It is also the name of an old single-file AOF beside Folder.
+	// Name is the prefix of the AOF's file names. It is also the name of an old single-file AOF beside Folder.
 	Name string
 
 	// Log writes a line to the server's log, as a warning if warn is set. Fatal ends the process when the promise of
@@ -60,13 +60,13 @@ type Log struct {
 
 	mu struct {
 		sync.Mutex
-		// file is the increment being written, or nil while the log is closed.
+		// file is the incremental file being written, or nil while the log is closed.
 		file     vfs.File
 		manifest Manifest
-		// change is a switch to a new increment that is not on disk yet, or nil.
+		// change is a switch to a new incremental file that is not on disk yet, or nil.
 		change *change
 		policy Policy
-		// waiting is true until the log has its first base. Before that, nothing in file counts as durable.
+		// waiting is true until the AOF has its first base file. Before that, nothing that was appended counts as durable.
 		waiting bool
 		// quiet suspends fsyncs; see SetQuiet.
 		quiet  bool
@@ -76,25 +76,28 @@ type Log struct {
 		// agedAt is when Trim last dropped unused spare blocks.
 		agedAt time.Time
 		sums   sums
-		// meaningNote is a "#MEANING:" line to write before the next append, or "".
+		// meaningNote is a "#MEANING:" annotation to write before the next append, or "". It records how the last load
+		// interpreted commands of unknown origin; see NoteMeaning.
 		meaningNote string
-		// appended, written and synced count all bytes ever appended, written and fsynced, across increments.
+		// appended, written and synced count all bytes ever appended, written and fsynced, across all incremental files.
 		appended, written, synced int64
-		// effects is the value of appended after the last bytes that a reply depends on. Annotations after it need no fsync.
+		// effects is the value that the counter appended had after the last bytes that a reply depends on. Later bytes are
+		// only annotations, which need no fsync.
 		effects int64
-		// origin is the value of appended that corresponds to byte 0 of the increment being appended to.
+		// origin is the value of the counter appended that corresponds to byte 0 of the current incremental file.
 		origin int64
 		// size is the size of file.
 		size int64
-		// older is the total size of the parts before file.
+		// older is the total size of the AOF's files before the one being written.
 		older int64
 		// baseSize is the size of the whole log just after the last rewrite.
 		baseSize int64
-		// unnotedBase is the base's size while that is still to be written with the next position note, and otherwise 0.
+		// unnotedBase is the base file's size until that has been written to the AOF, along with the next annotation of the
+		// replication position. Otherwise it is 0.
 		unnotedBase int64
 
-		// markAppended, markWritten and markSynced are the replication offsets that appended, written and synced reach; see
-		// Mark.
+		// markAppended, markWritten and markSynced are the replication offsets that correspond to the byte counts appended,
+		// written and synced; see Mark.
 		markAppended, markWritten, markSynced int64
 
 		// busy is true while a goroutine writes to file, which excludes all other writers.
@@ -103,9 +106,9 @@ type Log struct {
 		syncing bool
 		// wantSync asks the background goroutine for an fsync.
 		wantSync bool
-		// hurryTo is the value of appended up to which a client waits for an fsync; see Hurry.
+		// hurryTo is the byte count (see appended) up to which a client waits for an fsync; see Hurry.
 		hurryTo int64
-		// insistTo is the value of appended up to which an fsync is owed under any policy; see Insist.
+		// insistTo is the byte count (see appended) up to which the log must be fsynced whatever the policy; see Insist.
 		insistTo int64
 		lastSync time.Time
 		// postponed is since when a write has been put off for a running fsync, or zero.
@@ -119,9 +122,10 @@ type Log struct {
 
 		writeErr, syncErr error
 		toldErr           time.Time
-		// doubted is the latest increment whose fsync has failed, or nil; see doubt.
+		// doubted is the latest incremental file whose fsync has failed, or nil. Its content may not be on disk; see doubt.
 		doubted vfs.File
-		// markTrusted is markSynced from before the failed fsync. Synced returns it while doubted is set.
+		// markTrusted is the replication offset that was on disk (markSynced) before an fsync failed. Synced returns it while
+		// doubted is set.
 		markTrusted int64
 		slow        Slowness
 		// pause is an artificial delay before each write, for tests.
@@ -164,8 +168,8 @@ func (l *Log) Continue(piece []byte) {
 	l.add(piece, len(l.mu.buf))
 }
 
-// add buffers bytes of a command. It counts them as appended, together with whatever the caller has put in buf from
-// index before on.
+// add buffers bytes of a command. It counts them as appended, together with the bytes buf[before:] that the caller has
+// buffered already.
 func (l *Log) add(command []byte, before int) {
 	m := &l.mu
 	start := m.appended
@@ -254,7 +258,7 @@ func (l *Log) Synced() int64 {
 
 // Status is the log's state, for INFO.
 type Status struct {
-	// Size is the total size of all parts.
+	// Size is the total size of all the AOF's files.
 	Size int64
 	// BaseSize is what Size was just after the last rewrite.
 	BaseSize int64
@@ -271,7 +275,7 @@ type Status struct {
 	Err error
 	// Syncs is true if Err comes from an fsync.
 	Syncs bool
-	// Doubtful is true if an fsync has failed, and no rewrite has replaced that increment yet.
+	// Doubtful is true if an fsync has failed, and no rewrite has replaced the affected file yet.
 	Doubtful   bool
 	Increments int
 }

@@ -57,7 +57,7 @@ func content(t testing.TB, fsys vfs.FS) string {
 	return strings.ReplaceAll(unnoted(data), "\r\n", " ")
 }
 
-// unnoted returns a part without its position notes and checksums.
+// unnoted returns the content of an AOF file without its replication-position annotations and checksums.
 func unnoted(data []byte) string {
 	text := ""
 	for line := range strings.Lines(string(data)) {
@@ -324,8 +324,8 @@ func TestFullDisk(t *testing.T) {
 	survives(t, d.CrashClone(0), 3, 3, "after the full disk")
 }
 
-// TestRepliesWaitForTheExchange appends a write while a rewrite switches increments. Its Commit must return only once
-// the write is in a file, whatever the policy.
+// TestRepliesWaitForTheExchange appends a write while a rewrite switches to a new incremental AOF file. Commit must not
+// return until that write is in a file, whatever the fsync policy.
 func TestRepliesWaitForTheExchange(t *testing.T) {
 	for name, policy := range map[string]aof.Policy{"everysec": aof.Everysec, "no": aof.Never} {
 		t.Run(name, func(t *testing.T) {
@@ -364,8 +364,8 @@ func TestRepliesWaitForTheExchange(t *testing.T) {
 	}
 }
 
-// TestMarkOfARewrite checks that a new base counts as synced even under Never, and that an offset from one replication
-// history does not carry over to the next.
+// TestMarkOfARewrite checks that a new base file counts as synced even under the fsync policy Never, and that an offset
+// from one replication history does not carry over to the next.
 func TestMarkOfARewrite(t *testing.T) {
 	r := newRig(t, vfs.NewMem(), aof.Never)
 	r.mustStart()
@@ -374,7 +374,7 @@ func TestMarkOfARewrite(t *testing.T) {
 	if got := r.log.Synced(); got >= 1000 {
 		t.Errorf("synced up to %d without a sync", got)
 	}
-	if err := r.rewrite(false); err != nil { // The rewrite marks each number as its offset.
+	if err := r.rewrite(false); err != nil { // This rewrite uses the count of writes as the replication offset.
 		t.Fatal(err)
 	}
 	r.log.Mark(place(2000))

@@ -28,7 +28,7 @@ type Part struct {
 	Kind Kind
 }
 
-// Manifest is the list of a log's parts. The zero value is that of a log that does not exist yet.
+// Manifest lists the files that make up an AOF. The zero value is that of an AOF that does not exist yet.
 type Manifest struct {
 	Base *Part
 	// History lists the replaced parts that are still to be removed, the most recently replaced first.
@@ -227,7 +227,7 @@ func (m *Manifest) newBase(stem, format string) Part {
 	return *m.Base
 }
 
-// newIncrement appends an increment.
+// newIncrement adds a new incremental file to the manifest, and returns it.
 func (m *Manifest) newIncrement(stem string) Part {
 	m.incrementSeq++
 	p := Part{Name: fmt.Sprintf("%s.%d.incr.aof", stem, m.incrementSeq), Seq: m.incrementSeq, Kind: Increment}
@@ -235,7 +235,8 @@ func (m *Manifest) newIncrement(stem string) Part {
 	return p
 }
 
-// replace moves the increments to History, except for the last kept of them.
+// replace moves the incremental files to History, for later removal. The parameter kept is how many of the newest ones
+// stay.
 func (m *Manifest) replace(kept int) {
 	old := m.Increments[:max(len(m.Increments)-kept, 0)]
 	for _, p := range slices.Backward(old) {

@@ -122,9 +122,9 @@ func (l *Log) size(name string) (int64, error) {
 	return info.Size(), nil
 }
 
-// RemoveHistory deletes the replaced parts, first from the folder and then from the manifest. A crash in between leaves
-// entries without files, which the next call tolerates. The caller must ensure that nothing else changes the manifest
-// meanwhile.
+// RemoveHistory deletes the AOF files that a rewrite has replaced, first from the folder and then from the manifest. A
+// crash in between leaves entries without files, which the next call tolerates. The caller must ensure that nothing
+// else changes the manifest meanwhile.
 func (l *Log) RemoveHistory() error {
 	l.mu.Lock()
 	m := l.mu.manifest.Clone()

@@ -135,8 +135,8 @@ func (l *Log) Path(p Part) string { return l.path(p.Name) }
 // Truncate shortens a part to size bytes, durably.
 func (l *Log) Truncate(p Part, size int64) error { return truncate(l.o.FS, l.path(p.Name), size) }
 
-// spoiler is the text that marks a part as damaged: a checksum that never matches, and a note without a position. That
-// note overrides the earlier ones, which understate what the log had.
+// spoiler is the text that marks an AOF file as damaged: a checksum that never matches, and a position annotation
+// without a position. That annotation overrides the earlier ones, which understate what the log once had.
 const spoiler = checksumPrefix + "writes were cut off here\r\n" + notePrefix + "none\r\n"
 
 // Spoil marks a part of a closed log, so that every later start finds it damaged.
@@ -245,7 +245,7 @@ func (l *Log) Start(format string, saveBase func(folder, name string) error) err
 	return nil
 }
 
-// sizes returns the total size of all parts but the last increment, and the size of the base.
+// sizes returns the total size of all the AOF's files except the last incremental one, and the size of the base file.
 func (l *Log) sizes(m *Manifest) (older, base int64, err error) {
 	parts := m.Parts()
 	for _, p := range parts[:len(parts)-1] {

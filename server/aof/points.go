@@ -10,9 +10,10 @@ import (
 
 // Point is a past state of the data that can be recovered from an Archive.
 type Point struct {
-	// Parts are the extents to load, in order. None ends inside a command or a transaction.
+	// Parts are the ranges of AOF files to load, in order. None ends inside a command or a transaction.
 	Parts []Extent
-	// Log has all parts at their full size, since later annotations tell who wrote earlier commands.
+	// Log has all the AOF's files at their full size, since later annotations tell which kind of server wrote earlier
+	// commands.
 	Log []Extent
 	// Unix is the timestamp of the last write in Parts, or else the time of the base, or 0 if unknown.
 	Unix int64
@@ -28,7 +29,7 @@ type Flush struct {
 	Before Point
 }
 
-// Span is the period that one base and its increments cover.
+// Span is the period of time that one AOF covers, with its base file and its incremental files.
 type Span struct {
 	// Name is the path of the manifest.
 	Name string
@@ -39,7 +40,7 @@ type Span struct {
 	Damage error
 }
 
-// Spans reads the whole archive. The oldest span comes first.
+// Spans reads the whole archive, and returns the time span that each of its AOFs covers, oldest first.
 func (a *Archive) Spans() []Span {
 	spans := make([]Span, len(a.generations))
 	for i, g := range a.generations {
@@ -56,7 +57,8 @@ func (a *Archive) Spans() []Span {
 	return spans
 }
 
-// start returns the earliest time that generation i can recover, or 0 if it lacks the timestamps to tell.
+// start returns the earliest time that can be recovered from the archive's AOF number i, or 0 if that AOF lacks the
+// timestamps to tell.
 func (a *Archive) start(i int) int64 {
 	w := a.generations[i].walk(0)
 	start := w.stoppedAt
@@ -104,7 +106,7 @@ func (a *Archive) Latest() (Point, error) {
 	return w.point, w.damage
 }
 
-// LastFlush returns the latest flush.
+// LastFlush returns the latest FLUSHALL or FLUSHDB in the archive.
 func (a *Archive) LastFlush() (Flush, error) {
 	for _, g := range slices.Backward(a.generations) {
 		w := g.walk(math.MaxInt64)

@@ -9,8 +9,8 @@ import (
 	"valkey/internal/integer"
 )
 
-// Position is a point in a replication history. A note in the log states that replaying up to it gives the data at that
-// position. The zero value means no position.
+// Position is a point in a replication history. The AOF records positions in annotations (notes): replaying it up to a
+// note gives the data at that position. The zero value means no position.
 type Position struct {
 	// ID is the replication id.
 	ID string
@@ -25,9 +25,11 @@ type Position struct {
 
 	// Set is the last in-sync set recorded in the data.
 	Set string
-	// Ancestry lists the sentinels' claims that the data descends from. It changes only when Set does.
+	// Ancestry lists the claims (each a sentinel group's series of in-sync sets) that the data descends from. It changes
+	// only when Set does.
 	Ancestry string
-	// Data is the data id. It is set only while the log holds every write that the server has acknowledged.
+	// Data is the data id, which a server keeps across a restart only if it has lost no write. It is set only while the
+	// log holds every write that the server has acknowledged.
 	Data string
 }
 
@@ -68,9 +70,10 @@ type notes struct {
 	at Position
 	// written is the position in the last note.
 	written Position
-	// full is true if the last note has the full form.
+	// full is true if the last position note had the full form, with the replication id and database as well as the
+	// offset.
 	full bool
-	// bytes is how much has been appended since the last full note.
+	// bytes is how much has been appended since the last position note in the full form (id, offset and database).
 	bytes int64
 	// behind is true if commands have been appended since the last note.
 	behind bool
@@ -92,8 +95,8 @@ func (l *Log) Mark(p Position) {
 	l.mu.markAppended = p.Offset
 }
 
-// Note appends a full note of the last marked position, unless the last note is a full one. It is called periodically,
-// with the engine lock held.
+// Note appends an annotation with the replication position last passed to Mark, in its full form (id, offset and
+// database), unless the last such annotation had that form. It is called periodically, with the engine lock held.
 func (l *Log) Note() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,7 +105,8 @@ func (l *Log) Note() {
 	}
 }
 
-// note appends a note of the last marked position, and a checksum. full forces the full form. The lock is held.
+// note appends an annotation with the replication position last passed to Mark, and a checksum. full forces the full
+// form, which includes the id and database. The lock is held.
 func (l *Log) note(full bool) {
 	n := &l.notes
 	if n.at.ID == "" {
@@ -138,7 +142,7 @@ func (l *Log) note(full bool) {
 	l.mu.buf = append(b, '\r', '\n')
 	l.mu.appended += int64(len(l.mu.buf) - before)
 	l.noteSum()
-	// A restart would need this note, so Commit must fsync it like a command.
+	// A restart would need this record of the position, so Commit must fsync it like a command.
 	if setChanged || n.behind && n.at.Data != "" {
 		l.mu.effects = l.mu.appended
 	}
@@ -154,13 +158,13 @@ func appendLines(b []byte, first, more, text string) []byte {
 	return b
 }
 
-// noteReader reads the annotations of one part.
+// noteReader parses the annotations with replication positions in one file of the AOF.
 type noteReader struct {
 	// last is the position in the last note.
 	last Position
-	// set is the content of the last "#SET" lines.
+	// set is the content of the last "#SET" annotation lines: the data id and the in-sync set.
 	set string
-	// ancestry is the content of the "#ANC" lines after them.
+	// ancestry is the content of the "#ANC" lines that follow the last "#SET" lines.
 	ancestry string
 }
 
@@ -192,13 +196,13 @@ func (r *noteReader) read(line []byte, start int64) (p Position, ok bool) {
 	return p, ok
 }
 
-// beginNotes resets the notes and checksums for a new increment, and begins it with a full note if the position is
-// known. The lock is held.
+// beginNotes resets the position notes and checksums for a new incremental file, and begins the file with a note of the
+// full replication position, if that is known. The lock is held.
 func (l *Log) beginNotes() {
 	l.notes, l.mu.origin = notes{at: l.notes.at}, l.mu.appended
-	// A pending "#MEANING:" line is still needed, as the old parts stay if the rewrite fails.
+	// A "#MEANING:" annotation that has yet to be written is still needed, as the old AOF files stay if the rewrite fails.
 	l.beginSums(l.mu.meaningNote != "")
-	// This increment will outlast the current base, so it must not record that base's size.
+	// The new incremental file will outlast the current base file, so it must not record that base's size.
 	l.mu.unnotedBase = 0
 	if l.stamps { // Begin with a timestamp, which dates the new base.
 		l.continueSums()

@@ -29,19 +29,22 @@ func (h *histories) remember() { h.known[h.at] = fmt.Sprint(h.data) }
 func (h *histories) renew() {
 	h.ids++
 	h.at = aof.Position{ID: fmt.Sprintf("%040d", h.ids), Offset: h.rng.Int64N(1000), DB: h.rng.IntN(3)}
-	if h.ids%3 != 0 { // Two histories in three are in strict mode, with a set that needs up to three lines.
+	// Two replication histories in three are in strict mode, with an in-sync set that takes up to three lines of the AOF.
+	if h.ids%3 != 0 {
 		h.at.Set, h.at.Data = strings.Repeat(strconv.Itoa(h.ids%10), 1+h.ids*700%2100), strings.Repeat("d", h.ids%2)
 	}
 	h.remember()
 }
 
-// found is the result of reading a log: its last noted position, the numbers up to that note, and all numbers.
+// found is the result of reading an AOF whose commands carry numbers: the last replication position recorded in it, the
+// numbers before that point (noted), and all numbers.
 type found struct {
 	aof.Position
 	noted, all []int64
 }
 
-// readLog reads a log as a start does: only notes of the last part count, and none inside a transaction.
+// readLog reads an AOF as a server does at startup: a recorded replication position counts only in the last file, and
+// not inside a transaction.
 func readLog(t *testing.T, fsys vfs.FS, l *aof.Log) (f found) {
 	t.Helper()
 	parts, err := l.Parts()
@@ -85,8 +88,8 @@ func readLog(t *testing.T, fsys vfs.FS, l *aof.Log) (f found) {
 	return f
 }
 
-// TestNotesVouch runs random batches, rewrites, power cuts, torn ends and writes by Valkey. The data up to the last
-// note must always equal what the noted history had at the noted offset.
+// TestNotesVouch runs random batches, rewrites, power cuts, torn ends and writes by Valkey against an AOF. Replaying it
+// up to the last replication position recorded in it (a note) must always give the data that existed at that position.
 func TestNotesVouch(t *testing.T) {
 	const seeds, lives = 150, 6
 	vouched, none := 0, 0
@@ -267,9 +270,9 @@ func appendTo(t *testing.T, disk vfs.FS, name string, data []byte) {
 	}
 }
 
-// TestNoteForms checks that short notes inherit the id of the last full note, and that malformed notes, and short ones
-// without a full one before them, are skipped. A note that is not at the offset where it was written resets the
-// position.
+// TestNoteForms reads notes, the "#RH:" lines that record a replication position in the AOF. A short note inherits the
+// replication id of the last full one, and is skipped if there is none, as is a malformed note. A note that is not at
+// the file offset where it was written resets the position.
 func TestNoteForms(t *testing.T) {
 	id := strings.Repeat("a", 40)
 	text := ""
@@ -294,7 +297,7 @@ func TestNoteForms(t *testing.T) {
 	}
 }
 
-// strictNotes pins the stored form of strict mode's notes, which must never change.
+// strictNotes fixes the format of strict mode's AOF annotations, which must never change.
 const strictNotes = "#SET:d1 1.1.1;a:1,r\r\n#SET+1,d1,0.0.0\r\n" +
 	"#RS:38 0000000000000000000000000000000000000001 7 2\r\n#RS:91 21\r\n" +
 	"#SET: 1.1.1\r\n#RS:115 0000000000000000000000000000000000000001 35 2\r\n" +
@@ -315,7 +318,8 @@ func TestStrictNotesOfAFile(t *testing.T) {
 	}
 }
 
-// ancestryNotes pins the stored form of an ancestry, which must never change. Its second set has no ancestry.
+// ancestryNotes fixes the format of the AOF annotations for a syncset.Ancestry, which must never change. The second
+// in-sync set in it has no ancestry.
 const ancestryNotes = "#SET:d1 3.1.1\r\n#ANC:0.0.0;1.1\r\n#ANC+.2@5\r\n" +
 	"#RS:42 0000000000000000000000000000000000000001 7 2\r\n#SET:d1 3.1.2\r\n#RS:110 21\r\n"
 

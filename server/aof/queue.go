@@ -12,7 +12,8 @@ type queue struct {
 
 	// spares are empty blocks for reuse, the most recently used last.
 	spares [][]byte
-	// sparesIdle is how many spares have not been needed since the last call of age.
+	// sparesIdle is how many of the spare blocks have gone unused since the last call of queue.age. The next call drops
+	// them.
 	sparesIdle int
 	// list is an empty slice that replaces full while those blocks are being written, to save an allocation.
 	list [][]byte
@@ -56,7 +57,7 @@ func (q *queue) take() blocks {
 // putBack returns blocks from take to the head of the queue, after a failed write.
 func (q *queue) putBack(b blocks) { q.full = append(b, q.full...) }
 
-// recycle keeps taken blocks for reuse, once they are written.
+// recycle keeps the blocks that take returned for reuse, once they are written.
 func (q *queue) recycle(b blocks) {
 	for _, block := range b {
 		if cap(block) > 0 && len(q.spares) < bufferMax/blockBytes {

@@ -11,7 +11,7 @@ import (
 	"valkey/internal/integer"
 )
 
-// Command is one command of a part.
+// Command is one command of an AOF file.
 type Command struct {
 	// Argv points into the Batch's buffer.
 	Argv [][]byte
@@ -21,7 +21,7 @@ type Command struct {
 	End int64
 }
 
-// Batch is a run of commands and annotations from a part, with the buffer that they point into.
+// Batch is a run of commands and annotations from an AOF file, with the buffer that they point into.
 type Batch struct {
 	Commands []Command
 	Notes    []Note
@@ -37,7 +37,7 @@ type Stamp struct {
 	Before int
 }
 
-// FormatError reports bytes in a part that are neither a command nor an annotation.
+// FormatError reports bytes in an AOF file that are neither a command nor an annotation.
 type FormatError struct {
 	// Offset is where the invalid command or annotation begins.
 	Offset int64
@@ -49,7 +49,7 @@ func (e *FormatError) Error() string {
 	return fmt.Sprintf("bad file format at offset %d: %s", e.Offset, e.Reason)
 }
 
-// ErrTruncated means that a part ends inside a command.
+// ErrTruncated means that an AOF file ends inside a command.
 var ErrTruncated = errors.New("unexpected end of file")
 
 const (
@@ -61,7 +61,7 @@ const (
 	stampPrefix = resp.TimeNote
 )
 
-// Reader parses the commands of a part. Its memory is bounded by the largest command that is really in the file,
+// Reader parses the commands of one AOF file. Its memory is bounded by the largest command that is really in the file,
 // whatever a damaged length claims.
 type Reader struct {
 	in io.Reader
@@ -75,12 +75,12 @@ type Reader struct {
 	// trace is nil except in FindAuthors.
 	trace *tracer
 
-	// noteEnd is the offset at which the last position note ends, or 0 before the first.
+	// noteEnd is the file offset at which the last replication-position annotation ends, or 0 before the first.
 	noteEnd   int64
 	baseBytes int64
 }
 
-// NewReader returns a Reader for in, which must be positioned at the given offset of the part.
+// NewReader returns a Reader for in, an AOF file that must already be positioned at offset.
 func NewReader(in io.Reader, offset int64) *Reader { return &Reader{in: in, offset: offset} }
 
 // Offset is where the next command or annotation begins.
@@ -103,7 +103,7 @@ func (r *Reader) Next(b *Batch) error {
 		}
 		if r.eof {
 			if len(r.rest) == 0 {
-				return io.EOF // b may still hold notes.
+				return io.EOF // b may still hold annotations.
 			}
 			return ErrTruncated
 		}
@@ -159,7 +159,7 @@ func (r *Reader) parse(b *Batch) error {
 				return r.bad(at, "an annotation is too long")
 			case end < 0:
 				return nil
-			case bytes.IndexByte(p[at:at+end], 0) >= 0: // Zeros may have overwritten commands.
+			case bytes.IndexByte(p[at:at+end], 0) >= 0: // Zero bytes suggest damage, which may have wiped out commands.
 				return r.bad(at, "an annotation contains zeros")
 			}
 			line, start := p[at:at+end+1], r.offset+int64(at)
@@ -218,14 +218,14 @@ func (r *Reader) parse(b *Batch) error {
 	return nil
 }
 
-// extendNote extends a position note over the checksum that directly follows it, so that truncating after the note
-// keeps both.
+// extendNote moves the end of a replication-position annotation (a [Note]) past the checksum that directly follows it,
+// so that truncating the file at that end keeps both.
 func (r *Reader) extendNote(b *Batch, start, end int64) {
 	switch last := len(b.Notes) - 1; {
 	case start == 0 || start != r.noteEnd:
 	case last >= 0:
 		b.Notes[last].At = end
-	default: // The note was the last thing in the previous batch.
+	default: // The position annotation was the last thing in the previous batch.
 		b.Notes = append(b.Notes, Note{Position: r.notes.last, At: end})
 	}
 }

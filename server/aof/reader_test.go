@@ -13,7 +13,7 @@ import (
 	"valkey/server/aof"
 )
 
-// readAll returns the commands of a part as lines, with the offset and the error at which reading ended.
+// readAll returns the commands of an AOF file as lines, with the offset and the error at which reading ended.
 func readAll(in io.Reader) (lines []string, end int64, err error) {
 	r := aof.NewReader(in, 0)
 	batches := [2]aof.Batch{}

@@ -14,23 +14,23 @@ import (
 	"valkey/internal/vfs"
 )
 
-// Parts that a rewrite has replaced are kept in a separate folder, with a manifest, as
-// "replaced/<time of the rewrite's cut>-<number of the new base>". Each such folder is a whole log. The log's own
-// manifest does not name them, so programs that do not know of them leave them alone.
+// The AOF files that a rewrite has replaced are kept, with a manifest, in a folder named "replaced/<time of the
+// rewrite's snapshot>-<number of the new base>". Each such folder is a complete AOF. The current AOF's manifest does
+// not name these folders, so programs that do not know of them leave them alone.
 const (
 	replacedFolder = "replaced"
 	replacedLayout = "20060102T150405Z"
 )
 
-// replacedLog is a folder with the parts that one rewrite has replaced.
+// replacedLog is a folder with the AOF files that one rewrite has replaced.
 type replacedLog struct {
 	folder string
-	// until is the time of that rewrite's cut, up to which the folder holds the writes.
+	// until is when the replacing rewrite began its snapshot. The folder holds the writes up to that time.
 	until time.Time
 	seq   int64
 }
 
-// replacedLogs lists the replaced logs that are kept under a log's folder, the oldest first.
+// replacedLogs lists the former AOFs that rewrites have left under an AOF's folder, the oldest first.
 func replacedLogs(fsys vfs.FS, folder string) (list []replacedLog, err error) {
 	names, err := fsys.ReadDir(path.Join(folder, replacedFolder))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -53,8 +53,8 @@ func replacedLogs(fsys vfs.FS, folder string) (list []replacedLog, err error) {
 	return list, err
 }
 
-// KeepReplaced links the parts that Finish is going to remove into a folder under "replaced". Call it before Finish. It
-// may block.
+// KeepReplaced hard-links the AOF files that Finish is going to remove into a folder under "replaced". Call it before
+// Finish. It may block.
 func (w *Rewrite) KeepReplaced() error {
 	l := w.log
 	if err := l.awaitNewIncrement(); err != nil {
@@ -113,8 +113,8 @@ func copyFile(fsys vfs.FS, from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-// RemoveReplaced removes the replaced logs under folder that end before the given time. It returns the end time of the
-// oldest remaining one, or zero if none remains.
+// RemoveReplaced removes the former AOFs that rewrites have left under folder, if their last write is before the given
+// time. It returns the end time of the oldest remaining one, or zero if none remains.
 func RemoveReplaced(fsys vfs.FS, folder string, before time.Time) (oldest time.Time, err error) {
 	list, err := replacedLogs(fsys, folder)
 	if len(list) == 0 {
@@ -130,8 +130,8 @@ func RemoveReplaced(fsys vfs.FS, folder string, before time.Time) (oldest time.T
 	return oldest, err
 }
 
-// removeLog removes a replaced log's folder. The manifest goes first, so that a partly removed folder is not taken for
-// a log.
+// removeLog removes the folder of an AOF that a rewrite has replaced. The manifest goes first, so that a partly removed
+// folder is not taken for a complete AOF.
 func removeLog(fsys vfs.FS, folder string) error {
 	names, err := fsys.ReadDir(folder)
 	if n := slices.IndexFunc(names, isManifestName); n > 0 {

@@ -18,7 +18,7 @@ const (
 	copyName      = "dump.rdb"
 )
 
-// stopped writes a log with the old numbers, and stops it.
+// stopped writes a log that holds 1 to oldNumbers and stops it. It then writes the snapshot file copyName.
 func (r *rig) stopped(t testing.TB) {
 	t.Helper()
 	if err := r.start(); err != nil {
@@ -61,7 +61,8 @@ func (r *rig) reuse() error {
 	return nil
 }
 
-// either checks that a crash has left either the old numbers or those of the snapshot, with at least what was promised.
+// either checks that the files left by a crash hold either the old log's numbers or the snapshot's. They must hold
+// every number up to promised, and no appended number above appended.
 func either(t testing.TB, left *vfs.Mem, promised, appended int64, what string) {
 	t.Helper()
 	r := newRig(t, left, aof.Always)
@@ -76,8 +77,8 @@ func either(t testing.TB, left *vfs.Mem, promised, appended int64, what string) 
 	}
 }
 
-// TestReuseCrashAtEveryStep checks that the snapshot becomes the base atomically, and that no write promised on top of
-// it is lost.
+// TestReuseCrashAtEveryStep checks that a full sync's snapshot becomes the AOF's base file atomically, and that a crash
+// loses no later write that the log has reported as fsynced.
 func TestReuseCrashAtEveryStep(t *testing.T) {
 	m := vfs.NewMem()
 	var r *rig

@@ -15,15 +15,15 @@ const (
 	FormatCommands = ".aof"
 )
 
-// Rewrite replaces the parts of the log by a new base and a new increment:
+// Rewrite replaces the files of the AOF (its parts) by a new base and a new increment (incremental file):
 //
 //  1. [Log.Begin] creates the new increment's file. Nothing else has changed yet.
-//  2. [Rewrite.Switch] directs appends to it, under the engine lock and at the very moment of the snapshot's cut.
+//  2. [Rewrite.Switch] directs appends to it, under the engine lock and at the very moment that the snapshot begins.
 //  3. The next writer completes the old increment, fsyncs it, adds the new one to the manifest, and only then writes to
 //     that. So an increment in the manifest never follows one with a torn end. Replies wait for this step, but Begin
 //     has already fsynced most of the old increment.
 //  4. The caller saves the base as [Rewrite.BaseName] in the log's folder.
-//  5. [Rewrite.Finish] puts the base in the manifest in place of all parts from before the cut, and removes those.
+//  5. [Rewrite.Finish] puts the base in the manifest in place of all parts from before step 2, and removes those.
 //
 // A crash at any point finds a manifest whose parts all exist, and together hold every write that was promised to be
 // durable. A rewrite that fails leaves the log one increment longer. At most one runs at a time.
@@ -31,34 +31,34 @@ type Rewrite struct {
 	log    *Log
 	format string
 	base   string
-	// next is the new increment, or nil if the log is off and stays off.
+	// next is the new incremental file, or nil if the AOF is off and stays off.
 	next vfs.File
 	// name is the file name of next.
 	name string
-	// starts is true if this rewrite turns the log on, until Finish succeeds.
+	// starts is true, until Finish succeeds, if this rewrite turns the AOF on.
 	starts bool
 	// on is true once Switch has been called.
 	on bool
 	// mark is the replication offset at Switch, up to which the base has the data.
 	mark int64
-	// cutAt is the time of Switch.
+	// cutAt is when Switch was called, the moment that the base's snapshot shows.
 	cutAt time.Time
 }
 
-// change is a pending switch to a new increment: step 3 of a Rewrite.
+// change is a pending switch to a new incremental file: step 3 of a [Rewrite].
 type change struct {
 	next vfs.File
 	// manifest is the new manifest, which includes next.
 	manifest Manifest
 	name     string
-	// tail holds the unwritten bytes that belong to the old increment.
+	// tail holds the unwritten bytes that belong to the old incremental file.
 	tail blocks
-	// synced is true once the old increment is complete and fsynced.
+	// synced is true once the old incremental file is complete and fsynced.
 	synced bool
 }
 
-// Begin prepares a rewrite whose base has the given format. With starts, the rewrite turns on a log that is off. It may
-// block.
+// Begin prepares a rewrite whose base file has the given format. If starts is true, the rewrite also turns the AOF on
+// if it is off. Begin may block.
 func (l *Log) Begin(format string, starts bool) (*Rewrite, error) {
 	if err := l.awaitNewIncrement(); err != nil { // The previous rewrite may have failed before its switch was complete.
 		return nil, err
@@ -107,8 +107,8 @@ func (l *Log) presync() {
 // BaseName is what the new base is to be called.
 func (w *Rewrite) BaseName() string { return w.base }
 
-// AddBase links the existing snapshot file from into the log's folder under the name base. It is an alternative to step
-// 4 of a Rewrite. Without hard links the file is moved instead.
+// AddBase hard-links the existing snapshot file at path from into the AOF's folder, under the name base. It is an
+// alternative to step 4 of a [Rewrite]. Without hard links the file is moved instead.
 func (l *Log) AddBase(from, base string) error {
 	to := l.path(base)
 	l.remove(base) // A failed or crashed rewrite may have left a file of this name.
@@ -125,8 +125,8 @@ func (l *Log) AddBase(from, base string) error {
 	return nil
 }
 
-// Switch directs appends to the new increment. at is the replication position of the base's snapshot. The engine lock
-// is held. It does not block.
+// Switch directs appends to the new incremental file. at is the replication position of the base file's snapshot. The
+// engine lock is held. Switch does not block.
 func (w *Rewrite) Switch(at Position) {
 	l := w.log
 	w.on = true
@@ -154,12 +154,12 @@ func (w *Rewrite) Switch(at Position) {
 		m.change = &change{next: w.next, manifest: manifest, name: w.name, tail: m.take()}
 		l.wake()
 	}
-	l.beginNotes() // The new increment starts at the base's position.
+	l.beginNotes() // The new incremental file starts at the base file's replication offset.
 }
 
-// exchange switches to the new increment on disk: step 3 of a Rewrite. After a failure the next writer tries again, and
-// until then nothing is written and Status shows the error. The caller has set busy and holds the lock, which is
-// released during the I/O.
+// exchange switches to the new incremental file on disk: step 3 of a [Rewrite]. After a failure the next writer tries
+// again, and until then nothing is written and Status shows the error. The caller has set busy and holds the lock,
+// which is released during the I/O.
 func (l *Log) exchange(told *event) bool {
 	m := &l.mu
 	for m.syncing { // The running fsync uses the old file.
@@ -205,7 +205,7 @@ func (l *Log) exchange(told *event) bool {
 	return true
 }
 
-// awaitNewIncrement completes any pending switch to a new increment (step 3 of a Rewrite), or waits for it.
+// awaitNewIncrement completes any pending switch to a new incremental file (step 3 of a [Rewrite]), or waits for it.
 func (l *Log) awaitNewIncrement() error {
 	var told event
 	var err error
@@ -221,8 +221,8 @@ func (l *Log) awaitNewIncrement() error {
 	return err
 }
 
-// Finish installs the new base (step 5), which must be complete and fsynced in the folder. It may block. After an error
-// the log continues as if there had been no rewrite, one increment longer.
+// Finish installs the new base file (step 5 of a [Rewrite]), which must be complete and fsynced in the AOF's folder. It
+// may block. After an error the AOF continues as if there had been no rewrite, but with one more incremental file.
 func (w *Rewrite) Finish(keepHistory bool) error {
 	l := w.log
 	if err := l.awaitNewIncrement(); err != nil {
@@ -259,7 +259,7 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	w.starts, l.mu.waiting = false, false
 	l.mu.markSynced = max(l.mu.markSynced, w.mark)
 	l.mu.markTrusted = max(l.mu.markTrusted, w.mark)
-	// The new base replaces every increment but the current one, which ends any doubt about them.
+	// The new base replaces every incremental file but the current one, so a failed fsync of those no longer matters.
 	if l.mu.doubted != l.mu.file {
 		l.mu.doubted = nil
 	}
@@ -274,8 +274,8 @@ func (w *Rewrite) Finish(keepHistory bool) error {
 	return nil
 }
 
-// Abort ends an unfinished rewrite. If the rewrite was to turn the log on, the log is closed and its temporary
-// increment removed, so the caller must have stopped appending.
+// Abort ends an unfinished rewrite. If the rewrite was to turn the AOF on, the AOF is closed and its temporary
+// incremental file removed, so the caller must have stopped appending.
 func (w *Rewrite) Abort() {
 	l := w.log
 	if w.next == nil {

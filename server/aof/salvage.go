@@ -7,9 +7,9 @@ import (
 	"valkey/internal/integer"
 )
 
-// Salvaged is a command that was found in a part which may be damaged.
+// Salvaged is a command that was found in an AOF file which may be damaged.
 type Salvaged struct {
-	// Argv points into the content. It is nil in a final item that only reports unparsable bytes at the end.
+	// Argv points into the file's content. It is nil in a final item that only reports unparsable bytes at the end.
 	Argv [][]byte
 	// Start is the command's offset in the content.
 	Start int
@@ -17,7 +17,7 @@ type Salvaged struct {
 	Skipped int
 }
 
-// Salvage yields every whole command in the content of a part, including those after damage. It is stricter than
+// Salvage yields every whole command in the content of an AOF file, including those after damage. It is stricter than
 // Reader, so that a wrong length does not swallow the commands that follow it.
 func Salvage(content []byte) iter.Seq[Salvaged] {
 	return func(yield func(Salvaged) bool) {
@@ -92,9 +92,10 @@ func counted(p []byte, prefix byte) (count int, rest []byte, ok bool) {
 	return int(n), rest, ok && n >= 0 && n <= int64(len(rest))
 }
 
-// HidesWrites reports whether end, the bytes that a start is about to cut off a part, may hold an acknowledged write.
-// torn means that the file ended in the middle of a command or transaction. A crash leaves only the beginning of one
-// batch there, without a checksum. But a damaged length also looks like a torn end, and has whole commands after it.
+// HidesWrites reports whether end, the bytes that startup is about to truncate from an AOF file, may hold an
+// acknowledged write. torn means that the file ended in the middle of a command or transaction. A crash leaves only the
+// beginning of one batch there, without a checksum. But a damaged length also looks like a torn end, and has whole
+// commands after it.
 func HidesWrites(end []byte, torn bool) bool {
 	if bytes.Contains(end, []byte("\n"+checksumPrefix)) && bytes.IndexByte(end, '*') >= 0 {
 		return true

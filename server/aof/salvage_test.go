@@ -10,7 +10,8 @@ import (
 
 func setOf(key string) string { return string(resp.AppendCommand(nil, "SET", key, "value")) }
 
-// TestSalvageLosesOneCommandToAWrongBit flips every bit of the middle of a part.
+// TestSalvageLosesOneCommandToAWrongBit flips each bit of one command and its checksum in the middle of an AOF file.
+// Salvage must still find the commands around it.
 func TestSalvageLosesOneCommandToAWrongBit(t *testing.T) {
 	before, middle := setOf("a"), setOf("b")+"#CK:01234567\r\n"
 	for bit := range 8 * len(middle) {

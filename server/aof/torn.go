@@ -8,9 +8,10 @@ import (
 )
 
 // A power cut can leave a file with the length of its last, unsynced write, but with zeros in place of some or all of
-// the data. Every command and annotation ends in a line feed, so zeros at the end of a part were never written.
+// the data. Every command and annotation ends in a line feed, so zeros at the end of an AOF file are never real data.
 
-// PartReader is a Reader of a whole file. It reports an end that a power cut has filled with zeros as ErrTruncated.
+// PartReader is a Reader of one whole AOF file. If a power cut has filled the end of the file with zeros, it reports
+// ErrTruncated.
 type PartReader struct {
 	*Reader
 	file io.ReaderAt
@@ -63,7 +64,7 @@ func writtenEnd(file io.ReaderAt, from, size int64) (int64, error) {
 	return from, nil
 }
 
-// tornInsideMax is the longest damaged end that is examined.
+// tornInsideMax is the most bytes at the damaged end of a file that are examined for zeros left by a power cut.
 const tornInsideMax = 64 << 20
 
 // commandStart matches the beginning of a command, and the first letters of its name.

@@ -69,7 +69,8 @@ func TestZerosBeforeTheEnd(t *testing.T) {
 	}
 }
 
-// TestValkeyContinuesATornNote cuts a note at every byte, and appends what Valkey writes first.
+// TestValkeyContinuesATornNote truncates an AOF annotation at every byte, and appends the commands that Valkey writes
+// first after a restart. The result must be readable to its end.
 func TestValkeyContinuesATornNote(t *testing.T) {
 	const note = "#RH:27 0123456789012345678901234567890123456789 27 0\r\n"
 	for _, appended := range []string{wire("SELECT 0", "SET b 2"), wire("MULTI", "SELECT 0", "SET b 2", "EXEC")} {

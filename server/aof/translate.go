@@ -61,7 +61,7 @@ func translate(in io.Reader, out io.Writer, kinds *store.Kinds, stamp int64, wai
 	err := t.run(rdb.NewReader(in, rdb.ReadOptions{
 		Kinds: kinds, Pieces: t.item, LongString: t.beginString, WholeModules: true, Importing: t.importing, AnyOpaque: true,
 	}))
-	if err == nil && sum != 0 { // An empty base stays empty.
+	if err == nil && sum != 0 { // If nothing was written, add no checksum: the file stays empty.
 		_, err = out.Write(sum.appendNote(nil))
 	}
 	return err
@@ -86,8 +86,8 @@ type translation struct {
 	// db is the database that the commands so far have selected, or -1.
 	db int
 
-	// skeleton and waiting hold the store.Skeletal value being read: its skeleton, and the other elements of its earlier
-	// pieces.
+	// skeleton and waiting buffer the store.Skeletal value being read. skeleton has the elements that only RESTORE can
+	// create; waiting has the other elements read so far, whose commands must follow that RESTORE.
 	skeleton []store.Element
 	waiting  spool
 }
@@ -126,8 +126,8 @@ func (t *translation) release(it *rdb.Item) {
 	}
 }
 
-// skeletal translates one piece of a store.Skeletal value. The skeleton must be restored first but comes last in a
-// snapshot, so earlier elements are spooled.
+// skeletal translates one piece of a store.Skeletal value. Its skeleton, the part that only RESTORE can create, must be
+// written first but comes last in a snapshot, so earlier elements are spooled.
 func (t *translation) skeletal(kind store.Skeletal, it *rdb.Item) error {
 	var rest []store.Element
 	for _, e := range it.Value.Elements() {
@@ -136,7 +136,7 @@ func (t *translation) skeletal(kind store.Skeletal, it *rdb.Item) error {
 			t.skeleton = append(t.skeleton, e)
 		case !it.More:
 			rest = append(rest, e)
-		case t.waiting.add(&e): // A huge value spools for long, so send a SELECT to keep the receiver from timing out.
+		case t.waiting.add(&e): // Spooling a huge value takes long, so send a SELECT to keep the receiver from timing out.
 			if _, err := t.out.Write(resp.AppendCommand(t.b, "SELECT", strconv.Itoa(it.DB))); err != nil {
 				return err
 			}

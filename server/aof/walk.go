@@ -13,7 +13,7 @@ import (
 	"valkey/store/rdb/rdbcheck"
 )
 
-// walk is a pass over the commands of a generation, without running them.
+// walk is a pass over the commands of a generation (an AOF base file and its increments), without running them.
 type walk struct {
 	// until makes the walk stop at the first timestamp after this Unix time.
 	until int64
@@ -48,7 +48,7 @@ func (g *generation) walk(until int64) *walk {
 	return w
 }
 
-// end returns the last extent of w.point.
+// end returns the last extent of w.point: the file that the walk is in, and how much of it has been passed.
 func (w *walk) end() *Extent { return &w.point.Parts[len(w.point.Parts)-1] }
 
 func (w *walk) part(p Extent) error {
@@ -77,8 +77,8 @@ func (w *walk) part(p Extent) error {
 	return nil
 }
 
-// skipSnapshot returns the offset at which a part's commands begin. If a snapshot precedes them, it records that
-// snapshot's time.
+// skipSnapshot returns the offset at which the commands of an AOF file begin. If a snapshot precedes them, it records
+// that snapshot's time.
 func (w *walk) skipSnapshot(p Extent) (start int64, err error) {
 	head, err := io.ReadAll(io.NewSectionReader(p.File, 0, int64(len("VALKEY"))))
 	if err != nil || !isSnapshot(head) {
@@ -139,7 +139,7 @@ func (w *walk) command(c *Command) {
 	switch {
 	case is("SELECT") && len(c.Argv) == 2:
 		w.db = string(c.Argv[1])
-		return // A SELECT does not advance the point, since the write that it precedes may not be in the file yet.
+		return // A SELECT does not advance w.point: the write after it may not be in the file yet.
 	case is("MULTI"):
 		w.multi = true
 	case is("EXEC"):
